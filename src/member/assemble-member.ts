@@ -172,6 +172,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
   })
   const compactor = new Compactor({
     clock,
+    log,
     observer,
     scheduler,
     settings,
@@ -211,6 +212,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const reads = new LinearizableReads({
     clock,
     log,
+    memoryBudget: options.memoryBudget,
     node,
     requestIds,
     settings,

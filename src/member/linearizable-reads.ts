@@ -3,6 +3,7 @@ import { buggify, mark } from '../base/fault-injection/buggify.js'
 import { goDuration } from '../base/format/go-duration.js'
 import { type LogIndex, NO_MEMBER } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
+import { MemoryBudget } from '../base/scheduling/memory-budget.js'
 import type { MemberOptions } from './member-options.js'
 import { requestTimeoutMs } from './member-settings.js'
 import type { Leadership } from './raft/leadership.js'
@@ -19,12 +20,14 @@ export type ReadDone = (failure: ErrorCode | undefined) => void
 interface Read {
   readonly done: ReadDone
   readonly deadlineMs: number
+  /** What it has reserved in the memory budget. */
+  readonly bytes: number
 }
 
 interface Round {
   /** One context per attempt of the ReadIndex request. A response to any of them counts. */
   readonly contexts: Uint8Array[]
-  readonly reads: Read[]
+  reads: Read[]
   /** When the request was last sent; it is retried every READ_RETRY_MS. */
   askedMs: number
   /** Set by the response. The reads run once the applied index reaches it. */
@@ -35,9 +38,18 @@ interface Round {
 const READ_RETRY_MS = 500
 /** Maximum number of rounds that wait for their index to be applied; further reads stay queued. */
 const ANSWERED_ROUNDS_MAX = 1024
+/** Maximum number of waiting reads, as for proposals. */
+export const PENDING_READS_MAX = 100_000
+/** Heap size of a waiting read with its decoded request and callbacks, without the keys. */
+const READ_BYTES = 512
+/** Reads may always use this much, so that health checks and leases work under memory pressure. */
+const GUARANTEED_BYTES = 256 * 1024
 
 export interface LinearizableReadsOptions
-  extends Pick<MemberOptions, 'clock' | 'log' | 'node' | 'requestIds' | 'settings' | 'tracer'> {
+  extends Pick<
+    MemberOptions,
+    'clock' | 'log' | 'memoryBudget' | 'node' | 'requestIds' | 'settings' | 'tracer'
+  > {
   readonly runState: Pick<RunState, 'isStopped'>
   readonly leadership: Pick<Leadership, 'leaderId'>
   readonly loop: Pick<RaftLoop, 'appliedIndex' | 'noteInput' | 'poke'>
@@ -54,6 +66,8 @@ export class LinearizableReads {
   slowCount = 0
   /** Number of times that a group of reads timed out. */
   failedCount = 0
+  readonly #memory: MemoryBudget
+  #waitingCount = 0
   #queued: Read[] = []
   #inFlight: Round | undefined
   readonly #answered: Round[] = []
@@ -62,24 +76,33 @@ export class LinearizableReads {
 
   constructor(options: LinearizableReadsOptions) {
     this.#options = options
+    this.#memory = options.memoryBudget ?? new MemoryBudget()
   }
 
   get waitingCount(): number {
-    let count = this.#queued.length + (this.#inFlight?.reads.length ?? 0)
-    for (const round of this.#answered) count += round.reads.length
-    return count
+    return this.#waitingCount
   }
 
-  /** Queues a linearizable read. `nowMs` is the current time, if the caller has already read it. */
-  linearize(done: ReadDone, nowMs?: number): void {
+  /**
+   * Queues a linearizable read, or rejects it if too many are waiting. `nowMs` is the current time,
+   * if the caller has already read it. `retainedBytes` is what `done` keeps of the request.
+   */
+  linearize(done: ReadDone, nowMs?: number, retainedBytes = 0): void {
     const { clock, loop, settings, tracer } = this.#options
     const { isStopped } = this.#options.runState
     if (isStopped) {
       done('STOPPED')
       return
     }
+    const bytes = READ_BYTES + retainedBytes
+    if (!this.#tryReserve(bytes)) {
+      done('TOO_MANY_REQUESTS')
+      return
+    }
+    this.#waitingCount++
     const deadlineMs = (nowMs ?? clock.monotonicMs()) + requestTimeoutMs(settings)
-    this.#queued.push({ done: tracer === undefined ? done : tracer.reading(done), deadlineMs })
+    const traced = tracer === undefined ? done : tracer.reading(done)
+    this.#queued.push({ done: traced, deadlineMs, bytes })
     this.areWaiting = true
     loop.noteInput()
     loop.poke()
@@ -121,7 +144,7 @@ export class LinearizableReads {
       invariant(round.index !== undefined, 'an answered round has an index')
       if (round.index > applied) return
       this.#answered.shift()
-      for (const read of round.reads) read.done(undefined)
+      for (const read of round.reads) this.#end(read, undefined)
     }
   }
 
@@ -149,15 +172,11 @@ export class LinearizableReads {
     }
     this.#queued = this.#expire(this.#queued, nowMs, 'TIMEOUT')
     if (round !== undefined) {
-      const left = this.#expire(round.reads, nowMs, 'TIMEOUT')
-      round.reads.length = 0
-      round.reads.push(...left)
-      if (left.length === 0) this.#inFlight = undefined
+      round.reads = this.#expire(round.reads, nowMs, 'TIMEOUT')
+      if (round.reads.length === 0) this.#inFlight = undefined
     }
     for (const answered of this.#answered) {
-      const left = this.#expire(answered.reads, nowMs, 'TIMEOUT_WAIT_APPLIED')
-      answered.reads.length = 0
-      answered.reads.push(...left)
+      answered.reads = this.#expire(answered.reads, nowMs, 'TIMEOUT_WAIT_APPLIED')
     }
   }
 
@@ -170,7 +189,7 @@ export class LinearizableReads {
     this.#queued = []
     this.#inFlight = undefined
     this.#answered.length = 0
-    for (const read of all) read.done(code)
+    for (const read of all) this.#end(read, code)
   }
 
   /**
@@ -180,14 +199,29 @@ export class LinearizableReads {
     const round = this.#inFlight
     if (round === undefined) return
     this.#inFlight = undefined
-    for (const read of round.reads) read.done('LEADER_CHANGED')
+    for (const read of round.reads) this.#end(read, 'LEADER_CHANGED')
   }
 
-  #expire(reads: readonly Read[], nowMs: number, code: ErrorCode): Read[] {
+  #tryReserve(bytes: number): boolean {
+    if (this.#waitingCount >= PENDING_READS_MAX) return false
+    const memory = this.#memory
+    if (memory.bytesOf('reads') + bytes > GUARANTEED_BYTES) return memory.tryReserve('reads', bytes)
+    memory.reserve('reads', bytes)
+    return true
+  }
+
+  #end(read: Read, failure: ErrorCode | undefined): void {
+    this.#waitingCount--
+    this.#memory.release('reads', read.bytes)
+    read.done(failure)
+  }
+
+  /** Fails the reads that have timed out, and returns the others. */
+  #expire(reads: Read[], nowMs: number, code: ErrorCode): Read[] {
     const late = reads.filter((read) => read.deadlineMs <= nowMs)
-    if (late.length === 0) return [...reads]
+    if (late.length === 0) return reads
     this.failedCount++
-    for (const read of late) read.done(code)
+    for (const read of late) this.#end(read, code)
     return reads.filter((read) => read.deadlineMs > nowMs)
   }
 }

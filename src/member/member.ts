@@ -298,8 +298,12 @@ export class Member {
    * Calls `done` once this member has applied every entry that is committed at the time of the
    * call.
    */
-  linearize(done: (failure: ErrorCode | undefined) => void, nowMs?: number): void {
-    this.#parts.reads.linearize(done, nowMs)
+  linearize(
+    done: (failure: ErrorCode | undefined) => void,
+    nowMs?: number,
+    retainedBytes?: number,
+  ): void {
+    this.#parts.reads.linearize(done, nowMs, retainedBytes)
   }
 
   /** The monotonic clock, ms. */

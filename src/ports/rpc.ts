@@ -96,8 +96,8 @@ export interface ChunkedResponse {
   /** Bytes of its encoding. */
   readonly length: number
   /**
-   * Produces the next parts of the encoding, always whole fields; an empty array marks the end.
-   * `done` is never called synchronously. One call at a time.
+   * Produces the next parts of the encoding; an empty array marks the end. They end between two
+   * fields, possibly of a nested message. `done` is never called synchronously. One call at a time.
    */
   next(done: (parts: readonly Uint8Array[] | RpcFailure) => void): void
   /** Stops producing the response. Safe to call more than once. */

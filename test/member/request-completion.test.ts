@@ -11,12 +11,14 @@ import {
   revision,
   ZERO_INDEX,
 } from '../../src/base/ids.js'
+import { MemoryBudget } from '../../src/base/scheduling/memory-budget.js'
 import { Lessor } from '../../src/core/lease/lessor.js'
 import { Compactor, type CompactorOptions } from '../../src/member/backend/compactor.js'
 import { LeaseKeeper, type LeaseKeeperOptions } from '../../src/member/lease/lease-keeper.js'
 import {
   LinearizableReads,
   type LinearizableReadsOptions,
+  PENDING_READS_MAX,
 } from '../../src/member/linearizable-reads.js'
 import type { KeepAliveResult } from '../../src/member/ports.js'
 import { PendingProposals, type ProposalOutcome } from '../../src/member/raft/pending-proposals.js'
@@ -161,12 +163,13 @@ describe('Proposals', () => {
 })
 
 describe('Reads', () => {
-  function setup() {
+  function setup(memoryBudget = new MemoryBudget()) {
     const asked: number[] = []
     const ended: string[] = []
     const world = { nowMs: 0 }
     let next = 0
     const options = optionsWith<LinearizableReadsOptions>({
+      memoryBudget,
       settings: { electionTimeoutMs: 1000 },
       clock: { monotonicMs: () => world.nowMs },
       requestIds: { nextBytes: () => new Uint8Array([++next]) },
@@ -206,6 +209,29 @@ describe('Reads', () => {
     expect(ended).toEqual([])
     reads.onApplied(logIndex(5))
     expect(ended).toEqual(['a ok', 'b ok'])
+  })
+
+  test('are limited in number, and as many as that can wait and time out', () => {
+    const { reads, ended, add, submit } = setup()
+    for (let count = 0; count <= PENDING_READS_MAX; count++) add('a')
+    expect(ended).toEqual(['a TOO_MANY_REQUESTS'])
+    submit()
+    reads.tick(1)
+    expect(reads.waitingCount).toBe(PENDING_READS_MAX)
+    reads.tick(TIMEOUT_MS)
+    expect([reads.waitingCount, ended.at(-1)]).toEqual([0, 'a TIMEOUT'])
+  })
+
+  test('reserve from the memory budget, but a few small ones always fit', () => {
+    const memory = new MemoryBudget(3_000_000)
+    const { reads, ended, add } = setup(memory)
+    for (const _ of [1, 2]) reads.linearize((code) => ended.push(`large ${code}`), 0, 1_500_000)
+    expect(ended).toEqual(['large TOO_MANY_REQUESTS'])
+    reads.failAll('STOPPED')
+    expect(memory.bytesOf('reads')).toBe(0)
+    memory.reserve('watches', memory.bytesMax)
+    add('small')
+    expect(reads.waitingCount).toBe(1)
   })
 
   test('ask nothing when no one reads, and ignore answers that no one waits for', () => {

@@ -108,31 +108,110 @@ function fieldsText(
 /** Placeholder for earlier chunks. It is longer than a brace, so the next field gets a comma. */
 const BEFORE = '{ '
 
+/** A message whose opening brace has been written, but not its closing brace. */
+interface OpenMessage {
+  readonly fields: readonly (ResponseField | undefined)[]
+  /** Offset of its end in the whole encoding. */
+  readonly end: number
+  /** The array that its last field left open. */
+  list: ResponseField | undefined
+  isEmpty: boolean
+}
+
+const closingText = ({ list }: OpenMessage): string => (list === undefined ? '}' : ']}')
+
 /** Converts an encoded message to JSON, chunk by chunk. */
 export class ChunkedJsonEncoder {
-  readonly #fields: readonly (ResponseField | undefined)[]
-  #list: ResponseField | undefined
-  #isEmpty = true
+  /** The innermost open message, and those around it. */
+  #message: OpenMessage
+  readonly #parents: OpenMessage[] = []
+  /** Bytes of all earlier chunks. */
+  #offset = 0
+  /** The outermost opening brace, until it is written. */
+  #start = '{'
 
   constructor(table: MessageTable) {
-    this.#fields = fieldsOf(table)
+    const end = Number.POSITIVE_INFINITY
+    this.#message = { fields: fieldsOf(table), end, list: undefined, isEmpty: true }
   }
 
-  /** Converts the next chunk, which must consist of whole fields. */
+  /** Converts the next chunk, which must end between two fields, possibly of a nested message. */
   add(bytes: Uint8Array): string {
-    const start = this.#isEmpty ? '{' : BEFORE
-    const text = fieldsText(this.#fields, new Reader(bytes), bytes.length, start, this.#list)
-    this.#list = openList
-    if (!this.#isEmpty) return text.slice(BEFORE.length)
+    const reader = new Reader(bytes)
+    let out = ''
+    for (;;) {
+      const message = this.#message
+      if (this.#offset + reader.position === message.end) {
+        out += closingText(message)
+        this.#message = this.#parents.pop() as OpenMessage
+        continue
+      }
+      if (reader.position === bytes.length) break
+      const end = Math.min(bytes.length, message.end - this.#offset)
+      const wholeEnd = endOfWholeFields(message, reader, end)
+      out += this.#wholeFieldsText(reader, wholeEnd)
+      if (wholeEnd < end) out += this.#openNested(reader)
+    }
+    this.#offset += bytes.length
     // If all fields were zero, the opening brace goes with the next chunk.
-    this.#isEmpty = text.length === 1
-    return this.#isEmpty ? '' : text
+    return out === '' ? '' : this.#takeStart() + out
   }
 
   /** The text that closes the message. */
   end(): string {
-    return `${this.#isEmpty ? '{' : ''}${this.#list === undefined ? '' : ']'}}`
+    return this.#takeStart() + closingText(this.#message)
   }
+
+  #takeStart(): string {
+    const start = this.#start
+    this.#start = ''
+    return start
+  }
+
+  #wholeFieldsText(reader: Reader, end: number): string {
+    const message = this.#message
+    const start = message.isEmpty ? '{' : BEFORE
+    const text = fieldsText(message.fields, reader, end, start, message.list).slice(start.length)
+    message.list = openList
+    message.isEmpty &&= text === ''
+    return text
+  }
+
+  /** Begins a message field that continues in the next chunk. */
+  #openNested(reader: Reader): string {
+    const parent = this.#message
+    const known = parent.fields[reader.tag() >>> 3]
+    const table = known?.field.message?.()
+    invariant(known !== undefined && table !== undefined, 'only a message field spans chunks')
+    const length = reader.uint32()
+    const isRepeated = known.field.presence === 'repeated'
+    const separator = `${parent.list === undefined ? '' : ']'}${parent.isEmpty ? '' : ','}`
+    const text =
+      known === parent.list ? ',{' : `${separator}${known.label}${isRepeated ? '[{' : '{'}`
+    parent.list = isRepeated ? known : undefined
+    parent.isEmpty = false
+    this.#parents.push(parent)
+    const end = this.#offset + reader.position + length
+    this.#message = { fields: fieldsOf(table), end, list: undefined, isEmpty: true }
+    return text
+  }
+}
+
+/** The offset of the first field that extends beyond `end`, or `end`. The reader does not move. */
+function endOfWholeFields({ fields }: OpenMessage, reader: Reader, end: number): number {
+  const start = reader.position
+  let wholeEnd = start
+  while (wholeEnd < end) {
+    const tag = reader.tag()
+    if (fields[tag >>> 3]?.field.scalar === 'message') {
+      const length = reader.uint32()
+      reader.position += length
+    } else reader.skip(tag, end)
+    if (reader.position > end) break
+    wholeEnd = reader.position
+  }
+  reader.position = start
+  return wholeEnd
 }
 
 function valueText(known: ResponseField, reader: Reader, end: number): string {

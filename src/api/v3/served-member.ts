@@ -89,9 +89,10 @@ export interface ServedMember {
   readonly store: MvccStore
   /**
    * Runs `done` once this member has applied everything committed before the call. A caller that
-   * has just read `nowMs` can pass it to save a clock read.
+   * has just read `nowMs` can pass it to save a clock read. `retainedBytes` is the size of the
+   * request that `done` keeps in memory. Fails with TOO_MANY_REQUESTS if too many reads wait.
    */
-  linearize(done: Done, nowMs?: number): void
+  linearize(done: Done, nowMs?: number, retainedBytes?: number): void
   /**
    * Proposes one encoded request and calls `done` once, within the request timeout. `put` is the
    * decoded request of a put. With an `origin`, the request is queued fairly with those of other

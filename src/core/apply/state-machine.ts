@@ -75,11 +75,14 @@ export class StateMachine {
     this.#parts = parts
   }
 
-  /** Applies one v3 request. */
-  apply(entry: V3Request, nowMs: number): Applied {
+  /**
+   * Applies one v3 request. `isAwaited` is false if no client of this member waits for the
+   * response, whose key-values are then not read. It affects neither the state nor any error.
+   */
+  apply(entry: V3Request, nowMs: number, isAwaited = true): Applied {
     const { store } = this.#parts
     const before = store.currentRevision
-    const applied = this.#execute(entry, nowMs)
+    const applied = this.#execute(entry, nowMs, isAwaited)
     const after = store.currentRevision
     invariant(
       after === (applied.events.length > 0 ? before + 1 : before),
@@ -105,7 +108,7 @@ export class StateMachine {
     }
   }
 
-  #execute(entry: V3Request, nowMs: number): Applied {
+  #execute(entry: V3Request, nowMs: number, isAwaited: boolean): Applied {
     const { alarms } = this.#parts
     if (alarms.isActive('CORRUPT') && isRejectedWhenCorrupt(entry.operation)) {
       return failedWith('CORRUPT')
@@ -117,17 +120,19 @@ export class StateMachine {
     switch (entry.operation) {
       case 'put': {
         const isOverQuota = !this.#parts.hasCapacityFor(putCost(entry.request))
-        return withQuota(fromWrite(applyPut(store, entry.request, this.#leaseExists)), isOverQuota)
+        const written = applyPut(store, entry.request, this.#leaseExists, isAwaited)
+        return withQuota(fromWrite(written), isOverQuota)
       }
       case 'deleteRange':
-        return fromWrite(applyDeleteRange(store, entry.request))
+        return fromWrite(applyDeleteRange(store, entry.request, isAwaited))
       case 'txn': {
         const cost = txnCost(entry.request)
         const isOverQuota = cost > 0 && !this.#parts.hasCapacityFor(cost)
-        return withQuota(fromWrite(applyTxn(store, entry.request, this.#leaseExists)), isOverQuota)
+        const written = applyTxn(store, entry.request, this.#leaseExists, isAwaited)
+        return withQuota(fromWrite(written), isOverQuota)
       }
       case 'range':
-        return this.#range(entry.request)
+        return this.#range(entry.request, isAwaited)
       case 'compaction':
         return this.#compact(entry.request)
       case 'leaseGrant': {
@@ -178,10 +183,13 @@ export class StateMachine {
     return typeof result === 'string' ? failedWith(result) : this.#done(result)
   }
 
-  #range(request: RangeRequest): Applied {
+  #range(request: RangeRequest, isAwaited: boolean): Applied {
     const { store } = this.#parts
     store.counts.ranges++
-    const evaluation = evaluateRange(request, (query) => store.range(query))
+    // Counting one key checks the revision, which is all that can fail.
+    const evaluation = evaluateRange(request, (query) =>
+      store.range(isAwaited ? query : { ...query, end: '', isCountOnly: true }),
+    )
     return evaluation.kind === 'failed' ? failedWith(evaluation.code) : this.#done(evaluation.reply)
   }
 
@@ -258,7 +266,7 @@ function fromWrite<Response extends object>(written: WriteOutcome<Response>): Ap
   if (written.kind === 'failed') return failedWith(written.code)
   const { revision, events } = written.result
   return {
-    outcome: { kind: 'applied', response: written.response, revision },
+    outcome: { kind: 'applied', response: written.response, deferred: written.deferred, revision },
     events,
     isOverQuota: false,
   }

@@ -123,6 +123,11 @@ export class Compaction {
     if (this.#hashes.size > HASHES_MAX && oldest !== undefined) this.#hashes.delete(oldest)
   }
 
+  /** See `MvccStore.revokeHolds`. */
+  revokeHolds(which: 'idle' | 'all'): number {
+    return this.#state.revokePins(this.#nextMain, which)
+  }
+
   /**
    * Processes about `rowsMax` rows, counting kept rows too, as etcd does. 'waiting' means that
    * readers below the revision or the hash must finish first; call again later.

@@ -1,5 +1,6 @@
 import { type LeaseId, type Revision, revision } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
+import type { Compare } from '../../wire/rpc.js'
 import { Compaction, compactionMeta } from './compaction.js'
 import { type EventsOutcome, readEvents } from './events-since.js'
 import { hasLiveKey, type KeyValueHash } from './hash-kv.js'
@@ -8,16 +9,20 @@ import { NO_SLOT } from './key-index/key-index.js'
 import type { HashSeed } from './key-index/slot-table.js'
 import type { LeaseAttachments } from './lease-attachments.js'
 import { LiveBytes } from './live-bytes.js'
+import { CompactionHold } from './range/compaction-hold.js'
 import { RangeCursor } from './range/range-cursor.js'
 import {
   type KeysPage,
   type RangeOutcome,
   type RangeQuery,
+  type ReadAllowance,
   type ReadFailure,
   readableRevision,
   readKeysPage,
   readRange,
+  readRangeWithin,
 } from './range/range-query.js'
+import { positionAfter, type ReadPosition } from './range/read-position.js'
 import { IndexPartReader, IndexPartWriter } from './restore/index-parts.js'
 import { addRowToIndex, type PreloadedIndex } from './restore/preloaded-index.js'
 import type { IndexedRows, IndexParts, RestoreTarget } from './restore/restore-target.js'
@@ -27,6 +32,7 @@ import { STORE_CLOSED } from './store-closed.js'
 import type { StoreCounts } from './store-counts.js'
 import type { StoreEvent } from './store-event.js'
 import { NEVER_COMPACTED, StoreState } from './store-state.js'
+import { Comparisons } from './txn/txn-compare.js'
 import { WriteTransaction } from './txn/write-transaction.js'
 
 export interface MvccStoreOptions {
@@ -200,33 +206,53 @@ export class MvccStore implements RestoreTarget {
 
   /**
    * Reads the keys of a range (not a single key) without their values, for a response of at most
-   * `bytesMax`. Returns undefined if it would be larger or rows must be read; use `range` then.
+   * `bytesMax`. Returns undefined if it would be larger, rows must be read, or more than `keysMax`
+   * keys must be visited.
    */
-  keysPage(query: RangeQuery, bytesMax: number): KeysPage | ReadFailure | undefined {
+  keysPage(
+    query: RangeQuery,
+    bytesMax: number,
+    keysMax = Number.POSITIVE_INFINITY,
+  ): KeysPage | ReadFailure | undefined {
     if (this.isClosed) return STORE_CLOSED
-    return readKeysPage(this.#state, query, bytesMax)
+    return readKeysPage(this.#state, query, bytesMax, keysMax)
   }
 
-  /**
-   * Returns the result of `read`, or undefined if its ranges total more than `bytesMax`. Single
-   * keys do not count.
-   */
-  readWithin<Result>(bytesMax: number, read: () => Result): Result | undefined {
-    const budget = { bytes: bytesMax }
-    this.#state.readBudget = budget
-    try {
-      const result = read()
-      return budget.bytes < 0 ? undefined : result
-    } finally {
-      this.#state.readBudget = undefined
-    }
+  /** Reads a range synchronously if it fits the allowance; see `readRangeWithin`. */
+  rangeWithin(query: RangeQuery, allowance: ReadAllowance): RangeOutcome | undefined {
+    if (this.isClosed) return STORE_CLOSED
+    return readRangeWithin(this.#state, query, this.#state.currentRevision, allowance)
   }
 
-  /** Opens a cursor that reads a range (not a single key) in chunks. */
+  /** Opens a cursor that reads a range in chunks, and blocks compaction until it is closed. */
   openRange(query: RangeQuery): RangeCursor | ReadFailure {
     if (this.isClosed) return STORE_CLOSED
     const at = readableRevision(this.#state, query.revision ?? 0, this.#state.currentRevision)
-    return typeof at === 'number' ? new RangeCursor(this.#state, query, at) : at
+    return typeof at === 'number' ? new RangeCursor(this.#state, query, positionAfter(at)) : at
+  }
+
+  /** Opens a cursor at a position that `hold` protects. The query's revision is ignored. */
+  openRangeAt(query: RangeQuery, position: ReadPosition, hold: CompactionHold): RangeCursor {
+    return new RangeCursor(this.#state, query, position, hold)
+  }
+
+  /** Keeps a revision and all later ones readable until the result is released. */
+  hold(at: number): CompactionHold {
+    return new CompactionHold(this.#state, at)
+  }
+
+  /**
+   * Revokes holds that block the next compaction and whose pace a client sets: all of them, or
+   * those without progress since the last call. Their reads fail with COMPACTED. Returns their
+   * number.
+   */
+  revokeHolds(which: 'idle' | 'all'): number {
+    return this.#compaction.revokeHolds(which)
+  }
+
+  /** Prepares the comparisons of a transaction at the current revision. */
+  comparisons(compares: readonly Compare[]): Comparisons {
+    return new Comparisons(this.#state, compares)
   }
 
   /** Number of live keys in the range; O(log n). `end` as in RangeQuery. */

@@ -12,6 +12,11 @@ export const NEVER_COMPACTED = -1
 /** A reader that needs every revision above `above` to stay until it ends. */
 export interface Pin {
   readonly above: number
+  /**
+   * Undefined while the member sets the pace of the read. Otherwise, whether the client has read
+   * since the last `revokePins`.
+   */
+  client: 'active' | 'idle' | undefined
 }
 
 /** State shared by the parts of the MVCC store. Internal to src/core/mvcc. */
@@ -27,8 +32,6 @@ export class StoreState {
   compactedRevision = NEVER_COMPACTED
   /** Revision of the last finished physical compaction. */
   finishedCompactRevision = NEVER_COMPACTED
-  /** Bytes that ranges may still return; negative once exceeded. Undefined = no limit. */
-  readBudget: { bytes: number } | undefined
   /**
    * Whether some rows refer to leases that were missing at startup. Only the rows have those ids.
    */
@@ -86,13 +89,28 @@ export class StoreState {
   }
 
   pin(above: number): Pin {
-    const pin = { above }
+    const pin: Pin = { above, client: undefined }
     this.#pins.add(pin)
     return pin
   }
 
   unpin(pin: Pin): void {
     this.#pins.delete(pin)
+  }
+
+  hasPin(pin: Pin): boolean {
+    return this.#pins.has(pin)
+  }
+
+  /** Removes pins of client-paced reads that block a compaction at `main`. Returns their number. */
+  revokePins(main: number, which: 'idle' | 'all'): number {
+    const before = this.#pins.size
+    for (const pin of this.#pins) {
+      if (pin.client === undefined || pin.above >= main) continue
+      if (which === 'all' || pin.client === 'idle') this.#pins.delete(pin)
+      else pin.client = 'idle'
+    }
+    return before - this.#pins.size
   }
 
   /** Number of chunked reads in progress. */

@@ -30,7 +30,7 @@ import { changesNothing, unknownEntryText } from './unknown-entries.js'
 export interface EntryApplierOptions
   extends Pick<MemberOptions, 'clock' | 'clusterId' | 'id' | 'log' | 'tracer'> {
   readonly current: Pick<CurrentState, 'setConfState' | 'state'>
-  readonly proposals: Pick<PendingProposals, 'ofPayload' | 'settle'>
+  readonly proposals: Pick<PendingProposals, 'has' | 'ofPayload' | 'settle'>
   readonly plainPasswords: Pick<PlaintextPasswords, 'hashed' | 'isReady'>
   readonly authEvents: Pick<AuthEvents, 'applied'>
   readonly node: Pick<RawNode, 'applyConfChange'>
@@ -155,7 +155,7 @@ export class EntryApplier {
     const { state } = this.#options.current
     const startedMs = clock.monotonicMs()
     tracer?.applying(opened.id)
-    const applied = state.machine.apply(opened, startedMs)
+    const applied = state.machine.apply(opened, startedMs, proposals.has(opened.id))
     const { outcome } = applied
     reactions.onV3Applied(opened, applied)
     // Must precede the response, because a client can use its new token at once.

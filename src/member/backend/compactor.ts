@@ -6,13 +6,18 @@ import type { MemberOptions } from '../member-options.js'
 import type { LogMessages } from '../observe/log-messages.js'
 import type { SnapshotExchange } from '../snapshot/snapshot-exchange.js'
 
+/** A compaction waits at least this long for a client that has stopped reading a response, ms. */
+const IDLE_READER_MS = 1000
+/** A compaction waits at most this long for clients that read slowly, ms. */
+const SLOW_READER_MS = 30_000
+
 interface Waiter {
   readonly revision: number
   readonly done: () => void
 }
 
 export interface CompactorOptions
-  extends Pick<MemberOptions, 'clock' | 'observer' | 'scheduler' | 'settings'> {
+  extends Pick<MemberOptions, 'clock' | 'log' | 'observer' | 'scheduler' | 'settings'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly events: Pick<LogMessages, 'compacted'>
   readonly exchange: Pick<SnapshotExchange, 'isReplacing'>
@@ -24,6 +29,8 @@ export class Compactor {
   #waiters: Waiter[] = []
   /** When the running compaction deleted its first rows, monotonic ms. */
   #startedMs: number | undefined
+  /** While the compaction waits: since when, and when the readers were last checked. */
+  #blocked: { readonly sinceMs: number; checkedMs: number } | undefined
   #isScheduled = false
   #isStopped = false
 
@@ -75,13 +82,29 @@ export class Compactor {
     const { clock, observer } = this.#options
     const { finishedCompactRevision, freedRowCount } = store
     const startedMs = clock.monotonicMs()
-    if (store.compactSome(rowsMax) === 'waiting') return
+    if (store.compactSome(rowsMax) === 'waiting') {
+      this.#revokeStalledReads(store, startedMs)
+      return
+    }
+    this.#blocked = undefined
     const endedMs = clock.monotonicMs()
     this.#startedMs ??= startedMs
     observer?.compactionPaused(endedMs - startedMs, store.freedRowCount - freedRowCount)
     if (store.finishedCompactRevision === finishedCompactRevision) return
     this.#onFinished(store, endedMs - this.#startedMs)
     this.#startedMs = undefined
+  }
+
+  /** Keeps a client that does not read its response from blocking the compaction. */
+  #revokeStalledReads(store: MvccStore, nowMs: number): void {
+    this.#blocked ??= { sinceMs: nowMs, checkedMs: Number.NEGATIVE_INFINITY }
+    if (nowMs - this.#blocked.checkedMs < IDLE_READER_MS) return
+    this.#blocked.checkedMs = nowMs
+    const count = store.revokeHolds(nowMs - this.#blocked.sinceMs < SLOW_READER_MS ? 'idle' : 'all')
+    if (count === 0) return
+    this.#options.log.warn('aborted responses to slow clients, which blocked a compaction', {
+      responses: count,
+    })
   }
 
   /** The last row was deleted. `tookMs` counts from the first batch and includes the pauses. */

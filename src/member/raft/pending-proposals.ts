@@ -104,6 +104,12 @@ export class PendingProposals {
     return this.#find(id, hashOf(id))?.proposal
   }
 
+  /** Whether the proposal is pending. Entries are applied in order, so the oldest is tried first. */
+  has(id: RequestId): boolean {
+    const oldest = this.#oldest
+    return oldest !== undefined && (oldest.proposal.id === id || this.get(id) !== undefined)
+  }
+
   /**
    * The proposal that owns this very payload object, if it was proposed here; it may carry the
    * decoded request. Entries are applied in proposal order, so it is nearly always the oldest.

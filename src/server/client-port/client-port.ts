@@ -94,7 +94,7 @@ export class ClientPort {
   readonly #apps: FastifyInstance[] = []
   readonly #openAnswers = new OpenResponses()
   readonly #clientRequests = new ClientVersionCounts()
-  #responseBudget = new ResponseMemoryBudget(totalmem() * RESPONSE_MEMORY_SHARE)
+  #responseBudget = new ResponseMemoryBudget()
   readonly #onCallError = (error: unknown): void =>
     this.#options.log.error('a call failed', { error: DaemonError.from(error).cause ?? error })
   readonly #startedMs: number
@@ -174,13 +174,11 @@ export class ClientPort {
     const { config, log } = this.#options
     this.#member = service.member
     const { memory } = service
-    if (memory !== undefined) {
-      const onTraffic = memory.isSmall ? (bytes: number) => memory.recordTraffic(bytes) : undefined
-      this.#responseBudget = new ResponseMemoryBudget(
-        memory.limitBytes * RESPONSE_MEMORY_SHARE,
-        onTraffic,
-      )
-    }
+    this.#responseBudget = new ResponseMemoryBudget(
+      (memory?.limitBytes ?? totalmem()) * RESPONSE_MEMORY_SHARE,
+      memory?.isSmall ? (bytes) => memory.recordTraffic(bytes) : undefined,
+      this.#options.memoryBudget,
+    )
     const { grpc, channel, atThreads, counts } = this.#createGrpc(service)
     await service.beforeServing(channel)
     this.#grpc = grpc

@@ -437,19 +437,17 @@ test('keys alone come in slices too, of the past from their rows', async () => {
 test('reads that may give only so many bytes give nothing when they have more', async () => {
   const { store } = await openFixture()
   for (const key of ['a', 'b', 'c']) put(store, key, 'x'.repeat(100))
-  const read = (bytesMax: number, isKeysOnly: boolean): number | undefined =>
-    store.readWithin(bytesMax, () => {
-      const range = store.range({ key: 'a', end: '\0', isKeysOnly })
-      return range.kind === 'range' ? range.kvs.length : 0
-    })
+  const read = (bytes: number, keys: number, more = {}): number | undefined => {
+    const range = store.rangeWithin({ key: 'a', end: '\0', ...more }, { bytes, keys })
+    return range?.kind === 'range' ? range.kvs.length : undefined
+  }
   const all = store.range({ key: 'a', end: '\0' })
   const total = all.kind === 'range' ? all.kvs.reduce((sum, { length }) => sum + length, 0) : 0
-  expect([total, total - 1].map((bytesMax) => read(bytesMax, false))).toEqual([3, undefined])
-  const heads = total - 3 * 102
-  expect([heads, heads - 1].map((bytesMax) => read(bytesMax, true))).toEqual([3, undefined])
-  // Room for two of them exactly.
-  const twoThirds = [read((total / 3) * 2, false), read((heads / 3) * 2, true)]
-  expect(twoThirds).toEqual([undefined, undefined])
+  expect([read(total, 3), read(total - 1, 3), read(total, 2)]).toEqual([3, undefined, undefined])
+  expect(read(total - 1, 3, { isKeysOnly: true })).toBe(3)
+  // At a past revision, the count visits every key.
+  const limited = [read(total, 2, { limit: 1 }), read(total, 2, { limit: 1, revision: 3 })]
+  expect(limited).toEqual([1, undefined])
   expect(store.range({ key: 'a', end: '\0' })).toEqual(all)
 })
 

@@ -3,6 +3,7 @@ import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { leaseId, type Revision, revision } from '../../../src/base/ids.js'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import { checkRangeRequest, evaluateRange } from '../../../src/core/mvcc/range/range-request.js'
+import { ReadOnlyTxn } from '../../../src/core/mvcc/txn/read-only-txn.js'
 import {
   checkDeleteRangeRequest,
   checkPutRequest,
@@ -14,7 +15,6 @@ import {
   applyTxn,
   isReadOnlyTxn,
   isSerializableTxn,
-  readTxn,
 } from '../../../src/core/mvcc/txn/txn-request.js'
 import type { Backend } from '../../../src/store/backend/backend.js'
 import type { Encodable } from '../../../src/wire/codec.js'
@@ -446,7 +446,7 @@ describe('transaction', () => {
     expect(is({ success: [txnOp({})] })).toEqual([false, false])
     put(store, 'a', '1')
     remove(store, 'a')
-    const outcome = readTxn(store, TxnRequest.create({ success: [rangeOp('a')] }))
+    const outcome = new ReadOnlyTxn(store, TxnRequest.create({ success: [rangeOp('a')] })).step()
     expect(outcome).toMatchObject({ kind: 'done', response: { header: { revision: 3 } } })
   })
 })

@@ -33,7 +33,7 @@ function applierOver() {
   const nothing = (): undefined => undefined
   const options = optionsWith<EntryApplierOptions>({
     clock: { monotonicMs: () => 0 },
-    proposals: { ofPayload: nothing, settle: nothing },
+    proposals: { has: () => false, ofPayload: nothing, settle: nothing },
     plainPasswords: { hashed: (opened) => opened },
     reactions: { onV3Applied: nothing },
     times: { applied: nothing },

@@ -150,8 +150,9 @@ export class Observer {
     if (this.#machines.has(machine)) return
     this.#machines.add(machine)
     const apply = machine.apply.bind(machine)
-    machine.apply = (request, nowMs) => {
-      const applied = apply(request, nowMs)
+    machine.apply = (request, nowMs, isAwaited) => {
+      // Simulated responses are small. Every second one is deferred as if it were large.
+      const applied = apply(request, nowMs, isAwaited && request.id % 2n === 0n)
       for (const checker of this.#told.onApplied) checker.onApplied(place, request, applied)
       return applied
     }

@@ -12,6 +12,7 @@ import { openOperation } from '../../../src/wire/raft-envelope.js'
 import * as rpc from '../../../src/wire/rpc.js'
 import type { ClientOutcome, ClientRequest } from '../history.js'
 import { describeResponse } from '../report/describe-response.js'
+import { withDeferredReads } from './deferred-reads.js'
 import type { ServedUser } from './session.js'
 
 /** A user who has signed in, as the header of an entry names them. */
@@ -46,7 +47,7 @@ export function serve(
         answer({
           kind: 'answered',
           revision: outcome.revision,
-          response: describeResponse(request.operation, outcome.response),
+          response: describeResponse(request.operation, withDeferredReads(member, outcome)),
         })
     }
     if (user === undefined) member.propose(request.operation, request.encoded, done)

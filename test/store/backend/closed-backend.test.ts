@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { RangeCursor } from '../../../src/core/mvcc/range/range-cursor.js'
-import { readTxn } from '../../../src/core/mvcc/txn/txn-request.js'
+import { ReadOnlyTxn } from '../../../src/core/mvcc/txn/read-only-txn.js'
 import { promised } from '../../../src/member/compose/promised.js'
 import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
 import type { StoreSnapshot } from '../../../src/store/backend/snapshot-stream.js'
@@ -60,7 +60,7 @@ describe.each(['is closing', 'has closed'])('when the backend %s', (state) => {
       store.keysPage(ALL, 1000),
       store.openRange(ALL),
       store.hashKv(0, () => undefined),
-      readTxn(store, TxnRequest.create({ compare })),
+      new ReadOnlyTxn(store, TxnRequest.create({ compare })).step(),
       await outcomeOf((done) => store.eventsSince({ from: 2, to: 9, revisionsMax: 9 }, done)),
     ]
     for (const outcome of outcomes) expect(outcome).toMatchObject(STOPPED)

@@ -1,28 +1,13 @@
 /** The sources of a large response's key-values while it is sent: memory or the MVCC store. */
-import type { RangeChunk, RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
 import type { RpcFailure } from '../../../ports/rpc.js'
-import { failureOf } from '../method.js'
+import { CHUNK_BYTES, type ChunkReader } from './chunk-reader.js'
 import type { TaskScheduler } from './response-scheduler.js'
-
-/** Target size of a chunk, bytes. A single key-value may be larger. */
-const CHUNK_BYTES = 256 * 1024
-const KVS_MAX = 1000
 
 export interface KeyValueSource {
   /** Returns the next encoded key-values, or none at the end. `done` is called asynchronously. */
   next(done: (kvs: readonly Uint8Array[] | RpcFailure) => void): void
   /** Stops reading. Idempotent. */
   close(): void
-}
-
-/**
- * How many key-values to read next, given the count and bytes of the last slice. The first slice
- * has a single one, which may be as large as a request.
- */
-export function nextSliceSize(kvs: number, bytes: number, previousSize: number): number {
-  if (kvs === 0) return previousSize
-  const fitting = Math.floor(CHUNK_BYTES / Math.max(1, bytes / kvs))
-  return Math.min(KVS_MAX, previousSize * 10, Math.max(1, fitting))
 }
 
 const NOTHING = new Uint8Array(0)
@@ -37,8 +22,9 @@ export function bufferedKeyValues(
   const take = (bytesMax: number): readonly Uint8Array[] => {
     const taken: Uint8Array[] = []
     let bytes = 0
-    for (; at < kvs.length && bytes < bytesMax; at++) {
+    for (; at < kvs.length; at++) {
       const kv = kvs[at] ?? NOTHING
+      if (bytes + kv.length > bytesMax && taken.length > 0) break
       taken.push(kv)
       bytes += kv.length
       kvs[at] = NOTHING
@@ -52,50 +38,39 @@ export function bufferedKeyValues(
   }
 }
 
-/** Serves key-values by reading the range again while it is sent. */
+/** Serves up to `limit` key-values by reading the range again while it is sent. */
 export function storedKeyValues(
-  cursor: RangeCursor,
-  options: {
-    readonly scheduler: TaskScheduler
-    /** Maximum number of key-values. */
-    readonly limit: number
-    readonly onRead: (bytes: number) => void
-    readonly onClosed: () => void
-  },
+  reader: ChunkReader,
+  limit: number,
+  onClosed: () => void,
 ): KeyValueSource {
-  const { scheduler, limit, onRead, onClosed } = options
+  const { cursor } = reader
   let left = limit
   let isEnd = false
-  let isClosed = false
-  let size = 1
   const close = (): void => {
-    if (isClosed) return
-    isClosed = true
+    if (cursor.isClosed) return
     cursor.close()
     onClosed()
   }
   const next: KeyValueSource['next'] = (done) => {
-    if (isClosed || isEnd || left === 0) {
+    if (cursor.isClosed || isEnd || left === 0) {
       close()
       setImmediate(done, [])
       return
     }
-    const deliver = (slice: RangeChunk): void => {
-      const kvs = slice.kvs.slice(0, left)
-      const bytes = slice.kvs.reduce((sum, kv) => sum + kv.length, 0)
-      onRead(bytes)
-      size = nextSliceSize(slice.kvs.length, bytes, size)
+    cursor.hold.onClientProgress()
+    reader.next((chunk) => {
+      if ('status' in chunk) {
+        close()
+        done(chunk)
+        return
+      }
+      const kvs = chunk.kvs.slice(0, left)
       left -= kvs.length
-      isEnd = slice.isEnd
-      // A slice may contain no key that existed at the revision.
+      isEnd = chunk.isEnd
+      // A chunk may contain no key that existed at the revision.
       if (kvs.length === 0) next(done)
       else done(kvs)
-    }
-    cursor.next(size, (slice) => {
-      if ('code' in slice) {
-        close()
-        done(failureOf(slice.code))
-      } else scheduler.add(() => deliver(slice))
     })
   }
   return { next, close }

@@ -1,3 +1,4 @@
+import type { ErrorCode } from '../../../base/errors.js'
 import type { Revision } from '../../../base/ids.js'
 import { putCost, txnCost } from '../../../core/apply/request-cost.js'
 import { checkRangeRequest, queryOf } from '../../../core/mvcc/range/range-request.js'
@@ -6,14 +7,13 @@ import {
   checkPutRequest,
   checkTxnRequest,
 } from '../../../core/mvcc/txn/txn-checks.js'
-import { isReadOnlyTxn, isSerializableTxn, readTxn } from '../../../core/mvcc/txn/txn-request.js'
-import type { RpcFailure, RpcMethod, UnaryCall } from '../../../ports/rpc.js'
+import { isReadOnlyTxn, isSerializableTxn } from '../../../core/mvcc/txn/txn-request.js'
+import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import { ClientTxnRequest } from '../../../wire/client-txn.js'
 import type { Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
 import type { Caller } from '../access.js'
 import {
-  checkPermission,
   isAllowed,
   proposeAllowed,
   type RequestedWrite,
@@ -21,8 +21,14 @@ import {
 } from '../auth/permission-checks.js'
 import { failureOf, replyWithOutcome, type ServiceContext, unary } from '../method.js'
 import type { ProposalOutcome } from '../served-member.js'
-import { asChunkedRange, rangeInParts, TOO_LARGE } from './large-range.js'
+import { asChunkedMessage } from './chunked-message.js'
+import { completeResponse } from './deferred-response.js'
+import { rangeInParts } from './large-range.js'
 import { failRange, serveRange } from './range.js'
+import { serveReadOnlyTxn } from './read-only-txn.js'
+
+/** Heap size of one decoded comparison or range of a transaction, without its keys. */
+const DECODED_OPERATION_BYTES = 400
 
 /** The KV service. */
 export function kvMethods(context: ServiceContext): RpcMethod[] {
@@ -35,9 +41,9 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
         request: rpc.RangeRequest,
         response: rpc.RangeResponse,
         inParts: rangeInParts,
-        inChunks: asChunkedRange,
+        inChunks: asChunkedMessage,
       },
-      (request, call) => {
+      (request, call, bytes) => {
         const refusal = checkRangeRequest(request)
         if (refusal !== undefined) {
           call.fail(failureOf(refusal))
@@ -50,10 +56,14 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
         const requested = { request, query: queryOf(request), call, startedMs: member.nowMs() }
         if (request.serializable) serveRange(context, requested)
         else {
-          member.linearize((failure) => {
-            if (failure === undefined) serveRange(context, requested)
-            else failRange(context, requested, failureOf(failure))
-          }, requested.startedMs)
+          member.linearize(
+            (failure) => {
+              if (failure === undefined) serveRange(context, requested)
+              else failRange(context, requested, failureOf(failure))
+            },
+            requested.startedMs,
+            bytes.length,
+          )
         }
       },
       'allowed-on-learner',
@@ -82,7 +92,11 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
     unary(
       context,
       '/etcdserverpb.KV/DeleteRange',
-      { request: rpc.DeleteRangeRequest, response: rpc.DeleteRangeResponse },
+      {
+        request: rpc.DeleteRangeRequest,
+        response: rpc.DeleteRangeResponse,
+        inChunks: asChunkedMessage,
+      },
       (request, call, bytes, caller) => {
         const refusal = checkDeleteRangeRequest(request)
         if (refusal !== undefined) {
@@ -91,13 +105,13 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
         }
         const requested = { operation: 'deleteRange', request } as const
         const change = { requested, encoded: bytes, caller }
-        proposeAllowed(context, call, change, replyWithOutcome(context, call))
+        proposeAllowed(context, call, change, replyToWrite(context, call))
       },
     ),
     unary(
       context,
       '/etcdserverpb.KV/Txn',
-      { request: ClientTxnRequest, response: rpc.TxnResponse },
+      { request: ClientTxnRequest, response: rpc.TxnResponse, inChunks: asChunkedMessage },
       (request, call, bytes, caller) =>
         serveTxn(context, call, {
           requested: { operation: 'txn', request },
@@ -146,6 +160,27 @@ function proposeWithinQuota(
   })
 }
 
+/** Returns a callback that responds to a transaction or deletion, in chunks if it read much. */
+function replyToWrite(
+  context: ServiceContext,
+  call: UnaryCall<Pick<rpc.TxnResponseInit, 'header'>>,
+): (outcome: ProposalOutcome) => void {
+  const { member } = context
+  return (outcome) => {
+    if (outcome.kind === 'failed' || outcome.deferred === undefined) {
+      replyWithOutcome(context, call)(outcome)
+      return
+    }
+    const { deferred } = outcome
+    const response = outcome.response as rpc.TxnResponse | rpc.DeleteRangeResponse
+    const header = member.header(outcome.revision)
+    const incomplete = { store: member.store, response, header, deferred, isApplied: true }
+    completeResponse(context, call, incomplete, (result) =>
+      'status' in result ? call.fail(result) : call.reply(result),
+    )
+  }
+}
+
 type TxnCall = UnaryCall<rpc.TxnResponseInit>
 
 function serveTxn(
@@ -161,39 +196,22 @@ function serveTxn(
     return
   }
   if (!isReadOnlyTxn(request)) {
-    const done = replyWithOutcome(context, call)
+    const done = replyToWrite(context, call)
     proposeWithinQuota(context, call, change, txnCost(request), done)
     return
   }
   const copy = rpc.TxnRequest.decode(change.encoded.slice())
-  const respond = (): void => {
-    const startedMs = member.nowMs()
-    const fail = (failure: RpcFailure): void => {
-      call.fail(failure)
-      member.readEnded('readonlyTxn', false, startedMs, copy)
-    }
-    const refused = checkPermission(context, call, { operation: 'txn', request: copy })
-    if (refused !== undefined) {
-      fail(failureOf(refused))
-      return
-    }
-    const { store } = member
-    const read = store.readWithin(context.responseBudget.bytesMax, () => readTxn(store, copy))
-    if (read === undefined) fail(TOO_LARGE)
-    else if (read.kind === 'failed') fail(failureOf(read.code))
-    else {
-      call.reply({ ...read.response, header: member.header(read.result.revision) })
-      member.readEnded('readonlyTxn', true, startedMs, copy)
-    }
-  }
   if (isSerializableTxn(request)) {
-    respond()
+    serveReadOnlyTxn(context, call, copy)
     return
   }
-  member.linearize((failure) => {
-    if (failure === undefined) respond()
+  const onLinearized = (failure: ErrorCode | undefined): void => {
+    if (failure === undefined) serveReadOnlyTxn(context, call, copy)
     else call.fail(failureOf(failure))
-  })
+  }
+  const operationCount = copy.compare.length + copy.success.length + copy.failure.length
+  const retainedBytes = change.encoded.length + operationCount * DECODED_OPERATION_BYTES
+  member.linearize(onLinearized, undefined, retainedBytes)
 }
 
 /** With `physical`, the response waits until the rows are deleted from the backend. */

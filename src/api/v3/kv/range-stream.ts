@@ -1,27 +1,25 @@
+import type { ErrorCode } from '../../../base/errors.js'
 import { revision } from '../../../base/ids.js'
-import type { RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
-import {
-  checkRangeRequest,
-  evaluateRange,
-  queryOf,
-} from '../../../core/mvcc/range/range-request.js'
+import type { RangeChunk, RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
+import { checkRangeRequest, queryOf } from '../../../core/mvcc/range/range-request.js'
 import { asKeyValues } from '../../../core/mvcc/stored-key-value.js'
-import type { RpcMethod, StreamCall } from '../../../ports/rpc.js'
-import { type Encodable, preEncodedBytes } from '../../../wire/codec.js'
+import type { RpcFailure, RpcMethod, StreamCall } from '../../../ports/rpc.js'
+import type { Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
-import { checkPermission, permissionSnapshot } from '../auth/permission-checks.js'
+import { checkPermission, clientOf, permissionSnapshot } from '../auth/permission-checks.js'
 import { failureOf, type ServiceContext, serverStream } from '../method.js'
-import { TOO_LARGE } from './large-range.js'
+import { CHUNK_KVS_MAX, ChunkReader } from './chunk-reader.js'
+import { collectRange } from './range-collector.js'
 
 type Call = StreamCall<Encodable<typeof rpc.RangeStreamResponse>>
 
-/** Key-values in the first message. Later messages are sized to approach the request limit. */
+/** Most key-values in the first message, as in etcd. */
 const FIRST_KVS = 10
-const KVS_PER_PART_MAX = 1000
 
 /**
  * KV.RangeStream of etcd 3.7: a range in several messages, all at the revision of its start. Only
- * the last message has the header.
+ * the last message has the header and the count. It also has the last key-value, because Kubernetes
+ * reads no further.
  */
 export function rangeStreamMethod(context: ServiceContext): RpcMethod {
   return serverStream(
@@ -42,10 +40,11 @@ export function rangeStreamMethod(context: ServiceContext): RpcMethod {
       const copy = { ...request, key: request.key.slice(), rangeEnd: request.rangeEnd.slice() }
       if (request.serializable) stream(context, copy, call)
       else {
-        context.member.linearize((failure) => {
+        const onLinearized = (failure: ErrorCode | undefined): void => {
           if (failure === undefined) stream(context, copy, call)
           else call.fail(failureOf(failure))
-        })
+        }
+        context.member.linearize(onLinearized, undefined, copy.key.length + copy.rangeEnd.length)
       }
     },
   )
@@ -71,98 +70,96 @@ function stream(context: ServiceContext, request: rpc.RangeRequest, call: Call):
   store.counts.ranges++
   // As in Range, a sort target without a sort order still sorts.
   const isSorted = request.sortOrder === 'NONE' && request.sortTarget !== 'KEY'
-  if (request.rangeEnd.length === 0 || request.countOnly || isSorted) {
-    sendWhole(context, request, call)
-    return
-  }
   const query = queryOf(request)
-  const cursor = store.openRange({ ...query, limit: request.limit })
+  const cursor = store.openRange(isSorted ? query : { ...query, limit: request.limit })
   if ('kind' in cursor) call.fail(failureOf(cursor.code))
-  else sendParts(context, request, call, cursor)
+  else if (isSorted) sendSorted(context, request, call, cursor)
+  else sendInKeyOrder(context, request, call, cursor)
 }
 
-/** Reads everything at once, as Range does: for one key, a count, or a range that needs sorting. */
-function sendWhole(context: ServiceContext, request: rpc.RangeRequest, call: Call): void {
-  const { responseBudget, member, requestBytesMax } = context
-  const { store } = member
-  const evaluation = store.readWithin(responseBudget.bytesMax, () =>
-    evaluateRange(request, (query) => store.range(query)),
-  )
-  if (evaluation === undefined || evaluation.kind === 'failed') {
-    call.fail(evaluation === undefined ? TOO_LARGE : failureOf(evaluation.code))
-    return
-  }
-  const { kvs, more, count } = evaluation.reply
-  let part: (typeof kvs)[number][] = []
-  let partBytes = 0
-  for (const kv of kvs) {
-    const bytes = preEncodedBytes([kv])
-    if (part.length > 0 && partBytes + bytes > requestBytesMax) {
-      call.send({ rangeResponse: { header: undefined, kvs: part, more: false, count: 0 } })
-      part = []
-      partBytes = 0
-    }
-    part.push(kv)
-    partBytes += bytes
-  }
-  const header = member.header(revision(evaluation.revision))
-  call.send({ rangeResponse: { header, kvs: part, more, count } })
-  call.end()
-}
+/** Sends a message that is not the last. Returns false for backpressure. */
+const sendPart = (call: Call, kvs: readonly Uint8Array[]): boolean =>
+  call.send({ rangeResponse: rpc.RangeResponse.create({ kvs: asKeyValues(kvs) }) })
 
-function sendParts(
+/** Reads the whole range first, as Range does. */
+function sendSorted(
   context: ServiceContext,
   request: rpc.RangeRequest,
   call: Call,
   cursor: RangeCursor,
 ): void {
-  const { member } = context
-  const permissions = permissionSnapshot(member)
-  let sent = 0
-  let kvsMax = FIRST_KVS
-  const next = (): void => {
-    if (call.isCancelled) {
-      cursor.close()
+  const permissions = permissionSnapshot(context.member)
+  collectRange({ context, call, request, cursor }, (result) => {
+    if ('status' in result) {
+      call.fail(result)
       return
     }
-    if (permissions.haveChanged()) {
-      cursor.close()
-      call.fail(failureOf('AUTH_OLD_REVISION'))
-      return
-    }
-    cursor.next(kvsMax, (slice) => {
-      if ('code' in slice) {
-        cursor.close()
-        call.fail(failureOf(slice.code))
+    const { source, more, count } = result
+    let left = result.returned
+    const onKeyValues = (kvs: readonly Uint8Array[] | RpcFailure): void => {
+      if ('status' in kvs || call.isCancelled || permissions.haveChanged()) {
+        source.close()
+        call.fail('status' in kvs ? kvs : failureOf('AUTH_OLD_REVISION'))
         return
       }
-      const { kvs, isEnd } = slice
-      const keyValues = asKeyValues(kvs)
-      sent += kvs.length
-      const bytes = kvs.reduce((sum, kv) => sum + kv.length, 0)
-      if (isEnd) {
-        cursor.close()
+      left -= kvs.length
+      if (left === 0) {
         const header = context.member.header(revision(cursor.revision))
-        const more = request.limit > 0 && cursor.count > sent
-        call.send({ rangeResponse: { header, kvs: keyValues, more, count: cursor.count } })
+        call.send({ rangeResponse: { header, kvs: asKeyValues(kvs), more, count } })
         call.end()
-        return
-      }
-      const canSendMore =
-        keyValues.length === 0 ||
-        call.send({ rangeResponse: { header: undefined, kvs: keyValues, more: false, count: 0 } })
-      kvsMax = nextPartSize(context, kvs.length, bytes)
-      if (canSendMore) next()
+      } else if (sendPart(call, kvs)) next()
       else call.onDrain(next)
-    })
+    }
+    const next = (): void => source.next(onKeyValues)
+    call.onCancel(() => source.close())
+    next()
+  })
+}
+
+function sendInKeyOrder(
+  context: ServiceContext,
+  request: rpc.RangeRequest,
+  call: Call,
+  cursor: RangeCursor,
+): void {
+  const { member, responseBudget } = context
+  const permissions = permissionSnapshot(member)
+  const reader = new ChunkReader(cursor, responseBudget, clientOf(context, call))
+  let returned = 0
+  /** Key-values that may be the last ones, and then belong in the last message. */
+  let unsent: readonly Uint8Array[] = []
+  let isReading = false
+  const next = (): void => {
+    if (isReading) return
+    isReading = true
+    reader.next(onChunk, returned === 0 ? FIRST_KVS : CHUNK_KVS_MAX)
+  }
+  const onChunk = (chunk: RangeChunk | RpcFailure): void => {
+    isReading = false
+    if ('status' in chunk || call.isCancelled || permissions.haveChanged()) {
+      cursor.close()
+      call.fail('status' in chunk ? chunk : failureOf('AUTH_OLD_REVISION'))
+      return
+    }
+    returned += chunk.kvs.length
+    const parts = [unsent, chunk.kvs].filter((kvs) => kvs.length > 0)
+    unsent = chunk.isFull ? [] : (parts.pop() ?? [])
+    let canSendMore = true
+    for (const kvs of parts) canSendMore = sendPart(call, kvs)
+    // As in etcd, a stream does not block compaction. It fails if its revision is compacted.
+    if (parts.length > 0) cursor.hold.release()
+    if (chunk.isEnd) end()
+    else if (canSendMore) next()
+    else call.onDrain(next)
+  }
+  const end = (): void => {
+    cursor.close()
+    const { count } = cursor
+    const header = member.header(revision(cursor.revision))
+    const more = !request.countOnly && count > returned
+    call.send({ rangeResponse: { header, kvs: asKeyValues(unsent), more, count } })
+    call.end()
   }
   call.onCancel(() => cursor.close())
   next()
-}
-
-/** How many key-values fit into the request limit, going by the average size of the last slice. */
-function nextPartSize(context: ServiceContext, kvs: number, bytes: number): number {
-  if (kvs === 0) return KVS_PER_PART_MAX
-  const fitting = Math.floor(context.requestBytesMax / Math.max(1, bytes / kvs))
-  return Math.min(KVS_PER_PART_MAX, Math.max(1, fitting))
 }

@@ -1,25 +1,31 @@
 /**
- * Serves range requests. Small ranges are read at once. Large ones are read in slices, with other
+ * Serves range requests. Small ranges are read at once. Large ones are read in chunks, with other
  * requests served in between, and sent with backpressure.
  */
 import { revision } from '../../../base/ids.js'
-import type { KeysPage, ReadFailure } from '../../../core/mvcc/range/range-query.js'
+import type { RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
+import type { KeysPage, RangeOutcome, ReadFailure } from '../../../core/mvcc/range/range-query.js'
 import {
   evaluationOf,
   isInKeyOrder,
   type RangeReply,
 } from '../../../core/mvcc/range/range-request.js'
+import { asKeyValues } from '../../../core/mvcc/stored-key-value.js'
 import type { RpcFailure } from '../../../ports/rpc.js'
 import { preEncodedBytes, preEncodedField } from '../../../wire/codec.js'
-import { checkPermission, clientOf } from '../auth/permission-checks.js'
+import { checkPermission, clientOf, permissionSnapshot } from '../auth/permission-checks.js'
 import { failureOf, type ServiceContext } from '../method.js'
+import { ChunkedMessage, rangeSegments } from './chunked-message.js'
 import { bufferedKeyValues } from './key-value-sources.js'
-import { CHUNKED_BYTES_MIN, ChunkedRange, framedBytes } from './large-range.js'
+import { CHUNKED_BYTES_MIN, framedBytes } from './large-range.js'
 import type { RangeCall } from './range-call.js'
-import { SlicedRange } from './sliced-range.js'
+import { collectRange } from './range-collector.js'
 
-/** Largest limit that is read at once, if the memory budget fits that many maximum-size values. */
+/** A range is read at once only with a limit up to this, and within the two bounds below. */
 const DIRECT_LIMIT_MAX = 1000
+const DIRECT_BYTES_MAX = 8 * 1024 * 1024
+/** At a past revision, the count visits every key of the range. */
+const DIRECT_KEYS_MAX = 20_000
 /** Ranges with a larger limit are queued under load: each takes a fraction of a millisecond. */
 const FEW_KEYS_MAX = 100
 
@@ -40,9 +46,9 @@ export function serveRange(context: ServiceContext, range: RangeCall): void {
   responseBudget.scheduler.begin(read, clientOf(context, call))
 }
 
-/** Reads at once if the response is certain to be small, and in slices otherwise. */
+/** Reads at once if the response is small, and in chunks otherwise. */
 function readRange(context: ServiceContext, range: RangeCall): void {
-  const { member, responseBudget, requestBytesMax } = context
+  const { member, responseBudget } = context
   const { request, query, call, startedMs } = range
   const refusal = checkPermission(context, call, {
     operation: 'query',
@@ -56,22 +62,25 @@ function readRange(context: ServiceContext, range: RangeCall): void {
   const { store } = member
   store.counts.ranges++
   const limit = query.limit ?? 0
-  const isSmall =
-    query.end === '' ||
-    query.isCountOnly === true ||
-    (limit > 0 &&
-      limit <= DIRECT_LIMIT_MAX &&
-      limit <= responseBudget.valuesThatFit(requestBytesMax))
-  const isPage = isSmall && query.end !== '' && query.isKeysOnly === true && !request.countOnly
+  const isLimited =
+    query.end === '' || query.isCountOnly === true || (limit > 0 && limit <= DIRECT_LIMIT_MAX)
+  const isPage = isLimited && query.end !== '' && query.isKeysOnly === true && !request.countOnly
   if (isPage && isInKeyOrder(request)) {
-    const page = store.keysPage({ ...query, limit: request.limit }, CHUNKED_BYTES_MIN)
+    const pageQuery = { ...query, limit: request.limit }
+    const page = store.keysPage(pageQuery, CHUNKED_BYTES_MIN, DIRECT_KEYS_MAX)
     if (page !== undefined) {
       replyKeys(context, range, page)
       return
     }
   }
-  if (isSmall) {
-    const evaluation = evaluationOf(request, store.range(query))
+  let outcome: RangeOutcome | undefined
+  if (query.end === '') outcome = store.range(query)
+  else if (isLimited) {
+    const bytes = responseBudget.available(DIRECT_BYTES_MAX)
+    outcome = store.rangeWithin(query, { bytes, keys: DIRECT_KEYS_MAX })
+  }
+  if (outcome !== undefined) {
+    const evaluation = evaluationOf(request, outcome)
     if (evaluation.kind === 'failed') failRange(context, range, failureOf(evaluation.code))
     else {
       replyRange(context, call, evaluation.reply, evaluation.revision)
@@ -81,10 +90,39 @@ function readRange(context: ServiceContext, range: RangeCall): void {
   }
   const cursor = store.openRange(query)
   if ('kind' in cursor) failRange(context, range, failureOf(cursor.code))
-  else {
-    const fail = (failure: RpcFailure): void => failRange(context, range, failure)
-    new SlicedRange({ ...range, context, cursor, fail }).read()
-  }
+  else readInChunks(context, range, cursor)
+}
+
+function readInChunks(context: ServiceContext, range: RangeCall, cursor: RangeCursor): void {
+  const { member } = context
+  const { request, query, call, startedMs } = range
+  const permissions = permissionSnapshot(member)
+  collectRange({ context, call, request, cursor }, (result) => {
+    if ('status' in result) {
+      if (!call.isCancelled) failRange(context, range, result)
+      return
+    }
+    const { count, more, returned, framedBytes, source, buffered } = result
+    if (permissions.haveChanged()) {
+      source.close()
+      failRange(context, range, failureOf('AUTH_OLD_REVISION'))
+      return
+    }
+    const header = member.header(revision(cursor.revision))
+    if (buffered !== undefined && framedBytes < CHUNKED_BYTES_MIN) {
+      const kvs = asKeyValues(buffered.slice())
+      source.close()
+      call.reply({ header, kvs, more, count })
+    } else {
+      cursor.hold.onClientProgress()
+      call.reply(new ChunkedMessage(rangeSegments({ header, more, count }, result), { header }))
+    }
+    member.rangeServed(request, query, startedMs, {
+      reply: { header: undefined, kvs: [], more, count },
+      revision: cursor.revision,
+      sent: { count: returned, framedBytes },
+    })
+  })
 }
 
 /** Responds to a keys-only range from already encoded keys, without reading values. */
@@ -134,5 +172,6 @@ function replyRange(
   const scheduler = responseBudget.scheduler.forClient(clientOf(context, call))
   const source = bufferedKeyValues(kvs, scheduler, (taken) => responseBudget.release(taken))
   const framed = kvs.reduce((sum, kv) => sum + framedBytes(kv), 0)
-  call.reply(new ChunkedRange({ header, more: reply.more, count: reply.count }, source, framed))
+  const rest = { header, more: reply.more, count: reply.count }
+  call.reply(new ChunkedMessage(rangeSegments(rest, { source, framedBytes: framed }), { header }))
 }

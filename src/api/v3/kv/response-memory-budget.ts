@@ -1,13 +1,24 @@
+import { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
 import { setTimeout } from '../../../platform/timers.js'
+import { ChunkSlots } from './chunk-slots.js'
 import { ResponseScheduler } from './response-scheduler.js'
 
+/** A response of this size is buffered even if other responses have used up the budget. */
+export const SMALL_RESPONSE_BYTES = 64 * 1024
+/** Bounds on the number of chunks being read. A chunk may be one value of the maximum size. */
+const CHUNK_SLOTS_MIN = 4
+const CHUNK_SLOTS_MAX = 32
+const BYTES_PER_CHUNK_SLOT = 2 * 1024 * 1024
+
 /**
- * The memory budget that the large responses of all clients share. A response that exceeds it is
- * not rejected: it is read a second time while it is sent.
+ * The share of the member's memory budget in which the large responses of all clients are buffered.
+ * A response that exceeds it is not rejected: it is read a second time while it is sent.
  */
 export class ResponseMemoryBudget {
   readonly bytesMax: number
   readonly scheduler = new ResponseScheduler()
+  readonly chunkSlots: ChunkSlots
+  readonly #memory: MemoryBudget
   #bytes = 0
   /** Number of responses that are read from the MVCC store while they are sent. */
   #reading = 0
@@ -19,28 +30,47 @@ export class ResponseMemoryBudget {
    * `onChurn` is set when memory is tight. It is called with the size of data that was read or
    * released, which becomes garbage.
    */
-  constructor(bytesMax = Number.POSITIVE_INFINITY, onChurn?: (bytes: number) => void) {
+  constructor(
+    bytesMax = Number.POSITIVE_INFINITY,
+    onChurn?: (bytes: number) => void,
+    memory = new MemoryBudget(),
+  ) {
     this.bytesMax = bytesMax
     this.#onChurn = onChurn
+    this.#memory = memory
+    const slots = Math.floor(bytesMax / BYTES_PER_CHUNK_SLOT)
+    this.chunkSlots = new ChunkSlots(Math.min(CHUNK_SLOTS_MAX, Math.max(CHUNK_SLOTS_MIN, slots)))
   }
 
+  /** Whether this share or the member's budget is exceeded. */
   get isFull(): boolean {
-    return this.#bytes > this.bytesMax
+    return this.#bytes > this.bytesMax || !this.#memory.fits('responses', 0)
   }
 
-  /** How many values of this size may be read at once. */
-  valuesThatFit(valueBytes: number): number {
-    if (this.#onChurn === undefined) return Number.POSITIVE_INFINITY
-    return Math.max(1, Math.floor(this.bytesMax / valueBytes))
+  /**
+   * Whether responses that can be read again should no longer be buffered. Half of the share is
+   * left to sorted ranges, which would otherwise fail whenever a few clients stop reading.
+   */
+  get isScarce(): boolean {
+    return this.#bytes > this.bytesMax / 2 || this.isFull
+  }
+
+  /** How many bytes, up to `wanted`, a response may buffer now. */
+  available(wanted: number): number {
+    const bytes = Math.min(wanted, this.bytesMax / 2 - this.#bytes)
+    const fits = bytes > SMALL_RESPONSE_BYTES && this.#memory.fits('responses', bytes)
+    return fits ? bytes : SMALL_RESPONSE_BYTES
   }
 
   reserve(bytes: number): void {
     this.#bytes += bytes
+    this.#memory.reserve('responses', bytes)
     this.reportChurn(bytes)
   }
 
   release(bytes: number): void {
     this.#bytes -= bytes
+    this.#memory.release('responses', bytes)
     this.reportChurn(bytes)
     this.#maybeIdle()
   }

@@ -12,7 +12,7 @@ export const MOD_REVISION = 24
 export const VERSION = 32
 export const LEASE = 48
 /** Maximum size of all fields except the key. */
-const FIELDS_BYTES_MAX = 64
+export const FIELDS_BYTES_MAX = 64
 
 const writer = new Writer(64 * 1024)
 
@@ -27,18 +27,16 @@ export const isIndexed = (
 ): boolean => index.head(slot) === link && !hasLostLeases
 
 /**
- * Encodes KeyValues without values, from the index alone; undefined for those that it lacks. Stops
- * after the first key that exceeds `bytesMax`.
+ * Encodes KeyValues without values, from the index alone; undefined for those that it lacks.
  */
 export function encodeKeysOnly(
   state: StoreState,
   { slots, links }: FoundKeys,
-  bytesMax = Number.POSITIVE_INFINITY,
 ): (Uint8Array | undefined)[] {
   invariant(slots.length === links.length, 'each key has one revision that is read')
   const ends: number[] = []
   writer.reset()
-  for (let at = 0; at < slots.length && writer.position <= bytesMax; at++) {
+  for (let at = 0; at < slots.length; at++) {
     const slot = slots[at] as number
     if (isIndexed(state, slot, links[at] as number)) writeKeyOnly(state, slot)
     ends.push(writer.position)

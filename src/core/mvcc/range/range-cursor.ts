@@ -1,9 +1,18 @@
 import { invariant } from '../../../base/invariant.js'
-import { STORE_CLOSED, type StoreClosed } from '../store-closed.js'
-import type { Pin, StoreState } from '../store-state.js'
+import { STORE_CLOSED } from '../store-closed.js'
+import type { StoreState } from '../store-state.js'
 import { withoutValue } from '../stored-key-value.js'
+import { CompactionHold } from './compaction-hold.js'
 import { encodeKeysOnly } from './keys-only.js'
-import { endBound, type RangeQuery } from './range-query.js'
+import {
+  bytesToRead,
+  COMPACTED,
+  endBound,
+  kvsMaxOf,
+  type RangeQuery,
+  type ReadFailure,
+} from './range-query.js'
+import { type ReadPosition, revisionToHold, visibleLink } from './read-position.js'
 
 /** Keys visited in one step, which blocks the event loop for less than 1 ms. */
 const KEYS_PER_CHUNK = 2000
@@ -12,22 +21,21 @@ const KEYS_PER_CHUNK = 2000
 export interface RangeChunk {
   /** Encoded KeyValues in key order; may be empty before the end. */
   readonly kvs: readonly Uint8Array[]
+  /** Another key-value is known to follow. If this is false, one may still follow. */
+  readonly isFull: boolean
   /** Nothing follows; `count` of the cursor is then final. */
   readonly isEnd: boolean
 }
 
-/**
- * Reads a range in chunks as of one revision, regardless of concurrent writes. It holds back
- * compaction of that revision until it is closed, so it must be closed and should be read without
- * waiting for slow clients.
- */
+/** Reads a range in chunks as of one position, regardless of concurrent writes. Must be closed. */
 export class RangeCursor {
   readonly #state: StoreState
   readonly #end: string | undefined
-  readonly #at: number
+  readonly #position: ReadPosition
   readonly #limit: number
   readonly #isKeysOnly: boolean
-  readonly #pin: Pin
+  readonly hold: CompactionHold
+  readonly #ownsHold: boolean
   /** The store's revision when the cursor was opened. */
   readonly revision: number
   readonly #firstKey: string
@@ -39,75 +47,73 @@ export class RangeCursor {
   #isEnd = false
   #isClosed = false
 
-  constructor(state: StoreState, query: RangeQuery, at: number) {
-    invariant(query.end !== '', 'a single key needs no cursor')
+  /** Without a `sharedHold`, the cursor has its own, which it releases when it is closed. */
+  constructor(
+    state: StoreState,
+    query: RangeQuery,
+    position: ReadPosition,
+    sharedHold?: CompactionHold,
+  ) {
     this.#state = state
-    this.#end = endBound(query.end)
-    this.#at = at
-    const limit = query.limit ?? 0
-    this.#limit = limit > 0 ? limit : Number.POSITIVE_INFINITY
+    this.#end = query.end === '' ? `${query.key}\0` : endBound(query.end)
+    this.#position = position
+    this.#limit = kvsMaxOf(query)
     this.#isKeysOnly = query.isKeysOnly === true
-    this.#pin = state.pin(at)
+    this.hold = sharedHold ?? new CompactionHold(state, revisionToHold(position))
+    this.#ownsHold = sharedHold === undefined
     this.revision = state.currentRevision
     this.#firstKey = query.key
     this.#nextKey = query.key
-    this.#isCounted = at === state.currentRevision
+    this.#isCounted = revisionToHold(position) === state.currentRevision
     if (this.#isCounted) this.#count = state.index.countLive(query.key, this.#end)
   }
 
-  /** Number of live keys in the range at the revision. Final only at the end. */
+  /** Number of live keys in the range at the position. Final only at the end. */
   get count(): number {
     return this.#count
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
   /**
-   * Reads up to `kvsMax` more key-values. `done` is never called synchronously. One call at a time.
-   * An open cursor does not keep the backend open, since a slow client would block the installation
-   * of a snapshot: any call may fail.
+   * Reads up to `kvsMax` more key-values. Together they have at most `bytesMax`, unless a single
+   * one is larger. `done` is never called synchronously. One call at a time. An open cursor does
+   * not keep the backend open, since a slow client would block the installation of a snapshot, and
+   * its hold may have been revoked: any call may fail.
    */
-  next(kvsMax: number, done: (chunk: RangeChunk | StoreClosed) => void): void {
+  next(
+    kvsMax: number,
+    done: (chunk: RangeChunk | ReadFailure) => void,
+    bytesMax = Number.POSITIVE_INFINITY,
+  ): void {
     invariant(!this.#isClosed, 'a closed range cursor is not read')
-    if (this.#state.rows.isClosed) {
-      this.#readRows([], () => done(STORE_CLOSED))
+    const { index, rows } = this.#state
+    if (rows.isClosed || !this.hold.isReadable) {
+      const failure = rows.isClosed ? STORE_CLOSED : COMPACTED
+      rows.getRows([], [], () => done(failure))
       return
     }
     const slots: number[] = []
     const links: number[] = []
-    if (!this.#isEnd) this.#collect(kvsMax, slots, links)
+    const isFull = !this.#isEnd && this.#collect(kvsMax, bytesMax, slots, links)
     const isEnd = this.#isEnd
-    if (this.#isKeysOnly) this.#readKeysOnly(slots, links, (kvs) => done({ kvs, isEnd }))
-    else this.#readRows(links, (kvs) => done({ kvs, isEnd }))
-  }
-
-  #readRows(links: readonly number[], done: (values: readonly Uint8Array[]) => void): void {
-    const { index, rows } = this.#state
-    const { mains, subs } = index.chains.revisionsOf(links)
-    rows.getRows(mains, subs, (values) => {
-      done(
-        values.map((value) => {
-          invariant(value !== undefined, 'a revision in the index has a row')
-          return value
-        }),
-      )
+    // Without values, rows are read only where the index lacks the metadata.
+    const indexed = this.#isKeysOnly ? encodeKeysOnly(this.#state, { slots, links }) : undefined
+    const unread = indexed === undefined ? links : links.filter((_, at) => !indexed[at])
+    const { mains, subs } = index.chains.revisionsOf(unread)
+    rows.getRows(mains, subs, (found) => {
+      if (found.includes(undefined)) {
+        invariant(!this.hold.isReadable, 'a revision in the index has a row')
+        done(COMPACTED)
+        return
+      }
+      const values = found as readonly Uint8Array[]
+      let next = 0
+      const kvs = indexed?.map((kv) => kv ?? withoutValue(values[next++] as Uint8Array)) ?? values
+      done({ kvs, isFull, isEnd })
     })
-  }
-
-  /**
-   * Reads key-values without their values. Rows are read only where the index lacks the metadata.
-   */
-  #readKeysOnly(
-    slots: readonly number[],
-    links: readonly number[],
-    done: (indexed: readonly Uint8Array[]) => void,
-  ): void {
-    const indexed = encodeKeysOnly(this.#state, { slots, links })
-    this.#readRows(
-      links.filter((_, at) => indexed[at] === undefined),
-      (values) => {
-        let next = 0
-        done(indexed.map((kv) => kv ?? withoutValue(values[next++] as Uint8Array)))
-      },
-    )
   }
 
   /** Restarts at the first key, to read the same key-values again. Allowed only at the end. */
@@ -119,32 +125,43 @@ export class RangeCursor {
     this.#isEnd = false
   }
 
-  /** Unblocks compaction. Safe to call more than once. */
+  /** Safe to call more than once. */
   close(): void {
     this.#isClosed = true
-    this.#state.unpin(this.#pin)
+    if (this.#ownsHold) this.hold.release()
   }
 
-  #collect(kvsMax: number, slots: number[], links: number[]): void {
-    const { index } = this.#state
+  /** Returns whether it stopped at a key-value that belongs to the next chunk. */
+  #collect(kvsMax: number, bytesMax: number, slots: number[], links: number[]): boolean {
+    const state = this.#state
+    const { index } = state
     let visited = 0
+    let bytes = 0
+    let isFull = false
     let stoppedAt: string | undefined
     index.walk(this.#nextKey, this.#end, (key, slot) => {
-      if (visited++ >= KEYS_PER_CHUNK || links.length >= kvsMax) {
+      if (visited++ >= KEYS_PER_CHUNK) {
         stoppedAt = key
         return false
       }
-      const link = index.visibleAt(slot, this.#at)
+      const link = visibleLink(index, slot, this.#position)
       if (link === 0) return true
-      if (!this.#isCounted) this.#count++
       if (this.#returned < this.#limit) {
+        bytes += bytesToRead(state, slot, link, this.#isKeysOnly)
+        isFull = links.length >= kvsMax || (bytes > bytesMax && links.length > 0)
+        if (isFull) {
+          stoppedAt = key
+          return false
+        }
         slots.push(slot)
         links.push(link)
         this.#returned++
       }
+      if (!this.#isCounted) this.#count++
       return !this.#isCounted || this.#returned < this.#limit
     })
     if (stoppedAt === undefined) this.#isEnd = true
     else this.#nextKey = stoppedAt
+    return isFull
   }
 }

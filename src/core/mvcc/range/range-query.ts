@@ -3,7 +3,7 @@ import type { StoreClosed } from '../store-closed.js'
 import type { StoreState } from '../store-state.js'
 import { withoutValue } from '../stored-key-value.js'
 import { encodeKeysField } from './keys-field.js'
-import { encodeKeysOnly } from './keys-only.js'
+import { encodeKeysOnly, FIELDS_BYTES_MAX, isIndexed } from './keys-only.js'
 
 /** The end that means "every key from the start on". */
 export const FROM_KEY = '\0'
@@ -43,11 +43,38 @@ export interface RevisionFailure {
 export type ReadFailure = RevisionFailure | StoreClosed
 export type RangeOutcome = RangeResult | ReadFailure
 
-const COMPACTED: RevisionFailure = { kind: 'failed', code: 'COMPACTED' }
+/** How much a synchronous read may still do. The read subtracts what it uses. */
+export interface ReadAllowance {
+  /** Bytes of key-values to read. */
+  bytes: number
+  /** Keys to visit in the index. */
+  keys: number
+}
+
+export const COMPACTED: RevisionFailure = { kind: 'failed', code: 'COMPACTED' }
 const FUTURE: RevisionFailure = { kind: 'failed', code: 'FUTURE_REVISION' }
 
 /** The bound of an ordered walk: undefined = none. */
 export const endBound = (end: string): string | undefined => (end === FROM_KEY ? undefined : end)
+
+/** Maximum number of key-values that a query returns. */
+export function kvsMaxOf({ isCountOnly, limit = 0 }: RangeQuery): number {
+  if (isCountOnly === true) return 0
+  return limit > 0 ? limit : Number.POSITIVE_INFINITY
+}
+
+/** The bytes that reading a key-value brings into memory, at most. Needs only the index. */
+export function bytesToRead(
+  state: StoreState,
+  slot: number,
+  link: number,
+  isKeysOnly: boolean,
+): number {
+  const { index } = state
+  const rowBytes = index.chains.rowBytes(link)
+  if (!isKeysOnly || !isIndexed(state, slot, link)) return rowBytes
+  return Math.min(rowBytes, index.keyOf(slot).length + FIELDS_BYTES_MAX)
+}
 
 /** The revision that a query reads, or why it cannot. */
 export function readableRevision(
@@ -65,47 +92,54 @@ export function readRange(state: StoreState, query: RangeQuery, current: number)
   const at = readableRevision(state, query.revision ?? 0, current)
   if (typeof at !== 'number') return at
   if (query.end === '') return readOne(state, query, at, current)
-  const limit = query.limit ?? 0
-  const linksMax = query.isCountOnly === true ? 0 : limit > 0 ? limit : Number.POSITIVE_INFINITY
-  const found = collect(state, query, { at, current, linksMax })
-  const { readBudget } = state
-  const kvs =
-    query.isKeysOnly === true
-      ? keysOnlyOf(state, found, readBudget)
-      : readBudget === undefined
-        ? state.storedValues(found.links)
-        : valuesWithin(state, found.links, readBudget)
+  const found = collect(state, query, { at, current, keysMax: Number.POSITIVE_INFINITY })
+  return resultOf(state, query, found, current)
+}
+
+/**
+ * Like `readRange`, but returns undefined without reading a row if the range exceeds the allowance.
+ * A single key is read unless the allowance is used up.
+ */
+export function readRangeWithin(
+  state: StoreState,
+  query: RangeQuery,
+  current: number,
+  allowance: ReadAllowance,
+): RangeOutcome | undefined {
+  if (allowance.bytes <= 0 || allowance.keys <= 0) return undefined
+  const at = readableRevision(state, query.revision ?? 0, current)
+  if (typeof at !== 'number') return at
+  if (query.end === '') {
+    const result = readOne(state, query, at, current)
+    allowance.bytes -= result.kvs[0]?.length ?? 0
+    return result
+  }
+  const found = collect(state, query, { at, current, keysMax: allowance.keys })
+  allowance.keys -= found.visited
+  if (allowance.keys < 0) return undefined
+  const { slots, links } = found
+  const isKeysOnly = query.isKeysOnly === true
+  for (let next = 0; next < links.length; next++) {
+    allowance.bytes -= bytesToRead(state, slots[next] as number, links[next] as number, isKeysOnly)
+  }
+  return allowance.bytes < 0 ? undefined : resultOf(state, query, found, current)
+}
+
+function resultOf(
+  state: StoreState,
+  query: RangeQuery,
+  found: Collected,
+  current: number,
+): RangeResult {
+  const kvs = query.isKeysOnly === true ? keysOnlyOf(state, found) : state.storedValues(found.links)
   return { kind: 'range', kvs, count: found.count, revision: current }
 }
 
-/** Key-values without their values, up to the first one that exceeds the budget. */
-function keysOnlyOf(
-  state: StoreState,
-  found: FoundKeys,
-  budget: { bytes: number } | undefined,
-): readonly Uint8Array[] {
-  const indexed = encodeKeysOnly(state, found, budget?.bytes)
-  const kvs = indexed.map(
+/** Key-values without their values. */
+function keysOnlyOf(state: StoreState, found: FoundKeys): readonly Uint8Array[] {
+  return encodeKeysOnly(state, found).map(
     (kv, at) => kv ?? withoutValue(state.storedValue(found.links[at] as number)),
   )
-  if (budget !== undefined) for (const { length } of kvs) budget.bytes -= length
-  return kvs
-}
-
-/** Key-values up to the first one that exceeds the budget. */
-function valuesWithin(
-  state: StoreState,
-  links: readonly number[],
-  budget: { bytes: number },
-): readonly Uint8Array[] {
-  const kvs: Uint8Array[] = []
-  for (const link of links) {
-    if (budget.bytes < 0) break
-    const kv = state.storedValue(link)
-    budget.bytes -= kv.length
-    kvs.push(kv)
-  }
-  return kvs
 }
 
 /** Keys without their values, encoded as in a RangeResponse. */
@@ -120,18 +154,21 @@ export interface KeysPage {
   readonly revision: number
 }
 
-/** Reads only keys, into one buffer. Returns undefined if `encodeKeysField` does. */
+/**
+ * Reads only keys, into one buffer. Returns undefined if `encodeKeysField` does, or if more than
+ * `keysMax` keys must be visited.
+ */
 export function readKeysPage(
   state: StoreState,
   query: RangeQuery,
   bytesMax: number,
+  keysMax: number,
 ): KeysPage | RevisionFailure | undefined {
   const current = state.currentRevision
   const at = readableRevision(state, query.revision ?? 0, current)
   if (typeof at !== 'number') return at
-  const limit = query.limit ?? 0
-  const linksMax = limit > 0 ? limit : Number.POSITIVE_INFINITY
-  const found = collect(state, query, { at, current, linksMax })
+  const found = collect(state, query, { at, current, keysMax })
+  if (found.visited > keysMax) return undefined
   const fields = encodeKeysField(state, found, bytesMax)
   if (fields === undefined) return undefined
   const { count, slots } = found
@@ -145,7 +182,7 @@ function readOne(state: StoreState, query: RangeQuery, at: number, current: numb
   const found = query.isCountOnly === true ? [] : [link]
   const kvs =
     query.isKeysOnly === true
-      ? keysOnlyOf(state, { slots: found.map(() => slot), links: found }, undefined)
+      ? keysOnlyOf(state, { slots: found.map(() => slot), links: found })
       : found.map((each) => state.storedValue(each))
   return { kind: 'range', kvs, count: 1, revision: current }
 }
@@ -153,27 +190,32 @@ function readOne(state: StoreState, query: RangeQuery, at: number, current: numb
 interface Collected extends FoundKeys {
   /** Number of live keys in the range at the revision. */
   readonly count: number
+  /** Number of keys visited. If it exceeds `keysMax`, the other fields are incomplete. */
+  readonly visited: number
 }
 
 /** The first live keys of a range, in order. */
 function collect(
   state: StoreState,
   query: RangeQuery,
-  bounds: Readonly<{ at: number; current: number; linksMax: number }>,
+  bounds: Readonly<{ at: number; current: number; keysMax: number }>,
 ): Collected {
   const { index } = state
   const end = endBound(query.end)
-  const { at, current, linksMax } = bounds
+  const { at, current, keysMax } = bounds
+  const linksMax = Math.min(kvsMaxOf(query), keysMax + 1)
   if (at === current) {
     const { slots, links } = index.newest(query.key, end, linksMax)
     const count = slots.length < linksMax ? slots.length : index.countLive(query.key, end)
-    return { slots, links, count }
+    return { slots, links, count, visited: slots.length }
   }
   // The tree counts only keys that are live now, so a past revision is counted key by key.
   const slots: number[] = []
   const links: number[] = []
   let count = 0
+  let visited = 0
   index.walk(query.key, end, (_, slot) => {
+    if (++visited > keysMax) return false
     const link = index.visibleAt(slot, at)
     if (link === 0) return true
     count++
@@ -183,5 +225,5 @@ function collect(
     }
     return true
   })
-  return { slots, links, count }
+  return { slots, links, count, visited }
 }

@@ -3,30 +3,110 @@ import { exhaustive } from '../../../base/invariant.js'
 import { KeyValue } from '../../../wire/mvccpb.js'
 import type { Compare } from '../../../wire/rpc.js'
 import { compareBytes } from '../compare-bytes.js'
-import type { RangeOutcome, RangeQuery } from '../range/range-query.js'
+import { NO_SLOT } from '../key-index/key-index.js'
+import { endBound, type ReadAllowance } from '../range/range-query.js'
+import type { StoreState } from '../store-state.js'
 
 const ABSENT = KeyValue.create()
 
 /**
- * Whether a comparison holds for the key, or for every key of its range. A missing key compares as
- * zero, except that any comparison of its value fails.
+ * Evaluates the comparisons of a transaction at the revision of its creation. Each must hold for
+ * its key, or for every key of its range. A missing key compares as zero, except that any
+ * comparison of its value fails. At most one row is in memory at a time, and none is read for a
+ * field that the key index has.
  */
-export function evaluateCompare(
-  compare: Compare,
-  read: (query: RangeQuery) => RangeOutcome,
-): boolean {
-  const outcome = read({
-    key: latin1FromBytes(compare.key),
-    end: latin1FromBytes(compare.rangeEnd),
-  })
-  if (outcome.kind === 'failed') return false
-  if (outcome.kvs.length === 0) return compare.target !== 'VALUE' && holdsFor(compare, ABSENT)
-  return outcome.kvs.every((encoded) => holdsFor(compare, KeyValue.decode(encoded)))
+export class Comparisons {
+  readonly #state: StoreState
+  readonly #compares: readonly Compare[]
+  readonly #revision: number
+  #evaluatedCount = 0
+  /** The key at which an interrupted comparison continues. */
+  #nextKey: string | undefined
+  /** Whether the current comparison has found a live key. */
+  #hasKey = false
+
+  constructor(state: StoreState, compares: readonly Compare[]) {
+    this.#state = state
+    this.#compares = compares
+    this.#revision = state.currentRevision
+  }
+
+  /** Number of comparisons that have been decided. Those after a false one are not evaluated. */
+  get evaluatedCount(): number {
+    return this.#evaluatedCount
+  }
+
+  /**
+   * Whether all comparisons hold. Returns undefined once `allowance` is used up: hold the revision
+   * and call again with a new allowance.
+   */
+  evaluate(allowance: ReadAllowance): boolean | undefined {
+    while (this.#evaluatedCount < this.#compares.length) {
+      const holds = this.#evaluateOne(this.#compares[this.#evaluatedCount] as Compare, allowance)
+      if (holds === undefined) return undefined
+      this.#evaluatedCount++
+      this.#hasKey = false
+      if (!holds) return false
+    }
+    return true
+  }
+
+  #evaluateOne(compare: Compare, allowance: ReadAllowance): boolean | undefined {
+    if (allowance.keys <= 0 || allowance.bytes <= 0) return undefined
+    const { index } = this.#state
+    const start = this.#nextKey ?? latin1FromBytes(compare.key)
+    this.#nextKey = undefined
+    let holds = true
+    if (compare.rangeEnd.length === 0) {
+      const slot = index.slotOf(start)
+      holds = slot === NO_SLOT || this.#holdsForSlot(compare, slot, allowance)
+    } else {
+      index.walk(start, endBound(latin1FromBytes(compare.rangeEnd)), (key, slot) => {
+        if (allowance.keys <= 0 || allowance.bytes <= 0) {
+          this.#nextKey = key
+          return false
+        }
+        holds = this.#holdsForSlot(compare, slot, allowance)
+        return holds
+      })
+    }
+    if (this.#nextKey !== undefined) return undefined
+    return this.#hasKey ? holds : holdsFor(compare, undefined)
+  }
+
+  /** True for a key that is not live at the revision. */
+  #holdsForSlot(compare: Compare, slot: number, allowance: ReadAllowance): boolean {
+    allowance.keys--
+    const link = this.#state.index.visibleAt(slot, this.#revision)
+    if (link === 0) return true
+    this.#hasKey = true
+    const order = this.#indexedOrder(compare, slot, link)
+    if (order !== undefined) return accepts(compare, order)
+    const row = this.#state.storedValue(link)
+    allowance.bytes -= row.length
+    return holdsFor(compare, KeyValue.decode(row))
+  }
+
+  /** Like `orderOf`; undefined if the index lacks the field. */
+  #indexedOrder(compare: Compare, slot: number, link: number): number | undefined {
+    const { index } = this.#state
+    const { target } = compare
+    if (target === 'MOD') return index.chains.main(link) - (compare.modRevision ?? 0)
+    if (index.head(slot) !== link) return undefined
+    if (target === 'VERSION') return index.version(slot) - (compare.version ?? 0)
+    if (target === 'CREATE') return index.createRevision(slot) - (compare.createRevision ?? 0)
+    return undefined
+  }
 }
 
-function holdsFor(compare: Compare, keyValue: KeyValue): boolean {
-  const order = orderOf(compare, keyValue)
-  switch (compare.result) {
+/** Whether a comparison holds for one key; `keyValue` is undefined if the key is missing. */
+export function holdsFor(compare: Compare, keyValue: KeyValue | undefined): boolean {
+  if (keyValue === undefined && compare.target === 'VALUE') return false
+  return accepts(compare, orderOf(compare, keyValue ?? ABSENT))
+}
+
+function accepts({ result }: Compare, order: number): boolean {
+  switch (result) {
     case 'EQUAL':
       return order === 0
     case 'NOT_EQUAL':
@@ -38,7 +118,7 @@ function holdsFor(compare: Compare, keyValue: KeyValue): boolean {
     case 'UNKNOWN':
       return true
     default:
-      return exhaustive(compare.result)
+      return exhaustive(result)
   }
 }
 

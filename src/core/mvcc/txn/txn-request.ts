@@ -1,5 +1,5 @@
 import { latin1FromBytes } from '../../../base/bytes/latin1.js'
-import { clusterId, type LeaseId, memberId, NO_LEASE, revision, term } from '../../../base/ids.js'
+import { type LeaseId, NO_LEASE } from '../../../base/ids.js'
 import { invariant } from '../../../base/invariant.js'
 import { KeyValue } from '../../../wire/mvccpb.js'
 import type {
@@ -7,19 +7,15 @@ import type {
   DeleteRangeResponse,
   PutRequest,
   PutResponse,
-  RangeResponse,
+  RangeRequest,
   RequestOp,
-  ResponseHeader,
   ResponseOp,
   TxnRequest,
   TxnResponse,
 } from '../../../wire/rpc.js'
 import type { MvccStore } from '../mvcc-store.js'
 import type { RangeOutcome, RangeQuery } from '../range/range-query.js'
-import { evaluateRange } from '../range/range-request.js'
-import { STORE_CLOSED, type StoreClosed } from '../store-closed.js'
-import { asKeyValue, asKeyValues } from '../stored-key-value.js'
-import { evaluateCompare } from './txn-compare.js'
+import { type DeferredReads, headerAt, ResponseReads } from './response-reads.js'
 import type { TransactionResult, WriteTransaction } from './write-transaction.js'
 
 /** Why a request was rejected when it was applied. Nothing was changed. */
@@ -32,7 +28,12 @@ export interface WriteFailure {
  * The outcome of a request. The response header has only the revision; the member adds the rest.
  */
 export type WriteOutcome<Response> =
-  | Readonly<{ kind: 'done'; response: Response; result: TransactionResult }>
+  | Readonly<{
+      kind: 'done'
+      response: Response
+      deferred: DeferredReads | undefined
+      result: TransactionResult
+    }>
   | WriteFailure
 
 /** Whether a lease exists. */
@@ -40,38 +41,38 @@ export type LeaseExists = (lease: LeaseId) => boolean
 type Read = (query: RangeQuery) => RangeOutcome
 
 const failed = (code: WriteFailure['code']): WriteFailure => ({ kind: 'failed', code })
-const NO_IDS = { clusterId: clusterId(0n), memberId: memberId(0n), raftTerm: term(0) } as const
-/** No object spread, which would cost a microsecond on every put. */
-const headerAt = (at: number): ResponseHeader => ({
-  clusterId: NO_IDS.clusterId,
-  memberId: NO_IDS.memberId,
-  revision: revision(at),
-  raftTerm: NO_IDS.raftTerm,
-})
 
-/** Applies a put. Fails if its lease is missing, or the key whose value or lease it keeps. */
+/**
+ * Applies a put. Fails if its lease is missing, or the key whose value or lease it keeps. Here and
+ * below, `isAwaited` is false if no client waits for the response. All reads for the response are
+ * then deferred; the changes and the errors are the same.
+ */
 export function applyPut(
   store: MvccStore,
   request: PutRequest,
   leaseExists: LeaseExists,
+  isAwaited = true,
 ): WriteOutcome<PutResponse> {
   // As in etcd, a plain put checks the lease first, and a transaction checks the key first.
   const code = checkLease(request, leaseExists) ?? checkKey((query) => store.range(query), request)
   if (code === 'KEY_NOT_FOUND') store.counts.ranges++
   if (code !== undefined) return failed(code)
   const transaction = store.begin()
-  const response = put(transaction, request)
-  return { kind: 'done', response, result: transaction.end() }
+  const reads = request.prevKv ? new ResponseReads(transaction, isAwaited) : undefined
+  const response = put(transaction, request, reads)
+  return { kind: 'done', response, deferred: reads?.deferred, result: transaction.end() }
 }
 
 /** Applies a deletion; always succeeds. */
 export function applyDeleteRange(
   store: MvccStore,
   request: DeleteRangeRequest,
+  isAwaited = true,
 ): WriteOutcome<DeleteRangeResponse> {
   const transaction = store.begin()
-  const response = deleteRange(transaction, request)
-  return { kind: 'done', response, result: transaction.end() }
+  const reads = new ResponseReads(transaction, isAwaited)
+  const response = deleteRange(transaction, request, reads)
+  return { kind: 'done', response, deferred: reads.deferred, result: transaction.end() }
 }
 
 /**
@@ -82,33 +83,26 @@ export function applyTxn(
   store: MvccStore,
   request: TxnRequest,
   leaseExists: LeaseExists,
+  isAwaited = true,
 ): WriteOutcome<TxnResponse> {
-  let ranges = 0
+  const checks = { ranges: 0, puts: 0, deletes: 0, putBytes: 0 }
   const read: Read = (query) => {
-    ranges++
+    checks.ranges++
     return store.range(query)
   }
-  const plan = planTxn(request, read)
+  const plan = planTxn(request, store, checks)
   const code = checkPuts(plan, read, leaseExists) ?? checkRanges(plan, store)
   const isReadOnly = code === undefined && isReadOnlyTxn(request)
   // As in etcd, the reads before a write count as a separate store transaction.
-  if (!isReadOnly) store.counts.add({ ranges, puts: 0, deletes: 0, putBytes: 0 })
+  if (!isReadOnly) store.counts.add(checks)
   if (code !== undefined) return failed(code)
   const transaction = store.begin()
-  if (isReadOnly) transaction.addRanges(ranges)
-  const response = run(plan, transaction)
+  if (isReadOnly) transaction.addRanges(checks.ranges)
+  const reads = new ResponseReads(transaction, isAwaited)
+  const { succeeded, responses } = run(plan, transaction, reads)
   const result = transaction.end()
-  return { kind: 'done', response: { ...response, header: headerAt(result.revision) }, result }
-}
-
-/** Evaluates a transaction without puts, deletions or nested transactions, on the newest state. */
-export function readTxn(
-  store: MvccStore,
-  request: TxnRequest,
-): WriteOutcome<TxnResponse> | StoreClosed {
-  invariant(isReadOnlyTxn(request), 'a transaction that writes goes through the log')
-  if (store.isClosed) return STORE_CLOSED
-  return applyTxn(store, request, () => false)
+  const response = { header: headerAt(result.revision), succeeded, responses }
+  return { kind: 'done', response, deferred: reads.deferred, result }
 }
 
 /** Whether all operations of both branches are ranges; a nested transaction counts as a write. */
@@ -132,14 +126,17 @@ interface Plan {
 type Step = Readonly<{ operation: RequestOp; nested: Plan | undefined }>
 
 /** Evaluates the comparisons of a transaction, and of the nested ones in the branches that run. */
-function planTxn(request: TxnRequest, read: Read): Plan {
-  const succeeded = request.compare.every((compare) => evaluateCompare(compare, read))
+function planTxn(request: TxnRequest, store: MvccStore, counts: { ranges: number }): Plan {
+  const comparisons = store.comparisons(request.compare)
+  const unlimited = { bytes: Number.POSITIVE_INFINITY, keys: Number.POSITIVE_INFINITY }
+  const succeeded = comparisons.evaluate(unlimited) === true
+  counts.ranges += comparisons.evaluatedCount
   const branch = succeeded ? request.success : request.failure
   const steps = branch.map((operation) => {
     const { requestTxn } = operation
     return {
       operation,
-      nested: requestTxn === undefined ? undefined : planTxn(requestTxn, read),
+      nested: requestTxn === undefined ? undefined : planTxn(requestTxn, store, counts),
     }
   })
   return { succeeded, steps }
@@ -177,21 +174,28 @@ function checkLease(
 
 function checkRanges(plan: Plan, store: MvccStore): WriteFailure['code'] | undefined {
   for (const { operation, nested } of plan.steps) {
-    if (nested !== undefined) {
-      const code = checkRanges(nested, store)
-      if (code !== undefined) return code
-    }
-    const wanted = operation.requestRange?.revision ?? 0
-    if (wanted === 0) continue
-    if (wanted > store.currentRevision) return 'FUTURE_REVISION'
-    if (wanted < store.compactedRevision) return 'COMPACTED'
+    const code =
+      nested !== undefined
+        ? checkRanges(nested, store)
+        : operation.requestRange && checkRangeRevision(operation.requestRange, store)
+    if (code !== undefined) return code
   }
   return undefined
 }
 
-function run(plan: Plan, transaction: WriteTransaction): TxnResponse {
+/** Checks the revision of a range in a transaction. A range has no other way to fail. */
+export function checkRangeRevision(
+  { revision: wanted }: RangeRequest,
+  store: Readonly<{ currentRevision: number; compactedRevision: number }>,
+): 'COMPACTED' | 'FUTURE_REVISION' | undefined {
+  if (wanted === 0) return undefined
+  if (wanted > store.currentRevision) return 'FUTURE_REVISION'
+  return wanted < store.compactedRevision ? 'COMPACTED' : undefined
+}
+
+function run(plan: Plan, transaction: WriteTransaction, reads: ResponseReads): TxnResponse {
   const responses: ResponseOp[] = []
-  for (const step of plan.steps) responses.push(runStep(step, transaction))
+  for (const step of plan.steps) responses.push(runStep(step, transaction, reads))
   // A nested response has a header without a revision; the outermost gets its own at the end.
   return { header: headerAt(0), succeeded: plan.succeeded, responses }
 }
@@ -203,55 +207,65 @@ const NO_RESPONSE = {
   responseTxn: undefined,
 } as const satisfies ResponseOp
 
-function runStep({ operation, nested }: Step, transaction: WriteTransaction): ResponseOp {
-  if (nested !== undefined) return { ...NO_RESPONSE, responseTxn: run(nested, transaction) }
+function runStep(
+  { operation, nested }: Step,
+  transaction: WriteTransaction,
+  reads: ResponseReads,
+): ResponseOp {
+  if (nested !== undefined) return { ...NO_RESPONSE, responseTxn: run(nested, transaction, reads) }
   const { requestRange, requestPut, requestDeleteRange } = operation
   if (requestRange !== undefined) {
-    const evaluation = evaluateRange(requestRange, (query) => transaction.range(query))
-    invariant(evaluation.kind === 'done', 'the revisions of ranges were checked before')
-    const { reply } = evaluation
-    const responseRange: RangeResponse = { ...reply, header: headerAt(evaluation.revision) }
-    return { ...NO_RESPONSE, responseRange }
+    transaction.addRanges(1)
+    return { ...NO_RESPONSE, responseRange: reads.range(requestRange) }
   }
   if (requestPut !== undefined) {
-    return { ...NO_RESPONSE, responsePut: put(transaction, requestPut) }
+    return { ...NO_RESPONSE, responsePut: put(transaction, requestPut, reads) }
   }
   invariant(requestDeleteRange !== undefined, 'an operation has a kind')
-  return { ...NO_RESPONSE, responseDeleteRange: deleteRange(transaction, requestDeleteRange) }
+  const responseDeleteRange = deleteRange(transaction, requestDeleteRange, reads)
+  return { ...NO_RESPONSE, responseDeleteRange }
 }
 
-function put(transaction: WriteTransaction, request: PutRequest): PutResponse {
-  const { key, prevKv } = request
+/** `reads` is needed only with `prev_kv`. */
+function put(
+  transaction: WriteTransaction,
+  request: PutRequest,
+  reads: ResponseReads | undefined,
+): PutResponse {
+  if (request.prevKv || request.ignoreValue || request.ignoreLease) transaction.addRanges(1)
+  if (!request.prevKv || reads === undefined) return write(transaction, request, undefined)
+  return reads.withPrevious(request, (previous) => write(transaction, request, previous[0]))
+}
+
+function write(
+  transaction: WriteTransaction,
+  request: PutRequest,
+  prevKv: KeyValue | undefined,
+): PutResponse {
+  const { key } = request
   let { value, lease } = request
-  let previous: Uint8Array | undefined
-  if (prevKv || request.ignoreValue || request.ignoreLease) {
-    const outcome = transaction.range({ key: latin1FromBytes(key), end: '' })
-    previous = outcome.kind === 'range' ? outcome.kvs[0] : undefined
-  }
   if (request.ignoreValue || request.ignoreLease) {
+    const outcome = transaction.range({ key: latin1FromBytes(key), end: '' })
+    const previous = outcome.kind === 'range' ? outcome.kvs[0] : undefined
     // A nested deletion may have removed the key since it was checked. etcd's process exits here.
     const old = previous === undefined ? KeyValue.create() : KeyValue.decode(previous)
     if (request.ignoreValue) value = old.value
     if (request.ignoreLease) lease = old.lease
   }
-  const at = transaction.put(key, value, lease)
-  return {
-    header: headerAt(at),
-    prevKv: prevKv && previous !== undefined ? asKeyValue(previous) : undefined,
-  }
+  return { header: headerAt(transaction.put(key, value, lease)), prevKv }
 }
 
 function deleteRange(
   transaction: WriteTransaction,
   request: DeleteRangeRequest,
+  reads: ResponseReads,
 ): DeleteRangeResponse {
-  const key = latin1FromBytes(request.key)
-  const end = latin1FromBytes(request.rangeEnd)
-  let prevKvs: readonly KeyValue[] = []
-  if (request.prevKv) {
-    const outcome = transaction.range({ key, end })
-    if (outcome.kind === 'range') prevKvs = asKeyValues(outcome.kvs)
+  const remove = (prevKvs: readonly KeyValue[]): DeleteRangeResponse => {
+    const key = latin1FromBytes(request.key)
+    const deleted = transaction.deleteRange(key, latin1FromBytes(request.rangeEnd))
+    return { header: headerAt(transaction.revision), deleted, prevKvs }
   }
-  const deleted = transaction.deleteRange(key, end)
-  return { header: headerAt(transaction.revision), deleted, prevKvs }
+  if (!request.prevKv) return remove([])
+  transaction.addRanges(1)
+  return reads.withPrevious(request, remove)
 }

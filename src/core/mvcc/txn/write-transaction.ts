@@ -2,7 +2,15 @@ import { latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { type LeaseId, NO_LEASE, type Revision, revision } from '../../../base/ids.js'
 import { invariant } from '../../../base/invariant.js'
 import { NO_SLOT } from '../key-index/key-index.js'
-import { endBound, type RangeOutcome, type RangeQuery, readRange } from '../range/range-query.js'
+import {
+  endBound,
+  type RangeOutcome,
+  type RangeQuery,
+  type ReadAllowance,
+  readRange,
+  readRangeWithin,
+} from '../range/range-query.js'
+import { positionAfter, type ReadPosition } from '../range/read-position.js'
 import type { BulkTombstones } from '../rows.js'
 import { deleteEvent, type StoreEvent, type StoreEvents } from '../store-event.js'
 import type { StoreState } from '../store-state.js'
@@ -52,7 +60,13 @@ export class WriteTransaction {
     return revision(this.changeCount === 0 ? this.beginRevision : this.beginRevision + 1)
   }
 
-  /** Counts reads that were made for this transaction before it began. */
+  /** This point in the transaction. It stays readable after the transaction has ended. */
+  get position(): ReadPosition {
+    const subEnd = this.changeCount
+    return subEnd === 0 ? positionAfter(this.beginRevision) : { main: this.revision, subEnd }
+  }
+
+  /** Counts reads that were made for this transaction. */
   addRanges(count: number): void {
     this.#ranges += count
   }
@@ -60,8 +74,13 @@ export class WriteTransaction {
   /** Reads a range; sees the changes made so far. */
   range(query: RangeQuery): RangeOutcome {
     invariant(this.#isOpen, 'a transaction that ended reads nothing')
-    this.#ranges++
     return readRange(this.#state, query, this.revision)
+  }
+
+  /** Like `range`, if the result fits the allowance; see `readRangeWithin`. */
+  rangeWithin(query: RangeQuery, allowance: ReadAllowance): RangeOutcome | undefined {
+    invariant(this.#isOpen, 'a transaction that ended reads nothing')
+    return readRangeWithin(this.#state, query, this.revision, allowance)
   }
 
   /** Sets a key. The bytes are copied. Returns the new mod revision. */

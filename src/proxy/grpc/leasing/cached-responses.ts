@@ -1,5 +1,5 @@
 import { exhaustive } from '../../../base/invariant.js'
-import { evaluateCompare } from '../../../core/mvcc/txn/txn-compare.js'
+import { holdsFor } from '../../../core/mvcc/txn/txn-compare.js'
 import { KeyValue } from '../../../wire/mvccpb.js'
 import * as rpc from '../../../wire/rpc.js'
 import type { CachedValue } from './leased-keys.js'
@@ -53,7 +53,7 @@ export function cachedTxnResponse(
   for (const compare of request.compare) {
     const known = compare.rangeEnd.length === 0 ? lookUp(compare.key) : undefined
     if (known === undefined) return undefined
-    isTrue &&= evaluateCompare(compare, () => outcomeOf(known))
+    isTrue &&= holdsFor(compare, known.kv)
   }
   const responses: rpc.ResponseOp[] = []
   for (const { requestRange } of isTrue ? request.success : request.failure) {
@@ -72,11 +72,6 @@ export function cachedTxnResponse(
     first,
   )
   return { header: newest.header, succeeded: isTrue, responses }
-}
-
-function outcomeOf({ kv, header }: CachedValue): ReturnType<Parameters<typeof evaluateCompare>[1]> {
-  const kvs = kv === undefined ? [] : [KeyValue.encode(kv)]
-  return { kind: 'range', kvs, count: kvs.length, revision: header.revision }
 }
 
 /** One write that a transaction performed. */

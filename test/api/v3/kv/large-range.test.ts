@@ -1,7 +1,8 @@
 // Goal: a large answer in parts is the same bytes as in one piece.
 import { expect, test } from 'vitest'
+import { ChunkedMessage, rangeSegments } from '../../../../src/api/v3/kv/chunked-message.js'
 import { bufferedKeyValues } from '../../../../src/api/v3/kv/key-value-sources.js'
-import { ChunkedRange, framedBytes, rangeInParts } from '../../../../src/api/v3/kv/large-range.js'
+import { framedBytes, rangeInParts } from '../../../../src/api/v3/kv/large-range.js'
 import { ResponseScheduler } from '../../../../src/api/v3/kv/response-scheduler.js'
 import { preEncoded, preEncodedField } from '../../../../src/wire/codec.js'
 import { KeyValue } from '../../../../src/wire/mvccpb.js'
@@ -40,7 +41,8 @@ test('pieces are the same bytes, and as many as was said before', async () => {
     taken += bytes
   })
   const { header, more, count } = response
-  const pieces = new ChunkedRange({ header, more, count } as never, source, framed)
+  const segments = rangeSegments({ header, more, count } as never, { source, framedBytes: framed })
+  const pieces = new ChunkedMessage(segments, { header: undefined })
   const parts: Uint8Array[] = []
   const next = (): Promise<readonly Uint8Array[]> =>
     new Promise((resolve) => pieces.next((given) => resolve(given as readonly Uint8Array[])))

@@ -1,18 +1,22 @@
-// Goal: a range comes in parts that make up the whole, also to a client that takes its time; and a stream does not read
-// on in a store that a received snapshot has replaced. Method: the method itself, over a store and a client that are
-// here.
+// Goal: a range comes in parts of bounded size that make up the whole, also to a slow client; and a stream neither blocks
+// a compaction nor continues in a store that was compacted or replaced. Method: the method itself, over a store and a
+// client that are here.
 import { expect, test } from 'vitest'
 import { OPEN_ACCESS } from '../../../../src/api/v3/auth/access-rules.js'
 import { ClientVersionCounts } from '../../../../src/api/v3/client-version-counts.js'
+import { CHUNK_BYTES } from '../../../../src/api/v3/kv/chunk-reader.js'
 import { rangeStreamMethod } from '../../../../src/api/v3/kv/range-stream.js'
 import { ResponseMemoryBudget } from '../../../../src/api/v3/kv/response-memory-budget.js'
 import type { ServiceContext } from '../../../../src/api/v3/method.js'
 import { bytesFromLatin1 } from '../../../../src/base/bytes/latin1.js'
-import { KeyValue } from '../../../../src/wire/mvccpb.js'
+import { revision } from '../../../../src/base/ids.js'
+import type { MvccStore } from '../../../../src/core/mvcc/mvcc-store.js'
 import { RangeRequest, RangeStreamResponse } from '../../../../src/wire/rpc.js'
-import { closed, type Fixture, openFixture, put } from '../../../store/backend/store-fixture.js'
+import { closed, openFixture, put, remove } from '../../../store/backend/store-fixture.js'
+import { worksUntil } from '../local-member.js'
 
 const KEYS = 40
+const keyOf = (at: number): string => `key${String(at).padStart(4, '0')}`
 
 /** Takes one response at a time, and asks for the next. */
 class SlowCall {
@@ -41,30 +45,37 @@ class SlowCall {
   metadata(): undefined {
     return undefined
   }
-  /** Reads what is there, and gives the answer some turns. */
+  /** Reads what is there, and waits until the stream is blocked again or has ended. */
   async read(): Promise<void> {
-    this.#onDrain?.()
-    for (let turn = 0; turn < 10; turn++) await new Promise((resolve) => setImmediate(resolve))
+    const resume = this.#onDrain
+    this.#onDrain = undefined
+    resume?.()
+    await worksUntil('the stream waits', () => this.#onDrain !== undefined || this.ending !== '')
+  }
+  async readAll(): Promise<void> {
+    while (this.ending === '') await this.read()
   }
 }
 
+const headerAt = (revision: number) => ({ clusterId: 1n, memberId: 2n, revision, raftTerm: 3 })
+
+async function filled(valueAt: (at: number) => string = () => 'value', count = KEYS) {
+  const fixture = await openFixture({ hashesCompactions: false })
+  for (let at = 0; at < count; at++) put(fixture.store, keyOf(at), valueAt(at))
+  return fixture
+}
+
 async function begin(
+  { store }: { store: MvccStore },
   more: Parameters<typeof RangeRequest.create>[0] = {},
-  valueAt: (at: number) => string = () => 'value',
-): Promise<{ call: SlowCall; backend: Fixture['backend'] }> {
-  const { store, backend } = await openFixture()
-  for (let at = 0; at < KEYS; at++) put(store, `key${String(at).padStart(2, '0')}`, valueAt(at))
+): Promise<SlowCall> {
   const auth = { isEnabled: false, revision: 1 }
   const member = { store, auth, isServing: true, leaderId: 1n, isLearner: false, header: headerAt }
-  // Parts of about twenty key-values.
-  const requestBytesMax = 20 * KeyValue.encode({ key: bytesFromLatin1('key00') }).length
-  const clientRequests = new ClientVersionCounts()
   const context = {
     member,
     access: OPEN_ACCESS,
-    clientRequests,
-    requestBytesMax,
-    responseBudget: new ResponseMemoryBudget(1e6),
+    clientRequests: new ClientVersionCounts(),
+    responseBudget: new ResponseMemoryBudget(1e7),
   } as unknown as ServiceContext
   const call = new SlowCall()
   const range = { key: bytesFromLatin1('key'), rangeEnd: bytesFromLatin1('kez') }
@@ -73,48 +84,101 @@ async function begin(
   }
   handle(RangeRequest.create({ ...range, serializable: true, ...more }), call)
   await call.read()
-  return { call, backend }
+  return call
 }
 
-const headerAt = (revision: number) => ({ clusterId: 1n, memberId: 2n, revision, raftTerm: 3 })
+/** The number of key-values and the count of each message. */
+const shape = ({ parts }: SlowCall) =>
+  parts.map(({ rangeResponse }) => [rangeResponse?.kvs.length, rangeResponse?.count])
 
 test('a range comes in parts, the last of which has the header and the count', async () => {
-  const { call } = await begin()
+  const call = await begin(await filled())
   expect([call.parts.length, call.ending]).toEqual([1, ''])
-  for (let reads = 0; reads < KEYS && call.ending === ''; reads++) await call.read()
+  await call.readAll()
   expect(call.ending).toBe('ended')
-  expect(call.keys).toEqual([...call.keys].sort())
-  expect(new Set(call.keys).size).toBe(KEYS)
+  expect(call.keys).toEqual(Array.from({ length: KEYS }, (_, at) => keyOf(at)))
   const headers = call.parts.map(({ rangeResponse }) => rangeResponse?.header?.revision)
-  expect(headers.filter((revision) => revision !== undefined)).toEqual([KEYS + 1])
+  expect(headers).toEqual([undefined, KEYS + 1])
   expect(call.parts.at(-1)?.rangeResponse?.count).toBe(KEYS)
 })
 
+test('large values after small ones do not make a large message', async () => {
+  const call = await begin(await filled((at) => 'v'.repeat(at < 10 ? 1 : 50_000)))
+  await call.readAll()
+  const sizes = call.parts.map((part) => RangeStreamResponse.encode(part).length)
+  expect(Math.max(...sizes)).toBeLessThan(CHUNK_BYTES)
+  expect(call.keys).toHaveLength(KEYS)
+})
+
+test('the count comes with the last key, however many keys must be visited after it', async () => {
+  const fixture = await filled(undefined, 2100)
+  const past = revision(fixture.store.currentRevision)
+  remove(fixture.store, keyOf(10), 'kez')
+  const page = await begin(fixture, { limit: 15, revision: past })
+  await page.readAll()
+  expect(shape(page)).toEqual([
+    [10, 0],
+    [5, 2100],
+  ])
+  expect(page.parts[1]?.rangeResponse?.more).toBe(true)
+  const beforeTombstones = await begin(fixture, { limit: 10, revision: revision(past - 2090) })
+  expect(shape(beforeTombstones)).toEqual([[10, 10]])
+  expect(shape(await begin(fixture))).toEqual([[10, 10]])
+})
+
+test('one key and a count come in one message', async () => {
+  const fixture = await filled()
+  const one = await begin(fixture, { key: bytesFromLatin1(keyOf(3)), rangeEnd: new Uint8Array() })
+  expect([one.keys, shape(one)]).toEqual([[keyOf(3)], [[1, 1]]])
+  const counted = await begin(fixture, { countOnly: true, limit: 1 })
+  expect([shape(counted), counted.parts[0]?.rangeResponse?.more]).toEqual([[[0, KEYS]], false])
+})
+
+test('a stalled stream does not block a compaction, and then fails', async () => {
+  const fixture = await filled()
+  const { store } = fixture
+  const call = await begin(fixture)
+  put(store, keyOf(20), 'new')
+  store.compact(store.currentRevision)
+  expect(store.compactSome(1000)).toBe('done')
+  await call.read()
+  expect(call.ending).toBe('etcdserver: mvcc: required revision has been compacted')
+})
+
 test('a stream ends when the store that it reads was replaced', async () => {
-  const { call, backend } = await begin()
+  const fixture = await filled()
+  const call = await begin(fixture)
   const { length } = call.keys
-  await closed(backend)
+  await closed(fixture.backend)
   await call.read()
   expect([call.ending, call.keys.length]).toEqual(['etcdserver: server stopped', length])
 })
 
 test('a sort target without an order sorts the whole list, as for Range', async () => {
-  const { call } = await begin({ sortTarget: 'VALUE' }, (at) => String(KEYS - at).padStart(2, '0'))
+  const fixture = await filled((at) =>
+    String(KEYS - at)
+      .padStart(2, '0')
+      .repeat(5000),
+  )
+  const call = await begin(fixture, { sortTarget: 'VALUE' })
+  expect([call.parts.length, call.ending]).toEqual([1, ''])
+  await call.readAll()
   expect(call.keys).toEqual([...call.keys].sort().reverse())
-  expect([call.keys.length, call.parts.length > 1, call.ending]).toEqual([KEYS, true, 'ended'])
-  const few = await begin({ sortTarget: 'MOD', limit: 3 })
-  const { count, more } = few.call.parts[0]?.rangeResponse ?? {}
-  expect([few.call.keys.length, count, more]).toEqual([3, KEYS, true])
+  expect([call.keys.length, call.ending]).toEqual([KEYS, 'ended'])
+  const few = await begin(fixture, { sortTarget: 'MOD', limit: 3 })
+  const { count, more } = few.parts[0]?.rangeResponse ?? {}
+  expect([few.keys.length, count, more]).toEqual([3, KEYS, true])
 })
 
 test('other orders than that of the keys are refused', async () => {
-  const { call } = await begin({ sortOrder: 'ASCEND' })
-  expect(call.keys[0]).toBe('key00')
+  const fixture = await filled()
+  const call = await begin(fixture, { sortOrder: 'ASCEND' })
+  expect(call.keys[0]).toBe(keyOf(0))
   for (const more of [
     { sortOrder: 'DESCEND' },
     { sortOrder: 'ASCEND', sortTarget: 'MOD' },
   ] as const) {
-    const { call: refused } = await begin(more)
+    const refused = await begin(fixture, more)
     expect(refused.ending).toBe('RangeStream does not support custom sort orders')
   }
 })

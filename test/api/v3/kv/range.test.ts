@@ -101,7 +101,7 @@ test('the lists of a client begin one behind the other while others wait', async
   expect(begin).toHaveBeenCalledTimes(2)
 })
 
-test('a transaction has its answer at once: what does not fit is refused', async () => {
+test('a read-only transaction is streamed if it does not fit', async () => {
   const called = {
     path: '/etcdserverpb.KV/Txn',
     request: rpc.TxnRequest,
@@ -113,8 +113,7 @@ test('a transaction has its answer at once: what does not fit is refused', async
     return gateway.local.channel.unary(called, rpc.TxnRequest.create({ success }))
   }
   expect((await txn(50)).responses[0]?.responseRange?.kvs).toHaveLength(50)
-  await expect(txn(0)).rejects.toMatchObject({ status: STATUS.RESOURCE_EXHAUSTED })
-  expect((await txn(50)).responses[0]?.responseRange?.kvs).toHaveLength(50)
+  expect((await txn(0)).responses[0]?.responseRange?.kvs).toEqual((await range()).kvs)
 })
 
 test('the same as JSON', async () => {

@@ -123,24 +123,14 @@ test('a count is of living keys, now or in the past, and a limit does not change
 test.each([
   false,
   true,
-])('a read ends at the first key without room (keys alone: %s)', async (isKeysOnly) => {
+])('a read that exceeds its allowance reads no row (keys alone: %s)', async (isKeysOnly) => {
   const { store, backend } = await openFixture()
   for (const key of ['a', 'b', 'c', 'd']) put(store, key, 'v')
-  const read = () => {
-    const outcome = store.range({ key: 'a', end: '\0', isKeysOnly })
-    return outcome.kind === 'range' ? outcome.kvs : []
-  }
-  const each = read()[0]?.length ?? 0
+  const read = (bytes: number) =>
+    store.rangeWithin({ key: 'a', end: '\0', isKeysOnly }, { bytes, keys: 4 })
   const rows = vi.spyOn(backend.rows, 'getRow')
-  let count = 0
-  const refused = store.readWithin(each, () => {
-    count = read().length
-    return 'read'
-  })
-  expect([refused, count, rows.mock.calls.length]).toEqual([undefined, 2, isKeysOnly ? 0 : 2])
-  expect(read()).toHaveLength(4)
-  expect(store.readWithin(4 * each, read)).toHaveLength(4)
-  expect(store.readWithin(4 * each - 1, read)).toBeUndefined()
+  expect([read(20), rows.mock.calls.length]).toEqual([undefined, 0])
+  expect(read(100)).toHaveProperty('kvs.length', 4)
 })
 
 test('a key that is longer than any buffer so far comes whole without its value', async () => {

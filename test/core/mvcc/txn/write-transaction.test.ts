@@ -4,7 +4,6 @@ import { expect, test, vi } from 'vitest'
 import { leaseId, revision } from '../../../../src/base/ids.js'
 import { MvccStore } from '../../../../src/core/mvcc/mvcc-store.js'
 import type { StoreEvent } from '../../../../src/core/mvcc/store-event.js'
-import { evaluateCompare } from '../../../../src/core/mvcc/txn/txn-compare.js'
 import { KeyValue } from '../../../../src/wire/mvccpb.js'
 import { Compare } from '../../../../src/wire/rpc.js'
 import {
@@ -107,13 +106,28 @@ test('events that are read again are those that were reported, with the value be
   expect([before(), reads.mock.calls]).toEqual([[undefined, undefined, '2', undefined], [[3, 0]]])
 })
 
-test('a comparison of an unknown kind holds, and one that cannot be read does not', async () => {
+test('a comparison of an unknown kind holds', async () => {
   const { store } = await openFixture()
   put(store, 'a', 'v')
   const compare = Compare.create({ key: bytes('a'), target: 'MOD', modRevision: revision(9) })
-  expect(evaluateCompare({ ...compare, result: 'UNKNOWN' }, (query) => store.range(query))).toBe(
-    true,
-  )
-  const failing = () => ({ kind: 'failed', code: 'COMPACTED' }) as const
-  expect(evaluateCompare({ ...compare, result: 'NOT_EQUAL' }, failing)).toBe(false)
+  const comparisons = store.comparisons([{ ...compare, result: 'UNKNOWN' }])
+  expect(comparisons.evaluate({ keys: 1, bytes: 1 })).toBe(true)
+})
+
+test.each([
+  ['VERSION', { version: 1 }],
+  ['CREATE', { result: 'LESS', createRevision: revision(5) }],
+  ['MOD', { result: 'LESS', modRevision: revision(5) }],
+  ['VALUE', { value: bytes('v') }],
+] as const)('an interrupted comparison of %s continues at its revision', async (target, operand) => {
+  const { store } = await openFixture()
+  for (const key of ['a', 'b', 'c']) put(store, key, 'v')
+  const compares = [Compare.create({ key: bytes('a'), rangeEnd: bytes('z'), target, ...operand })]
+  const comparisons = store.comparisons(compares)
+  const step = () => comparisons.evaluate({ keys: 2, bytes: 100 })
+  expect(step()).toBeUndefined()
+  remove(store, 'c')
+  for (const key of ['c', 'c', 'd']) put(store, key, 'w')
+  expect(step()).toBe(true)
+  expect(store.comparisons(compares).evaluate({ keys: 9, bytes: 100 })).toBe(false)
 })

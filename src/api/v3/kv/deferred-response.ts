@@ -1,0 +1,142 @@
+/** Completes and streams the response of a transaction or deletion whose reads were deferred. */
+import { errors } from '../../../base/errors.js'
+import type { MvccStore } from '../../../core/mvcc/mvcc-store.js'
+import { queryOf } from '../../../core/mvcc/range/range-request.js'
+import { revisionToHold } from '../../../core/mvcc/range/read-position.js'
+import type { DeferredReads } from '../../../core/mvcc/txn/response-reads.js'
+import type { CallContext, RpcFailure } from '../../../ports/rpc.js'
+import * as rpc from '../../../wire/rpc.js'
+import { failureOf, type ServiceContext } from '../method.js'
+import { ChunkedMessage, lengthOf, rangeSegments, type Segment } from './chunked-message.js'
+import { fieldPrefix } from './large-range.js'
+import { type CollectedRange, collectRange } from './range-collector.js'
+
+/** Protobuf field numbers. */
+const TXN_RESPONSES = 3
+const OP_RANGE = 1
+const OP_PUT = 2
+const OP_DELETE_RANGE = 3
+const OP_TXN = 4
+const PUT_PREV_KV = 2
+const DELETE_PREV_KVS = 3
+
+/** Key-values beyond this are read twice, so that one request cannot take the whole budget. */
+const BUFFER_BYTES_MAX = 16 * 1024 * 1024
+
+interface DeferredResponse {
+  readonly store: MvccStore
+  /** The response as the MVCC store returned it. */
+  readonly response: rpc.TxnResponse | rpc.DeleteRangeResponse
+  readonly header: rpc.ResponseHeader
+  readonly deferred: DeferredReads
+  /** Whether the request went through the Raft log, so that the client must not retry it. */
+  readonly isApplied: boolean
+}
+
+type Results = ReadonlyMap<object, CollectedRange>
+
+/**
+ * Runs the deferred reads one after the other, in chunks. Call it before the MVCC store changes.
+ * `done` is called once, never synchronously, and must send or close the message.
+ */
+export function completeResponse(
+  context: ServiceContext,
+  call: CallContext,
+  { store, response, header, deferred, isApplied }: DeferredResponse,
+  done: (result: ChunkedMessage | RpcFailure) => void,
+): void {
+  let oldest = Number.POSITIVE_INFINITY
+  for (const { position } of deferred.values()) oldest = Math.min(oldest, revisionToHold(position))
+  const hold = store.hold(oldest)
+  // A graceful shutdown waits for the response.
+  const endReading = context.responseBudget.beginReading()
+  const explain = (failure: RpcFailure): RpcFailure =>
+    isApplied ? responseLost(header.revision, failure) : failure
+  const results = new Map<object, CollectedRange>()
+  const pending = deferred.entries()
+  let earlierBytes = 0
+  const finish = (): void => {
+    const isBuffered = [...results.values()].every(({ buffered }) => buffered !== undefined)
+    if (isBuffered) hold.release()
+    const isTxn = 'responses' in response
+    const segments = isTxn
+      ? txnSegments({ ...response, header }, results)
+      : deletionSegments({ ...response, header }, results.get(response))
+    hold.onClientProgress()
+    const onProgress = (): void => hold.onClientProgress()
+    const onClosed = (): void => hold.release()
+    const succeeded = isTxn ? response.succeeded : undefined
+    done(new ChunkedMessage(segments, { header, succeeded, onProgress, onClosed, explain }))
+    endReading()
+  }
+  const readNext = (): void => {
+    const entry = pending.next()
+    if (entry.done) {
+      finish()
+      return
+    }
+    const [message, { request, position }] = entry.value
+    const cursor = store.openRangeAt(queryOf(request), position, hold)
+    const bufferBytesMax = BUFFER_BYTES_MAX
+    collectRange({ context, call, request, cursor, earlierBytes, bufferBytesMax }, (result) => {
+      if ('status' in result) {
+        for (const { source } of results.values()) source.close()
+        hold.release()
+        endReading()
+        done(explain(result))
+        return
+      }
+      results.set(message, result)
+      if (result.buffered !== undefined) earlierBytes += result.framedBytes
+      readNext()
+    })
+  }
+  readNext()
+}
+
+/** Clients retry after some of the causes, such as a stopped member, so the status is replaced. */
+const responseLost = (revision: number, cause: RpcFailure): RpcFailure =>
+  failureOf(
+    'RESPONSE_LOST',
+    `${errors.RESPONSE_LOST.message} (revision ${revision}): ${cause.message}`,
+  )
+
+const asField = (field: number, segments: readonly Segment[]): Segment[] => [
+  fieldPrefix(field, lengthOf(segments)),
+  ...segments,
+]
+
+function txnSegments(response: rpc.TxnResponse, results: Results): Segment[] {
+  const { header, succeeded, responses } = response
+  const operations = responses.flatMap((operation) =>
+    asField(TXN_RESPONSES, operationSegments(operation, results)),
+  )
+  return [rpc.TxnResponse.encode({ header, succeeded }), ...operations]
+}
+
+function operationSegments(operation: rpc.ResponseOp, results: Results): Segment[] {
+  const { responseRange, responsePut, responseDeleteRange, responseTxn } = operation
+  if (responseTxn !== undefined) return asField(OP_TXN, txnSegments(responseTxn, results))
+  const message = responseRange ?? responsePut ?? responseDeleteRange
+  const result = message === undefined ? undefined : results.get(message)
+  if (message === undefined || result === undefined) return [rpc.ResponseOp.encode(operation)]
+  const { header } = message
+  const { source, framedBytes: length, more, count } = result
+  if (responseDeleteRange !== undefined) {
+    return asField(OP_DELETE_RANGE, deletionSegments(responseDeleteRange, result))
+  }
+  if (responseRange !== undefined) {
+    return asField(OP_RANGE, rangeSegments({ header, more, count }, result))
+  }
+  const prevKv = { source, field: PUT_PREV_KV, length }
+  return asField(OP_PUT, [rpc.PutResponse.encode({ header }), prevKv])
+}
+
+function deletionSegments(
+  response: rpc.DeleteRangeResponse,
+  previous: CollectedRange | undefined,
+): Segment[] {
+  const start = rpc.DeleteRangeResponse.encode(response)
+  if (previous === undefined) return [start]
+  return [start, { source: previous.source, field: DELETE_PREV_KVS, length: previous.framedBytes }]
+}

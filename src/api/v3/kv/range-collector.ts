@@ -1,0 +1,181 @@
+import type { RangeChunk, RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
+import { type RangeOptions, RangeOrder } from '../../../core/mvcc/range/range-order.js'
+import { isInKeyOrder } from '../../../core/mvcc/range/range-request.js'
+import type { CallContext, RpcFailure } from '../../../ports/rpc.js'
+import { clientOf } from '../auth/permission-checks.js'
+import { failureOf, type ServiceContext } from '../method.js'
+import { ChunkReader } from './chunk-reader.js'
+import { bufferedKeyValues, type KeyValueSource, storedKeyValues } from './key-value-sources.js'
+import { framedBytes, TOO_LARGE } from './large-range.js'
+import { type ResponseMemoryBudget, SMALL_RESPONSE_BYTES } from './response-memory-budget.js'
+
+/** Key-values sorted per task, which takes less than a millisecond. */
+const SORTED_PER_TASK = 1000
+
+/** The result of a range, ready to be sent. */
+export interface CollectedRange {
+  /** As in a RangeResponse. */
+  readonly count: number
+  readonly more: boolean
+  /** The key-values of the response: their number, and their size with tags and lengths. */
+  readonly returned: number
+  readonly framedBytes: number
+  /** Produces the key-values. Must be closed. */
+  readonly source: KeyValueSource
+  /** The key-values, until `source` is used. Undefined if `source` reads them again. */
+  readonly buffered: readonly Uint8Array[] | undefined
+}
+
+interface CollectorOptions {
+  readonly context: ServiceContext
+  readonly call: CallContext
+  readonly request: RangeOptions
+  /** It is closed on failure, or else with the result's source. */
+  readonly cursor: RangeCursor
+  /** Bytes that earlier ranges of the same response have buffered. Default 0. */
+  readonly earlierBytes?: number
+  /** Above this total, key-values that can be read again are not buffered. Default: no limit. */
+  readonly bufferBytesMax?: number
+}
+
+type Done = (result: CollectedRange | RpcFailure) => void
+
+/**
+ * Reads a range chunk by chunk. While the memory budget allows, the key-values are kept for the
+ * response. Otherwise only their size is kept, which the response needs up front, and they are read
+ * again while they are sent. `done` is never called synchronously.
+ */
+export function collectRange(options: CollectorOptions, done: Done): void {
+  new RangeCollector(options, done).read()
+}
+
+class RangeCollector {
+  readonly #options: CollectorOptions
+  readonly #done: Done
+  readonly #budget: ResponseMemoryBudget
+  readonly #client: string
+  readonly #reader: ChunkReader
+  readonly #limit: number
+  /** Filters and sorts; `undefined` if the response is in key order. */
+  readonly #order: RangeOrder | undefined
+  /** The key-values of the response; `undefined` once they exceeded the budget. */
+  #kvs: Uint8Array[] | undefined = []
+  /** Bytes that this range has reserved in the budget. */
+  #reservedBytes = 0
+  /** The response's key-values: their count, their bytes, and their bytes with tags and lengths. */
+  #count = 0
+  #bytes = 0
+  #framedBytes = 0
+
+  constructor(options: CollectorOptions, done: Done) {
+    const { request, context, call, cursor } = options
+    this.#options = options
+    this.#done = done
+    this.#budget = context.responseBudget
+    this.#client = clientOf(context, call)
+    this.#reader = new ChunkReader(cursor, this.#budget, this.#client)
+    this.#order = isInKeyOrder(request) ? undefined : new RangeOrder(request)
+    this.#limit = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY
+  }
+
+  read(): void {
+    this.#reader.next((chunk) => ('status' in chunk ? this.#fail(chunk) : this.#onChunk(chunk)))
+  }
+
+  #onChunk({ kvs, isEnd }: RangeChunk): void {
+    if (this.#options.call.isCancelled) this.#fail(failureOf('CANCELED'))
+    else if (!this.#addChunk(kvs)) this.#fail(TOO_LARGE)
+    else if (!isEnd) this.read()
+    else if (this.#order === undefined) this.#finish()
+    else this.#sort(this.#order)
+  }
+
+  /**
+   * Returns false if the budget is exceeded and the range needs sorting, so it cannot be reread.
+   */
+  #addChunk(kvs: readonly Uint8Array[]): boolean {
+    if (this.#order !== undefined) {
+      this.#reserve(this.#order.add(kvs))
+      return this.#responseBytes <= SMALL_RESPONSE_BYTES || !this.#budget.isFull
+    }
+    const before = this.#bytes
+    this.#add(kvs)
+    if (this.#kvs === undefined) return true
+    this.#reserve(this.#bytes - before)
+    const { bufferBytesMax = Number.POSITIVE_INFINITY } = this.#options
+    const bytesMax = this.#budget.isScarce ? SMALL_RESPONSE_BYTES : bufferBytesMax
+    if (this.#responseBytes > bytesMax) this.#release()
+    return true
+  }
+
+  get #responseBytes(): number {
+    return (this.#options.earlierBytes ?? 0) + this.#reservedBytes
+  }
+
+  #reserve(bytes: number): void {
+    this.#reservedBytes += bytes
+    this.#budget.reserve(bytes)
+  }
+
+  /** Adds key-values to the response, up to its limit. */
+  #add(kvs: readonly Uint8Array[]): void {
+    for (const kv of kvs) {
+      if (this.#count === this.#limit) return
+      this.#count++
+      this.#bytes += kv.length
+      this.#framedBytes += framedBytes(kv)
+      this.#kvs?.push(kv)
+    }
+  }
+
+  #sort(order: RangeOrder): void {
+    if (this.#options.call.isCancelled) {
+      this.#fail(failureOf('CANCELED'))
+      return
+    }
+    const next = order.next(SORTED_PER_TASK)
+    this.#add(next)
+    if (next.length < SORTED_PER_TASK) this.#finish()
+    else this.#budget.scheduler.add(() => this.#sort(order), this.#client)
+  }
+
+  #finish(): void {
+    const { cursor, request } = this.#options
+    const { count } = cursor
+    const buffered = this.#kvs
+    this.#done({
+      count,
+      more: !request.countOnly && (this.#order?.hasMore ?? count > this.#count),
+      returned: this.#count,
+      framedBytes: this.#framedBytes,
+      source: buffered === undefined ? this.#sourceInStore() : this.#sourceInMemory(buffered),
+      buffered,
+    })
+  }
+
+  /** The key-values keep their reservation until they are sent. */
+  #sourceInMemory(kvs: Uint8Array[]): KeyValueSource {
+    const budget = this.#budget
+    budget.release(this.#reservedBytes - this.#bytes)
+    this.#options.cursor.close()
+    const scheduler = budget.scheduler.forClient(this.#client)
+    return bufferedKeyValues(kvs, scheduler, (taken) => budget.release(taken))
+  }
+
+  #sourceInStore(): KeyValueSource {
+    this.#options.cursor.rewind()
+    return storedKeyValues(this.#reader, this.#count, this.#budget.beginReading())
+  }
+
+  #fail(failure: RpcFailure): void {
+    this.#release()
+    this.#options.cursor.close()
+    this.#done(failure)
+  }
+
+  #release(): void {
+    this.#budget.release(this.#reservedBytes)
+    this.#reservedBytes = 0
+    this.#kvs = undefined
+  }
+}

@@ -1,0 +1,35 @@
+import type { Pin, StoreState } from '../store-state.js'
+
+/** Keeps a revision readable for a read that spans several event-loop iterations. */
+export class CompactionHold {
+  readonly #state: StoreState
+  readonly #revision: number
+  readonly #pin: Pin | undefined
+
+  /** The revision must not be compacted, or must be protected by another hold. */
+  constructor(state: StoreState, revision: number) {
+    this.#state = state
+    this.#revision = revision
+    const isIntact = revision >= state.compactedRevision || state.isPinnedBelow(revision + 1)
+    this.#pin = isIntact ? state.pin(revision) : undefined
+  }
+
+  /** Whether the revision can be read: it is still held, or it has not been compacted. */
+  get isReadable(): boolean {
+    if (this.#revision >= this.#state.compactedRevision) return true
+    return this.#pin !== undefined && this.#state.hasPin(this.#pin)
+  }
+
+  /**
+   * Records that the read has advanced, and that its client sets the pace. From the first call on,
+   * a waiting compaction may revoke the hold; see `MvccStore.revokeHolds`.
+   */
+  onClientProgress(): void {
+    if (this.#pin !== undefined) this.#pin.client = 'active'
+  }
+
+  /** Unblocks compaction. Reads can continue until the revision is compacted. Idempotent. */
+  release(): void {
+    if (this.#pin !== undefined) this.#state.unpin(this.#pin)
+  }
+}
