@@ -1,3 +1,4 @@
+import { shellCommand } from '../../base/format/shell-word.js'
 import { idToHex } from '../../base/ids.js'
 import {
   type ClusterMember,
@@ -47,7 +48,8 @@ export function bootstrapProblem(
   if (added?.name === '') return `${here}, and this member was added to it: ${JOIN_ADVICE}`
   if (hasNewToken(planned, members)) return undefined
   if (added === undefined) {
-    const command = `etcdctl member add ${own.name} --peer-urls=${own.peerUrls.join(',')}`
+    const peerUrls = `--peer-urls=${own.peerUrls.join(',')}`
+    const command = shellCommand(['etcdctl', 'member', 'add', own.name, peerUrls])
     return `${here}, without this member: add it (${command}), then ${JOIN_ADVICE}`
   }
   return (

@@ -1,4 +1,5 @@
 import { join, resolve } from 'node:path'
+import { shellWord } from '../../base/format/shell-word.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import { urlTexts } from '../../config/urls/server-url.js'
 
@@ -14,8 +15,8 @@ export function rescueHint(config: RescueConfig): string {
   const source = isDefaultWal ? dataDir : `${dataDir}:${walDir}`
   const peerUrls = urlTexts(config.initialAdvertisePeerUrls).join(',')
   return (
-    `to bootstrap a new cluster from this data, run "etcdutl rescue ${source} --data-dir NEW-DIR ` +
-    `--name ${name} --initial-advertise-peer-urls ${peerUrls}" and start etcd with ` +
-    '--data-dir NEW-DIR'
+    `to bootstrap a new cluster from this data, run "etcdutl rescue ${shellWord(source)} ` +
+    `--data-dir NEW-DIR --name ${shellWord(name)} --initial-advertise-peer-urls ` +
+    `${shellWord(peerUrls)}" and start etcd with --data-dir NEW-DIR`
   )
 }

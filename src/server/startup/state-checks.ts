@@ -1,4 +1,5 @@
 /** Checks of the restored state that prevent a start from ending in an invariant violation. */
+import { shellWord } from '../../base/format/shell-word.js'
 import { dryRunChanges } from '../../core/membership/dry-run.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Member } from '../../member/member.js'
@@ -14,9 +15,10 @@ export function assertStateCanRun(
   start: StartPoint,
   config: RescueConfig,
 ): void {
+  const dataDir = shellWord(config.dataDir)
   assertRevisionFits(member.currentRevision, {
     source: config.dataDir,
-    etcdSetup: `run etcd on the output of "etcdutl export ${config.dataDir} --to NEW-DIR"`,
+    etcdSetup: `run etcd on the output of "etcdutl export ${dataDir} --to NEW-DIR"`,
   })
   assertVoterRemains(member, start, config)
 }

@@ -1,3 +1,4 @@
+import { visibleText } from '../../../base/format/visible-text.js'
 import { writeError } from '../../../cli/standard-output.js'
 import { Journal } from './journal.js'
 import { flattened, Migration, type MigrationParts, type Pass } from './migration.js'
@@ -73,7 +74,8 @@ function destinationOf({ prefix, strip }: MigrateOptions, isDirectory: boolean):
 
 function printAltered(keys: readonly string[]): void {
   for (const key of keys) {
-    print(`altered ${key}: U+FFFD for bytes that are not UTF-8, which the v2 API does not show`)
+    const shown = visibleText(key)
+    print(`altered ${shown}: U+FFFD for bytes that are not UTF-8, which the v2 API does not show`)
   }
 }
 
@@ -89,9 +91,11 @@ function dryRun(
     bytes += Buffer.byteLength(key) + size
     const ttl = deadlineMs === undefined ? 0 : Math.round((deadlineMs - Date.now()) / 1000)
     if (deadlineMs !== undefined) seconds.add(Math.ceil(deadlineMs / 1000))
-    print(`put ${key} (${size} bytes${deadlineMs === undefined ? '' : `, ${ttl} s to live`})`)
+    const expiry = deadlineMs === undefined ? '' : `, ${ttl} s to live`
+    print(`put ${visibleText(key)} (${size} bytes${expiry})`)
   }
-  for (const directory of emptyDirectories) print(`skip ${directory} (empty directory)`)
+  for (const directory of emptyDirectories)
+    print(`skip ${visibleText(directory)} (empty directory)`)
   printAltered(altered)
   print(
     `dry run: ${items.size} keys, ${bytes} bytes, ${seconds.size} leases; ` +

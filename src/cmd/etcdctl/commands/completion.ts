@@ -1,4 +1,5 @@
 import { bytesFromText, textFromBytes } from '../../../base/bytes/byte-text.js'
+import { visibleText } from '../../../base/format/visible-text.js'
 import { prefixEnd } from '../../../base/prefix-end.js'
 import { type Command, commandAt, nameOf } from '../../../cli/command.js'
 import type { Candidate } from '../../../cli/completion.js'
@@ -37,7 +38,7 @@ async function keysFrom(client: EtcdClient, begun: string): Promise<readonly str
       : { key, rangeEnd: prefixEnd(key) }
   const request = RangeRequest.create({ ...range, limit: KEYS_MAX, keysOnly: true })
   const { kvs } = await client.call(METHODS.range, request, { timeoutMs: KEYS_TIMEOUT_MS })
-  return kvs.map((kv) => textFromBytes(kv.key)).filter((text) => !/[\n\t]/.test(text))
+  return kvs.map((kv) => textFromBytes(kv.key))
 }
 
 /**
@@ -67,6 +68,8 @@ export const completionCommands: readonly Command<Run>[] = [
     const clientFor = (typed: ParsedArgs) => session.withWords(typed).client()
     const found = await ctlCandidates(session.program, session.args, clientFor)
     const { console, environment } = session
-    console.out(candidateLines(found, { program: 'etcdctl', environment, hasHelp }))
+    // A shell lists candidates as they are, and the protocol has no escapes.
+    const visible = found.filter(({ word }) => visibleText(word) === word)
+    console.out(candidateLines(visible, { program: 'etcdctl', environment, hasHelp }))
   }),
 ]

@@ -2,7 +2,9 @@
  * The v2 and v3 APIs have separate keys and users. After an empty result in a terminal, a hint says
  * if the other API has the requested data. Scripts never trigger the extra request.
  */
+
 import { bytesFromText, textFromBytes } from '../../../base/bytes/byte-text.js'
+import { positional, shellCommand } from '../../../base/format/shell-word.js'
 import { prefixEnd } from '../../../base/prefix-end.js'
 import { type ClientOptions, EtcdClient } from '../../../client/client.js'
 import { METHODS } from '../../../client/methods.js'
@@ -39,9 +41,10 @@ async function v2Command(settings: Settings, wanted: Wanted): Promise<string | u
   const { requestKey, keyPath } = await import('../../../client/v2/keys.js')
   const { node } = await requestKey(client, { method: 'GET', path: keyPath(wanted.key) })
   const { key, dir: isDirectory = false, nodes = [] } = node
-  if (!isDirectory) return key === undefined ? undefined : `get ${wanted.key}`
+  if (!isDirectory)
+    return key === undefined ? undefined : shellCommand(['get', ...positional(wanted.key)])
   // The root directory always exists.
-  return nodes.length === 0 ? undefined : `ls ${wanted.key || '/'}`
+  return nodes.length === 0 ? undefined : shellCommand(['ls', ...positional(wanted.key || '/')])
 }
 
 /** In a terminal, prints a hint if the v2 API has data that the v3 API lacks. */
@@ -80,7 +83,10 @@ export async function hintAtV3(settings: ClientOptions, key: string): Promise<st
     const { kvs } = await client.call(METHODS.range, request, { timeoutMs: HINT_TIMEOUT_MS })
     const [first] = kvs
     if (first === undefined) return ''
-    const words = textFromBytes(first.key) === key ? key : `--prefix ${key || '""'}`
+    const words = shellCommand([
+      ...(textFromBytes(first.key) === key ? [] : ['--prefix']),
+      ...positional(key),
+    ])
     return `The v3 API has matching data: ETCDCTL_API=3 etcdctl get ${words}\n`
   } catch {
     return ''

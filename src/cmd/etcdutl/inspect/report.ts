@@ -1,4 +1,5 @@
 import { humanSize } from '../../../base/format/human-size.js'
+import { visibleText } from '../../../base/format/visible-text.js'
 import { tableText } from '../../../cli/table.js'
 import type { KeyUse, PrefixUse, StoreUse } from './usage.js'
 
@@ -7,7 +8,7 @@ const NAME_MAX = 60
 
 /** Escapes and truncates a key, so that it fits on one line. */
 function shown(name: string): string {
-  const plain = JSON.stringify(name).slice(1, -1).replaceAll('\\"', '"')
+  const plain = visibleText(name.replaceAll('\\', '\\\\'))
   return plain.length <= NAME_MAX ? plain : `${plain.slice(0, NAME_MAX - 1)}…`
 }
 

@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
+import { visibleJson } from '../../../base/format/visible-text.js'
 import { CommandFailure, EXIT, goFailure } from '../../../cli/command-failure.js'
 import { outputFormatOf, unsupportedFormat } from '../../../cli/output-format.js'
 import type { ParsedArgs } from '../../../cli/parse-args.js'
@@ -53,7 +54,7 @@ export async function inspect({ args, values }: ParsedArgs, tools: CommandContex
     return
   }
   if (format === 'json') {
-    terminal.out(`${JSON.stringify({ ...use, ...(growth === undefined ? {} : { growth }) })}\n`)
+    terminal.out(`${visibleJson({ ...use, ...(growth === undefined ? {} : { growth }) })}\n`)
     return
   }
   terminal.out(usageText(use, top))

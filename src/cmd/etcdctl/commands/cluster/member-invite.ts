@@ -1,5 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { goDuration } from '../../../../base/format/go-duration.js'
+import { shellWord } from '../../../../base/format/shell-word.js'
+import { visibleJson } from '../../../../base/format/visible-text.js'
 import type { Command } from '../../../../cli/command.js'
 import { badArguments, CommandFailure } from '../../../../cli/command-failure.js'
 import { durationFlag } from '../../../../cli/flag.js'
@@ -68,11 +70,12 @@ async function invite(session: Session): Promise<void> {
   const expires = new Date(expiresAtSeconds * 1000).toISOString().replace('.000', '')
   session.print({
     simple: () => `${token}\n`,
-    json: () => `${JSON.stringify({ token, member: name, expires })}\n`,
+    json: () => `${visibleJson({ token, member: name, expires })}\n`,
   })
   if (session.format !== 'simple') return
-  const whom = name === '' ? 'one new member' : `the member ${name}`
-  const start = `etcd ${name === '' ? '' : `--name ${name} `}--join URL --join-token TOKEN`
+  const whom = name === '' ? 'one new member' : `the member ${shellWord(name)}`
+  const nameFlag = name === '' ? '' : `--name ${shellWord(name)} `
+  const start = `etcd ${nameFlag}--join URL --join-token TOKEN`
   session.console.err(
     `The token admits ${whom}, once, until ${expires}. It is not shown again.\n` +
       `Start the member with: ${start}\n`,

@@ -1,10 +1,13 @@
 /** `etcdctl shell`: runs commands interactively over one connection. */
+
 import type { CompleterResult } from 'node:readline'
 import { failureText } from '../../../../base/failure-text.js'
+import { visibleText } from '../../../../base/format/visible-text.js'
 import { SERVER_VERSION } from '../../../../base/version.js'
 import { CommandFailure, EXIT } from '../../../../cli/command-failure.js'
 import type { Console } from '../../../../cli/console.js'
 import type { FlagValues } from '../../../../cli/flag.js'
+import { goQuote } from '../../../../cli/go-value.js'
 import { hasOpenQuote, wordsOfLine } from '../../arguments/go-unquote.js'
 import { applyContext } from '../../session/context.js'
 import { GLOBAL_FLAGS } from '../../session/global-flags.js'
@@ -157,7 +160,9 @@ class Shell {
     )
     const typed = begun.startsWith('--') ? begun.slice(begun.indexOf('=') + 1) : begun
     const isValue = begun.startsWith('--') && begun.includes('=')
-    const fitting = found.map(({ word }) => (/[\s'"]/.test(word) ? JSON.stringify(word) : word))
+    const fitting = found.map(({ word }) =>
+      /[\s'"]/.test(word) || visibleText(word) !== word ? goQuote(word) : word,
+    )
     // A unique completion gets a trailing space.
     const [only] = fitting
     return [

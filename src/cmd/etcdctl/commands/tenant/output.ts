@@ -1,4 +1,5 @@
 import { humanSize } from '../../../../base/format/human-size.js'
+import { visibleJson, visibleText } from '../../../../base/format/visible-text.js'
 import type { Printable } from '../../../../cli/printable.js'
 import type { Table } from '../../../../cli/table.js'
 import type { Tenant } from '../../../../core/auth/tenant-role.js'
@@ -19,7 +20,7 @@ const tableOf = (tenants: readonly Tenant[], uses: Uses): Table => ({
   rows: tenants.map(({ name, prefix, limits }) => {
     const use = uses.get(name)
     return [
-      ...[name, prefix, share(use?.bytes, limits.maxBytes, humanSize)],
+      ...[name, visibleText(prefix), share(use?.bytes, limits.maxBytes, humanSize)],
       ...[share(use?.keys, limits.maxKeys), share(use?.watches, limits.maxWatches)],
       limits.writesPerSecond === undefined ? '' : `at most ${limits.writesPerSecond}`,
     ]
@@ -36,7 +37,7 @@ export function tenantsOutput(tenants: readonly Tenant[], uses: Uses): Printable
         .join(''),
     table,
     json: () =>
-      `${JSON.stringify(
+      `${visibleJson(
         tenants.map(({ name, prefix, limits }) => ({ name, prefix, limits, used: uses.get(name) })),
       )}\n`,
   }

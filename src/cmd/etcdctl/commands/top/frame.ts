@@ -1,4 +1,5 @@
 /** Renders one frame of `top` as text. */
+import { visibleText } from '../../../../base/format/visible-text.js'
 import type { HotPrefixes } from './hot-prefixes.js'
 import { rowOf, TOP_COLUMNS } from './rows.js'
 import type { Sample } from './sample.js'
@@ -17,9 +18,7 @@ const lineOf = (cells: readonly string[], widths: readonly number[]): string =>
     .join('  ')
     .trimEnd()
 
-/** Escapes control characters, so that a key stays on one line and cannot move the cursor. */
-const shownKey = (key: string): string =>
-  key === '' ? '(no prefix)' : key.replace(/\p{C}/gu, (one) => JSON.stringify(one).slice(1, -1))
+const shownKey = (key: string): string => (key === '' ? '(no prefix)' : key)
 
 /** The cluster summary line. */
 function headLine({ samples, names }: Poll): string {
@@ -53,11 +52,11 @@ function hotLines(hot: HotPrefixes | undefined): readonly string[] {
   return ['', `Most written prefixes, of ${writes} writes`, ...rows]
 }
 
-/** The lines of a frame. The second is the table header. */
+/** The lines of a frame. The second is the table header. Keys and names are escaped. */
 export function frameLines(now: Poll, before: Poll | undefined): readonly string[] {
   const rows = now.samples.map((sample) => {
     const earlier = before?.samples.find(({ endpoint }) => endpoint === sample.endpoint)
-    return rowOf(sample, earlier, now.names)
+    return rowOf(sample, earlier, now.names).map(visibleText)
   })
   const titles = TOP_COLUMNS.map((title) => title.toUpperCase())
   const widths = titles.map((title, at) =>
@@ -72,5 +71,5 @@ export function frameLines(now: Poll, before: Poll | undefined): readonly string
     ...[titles, ...rows].map((cells) => lineOf(cells, widths)),
     ...hotLines(now.hot),
     ...(hasCalls ? [] : ['', hint]),
-  ]
+  ].map(visibleText)
 }

@@ -1,0 +1,48 @@
+// Goal: a key or name is printed without control characters, and a shell reads back its exact bytes.
+// Method: hostile strings through the escaping functions and through bash.
+import { execFileSync } from 'node:child_process'
+import { expect, test } from 'vitest'
+import { bytesFromText } from '../../src/base/bytes/byte-text.js'
+import { positional, shellCommand } from '../../src/base/format/shell-word.js'
+import { visibleJson, visibleText } from '../../src/base/format/visible-text.js'
+
+const TEXTS = [
+  ...[
+    '',
+    'plain/key',
+    'a b',
+    "it's",
+    '$(echo x)',
+    '`echo x`',
+    '*',
+    '~',
+    '{a,b}',
+    '#',
+    '\\n',
+    'ключ',
+  ],
+  ...["\x1b[8m'\\", '\n1', '\x7f', '\u009b2J', '\u202eabc', '\udcffa', '\u{e0001}'],
+]
+
+test('bash reads each quoted word back', () => {
+  const line = shellCommand(TEXTS)
+  expect(visibleText(line)).toBe(line)
+  const output = execFileSync('bash', ['--norc', '-c', `printf '%s\\0' ${line}`])
+  expect(output).toEqual(Buffer.from(bytesFromText(`${TEXTS.join('\0')}\0`)))
+})
+
+test('invisible characters are escaped, and others stay', () => {
+  expect(visibleText('ключ \x1b\n\x7f\u009b\u202e\udcff')).toBe(
+    'ключ \\x1b\\n\\x7f\\u009b\\u202e\\xff',
+  )
+})
+
+test('JSON keeps its value', () => {
+  const json = visibleJson(TEXTS)
+  expect(visibleText(json)).toBe(json)
+  expect(JSON.parse(json)).toEqual(TEXTS)
+})
+
+test('an argument that looks like a flag comes after --', () => {
+  expect([positional('a'), positional('-a')]).toEqual([['a'], ['--', '-a']])
+})
