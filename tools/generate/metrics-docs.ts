@@ -46,7 +46,8 @@ The member also serves the standard \`process_*\` and \`nodejs_*\` metrics of No
 | \`etcd_server_authentications_total\`, \`etcd_server_authentications_delayed_total\`, \`etcd_server_audit_lines_lost_total\` | [Logins and the audit log](../operate/authentication.md) |
 | \`etcd_server_backups_total\`, \`etcd_server_backup_*\` | [Automatic backups and the WAL archive](../operate/backup-restore.md) |
 | \`etcd_server_memory_*\` | [The memory budget](limits.md#memory-budget) |
-| \`etcd_server_certificate_end_timestamp_seconds\` | [Certificate expiry](../operate/tls.md) |
+| \`etcd_network_peer_history_mismatch_timestamp_seconds\` | [Cluster history mismatch](../operate/membership.md#cluster-history-mismatch) |
+| \`etcd_server_certificate_end_timestamp_seconds\`, \`etcd_server_ca_end_timestamp_seconds\` | [Certificate expiry](../operate/tls.md) |
 | \`etcd_server_dead_members\`, \`etcd_server_dead_members_removed_total\` | [Automatic replacement of dead members](../operate/membership.md) |
 | \`etcd_server_heartbeat_interval_seconds\`, \`etcd_server_election_timeout_seconds\` | The [configured timeouts](../operate/sizing-tuning.md#tune-for-a-slow-network), for comparison between members |
 | \`etcd_server_log_lines_lost_total\` | [Log write failures](../operate/monitoring.md#log-write-failures) |

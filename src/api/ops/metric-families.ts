@@ -95,6 +95,10 @@ export const FAMILIES = {
     "Earliest expiry of this member's client or peer certificates, in Unix seconds.",
     ['side'],
   ),
+  etcd_server_ca_end_timestamp_seconds: gauge(
+    'Expiry of the trusted CA for client or peer connections, in Unix seconds.',
+    ['side'],
+  ),
   etcd_server_tenant_bytes: gauge('Size of the live keys of a tenant in bytes.', ['tenant']),
   etcd_server_tenant_keys: gauge('Number of live keys of a tenant.', ['tenant']),
   etcd_server_tenant_watches: gauge('Watches of a tenant at this member.', ['tenant']),
@@ -104,6 +108,10 @@ export const FAMILIES = {
   etcd_server_tenant_refusals_total: counter(
     'Requests and watches that this member rejected because a tenant had reached a limit.',
     ['tenant'],
+  ),
+  etcd_server_tenant_last_refusal_timestamp_seconds: gauge(
+    'Time of the last rejection by a limit of a tenant since it was set, in Unix seconds.',
+    ['tenant', 'of'],
   ),
   etcd_server_backup_last_restore_timestamp_seconds: gauge(
     'Time of the last restore from the backup directory in Unix seconds; 0 if there was none.',
@@ -347,6 +355,10 @@ export const FAMILIES = {
     'Local',
     'Remote',
   ]),
+  etcd_network_peer_history_mismatch_timestamp_seconds: gauge(
+    'Time of the last cluster history mismatch with a peer, in Unix seconds.',
+    ['Remote'],
+  ),
   etcd_network_known_peers: gauge('The current number of known peers.', ['Local', 'Remote']),
   etcd_network_disconnected_peers_total: counter('The total number of disconnected peers.', [
     'Local',

@@ -2,7 +2,7 @@ import { bytesFromText } from '../../base/bytes/byte-text.js'
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { invariant } from '../../base/invariant.js'
 import { prefixEnd } from '../../base/prefix-end.js'
-import type { Tenant } from '../../core/auth/tenant-role.js'
+import type { Tenant, TenantLimit } from '../../core/auth/tenant-role.js'
 
 /** A tenant's usage. It is kept when the tenant's limits change. */
 export interface TenantUsage {
@@ -21,6 +21,8 @@ export interface TenantUsage {
   watches: number
   /** Number of rejected requests and watches. */
   refusals: number
+  /** The last rejection by each limit: the value that the limit had, and the wall-clock time. */
+  readonly lastRefusals: Map<TenantLimit, Readonly<{ value: number | undefined; wallMs: number }>>
 }
 
 const usageFrom = (start: string): TenantUsage => ({
@@ -32,6 +34,7 @@ const usageFrom = (start: string): TenantUsage => ({
   deletedAt: 0,
   watches: 0,
   refusals: 0,
+  lastRefusals: new Map(),
 })
 
 /** A tenant and its usage. */

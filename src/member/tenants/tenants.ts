@@ -40,6 +40,7 @@ export interface TenantMetrics {
   readonly keys: number
   readonly watches: number
   readonly refusals: number
+  readonly lastRefusals: TenantAccount['usage']['lastRefusals']
 }
 
 interface Exceeded {
@@ -86,8 +87,8 @@ export class Tenants {
   get figures(): readonly TenantMetrics[] {
     return this.#accounts.all.map((account) => {
       const { tenant, usage } = account
-      const { bytes, watches, refusals } = usage
-      return { tenant, bytes, keys: this.#keysOf(account), watches, refusals }
+      const { bytes, watches, refusals, lastRefusals } = usage
+      return { tenant, bytes, keys: this.#keysOf(account), watches, refusals, lastRefusals }
     })
   }
 
@@ -118,7 +119,7 @@ export class Tenants {
       done({
         kind: 'failed',
         code: 'TENANT_LIMIT',
-        message: refusal(release.account, release.limit),
+        message: refusal(release.account, release.limit, this.#options.clock.wallMs()),
       })
       return
     }
@@ -161,7 +162,8 @@ export class Tenants {
     for (let at = this.#accounts.ofRange(key, end); at !== undefined; at = at.parent) {
       const { maxWatches = Number.POSITIVE_INFINITY } = at.tenant.limits
       if (at.usage.watches < maxWatches) continue
-      return `rpc error: code = ResourceExhausted desc = ${refusal(at, 'maxWatches')}`
+      const message = refusal(at, 'maxWatches', this.#options.clock.wallMs())
+      return `rpc error: code = ResourceExhausted desc = ${message}`
     }
     return undefined
   }
@@ -245,8 +247,9 @@ function writesAt({ tenant, usage }: TenantAccount, nowMs: number): number {
 /**
  * Counts a rejection and returns its message: etcd's quota error, with the tenant and the limit.
  */
-function refusal({ tenant, usage }: TenantAccount, limit: TenantLimit): string {
+function refusal({ tenant, usage }: TenantAccount, limit: TenantLimit, wallMs: number): string {
   usage.refusals++
+  usage.lastRefusals.set(limit, { value: tenant.limits[limit], wallMs })
   const { message } = errors.TENANT_LIMIT
   const [name, most, what] = [tenant.name, tenant.limits[limit], LIMIT_WORDS[limit]]
   const words = `tenant ${name} has reached its limit of ${most} ${what}`

@@ -12,8 +12,10 @@ import {
 
 import { opensslCipherName } from '../../base/net/cipher-suites.js'
 import type { Log } from '../../ports/log.js'
+import { caExpiryOf, endOf } from './ca-expiry.js'
 import { expiryOf } from './certificate-expiry.js'
 import { nameProblem, namesOf } from './certificate-names.js'
+import { certificatesIn } from './certificate-path.js'
 import { ClientVerifier, type VerificationFailure } from './client-verifier.js'
 import { connectTls } from './connect-tls.js'
 import { type CertificatePair, ReloadedPair } from './reloaded-pair.js'
@@ -204,6 +206,19 @@ export class TlsIdentity {
     const server = { file: certFile, endMs: expiryOf(this.#pair.current()) }
     const client = { file: clientCertFile, endMs: expiryOf(this.#clientPair.current()) }
     return client.endMs < server.endMs ? client : server
+  }
+
+  /**
+   * When the trusted CA that signed our certificate expires, ms since 1970. If another CA signed
+   * it, when the last trusted CA expires. Undefined without a CA file.
+   */
+  caExpiryMs(): number | undefined {
+    if (this.options.trustedCaFile === '') return undefined
+    const { anchors } = this.#trust()
+    const [own, ...issuers] = certificatesIn(this.#pair.current().cert)
+    if (own === undefined || anchors.length === 0) return undefined
+    const lastMs = Math.max(...anchors.map(endOf))
+    return Math.min(lastMs, caExpiryOf(own, [...issuers, ...anchors]) ?? lastMs)
   }
 
   /** As in etcd, the name allowlist also applies to the servers that we dial. */

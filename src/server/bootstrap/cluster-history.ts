@@ -1,7 +1,7 @@
 /** Derives the history id of a member from its Raft log, and keeps it in `member/history`. */
 import { join } from 'node:path'
 import { failureText } from '../../base/failure-text.js'
-import { logIndex } from '../../base/ids.js'
+import { logIndex, parseHexId } from '../../base/ids.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import {
   formatHistoryId,
@@ -24,6 +24,8 @@ const BOOTSTRAP_TERM = 1
 const EMPTY_REVISION = 1
 /** A rejected peer redials ten times per second. */
 const REPORT_INTERVAL_MS = 30_000
+/** Peers whose mismatch is remembered. The least recent one is dropped first. */
+const MISMATCHES_MAX = 16
 
 export interface ClusterHistoryOptions {
   readonly disk: Disk
@@ -39,6 +41,7 @@ export class ClusterHistory implements LocalHistory {
   readonly #options: ClusterHistoryOptions
   readonly #directory: string
   readonly #path: string
+  readonly #mismatches = new Map<string, number>()
   #id = UNKNOWN_HISTORY
   /** The next expected index while the Raft log is followed from its start to the first request. */
   #nextIndex: number | undefined
@@ -61,6 +64,11 @@ export class ClusterHistory implements LocalHistory {
 
   get id(): HistoryId {
     return this.#id
+  }
+
+  /** The monotonic time of the last mismatch with each peer, by its id in hex. */
+  get mismatches(): ReadonlyMap<string, number> {
+    return this.#mismatches
   }
 
   /** Takes the backend's revision at the start. Before any request, that is the base revision. */
@@ -101,6 +109,7 @@ export class ClusterHistory implements LocalHistory {
   reportMismatch(peerIdText: string, peerHistory?: HistoryId): void {
     const { clock, log } = this.#options
     const nowMs = clock.monotonicMs()
+    this.#remember(peerIdText, nowMs)
     if (nowMs - this.#reportedAtMs < REPORT_INTERVAL_MS) return
     this.#reportedAtMs = nowMs
     log.error(`${HISTORY_MISMATCH}: a peer has the same cluster id but different data`, {
@@ -110,6 +119,14 @@ export class ClusterHistory implements LocalHistory {
       cause: 'the cluster was bootstrapped twice, or not all members were restored from one backup',
       advice: 'stop the members with the unwanted data, and replace them with empty members',
     })
+  }
+
+  #remember(peerIdText: string, nowMs: number): void {
+    if (parseHexId(peerIdText) === undefined) return
+    this.#mismatches.delete(peerIdText)
+    this.#mismatches.set(peerIdText, nowMs)
+    const [oldest = ''] = this.#mismatches.keys()
+    if (this.#mismatches.size > MISMATCHES_MAX) this.#mismatches.delete(oldest)
   }
 
   #set(id: HistoryId): void {

@@ -39,6 +39,7 @@ import type { Closers } from '../lifecycle/closers.js'
 import type { ServerTimers } from '../lifecycle/server-timers.js'
 import type { CacheSizes } from '../memory/memory-limit.js'
 import type { AppendTraffic } from '../metrics/append-traffic.js'
+import { exportHistoryMismatches } from '../metrics/history-metrics.js'
 import { memberObserver } from '../metrics/member-metrics.js'
 import { peerObserver } from '../metrics/server-metrics.js'
 import { createLeaderCalls } from '../peer-port/leader-calls.js'
@@ -217,6 +218,7 @@ export async function restoreMember(
   const passwords = new PasswordThreads({ cost: config.bcryptCost })
   closers.add('password threads', () => passwords.close())
   const history = new ClusterHistory({ disk: nodeDisk, dataDir: config.dataDir, start, clock, log })
+  exportHistoryMismatches(metrics, history.mismatches, clock)
   const onEntryApplied = (entry: Entry): void => {
     history.onEntryApplied(entry)
     hooks.onEntryApplied?.(entry)

@@ -43,6 +43,9 @@ export function watchCertificateExpiry(
       if (identity === undefined) continue
       const seconds = identity.earliestExpiry().endMs / 1000
       metrics.set('etcd_server_certificate_end_timestamp_seconds', seconds, { side })
+      const caEndMs = identity.caExpiryMs()
+      if (caEndMs !== undefined)
+        metrics.set('etcd_server_ca_end_timestamp_seconds', caEndMs / 1000, { side })
     }
   })
   check()
