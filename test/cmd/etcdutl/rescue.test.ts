@@ -24,6 +24,7 @@ import {
 } from '../../../src/cmd/etcdutl/rescue/survivor.js'
 import type { Entry } from '../../../src/wire/raftpb.js'
 import { startMember } from '../../client/test-member.js'
+import { parseInShell } from '../etcdctl/pasted-command.js'
 import { run, savedDatabase } from './offline.js'
 
 const TMP = join(import.meta.dirname, '../../../.tmp')
@@ -72,6 +73,7 @@ test('the newest is named, with what the older one lacks; both stay as they are'
   )
   expect(shown).toContain('/none cannot be read: ')
   expect(shown).toContain('The newest is /new. These are 1 of 1 voters, a quorum')
+  expect(shown).toMatch(/\nNo new cluster is needed. Restart with the old flags on: \/new\n$/)
   const { directories, newest } = JSON.parse(
     (await run('rescue', at('old'), at('new'), '-w', 'json')).out,
   )
@@ -90,6 +92,7 @@ test('a new cluster begins with the whole log of the newest one', async () => {
     ...['--initial-advertise-peer-urls', 'http://127.0.0.1:1', '--bump-revision', '1000'],
   )
   expect([code, err]).toEqual([0, ''])
+  expect(out).not.toContain('Restart with the old flags')
   expect(out).toContain(
     `etcd --name n1 --data-dir ${made} --initial-advertise-peer-urls http://127.0.0.1:1`,
   )
@@ -158,4 +161,27 @@ test('a later term counts more than a longer log, and entries that differ are no
   expect(missingIn(long, long)).toMatchObject({ count: 0, committed: 0, entries: [] })
   expect(coverageOf(late, [late])).toEqual({ here: 1, voters: 3, isQuorum: false })
   expect(coverageOf(late, [late, long])).toEqual({ here: 2, voters: 3, isQuorum: true })
+})
+
+test('without a quorum, the suggested command creates the new cluster', async () => {
+  const dataDir = at("m0's data")
+  const peers = ['m0=http://127.0.0.1:1', 'm1=http://127.0.0.1:2', 'm2=http://127.0.0.1:3']
+  await run(
+    ...[
+      'snapshot',
+      'restore',
+      await savedDatabase(mkdtempSync(at('saved-'))),
+      '--data-dir',
+      dataDir,
+      '--name',
+      'm0',
+    ],
+    ...['--initial-cluster', peers.join(), '--initial-advertise-peer-urls', 'http://127.0.0.1:1'],
+  )
+  const { out } = await run('rescue', dataDir, '--bump-revision', '1000')
+  expect(out).not.toContain('Restart')
+  const [program, ...words] = parseInShell(out.trimEnd().split('\n').at(-1) ?? '').words
+  expect(program).toBe('etcdutl')
+  expect((await run(...words)).out).toContain('begins a new cluster')
+  expect((await run('snapshot', 'status', `${dataDir}-rescued`)).out).toContain(', 1004, ')
 })

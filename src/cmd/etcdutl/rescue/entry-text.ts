@@ -1,4 +1,5 @@
 import { textFromBytes } from '../../../base/bytes/byte-text.js'
+import { visibleText } from '../../../base/format/visible-text.js'
 import { openEntry } from '../../../wire/raft-envelope.js'
 import type { Entry } from '../../../wire/raftpb.js'
 import type { TxnRequest } from '../../../wire/rpc.js'
@@ -7,7 +8,7 @@ import type { TxnRequest } from '../../../wire/rpc.js'
 const KEY_MAX = 60
 
 function keyText(key: Uint8Array): string {
-  const plain = JSON.stringify(textFromBytes(key)).slice(1, -1)
+  const plain = visibleText(textFromBytes(key).replaceAll('\\', '\\\\'))
   return plain.length <= KEY_MAX ? plain : `${plain.slice(0, KEY_MAX - 1)}…`
 }
 
@@ -26,7 +27,7 @@ export function entryText(entry: Entry): string | undefined {
   if (opened.kind === 'v2') {
     const { Method, Path } = opened.request
     const isOfCluster = Path.startsWith('/0/') || Method === 'SYNC'
-    return isOfCluster ? undefined : `v2 ${Method} ${Path.replace(/^\/1/, '')}`
+    return isOfCluster ? undefined : visibleText(`v2 ${Method} ${Path.replace(/^\/1/, '')}`)
   }
   const { operation, request } = opened
   switch (operation) {

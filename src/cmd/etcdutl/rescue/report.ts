@@ -1,3 +1,5 @@
+import { shellWord } from '../../../base/format/shell-word.js'
+import { visibleJson, visibleText } from '../../../base/format/visible-text.js'
 import { idToHex } from '../../../base/ids.js'
 import { invariant } from '../../../base/invariant.js'
 import type { Printable } from '../../../cli/printable.js'
@@ -16,8 +18,8 @@ export interface Findings {
   /** The newest first; at least one. */
   readonly survivors: readonly Survivor[]
   readonly unreadable: readonly Unreadable[]
-  /** Whether this run also creates a new data directory. */
-  readonly isPrepared: boolean
+  /** The command that creates a new cluster; undefined if this run already does. */
+  readonly rescueCommand: string | undefined
 }
 
 const nameOf = ({ id, members }: Survivor): string =>
@@ -54,7 +56,7 @@ function lossText(survivor: Survivor, all: readonly Survivor[]): string {
     .map(({ other, missing }) => {
       const writes = writesText(missing)
       return (
-        `  loses ${counted(missing.count, 'entry', 'entries')} of ${other.dataDir}, ` +
+        `  loses ${counted(missing.count, 'entry', 'entries')} of ${shellWord(other.dataDir)}, ` +
         `${missing.committed} of them surely committed${writes === '' ? '' : `: ${writes}`}\n`
       )
     })
@@ -67,43 +69,52 @@ function survivorText(survivor: Survivor): string {
   const unapplied = index - applied
   const more = unapplied > 0 ? `, and ${unapplied} unapplied WAL entries` : ''
   return (
-    `${dataDir}: member ${nameOf(survivor)}, term ${term}, entry ${index}, ` +
+    `${shellWord(dataDir)}: member ${shellWord(nameOf(survivor))}, term ${term}, entry ${index}, ` +
     `revision ${revision} with ${counted(keys, 'key')}${more}\n`
   )
 }
 
-function coverageText(newest: Survivor, survivors: readonly Survivor[]): string {
-  const { here, isQuorum, voters } = coverageOf(newest, survivors)
-  if (isQuorum)
-    return (
-      `These are ${here} of ${voters} voters, a quorum: restart them with their old flags, and ` +
-      'nothing is lost.\n'
-    )
-  return (
-    `These are ${here} of ${voters} voters. Writes that only the others had are lost with any ` +
-    'choice: try to recover their disks first.\n'
+/** The newest directory of each member. An older copy must never start. */
+const restartable = (newest: Survivor, survivors: readonly Survivor[]): readonly Survivor[] =>
+  survivors.filter(
+    (one) =>
+      newest.members.some(({ id }) => id === one.id) &&
+      survivors.find(({ id }) => id === one.id) === one,
   )
+
+/** What the directories amount to, and the one thing to do next. */
+function recommendation(newest: Survivor, { survivors, rescueCommand }: Findings): string {
+  const { here, isQuorum, voters } = coverageOf(newest, survivors)
+  const share = `These are ${here} of ${voters} voters`
+  if (!isQuorum) {
+    const loss = `${share}. Writes that only the others had are lost with any choice.\n`
+    if (rescueCommand === undefined) return loss
+    const next = 'If the data of the others cannot be recovered, create a new cluster:'
+    return `${loss}${next}\n  ${rescueCommand}\n`
+  }
+  const whole = `${share}, a quorum: they have every acknowledged write.\n`
+  if (rescueCommand === undefined) return whole
+  const directories = restartable(newest, survivors).map(({ dataDir }) => shellWord(dataDir))
+  return `${whole}No new cluster is needed. Restart with the old flags on: ${directories.join(' ')}\n`
 }
 
-export function reportOf({ survivors, unreadable, isPrepared }: Findings): Printable {
+export function reportOf(findings: Findings): Printable {
+  const { survivors, unreadable } = findings
   const [newest] = survivors
   invariant(newest !== undefined, 'there is a directory to report on')
-  const simple = (): string => {
-    const words = survivors.map(({ dataDir }) => dataDir).join(' ')
-    const command = `etcdutl rescue ${words} --data-dir NEW-DIR`
-    const next = `Make the directory of a new cluster from it:\n  ${command}\n`
-    return [
+  const simple = (): string =>
+    [
       ...survivors.map((one) => `${survivorText(one)}${lossText(one, survivors)}`),
-      ...unreadable.map(({ dataDir, why }) => `${dataDir} cannot be read: ${why}\n`),
-      `\nThe newest is ${newest.dataDir}. ${coverageText(newest, survivors)}`,
-      isPrepared ? '' : next,
+      ...unreadable.map(
+        ({ dataDir, why }) => `${shellWord(dataDir)} cannot be read: ${visibleText(why)}\n`,
+      ),
+      `\nThe newest is ${shellWord(newest.dataDir)}. ${recommendation(newest, findings)}`,
     ].join('')
-  }
   const rows = survivors.map((one) => {
     const { index, term } = endOf(one)
     const lost = Math.max(0, ...lossesOf(one, survivors).map(({ missing }) => missing.count))
     const numbers = [term, index, one.applied, one.revision, one.keys, lost]
-    return [one.dataDir, nameOf(one), ...numbers.map(String)]
+    return [one.dataDir, nameOf(one), ...numbers.map(String)].map(visibleText)
   })
   const header = ['directory', 'member', 'term', 'entry', 'applied', 'revision', 'keys', 'loses']
   const json = (): string => {
@@ -123,7 +134,7 @@ export function reportOf({ survivors, unreadable, isPrepared }: Findings): Print
       })),
     }))
     const voters = coverageOf(newest, survivors)
-    return `${JSON.stringify({ newest: newest.dataDir, voters, directories, unreadable })}\n`
+    return `${visibleJson({ newest: newest.dataDir, voters, directories, unreadable })}\n`
   }
   return { simple, json, table: () => ({ header, rows, isNamed: true }) }
 }

@@ -1,8 +1,12 @@
 /**
  * `etcdutl rescue`: compares the surviving data directories after quorum loss, and restores one.
  */
+
 import { existsSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
 import { failureText } from '../../../base/failure-text.js'
+import { positional, shellCommand, shellWord } from '../../../base/format/shell-word.js'
+import { visibleText } from '../../../base/format/visible-text.js'
 import { idToHex } from '../../../base/ids.js'
 import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
 import { outputFormatOf } from '../../../cli/output-format.js'
@@ -28,7 +32,7 @@ function assertOneCluster(survivors: readonly Survivor[]): void {
   const stranger = survivors.find(({ clusterId }) => clusterId !== first?.clusterId)
   if (first === undefined || stranger === undefined) return
   const [one, other] = [first, stranger].map(
-    ({ clusterId, dataDir }) => `${dataDir} of ${idToHex(clusterId)}`,
+    ({ clusterId, dataDir }) => `${shellWord(dataDir)} of ${idToHex(clusterId)}`,
   )
   throw new CommandFailure(`the directories belong to different clusters: ${one}, ${other}`)
 }
@@ -77,15 +81,43 @@ async function prepare(read: ParsedArgs, newest: Survivor, tools: CommandContext
   )
   // Keep standard output machine-readable in the other formats.
   const say = outputFormatOf(values) === 'simple' ? tools.terminal.out : tools.terminal.err
+  const walDir = values.text('wal-dir')
+  const start = shellCommand([
+    ...['etcd', '--name', cluster.name, '--data-dir', dataDir],
+    ...(walDir === '' ? [] : ['--wal-dir', walDir]),
+    ...['--initial-advertise-peer-urls', cluster.peerUrls],
+  ])
   say.call(
     tools.terminal,
-    `\n${dataDir} begins a new cluster with the data of ${newest.dataDir}, which is unchanged. ` +
-      'Start it with the other flags that the member had, and with:\n' +
-      `  etcd --name ${cluster.name} --data-dir ${dataDir} ` +
-      `--initial-advertise-peer-urls ${cluster.peerUrls}\n` +
+    `\n${shellWord(dataDir)} begins a new cluster with the data of ${shellWord(newest.dataDir)}, ` +
+      `which is unchanged. Start it with the other flags that the member had, and with:\n` +
+      `  ${start}\n` +
       'Make sure that no member of the old cluster ever starts again. Then add members, one by ' +
       'one: etcd --join URL\n',
   )
+}
+
+/** Flags that describe the new cluster. */
+const CLUSTER_FLAGS = [
+  ...['name', 'initial-advertise-peer-urls', 'initial-cluster', 'initial-cluster-token'],
+  ...['wal-dir', 'bump-revision'],
+]
+
+/** The same command with an unused `--data-dir` alongside the newest directory. */
+function rescueCommandOf(
+  { values }: ParsedArgs,
+  newest: Survivor,
+  words: readonly string[],
+): string {
+  const stem = join(newest.dataDir, '..', `${basename(resolve(newest.dataDir))}-rescued`)
+  let dataDir = stem
+  for (let number = 2; existsSync(dataDir); number += 1) dataDir = `${stem}-${number}`
+  const given = CLUSTER_FLAGS.filter((name) => values.isGiven(name))
+  return shellCommand([
+    ...['etcdutl', 'rescue', '--data-dir', dataDir],
+    ...given.flatMap((name) => [`--${name}`, String(values.valueOf(name))]),
+    ...positional(...words),
+  ])
 }
 
 export async function rescue(read: ParsedArgs, tools: CommandContext): Promise<void> {
@@ -107,9 +139,11 @@ export async function rescue(read: ParsedArgs, tools: CommandContext): Promise<v
   const [newest] = ordered
   if (newest === undefined) {
     const why = unreadable.map(({ dataDir, why: reason }) => `${dataDir}: ${reason}`).join('; ')
-    throw new CommandFailure(`no directory can be read: ${why}`)
+    throw new CommandFailure(`no directory can be read: ${visibleText(why)}`)
   }
   const isPrepared = values.text('data-dir') !== ''
-  printResult(tools.terminal, reportOf({ survivors: ordered, unreadable, isPrepared }), form)
+  const readable = args.filter((word) => !unreadable.some(({ dataDir }) => dataDir === word))
+  const rescueCommand = isPrepared ? undefined : rescueCommandOf(read, newest, readable)
+  printResult(tools.terminal, reportOf({ survivors: ordered, unreadable, rescueCommand }), form)
   if (isPrepared) await prepare(read, newest, tools)
 }
