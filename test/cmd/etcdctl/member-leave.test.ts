@@ -1,4 +1,4 @@
-// Goal: `etcdctl member leave` may be repeated, and never takes the last vote. Method: the command on a whole member
+// Goal: `etcdctl member leave` rejects an unknown name, and never takes the last vote. Method: the command on a whole member
 // in memory, which is alone in its cluster; interop tests have one of several leave.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { memberAttributesPath } from '../../../src/base/v2/paths.js'
@@ -31,8 +31,11 @@ async function leave(...names: readonly string[]): Promise<readonly [number, str
   return [code, console.stderr]
 }
 
-test('a member that is not there has left', async () => {
-  expect(await leave('m7')).toEqual([0, 'There is no member m7 in the cluster.\n'])
+test('an unknown name fails and lists the members, unless --if-exists is given', async () => {
+  const text = 'Error: no member is named m7, so nothing was removed. The members are: m0\n'
+  expect(await leave('m7')).toEqual([1, text])
+  expect(await leave('m7', '--if-exists')).toEqual([0, 'There is no member m7 in the cluster.\n'])
+  expect((await leave(local.member.id.toString(16)))[1]).toContain('use etcdctl member remove')
 })
 
 test('the last one that votes stays', async () => {

@@ -178,7 +178,7 @@ describeWith(
       expect(await leader.ended()).toMatchObject({ code: 0 })
       const staying = all.filter((name) => name !== leader.name)
       await vote(cluster, staying)
-      expect((await own('member', 'leave', leader.name)).stderr).toContain('There is no member')
+      expect((await own('member', 'leave', leader.name)).stderr).toContain('no member is named')
       leader.start()
       await vote(cluster, all)
       expect(existsSync(join(leader.dataDir, 'member-removed-1/wal'))).toBe(true)

@@ -1,7 +1,9 @@
 import { errors } from '../../../../base/errors.js'
+import { shellWord } from '../../../../base/format/shell-word.js'
 import { idToHex } from '../../../../base/ids.js'
 import type { Command } from '../../../../cli/command.js'
 import { badArguments, CommandFailure } from '../../../../cli/command-failure.js'
+import { switchFlag } from '../../../../cli/flag.js'
 import type { EtcdClient } from '../../../../client/client.js'
 import { ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
@@ -75,33 +77,47 @@ async function remove(session: Session, leaving: Member): Promise<MemberRemoveRe
   }
 }
 
+function unknownMember(name: string, members: readonly Member[]): CommandFailure {
+  const all = members.map(({ ID, name: known }) =>
+    known === '' ? `${idToHex(ID)} (not started)` : shellWord(known),
+  )
+  const isId = members.some(({ ID }) => idToHex(ID) === name)
+  return new CommandFailure(
+    `no member is named ${shellWord(name)}, so nothing was removed. The members are: ` +
+      `${all.join(', ')}${isId ? '. To remove a member by ID, use etcdctl member remove' : ''}`,
+  )
+}
+
 async function leave(session: Session): Promise<void> {
   const name = nameArgument(session)
+  const shown = shellWord(name)
   const { members } = await session.call(METHODS.memberList, { linearizable: true })
   const [leaving, ...namesakes] = members.filter((member) => member.name === name)
   if (leaving === undefined) {
-    session.console.err(`There is no member ${name} in the cluster.\n`)
+    if (!session.flags.isOn('if-exists')) throw unknownMember(name, members)
+    session.console.err(`There is no member ${shown} in the cluster.\n`)
     return
   }
   if (namesakes.length > 0) {
     const ids = [leaving, ...namesakes].map(({ ID }) => idToHex(ID)).join(' or ')
-    const text = `several members have the name ${name}: use etcdctl member remove ${ids}`
+    const text = `several members have the name ${shown}: use etcdctl member remove ${ids}`
     throw new CommandFailure(text)
   }
   const voters = members.filter(({ isLearner }) => !isLearner)
   if (!leaving.isLearner && voters.length === 1)
-    throw new CommandFailure(`${name} is the only voting member: it cannot leave`)
+    throw new CommandFailure(`${shown} is the only voting member: it cannot leave`)
   if (!leaving.isLearner) await transferLeadership(session, leaving, voters)
   const response = await remove(session, leaving)
-  const simple = (): string => `Member ${name} (${idToHex(leaving.ID)}) left the cluster\n`
+  const simple = (): string => `Member ${shown} (${idToHex(leaving.ID)}) left the cluster\n`
   session.print(messageOutput(MemberRemoveResponse, response, { simple }))
 }
 
 export const memberLeaveCommand: Command<Run> = {
-  use: 'leave <memberName>',
+  use: 'leave <memberName> [options]',
   short: 'Removes a member from the cluster by name',
   long:
     'Removes a member from the cluster by name. A leader transfers leadership first.\n' +
-    'Succeeds if there is no such member, so scripts can safely retry it.\n',
+    'Fails if there is no such member, unless --if-exists is given.\n',
+  flags: [switchFlag('if-exists', 'succeed if there is no such member, so that scripts can retry')],
   run: leave,
 }
