@@ -2,6 +2,7 @@
 import { goDuration } from '../base/format/go-duration.js'
 import { type Examination, listed, type Observation } from './examination.js'
 import type { Finding } from './finding.js'
+import { etcdctl } from './suggestion.js'
 
 /** The p99 WAL fsync latency, in seconds, that etcd recommends staying below. */
 const FSYNC_SLOW = 0.01
@@ -20,15 +21,21 @@ const DAY_S = 86_400
 
 const shown = (seconds: number): string => goDuration(Number((seconds * 1000).toPrecision(2)))
 
+/** The p99 WAL fsync latency in seconds. Undefined if there were too few writes. */
+export const fsyncLatency = ({ metrics }: Observation): number | undefined =>
+  metrics?.quantile('etcd_disk_wal_fsync_duration_seconds', 0.99)
+
 function checkDisks({ observations }: Examination): readonly Finding[] {
-  return observations.flatMap(({ metrics, name }): readonly Finding[] => {
-    const p99 = metrics?.quantile('etcd_disk_wal_fsync_duration_seconds', 0.99)
+  return observations.flatMap((observation): readonly Finding[] => {
+    const { name } = observation
+    const p99 = fsyncLatency(observation)
     if (p99 === undefined || p99 < FSYNC_SLOW) return []
     const isDangerous = p99 >= FSYNC_DANGEROUS
     const what =
       `Slow disk: p99 WAL fsync latency is ${shown(p99)} (expected: below ` +
       `${shown(FSYNC_SLOW)})${isDangerous ? ', which causes leader elections' : ''}.`
-    const remedy = 'put the WAL on a dedicated disk, preferably an SSD: etcd --wal-dir DIRECTORY'
+    const remedy =
+      'stop it, move its WAL directory to a dedicated SSD, and start it with that path in --wal-dir'
     return [{ severity: isDangerous ? 'danger' : 'advice', about: name, what, remedy }]
   })
 }
@@ -40,7 +47,7 @@ interface Timeouts {
 }
 
 /** From the member's metrics. An etcd member reveals only the flags on its command line. */
-function timeoutsOf({ metrics, flags, name }: Observation): Timeouts | undefined {
+export function timeoutsOf({ metrics, flags, name }: Observation): Timeouts | undefined {
   const heartbeat = metrics?.value('etcd_server_heartbeat_interval_seconds')
   const election = metrics?.value('etcd_server_election_timeout_seconds')
   if (heartbeat !== undefined && election !== undefined)
@@ -99,7 +106,8 @@ function checkNetwork({ observations }: Examination): readonly Finding[] {
   return [{ severity: 'danger', about: 'cluster', what, remedy }]
 }
 
-function checkElections({ observations, nowMs }: Examination): readonly Finding[] {
+function checkElections(examination: Examination): readonly Finding[] {
+  const { observations, nowMs } = examination
   const counts = observations.flatMap(({ metrics, name }) => {
     const changes = metrics?.value('etcd_server_leader_changes_seen_total') ?? 0
     const startedS = metrics?.value('process_start_time_seconds') ?? 0
@@ -112,8 +120,9 @@ function checkElections({ observations, nowMs }: Examination): readonly Finding[
   if (most === undefined) return []
   const seen = `${most.name} has seen ${most.changes} elections since its start`
   const what = `The leader changes often: ${seen}.`
-  const remedy = 'check for a slow disk, network or CPU: etcdctl top --cluster'
-  return [{ severity: 'danger', about: 'cluster', what, remedy }]
+  const remedy = 'check for a slow disk, network or CPU'
+  const commands = [etcdctl(examination, ['top', '--cluster', '--once'])]
+  return [{ severity: 'danger', about: 'cluster', what, remedy, commands }]
 }
 
 function checkClocks({ observations }: Examination): readonly Finding[] {
@@ -128,7 +137,7 @@ function checkClocks({ observations }: Examination): readonly Finding[] {
   const what =
     `The clock of ${fast.name} is about ${Math.round(skewMs / 1000)}s ahead of that of ` +
     `${slow.name}. Clock skew affects certificates, tokens and log timestamps.`
-  const remedy = 'enable NTP on each machine: timedatectl set-ntp true'
+  const remedy = 'enable NTP on each host, for example with "timedatectl set-ntp true"'
   return [{ severity: 'danger', about: 'cluster', what, remedy }]
 }
 

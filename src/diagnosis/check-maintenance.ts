@@ -1,98 +1,64 @@
-/** Checks alarms, certificates, file descriptors, backups and downgrades. */
-import { idToHex } from '../base/ids.js'
-import { type Examination, listed, type Observation } from './examination.js'
-import type { Finding, Severity } from './finding.js'
+/** Checks the CORRUPT alarm, file descriptors, backups and downgrades. */
+import { positional, shellCommand } from '../base/format/shell-word.js'
+import { quorumOf } from '../core/membership/reconfiguration.js'
+import { type Examination, isUp, isVoter, listed, type Observation } from './examination.js'
+import type { Finding } from './finding.js'
+import { etcdctl, howToAddMember, removeMember } from './suggestion.js'
 
 const DAY_MS = 86_400_000
-/** Days before a certificate expires at which a finding is advice, and a danger. */
-const CERTIFICATE_ADVICE_DAYS = 30
-const CERTIFICATE_DANGER_DAYS = 7
 /** Maximum age of the newest backup. */
 const BACKUP_DAYS = 2
 /** The fraction of the file descriptor limit at which a finding is reported. */
 const DESCRIPTORS = 0.8
 
-function checkAlarms({ alarms, observations }: Examination): readonly Finding[] {
-  const nameOf = (id: bigint): string =>
-    observations.find(({ member }) => member.ID === id)?.name ??
-    (id === 0n ? 'cluster' : idToHex(id))
-  const about = (kind: string): string =>
-    listed([
-      ...new Set(
-        alarms.flatMap(({ alarm, memberID }) => (alarm === kind ? [nameOf(memberID)] : [])),
-      ),
-    ])
-  const findings: Finding[] = []
-  if (about('CORRUPT') !== '') {
-    const what = 'Members have different data (alarm CORRUPT). Writes are rejected.'
+function checkCorruption(examination: Examination): readonly Finding[] {
+  const { alarms, observations } = examination
+  const ids = alarms.flatMap(({ alarm, memberID }) => (alarm === 'CORRUPT' ? [memberID] : []))
+  if (ids.length === 0) return []
+  const corrupt = observations.filter(({ member }) => ids.includes(member.ID))
+  const sound = observations.filter((one) => !corrupt.includes(one) && isVoter(one) && isUp(one))
+  const about = listed(corrupt.map(({ name }) => name)) || 'cluster'
+  const what = 'Members have different data (alarm CORRUPT). Writes are rejected.'
+  const finding = { severity: 'broken', about, what } as const
+  const isUndecided =
+    corrupt.length > 0 && sound.length < quorumOf(observations.filter(isVoter).length)
+  if (ids.some((id) => id === 0n) || isUndecided) {
     const remedy =
-      'replace this member: etcdctl member remove ID, then etcd --join with an empty data ' +
-      'directory; then: etcdctl alarm disarm'
-    findings.push({ severity: 'broken', about: about('CORRUPT'), what, remedy })
+      'no majority is known to be intact: compare the members with this command, then restore a ' +
+      'backup, or create a new cluster from the member that you trust'
+    const commands = [etcdctl(examination, ['endpoint', 'hashkv', '--cluster'], { isSlow: true })]
+    return [{ ...finding, remedy, commands }]
   }
-  if (about('NOSPACE') !== '') {
-    const what = 'The backend quota is exhausted (alarm NOSPACE). Puts are rejected.'
-    const remedy =
-      'delete unneeded keys, then: etcdctl compact REVISION, etcdctl defrag --cluster, etcdctl ' +
-      'alarm disarm'
-    findings.push({ severity: 'broken', about: about('NOSPACE'), what, remedy })
+  if (corrupt.length === 0) {
+    const remedy = 'the corrupt member has been removed, so disarm the alarm'
+    return [{ ...finding, remedy, commands: [etcdctl(examination, ['alarm', 'disarm'])] }]
   }
-  return findings
-}
-
-function certificateFinding(
-  about: string,
-  { what, endMs, flag }: { readonly what: string; readonly endMs: number; readonly flag: string },
-  nowMs: number,
-): readonly Finding[] {
-  const days = (endMs - nowMs) / DAY_MS
-  if (!(days < CERTIFICATE_ADVICE_DAYS)) return []
-  const isExpired = days <= 0
-  const severity: Severity = isExpired
-    ? 'broken'
-    : days < CERTIFICATE_DANGER_DAYS
-      ? 'danger'
-      : 'advice'
-  const day = new Date(endMs).toISOString().slice(0, 10)
-  const left = days < 1 ? 'in less than a day' : `in ${Math.floor(days)} days`
-  return [
-    {
-      severity,
-      about,
-      what: `${what} ${isExpired ? `expired on ${day}` : `expires ${left}, on ${day}`}.`,
-      remedy: `replace the file given in ${flag}; it is reloaded without a restart`,
-    },
+  const rest = { ...examination, observations: sound }
+  const remedy = `remove the corrupt member and disarm the alarm; then ${howToAddMember(rest)}`
+  const commands = [
+    ...corrupt.map((one) => removeMember(rest, one)),
+    etcdctl(rest, ['alarm', 'disarm']),
   ]
-}
-
-function checkCertificates({ observations, nowMs }: Examination): readonly Finding[] {
-  return observations.flatMap(({ certificateEndMs, metrics, name }) => {
-    const ofPeers = metrics
-      ?.samples('etcd_server_certificate_end_timestamp_seconds')
-      .filter(({ labels, value }) => labels.side === 'peer' && value > 0)
-    const client = 'Its server certificate'
-    return [
-      ...(certificateEndMs === undefined
-        ? []
-        : certificateFinding(
-            name,
-            { what: client, endMs: certificateEndMs, flag: '--cert-file' },
-            nowMs,
-          )),
-      ...(ofPeers ?? []).flatMap(({ value }) => {
-        const what = 'Its peer certificate'
-        return certificateFinding(
-          name,
-          { what, endMs: value * 1000, flag: '--peer-cert-file' },
-          nowMs,
-        )
-      }),
-    ]
-  })
+  return [{ ...finding, remedy, commands }]
 }
 
 const LAST_BACKUP = 'etcd_server_backup_last_success_timestamp_seconds'
 const LAST_RESTORE = 'etcd_server_backup_last_restore_timestamp_seconds'
+
+/** The command needs the backup location, which only a member's command line reveals. */
+function restoreTest(observations: readonly Observation[]): Pick<Finding, 'remedy' | 'commands'> {
+  const test = 'test a restore, which does not affect the cluster'
+  const maker = observations.find(({ flags }) => flags.has('backup-dir'))
+  const location = maker?.flags.get('backup-dir') ?? ''
+  // A member masks the password in a URL.
+  if (maker === undefined || location.includes('***'))
+    return { remedy: `${test}: run "etcdutl snapshot restore" on the backup directory` }
+  const restore = ['etcdutl', 'snapshot', 'restore', '--data-dir', 'restore-test.etcd']
+  return {
+    remedy: `${test}; run this on the host of ${maker.name}, in its working directory`,
+    commands: [shellCommand([...restore, ...positional(location)])],
+  }
+}
 
 /** Only members of this project make automatic backups and export their time. */
 function checkBackups({ observations, nowMs }: Examination): readonly Finding[] {
@@ -104,7 +70,7 @@ function checkBackups({ observations, nowMs }: Examination): readonly Finding[] 
   if (lastMs === 0) {
     const what = 'No member has made an automatic backup.'
     const remedy =
-      'start a member with --backup-dir DIRECTORY, or run etcdctl snapshot save FILE daily'
+      'unless you save snapshots yourself, restart a member with --backup-dir on another disk'
     return [{ severity: 'advice', about, what, remedy }]
   }
   const days = Math.floor((nowMs - lastMs) / DAY_MS)
@@ -120,9 +86,7 @@ function checkBackups({ observations, nowMs }: Examination): readonly Finding[] 
     what:
       'No backup has ever been restored, so it is unknown whether a restore works and how long ' +
       'it takes.',
-    remedy:
-      'test a restore, which does not affect the cluster: etcdutl snapshot restore BACKUP-DIR ' +
-      '--data-dir try.etcd',
+    ...restoreTest(observations),
   }
   return [...(days >= BACKUP_DAYS ? [old] : []), ...(newest(LAST_RESTORE) === 0 ? [untried] : [])]
 }
@@ -144,16 +108,18 @@ function checkDescriptors({ observations }: Examination): readonly Finding[] {
   })
 }
 
-function checkDowngrade({ observations }: Examination): readonly Finding[] {
+function checkDowngrade(examination: Examination): readonly Finding[] {
+  const { observations } = examination
   const info = observations.find(({ status }) => status?.downgradeInfo?.enabled)?.status
     ?.downgradeInfo
   if (info === undefined) return []
   const what = `A downgrade to ${info.targetVersion} is in progress.`
-  const remedy = 'continue it one member at a time, or run: etcdctl downgrade cancel'
-  return [{ severity: 'advice', about: 'cluster', what, remedy }]
+  const remedy = 'continue it one member at a time, or cancel it'
+  const commands = [etcdctl(examination, ['downgrade', 'cancel'])]
+  return [{ severity: 'advice', about: 'cluster', what, remedy, commands }]
 }
 
 export const checkMaintenance = (examination: Examination): readonly Finding[] =>
-  [checkAlarms, checkCertificates, checkDescriptors, checkBackups, checkDowngrade].flatMap(
-    (check) => check(examination),
+  [checkCorruption, checkDescriptors, checkBackups, checkDowngrade].flatMap((check) =>
+    check(examination),
   )

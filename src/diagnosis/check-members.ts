@@ -1,72 +1,100 @@
 /** Checks membership: reachability, quorum, fault tolerance, replication lag and versions. */
 import { idToHex } from '../base/ids.js'
 import { quorumOf } from '../core/membership/reconfiguration.js'
+import { historyMismatchMs } from './check-split-brain.js'
 import {
-  connectedTo,
   type Examination,
+  hasLeader,
+  isConnected,
   isUp,
   isVoter,
   listed,
   type Observation,
 } from './examination.js'
 import type { Finding } from './finding.js'
+import { etcdctl, howToAddMember, removeMember } from './suggestion.js'
 
 /** A member that is this many entries behind counts as lagging. */
 const LAG_ENTRIES = 5000
 
-const replaceCommand = ({ member }: Observation): string =>
-  `restart it; if its disk is lost: etcdctl member remove ${idToHex(member.ID)}, then etcd ` +
-  '--join with an empty data directory'
+const isReachedByPeers = ({ member }: Observation, { observations }: Examination): boolean =>
+  observations.some((peer) => isConnected(peer, member.ID))
 
-function checkPresence({ observations }: Examination): readonly Finding[] {
+/** A member that its peers reach counts toward the quorum, even if it is unreachable from here. */
+const votes = (observation: Observation, examination: Examination): boolean =>
+  historyMismatchMs(observation, examination) === undefined &&
+  (isUp(observation) || isReachedByPeers(observation, examination))
+
+function votersOf(examination: Examination) {
+  const voters = examination.observations.filter(isVoter)
+  const up = voters.filter((observation) => votes(observation, examination))
+  return { voters, up, quorum: quorumOf(voters.length) }
+}
+
+function absenceOf(observation: Observation, examination: Examination): Finding {
+  const { endpoint, failure, member, name: about } = observation
+  const { up, quorum } = votersOf(examination)
+  // A membership change needs a quorum.
+  const removal = up.length < quorum ? undefined : [removeMember(examination, observation)]
+  if (member.name === '') {
+    const counts = member.isLearner ? '' : ' It still counts toward the quorum.'
+    const what = `It was added at ${member.peerURLs.join(',')} and has never started.${counts}`
+    const finding = { severity: 'danger', about, what } as const
+    return removal === undefined
+      ? { ...finding, remedy: 'start it with --initial-cluster-state existing' }
+      : { ...finding, remedy: 'start it, or remove it', commands: removal }
+  }
+  if (isReachedByPeers(observation, examination)) {
+    const what =
+      `The other members reach it, but ${endpoint} is unreachable from here: ${failure}. ` +
+      'Clients on this host may be affected too.'
+    const remedy = "check the member's --advertise-client-urls, and any firewall in between"
+    return { severity: 'danger', about, what, remedy }
+  }
+  const what = `It is unreachable at ${endpoint}: ${failure}.`
+  if (removal === undefined) return { severity: 'broken', about, what, remedy: 'restart it' }
+  const remedy =
+    'restart it. Only if its data is lost, remove it with this command; then ' +
+    howToAddMember(examination)
+  return { severity: 'broken', about, what, remedy, commands: removal }
+}
+
+function checkPresence(examination: Examination): readonly Finding[] {
+  const { observations } = examination
+  const { up, quorum } = votersOf(examination)
+  const isLed = up.length >= quorum && observations.some(hasLeader)
   return observations.flatMap((observation): readonly Finding[] => {
-    const { endpoint, failure, member, name } = observation
-    if (isUp(observation)) return []
-    const about = name
-    if (member.name === '') {
-      const counts = member.isLearner ? '' : ' It still counts toward the quorum.'
-      const what = `It was added and has never started.${counts}`
-      const remedy = `start it, or remove it: etcdctl member remove ${idToHex(member.ID)}`
-      return [{ severity: 'danger', about, what, remedy }]
-    }
-    if (connectedTo(member.ID, observations) > 0) {
-      const what =
-        `The other members reach it, but ${endpoint} is unreachable from here: ${failure}. ` +
-        'Clients on this host may be affected too.'
-      const remedy = "check the member's --advertise-client-urls, and any firewall in between"
-      return [{ severity: 'danger', about, what, remedy }]
-    }
-    const what = `It is unreachable at ${endpoint}: ${failure}.`
-    return [{ severity: 'broken', about, what, remedy: replaceCommand(observation) }]
+    if (historyMismatchMs(observation, examination) !== undefined) return []
+    if (!isUp(observation)) return [absenceOf(observation, examination)]
+    if (hasLeader(observation) || !isLed) return []
+    const what = 'It has no leader although the others have one, so its clients cannot write.'
+    const urls = observation.member.peerURLs.join(',')
+    const remedy = `check the network between the other members and its peer URL ${urls}`
+    return [{ severity: 'broken', about: observation.name, what, remedy }]
   })
 }
 
-/** A member that its peers reach counts toward the quorum, even if it is unreachable from here. */
-const votes = (observation: Observation, { observations }: Examination): boolean =>
-  isUp(observation) || connectedTo(observation.member.ID, observations) > 0
-
 function checkQuorum(examination: Examination): readonly Finding[] {
-  const voters = examination.observations.filter(isVoter)
-  const up = voters.filter((observation) => votes(observation, examination))
-  const quorum = quorumOf(voters.length)
+  const { voters, up, quorum } = votersOf(examination)
   const about = 'cluster'
   const count = `${up.length} of ${voters.length} voters`
   if (up.length < quorum) {
     const what = `There is no quorum: ${count} respond, and ${quorum} are needed. Writes fail.`
     const remedy =
-      'start the members that are down; if their disks are lost, assess the remaining data ' +
-      'with: etcdutl rescue DATA-DIR...'
+      'start the members that are down; if their data is lost, stop the others and run ' +
+      '"etcdutl rescue" on their data directories'
     return [{ severity: 'broken', about, what, remedy }]
   }
-  const leaderless = up.filter(({ status }) => status !== undefined && status.leader === 0n)
-  if (leaderless.length === up.filter(isUp).length && leaderless.length > 0) {
+  if (up.some(isUp) && !up.some(hasLeader)) {
     const what = 'The members are running but elect no leader: they cannot reach each other.'
-    const remedy = 'check the peer URLs (etcdctl member list) and the server logs'
+    const urls = listed(voters.flatMap(({ member }) => member.peerURLs))
+    const remedy = `check the server logs, and the network between the peer URLs ${urls}`
     return [{ severity: 'broken', about, what, remedy }]
   }
   if (voters.length === 1) {
     const what = 'There is only one voter: it is a single point of failure.'
-    return [{ severity: 'advice', about, what, remedy: 'add two members: etcd --join URL' }]
+    const remedy = `add two members; for each, ${howToAddMember(examination)}`
+    return [{ severity: 'advice', about, what, remedy }]
   }
   if (up.length > quorum) return []
   if (up.length < voters.length) {
@@ -75,42 +103,53 @@ function checkQuorum(examination: Examination): readonly Finding[] {
     return [{ severity: 'danger', about, what, remedy }]
   }
   const what = `${voters.length} voters tolerate no failure: if one fails, writes stop.`
-  return [{ severity: 'danger', about, what, remedy: 'add a member: etcd --join URL' }]
+  const remedy = `add a member: ${howToAddMember(examination)}`
+  return [{ severity: 'danger', about, what, remedy }]
 }
 
-function checkSize({ observations }: Examination): readonly Finding[] {
-  const { length } = observations.filter(isVoter)
-  if (length < 4 || length % 2 === 1) return []
+/** Silent while a member is down or a learner waits: those findings change the size first. */
+function checkSize(examination: Examination): readonly Finding[] {
+  const { observations } = examination
+  const { length } = observations
+  const isSettled = observations.every((one) => isVoter(one) && hasLeader(one))
+  const follower = observations.findLast(({ member, status }) => status?.leader !== member.ID)
+  if (length < 4 || length % 2 === 1 || !isSettled || follower === undefined) return []
   const what =
     `${length} voters tolerate no more failures than ${length - 1}, and each write needs a ` +
     'larger quorum.'
-  const remedy = 'remove a member (etcdctl member leave NAME), or add one (etcd --join URL)'
-  return [{ severity: 'advice', about: 'cluster', what, remedy }]
+  const remedy = `add a member, or remove one, for example ${follower.name}`
+  const commands = [removeMember(examination, follower)]
+  return [{ severity: 'advice', about: 'cluster', what, remedy, commands }]
 }
 
-function checkLearners({ observations }: Examination): readonly Finding[] {
+function checkLearners(examination: Examination): readonly Finding[] {
+  const { observations } = examination
   const leader = observations.find(({ member, status }) => status?.leader === member.ID)?.status
-  return observations.flatMap(({ member, name, status }): readonly Finding[] => {
+  return observations.flatMap(({ member, name: about, status }): readonly Finding[] => {
     if (!member.isLearner || status === undefined || leader === undefined) return []
-    const isCaughtUp = leader.raftIndex - status.raftIndex < LAG_ENTRIES
-    const what = isCaughtUp
-      ? 'It is a learner that has caught up with the leader and can be promoted.'
-      : 'It is a learner that is still catching up.'
-    const remedy = isCaughtUp
-      ? `etcdctl member promote ${idToHex(member.ID)}`
-      : 'wait and check again; a learner that keeps lagging has a slow disk or network'
-    return [{ severity: 'advice', about: name, what, remedy }]
+    if (status.leader === 0n) return []
+    if (leader.raftIndex - status.raftIndex >= LAG_ENTRIES) {
+      const what = 'It is a learner that is still catching up.'
+      const remedy = 'wait and check again; a learner that keeps lagging has a slow disk or network'
+      return [{ severity: 'advice', about, what, remedy }]
+    }
+    const what = 'It is a learner that has caught up with the leader and can be promoted.'
+    const commands = [etcdctl(examination, ['member', 'promote', idToHex(member.ID)])]
+    return [{ severity: 'advice', about, what, remedy: 'promote it to a voter', commands }]
   })
 }
 
-function checkLag({ observations }: Examination): readonly Finding[] {
-  const newest = Math.max(0, ...observations.map(({ status }) => status?.raftIndex ?? 0))
-  return observations.flatMap(({ member, name, status }): readonly Finding[] => {
+function checkLag(examination: Examination): readonly Finding[] {
+  const peers = examination.observations.filter(
+    (observation) => historyMismatchMs(observation, examination) === undefined,
+  )
+  const newest = Math.max(0, ...peers.map(({ status }) => status?.raftIndex ?? 0))
+  return peers.flatMap(({ member, name, status }): readonly Finding[] => {
     const behind = status === undefined ? 0 : newest - status.raftAppliedIndex
     if (behind < LAG_ENTRIES || member.isLearner) return []
     const what = `It is ${behind} entries behind the others and serves stale data.`
-    const remedy = 'check its disk and CPU: etcdctl top --cluster'
-    return [{ severity: 'danger', about: name, what, remedy }]
+    const commands = [etcdctl(examination, ['top', '--cluster', '--once'])]
+    return [{ severity: 'danger', about: name, what, remedy: 'check its disk and CPU', commands }]
   })
 }
 

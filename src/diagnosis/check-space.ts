@@ -1,7 +1,9 @@
-/** Checks backend size, quota, fragmentation and compaction. */
+/** Checks backend size, quota, the NOSPACE alarm, fragmentation and compaction. */
 import { humanSize } from '../base/format/human-size.js'
-import { type Examination, listed, type Observation } from './examination.js'
+import { positional, shellWord } from '../base/format/shell-word.js'
+import { type Examination, isUp, isVoter, listed, type Observation } from './examination.js'
 import type { Finding } from './finding.js'
+import { etcdctl } from './suggestion.js'
 
 /** The default quota. */
 const QUOTA_BYTES = 2 * 1024 ** 3
@@ -12,94 +14,195 @@ const NEARLY_FULL = 0.85
 const FREE_BYTES_MIN = 256 * 1024 ** 2
 /** This many retained revisions suggest that compaction is not running. */
 const HISTORY_MAX = 1_000_000
+/** A suggested compaction that is not urgent keeps this many revisions for lagging watchers. */
+const REVISIONS_KEPT = 1000
 /** A cluster with compaction is expected to compact at least daily. */
 const COMPACTED_WITHIN_S = 86_400
 
-export interface Space {
+/** Old revisions are worth discarding from this fraction of the space in use. */
+const HISTORY_SHARE_MIN = 0.2
+
+interface Space {
+  readonly observation: Observation
   readonly usedBytes: number
   readonly inUseBytes: number
+  /** Infinite without a quota. */
   readonly quotaBytes: number
+  /** False if the member does not reveal its quota, and the default is assumed. */
+  readonly isQuotaKnown: boolean
 }
 
-export function spaceOf({ metrics, flags, status }: Observation): Space | undefined {
-  if (status === undefined) return undefined
-  const shownQuota =
-    status.dbSizeQuota ||
-    metrics?.value('etcd_server_quota_backend_bytes') ||
-    Number(flags.get('quota-backend-bytes') ?? 0)
-  return {
-    usedBytes: status.dbSize,
-    inUseBytes: status.dbSizeInUse || status.dbSize,
-    quotaBytes: shownQuota > 0 ? shownQuota : QUOTA_BYTES,
-  }
-}
+const spacesOf = (observations: readonly Observation[]): readonly Space[] =>
+  observations.flatMap((observation) => {
+    const { metrics, flags, status } = observation
+    if (status === undefined) return []
+    const shown =
+      status.dbSizeQuota ||
+      metrics?.value('etcd_server_quota_backend_bytes') ||
+      Number(flags.get('quota-backend-bytes') ?? 0)
+    return {
+      observation,
+      usedBytes: status.dbSize,
+      inUseBytes: status.dbSizeInUse || status.dbSize,
+      quotaBytes: shown < 0 ? Number.POSITIVE_INFINITY : shown || QUOTA_BYTES,
+      isQuotaKnown: Boolean(shown),
+    }
+  })
+
+const shareOf = ({ usedBytes, quotaBytes }: Space): number => usedBytes / quotaBytes
 
 /** Whether any member is full enough to warrant a survey of the key prefixes. */
 export const isSpaceShort = (observations: readonly Observation[]): boolean =>
-  observations.some((observation) => {
-    const space = spaceOf(observation)
-    return space !== undefined && space.usedBytes > FILLED * space.quotaBytes
-  })
+  spacesOf(observations).some((space) => shareOf(space) >= FILLED)
 
-function largestPrefixesText({ prefixes }: Examination): string {
-  if (prefixes.length === 0) return ''
-  const parts = prefixes
-    .slice(0, 3)
-    .map(({ prefix, keys, bytes }) => `${prefix} (${keys} keys, about ${humanSize(bytes)})`)
-  return ` The most is under ${listed(parts)}.`
+/** What takes the space, and how to get it back. */
+interface Plan {
+  readonly cause: string
+  readonly remedy: string
+  readonly commands: readonly string[]
+  /** Whether the commands alone free the space. */
+  readonly isComplete: boolean
 }
 
+/** Learners reject the call. */
+function defragment(examination: Examination, members: readonly Observation[]): readonly string[] {
+  const at = members.filter((one) => isUp(one) && isVoter(one))
+  return at.length === 0 ? [] : [etcdctl(examination, ['defrag'], { at, isSlow: true })]
+}
+
+function defragmentPlan(examination: Examination, fullest: Space, full: readonly Space[]): Plan {
+  const members = full.map(({ observation }) => observation)
+  return {
+    cause: `Only ${humanSize(fullest.inUseBytes)} are in use.`,
+    remedy: 'defragment the backend',
+    commands: defragment(examination, members),
+    isComplete: true,
+  }
+}
+
+function compactionPlan(examination: Examination, { inUseBytes }: Space, revision: number): Plan {
+  const { liveBytes, observations } = examination
+  const compact = ['compaction', String(revision), '--physical']
+  return {
+    cause:
+      liveBytes === undefined
+        ? 'It is unknown how much of that is old revisions.'
+        : `Old revisions take about ${humanSize(inUseBytes - liveBytes)}, and live keys about ` +
+          `${humanSize(liveBytes)}.`,
+    remedy:
+      'free the quota by discarding all old revisions, which makes lagging watchers fail; to ' +
+      'prevent a recurrence, set --auto-compaction-retention',
+    commands: [
+      etcdctl(examination, compact, { isSlow: true }),
+      ...defragment(examination, observations),
+    ],
+    isComplete: true,
+  }
+}
+
+function liveKeysPlan(examination: Examination, { usedBytes, quotaBytes }: Space): Plan {
+  const largest = examination.prefixes.slice(0, 3)
+  const parts = largest.map(
+    ({ prefix, keys, bytes }) => `${shellWord(prefix)} (${keys} keys, about ${humanSize(bytes)})`,
+  )
+  const where = parts.length === 0 ? '' : `, mostly under ${listed(parts)}`
+  const list = ['get', '--prefix', '--keys-only', '--limit', '20']
+  const commands = largest
+    .slice(0, 1)
+    .map(({ prefix }) => etcdctl(examination, [...list, ...positional(prefix)]))
+  const raise = `--quota-backend-bytes ${2 * Math.max(usedBytes, quotaBytes)}`
+  return {
+    cause: `Live keys take the space${where}.`,
+    remedy:
+      `restart all members with ${raise}, or delete unneeded keys; then run doctor again` +
+      (commands.length === 0 ? '' : '. This command lists keys of the largest prefix'),
+    commands,
+    isComplete: false,
+  }
+}
+
+/** Chooses the least destructive way to get below `targetShare` of the quota. */
+function planFor(
+  examination: Examination,
+  [fullest, ...others]: readonly [Space, ...Space[]],
+  targetShare: number,
+): Plan {
+  const { liveBytes } = examination
+  const { inUseBytes, quotaBytes, observation } = fullest
+  const defragmentOnly = defragmentPlan(examination, fullest, [fullest, ...others])
+  if (inUseBytes < FILLED * quotaBytes) return defragmentOnly
+  const revision = observation.status?.header?.revision ?? 0
+  const compacted = observation.metrics?.value('etcd_debugging_mvcc_compact_revision') ?? 0
+  const liveBytesMax = Math.min(targetShare * quotaBytes, (1 - HISTORY_SHARE_MIN) * inUseBytes)
+  if (revision > compacted && (liveBytes ?? 0) < liveBytesMax)
+    return compactionPlan(examination, fullest, revision)
+  return inUseBytes < targetShare * quotaBytes ? defragmentOnly : liveKeysPlan(examination, fullest)
+}
+
+/** One finding for all members, because they hold the same data and are compacted together. */
 function checkQuota(examination: Examination): readonly Finding[] {
-  return examination.observations.flatMap((observation): readonly Finding[] => {
-    const space = spaceOf(observation)
-    if (space === undefined) return []
-    const { inUseBytes, quotaBytes, usedBytes } = space
-    const share = usedBytes / quotaBytes
-    if (share < FILLED) return []
-    const isNearlyFull = share >= NEARLY_FULL
+  const isAlarmed = examination.alarms.some(({ alarm }) => alarm === 'NOSPACE')
+  const alarm = 'The backend quota is exhausted (alarm NOSPACE). Puts are rejected.'
+  const disarm = etcdctl(examination, ['alarm', 'disarm'])
+  const full = spacesOf(examination.observations).filter((space) => shareOf(space) >= FILLED)
+  const [fullest, ...others] = full.toSorted((one, other) => shareOf(other) - shareOf(one))
+  if (fullest === undefined) {
     const what =
-      `Its backend uses ${humanSize(usedBytes)}, ${Math.round(share * 100)}% of its quota. At ` +
-      `100% writes are rejected.${largestPrefixesText(examination)}`
-    const remedy =
-      inUseBytes < usedBytes / 2
-        ? `etcdctl --endpoints ${observation.endpoint} defrag`
-        : 'delete unneeded keys, then run etcdctl compact REVISION and etcdctl defrag ' +
-          '--cluster; or start all members with a larger --quota-backend-bytes'
-    return [{ severity: isNearlyFull ? 'danger' : 'advice', about: observation.name, what, remedy }]
-  })
+      'Puts are rejected, because the NOSPACE alarm is still active. There is space again.'
+    const remedy = 'disarm the alarm'
+    return isAlarmed
+      ? [{ severity: 'broken', about: 'cluster', what, remedy, commands: [disarm] }]
+      : []
+  }
+  const isUrgent = isAlarmed || shareOf(fullest) >= NEARLY_FULL
+  const plan = planFor(examination, [fullest, ...others], isUrgent ? NEARLY_FULL : FILLED)
+  const usage =
+    `The backend uses ${humanSize(fullest.usedBytes)}, ${Math.round(shareOf(fullest) * 100)}% of ` +
+    'its quota.'
+  const state = isAlarmed ? `${alarm} ${usage}` : `${usage} At 100% writes are rejected.`
+  return [
+    {
+      severity: isAlarmed ? 'broken' : isUrgent ? 'danger' : 'advice',
+      about: listed(full.map(({ observation }) => observation.name)),
+      what: `${state} ${plan.cause}`,
+      remedy: plan.remedy,
+      commands: [...plan.commands, ...(isAlarmed && plan.isComplete ? [disarm] : [])],
+    },
+  ]
 }
 
-function checkFragments({ observations }: Examination): readonly Finding[] {
-  return observations.flatMap((observation): readonly Finding[] => {
-    const space = spaceOf(observation)
-    if (space === undefined || space.usedBytes >= FILLED * space.quotaBytes) return []
-    const freeBytes = space.usedBytes - space.inUseBytes
-    if (freeBytes < FREE_BYTES_MIN || freeBytes < space.usedBytes / 2) return []
-    const free = `${humanSize(freeBytes)} of ${humanSize(space.usedBytes)}`
+function checkFragments(examination: Examination): readonly Finding[] {
+  return spacesOf(examination.observations).flatMap((space): readonly Finding[] => {
+    const { observation, usedBytes, inUseBytes } = space
+    const freeBytes = usedBytes - inUseBytes
+    if (shareOf(space) >= FILLED || freeBytes < Math.max(FREE_BYTES_MIN, usedBytes / 2)) return []
+    const free = `${humanSize(freeBytes)} of ${humanSize(usedBytes)}`
     const what = `Its backend is fragmented: ${free} are unused.`
-    const remedy = `etcdctl --endpoints ${observation.endpoint} defrag`
-    return [{ severity: 'advice', about: observation.name, what, remedy }]
+    const commands = defragment(examination, [observation])
+    return [
+      { severity: 'advice', about: observation.name, what, remedy: 'defragment it', commands },
+    ]
   })
 }
 
 function checkQuotas({ observations }: Examination): readonly Finding[] {
-  const known = observations.flatMap((observation) => {
-    const quotaBytes = spaceOf(observation)?.quotaBytes
-    return quotaBytes === undefined ? [] : [{ name: observation.name, quotaBytes }]
-  })
+  const known = spacesOf(observations).filter(({ isQuotaKnown }) => isQuotaKnown)
   const [smallest, ...larger] = known.toSorted((one, other) => one.quotaBytes - other.quotaBytes)
   const largest = larger.at(-1)
   if (smallest === undefined || largest === undefined) return []
   if (smallest.quotaBytes === largest.quotaBytes) return []
+  const isLimited = Number.isFinite(largest.quotaBytes)
   const what =
     'The members have different quotas, and the smallest limits the whole cluster: ' +
-    `${humanSize(smallest.quotaBytes)} on ${smallest.name}, ${humanSize(largest.quotaBytes)} ` +
-    `on ${largest.name}.`
-  const remedy = `start all members with --quota-backend-bytes ${largest.quotaBytes}`
+    `${humanSize(smallest.quotaBytes)} on ${smallest.observation.name}, ` +
+    `${isLimited ? humanSize(largest.quotaBytes) : 'none'} on ${largest.observation.name}.`
+  const quotaBytes = isLimited ? largest.quotaBytes : -1
+  const remedy = `start all members with --quota-backend-bytes ${quotaBytes}`
   return [{ severity: 'danger', about: 'cluster', what, remedy }]
 }
 
-function checkCompaction({ observations, nowMs }: Examination): readonly Finding[] {
+function checkCompaction(examination: Examination): readonly Finding[] {
+  const { observations, nowMs } = examination
   for (const { metrics, status } of observations) {
     const revision = metrics?.value('etcd_debugging_mvcc_current_revision')
     const compacted = metrics?.value('etcd_debugging_mvcc_compact_revision')
@@ -111,9 +214,12 @@ function checkCompaction({ observations, nowMs }: Examination): readonly Finding
       `The MVCC store retains ${history} old revisions and keeps growing: it has ` +
       `${compacted > 0 ? 'not been compacted for a long time' : 'never been compacted'}.`
     const remedy =
-      `etcdctl compact ${revision - 1000}, then start all members with ` +
-      '--auto-compaction-mode periodic --auto-compaction-retention 1h'
-    return [{ severity: 'danger', about: 'cluster', what, remedy }]
+      'start all members with --auto-compaction-mode periodic --auto-compaction-retention 1h'
+    // The finding about the quota may suggest a later revision, after which this one would fail.
+    const compact = ['compaction', String(revision - REVISIONS_KEPT)]
+    const commands = isSpaceShort(observations) ? [] : [etcdctl(examination, compact)]
+    const now = commands.length === 0 ? '' : ', and compact the history now'
+    return [{ severity: 'danger', about: 'cluster', what, remedy: remedy + now, commands }]
   }
   return []
 }

@@ -1,18 +1,38 @@
 /** The checks of `etcdctl doctor` and of the console's cluster page. */
+import { visibleText } from '../base/format/visible-text.js'
+import { checkCertificates } from './check-certificates.js'
 import { checkLatency } from './check-latency.js'
 import { checkMaintenance } from './check-maintenance.js'
 import { checkMembers } from './check-members.js'
 import { checkSpace } from './check-space.js'
+import { checkSplitBrain } from './check-split-brain.js'
+import { checkTenants } from './check-tenants.js'
 import type { Examination } from './examination.js'
 import { type Finding, worstFirst } from './finding.js'
+import { missingChecks } from './unchecked.js'
 
-/** What could not be checked and why, as full sentences. */
-export const uncheckedOf = ({ unseen }: Examination): readonly string[] => unseen
+const CHECKS = [
+  checkSplitBrain,
+  checkMembers,
+  checkMaintenance,
+  checkCertificates,
+  checkSpace,
+  checkTenants,
+  checkLatency,
+]
 
-/** All findings, most severe first. */
+/** Findings quote names and error messages that come from the cluster. */
+const escaped = (finding: Finding): Finding => ({
+  ...finding,
+  about: visibleText(finding.about),
+  what: visibleText(finding.what),
+  remedy: visibleText(finding.remedy),
+})
+
+/** All findings, most severe first. They contain no control characters. */
 export const findingsOf = (examination: Examination): readonly Finding[] =>
-  worstFirst(
-    [checkMembers, checkMaintenance, checkSpace, checkLatency].flatMap((check) =>
-      check(examination),
-    ),
-  )
+  worstFirst(CHECKS.flatMap((check) => check(examination))).map(escaped)
+
+/** What could not be checked and why, one sentence each. */
+export const uncheckedOf = (examination: Examination): readonly string[] =>
+  [...missingChecks(examination), ...examination.unseen].map(visibleText)

@@ -1,3 +1,4 @@
+import { goDuration } from '../base/format/go-duration.js'
 import type { MemberId } from '../base/ids.js'
 import type { AlarmMember, Member, StatusResponse } from '../wire/rpc.js'
 import type { MemberMetrics } from './member-metrics.js'
@@ -23,6 +24,8 @@ export interface Observation {
   readonly clockAheadMs: number | undefined
   /** When its server certificate expires. */
   readonly certificateEndMs: number | undefined
+  /** When the CA that its server certificate was verified with expires. */
+  readonly caEndMs?: number | undefined
 }
 
 /** The size of one key prefix. */
@@ -38,6 +41,15 @@ export interface Connection {
   readonly endpoints: readonly string[]
   /** The TLS flags and the user name, as unquoted words. Never a password or a token. */
   readonly flags: readonly string[]
+  /** The `ETCDCTL_*` variables that are set and could conflict with a command's flags. */
+  readonly variables?: Readonly<Record<string, string>>
+}
+
+/** A cluster other than the examined one, as far as it was seen. */
+export interface OtherCluster {
+  readonly clusterId: bigint
+  readonly revision: number
+  readonly members: readonly Pick<Observation, 'name' | 'endpoint'>[]
 }
 
 /** A cluster at one moment. */
@@ -46,6 +58,12 @@ export interface Examination {
   readonly alarms: readonly AlarmMember[]
   /** The largest prefixes. Only surveyed if space is short. */
   readonly prefixes: readonly PrefixSize[]
+  /** The estimated backend space of all live keys. Undefined if they were not surveyed. */
+  readonly liveBytes?: number | undefined
+  /** Clusters that respond at a given endpoint, or at the URL of a member. */
+  readonly otherClusters?: readonly OtherCluster[]
+  /** When the client certificate that was used for the examination expires. */
+  readonly clientCertificateEndMs?: number | undefined
   /** What could not be checked and why, as full sentences. */
   readonly unseen: readonly string[]
   readonly nowMs: number
@@ -56,15 +74,17 @@ export interface Examination {
 export const isVoter = ({ member }: Observation): boolean => !member.isLearner
 export const isUp = ({ status }: Observation): boolean => status !== undefined
 
-/** How many members report an active peer connection to member `id`. */
-export const connectedTo = (id: MemberId, observations: readonly Observation[]): number => {
-  const Remote = id.toString(16)
-  return observations.filter(({ metrics }) =>
-    metrics
-      ?.samples('etcd_network_active_peers')
-      .some(({ labels, value }) => labels.Remote === Remote && value > 0),
-  ).length
-}
+export const hasLeader = ({ status }: Observation): boolean => (status?.leader ?? 0n) !== 0n
+
+/** Whether a member reports an active peer connection to member `id`. */
+export const isConnected = ({ metrics }: Observation, id: MemberId): boolean =>
+  metrics
+    ?.samples('etcd_network_active_peers')
+    .some(({ labels, value }) => labels.Remote === id.toString(16) && value > 0) === true
+
+/** `1m30s ago`. */
+export const ago = (thenMs: number, nowMs: number): string =>
+  `${goDuration(Math.max(1, Math.round((nowMs - thenMs) / 1000)) * 1000)} ago`
 
 /** `m1, m2 and m3`. */
 export function listed(names: readonly string[]): string {

@@ -27,6 +27,12 @@ export class MemberMetrics {
     return this.#samples.size === 0
   }
 
+  /** Whether the member runs this project's server, which has features that etcd lacks. */
+  get hasExtensions(): boolean {
+    const [runtime] = this.samples('etcd_server_go_version')
+    return runtime?.labels.server_go_version?.startsWith('node') === true
+  }
+
   samples(name: string): readonly Sample[] {
     return this.#samples.get(name) ?? []
   }

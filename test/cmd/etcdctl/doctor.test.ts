@@ -1,11 +1,15 @@
 // Goal: `etcdctl doctor` finds what is wrong with a cluster, says it once, and is quiet about a healthy one. Method: clusters of
 // three as they look from outside, each with one thing changed; then the command itself on a member in this process.
 import { createServer } from 'node:net'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { memberId } from '../../../src/base/ids.js'
 import { flagsFrom } from '../../../src/cmd/etcdctl/commands/doctor/examine.js'
+import {
+  areSeparate,
+  type ClusterView,
+} from '../../../src/cmd/etcdctl/commands/doctor/other-clusters.js'
 import { runEtcdctl } from '../../../src/cmd/etcdctl/program.js'
-import { findingsOf } from '../../../src/diagnosis/diagnose.js'
+import { findingsOf, uncheckedOf } from '../../../src/diagnosis/diagnose.js'
 import type { Examination, Observation } from '../../../src/diagnosis/examination.js'
 import { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
 import { Member, StatusResponse } from '../../../src/wire/rpc.js'
@@ -33,6 +37,7 @@ const page = (changes: Readonly<Record<string, number>> = {}): string => {
     etcd_debugging_mvcc_compact_revision: 1_999_000,
     etcd_server_backup_last_success_timestamp_seconds: NOW_MS / 1000 - DAY_S / 2,
     etcd_server_backup_last_restore_timestamp_seconds: NOW_MS / 1000 - 30 * DAY_S,
+    'etcd_server_go_version{server_go_version="node v22"}': 1,
     os_fd_used: 40,
     os_fd_limit: 1024,
     ...changes,
@@ -100,6 +105,10 @@ const third = (changes: Partial<Observation>): readonly Observation[] => [
   look(2),
   look(3, changes),
 ]
+const mismatchWith = (id: string, agoS: number): Partial<Observation> =>
+  metrics({
+    [`etcd_network_peer_history_mismatch_timestamp_seconds{Remote="${id}"}`]: NOW_MS / 1000 - agoS,
+  })
 const learner = Member.create({ ID: memberId(3n), name: 'm3', isLearner: true })
 
 test.each<[string, readonly Observation[], readonly string[], Partial<Examination>?]>([
@@ -128,8 +137,16 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
   ],
   [
     'one that never started',
-    [look(1), look(2), { ...down(3), name: '3', member: Member.create({ ID: memberId(3n) }) }],
-    ['danger cluster: 2 of 3', 'danger 3: It was added and has never started'],
+    [
+      look(1),
+      look(2),
+      {
+        ...down(3),
+        name: '3',
+        member: Member.create({ ID: memberId(3n), peerURLs: ['http://m3'] }),
+      },
+    ],
+    ['danger cluster: 2 of 3', 'danger 3: It was added at'],
   ],
   [
     'a learner that could vote',
@@ -180,11 +197,11 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
   ],
   [
     'a quota that is nearly used up',
-    third({ status: statusOf({ dbSize: 1.8 * GB, dbSizeInUse: 1.7 * GB }) }),
+    third({ status: statusOf({ dbSize: 1.8 * GB, dbSizeInUse: 1.75 * GB }) }),
     [
-      'danger m3: Its backend uses 1.8 GB, 90% of its quota. At 100% writes are rejected. The most is under /a/ (7 keys, about 1.0 GB)',
+      'danger m3: The backend uses 1.8 GB, 90% of its quota. At 100% writes are rejected. Live keys take the space, mostly under /a/ (7 keys, about 1.0 GB)',
     ],
-    { prefixes: [{ prefix: '/a/', keys: 7, bytes: GB }] },
+    { prefixes: [{ prefix: '/a/', keys: 7, bytes: GB }], liveBytes: 1.7 * GB },
   ],
   [
     'free space in the files',
@@ -208,7 +225,10 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
   [
     'alarms',
     [look(1), look(2), look(3)],
-    ['broken m2: Members have different data', 'broken m1 and m3: The backend quota is exhausted'],
+    [
+      'broken m2: Members have different data',
+      'broken cluster: Puts are rejected, because the NOSPACE alarm',
+    ],
     {
       alarms: [
         { memberID: memberId(1n), alarm: 'NOSPACE' },
@@ -234,6 +254,50 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
     ],
   ],
   [
+    'no quota',
+    [1, 2, 3].map((number) =>
+      look(number, { status: statusOf({ dbSize: 9 * GB, dbSizeInUse: 9 * GB, dbSizeQuota: -1 }) }),
+    ),
+    [],
+  ],
+  [
+    'one that is cut off from its peers',
+    third({ status: statusOf({ leader: 0n } as never) }),
+    ['broken m3: It has no leader although the others have one'],
+  ],
+  [
+    'one with another history',
+    [look(1, mismatchWith('3', 90)), look(2), down(3)],
+    ['broken m3: Cluster history mismatch', 'danger cluster: 2 of 3 voters'],
+  ],
+  [
+    'a former member that still runs, and one that was stopped',
+    [look(1, mismatchWith('a', 1)), look(2, mismatchWith('b', 90)), look(3)],
+    ['danger a: Cluster history mismatch: it is not a member'],
+  ],
+  [
+    'a peer CA that expires',
+    [1, 2, 3].map((number) =>
+      look(
+        number,
+        metrics({
+          'etcd_server_ca_end_timestamp_seconds{side="peer"}': NOW_MS / 1000 + 2.5 * DAY_S,
+        }),
+      ),
+    ),
+    ['danger m1, m2 and m3: The CA certificate for peer connections expires in 2 days'],
+  ],
+  [
+    'few file descriptors',
+    third(metrics({ os_fd_used: 1000 })),
+    ['danger m3: It uses 98% of its file descriptors'],
+  ],
+  [
+    'a name with an escape sequence',
+    [look(1), look(2), { ...down(3), name: 'm\x1b[8m' }],
+    ['broken m\\x1b[8m: It is unreachable', 'danger cluster'],
+  ],
+  [
     'four voters',
     [1, 2, 3, 4].map((number) => look(number)),
     ['advice cluster: 4 voters tolerate no more failures than 3'],
@@ -241,6 +305,105 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
 ])('%s', (_what, observations, expected, changes = {}) => {
   const found = examine(observations, changes)
   expect(found).toEqual(expected.map((text) => expect.stringContaining(text)))
+})
+
+const examinationOf = (
+  observations: readonly Observation[],
+  changes: Partial<Examination> = {},
+): Examination => ({
+  observations,
+  alarms: [],
+  prefixes: [],
+  unseen: [],
+  nowMs: NOW_MS,
+  ...changes,
+})
+const asEtcd = (observation: Observation): Observation => ({
+  ...observation,
+  metrics: new MemberMetrics(page().replace('node v22', 'go1.24')),
+})
+
+test('commands go to the given endpoints that can serve them, with the given flags', () => {
+  const connection = { endpoints: ['http://m3', 'http://m2'], flags: ['--cacert', 'my ca.pem'] }
+  const commandsWith = (changes: Partial<Examination>) =>
+    findingsOf(examinationOf([look(1), look(2), down(3)], changes))[0]?.commands
+  expect(commandsWith({ connection })).toEqual([
+    "etcdctl --endpoints http://m2 --cacert 'my ca.pem' member remove 3",
+  ])
+  const variables = { ETCDCTL_ENDPOINTS: 'http://m3,http://m2' }
+  expect(commandsWith({ connection: { ...connection, variables } })).toEqual([
+    "ETCDCTL_ENDPOINTS=http://m2 etcdctl --cacert 'my ca.pem' member remove 3",
+  ])
+  expect(commandsWith({})).toEqual(['etcdctl --endpoints http://m1,http://m2 member remove 3'])
+})
+
+test('no membership change is suggested without a quorum', () => {
+  const alone = look(1, { status: statusOf({ leader: 0n } as never) })
+  const findings = findingsOf(examinationOf([alone, down(2), down(3)]))
+  expect(findings.flatMap(({ commands = [] }) => commands)).toEqual([])
+})
+
+test('a cluster of etcd is not told to use --join', () => {
+  const remedyFor = (observation: Observation) =>
+    findingsOf(examinationOf([observation]))[0]?.remedy
+  expect(remedyFor(look(1))).toContain('--join http://m1')
+  expect(remedyFor(asEtcd(look(1)))).not.toContain('--join')
+})
+
+test('checks without data are listed', () => {
+  expect(uncheckedOf(examinationOf([look(1), look(2), look(3)]))).toEqual([])
+  const observations = [asEtcd(look(1)), look(2, { metrics: undefined }), down(3)]
+  expect(uncheckedOf(examinationOf(observations))).toEqual([
+    'Space, latency and certificates of m3: no response.',
+    expect.stringMatching(/^Latency, .* of m2: no metrics\.$/),
+    'Backups of m1: etcd does not report them.',
+  ])
+})
+
+describe('two endpoints', () => {
+  const view = (
+    id: bigint,
+    leader: bigint,
+    ids: readonly bigint[],
+    url = 'http://m',
+  ): ClusterView => ({
+    endpoint: url,
+    status: statusOf({ leader, header: { clusterId: 9n, memberId: id } } as never),
+    members: ids.map((one) => Member.create({ ID: memberId(one), clientURLs: [url] })),
+  })
+  const old = [1n, 2n, 3n]
+
+  test.each([
+    ['followers of one leader', view(1n, 1n, old), view(2n, 1n, old), false],
+    ['members during an election', view(1n, 1n, old), view(2n, 2n, old), false],
+    [
+      'a new member and one that has not heard of it',
+      view(4n, 1n, [...old, 4n]),
+      view(2n, 0n, old),
+      false,
+    ],
+    ['--force-new-cluster and an old member', view(1n, 1n, [1n]), view(2n, 3n, old), true],
+    [
+      '--force-new-cluster and an old member without a quorum',
+      view(1n, 1n, [1n]),
+      view(2n, 0n, old),
+      true,
+    ],
+    [
+      'two bootstraps with the same flags',
+      view(1n, 1n, [1n]),
+      view(1n, 1n, [1n], 'http://n'),
+      true,
+    ],
+    [
+      'two processes with the same URLs',
+      { ...view(1n, 1n, [1n]), startedS: 1 },
+      { ...view(1n, 1n, [1n]), startedS: 2 },
+      true,
+    ],
+  ])('with the same cluster id: %s', (_what, one, other, isSplit) => {
+    expect([areSeparate(one, other), areSeparate(other, one)]).toEqual([isSplit, isSplit])
+  })
 })
 
 test('a member of etcd shows its flags on the command line only', () => {
@@ -288,7 +451,8 @@ test('the command reads a member, and advice alone is no failure', async () => {
   const { code, out } = await doctor(`${await deadUrl()},${member.url}`)
   expect(out).toMatch(/^Members: m0 \(leader\)\.\n/)
   expect(out).toContain('ADVICE  cluster: There is only one voter:')
-  expect(out).toContain('        -> add two members: etcd --join URL\n')
+  expect(out).toContain(`--join ${member.url}\n`)
+  expect(out).toMatch(/\nNot checked:\n(.*\n)* {2}The endpoint http.*: connection refused\.\n/)
   expect(code).toBe(0)
   const { out: json } = await doctor(member.url, '-w', 'json')
   const parsed = JSON.parse(json) as { findings: readonly object[]; members: readonly object[] }

@@ -84,3 +84,12 @@ test('what cannot be meant is refused in words', async () => {
   await ctl('tenant', 'add', 'b', '--prefix', '/b/')
   expect(await said('add', 'b', '--prefix', '/c/')).toContain('tenant b already exists')
 })
+
+test('control characters in a prefix are escaped in every format', async () => {
+  const prefix = '/c\x1b[8m\u009b\n/'
+  expect((await ctl('tenant', 'add', 'c', '--prefix', prefix)).stderr).toBe('')
+  for (const format of ['simple', 'table'])
+    expect((await ctl('tenant', 'list', '-w', format)).stdout).toContain('/c\\x1b[8m\\u009b\\n/')
+  expect((await ctl('tenant', 'list', '-w', 'json')).stdout).toMatch(/^[ -~]+\n$/)
+  expect(await list()).toContainEqual(expect.objectContaining({ prefix }))
+})

@@ -1,5 +1,6 @@
+import { X509Certificate } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
-import { TLSSocket } from 'node:tls'
+import { type DetailedPeerCertificate, TLSSocket } from 'node:tls'
 import type { ClientOptions } from '../../../client/client.js'
 import { readPem } from '../../../platform/tls/pem-files.js'
 
@@ -9,6 +10,8 @@ const TEXT_MAX = 32 * 1024 * 1024
 export interface FetchOptions {
   readonly tls: ClientOptions['tls']
   readonly timeoutMs: number
+  /** Uses a new connection and a full handshake: a resumed TLS session has no certificates. */
+  readonly readsCertificates?: boolean
 }
 
 /** A response from one of a member's HTTP endpoints, and what the connection reveals about it. */
@@ -17,20 +20,23 @@ export interface MemberHttpResponse {
   readonly status: number
   /** The time in the `Date` header, which has whole seconds; NaN if it is missing. */
   readonly dateMs: number
-  /** When the server certificate expires; undefined without TLS. */
-  readonly certificateEndMs: number | undefined
+  /** The server's certificate and its issuers. Empty without TLS or `readsCertificates`. */
+  readonly certificates: readonly X509Certificate[]
 }
 
-function certificateEnd({ socket }: IncomingMessage): number | undefined {
-  const end = socket instanceof TLSSocket ? socket.getPeerCertificate().valid_to : undefined
-  return end === undefined ? undefined : Date.parse(end)
+function chainOf({ socket }: IncomingMessage): readonly X509Certificate[] {
+  const chain = new Set<DetailedPeerCertificate>()
+  let next = socket instanceof TLSSocket ? socket.getPeerCertificate(true) : undefined
+  // A root is its own issuer.
+  for (; next?.raw !== undefined && !chain.has(next); next = next.issuerCertificate) chain.add(next)
+  return Array.from(chain, ({ raw }) => new X509Certificate(raw))
 }
 
 /** Fetches an HTTP path from the member at `endpoint`. */
 export function fetchFromMember(
   endpoint: string,
   path: string,
-  { tls, timeoutMs }: FetchOptions,
+  { tls, timeoutMs, readsCertificates = false }: FetchOptions,
 ): Promise<MemberHttpResponse> {
   const scheme = tls === undefined ? 'http' : 'https'
   const url = `${/^https?:\/\//.test(endpoint) ? endpoint : `${scheme}://${endpoint}`}${path}`
@@ -42,18 +48,22 @@ export function fetchFromMember(
     ? process.getBuiltinModule('node:https')
     : process.getBuiltinModule('node:http')
   return new Promise((resolve, reject) => {
-    const request = send(url, options, (response) => {
-      let text = ''
-      const status = response.statusCode ?? 0
-      const dateMs = Date.parse(response.headers.date ?? '')
-      const certificateEndMs = certificateEnd(response)
-      response.setEncoding('utf8').on('data', (chunk: string) => {
-        text += chunk
-        if (text.length > TEXT_MAX) request.destroy(new Error('the response is too large'))
-      })
-      response.on('end', () => resolve({ text, status, dateMs, certificateEndMs }))
-      response.on('error', reject)
-    })
+    const request = send(
+      url,
+      readsCertificates ? { ...options, agent: false } : options,
+      (response) => {
+        let text = ''
+        const status = response.statusCode ?? 0
+        const dateMs = Date.parse(response.headers.date ?? '')
+        const certificates = readsCertificates ? chainOf(response) : []
+        response.setEncoding('utf8').on('data', (chunk: string) => {
+          text += chunk
+          if (text.length > TEXT_MAX) request.destroy(new Error('the response is too large'))
+        })
+        response.on('end', () => resolve({ text, status, dateMs, certificates }))
+        response.on('error', reject)
+      },
+    )
     request.on('timeout', () => request.destroy(new Error('timeout')))
     request.on('error', reject).end()
   })

@@ -11,6 +11,8 @@ export const doctorCommand: Command<Run> = {
     'fix.\n' +
     'BROKEN: failing now. DANGER: will fail soon, or after one more failure. ADVICE: not ' +
     'urgent.\n' +
+    'Suggested commands include the endpoints and TLS flags. Checks that could not run are ' +
+    'listed last.\n' +
     'One reachable endpoint is enough, even without a quorum.\n' +
     'The exit code is 6 if there is a BROKEN or DANGER finding, and 0 otherwise.\n',
   run: async (session) => {

@@ -1,8 +1,9 @@
 /** `etcdctl doctor`: diagnoses cluster problems and suggests fixes. */
+import { visibleJson, visibleText } from '../../../../base/format/visible-text.js'
 import { idToHex } from '../../../../base/ids.js'
 import { CommandFailure, EXIT } from '../../../../cli/command-failure.js'
 import type { Printable } from '../../../../cli/printable.js'
-import { findingsOf } from '../../../../diagnosis/diagnose.js'
+import { findingsOf, uncheckedOf } from '../../../../diagnosis/diagnose.js'
 import { type Examination, listed, type Observation } from '../../../../diagnosis/examination.js'
 import type { Finding, Severity } from '../../../../diagnosis/finding.js'
 import type { Session } from '../../session/session.js'
@@ -15,8 +16,14 @@ const LABELS: Readonly<Record<Severity, string>> = {
 }
 const INDENT = ' '.repeat(8)
 
-const paragraph = ({ severity, about, what, remedy }: Finding): string =>
-  `${LABELS[severity]}  ${about}: ${what}\n${INDENT}-> ${remedy}\n`
+function paragraph({ severity, about, what, remedy, commands = [] }: Finding): string {
+  const lines = commands.map((command) => `${INDENT}   ${command}\n`).join('')
+  return `${LABELS[severity]}  ${about}: ${what}\n${INDENT}-> ${remedy}${lines && ':'}\n${lines}`
+}
+
+/** The remedy with its commands, on one line. */
+const remedyLine = ({ remedy, commands = [] }: Finding): string =>
+  commands.length === 0 ? remedy : `${remedy}: ${commands.join(' && ')}`
 
 const memberText = ({ member, name, status }: Observation): string => {
   const marks = [
@@ -24,27 +31,36 @@ const memberText = ({ member, name, status }: Observation): string => {
     ...(member.isLearner ? ['learner'] : []),
     ...(status === undefined ? ['unreachable'] : []),
   ]
-  return marks.length === 0 ? name : `${name} (${marks.join(', ')})`
+  return visibleText(marks.length === 0 ? name : `${name} (${marks.join(', ')})`)
 }
 
 /** The report in each output format. */
 export function reportOf(examination: Examination, findings: readonly Finding[]): Printable {
-  const { observations, unseen } = examination
+  const { observations } = examination
+  const unseen = uncheckedOf(examination)
   return {
     simple: () =>
       [
         `Members: ${listed(observations.map(memberText))}.\n`,
         ...findings.map((finding) => `\n${paragraph(finding)}`),
-        ...(findings.length === 0 ? ['Nothing is wrong.\n'] : []),
-        ...(unseen.length === 0 ? [] : [`\nNot checked: ${unseen.join(' ')}\n`]),
+        ...(findings.length === 0 ? ['No problems found.\n'] : []),
+        ...(unseen.length === 0 ? [] : ['\nNot checked:\n']),
+        ...unseen.map((sentence) => `  ${sentence}\n`),
       ].join(''),
     table: () => ({
       header: ['severity', 'about', 'what', 'remedy'],
-      rows: findings.map(({ severity, about, what, remedy }) => [severity, about, what, remedy]),
+      rows: [
+        ...findings.map((one) => [one.severity, one.about, one.what, remedyLine(one)]),
+        ...unseen.map((sentence) => ['not checked', '', sentence, '']),
+      ],
     }),
     json: () =>
-      `${JSON.stringify({
-        findings,
+      `${visibleJson({
+        findings: findings.map((one) => ({
+          ...one,
+          remedy: remedyLine(one),
+          commands: one.commands ?? [],
+        })),
         members: observations.map(({ endpoint, failure, member, name, status }) => ({
           name,
           id: idToHex(member.ID),

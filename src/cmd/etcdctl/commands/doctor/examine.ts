@@ -1,33 +1,35 @@
 /** Collects the status, metrics and flags of every reachable member. */
 import { errors } from '../../../../base/errors.js'
+import { visibleText } from '../../../../base/format/visible-text.js'
 import { idToHex, memberId } from '../../../../base/ids.js'
 import { CommandFailure, EXIT } from '../../../../cli/command-failure.js'
 import { splitFlag } from '../../../../cli/flag-parser.js'
-import type { ClientOptions, EtcdClient } from '../../../../client/client.js'
+import type { ClientOptions } from '../../../../client/client.js'
 import { ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
 import { isSpaceShort } from '../../../../diagnosis/check-space.js'
-import type {
-  Examination,
-  Observation,
-  PrefixSize,
-  ShownFlags,
-} from '../../../../diagnosis/examination.js'
+import type { Examination, Observation, ShownFlags } from '../../../../diagnosis/examination.js'
 import { MemberMetrics } from '../../../../diagnosis/member-metrics.js'
-import type { AlarmMember, Member, StatusResponse } from '../../../../wire/rpc.js'
-import { fetchFromMember } from '../../metrics/fetch.js'
+import type { AlarmMember, Member } from '../../../../wire/rpc.js'
+import { fetchFromMember, fetchMetrics } from '../../metrics/fetch.js'
+import { connectionOf } from '../../session/connection-flags.js'
 import type { Session } from '../../session/session.js'
-import { surveyPrefixes } from './prefix-survey.js'
+import { clientCertificateEnd, serverCertificateEnds } from './certificates.js'
+import { areSeparate, type ClusterView, otherClustersOf } from './other-clusters.js'
+import { type Survey, surveyPrefixes } from './prefix-survey.js'
 
 /** A member that does not respond within this time counts as down. */
 const TIMEOUT_MS_MAX = 5000
 
 interface StatusResult {
   readonly endpoint: string
-  readonly client: EtcdClient
-  readonly status: StatusResponse | undefined
+  /** Undefined if the status call failed. */
+  readonly view: ClusterView | undefined
+  /** Why the status call or the member list failed; otherwise empty. */
   readonly failure: string
 }
+
+const idOf = (view: ClusterView | undefined): bigint | undefined => view?.status.header?.memberId
 
 /** The last part of the gRPC error: `connection refused`. */
 const reasonOf = ({ message, goText }: ClientError): string =>
@@ -44,6 +46,8 @@ class Examiner {
   readonly #session: Session
   readonly #timeoutMs: number
   readonly #unseen: string[] = []
+  /** Every endpoint that responded, given or from the member list. */
+  readonly #views = new Map<string, ClusterView>()
 
   constructor(session: Session) {
     this.#session = session
@@ -51,14 +55,29 @@ class Examiner {
   }
 
   async examine(): Promise<Examination> {
-    const { endpoints } = await this.#session.settings()
-    const given = await Promise.all(endpoints.map((endpoint) => this.#status(endpoint)))
-    const members = await this.#members(given)
-    const observations = await Promise.all(members.map((member) => this.#observe(member, given)))
+    const { endpoints, tls } = await this.#session.settings()
+    const given = await this.#withStartTimes(
+      await Promise.all(endpoints.map((endpoint) => this.#status(endpoint))),
+    )
+    const reference = await this.#reference(given)
+    const observations = await Promise.all(
+      (reference.members ?? []).map((member) => this.#observe(member, reference, given)),
+    )
+    const memberUrls = observations.flatMap(({ member }) => member.clientURLs)
+    for (const { endpoint, view, failure } of given) {
+      if (view !== undefined) this.#views.set(endpoint, view)
+      else if (!memberUrls.includes(endpoint))
+        this.#unseen.push(`The endpoint ${endpoint}: ${failure}.`)
+    }
+    const survey = isSpaceShort(observations) ? await this.#survey(observations) : undefined
     return {
       observations,
       alarms: alarmsOf(observations),
-      prefixes: isSpaceShort(observations) ? await this.#prefixes(observations) : [],
+      prefixes: survey?.prefixes ?? [],
+      liveBytes: survey?.liveBytes,
+      otherClusters: otherClustersOf(reference, [...this.#views.values()]),
+      clientCertificateEndMs: clientCertificateEnd(tls),
+      connection: await connectionOf(this.#session),
       unseen: this.#unseen,
       nowMs: Date.now(),
     }
@@ -73,32 +92,54 @@ class Examiner {
     return isRefused ? await this.#statusWith(endpoint, given) : result
   }
 
+  /** Uses a serializable member list, which needs no quorum. */
   async #statusWith(endpoint: string, settings: ClientOptions): Promise<StatusResult> {
     const client = this.#session.connectTo(settings)
+    const options = { timeoutMs: this.#timeoutMs }
+    let view: ClusterView | undefined
     try {
-      const status = await client.call(METHODS.status, {}, { timeoutMs: this.#timeoutMs })
-      return { endpoint, client, status, failure: '' }
+      view = {
+        endpoint,
+        status: await client.call(METHODS.status, {}, options),
+        members: undefined,
+      }
+      const { members } = await client.call(METHODS.memberList, { linearizable: false }, options)
+      return { endpoint, view: { ...view, members }, failure: '' }
     } catch (error) {
-      return { endpoint, client, status: undefined, failure: reasonOf(ClientError.from(error)) }
+      return { endpoint, view, failure: reasonOf(ClientError.from(error)) }
     }
   }
 
-  /** Uses a serializable member list, which needs no quorum. */
-  async #members(results: readonly StatusResult[]): Promise<readonly Member[]> {
-    const failures = results.map(({ endpoint, failure }) => `${endpoint}: ${failure}`)
-    for (const { client, endpoint, status } of results) {
-      if (status === undefined) continue
-      try {
-        const request = { linearizable: false }
-        const list = await client.call(METHODS.memberList, request, { timeoutMs: this.#timeoutMs })
-        return list.members
-      } catch (error) {
-        failures.push(`${endpoint}: ${reasonOf(ClientError.from(error))}`)
-      }
+  /** Endpoints with the same member id are one process with two addresses, or two clusters. */
+  #withStartTimes(results: readonly StatusResult[]): Promise<readonly StatusResult[]> {
+    const withStartTime = async (result: StatusResult): Promise<StatusResult> => {
+      const { endpoint, view } = result
+      const id = idOf(view)
+      const isShared = results.some((other) => other !== result && idOf(other.view) === id)
+      if (view === undefined || !isShared) return result
+      const { tls } = await this.#session.settings()
+      const options = { tls, timeoutMs: this.#timeoutMs }
+      const metrics = new MemberMetrics(await fetchMetrics(endpoint, options).catch(() => ''))
+      // A load balancer may have passed this request to another member.
+      const [server] = metrics.samples('etcd_server_id')
+      if (server?.labels.server_id !== id?.toString(16)) return result
+      return { ...result, view: { ...view, startedS: metrics.value('process_start_time_seconds') } }
     }
+    return Promise.all(results.map(withStartTime))
+  }
+
+  /** The endpoint to examine: the first with a member list, preferably with a leader. */
+  async #reference(results: readonly StatusResult[]): Promise<ClusterView> {
+    const views = results.flatMap(({ view }) => (view?.members === undefined ? [] : [view]))
+    const reference = views.find(({ status }) => status.leader !== 0n) ?? views[0]
+    if (reference !== undefined) return reference
+    const failures = results.map(({ endpoint, failure }) => `${endpoint}: ${failure}`)
     const leaderless = await this.#leaderless(results)
     if (leaderless !== undefined) throw new CommandFailure(noLeaderAt(leaderless), EXIT.findings)
-    throw new CommandFailure(`no endpoint responds: ${failures.join('; ')}`, EXIT.badConnection)
+    throw new CommandFailure(
+      visibleText(`no endpoint responds: ${failures.join('; ')}`),
+      EXIT.badConnection,
+    )
   }
 
   /**
@@ -118,22 +159,30 @@ class Examiner {
   }
 
   /** Matches by member id, because a given endpoint may differ from the advertised URL. */
-  async #observe(member: Member, given: readonly StatusResult[]): Promise<Observation> {
-    const isOfMember = ({ status }: StatusResult): boolean => status?.header?.memberId === member.ID
-    let result = given.find(isOfMember)
+  async #observe(
+    member: Member,
+    reference: ClusterView,
+    given: readonly StatusResult[],
+  ): Promise<Observation> {
+    const isOfMember = (view: ClusterView | undefined): boolean =>
+      view !== undefined && idOf(view) === member.ID && !areSeparate(reference, view)
+    let view = given.map((result) => result.view).find(isOfMember)
     const failures: string[] = []
-    for (const url of result === undefined ? member.clientURLs : []) {
-      result = given.find(({ endpoint }) => endpoint === url) ?? (await this.#status(url))
-      if (isOfMember(result)) break
-      failures.push(result.failure || 'a different member responds at that URL')
-      result = undefined
+    for (const url of view === undefined ? member.clientURLs : []) {
+      const result = given.find(({ endpoint }) => endpoint === url) ?? (await this.#status(url))
+      if (result.view !== undefined) this.#views.set(url, result.view)
+      if (isOfMember(result.view)) {
+        view = result.view
+        break
+      }
+      const stranger = 'a different member or cluster responds at that URL'
+      failures.push(result.view === undefined ? result.failure : stranger)
     }
     const name = member.name || idToHex(member.ID)
-    const endpoint = result?.endpoint ?? (member.clientURLs.join(',') || 'no URL')
-    const failure = result === undefined ? failures.join('; ') || 'it has no client URL yet' : ''
-    const shown =
-      result === undefined ? NO_DETAILS : await this.#fetchDetails(name, result.endpoint)
-    return { ...shown, member, name, endpoint, status: result?.status, failure }
+    const endpoint = view?.endpoint ?? (member.clientURLs.join(',') || 'no URL')
+    const failure = view === undefined ? failures.join('; ') || 'it has no client URL yet' : ''
+    const shown = view === undefined ? NO_DETAILS : await this.#fetchDetails(name, endpoint)
+    return { ...shown, member, name, endpoint, status: view?.status, failure }
   }
 
   async #fetchDetails(name: string, endpoint: string): Promise<Details> {
@@ -141,26 +190,32 @@ class Examiner {
     const options = { tls, timeoutMs: this.#timeoutMs }
     const startedMs = Date.now()
     try {
-      const page = await fetchFromMember(endpoint, '/metrics', options)
+      const page = await fetchFromMember(endpoint, '/metrics', {
+        ...options,
+        readsCertificates: true,
+      })
       const metrics = new MemberMetrics(page.status === 200 ? page.text : '')
       const hereMs = (startedMs + Date.now()) / 2
-      if (metrics.isEmpty) this.#unseen.push(`${name} serves no metrics at ${endpoint}.`)
+      if (metrics.isEmpty)
+        this.#unseen.push(
+          `The metrics of ${name}: ${endpoint}/metrics returns none (status ${page.status}).`,
+        )
       return {
         metrics: metrics.isEmpty ? undefined : metrics,
         flags: await flagsAt(endpoint, options),
         // The header is truncated to seconds, which loses 500 ms on average.
         clockAheadMs: Number.isNaN(page.dateMs) ? undefined : page.dateMs + 500 - hereMs,
-        certificateEndMs: page.certificateEndMs,
+        ...serverCertificateEnds(page.certificates, tls),
       }
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error)
-      this.#unseen.push(`The metrics of ${name} cannot be read: ${why}.`)
+      this.#unseen.push(`The metrics of ${name}: ${why}.`)
       return NO_DETAILS
     }
   }
 
   /** Reading keys needs the credentials if authentication is enabled. */
-  async #prefixes(observations: readonly Observation[]): Promise<readonly PrefixSize[]> {
+  async #survey(observations: readonly Observation[]): Promise<Survey | undefined> {
     const settings = await this.#session.settings()
     const endpoints = observations.flatMap(({ endpoint, status }) =>
       status === undefined ? [] : [endpoint],
@@ -170,13 +225,16 @@ class Examiner {
       return await surveyPrefixes(client, this.#timeoutMs)
     } catch (error) {
       const why = ClientError.from(error).goText
-      this.#unseen.push(`Space usage by prefix is unknown, because keys cannot be read: ${why}.`)
-      return []
+      this.#unseen.push(`The size of the live keys, which cannot be read: ${why}.`)
+      return undefined
     }
   }
 }
 
-type Details = Pick<Observation, 'metrics' | 'flags' | 'clockAheadMs' | 'certificateEndMs'>
+type Details = Pick<
+  Observation,
+  'metrics' | 'flags' | 'clockAheadMs' | 'certificateEndMs' | 'caEndMs'
+>
 const NO_DETAILS: Details = {
   metrics: undefined,
   flags: new Map(),

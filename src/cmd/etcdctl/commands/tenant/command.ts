@@ -1,3 +1,4 @@
+import { visibleText } from '../../../../base/format/visible-text.js'
 import type { Command } from '../../../../cli/command.js'
 import { badArguments, CommandFailure } from '../../../../cli/command-failure.js'
 import { switchFlag, textFlag } from '../../../../cli/flag.js'
@@ -40,7 +41,8 @@ function oneName({ args }: Session, verb: string): string {
     throw badArguments(`tenant ${verb} command requires tenant name as its argument`)
   if (isTenantName(name)) return name
   throw badArguments(
-    `invalid tenant name "${name}": up to 63 letters, digits, dots, dashes and underscores`,
+    `invalid tenant name "${visibleText(name)}": up to 63 letters, digits, dots, dashes and ` +
+      'underscores',
   )
 }
 
@@ -108,6 +110,7 @@ async function add(session: Session): Promise<void> {
   if (!hasRole) await session.call(METHODS.roleAdd, { name: tenantRole(name) })
   await write(session, { name, prefix, limits }, held)
   session.print({ simple: () => `Tenant ${name} added\n` })
+  await (await import('./enforcement.js')).warnIfNotEnforced(session)
 }
 
 async function update(session: Session): Promise<void> {
