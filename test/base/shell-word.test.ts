@@ -31,6 +31,11 @@ test('bash reads each quoted word back', () => {
   expect(output).toEqual(Buffer.from(bytesFromText(`${TEXTS.join('\0')}\0`)))
 })
 
+test('a shell without the dollar form still reads one word', () => {
+  const line = shellCommand(["\x1b'; echo injected; '"])
+  expect(execFileSync('sh', ['-c', `set -- ${line}; echo $#`], { encoding: 'utf8' })).toBe('1\n')
+})
+
 test('invisible characters are escaped, and others stay', () => {
   expect(visibleText('ключ \x1b\n\x7f\u009b\u202e\udcff')).toBe(
     'ключ \\x1b\\n\\x7f\\u009b\\u202e\\xff',

@@ -16,7 +16,8 @@ const byteEscapes = (character: string): string =>
 export function shellWord(text: string): string {
   if (PLAIN.test(text)) return text
   if (visibleText(text) === text) return `'${text.replaceAll("'", "'\\''")}'`
-  return `$'${replaceInvisible(text.replace(/[\\']/g, '\\$&'), byteEscapes)}'`
+  // No `\'`: a shell without this form would end the quote there and run the rest.
+  return `$'${replaceInvisible(text.replace(/[\\']/g, byteEscapes), byteEscapes)}'`
 }
 
 /** A command line with each word quoted. */

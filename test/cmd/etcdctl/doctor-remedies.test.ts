@@ -52,7 +52,7 @@ describe('a full backend', () => {
     const prefix = "-it's \x1b[8m/big/"
     for (const key of keys(6, (at) => `${prefix}${at}`)) await client.put(key, VALUE)
     const { commands: [list = ''] = [], what } = (await operator.finding(/Live keys/)) ?? {}
-    expect(what).toContain("$'-it\\'s \\033[8m/big/' (6 keys")
+    expect(what).toContain("$'-it\\047s \\033[8m/big/' (6 keys")
     expect(await operator.paste(list)).toContain(`${prefix}5\n`)
     await operator.ctl('del', '--prefix', '--', prefix)
     await operator.ctl('compaction', '8', '--physical')

@@ -3,8 +3,6 @@
  * not run: the v2 API does not show passwords, so an operator must enter new ones.
  */
 
-import { shellWord } from '../../../base/format/shell-word.js'
-import { visibleJson, visibleText } from '../../../base/format/visible-text.js'
 import { roleNamesOf, type V2Role, type V2User } from '../../../client/v2/admin.js'
 
 /** All users and roles of a cluster. */
@@ -18,8 +16,7 @@ const GUEST = 'guest'
 const ROOT = 'root'
 
 /** Quotes a string for a POSIX shell. */
-const quoted = (text: string): string =>
-  visibleText(text) === text ? `'${text.replaceAll("'", `'\\''`)}'` : shellWord(text)
+const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 
 /** Builds a command line. Inserts `--` if a name starts with a dash. */
 function command(words: string, ...names: readonly string[]): string {
@@ -42,7 +39,7 @@ function* grantCommands({ role, permissions }: V2Role, cut: string): Generator<s
     const isPrefix = path.endsWith('*')
     const key = keyOf(isPrefix ? path.slice(0, -1) : path, cut)
     // JSON escapes newlines. Otherwise the rest of a name would escape the comment and be executed.
-    const named = `${visibleJson(role)}: ${visibleJson(path)}`
+    const named = `${JSON.stringify(role)}: ${JSON.stringify(path)}`
     if (key === undefined) yield `# role ${named} is not copied`
     else
       yield command(`role grant-permission${isPrefix ? ' --prefix=true' : ''}`, role, access, key)
