@@ -84,7 +84,7 @@ test('usage is that of the model and within the limits, whatever is in flight', 
   const propose = (_: string, encoded: Uint8Array, done: ProposalDone) =>
     inFlight.push({ request: rpc.TxnRequest.decode(encoded), done })
   const options = {
-    clock: { monotonicMs: () => 0 },
+    clock: { monotonicMs: () => 0, wallMs: () => 0 },
     scheduler: { soon: (work: () => void) => work() },
     current: { state: { store } },
     admission: { propose },
