@@ -22,6 +22,8 @@ import {
   MessageFrameEncoder,
 } from '../../src/net/peer/frames/message-frames.js'
 import { ResponseParser } from '../../src/net/peer/stream/response-parser.js'
+import { decodePem } from '../../src/platform/fs/text-file.js'
+import { assertCompletePem } from '../../src/platform/tls/pem-files.js'
 import { revokedSerials } from '../../src/platform/tls/revocation-list.js'
 import type { Disk } from '../../src/ports/disk.js'
 import { SnapshotError } from '../../src/store/snapshot/snapshot-error.js'
@@ -168,6 +170,13 @@ const PARSERS: Readonly<Record<string, () => Parser>> = {
     parse: decodeSnapshotFile,
     errors: [SnapshotError],
   }),
+  'PEM file': () => ({
+    samples: latin1(
+      '\xef\xbb\xbf# a\r\n-----BEGIN CERTIFICATE----- \r\nYWJj \r\n-----END CERTIFICATE-----\t\r\n\r\n',
+    ),
+    parse: (input) => assertCompletePem('file', decodePem(input)),
+    errors: [Error],
+  }),
   'certificate revocation list': () => {
     const [der = Buffer.alloc(0)] = hex(
       '301b301402010130003000170030093007020105170230303000030100',
@@ -184,7 +193,7 @@ test.each(Object.entries(PARSERS))('%s', (_name, create) => {
 test.each([
   ['RangeError', (input: Buffer) => input.readUInt32BE(4)],
   ['allocated', (input: Buffer) => Buffer.alloc(input[0] === 1 ? 0 : 2 ** 27)],
-  ['timed out', (input: Buffer) => /^(.*.*)*\x01$/s.test(input.toString('latin1'))],
+  ['timed out', (input: Buffer) => input[0] === 1 || /^(.*.*)*x$/s.test('y'.repeat(40))],
 ])('the fuzzer reports a faulty parser: %s', (message, parse) => {
   const timeoutMs = message === 'timed out' ? 50 : undefined
   expect(() => fuzz({ samples: [Buffer.alloc(8, 1)], parse, errors: [Error] }, timeoutMs)).toThrow(
