@@ -13,7 +13,7 @@ const timesIn = (names: readonly string[]): readonly (readonly [name: string, ti
 
 /** The time of the last restore, given the file names of the directory; 0 if there was none. */
 export const lastRestoreMs = (names: readonly string[]): number =>
-  Math.max(0, ...timesIn(names).map(([, timeMs]) => timeMs))
+  timesIn(names).reduce((last, [, timeMs]) => Math.max(last, timeMs), 0)
 
 /** Records a successful restore and removes the older markers. */
 export async function writeRestoreMarker(target: BackupTarget, nowMs: number): Promise<void> {

@@ -15,7 +15,7 @@ function centred(text: string, width: number): string {
 export function tableText({ header, rows, isNamed = false }: Table): string {
   const titles = header.map((title) => title.replaceAll('_', ' ').toUpperCase())
   const widths = titles.map((title, at) =>
-    Math.max(title.length, ...rows.map((row) => row[at]?.length ?? 0)),
+    rows.reduce((width, row) => Math.max(width, row[at]?.length ?? 0), title.length),
   )
   const border = (left: string, cross: string, right: string): string =>
     `${left}${widths.map((width) => '─'.repeat(width + 2)).join(cross)}${right}\n`

@@ -146,13 +146,13 @@ export function describeReady(ready: Ready): string {
     const states = ready.readStates.map(({ index, context }) => `{${index} [${context.join(' ')}]}`)
     lines.push(`ReadStates [${states.join(' ')}]`)
   }
-  if (ready.entries.length > 0) lines.push('Entries:', ...ready.entries.map(describeEntry))
+  if (ready.entries.length > 0) lines.push('Entries:', ready.entries.map(describeEntry).join('\n'))
   if (ready.snapshot !== undefined) lines.push(`Snapshot ${describeSnapshot(ready.snapshot)}`)
   if (ready.committedEntries.length > 0) {
-    lines.push('CommittedEntries:', ...ready.committedEntries.map(describeEntry))
+    lines.push('CommittedEntries:', ready.committedEntries.map(describeEntry).join('\n'))
   }
   if (ready.messages.length > 0) {
-    lines.push('Messages:', ...ready.messages.map((message) => describeMessage(message)))
+    lines.push('Messages:', ready.messages.map((message) => describeMessage(message)).join('\n'))
   }
   if (lines.length === 0) return '<empty Ready>'
   return `Ready MustSync=${ready.mustSync}:\n${lines.join('\n')}\n`

@@ -257,7 +257,7 @@ export class RaftLoop {
       if (hardState !== undefined) this.#storage.setHardState(hardState)
       // The entries that these responses acknowledge are durable, or part of the write in flight.
       if (this.#lastResponses === undefined) this.#respond(responses)
-      else this.#lastResponses.push(...responses)
+      else for (const response of responses) this.#lastResponses.push(response)
       return
     }
     this.#write({ hardState: hardState ?? this.#deferredHardState, entries, mustSync }, responses)

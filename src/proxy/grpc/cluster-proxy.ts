@@ -37,7 +37,7 @@ async function listMembers(options: ClusterProxyOptions): Promise<Uint8Array> {
   if (registration !== undefined) {
     const request = rpc.RangeRequest.create(registration.range)
     const { kvs } = rpc.RangeResponse.decode(await kv.range(request, undefined))
-    found.push(...kvs.map(({ value }) => registeredMember(value)))
+    for (const { value } of kvs) found.push(registeredMember(value))
   }
   const shown = found.length > 0 ? found : [{ name: hostname, address: advertiseUrl }]
   return rpc.MemberListResponse.encode({

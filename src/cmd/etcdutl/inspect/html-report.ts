@@ -31,7 +31,7 @@ dd { margin: 0 }
 
 function sectionHtml({ title, columns, rows, weights }: Section): string {
   if (rows.length === 0) return ''
-  const most = Math.max(...weights.map(Math.abs), 1)
+  const most = weights.reduce((largest, weight) => Math.max(largest, Math.abs(weight)), 1)
   const head = [...columns, ''].map((column) => `<th>${escaped(column)}</th>`).join('')
   const body = rows.map((row, at) => {
     const weight = weights[at] ?? 0

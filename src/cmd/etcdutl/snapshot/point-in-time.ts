@@ -128,7 +128,11 @@ function choose(timelines: readonly Timeline[], goal: Goal): Chosen {
   if (best !== undefined || toTimeMs === undefined) return best ?? oldest
   const unsure = found.find(({ isBefore }) => isBefore === 'unsure')
   if (unsure !== undefined) return unsure
-  const first = new Date(Math.min(...found.map(({ place }) => place.timeMs))).toISOString()
+  const firstMs = found.reduce(
+    (ms, { place }) => Math.min(ms, place.timeMs),
+    Number.POSITIVE_INFINITY,
+  )
+  const first = new Date(firstMs).toISOString()
   throw new CommandFailure(`the oldest backup in ${path} is from ${first}`)
 }
 

@@ -71,7 +71,7 @@ export class ClientStream implements StreamConsumer {
     if (this.#isClosed || this.#isFinished) return
     this.#isFinished = true
     const parts = bytes === undefined ? [] : [bytes]
-    if (this.#sent === undefined) this.#buffered.push(...parts)
+    if (this.#sent === undefined) for (const part of parts) this.#buffered.push(part)
     else this.#sent.sendLast(parts)
   }
 

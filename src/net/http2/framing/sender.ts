@@ -150,7 +150,9 @@ export class Sender implements Flushable {
     let block = fields
     if (this.#table === 'to-be-dropped') {
       this.#table = 'none'
-      block = Uint8Array.of(TABLE_SIZE_0, ...fields)
+      block = new Uint8Array(1 + fields.length)
+      block[0] = TABLE_SIZE_0
+      block.set(fields, 1)
     }
     this.traffic.headerFramesSent++
     const streamFlag = endStream ? FLAG.END_STREAM : 0

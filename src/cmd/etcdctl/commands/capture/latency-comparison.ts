@@ -81,7 +81,7 @@ export class LatencyComparison {
     return {
       simple: () => {
         const widths = table.header.map((title, at) =>
-          Math.max(title.length, ...table.rows.map((row) => row[at]?.length ?? 0)),
+          table.rows.reduce((width, row) => Math.max(width, row[at]?.length ?? 0), title.length),
         )
         const lines = [table.header, ...table.rows].map((row) =>
           row
