@@ -8,7 +8,7 @@
  * Equality of the bytes with protobufjs over generated messages is a property test (test/wire).
  */
 import { exhaustive, invariant } from '../base/invariant.js'
-import { Reader, WireError } from './reader.js'
+import { Reader, TooManyElements, WireError } from './reader.js'
 import { Writer } from './writer.js'
 
 type Scalar =
@@ -413,10 +413,11 @@ function compileRead(name: string, fields: Fields): ReadMessage {
       return `case ${tagOf(field)}:f${at}=${read};${clearOthers(ordered, at)}break;`
     }
     const push = `if(f${at}===NO_ITEMS)f${at}=[];`
-    const single = `case ${tagOf(field)}:${push}f${at}.push(${read});break;`
+    const add = `if(--r.elementsLeft<0)tooMany();f${at}.push(${read});`
+    const single = `case ${tagOf(field)}:${push}${add}break;`
     if (WIRE_TYPES[field.scalar] === 2) return single
     const packed = `case ${field.number * 8 + 2}:{${push}const n=r.length(end)+r.position;
-      while(r.position<n)f${at}.push(${read});if(r.position>n)truncated();break;}`
+      while(r.position<n){${add}}if(r.position>n)truncated();break;}`
     return single + packed
   })
   const known = ordered.map(([, field]) => field.number).join(',')
@@ -464,6 +465,7 @@ function build(ordered: [string, Field<unknown>][], source: string): unknown {
     ['nested', readNested],
     ['wrongType', wrongType],
     ['truncated', truncated],
+    ['tooMany', tooMany],
   ]
   // The source is made of field names and numbers of our own tables only, never of input.
   const make = new Function(...scope.map(([name]) => name), `"use strict";${source}`)
@@ -477,6 +479,10 @@ function readNested(codec: () => Codec<unknown, unknown>, reader: Reader, end: n
 
 function wrongType(name: string, tag: number): never {
   throw new WireError(`proto: wrong wireType = ${tag & 7} for field ${tag >>> 3} of ${name}`)
+}
+
+function tooMany(): never {
+  throw new TooManyElements('too many elements in repeated fields')
 }
 
 function truncated(): never {

@@ -6,6 +6,12 @@ export class WireError extends Error {
   override readonly name = 'WireError'
 }
 
+/** The message has more elements of repeated fields than `Reader.elementsLeft` allowed. */
+export class TooManyElements extends WireError {}
+
+/** The largest small integer of V8, which no message reaches. */
+export const ELEMENTS_UNLIMITED = 2 ** 30 - 1
+
 /** A byte order mark is preserved, as in Go. */
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })
 const EMPTY = new Uint8Array(0)
@@ -22,6 +28,8 @@ const wide = new BigUint64Array(words.buffer)
 export class Reader {
   bytesIn: Uint8Array
   position: number
+  /** Elements of repeated fields that may still be decoded. Each takes far more than its bytes. */
+  elementsLeft = ELEMENTS_UNLIMITED
 
   constructor(bytesIn: Uint8Array, position = 0) {
     this.bytesIn = bytesIn

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { invariant } from '../../base/invariant.js'
+import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { failureOfHandler } from '../../net/grpc/call-failures.js'
 import type { MemoryCallOptions, ResponseReceiver } from '../../net/grpc/memory-call.js'
 import type { CalledMethod, MemoryChannel } from '../../net/grpc/memory-channel.js'
@@ -37,6 +38,8 @@ export interface GatewayOptions {
   readonly receiveBytesMax: number
   /** Limit on concurrent calls of all clients together; further calls wait. Default: none. */
   readonly callsMax?: number
+  /** Default: unlimited. */
+  readonly budget?: MemoryBudget
   readonly onError: (error: unknown) => void
 }
 
@@ -187,8 +190,8 @@ export class Gateway {
   }
 
   #stream(route: Route, exchange: Exchange): void {
-    const { channel, onError } = this.#options
-    const limits = { requestCharactersMax: this.bodyBytesMax }
+    const { budget = new MemoryBudget(), channel, onError } = this.#options
+    const limits = { budget, requestCharactersMax: this.bodyBytesMax }
     const shared = { slots: this.#slots, openCalls: this.#openCalls }
     const call = { ...route, ...exchange, ...limits, ...shared, channel, onError }
     serveStream(call).catch((error: unknown) => {

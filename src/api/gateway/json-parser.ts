@@ -1,18 +1,22 @@
 /**
  * A JSON parser with the behaviour and error texts of Go's encoding/json, which gateway clients
- * see. Input is latin1, one character per byte, so that invalid UTF-8 is handled as in Go.
+ * see. It builds no tree, so its memory does not grow with the number of values. Input is latin1,
+ * one character per byte, so that invalid UTF-8 is handled as in Go.
  */
 
 import { isUtf8 } from 'node:buffer'
 
-/** A parsed value. Numbers stay strings, to keep 64 bits; `at` is the position of the value. */
+/**
+ * A scalar value, or the start of an array or object. Numbers stay strings, to keep 64 bits; `at`
+ * is the position of the value.
+ */
 export type JsonNode = { readonly at: number } & (
   | { readonly kind: 'null' }
   | { readonly kind: 'bool'; readonly value: boolean }
   | { readonly kind: 'number'; readonly text: string }
   | JsonString
-  | { readonly kind: 'array'; readonly items: readonly JsonNode[] }
-  | { readonly kind: 'object'; readonly members: ReadonlyMap<string, JsonMember> }
+  | { readonly kind: 'array' }
+  | { readonly kind: 'object' }
 )
 
 interface JsonString {
@@ -29,7 +33,7 @@ export interface JsonMember {
   readonly at: number
   /** The source text of the name, between the quotes. */
   readonly raw: string
-  readonly value: JsonNode
+  readonly name: string
 }
 
 /** Malformed or unexpected JSON. The message is Go's. */
@@ -79,13 +83,17 @@ function quoteCharacter(character: string): string {
 
 const isAscii = (text: string): boolean => Buffer.byteLength(text) === text.length
 
+/** JSON.parse builds a tree, which can take 30 times the size of its input. */
+const PARSED_WHOLE_LENGTH_MAX = 64 * 1024
+
 /**
- * Fast path for the common request: one object of ASCII strings without escapes. JSON.parse is
- * several times faster, but reports no positions, so `at` is always 0. Returns `undefined` for any
- * other input, including malformed JSON.
+ * Fast path for the common request: one small object of ASCII strings without escapes. JSON.parse
+ * is several times faster, but reports no positions. Returns `undefined` for any other input,
+ * including malformed JSON.
  */
-export function objectOfStrings(text: string): JsonNode | undefined {
-  if (text.includes('\\') || !isAscii(text)) return undefined
+export function objectOfStrings(text: string): Readonly<Record<string, string>> | undefined {
+  if (text.length > PARSED_WHOLE_LENGTH_MAX || text.includes('\\') || !isAscii(text))
+    return undefined
   let parsed: unknown
   try {
     parsed = JSON.parse(text)
@@ -94,63 +102,103 @@ export function objectOfStrings(text: string): JsonNode | undefined {
     return undefined
   }
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) return undefined
-  const members = new Map<string, JsonMember>()
-  const strings = parsed as Readonly<Record<string, unknown>>
-  for (const name in strings) {
-    const value = strings[name]
-    if (typeof value !== 'string') return undefined
-    const node = { kind: 'string', at: 0, value, raw: value, isWellFormed: true } as const
-    members.set(name, { at: 0, raw: name, value: node })
-  }
-  return { kind: 'object', at: 0, members }
+  const strings = parsed as Readonly<Record<string, string>>
+  for (const name in strings) if (typeof strings[name] !== 'string') return undefined
+  return strings
 }
 
-/** Parses consecutive JSON values from a string. */
+/**
+ * A pull parser for consecutive JSON values. After `value` has returned an array or an object, the
+ * caller must read its contents with `hasItem` or `member`, or pass it to `skipContents`. All
+ * methods throw JsonError.
+ */
 export class JsonReader {
-  /** The position of the next value, or of the whitespace before it. */
-  position = 0
-  readonly #text: string
+  readonly text: string
+  /** The position of the next token, or of the whitespace before it. */
+  position: number
+  /** Open arrays and objects. */
+  #depth = 0
+  /** Whether the last token opened an array or an object. */
+  #isAtStart = false
 
-  constructor(text: string) {
-    this.#text = text
+  constructor(text: string, position = 0) {
+    this.text = text
+    this.position = position
   }
 
-  /** The next value; `undefined` if only whitespace is left. Throws JsonError. */
-  next(): JsonNode | undefined {
+  /** Whether anything but whitespace is left. */
+  hasValue(): boolean {
     this.#skip(SPACE)
-    return this.position === this.#text.length ? undefined : this.#value(0)
+    return this.position < this.text.length
+  }
+
+  /** Moves to the next item of the open array. At its end, closes it and returns false. */
+  hasItem(): boolean {
+    return this.#hasMore(']', 'after array element')
+  }
+
+  /** Reads the next name of the open object. At its end, closes it and returns `undefined`. */
+  member(): JsonMember | undefined {
+    if (!this.#hasMore('}', 'after object key:value pair')) return undefined
+    if (this.#peek() !== '"') this.#fail('looking for beginning of object key string')
+    const { at, raw, value: name } = this.#string()
+    if (this.#peek() !== ':') this.#fail('after object key')
+    this.position++
+    return { at, raw, name }
+  }
+
+  /** Checks the syntax of the rest of an array or object. Does nothing for a scalar. */
+  skipContents({ kind }: JsonNode): void {
+    if (kind === 'array') while (this.hasItem()) this.skipContents(this.value())
+    else if (kind === 'object') while (this.member() !== undefined) this.skipContents(this.value())
+  }
+
+  #hasMore(closing: string, context: string): boolean {
+    const next = this.#peek()
+    const isAtStart = this.#isAtStart
+    this.#isAtStart = false
+    if (next === closing) {
+      this.position++
+      this.#depth--
+      return false
+    }
+    if (isAtStart) return true
+    if (next !== ',') this.#fail(context)
+    this.position++
+    return true
   }
 
   #skip(pattern: RegExp): void {
     pattern.lastIndex = this.position
-    pattern.test(this.#text)
+    pattern.test(this.text)
     this.position = pattern.lastIndex
   }
 
   /** The next character after any whitespace. */
   #peek(): string {
-    if (this.#text.charCodeAt(this.position) <= LAST_SPACE) this.#skip(SPACE)
+    if (this.text.charCodeAt(this.position) <= LAST_SPACE) this.#skip(SPACE)
     return this.#current()
   }
 
   #current(): string {
-    if (this.position >= this.#text.length) throw new JsonTruncated(UNEXPECTED_EOF)
-    return this.#text.charAt(this.position)
+    if (this.position >= this.text.length) throw new JsonTruncated(UNEXPECTED_EOF)
+    return this.text.charAt(this.position)
   }
 
   #fail(context: string): never {
     throw new JsonError(`invalid character ${quoteCharacter(this.#current())} ${context}`)
   }
 
-  #value(depth: number): JsonNode {
+  /** Reads the next scalar, or opens the next array or object. */
+  value(): JsonNode {
     const first = this.#peek()
-    if (depth > DEPTH_MAX) this.#fail('exceeded max depth')
+    if (this.#depth > DEPTH_MAX) this.#fail('exceeded max depth')
     const at = this.position
     switch (first) {
       case '{':
-        return this.#object(depth)
+        return this.#open('object')
       case '[':
-        return this.#array(depth)
+        return this.#open('array')
       case '"':
         return this.#string()
       case 't':
@@ -174,48 +222,17 @@ export class JsonReader {
     }
   }
 
-  #object(depth: number): JsonNode {
-    const members = new Map<string, JsonMember>()
-    const start = this.position++
-    if (this.#peek() === '}') {
-      this.position++
-      return { kind: 'object', at: start, members }
-    }
-    for (;;) {
-      if (this.#peek() !== '"') this.#fail('looking for beginning of object key string')
-      const at = this.position
-      const { value: name, raw } = this.#string()
-      if (this.#peek() !== ':') this.#fail('after object key')
-      this.position++
-      members.set(name, { at, raw, value: this.#value(depth + 1) })
-      const after = this.#peek()
-      if (after !== ',' && after !== '}') this.#fail('after object key:value pair')
-      this.position++
-      if (after === '}') return { kind: 'object', at: start, members }
-    }
-  }
-
-  #array(depth: number): JsonNode {
-    const items: JsonNode[] = []
-    const at = this.position++
-    if (this.#peek() === ']') {
-      this.position++
-      return { kind: 'array', at, items }
-    }
-    for (;;) {
-      items.push(this.#value(depth + 1))
-      const after = this.#peek()
-      if (after !== ',' && after !== ']') this.#fail('after array element')
-      this.position++
-      if (after === ']') return { kind: 'array', at, items }
-    }
+  #open(kind: 'array' | 'object'): JsonNode {
+    this.#depth++
+    this.#isAtStart = true
+    return { kind, at: this.position++ }
   }
 
   #string(): JsonString & { at: number } {
     const at = this.position
     const start = ++this.position
-    const end = this.#text.indexOf('"', start)
-    const plain = this.#text.slice(start, Math.max(start, end))
+    const end = this.text.indexOf('"', start)
+    const plain = this.text.slice(start, Math.max(start, end))
     // The common case, which includes the longest strings: base64 values.
     if (end >= 0 && !NOT_PLAIN.test(plain)) {
       this.position = end + 1
@@ -230,7 +247,7 @@ export class JsonReader {
       hasEscapes = true
       this.#escape()
     }
-    const raw = this.#text.slice(start, this.position)
+    const raw = this.text.slice(start, this.position)
     this.position++
     const bytes = Buffer.from(raw, 'latin1')
     const text = bytes.toString('utf8')
@@ -256,16 +273,16 @@ export class JsonReader {
     if (isNegative) this.position++
     if (this.#current() === '0') this.position++
     else this.#digits(isNegative ? 'in numeric literal' : 'looking for beginning of value')
-    if (this.#text.charAt(this.position) === '.') {
+    if (this.text.charAt(this.position) === '.') {
       this.position++
       this.#digits('after decimal point in numeric literal')
     }
-    if (/[eE]/.test(this.#text.charAt(this.position))) {
+    if (/[eE]/.test(this.text.charAt(this.position))) {
       this.position++
       if (/[+-]/.test(this.#current())) this.position++
       this.#digits('in exponent of numeric literal')
     }
-    return { kind: 'number', at: start, text: this.#text.slice(start, this.position) }
+    return { kind: 'number', at: start, text: this.text.slice(start, this.position) }
   }
 
   #digits(context: string): void {

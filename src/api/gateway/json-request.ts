@@ -11,9 +11,9 @@ import { type JsonField, jsonFieldsByName, schemaName } from './json-names.js'
 import { INT32, INT64, type IntegerRange, integerOf, UINT32, UINT64 } from './json-numbers.js'
 import {
   JsonError,
-  type JsonMember,
   type JsonNode,
   JsonReader,
+  JsonTruncated,
   objectOfStrings,
 } from './json-parser.js'
 
@@ -37,46 +37,70 @@ class SchemaMismatch extends Error {
 }
 
 /**
- * Encodes the request `node`, which was parsed from `text`. Throws JsonError with Go's error text
- * if it does not match the schema.
+ * Encodes the next JSON value of the reader. Throws JsonError with Go's error text if it is
+ * malformed or does not match the schema. The result is a view of a shared buffer, valid until the
+ * next request is encoded.
  */
-export const encodeRequest = (table: MessageTable, node: JsonNode, text: string): Uint8Array =>
-  encodeShared(table, node, text).slice()
-
-/**
- * Encodes the first JSON value of `text`; an empty text is an empty request. The result is a view
- * of a shared buffer, valid until the next request is encoded.
- */
-export function encodeRequestShared(table: MessageTable, text: string): Uint8Array {
-  const strings = objectOfStrings(text)
-  if (strings !== undefined) {
-    try {
-      return encodeShared(table, strings, text)
-    } catch (error) {
-      // Parse again with JsonReader, which reports the position of the error.
-      if (!(error instanceof JsonError)) throw error
-    }
-  }
-  return encodeShared(table, new JsonReader(text).next() ?? { kind: 'null', at: 0 }, text)
-}
-
-function encodeShared(table: MessageTable, node: JsonNode, text: string): Uint8Array {
+export function encodeNextShared(table: MessageTable, reader: JsonReader): Uint8Array {
   shared.reset()
+  const node = reader.value()
   try {
     // protojson rejects `null`, but the gateway of etcd 3.5 took it as an empty request.
-    if (node.kind !== 'null') writeMessage(table, node, shared)
+    if (node.kind !== 'null') writeMessage(table, node, reader, shared)
   } catch (error) {
+    if (error instanceof JsonTruncated) throw error
+    // Go checks the syntax of the whole request first.
+    const whole = new JsonReader(reader.text, node.at)
+    whole.skipContents(whole.value())
     if (!(error instanceof SchemaMismatch)) throw error
-    throw new JsonError(`proto: ${withPosition(error, text.slice(node.at, error.at))}`)
+    throw new JsonError(`proto: ${withPosition(error, reader.text.slice(node.at, error.at))}`)
   }
   return shared.view()
 }
 
+/** Like `encodeNextShared`, for the first value of `text`. An empty text is an empty request. */
+export function encodeRequestShared(table: MessageTable, text: string): Uint8Array {
+  const strings = objectOfStrings(text)
+  shared.reset()
+  if (strings !== undefined && maybeWriteStrings(table, strings, shared)) return shared.view()
+  const reader = new JsonReader(text)
+  return reader.hasValue() ? encodeNextShared(table, reader) : new Uint8Array(0)
+}
+
+/** Returns false for anything unusual, which is left to JsonReader and its error positions. */
+function maybeWriteStrings(
+  table: MessageTable,
+  strings: Readonly<Record<string, string>>,
+  writer: Writer,
+): boolean {
+  const fields = jsonFieldsByName(table)
+  for (const name in strings) {
+    const known = fields.get(name)
+    if (known === undefined) continue
+    const { field } = known
+    const isPlain = field.presence === 'implicit' && field.oneof === undefined
+    if (!isPlain || (name !== known.name && known.name in strings)) return false
+    const value = strings[name] ?? ''
+    const node = { kind: 'string', at: 0, value, raw: value, isWellFormed: true } as const
+    try {
+      if (!writeScalar(field, node, writer, false)) return false
+    } catch (error) {
+      if (error instanceof JsonError) return false
+      throw error
+    }
+  }
+  return true
+}
+
 /** Adds the line and column, which Go counts from the start of the request. */
 function withPosition({ message }: SchemaMismatch, before: string): string {
-  const lines = Buffer.from(before, 'latin1').toString().split('\n')
-  const column = [...(lines.at(-1) ?? '')].length + 1
-  const position = `(line ${lines.length}:${column})`
+  let line = 1
+  let column = 1
+  for (const character of Buffer.from(before, 'latin1').toString()) {
+    if (character === '\n') line++
+    column = character === '\n' ? 1 : column + 1
+  }
+  const position = `(line ${line}:${column})`
   return message.startsWith(SYNTAX)
     ? `${SYNTAX} ${position}: ${message.slice(SYNTAX.length)}`
     : `${position}: ${message}`
@@ -109,35 +133,74 @@ function tokenOf(node: JsonNode): string {
 
 const quoted = (raw: string): string => `"${Buffer.from(raw, 'latin1')}"`
 
-function writeMessage(table: MessageTable, node: JsonNode, writer: Writer): void {
+/** A member that has been written: its spelling, and where its bytes are in the writer. */
+interface WrittenMember {
+  readonly name: string
+  readonly isNull: boolean
+  start: number
+  end: number
+}
+
+function writeMessage(
+  table: MessageTable,
+  node: JsonNode,
+  reader: JsonReader,
+  writer: Writer,
+): void {
   if (node.kind !== 'object') throw unexpected(node)
   const fields = jsonFieldsByName(table)
-  const seen = new Set<JsonField | string>()
-  for (const [name, member] of node.members) {
+  const written = new Map<JsonField, WrittenMember>()
+  for (let member = reader.member(); member !== undefined; member = reader.member()) {
+    const { at, raw, name } = member
     const known = fields.get(name)
-    if (known === undefined) continue
-    if (seen.has(known))
-      throw new SchemaMismatch(member.at, `duplicate field ${quoted(member.raw)}`)
-    seen.add(known)
-    if (member.value.kind === 'null') continue
-    const { field } = known
-    if (field.oneof !== undefined) {
-      if (seen.has(field.oneof)) {
-        const group = `${table.name}.${schemaName(table.name, field.oneof)}`
-        const message = `error parsing ${quoted(member.raw)}, oneof ${group} is already set`
-        throw new SchemaMismatch(member.at, message)
-      }
-      seen.add(field.oneof)
+    const value = reader.value()
+    if (known === undefined) {
+      reader.skipContents(value)
+      continue
     }
-    writeMember(known, member, writer)
+    const earlier = written.get(known)
+    if (earlier !== undefined) {
+      if (earlier.name !== name) throw new SchemaMismatch(at, `duplicate field ${quoted(raw)}`)
+      // Of two members with the same spelling the last one counts, as with JSON.parse.
+      written.delete(known)
+      erase(earlier, written.values(), writer)
+    }
+    const { oneof } = known.field
+    const isNull = value.kind === 'null'
+    if (!isNull && oneof !== undefined && isOneofSet(oneof, written)) {
+      const group = `${table.name}.${schemaName(table.name, oneof)}`
+      throw new SchemaMismatch(at, `error parsing ${quoted(raw)}, oneof ${group} is already set`)
+    }
+    const start = writer.position
+    if (!isNull) writeMember(known, value, reader, writer)
+    written.set(known, { name, isNull, start, end: writer.position })
   }
 }
 
-function writeMember(known: JsonField, { value }: JsonMember, writer: Writer): void {
+function isOneofSet(oneof: string, written: ReadonlyMap<JsonField, WrittenMember>): boolean {
+  for (const [{ field }, { isNull }] of written) if (field.oneof === oneof && !isNull) return true
+  return false
+}
+
+function erase(
+  { start, end }: WrittenMember,
+  others: Iterable<WrittenMember>,
+  writer: Writer,
+): void {
+  writer.buffer.copyWithin(start, end, writer.position)
+  writer.position -= end - start
+  for (const other of others) {
+    if (other.start < end) continue
+    other.start -= end - start
+    other.end -= end - start
+  }
+}
+
+function writeMember(known: JsonField, value: JsonNode, reader: JsonReader, writer: Writer): void {
   const { presence } = known.field
-  if (presence !== 'repeated') writeField(known, value, writer, presence === 'explicit')
+  if (presence !== 'repeated') writeField(known, value, reader, writer, presence === 'explicit')
   else if (value.kind !== 'array') throw unexpected(value)
-  else for (const item of value.items) writeField(known, item, writer, true)
+  else while (reader.hasItem()) writeField(known, reader.value(), reader, writer, true)
 }
 
 /** The integer range of each field type. */
@@ -151,10 +214,20 @@ const INTEGERS: Readonly<Partial<Record<Field<unknown>['scalar'], IntegerRange>>
 }
 
 /** With `keepsZero`, the field is written even if it is zero. */
-function writeField(known: JsonField, node: JsonNode, writer: Writer, keepsZero: boolean): void {
+function writeField(
+  known: JsonField,
+  node: JsonNode,
+  reader: JsonReader,
+  writer: Writer,
+  keepsZero: boolean,
+): void {
   const { field, jsonName } = known
   if (field.scalar !== 'message') {
-    if (writeScalar(field, node, writer, keepsZero)) return
+    const isValid =
+      field.scalar === 'bytes' && node.kind === 'array'
+        ? writeByteList(field, reader, writer, keepsZero)
+        : writeScalar(field, node, writer, keepsZero)
+    if (isValid) return
     const type = INTEGERS[field.scalar]?.type ?? (field.scalar === 'text' ? 'string' : field.scalar)
     throw new SchemaMismatch(
       node.at,
@@ -165,7 +238,7 @@ function writeField(known: JsonField, node: JsonNode, writer: Writer, keepsZero:
   invariant(table !== undefined, 'a message field has a codec')
   writer.uint32(field.number * 8 + LENGTH)
   const start = writer.open()
-  writeMessage(table, node, writer)
+  writeMessage(table, node, reader, writer)
   writer.close(start)
 }
 
@@ -188,14 +261,11 @@ function writeScalar(
     throw new SchemaMismatch(node.at, `${SYNTAX}invalid UTF-8 in string`)
   }
   switch (scalar) {
-    case 'bytes': {
-      const given = node.kind === 'string' ? node.value : bytesOfNumbers(node)
-      if (given === undefined || (given.length === 0 && !keepsZero)) return given !== undefined
+    case 'bytes':
+      if (node.kind !== 'string') return false
+      if (node.value === '' && !keepsZero) return true
       writer.uint32(number * 8 + LENGTH)
-      if (typeof given === 'string') return writeBase64(given, writer)
-      writer.bytes(given)
-      return true
-    }
+      return writeBase64(node.value, writer)
     case 'string':
     case 'text':
       if (node.kind !== 'string') return false
@@ -220,9 +290,23 @@ function writeScalar(
 }
 
 /** Bytes given as an array of numbers, which the gateway of etcd 3.5 accepted besides base64. */
-function bytesOfNumbers(node: JsonNode): Uint8Array | undefined {
-  if (node.kind !== 'array') return undefined
-  const bytes = node.items.map((item) => (item.kind === 'number' ? Number(item.text) : -1))
-  const areBytes = bytes.every((byte) => Number.isInteger(byte) && byte >= 0 && byte < 256)
-  return areBytes ? Uint8Array.from(bytes) : undefined
+function writeByteList(
+  { number }: Field<unknown>,
+  reader: JsonReader,
+  writer: Writer,
+  keepsZero: boolean,
+): boolean {
+  const fieldStart = writer.position
+  writer.uint32(number * 8 + LENGTH)
+  const start = writer.open()
+  let count = 0
+  for (; reader.hasItem(); count++) {
+    const item = reader.value()
+    const byte = item.kind === 'number' ? Number(item.text) : -1
+    if (!Number.isInteger(byte) || byte < 0 || byte > 255) return false
+    writer.byte(byte)
+  }
+  if (count === 0 && !keepsZero) writer.position = fieldStart
+  else writer.close(start)
+  return true
 }

@@ -8,15 +8,15 @@ import { STATUS } from '../../net/grpc/status.js'
  * are ended with an error; otherwise their responses would be truncated.
  */
 export class OpenCalls {
-  readonly #open = new Set<AbortController>()
+  readonly #open = new Map<AbortSignal, AbortController>()
   #isStopped = false
 
   /** Registers a call. The signal aborts if the client disconnects early or the member stops. */
   begin(response: ServerResponse): AbortSignal {
     const call = new AbortController()
-    this.#open.add(call)
+    this.#open.set(call.signal, call)
     response.once('close', () => {
-      this.#open.delete(call)
+      this.#open.delete(call.signal)
       // An abort creates an error with a stack trace, so skip it for completed responses.
       if (!response.writableFinished) call.abort()
     })
@@ -24,10 +24,15 @@ export class OpenCalls {
     return call.signal
   }
 
+  /** Fails one call with `error`. */
+  abort(signal: AbortSignal, error: RpcError): void {
+    this.#open.get(signal)?.abort(error)
+  }
+
   /** Aborts all current and future calls. */
   stop(): void {
     this.#isStopped = true
-    for (const call of this.#open) abortStopped(call)
+    for (const call of this.#open.values()) abortStopped(call)
   }
 }
 

@@ -2,10 +2,14 @@
  * Streaming methods as JSON: one response object per line. Requests are consecutive JSON values,
  * parsed as they arrive.
  */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { failureOfHandler } from '../../net/grpc/call-failures.js'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
+import { failureOfHandler, outOfMemory } from '../../net/grpc/call-failures.js'
 import type { CalledMethod, MemoryChannel, MemoryStream } from '../../net/grpc/memory-channel.js'
 import { RpcError } from '../../net/grpc/rpc-error.js'
+import { CHUNK_OVERHEAD_BYTES, memoryOf } from '../../net/http1/request/request-memory.js'
+import { holdOutput } from '../../net/http1/response/held-output.js'
 import { KEEP_ALIVE_MS } from '../../net/http1/response/reply.js'
 import { beginResponse, type HeaderList, JSON_TYPE } from '../../net/http1/response/send.js'
 import type { RpcMethod } from '../../ports/rpc.js'
@@ -14,10 +18,14 @@ import type { CallSlots } from './call-slots.js'
 import { httpStatusOf, SUCCESS_HEADERS, streamFailure } from './error-responses.js'
 import { destroyOnHalfClose } from './half-close.js'
 import { JsonError, JsonReader, JsonTruncated, UNEXPECTED_EOF } from './json-parser.js'
-import { encodeRequest, type MessageTable } from './json-request.js'
+import { encodeNextShared, type MessageTable } from './json-request.js'
 import type { OpenCalls } from './open-calls.js'
 
+/** The promises and generators of a stream, and its call, bytes. */
+const STREAM_BYTES = 24 * 1024
+
 export interface StreamedCall {
+  readonly budget: MemoryBudget
   readonly channel: MemoryChannel
   readonly slots: CallSlots
   readonly openCalls: OpenCalls
@@ -37,29 +45,43 @@ export interface StreamedCall {
  * anything, if the call fails before the response has begun.
  */
 export async function serveStream(options: StreamedCall): Promise<void> {
-  const { channel, slots, method, called, request, response, headers } = options
+  const { budget } = options
+  if (!budget.tryReserve('streams', STREAM_BYTES)) throw new RpcError(outOfMemory('streams'))
+  try {
+    await relay(options)
+  } finally {
+    budget.release('streams', STREAM_BYTES)
+  }
+}
+
+async function relay(options: StreamedCall): Promise<void> {
+  const { budget, openCalls, channel, slots, method, called, request, response, headers } = options
   const given = callOptionsOf(request)
   const requests = requestsOf(request, method.request, options.requestCharactersMax)
   const isBidirectional = method.kind === 'bidi-stream'
   const first = await requests.next()
-  const signal = options.openCalls.begin(response)
+  const signal = openCalls.begin(response)
   destroyOnHalfClose(request, response)
   request.socket.setKeepAlive(true, KEEP_ALIVE_MS)
   if (response.destroyed) return
   const callOptions = await slots.acquire(request.socket, given)
-  const stream = channel.stream(called, { ...callOptions, signal })
+  const stream = channel.stream(called, { ...callOptions, signal, countsOutput: true })
   const hasRequest = first.done !== true
   if (hasRequest) void stream.send(first.value)
   else if (!isBidirectional) void stream.send(new Uint8Array())
-  if (isBidirectional && hasRequest) void forward(requests, stream, options.onError)
-  else {
+  if (isBidirectional && hasRequest) {
+    void forward(requests, stream, (error) => {
+      if (error instanceof RpcError) openCalls.abort(signal, error)
+      else failureOfHandler(error, options.onError)
+    })
+  } else {
     void stream.end()
     request.resume()
   }
   const contentHeaders =
     hasRequest || !isBidirectional ? SUCCESS_HEADERS : ['Content-Type', JSON_TYPE]
   const baseHeaders = [...headers, ...contentHeaders]
-  await writeResponses(stream, response, baseHeaders).finally(() => slots.release())
+  await writeResponses(stream, response, baseHeaders, budget).finally(() => slots.release())
 }
 
 /**
@@ -73,7 +95,7 @@ async function forward(
   try {
     for await (const request of requests) await stream.send(request)
   } catch (error) {
-    if (!(error instanceof JsonError) && !isConnectionError(error)) failureOfHandler(error, onError)
+    if (!(error instanceof JsonError) && !isConnectionError(error)) onError(error)
   }
   await stream.end()
 }
@@ -85,6 +107,7 @@ async function writeResponses(
   stream: MemoryStream<Uint8Array, string>,
   response: ServerResponse,
   headers: HeaderList,
+  budget: MemoryBudget,
 ): Promise<void> {
   const begin = (status: number): void => {
     if (response.headersSent) return
@@ -93,7 +116,9 @@ async function writeResponses(
   try {
     for await (const text of stream.responses) {
       begin(200)
-      if (!response.write(`{"result":${text}}\n`)) await drained(response)
+      if (response.write(`{"result":${text}}\n`)) continue
+      holdOutput(budget, response)
+      await drained(response)
     }
     begin(200)
     response.end()
@@ -125,33 +150,34 @@ async function* requestsOf(
   table: MessageTable,
   charactersMax: number,
 ): AsyncGenerator<Uint8Array, void, void> {
+  const memory = memoryOf(body)
   let text = ''
+  let chargedBytes = 0
   for await (const chunk of body.iterator({ destroyOnReturn: false })) {
     text += (chunk as Buffer).toString('latin1')
     const reader = new JsonReader(text)
-    for (;;) {
-      const start = reader.position
-      const node = nextOrTruncated(reader)
-      if (node === 'truncated') {
-        text = text.slice(start)
-        break
-      }
-      if (node === undefined) {
-        text = ''
-        break
-      }
-      yield encodeRequest(table, node, text)
+    let end = 0
+    while (reader.hasValue()) {
+      const request = encodeUnlessTruncated(table, reader)
+      if (request === undefined) break
+      end = reader.position
+      yield request
     }
+    text = new JsonReader(text, end).hasValue() ? text.slice(end) : ''
     if (text.length > charactersMax) throw new JsonError('the request is too long')
+    memory?.release(chargedBytes)
+    chargedBytes = text === '' ? 0 : text.length + CHUNK_OVERHEAD_BYTES
+    if (chargedBytes > 0 && memory?.tryCharge(chargedBytes) === false)
+      throw new RpcError(outOfMemory('requests'))
   }
   if (text !== '') throw new JsonError(UNEXPECTED_EOF)
 }
 
-function nextOrTruncated(reader: JsonReader): ReturnType<JsonReader['next']> | 'truncated' {
+function encodeUnlessTruncated(table: MessageTable, reader: JsonReader): Uint8Array | undefined {
   try {
-    return reader.next()
+    return encodeNextShared(table, reader).slice()
   } catch (error) {
-    if (error instanceof JsonTruncated) return 'truncated'
+    if (error instanceof JsonTruncated) return undefined
     throw error
   }
 }

@@ -1,3 +1,4 @@
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { Log } from '../../ports/log.js'
 import type { Passwords } from '../../ports/passwords.js'
 import type { Access } from './access.js'
@@ -24,6 +25,8 @@ export interface ServiceContext {
   readonly responseBudget: ResponseMemoryBudget
   /** Most operations in a transaction, at each level (`--max-txn-ops`). */
   readonly txnOpsMax: number
+  /** The memory that the member may hold on behalf of its clients. Default: unlimited. */
+  readonly memoryBudget?: MemoryBudget | undefined
   readonly log?: Log
   /** Called when a client's defragmentation starts and when it ends. */
   readonly onDefragment?: (isRunning: boolean) => void

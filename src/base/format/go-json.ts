@@ -160,9 +160,11 @@ class ParseError extends Error {}
 class ExactParser {
   readonly #text: string
   #at = 0
+  #valuesLeft: number
 
-  constructor(text: string) {
+  constructor(text: string, valuesMax = Number.POSITIVE_INFINITY) {
     this.#text = text
+    this.#valuesLeft = valuesMax
   }
 
   /** Parses the first value and ignores the rest of the input. */
@@ -196,6 +198,7 @@ class ExactParser {
 
   #value(depth: number): ExactJson {
     if (depth > JSON_DEPTH_MAX) throw new ParseError('nested too deep')
+    if (--this.#valuesLeft < 0) throw new ParseError('too many values')
     switch (this.#peek()) {
       case '{':
         return this.#object(depth)
@@ -284,9 +287,15 @@ class ExactParser {
 export const parseExactJson = (text: string): ExactJson | undefined =>
   tryParse(() => new ExactParser(text).document())
 
-/** Like `parseExactJson`, but parses only the first value and ignores the rest. */
+/** Values in a client's request. Each can take a hundred times the memory of its text. */
+const REQUEST_VALUES_MAX = 50_000
+
+/**
+ * Like `parseExactJson`, for a request body: parses only the first value and ignores the rest. The
+ * result is also `undefined` if it contains more than REQUEST_VALUES_MAX values.
+ */
 export const parseFirstExactJson = (text: string): ExactJson | undefined =>
-  tryParse(() => new ExactParser(text).first())
+  tryParse(() => new ExactParser(text, REQUEST_VALUES_MAX).first())
 
 function tryParse(parse: () => ExactJson): ExactJson | undefined {
   try {

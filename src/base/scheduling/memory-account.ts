@@ -22,6 +22,10 @@ export class MemoryAccount {
     this.#allowanceBytes = allowanceBytes
   }
 
+  get isEmpty(): boolean {
+    return this.#bytes === 0
+  }
+
   /** Charges the bytes if they fit. Otherwise the caller must reject the request. */
   tryCharge(bytes: number): boolean {
     if (this.#isClosed) return false

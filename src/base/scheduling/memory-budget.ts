@@ -23,6 +23,9 @@ export type MemoryUse = (typeof MEMORY_USES)[number]
  */
 const FREE_BYTES_MULTIPLE = 2
 
+/** A use that holds less is not the one that has exhausted the budget. */
+const SHARE_MIN = 1 / 8
+
 /** Uses that last as long as a client wants. They get less while the process is short of memory. */
 const LONG_LIVED: ReadonlySet<MemoryUse> = new Set(['connections', 'streams', 'watches', 'waiters'])
 const SHARE_UNDER_PRESSURE = 1 / 8
@@ -91,6 +94,11 @@ export class MemoryBudget {
     if (usedBytes > FREE_BYTES_MULTIPLE * (this.bytesMax - this.#sum(TOTAL) - bytes)) return false
     if (this.#counters[PRESSURE] === 0 || !LONG_LIVED.has(use)) return true
     return usedBytes <= this.bytesMax * SHARE_UNDER_PRESSURE
+  }
+
+  /** Whether a use that is accounted with `reserve` holds more than its share and must shrink. */
+  isExhausted(use: MemoryUse): boolean {
+    return this.bytesOf(use) > this.bytesMax * SHARE_MIN && !this.fits(use, 0)
   }
 
   /** Reserves the bytes if they fit. Otherwise the caller must reject the request. */

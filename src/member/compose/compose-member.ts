@@ -204,6 +204,7 @@ function composeHub(
     clusterId: start.clusterId,
     memberId: start.id,
     term: () => current().term,
+    budget: ports.memoryBudget,
     entropy: ports.entropy,
     progressIntervalMs: settings.progressIntervalMs,
     fragmentBytes: settings.fragmentBytes,

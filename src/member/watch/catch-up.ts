@@ -1,5 +1,6 @@
 import { buggify, mark } from '../../base/fault-injection/buggify.js'
 import { invariant } from '../../base/invariant.js'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { CatchUpBatch } from './catch-up-batch.js'
 import { contentOfFields, type EventDelivery } from './event-delivery.js'
 import type { PermissionRecheck } from './permission-recheck.js'
@@ -8,6 +9,7 @@ import type { EventsOutcome, WatchHistory } from './watch-history.js'
 import {
   CATCH_UP_BYTES_MAX,
   READS_PER_RESPONSE_MAX,
+  RESPONSE_BUDGET_SHARE,
   RESPONSE_BYTES_MAX,
   RESPONSE_BYTES_MIN,
   WAITING_BYTES_MAX,
@@ -18,6 +20,8 @@ import type { WatcherSets } from './watcher-sets.js'
 
 export interface CatchUpOptions {
   readonly history: WatchHistory
+  /** Catching up pauses while queued output has exhausted it. */
+  readonly budget: MemoryBudget
   readonly watchers: WatcherSets
   readonly delivery: EventDelivery
   readonly permissions: Pick<PermissionRecheck, 'maySee'>
@@ -37,6 +41,7 @@ export interface CatchUpOptions {
  */
 export class CatchUp {
   readonly #history: WatchHistory
+  readonly #budget: MemoryBudget
   readonly #watchers: WatcherSets
   readonly #delivery: EventDelivery
   readonly #permissions: Pick<PermissionRecheck, 'maySee'>
@@ -50,6 +55,7 @@ export class CatchUp {
 
   constructor(options: CatchUpOptions) {
     this.#history = options.history
+    this.#budget = options.budget
     this.#watchers = options.watchers
     this.#delivery = options.delivery
     this.#permissions = options.permissions
@@ -66,7 +72,12 @@ export class CatchUp {
 
   /** Whether `pass` should be called at once. */
   get hasWork(): boolean {
-    return this.#watchers.behind.size > 0 && !this.#isReading
+    return this.#watchers.behind.size > 0 && !this.#isReading && !this.isPaused
+  }
+
+  /** Whether watchers wait for clients to read the queued output. Nothing signals the end. */
+  get isPaused(): boolean {
+    return this.#watchers.behind.size > 0 && this.#budget.isExhausted('output')
   }
 
   /** Abandons the read in flight. */
@@ -80,6 +91,7 @@ export class CatchUp {
    * in memory share one read of the MVCC store.
    */
   pass(): void {
+    if (this.isPaused) return
     const near: Watcher[] = []
     const far: Watcher[] = []
     const { compactedRevision } = this.#history
@@ -105,7 +117,11 @@ export class CatchUp {
   }
 
   #begin(watchers: readonly Watcher[]): CatchUpBatch {
-    const budget = Math.min(RESPONSE_BYTES_MAX, WAITING_BYTES_MAX - this.#waitingBytes())
+    const budget = Math.min(
+      RESPONSE_BYTES_MAX,
+      this.#budget.bytesMax * RESPONSE_BUDGET_SHARE,
+      WAITING_BYTES_MAX - this.#waitingBytes(),
+    )
     return new CatchUpBatch(watchers, {
       revisionsMax: this.#revisionsMax,
       bytesMax: Math.max(RESPONSE_BYTES_MIN, budget),
@@ -183,6 +199,8 @@ export class CatchUp {
   #serve(batch: CatchUpBatch): void {
     const revision = Math.max(this.#revisionNow(), batch.nextRevision - 1)
     for (const group of batch.groups) {
+      // The remaining watchers keep their positions.
+      if (this.isPaused) return
       const nextRevision = batch.nextOf(group)
       const content = group.fields.length === 0 ? undefined : contentOfFields(group.fields)
       for (const watcher of group.watchers) {

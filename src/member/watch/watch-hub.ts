@@ -1,4 +1,5 @@
 import { invariant } from '../../base/invariant.js'
+import { MemoryBudget, memoryRejection } from '../../base/scheduling/memory-budget.js'
 import type { StoreEvent, StoreEvents } from '../../core/mvcc/store-event.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
 import { CatchUp } from './catch-up.js'
@@ -16,11 +17,14 @@ import {
   REVISIONS_PER_RESPONSE_MAX,
   STREAM_BYTES_MAX,
   STREAM_RESPONSES_MAX,
+  WATCH_BYTES,
 } from './watch-limits.js'
 import type { WatchObserver } from './watch-observer.js'
 import { type WatchHost, WatchStream, type WatchStreamOptions } from './watch-stream.js'
 import type { Watcher } from './watcher.js'
 import { WatcherSets } from './watcher-sets.js'
+
+const watchBytes = (key: string, end: string): number => WATCH_BYTES + key.length + end.length
 
 /** Limits the number of watches. */
 export interface WatchLimits {
@@ -31,6 +35,8 @@ export interface WatchLimits {
 
 export interface WatchHubOptions extends ResponseOrigin {
   readonly history: WatchHistory
+  /** Default: unlimited. */
+  readonly budget?: MemoryBudget | undefined
   /** For the jitter of progress notifications. */
   readonly entropy: Entropy
   /** Default PROGRESS_INTERVAL_MS; raised to PROGRESS_INTERVAL_MS_MIN. */
@@ -61,6 +67,7 @@ export interface WatchHubOptions extends ResponseOrigin {
  */
 export class WatchHub {
   readonly #history: WatchHistory
+  readonly #budget: MemoryBudget
   readonly #catchUp: CatchUp
   readonly #delivery: EventDelivery
   readonly #host: WatchHost
@@ -95,6 +102,8 @@ export class WatchHub {
     const { history } = options
     const encoder = new ResponseEncoder(options)
     this.#history = history
+    const budget = options.budget ?? new MemoryBudget()
+    this.#budget = budget
     this.#revision = history.currentRevision
     const revisionsMax = options.revisionsPerResponseMax ?? REVISIONS_PER_RESPONSE_MAX
     this.#onWork = options.onWork ?? (() => {})
@@ -112,6 +121,7 @@ export class WatchHub {
     })
     this.#catchUp = new CatchUp({
       history,
+      budget,
       watchers: this.#watchers,
       delivery: this.#delivery,
       permissions: this.#permissions,
@@ -130,6 +140,7 @@ export class WatchHub {
     })
     this.#host = {
       encoder,
+      budget,
       streamBytesMax: options.streamBytesMax ?? STREAM_BYTES_MAX,
       streamResponsesMax: options.streamResponsesMax ?? STREAM_RESPONSES_MAX,
       revision: () => this.#revision,
@@ -137,7 +148,8 @@ export class WatchHub {
       answered: (startedMs) => this.#times?.observer.watchAnswered(this.#nowMs() - startedMs),
       add: (watcher) => this.#add(watcher),
       remove: (watcher) => this.#remove(watcher),
-      refusalOf: (key, end) => this.#limits?.refusalOfWatch(key, end),
+      refusalOf: (key, end) =>
+        this.#limits?.refusalOfWatch(key, end) ?? this.#memoryRefusal(key, end),
       onBlocked: (stream) => this.#blocked.add(stream),
       onUnblocked: (stream) => {
         this.#blocked.delete(stream)
@@ -233,7 +245,8 @@ export class WatchHub {
   nextPassInMs(nowMs: number): number {
     if (this.#hasWork) return 0
     const progressInMs = this.#progress.nextInMs(nowMs)
-    return this.#blocked.size > 0 ? Math.min(BLOCKED_RETRY_MS, progressInMs) : progressInMs
+    const isPolling = this.#blocked.size > 0 || this.#catchUp.isPaused
+    return isPolling ? Math.min(BLOCKED_RETRY_MS, progressInMs) : progressInMs
   }
 
   /**
@@ -348,7 +361,14 @@ export class WatchHub {
     if (!wasKept) this.#watchers.recent.add(revision, events)
   }
 
+  #memoryRefusal(key: string, end: string): string | undefined {
+    if (this.#budget.fits('watches', watchBytes(key, end))) return undefined
+    this.#budget.recordRejection('watches')
+    return memoryRejection('watches')
+  }
+
   #add(watcher: Watcher): void {
+    this.#budget.reserve('watches', watchBytes(watcher.key, watcher.end))
     this.#limits?.countWatch(watcher.key, watcher.end, 1)
     this.#permissions.admit(watcher)
     if (watcher.settings.wantsProgress) this.#progress.add(watcher.stream)
@@ -357,6 +377,7 @@ export class WatchHub {
 
   #remove(watcher: Watcher): void {
     if (!this.#watchers.maybeRemove(watcher)) return
+    this.#budget.release('watches', watchBytes(watcher.key, watcher.end))
     this.#limits?.countWatch(watcher.key, watcher.end, -1)
     if (watcher.settings.wantsProgress) this.#progress.remove(watcher.stream)
   }

@@ -28,6 +28,12 @@ export const STREAM_RESPONSES_MAX = 4_096
 export const CONTROL_BYTES_MAX = 4 * 1024 * 1024
 /** Watches per stream. etcd has no such limit, but one client must not exhaust the memory. */
 export const WATCHES_PER_STREAM_MAX = 100_000
+/** What a watch reserves in addition to its key and range end, bytes. */
+export const WATCH_BYTES = 640
+/** What the id of a watch that a compaction has cancelled reserves, bytes. */
+export const COMPACTED_ID_BYTES = 64
+/** The fraction of the memory budget that one catch-up response may take. */
+export const RESPONSE_BUDGET_SHARE = 1 / 16
 /** Default interval between a watcher's progress notifications, before up to 10% jitter. */
 export const PROGRESS_INTERVAL_MS = 600_000
 /** The shortest interval that can be configured. */

@@ -2,15 +2,17 @@ import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { errors } from '../../base/errors.js'
 import { buggify, mark } from '../../base/fault-injection/buggify.js'
 import { failpoint, passFailpoint } from '../../base/fault-injection/failpoints.js'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { WatchCreateRequest, WatchRequest } from '../../wire/rpc.js'
 import { type ControlResponse, NO_WATCH_ID, type ResponseEncoder } from './response-encoder.js'
-import { CONTROL_BYTES_MAX, WATCHES_PER_STREAM_MAX } from './watch-limits.js'
+import { COMPACTED_ID_BYTES, CONTROL_BYTES_MAX, WATCHES_PER_STREAM_MAX } from './watch-limits.js'
 import type { WatchSink } from './watch-sink.js'
 import { internSettings, Watcher } from './watcher.js'
 
 /** What a stream needs from its hub. */
 export interface WatchHost {
   readonly encoder: ResponseEncoder
+  readonly budget: MemoryBudget
   /** Limits on the bytes and the responses that are queued for one client. */
   readonly streamBytesMax: number
   readonly streamResponsesMax: number
@@ -126,6 +128,8 @@ export class WatchStream {
     this.#isClosed = true
     for (const watcher of this.#watchers.values()) this.#host.remove(watcher)
     this.#watchers.clear()
+    this.#host.budget.release('watches', this.#compactedIds.size * COMPACTED_ID_BYTES)
+    this.#compactedIds.clear()
     this.#parked = undefined
     this.#host.onClosed(this)
   }
@@ -147,7 +151,11 @@ export class WatchStream {
   cancelCompacted(watcher: Watcher, compactRevision: number): void {
     mark('watch/cancelled-compacted')
     this.#drop(watcher)
-    if (this.#compactedIds.size < WATCHES_PER_STREAM_MAX) this.#compactedIds.add(watcher.id)
+    const isKept = !this.#isClosed && this.#compactedIds.size < WATCHES_PER_STREAM_MAX
+    if (isKept && !this.#compactedIds.has(watcher.id)) {
+      this.#compactedIds.add(watcher.id)
+      this.#host.budget.reserve('watches', COMPACTED_ID_BYTES)
+    }
     // etcd omits the revision from this header.
     this.#sendControl(0, {
       watchId: watcher.id,
@@ -286,7 +294,9 @@ export class WatchStream {
   #cancel(watchId: number): void {
     const watcher = this.#watchers.get(watchId)
     if (watcher !== undefined) this.#drop(watcher)
-    else if (!this.#compactedIds.delete(watchId)) return
+    else if (this.#compactedIds.delete(watchId))
+      this.#host.budget.release('watches', COMPACTED_ID_BYTES)
+    else return
     this.#sendControl(this.#host.revision(), { watchId, canceled: true })
   }
 

@@ -33,6 +33,18 @@ export const outOfMemory = (use: MemoryUse): RpcFailure => ({
   message: memoryRejection(use),
 })
 
+export const RESPONSE_DROPPED: RpcFailure = {
+  status: STATUS.RESOURCE_EXHAUSTED,
+  message:
+    'etcdserver: the response was dropped because the memory budget for output is exhausted; ' +
+    'a write may have been applied',
+}
+
+export const tooManyElements = (elementsMax: number): RpcFailure => ({
+  status: STATUS.RESOURCE_EXHAUSTED,
+  message: `etcdserver: the request has more than ${elementsMax} list elements; split it`,
+})
+
 export const UNFINISHED_REQUEST: RpcFailure = {
   status: STATUS.INTERNAL,
   message: 'unexpected EOF',

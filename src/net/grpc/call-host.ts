@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream'
 import type { PeerCertificate, RpcObserver } from '../../ports/rpc.js'
+import type { CallMemory } from './call-memory.js'
 import type { DeadlineWheel } from './deadline-wheel.js'
 import type { GrpcLimits } from './limits.js'
 import type { AssemblyBudget } from './partial-message.js'
@@ -7,6 +8,8 @@ import type { AssemblyBudget } from './partial-message.js'
 /** What all calls of a server share. */
 export interface CallHost {
   readonly limits: GrpcLimits
+  /** Undefined if the calls are not counted against a memory budget. */
+  readonly memory?: CallMemory | undefined
   readonly observer: RpcObserver | undefined
   /** Undefined if another thread enforces the deadlines. */
   readonly deadlines: DeadlineWheel | undefined

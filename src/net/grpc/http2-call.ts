@@ -1,7 +1,13 @@
 import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import { keepRead, lentRead } from '../../runtime/socket-reader.js'
+import { ERROR } from '../http2/protocol.js'
 import type { Http2Stream, StreamConsumer } from '../http2/stream.js'
-import { CANCELLED, messageTooLarge, UNFINISHED_REQUEST } from './call-failures.js'
+import {
+  CANCELLED,
+  messageTooLarge,
+  RESPONSE_DROPPED,
+  UNFINISHED_REQUEST,
+} from './call-failures.js'
 import type { CallConnection, CallHost } from './call-host.js'
 import {
   beginMessage,
@@ -25,6 +31,13 @@ import {
 } from './response-headers.js'
 import { ServerCall } from './server-call.js'
 
+// Limits that apply only while queued output has exhausted the memory budget.
+/** The largest unary response, and the largest on a connection that has queued data already. */
+const EXHAUSTED_REPLY_BYTES_MAX = 64 * 1024
+const BACKLOGGED_REPLY_BYTES_MAX = 512
+/** Requests that a client may send on a stream whose responses it does not read. */
+const CONGESTED_REQUESTS_MAX = 256
+
 /** A call on an HTTP/2 stream: message framing, compression, size limits, headers and trailers. */
 export class Http2Call extends ServerCall implements StreamConsumer {
   readonly connection: CallConnection
@@ -33,6 +46,8 @@ export class Http2Call extends ServerCall implements StreamConsumer {
 
   readonly #stream: Http2Stream
   #hasSentHeaders = false
+  /** Requests received since the send queue was last empty, while the call was congested. */
+  #congestedRequests = 0
   /** A request message that has not arrived completely. */
   #partial: PartialMessage | undefined
 
@@ -97,6 +112,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
   }
 
   override onWritable(): void {
+    this.#congestedRequests = 0
     this.#stream.resumeReading()
     super.onWritable()
   }
@@ -115,20 +131,21 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     }
     const { host, method } = this
     this.#sendHeaders()
+    const bytesMax = this.#sendBytesMax
     let length: number
     try {
-      length = sendMessage(this.#stream, method.response, response, host.limits.sendBytesMax)
+      length = sendMessage(this.#stream, method.response, response, bytesMax)
     } catch (error) {
       this.failWithError(error)
       return
     }
-    if (this.#checkSendLimit(length)) host.observer?.sent(method, length)
+    if (this.#checkSendLimit(length, bytesMax)) host.observer?.sent(method, length)
   }
 
   protected writeEncoded(parts: readonly Uint8Array[]): void {
     let length = 0
     for (const part of parts) length += part.length
-    if (!this.#checkSendLimit(length)) return
+    if (!this.#checkSendLimit(length, this.#sendBytesMax)) return
     this.#sendHeaders()
     this.host.observer?.sent(this.method, length)
     if (this.headers.encoding === 'gzip') sendGzip(this.#stream, concatenate(parts))
@@ -137,7 +154,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
 
   protected writeChunkedReply(chunks: ChunkedResponse): void {
     const { length } = chunks
-    if (!this.#checkSendLimit(length)) {
+    if (!this.#checkSendLimit(length, this.host.limits.sendBytesMax)) {
       chunks.close()
       return
     }
@@ -171,11 +188,24 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     )
   }
 
-  /** Fails the call and returns false if a response of `length` bytes is too large. */
-  #checkSendLimit(length: number): boolean {
+  /** The largest message that may be queued whole. Streams get backpressure instead. */
+  get #sendBytesMax(): number {
     const { sendBytesMax } = this.host.limits
-    if (length <= sendBytesMax) return true
-    this.fail(messageTooLarge('trying to send', length, sendBytesMax))
+    if (this.method.kind !== 'unary' || !this.isOutputExhausted) return sendBytesMax
+    const { hasConnectionBacklog } = this.#stream
+    return hasConnectionBacklog ? BACKLOGGED_REPLY_BYTES_MAX : EXHAUSTED_REPLY_BYTES_MAX
+  }
+
+  /** Fails the call and returns false if a response of `length` bytes is too large. */
+  #checkSendLimit(length: number, bytesMax: number): boolean {
+    if (length <= bytesMax) return true
+    const { limits, memory } = this.host
+    if (length > limits.sendBytesMax) {
+      this.fail(messageTooLarge('trying to send', length, limits.sendBytesMax))
+    } else {
+      memory?.budget.recordRejection('output')
+      this.fail(RESPONSE_DROPPED)
+    }
     return false
   }
 
@@ -210,6 +240,12 @@ export class Http2Call extends ServerCall implements StreamConsumer {
       else this.abort(plain)
     }
     // A client that does not read its responses gets no flow-control window for more requests.
-    if (this.isCongested) this.#stream.pauseReading()
+    if (!this.isCongested) return
+    this.#stream.pauseReading()
+    // The window that it has left still fits a hundred thousand small requests.
+    if (++this.#congestedRequests <= CONGESTED_REQUESTS_MAX || !this.isOutputExhausted) return
+    this.host.memory?.budget.recordRejection('output')
+    this.#stream.reset(ERROR.ENHANCE_YOUR_CALM)
+    this.onReset()
   }
 }

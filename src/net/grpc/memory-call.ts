@@ -1,7 +1,7 @@
 import { isCallerGone, type WaitingCaller } from '../../base/caller-gone.js'
 import { invariant } from '../../base/invariant.js'
 import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
-import { CANCELLED, DEADLINE_EXCEEDED } from './call-failures.js'
+import { CANCELLED, DEADLINE_EXCEEDED, outOfMemory } from './call-failures.js'
 import type { CallHost } from './call-host.js'
 import type { ClientCallOptions } from './client-channel.js'
 import { concatenate } from './length-prefixed-message.js'
@@ -16,7 +16,14 @@ export interface MemoryCallOptions extends ClientCallOptions {
   readonly peerCertificate?: PeerCertificate | undefined
   /** That client. Unlike an aborted `signal`, its departure does not end the call. */
   readonly client?: WaitingCaller
+  /** Whether responses count against the memory budget until the caller asks for the next one. */
+  readonly countsOutput?: boolean
 }
+
+/** A larger response fails its call while queued output has exhausted the memory budget. */
+const EXHAUSTED_RESPONSE_BYTES_MAX = 16 * 1024
+/** The objects that keep one response queued, bytes. */
+const RESPONSE_OVERHEAD_BYTES = 256
 
 /** Receives one response, `undefined` after the last response, or the failure of the call. */
 export interface ResponseReceiver {
@@ -46,6 +53,10 @@ export class MemoryCall extends ServerCall {
   /** Whether requests are held back until the caller has read all responses. */
   #isPaused = false
   #failure: RpcFailure | undefined
+  /** Reserved for the queued responses and for the one that the caller is processing. */
+  #outputBytes = 0
+  /** A response was dropped, so no later one may be delivered. */
+  #isDropping = false
 
   constructor(host: CallHost, method: RpcMethod, options: MemoryCallOptions) {
     const nowMs = host.nowMs()
@@ -88,6 +99,7 @@ export class MemoryCall extends ServerCall {
 
   /** The next response; undefined after the last. Rejects if the call has failed. */
   read(): Promise<Uint8Array | undefined> {
+    this.#countOutput()
     const response = this.#responses.shift()
     if (response === undefined) {
       invariant(this.#receiver === undefined, 'at most one read is pending')
@@ -118,13 +130,16 @@ export class MemoryCall extends ServerCall {
   }
 
   protected writeEncoded(parts: readonly Uint8Array[]): void {
+    if (this.#options.countsOutput === true && this.#maybeDrop(parts)) return
     const response = concatenate(parts)
     this.host.observer?.sent(this.method, response.length)
     const receiver = this.#receiver
     if (receiver === undefined) {
       this.#responses.push(response)
       this.queuedBytes += response.length
+      this.#countOutput()
     } else {
+      this.#countOutput(response.length)
       this.#receiver = undefined
       receiver.resolve(response)
     }
@@ -147,10 +162,34 @@ export class MemoryCall extends ServerCall {
   }
 
   protected writeStatus(failure: RpcFailure | undefined): void {
-    this.#failure = failure
+    this.#failure = failure ?? (this.#isDropping ? outOfMemory('output') : undefined)
+    this.#countOutput()
     this.#options.signal?.removeEventListener('abort', this.#onAbort)
     for (const held of this.#held.splice(0)) held.onDelivered()
     this.#deliverStatus()
+  }
+
+  /** Adjusts the reservation to the queued responses and `deliveredBytes`. */
+  #countOutput(deliveredBytes = 0): void {
+    const budget = this.host.memory?.budget
+    if (budget === undefined || this.#options.countsOutput !== true) return
+    const queuedBytes = this.queuedBytes + this.#responses.length * RESPONSE_OVERHEAD_BYTES
+    budget.release('output', this.#outputBytes)
+    this.#outputBytes = this.isFinished ? 0 : queuedBytes + deliveredBytes
+    budget.reserve('output', this.#outputBytes)
+  }
+
+  /** Each call gets its own copy of a watch event, so a large one may not fit for all of them. */
+  #maybeDrop(parts: readonly Uint8Array[]): boolean {
+    if (this.#isDropping) return true
+    if (!this.isOutputExhausted) return false
+    if (parts.reduce((sum, part) => sum + part.length, 0) <= EXHAUSTED_RESPONSE_BYTES_MAX)
+      return false
+    this.#isDropping = true
+    this.host.memory?.budget.recordRejection('output')
+    // A handler does not expect its cancel listener to run while it sends.
+    queueMicrotask(() => this.cancel(outOfMemory('output')))
+    return true
   }
 
   #deliver(bytes: Uint8Array | undefined): void {

@@ -1,6 +1,7 @@
 import type { RpcMethod, RpcObserver } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
 import type { CallHost } from './call-host.js'
+import type { CallMemory } from './call-memory.js'
 import type { CalledMethod, ClientChannel, ClientStream } from './client-channel.js'
 import { DeadlineWheel } from './deadline-wheel.js'
 import { DEFAULT_GRPC_LIMITS, type GrpcLimits } from './limits.js'
@@ -15,6 +16,8 @@ export interface MemoryChannelOptions {
   readonly methods: readonly RpcMethod[]
   readonly observer?: RpcObserver
   readonly limits?: Partial<Pick<GrpcLimits, 'sendQueueBytesMax'>>
+  /** Default: no memory budget. */
+  readonly memory?: CallMemory | undefined
   /** A handler threw, and its call failed with INTERNAL. */
   readonly onError?: (error: unknown) => void
   /** The clock of `deadlineMs`. Default `performance.now`. */
@@ -34,6 +37,7 @@ export class MemoryChannel implements ClientChannel {
     this.#methods = new MethodTable(options.methods)
     this.#host = {
       limits: { ...DEFAULT_GRPC_LIMITS, ...options.limits },
+      memory: options.memory,
       observer: options.observer,
       deadlines: new DeadlineWheel(nowMs),
       nowMs,

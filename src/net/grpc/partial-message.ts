@@ -1,6 +1,7 @@
+import type { MemoryAccount } from '../../base/scheduling/memory-account.js'
 import type { RpcFailure } from '../../ports/rpc.js'
 import { allocatePadded } from '../../wire/padded-buffer.js'
-import { messageTooLarge, TOO_MANY_UNFINISHED } from './call-failures.js'
+import { messageTooLarge, outOfMemory, TOO_MANY_UNFINISHED } from './call-failures.js'
 import { messageLength, PREFIX_BYTES } from './length-prefixed-message.js'
 import type { GrpcLimits } from './limits.js'
 
@@ -20,6 +21,8 @@ const NO_BYTES = new Uint8Array(0)
 export interface AssemblyBudget {
   /** Total size of their buffers. */
   assemblingBytes: number
+  /** Is charged for the buffers too. Default: none. */
+  readonly requests?: MemoryAccount
 }
 
 /**
@@ -67,7 +70,8 @@ export class PartialMessage {
     const { receiveBytesMax } = this.#limits
     if (length > receiveBytesMax) return messageTooLarge('received', length, receiveBytesMax)
     const taken = Math.min(length - this.#bodyRead, end - at)
-    if (!this.#grow(this.#bodyRead + taken, length)) return TOO_MANY_UNFINISHED
+    const failure = this.#grow(this.#bodyRead + taken, length)
+    if (failure !== undefined) return failure
     this.#body.set(bytes.subarray(at, at + taken), this.#bodyRead)
     this.#bodyRead += taken
     return at + taken
@@ -76,21 +80,24 @@ export class PartialMessage {
   /** Removes the buffer from the connection's budget. */
   release(): void {
     this.#budget.assemblingBytes -= this.#body.length
+    this.#budget.requests?.release(this.#body.length)
   }
 
   /**
-   * Grows the buffer to hold `size` bytes, never beyond `length`. False if that exceeds the budget.
+   * Grows the buffer to hold `size` bytes, never beyond `length`. Fails if that exceeds a limit.
    */
-  #grow(size: number, length: number): boolean {
+  #grow(size: number, length: number): RpcFailure | undefined {
     const body = this.#body
-    if (size <= body.length) return true
+    if (size <= body.length) return undefined
     const isWhole = length <= Math.max(size * WHOLE_FACTOR, FIRST_BUFFER_BYTES)
     const grownSize = isWhole ? length : Math.max(size * GROWTH_FACTOR, FIRST_BUFFER_BYTES)
     const more = grownSize - body.length
-    if (this.#budget.assemblingBytes + more > this.#limits.assemblingBytesMax) return false
+    if (this.#budget.assemblingBytes + more > this.#limits.assemblingBytesMax)
+      return TOO_MANY_UNFINISHED
+    if (this.#budget.requests?.tryCharge(more) === false) return outOfMemory('requests')
     this.#budget.assemblingBytes += more
     this.#body = isWhole ? allocatePadded(length) : new Uint8Array(grownSize)
     this.#body.set(body)
-    return true
+    return undefined
   }
 }

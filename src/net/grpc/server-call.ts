@@ -8,15 +8,18 @@ import type {
   StreamCall,
   UnaryCall,
 } from '../../ports/rpc.js'
-import { Reader } from '../../wire/reader.js'
+import { ELEMENTS_UNLIMITED, Reader, TooManyElements } from '../../wire/reader.js'
 import {
   DEADLINE_EXCEEDED,
   failureOfHandler,
   malformedRequest,
   NO_REQUEST,
+  outOfMemory,
   SECOND_REQUEST,
+  tooManyElements,
 } from './call-failures.js'
 import type { CallHost } from './call-host.js'
+import { ELEMENT_BYTES, UNCOUNTED_REQUEST_BYTES } from './call-memory.js'
 import { ChunkSender } from './chunk-sender.js'
 import type { DeadlineEntry } from './deadline-wheel.js'
 import { STATUS } from './status.js'
@@ -51,6 +54,8 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   readonly #startedMs: number
   #isFinished = false
   #hasRequest = false
+  /** Reserved for the only request of the call, which the handler may keep until it finishes. */
+  #requestBytes = 0
   #needsDrain = false
   #requestListener: RequestListener<unknown> | undefined
   #cancelListener: (() => void) | undefined
@@ -93,12 +98,19 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
 
   send(response: unknown): boolean {
     if (!this.#isFinished) this.writeMessage(response)
-    return this.#canSendMore()
+    return this.canSendMore()
   }
 
   sendEncoded(parts: readonly Uint8Array[]): boolean {
     if (!this.#isFinished) this.writeEncoded(parts)
-    return this.#canSendMore()
+    return this.canSendMore()
+  }
+
+  /** False while the call is congested. The drain listener then runs once it no longer is. */
+  canSendMore(): boolean {
+    if (!this.isCongested) return true
+    this.#needsDrain = true
+    return false
   }
 
   end(): void {
@@ -141,14 +153,21 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
     const { method } = this
     this.#hasRequest = true
     this.host.observer?.received(method, end - start)
+    const elementsMax = this.host.memory?.elementsMax ?? ELEMENTS_UNLIMITED
     let request: unknown
     try {
       reader.bytesIn = bytes
       reader.position = start
+      reader.elementsLeft = elementsMax
       request = method.request.read(reader, end)
     } catch (error) {
       if (error instanceof InvariantViolation) this.failWithError(error)
+      else if (error instanceof TooManyElements) this.abort(tooManyElements(elementsMax))
       else this.abort(malformedRequest(error as Error))
+      return
+    }
+    if (!this.#reserveRequest(end - start, elementsMax - reader.elementsLeft)) {
+      this.abort(outOfMemory('requests'))
       return
     }
     try {
@@ -227,9 +246,18 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
     return this.#isFinished
   }
 
-  /** Whether the client reads too slowly: the call is open and its send queue is over the limit. */
+  /**
+   * Whether the client reads too slowly: the call is open and its send queue is over the limit. The
+   * limit is 0 while queued output has exhausted the memory budget.
+   */
   protected get isCongested(): boolean {
-    return !this.#isFinished && this.queuedBytes > this.host.limits.sendQueueBytesMax
+    const { queuedBytes } = this
+    if (queuedBytes === 0 || this.#isFinished) return false
+    return queuedBytes > this.host.limits.sendQueueBytesMax || this.isOutputExhausted
+  }
+
+  protected get isOutputExhausted(): boolean {
+    return this.host.memory?.budget.isExhausted('output') === true
   }
 
   /** The encoding of a large unary response in parts; undefined if the response is small. */
@@ -249,7 +277,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
     const sender = new ChunkSender(chunks, {
       write: (parts) => {
         write(parts)
-        return this.#canSendMore()
+        return this.canSendMore()
       },
       end: () => {
         onComplete?.()
@@ -267,10 +295,17 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
     this.fail(failureOfHandler(error, (thrown) => this.host.onError(thrown)))
   }
 
-  #canSendMore(): boolean {
-    if (!this.isCongested) return true
-    this.#needsDrain = true
-    return false
+  #reserveRequest(bytes: number, elements: number): boolean {
+    const { memory } = this.host
+    const decodedBytes = elements * ELEMENT_BYTES
+    if (memory === undefined || bytes + decodedBytes <= UNCOUNTED_REQUEST_BYTES) return true
+    // The handler of a request stream is done with each request when it returns.
+    if (this.#requestListener !== undefined) return true
+    const heldBytes = decodedBytes + (memory.reservesRequest(this.method) ? 0 : bytes)
+    if (heldBytes <= UNCOUNTED_REQUEST_BYTES) return true
+    if (!memory.budget.tryReserve('requests', heldBytes)) return false
+    this.#requestBytes = heldBytes
+    return true
   }
 
   #finish(failure: RpcFailure | undefined): void {
@@ -278,6 +313,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
     this.#isFinished = true
     const { host } = this
     host.deadlines?.remove(this)
+    if (this.#requestBytes > 0) host.memory?.budget.release('requests', this.#requestBytes)
     this.#chunkSender?.close()
     const status = failure === undefined ? STATUS.OK : failure.status
     host.observer?.handled(this.method, status, host.nowMs() - this.#startedMs, this)

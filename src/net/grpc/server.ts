@@ -1,14 +1,26 @@
 import type { Duplex } from 'node:stream'
 import { TLSSocket } from 'node:tls'
 import { InvariantViolation } from '../../base/invariant.js'
+import { MemoryAccount } from '../../base/scheduling/memory-account.js'
+import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { PeerCertificate, RpcMethod, RpcObserver } from '../../ports/rpc.js'
 import { FlushQueue } from '../http2/framing/flush-queue.js'
+import { QueuedOutput } from '../http2/framing/queued-output.js'
 import { DEFAULT_HTTP2_LIMITS, type Http2Limits } from '../http2/limits.js'
 import type { RequestFields } from '../http2/request-fields.js'
 import type { Http2Application } from '../http2/server/application.js'
 import { Http2Connection, type LimitViolation } from '../http2/server/connection.js'
 import type { Http2Stream, StreamConsumer } from '../http2/stream.js'
+import { outOfMemory } from './call-failures.js'
 import type { CallConnection, CallHost } from './call-host.js'
+import {
+  type CallMemory,
+  fieldBytes,
+  REQUESTS_ALLOWANCE_BYTES,
+  STREAMING_CALL_BYTES,
+  STREAMS_ALLOWANCE_BYTES,
+  UNARY_CALL_BYTES,
+} from './call-memory.js'
 import { DeadlineWheel } from './deadline-wheel.js'
 import { Http2Call } from './http2-call.js'
 import { DEFAULT_GRPC_LIMITS, type GrpcLimits } from './limits.js'
@@ -18,12 +30,17 @@ import { STATUS } from './status.js'
 
 /** Interval at which connections check their timeouts. */
 const TICK_MS = 1_000
+/** A request that is not gRPC, with the in-memory connection that carries it, bytes. */
+const HTTP_EXCHANGE_BYTES = 32 * 1024
+const UNLIMITED = new MemoryBudget()
 
 export interface GrpcServerOptions {
   readonly methods: readonly RpcMethod[]
   readonly observer?: RpcObserver
   readonly limits?: Partial<GrpcLimits>
   readonly http2Limits?: Partial<Http2Limits>
+  /** Default: no memory budget. */
+  readonly memory?: CallMemory | undefined
   /**
    * A handler threw and its call failed with INTERNAL, or the engine threw and closed the
    * connection.
@@ -56,12 +73,14 @@ export type HttpRequestHandler = (
  */
 export class GrpcServer implements CallHost {
   readonly limits: GrpcLimits
+  readonly memory: CallMemory | undefined
   readonly observer: RpcObserver | undefined
   readonly deadlines: DeadlineWheel
   readonly nowMs: () => number
   readonly flushQueue: FlushQueue
 
   readonly #methods: MethodTable
+  readonly #output: QueuedOutput | undefined
   readonly #http2Limits: Http2Limits
   readonly #onError: (error: unknown) => void
   readonly #onLimit: (end: LimitViolation) => void
@@ -78,6 +97,8 @@ export class GrpcServer implements CallHost {
 
   constructor(options: GrpcServerOptions) {
     this.limits = { ...DEFAULT_GRPC_LIMITS, ...options.limits }
+    this.memory = options.memory
+    this.#output = options.memory && new QueuedOutput(options.memory.budget)
     this.observer = options.observer
     this.nowMs = options.nowMs ?? performance.now.bind(performance)
     this.deadlines = new DeadlineWheel(this.nowMs)
@@ -102,13 +123,18 @@ export class GrpcServer implements CallHost {
     initialBytes?: Uint8Array,
     onHttpRequest?: HttpRequestHandler,
   ): void {
+    const application = new GrpcConnection(this, this.#methods, socket, onHttpRequest)
     const connection = new Http2Connection<RequestHeaders>({
       socket,
-      application: new GrpcConnection(this, this.#methods, socket, onHttpRequest),
+      application,
+      output: this.#output,
       limits: this.#http2Limits,
       flushQueue: this.flushQueue,
       nowMs: this.nowMs,
-      onClosed: this.#onConnectionClosed,
+      onClosed: () => {
+        application.requests.close()
+        this.#onConnectionClosed(connection)
+      },
       onError: this.#onError,
       onLimit: this.#onLimit,
     })
@@ -177,6 +203,9 @@ export class GrpcServer implements CallHost {
 /** What the requests of one connection share. */
 class GrpcConnection implements Http2Application<RequestHeaders>, CallConnection {
   assemblingBytes = 0
+  /** Unary calls, and requests that have not arrived completely. */
+  readonly requests: MemoryAccount
+  readonly #streams: MemoryAccount
   readonly socket: Duplex
   readonly #server: GrpcServer
   readonly #methods: MethodTable
@@ -190,6 +219,9 @@ class GrpcConnection implements Http2Application<RequestHeaders>, CallConnection
     socket: Duplex,
     onHttpRequest: HttpRequestHandler | undefined,
   ) {
+    const budget = server.memory?.budget ?? UNLIMITED
+    this.requests = new MemoryAccount(budget, 'requests', REQUESTS_ALLOWANCE_BYTES)
+    this.#streams = new MemoryAccount(budget, 'streams', STREAMS_ALLOWANCE_BYTES)
     this.#server = server
     this.#methods = methods
     this.socket = socket
@@ -216,7 +248,12 @@ class GrpcConnection implements Http2Application<RequestHeaders>, CallConnection
     const { method } = headers
     if (method === undefined) {
       if (headers.http !== undefined && this.#onHttpRequest !== undefined) {
-        return this.#onHttpRequest(stream, headers.http, endsNow)
+        if (this.#chargeExchange(stream, headers.http))
+          return this.#onHttpRequest(stream, headers.http, endsNow)
+        stream.sendTrailers(
+          failureTrailersOnly(outOfMemory('streams'), stream.headerListBytesMax, 429),
+        )
+        return IGNORED
       }
       const rejection = headers.rejection
       if (rejection === undefined)
@@ -229,8 +266,17 @@ class GrpcConnection implements Http2Application<RequestHeaders>, CallConnection
     const call = new Http2Call(this.#server, method, this, stream, headers)
     // Set first: the handler may respond immediately, and the stream then notifies the call.
     stream.consumer = call
-    call.start()
+    const isUnary = method.kind === 'unary'
+    const account = isUnary ? this.requests : this.#streams
+    const bytes = (isUnary ? UNARY_CALL_BYTES : STREAMING_CALL_BYTES) + fieldBytes(headers.fields)
+    call.start(stream.tryCharge(account, bytes) ? undefined : outOfMemory(account.use))
     return call
+  }
+
+  /** The only request of a connection may be a health check, so it is charged just its headers. */
+  #chargeExchange(stream: Http2Stream, { fields, path }: RequestFields): boolean {
+    const baseBytes = this.#streams.isEmpty ? STREAMING_CALL_BYTES : HTTP_EXCHANGE_BYTES
+    return stream.tryCharge(this.#streams, baseBytes + fieldBytes(fields) + path.length)
   }
 }
 

@@ -1,10 +1,22 @@
 /** The server side of a WebSocket (RFC 6455): `ws`, adjusted to behave like etcd's server. */
+
 import type { IncomingMessage } from 'node:http'
 import { createRequire } from 'node:module'
 import type { Duplex } from 'node:stream'
 import type * as Ws from 'ws'
+import type { MemoryAccount } from '../../base/scheduling/memory-account.js'
+import { CHUNK_OVERHEAD_BYTES, takeAccount } from './request/request-memory.js'
 
 const NORMAL_CLOSURE = 1000
+const TRY_AGAIN_LATER = 1013
+/** A close frame has room for 123 bytes. */
+const OUT_OF_MEMORY = 'etcdserver: too many requests: the memory budget for requests is exhausted'
+/** The objects of a WebSocket and of the in-memory request that it carries, bytes. */
+const WEB_SOCKET_BYTES = 32 * 1024
+/** The header and the mask of a client's control frame, bytes. */
+const CONTROL_HEADER_BYTES = 6
+/** Frames of one message. Each takes memory, however short it is. */
+const FRAGMENTS_MAX = 4096
 /** `ws` keeps its message size limit in a signed 32-bit integer. */
 const PAYLOAD_BYTES_MAX = 2 ** 31 - 1
 /** etcd's response to an invalid handshake. */
@@ -44,6 +56,7 @@ export function acceptWebSocket(
   protocol: string | undefined,
   onOpen: (webSocket: Ws.WebSocket) => void,
 ): void {
+  const account = takeAccount(socket)
   const reject = (): void => void socket.end(BAD_REQUEST)
   // `ws` would also accept the draft version 8.
   if (request.headers['sec-websocket-version'] !== '13') {
@@ -58,6 +71,7 @@ export function acceptWebSocket(
     WebSocket: library.WebSocket,
     noServer: true,
     clientTracking: false,
+    maxFragments: FRAGMENTS_MAX,
     maxPayload: Math.min(messageBytesMax, PAYLOAD_BYTES_MAX),
     // Text and binary messages are treated alike, as the body of a POST would be.
     skipUTF8Validation: true,
@@ -66,8 +80,52 @@ export function acceptWebSocket(
   server.handleUpgrade(request, socket, head, (webSocket) => {
     // `ws` has already sent the close frame for a protocol error.
     webSocket.on('error', () => undefined)
-    onOpen(webSocket)
+    if (account === undefined) onOpen(webSocket)
+    else if (!account.tryCharge(WEB_SOCKET_BYTES)) closeOutOfMemory(webSocket, socket)
+    else {
+      chargeIncompleteMessages(webSocket, socket, account)
+      onOpen(webSocket)
+    }
   })
+}
+
+/** Charges the account for input that `ws` has buffered, and closes if it does not fit. */
+function chargeIncompleteMessages(
+  webSocket: Ws.WebSocket,
+  socket: Duplex,
+  account: MemoryAccount,
+): void {
+  let chargedBytes = 0
+  /** Of the current chunk: whether it completed a message, and its bytes in control frames. */
+  let hasMessage = false
+  let controlBytes = 0
+  const onControl = (payload: Buffer): void => {
+    controlBytes += CONTROL_HEADER_BYTES + payload.length
+  }
+  webSocket.on('ping', onControl).on('pong', onControl)
+  webSocket.on('message', () => {
+    hasMessage = true
+  })
+  // This listener runs after `ws` has parsed the chunk.
+  socket.on('data', (chunk: Buffer) => {
+    account.budget.recordGarbage(chunk.length)
+    if (hasMessage) {
+      account.release(chargedBytes)
+      chargedBytes = 0
+    } else if (chunk.length > controlBytes) {
+      const bytes = chunk.length + CHUNK_OVERHEAD_BYTES
+      if (account.tryCharge(bytes)) chargedBytes += bytes
+      else closeOutOfMemory(webSocket, socket)
+    }
+    hasMessage = false
+    controlBytes = 0
+  })
+}
+
+/** Sends a close frame. It does not wait for the client's, because that would keep the buffers. */
+function closeOutOfMemory(webSocket: Ws.WebSocket, socket: Duplex): void {
+  webSocket.close(TRY_AGAIN_LATER, OUT_OF_MEMORY)
+  setImmediate(() => socket.destroy())
 }
 
 /** Ends a WebSocket as etcd does: sends the queued messages, then a FIN without a close frame. */

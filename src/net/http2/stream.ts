@@ -1,5 +1,6 @@
 import { POOLED_BYTES_MIN } from '../../base/bytes/buffer-pool.js'
 import { invariant } from '../../base/invariant.js'
+import type { MemoryAccount } from '../../base/scheduling/memory-account.js'
 import type { Writer } from '../../wire/writer.js'
 import { type Sender, writeFrameHeader } from './framing/sender.js'
 import { ERROR, FLAG, FRAME, FRAME_BYTES_MAX, FRAME_HEADER_BYTES } from './protocol.js'
@@ -72,6 +73,8 @@ export class Http2Stream {
   /** The trailers that follow the queue. With NO_TRAILERS, the last DATA frame ends the stream. */
   #trailers: Uint8Array | undefined
   #dataStart = 0
+  #account: MemoryAccount | undefined
+  #chargedBytes = 0
 
   constructor(options: {
     readonly id: number
@@ -101,6 +104,25 @@ export class Http2Stream {
   /** Whether the end of the response has been sent or queued. */
   get isEnded(): boolean {
     return this.isLocalClosed || this.#trailers !== undefined
+  }
+
+  /** Whether any stream of the connection has queued data. */
+  get hasConnectionBacklog(): boolean {
+    return this.#sender.queuedBytes > 0
+  }
+
+  /** Charges the account until the stream is closed. False if the bytes do not fit. Call it once. */
+  tryCharge(account: MemoryAccount, bytes: number): boolean {
+    if (!account.tryCharge(bytes)) return false
+    this.#account = account
+    this.#chargedBytes = bytes
+    return true
+  }
+
+  /** The stream has been removed from its connection. */
+  onRemoved(): void {
+    this.#account?.release(this.#chargedBytes)
+    this.#account = undefined
   }
 
   /** Sends an encoded header block. */
@@ -210,6 +232,7 @@ export class Http2Stream {
     this.isLocalClosed = true
     this.#sender.queuedBytes -= this.queuedBytes
     this.queuedBytes = 0
+    for (const part of this.#parts.slice(this.#partAt)) this.#sender.output?.release(part)
     this.#parts = NO_PARTS
     this.#partAt = 0
     this.#sender.unschedule(this)
@@ -243,6 +266,7 @@ export class Http2Stream {
       this.#partOffset += take
       if (this.#partOffset < part.length) continue
       if (part.length >= POOLED_BYTES_MIN) this.#sender.returnWhenSent(part)
+      this.#sender.output?.release(part)
       this.#nextPart()
     }
     this.queuedBytes -= length
@@ -303,6 +327,7 @@ export class Http2Stream {
     if (part.length === 0) return
     if (this.#parts === NO_PARTS) this.#parts = []
     this.#parts.push(part)
+    this.#sender.output?.hold(part)
     this.queuedBytes += part.length
     this.#sender.queuedBytes += part.length
   }

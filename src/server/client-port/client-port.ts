@@ -30,6 +30,7 @@ import type { Clock } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import type { AuditLog } from '../auth/audit-log.js'
+import { ConnectionMemory } from '../listeners/connection-memory.js'
 import type { ConnectionLimits } from '../listeners/descriptor-budget.js'
 import { warnOfLimits } from '../listeners/limit-warning.js'
 import type { Services } from '../listeners/listener.js'
@@ -45,6 +46,7 @@ import type { Tracing } from '../tracing/start-tracing.js'
 import { verifiedNames } from '../workers/client-certificate-names.js'
 import type { ClientThreads } from '../workers/client-threads.js'
 import { PROTOCOL } from '../workers/frame-kinds.js'
+import { callMemoryOf } from './call-memory-of.js'
 import { createHttpApp } from './http-app.js'
 import { type ClientHttp, createClientHttp } from './http-routes.js'
 import { createClientThreads, threadService } from './thread-setup.js'
@@ -91,6 +93,7 @@ export class ClientPort {
   readonly #httpOnly = new UrlListeners()
   readonly #metricsOnly = new UrlListeners()
   readonly #passwords: PasswordThreads
+  readonly #connections: ConnectionMemory
   readonly #apps: FastifyInstance[] = []
   readonly #openAnswers = new OpenResponses()
   readonly #clientRequests = new ClientVersionCounts()
@@ -112,6 +115,9 @@ export class ClientPort {
     const { bcryptCost: cost, memoryLimitBytes } = options.config
     const hasMemory = cacheSizes(memoryLimit(memoryLimitBytes)) === undefined
     this.#passwords = new PasswordThreads({ cost, isKept: () => hasMemory && this.#isAuthEnabled })
+    const { listenClientUrls, listenClientHttpUrls } = options.config
+    const hasTls = [...listenClientUrls, ...listenClientHttpUrls].some(isSecure)
+    this.#connections = new ConnectionMemory(options.memoryBudget, { hasTls })
     this.#startedMs = options.clock.wallMs()
   }
 
@@ -125,8 +131,9 @@ export class ClientPort {
     })
     const { reusePort } = config
     const options = { log, side: 'client', limit: limits.clients, reusePort } as const
-    await this.#main.bind(config.listenClientUrls, options)
-    await this.#httpOnly.bind(config.listenClientHttpUrls, options)
+    const budgeted = { ...options, memory: this.#connections }
+    await this.#main.bind(config.listenClientUrls, budgeted)
+    await this.#httpOnly.bind(config.listenClientHttpUrls, budgeted)
     const { metrics: limit } = limits
     await this.#metricsOnly.bind(config.listenMetricsUrls, { ...options, limit })
   }
@@ -193,7 +200,7 @@ export class ClientPort {
     }
     const plainGrpc = (socket: Socket, head: Uint8Array): void => {
       const serveOnMainThread = (): void => grpc.handleConnection(socket, head)
-      if (threads === undefined) serveOnMainThread()
+      if (threads === undefined || this.#connections.isExcess(socket)) serveOnMainThread()
       else threads.take({ socket, initialBytes: head, protocol: PROTOCOL.HTTP2, serveOnMainThread })
     }
     // As in etcd, non-gRPC HTTP/2 requests reach the HTTP handlers over TLS, but not in plaintext.
@@ -208,7 +215,9 @@ export class ClientPort {
     const handOver =
       threads &&
       ((socket: Socket, head: Uint8Array, serveOnMainThread: () => void) =>
-        threads.take({ socket, initialBytes: head, protocol: PROTOCOL.TLS, serveOnMainThread }))
+        this.#connections.isExcess(socket)
+          ? serveOnMainThread()
+          : threads.take({ socket, initialBytes: head, protocol: PROTOCOL.TLS, serveOnMainThread }))
     this.#main.serve({ plain, secure: secure && { ...secure, handOver } })
     this.#httpOnly.serve(this.#services(service, { http1 }))
     this.preparePasswords()
@@ -256,11 +265,13 @@ export class ClientPort {
     const concurrentStreamsMax = streamsMaxOf(config.concurrentStreamsMax)
     const receiveBytesMax = config.requestBytesMax + GRPC_OVERHEAD_BYTES
     const onError = this.#onCallError
-    const channel = new MemoryChannel({ methods, observer: counts, onError })
+    const memory = callMemoryOf(this.#options.memoryBudget, config.transactionOperationsMax)
+    const channel = new MemoryChannel({ methods, observer: counts, memory, onError })
     this.#channel = channel
     if (config.enableGrpcGateway) {
       const callsMax = concurrentStreamsMax
-      this.#gateway = new Gateway({ methods, channel, receiveBytesMax, callsMax, onError })
+      const { budget } = memory
+      this.#gateway = new Gateway({ methods, channel, receiveBytesMax, callsMax, budget, onError })
     }
     const http2Limits = {
       concurrentStreamsMax,
@@ -272,6 +283,7 @@ export class ClientPort {
       methods,
       observer: counts,
       limits: { receiveBytesMax },
+      memory,
       http2Limits,
       onError,
       onLimit: warnOfLimits(log),
@@ -283,6 +295,8 @@ export class ClientPort {
       http2Limits,
       onError,
       limit: this.#limits?.clients,
+      connections: this.#connections,
+      memory,
       slowMs: slow.aboveMs,
       onSlow: slow.onSlow,
     }
@@ -314,6 +328,7 @@ export class ClientPort {
       gateway: this.#gateway,
       v2: this.#v2,
       openAnswers: this.#openAnswers,
+      budget: this.#options.memoryBudget,
       source: createOpsSource(service.member, metrics, log),
     })
     this.#apps.push(pages.app)

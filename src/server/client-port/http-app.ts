@@ -1,9 +1,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { type FastifyInstance, fastify } from 'fastify'
 import { type OpsSource, registerHealthRoutes } from '../../api/ops/ops-routes.js'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { registerAccessControl } from '../../net/http1/access-control.js'
 import { createGoHttpServer, handleClientError } from '../../net/http1/go-http-server.js'
 import { NO_SCHEMAS } from '../../net/http1/no-schemas.js'
+import { admitRequest, meterConnections } from '../../net/http1/request/request-memory.js'
 import { sendRedirect, sendText } from '../../net/http1/response/fastify-reply.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { redirectOfUrl } from '../../net/http1/response/redirect.js'
@@ -24,6 +26,8 @@ export interface HttpAppOptions {
   readonly maybeHandleFirst?: (request: IncomingMessage, response: ServerResponse) => boolean
   /** Tracks the responses in flight. */
   readonly openAnswers: OpenResponses
+  /** Default: unlimited. */
+  readonly budget?: MemoryBudget
   readonly log: Log
 }
 
@@ -38,6 +42,7 @@ export async function createHttpApp(options: HttpAppOptions): Promise<FastifyIns
     serverFactory: (handle) =>
       createGoHttpServer((request, response) => {
         openAnswers.addResponse(response)
+        if (!admitRequest(request, response)) return
         if (maybeHandleFirst?.(request, response) === true) return
         // The router rejects content types that it cannot parse, and no route needs this header.
         delete request.headers['content-type']
@@ -66,6 +71,7 @@ export async function createHttpApp(options: HttpAppOptions): Promise<FastifyIns
   registerHealthRoutes(app, source)
   addRoutes(app)
   await app.ready()
+  if (options.budget !== undefined) meterConnections(app.server, options.budget)
   enableHttpTimeouts(app.server)
   return app
 }

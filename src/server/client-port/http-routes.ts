@@ -11,6 +11,7 @@ import { registerProfileRoutes } from '../../api/ops/pprof-routes.js'
 import type { V2Handler } from '../../api/v2/handler.js'
 import { registerV2Routes } from '../../api/v2/routes.js'
 import { createHttpAccess } from '../../base/net/http-access.js'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import { isEncrypted, requestedHost } from '../../net/http1/access-control.js'
 import { createFastPath } from '../../net/http1/fast-path/connection.js'
@@ -37,6 +38,7 @@ export interface ClientHttpOptions {
   /** Undefined if the gateway is disabled. */
   readonly gateway: Gateway | undefined
   readonly openAnswers: OpenResponses
+  readonly budget: MemoryBudget
   readonly log: Log
 }
 
@@ -55,7 +57,7 @@ export interface ClientHttp {
  * 4. the routes: front page, health, version, metrics, profiles, the gateway and the console.
  */
 export async function createClientHttp(options: ClientHttpOptions): Promise<ClientHttp> {
-  const { config, source, v2, gateway, openAnswers, log } = options
+  const { config, source, v2, gateway, openAnswers, budget, log } = options
   const rules = { corsOrigins: config.corsOrigins, hostWhitelist: config.hostWhitelist }
   const plainAccess = createHttpAccess({ ...rules, isSecure: false })
   const secureAccess = createHttpAccess({ ...rules, isSecure: true })
@@ -64,6 +66,7 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
     source,
     access: rules,
     openAnswers,
+    budget,
     log,
     addRoutes: (instance) => {
       registerFrontPage(instance, source, {
@@ -93,6 +96,7 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
       : webSocketDispatcher({
           server: app.server,
           openAnswers,
+          budget,
           messageBytesMax: gateway.bodyBytesMax,
           originRules,
           accessOf: (request) => {
@@ -105,6 +109,7 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
   const shared = {
     keys: v2?.keys,
     calls,
+    budget,
     fallback: toNode,
     createSocketPair: MemorySocket.createPair,
   }

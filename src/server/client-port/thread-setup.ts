@@ -1,10 +1,12 @@
 /**
  * Connects the client threads to the client port: their number, their services and their reports.
  */
+
 import type { Socket } from 'node:net'
 import { totalmem } from 'node:os'
 import type { Duplex } from 'node:stream'
 import type { ServerConfig } from '../../config/server-config.js'
+import type { CallMemory } from '../../net/grpc/call-memory.js'
 import type { Http2Limits } from '../../net/http2/limits.js'
 import { cpuCount } from '../../platform/process/cpu-count.js'
 import { openFilesMax } from '../../platform/process/open-files.js'
@@ -13,6 +15,7 @@ import type { Log } from '../../ports/log.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import { isRuntimeTuningEnabled } from '../../runtime/tuning.js'
 import type { ConnectionLimit } from '../listeners/connection-limit.js'
+import type { ConnectionMemory } from '../listeners/connection-memory.js'
 import { warnOfLimits } from '../listeners/limit-warning.js'
 import { memoryLimit } from '../memory/memory-limit.js'
 import type { Identities } from '../tls/identities.js'
@@ -30,6 +33,8 @@ export interface ThreadServiceOptions {
   readonly methods: readonly RpcMethod[]
   readonly identities: Identities
   readonly limit: ConnectionLimit | undefined
+  readonly connections: ConnectionMemory
+  readonly memory: CallMemory
   readonly receiveBytesMax: number
   readonly http2Limits: Partial<Http2Limits>
   readonly slowMs: number
@@ -104,7 +109,17 @@ export function threadService(port: ThreadServiceOptions): ThreadService {
       hasPages: pages !== undefined,
     },
     methods,
-    limit,
+    memory: port.memory,
+    limit: {
+      add: () => {
+        limit?.add()
+        port.connections.add()
+      },
+      remove: () => {
+        limit?.remove()
+        port.connections.remove()
+      },
+    },
     onReport,
     onError,
     onSlow: port.onSlow,

@@ -32,11 +32,11 @@ export interface V3Parts {
   readonly passwords: Passwords
   readonly clientRequests: ClientVersionCounts
   readonly answers: ResponseMemoryBudget
+  readonly memoryBudget: MemoryBudget
   readonly health: HealthService
   readonly log: Log
   readonly metrics: Metrics
   readonly overview: OverviewSource
-  readonly memoryBudget: MemoryBudget
   readonly clock: Clock
   /** Undefined if auditing is disabled. */
   readonly audit: AuditLog | undefined
@@ -69,6 +69,7 @@ export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
     access: accessByIdentity({ member, tokens, hasCertificateNames, log }),
     clientRequests: parts.clientRequests,
     responseBudget: parts.answers,
+    memoryBudget: parts.memoryBudget,
     requestBytesMax: config.requestBytesMax,
     txnOpsMax: config.transactionOperationsMax,
     onError: parts.onError,

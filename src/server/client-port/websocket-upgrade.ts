@@ -1,6 +1,7 @@
 import { type IncomingMessage, type Server, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { isGatewayPath, serveWebSocket } from '../../api/gateway/web-sockets.js'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { createGoHttpServer } from '../../net/http1/go-http-server.js'
 import {
   borrowsCertificate,
@@ -8,6 +9,7 @@ import {
   type OriginRules,
   pageOriginOf,
 } from '../../net/http1/request/page-origin.js'
+import { meterConnections } from '../../net/http1/request/request-memory.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { type HeaderList, sendTextResponse } from '../../net/http1/response/send.js'
 import { setTimeout } from '../../platform/timers.js'
@@ -24,6 +26,8 @@ export interface WebSocketDispatcherOptions {
   /** Serves all other connections, and the calls that WebSockets carry. */
   readonly server: Server
   readonly openAnswers: OpenResponses
+  /** Default: unlimited. */
+  readonly budget?: MemoryBudget
   readonly messageBytesMax: number
   readonly originRules: OriginRules
   /** The CORS headers for a request; undefined if its host is not allowed. */
@@ -41,6 +45,7 @@ export function webSocketDispatcher(options: WebSocketDispatcherOptions): (socke
   const upgrading = createGoHttpServer((request, response) => {
     server.emit('request', request, response)
   })
+  if (options.budget !== undefined) meterConnections(upgrading, options.budget)
   upgrading.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     const access = isGatewayPath(request.url ?? '') ? accessOf(request) : undefined
     if (access !== undefined && isOriginAllowed(request, originRules)) {

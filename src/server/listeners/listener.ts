@@ -17,6 +17,7 @@ import type { Log } from '../../ports/log.js'
 import { AcceptingSocket } from './accepting-socket.js'
 import type { ListenAddress } from './bind.js'
 import type { ConnectionLimit } from './connection-limit.js'
+import type { ConnectionMemory } from './connection-memory.js'
 import { isPlainHttp, rejectPlainHttp } from './plaintext-on-tls-port.js'
 
 const TLS_ON_PLAINTEXT_PORT = 'the client used TLS on a plaintext port: use http://'
@@ -46,6 +47,8 @@ export interface ListenerOptions extends FirstBytesTimeouts {
   readonly side: 'client' | 'peer'
   /** Default none. */
   readonly limit?: ConnectionLimit | undefined
+  /** Default none. */
+  readonly memory?: ConnectionMemory | undefined
   /** Sets SO_REUSEPORT. Default: false. */
   readonly reusePort?: boolean | undefined
 }
@@ -70,6 +73,7 @@ export class Listener {
     const { address, log, limit, reusePort } = options
     const onConnection = (socket: Socket): void => {
       this.#track(socket)
+      options.memory?.admit(socket)
       if (this.#handle === undefined) this.#waiting.push(socket)
       else this.#handle(socket)
     }

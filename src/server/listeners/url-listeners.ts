@@ -20,7 +20,7 @@ export class UrlListeners {
    */
   async bind(
     urls: readonly ServerUrl[],
-    options: Pick<ListenerOptions, 'log' | 'side' | 'limit' | 'reusePort'>,
+    options: Pick<ListenerOptions, 'log' | 'side' | 'limit' | 'memory' | 'reusePort'>,
   ): Promise<void> {
     for (const url of urls) {
       const address = listenAddressOf(url)

@@ -1,6 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { versionJson } from '../../api/ops/ops-routes.js'
-import { bytesFromLatin1 } from '../../base/bytes/latin1.js'
 import { errors } from '../../base/errors.js'
 import { failureText } from '../../base/failure-text.js'
 import { passFailpoint } from '../../base/fault-injection/failpoints.js'
@@ -24,6 +23,7 @@ import {
 import { MEMBER_ID_HEADER } from '../../net/peer/protocol/peer-headers.js'
 import { setTimeout } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
+import { timeToLiveWithKeys } from '../../wire/lease-lists.js'
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, ResponseHeader } from '../../wire/rpc.js'
 
 /** Limit of a request body. A lease id or a revision is far smaller. */
@@ -234,14 +234,14 @@ export class PeerRoutes {
     return new Promise((resolve) => {
       this.#member.leaseTimeToLive(request.ID, request.keys, (outcome) => {
         if (outcome.kind === 'found') {
-          const response = {
+          const fields = {
             /** etcd fills in this header, and panics if it is missing. */
             header: ResponseHeader.create({}),
             ID: request.ID,
             TTL: outcome.ttlSeconds,
             grantedTTL: outcome.grantedTtlSeconds,
-            keys: outcome.keys.map(bytesFromLatin1),
           }
+          const response = timeToLiveWithKeys(fields, outcome.keys)
           resolve({
             status: 200,
             type: 'application/protobuf',

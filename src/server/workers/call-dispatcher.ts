@@ -1,5 +1,6 @@
 import { invariant } from '../../base/invariant.js'
 import { CANCELLED } from '../../net/grpc/call-failures.js'
+import type { CallMemory } from '../../net/grpc/call-memory.js'
 import { DEFAULT_GRPC_LIMITS } from '../../net/grpc/limits.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import { type CallerIdentity, HAS_DEADLINE, sharedClockOffsetMs, TO_MAIN } from './frame-kinds.js'
@@ -17,6 +18,7 @@ export class CallDispatcher implements WorkerCallHost {
   readonly deadlines = undefined
   readonly nowMs = (): number => performance.now()
   readonly link: FrameLink
+  readonly memory: CallMemory | undefined
   readonly onError: (error: unknown) => void
   readonly #methods: readonly RpcMethod[]
   readonly #callers: (WorkerCaller | undefined)[] = []
@@ -28,10 +30,12 @@ export class CallDispatcher implements WorkerCallHost {
       link: FrameLink
       /** In the same order as on the worker, because frames identify a method by its index. */
       methods: readonly RpcMethod[]
+      memory?: CallMemory | undefined
       onError: (error: unknown) => void
     }>,
   ) {
     this.link = options.link
+    this.memory = options.memory
     this.#methods = options.methods
     this.onError = options.onError
   }

@@ -2,7 +2,6 @@ import type { Duplex } from 'node:stream'
 import { errors } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import type { Http2Call } from '../../net/grpc/http2-call.js'
-import { DEFAULT_GRPC_LIMITS } from '../../net/grpc/limits.js'
 import type { GrpcStatus, RequestListener, RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
 import type { Reader } from '../../wire/reader.js'
@@ -64,8 +63,14 @@ export class CallRelay {
   readonly #queued = new Set<QueuedCall>()
   #queuedBytes = 0
   readonly #clockOffsetMs = sharedClockOffsetMs()
+  readonly #waitingBytesMax: number
 
-  constructor(link: FrameLink, methods: readonly RelayedMethod[]) {
+  constructor(
+    link: FrameLink,
+    methods: readonly RelayedMethod[],
+    waitingBytesMax = WAITING_BYTES_MAX,
+  ) {
+    this.#waitingBytesMax = waitingBytesMax
     this.#link = link
     this.#callers = new CallerIds(link)
     this.methods = methods.map(({ path, kind }, tag) => this.#methodOf(path, kind, tag))
@@ -170,7 +175,7 @@ export class CallRelay {
   }
 
   get #isFull(): boolean {
-    return this.#link.waitingBytes + this.#queuedBytes > WAITING_BYTES_MAX
+    return this.#link.waitingBytes + this.#queuedBytes > this.#waitingBytesMax
   }
 
   #open(tag: number, call: Http2Call): RequestListener<unknown> {
@@ -232,7 +237,7 @@ export class CallRelay {
       if (this.#calls[slot] === relayed) this.#link.send(TO_MAIN.SYNCED, slot)
     }
     if (chunks !== undefined) chunks.whenRead(acknowledge)
-    else if (call.queuedBytes <= DEFAULT_GRPC_LIMITS.sendQueueBytesMax) acknowledge()
+    else if (call.canSendMore()) acknowledge()
     else call.onDrain(acknowledge)
   }
 

@@ -6,6 +6,8 @@ import type { FrameLink } from './frame-link.js'
 
 /** Caller ids per connection. At this limit all are released, and assigned again on demand. */
 const CALLERS_MAX = 64
+/** A longer identity is sent with each call, because keeping it would escape the memory budget. */
+const KEPT_LENGTH_MAX = 8192
 /** Headers that may differ from call to call, and that no handler reads. */
 const IGNORED_FIELDS = new Set(['grpc-timeout', 'content-type', 'te', 'grpc-accept-encoding'])
 
@@ -26,6 +28,8 @@ export class CallerIds {
   readonly #connections = new Map<Duplex, ConnectionCallers>()
   readonly #free: number[] = []
   #count = 0
+  /** The id that all callers with a long identity use, one call at a time. */
+  #transientId: number | undefined
 
   constructor(link: FrameLink) {
     this.#link = link
@@ -43,6 +47,11 @@ export class CallerIds {
     const known = callers.byHeaders.get(headers)
     if (known !== undefined) return known
     const identity = serializeIdentity(call)
+    if (identity.length > KEPT_LENGTH_MAX) {
+      this.#transientId ??= this.#count++
+      this.#link.send(TO_MAIN.CALLER, this.#transientId, utf8.encode(identity))
+      return this.#transientId
+    }
     const id = callers.byIdentity.get(identity) ?? this.#register(callers, identity)
     callers.byHeaders.set(headers, id)
     return id

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import { MessageChannel, Worker } from 'node:worker_threads'
+import type { CallMemory } from '../../net/grpc/call-memory.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import { holdSocket, SocketChannel } from '../../runtime/socket-transfer.js'
 import { CallDispatcher } from './call-dispatcher.js'
@@ -28,10 +29,12 @@ export interface ConnectionCounter {
 
 /** What the worker threads serve, and the callbacks for their reports. */
 export interface ThreadService {
-  readonly settings: Omit<ThreadSettings, 'counts'>
+  readonly settings: Omit<ThreadSettings, 'counts' | 'budget'>
   /** In the order of `settings.methods`. */
   readonly methods: readonly RpcMethod[]
   readonly limit: ConnectionCounter | undefined
+  /** Its budget must allow threads. Default: no memory budget. */
+  readonly memory?: CallMemory | undefined
   readonly onTunnel: (end: TunnelEnd, info: TunnelInfo) => void
   readonly onReport: (message: FromThread) => void
   readonly onSlow: (path: string, tookMs: number, remoteAddress: string) => void
@@ -138,7 +141,7 @@ export class ClientThreadHandle {
   /** Starts serving. The thread records its metrics in `counts`, which no other thread writes. */
   serve(service: ThreadService, counts: SharedCallMetricsOptions): void {
     if (this.#state === 'ended') return
-    const { methods, onError, onTunnel } = service
+    const { memory, methods, onError, onTunnel } = service
     this.#service = service
     const link = new FrameLink({
       incoming: this.#incoming,
@@ -154,12 +157,14 @@ export class ClientThreadHandle {
         } else tunnels.onFrame(header, bytes, start, end)
       },
     })
-    const dispatcher = new CallDispatcher({ link, methods, onError })
+    const dispatcher = new CallDispatcher({ link, methods, memory, onError })
     const tunnels = new Tunnels(link, onTunnel)
     this.#link = link
     this.#dispatcher = dispatcher
     this.#tunnels = tunnels
-    this.#post({ kind: 'serve', settings: { ...service.settings, counts } })
+    const budget = memory?.budget.addThread()
+    if (budget !== undefined) this.#worker.once('exit', () => memory?.budget.removeThread(budget))
+    this.#post({ kind: 'serve', settings: { ...service.settings, counts, budget } })
     link.start()
   }
 

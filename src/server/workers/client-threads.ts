@@ -78,6 +78,8 @@ export class ClientThreads {
     buckets: readonly number[],
   ): Promise<readonly SharedCallMetrics[]> {
     this.#service = service
+    // A thread may still be exiting when its successor starts.
+    service.memory?.budget.allowThreads(2 * this.#slots.length)
     const paths = service.methods.map(({ path }) => path)
     this.#counts = this.#slots.map(() => ({
       paths,

@@ -1,4 +1,5 @@
 import type { MessagePort } from 'node:worker_threads'
+import type { SharedMemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { Http2Limits } from '../../net/http2/limits.js'
 import type { LimitViolation } from '../../net/http2/server/connection.js'
 import type { RejectedCaller } from '../../platform/tls/rejection-log.js'
@@ -27,6 +28,8 @@ export interface ThreadSettings {
   readonly tls: Omit<TlsOptions, 'log'> | undefined
   /** Whether TLS connections may also use the HTTP endpoints. */
   readonly hasPages: boolean
+  /** Undefined if the thread has no memory budget. */
+  readonly budget?: SharedMemoryBudget | undefined
   readonly counts: SharedCallMetricsOptions
   /** Unary calls that take longer are reported. */
   readonly slowMs: number

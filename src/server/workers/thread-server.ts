@@ -2,6 +2,7 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Server } from 'node:tls'
 import { failureText } from '../../base/failure-text.js'
+import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { GrpcServer } from '../../net/grpc/server.js'
 import type { SocketOrigin } from '../../net/http2/memory-socket.js'
 import { Http1Bridge } from '../../net/http2/server/http1-bridge.js'
@@ -15,7 +16,8 @@ import { rejectedCaller } from '../../platform/tls/rejection-log.js'
 import { createSecureServer } from '../../platform/tls/secure-server.js'
 import { TlsIdentity } from '../../platform/tls/tls.js'
 import type { Log } from '../../ports/log.js'
-import { CallRelay } from './call-relay.js'
+import { ELEMENTS_UNLIMITED } from '../../wire/reader.js'
+import { CallRelay, WAITING_BYTES_MAX } from './call-relay.js'
 import { verifiedNames } from './client-certificate-names.js'
 import { PROTOCOL, TO_MAIN, TO_WORKER } from './frame-kinds.js'
 import type { FrameHeader, FrameLink } from './frame-link.js'
@@ -23,6 +25,9 @@ import { SharedCallMetrics } from './shared-call-metrics.js'
 import { type Handoff, SocketHandoffs } from './socket-handoffs.js'
 import type { FromThread, ThreadSettings } from './thread-messages.js'
 import { Tunnels } from './tunnels.js'
+
+/** The fraction of the memory budget that may wait in one thread for the main thread. */
+const WAITING_SHARE = 1 / 4
 
 /**
  * The server of a worker thread: TLS, HTTP/2 and gRPC for the connections that it receives. It
@@ -44,7 +49,9 @@ export class ThreadServer {
     this.#settings = settings
     this.#link = link
     this.#report = report
-    this.#relay = new CallRelay(link, settings.methods)
+    const budget = settings.budget ? MemoryBudget.join(settings.budget) : new MemoryBudget()
+    const waitingBytesMax = Math.min(WAITING_BYTES_MAX, budget.bytesMax * WAITING_SHARE)
+    this.#relay = new CallRelay(link, settings.methods, waitingBytesMax)
     this.#tunnels = new Tunnels(link)
     const { counts, slowMs, receiveBytesMax, http2Limits } = settings
     this.#grpc = new GrpcServer({
@@ -55,6 +62,8 @@ export class ThreadServer {
         link.send(TO_MAIN.SLOW, 0, address, Math.round(tookMs), counts.paths.indexOf(path))
       }),
       limits: { receiveBytesMax },
+      // The main thread decodes and keeps the requests.
+      memory: { budget, elementsMax: ELEMENTS_UNLIMITED, reservesRequest: () => true },
       http2Limits,
       onError: (error) => this.#log.error('a call failed', { error: failureText(error) }),
       onLimit: (end) => report({ kind: 'limit', end }),

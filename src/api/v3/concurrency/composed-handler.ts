@@ -1,4 +1,5 @@
 /** Handlers and errors of the Lock and Election services, which are built on other v3 calls. */
+
 import { failureOfHandler } from '../../../net/grpc/call-failures.js'
 import type { MemoryChannel } from '../../../net/grpc/memory-channel.js'
 import { RpcError } from '../../../net/grpc/rpc-error.js'
@@ -7,6 +8,7 @@ import type { RpcFailure, UnaryCall } from '../../../ports/rpc.js'
 import type { Codec } from '../../../wire/codec.js'
 import type { ServiceContext } from '../method.js'
 import { DelegatedCalls } from './delegated-calls.js'
+import { reserveWaiter } from './waiter-memory.js'
 
 /** Fails the call as etcd's Lock and Election services do: with the status UNKNOWN. */
 export function throwUnknown(message: string): never {
@@ -28,13 +30,18 @@ export function composedHandler<Request, Response>(
   channel: MemoryChannel,
   codec: Codec<Request, unknown>,
   work: (calls: DelegatedCalls, request: Request) => Promise<Response>,
+  kind: 'brief' | 'waits' = 'brief',
 ): (request: Request, call: UnaryCall<Response>, bytes: Uint8Array) => void {
   return (_request, call, bytes) => {
+    const release = kind === 'waits' ? reserveWaiter(context, call, bytes.length) : () => undefined
+    if (release === undefined) return
     // The decoded request refers to bytes that are valid only until this function returns.
     const request = codec.decode(Uint8Array.from(bytes))
-    work(new DelegatedCalls(channel, call), request).then(
-      (response) => call.reply(response),
-      (error) => call.fail(failureOfWork(context, error)),
-    )
+    work(new DelegatedCalls(channel, call), request)
+      .finally(release)
+      .then(
+        (response) => call.reply(response),
+        (error) => call.fail(failureOfWork(context, error)),
+      )
   }
 }

@@ -16,6 +16,7 @@ import {
   type QueueKey,
   waitUntilFirst,
 } from './key-queue.js'
+import { reserveWaiter } from './waiter-memory.js'
 
 const NOT_LEADER = 'election: not leader'
 
@@ -116,6 +117,8 @@ function observe(context: ServiceContext, guard: LeaderGuard, channel: MemoryCha
     '/v3electionpb.Election/Observe',
     { request: pb.LeaderRequest, response: pb.LeaderResponse },
     (request, call) => {
+      const releaseMemory = reserveWaiter(context, call, request.name.length)
+      if (releaseMemory === undefined) return
       const calls = new DelegatedCalls(channel, call)
       const release = guard.watch(call, () => {
         call.fail(failureOf('NO_LEADER'))
@@ -133,10 +136,12 @@ function observe(context: ServiceContext, guard: LeaderGuard, channel: MemoryCha
           })
         }
       }
-      send(Uint8Array.from(request.name)).catch((error) => {
-        release()
-        call.fail(failureOfWork(context, error))
-      })
+      send(Uint8Array.from(request.name))
+        .finally(releaseMemory)
+        .catch((error) => {
+          release()
+          call.fail(failureOfWork(context, error))
+        })
     },
   )
 }
@@ -152,7 +157,7 @@ export function electionMethods(
       context,
       '/v3electionpb.Election/Campaign',
       { request: pb.CampaignRequest, response: pb.CampaignResponse },
-      composedHandler(context, channel, pb.CampaignRequest, campaign),
+      composedHandler(context, channel, pb.CampaignRequest, campaign, 'waits'),
     ),
     unary(
       context,

@@ -23,7 +23,7 @@ export function lockMethods(context: ServiceContext, channel: MemoryChannel): Rp
       context,
       '/v3lockpb.Lock/Lock',
       { request: pb.LockRequest, response: pb.LockResponse },
-      composedHandler(context, channel, pb.LockRequest, lock),
+      composedHandler(context, channel, pb.LockRequest, lock, 'waits'),
     ),
     unary(
       context,

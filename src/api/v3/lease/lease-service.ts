@@ -1,8 +1,10 @@
 import { bytesFromLatin1 } from '../../../base/bytes/latin1.js'
 import { passFailpoint } from '../../../base/fault-injection/failpoints.js'
 import { type LeaseId, leaseId } from '../../../base/ids.js'
+import { outOfMemory } from '../../../net/grpc/call-failures.js'
 import type { RequestListener, RpcMethod, StreamCall, UnaryCall } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
+import { ATTACHED_KEY, LISTED_LEASE } from '../../../wire/lease-lists.js'
 import * as rpc from '../../../wire/rpc.js'
 import {
   checkKeysReadable,
@@ -12,6 +14,17 @@ import {
 } from '../auth/permission-checks.js'
 import { bidiStream, failureOf, replyWithOutcome, type ServiceContext, unary } from '../method.js'
 import type { TimeToLiveOutcome } from '../served-member.js'
+import { asChunkedList, ChunkedList } from './chunked-list.js'
+
+/** A list with more items, or with more bytes of keys, is encoded as the client reads it. */
+const WHOLE_ITEMS_MAX = 1000
+const WHOLE_KEY_BYTES_MAX = 64 * 1024
+/** A reference to an item, and the header of a string that a follower has received, bytes. */
+const REFERENCE_BYTES = 8
+const STRING_BYTES = 24
+/** Renewals that one stream may have in flight without a reservation, and the size of each more. */
+const UNCOUNTED_RENEWALS = 4
+const RENEWAL_BYTES = 1024
 
 /** The Lease service. */
 export function leaseMethods(context: ServiceContext): RpcMethod[] {
@@ -51,20 +64,69 @@ export function leaseMethods(context: ServiceContext): RpcMethod[] {
     unary(
       context,
       '/etcdserverpb.Lease/LeaseTimeToLive',
-      { request: rpc.LeaseTimeToLiveRequest, response: rpc.LeaseTimeToLiveResponse },
+      {
+        request: rpc.LeaseTimeToLiveRequest,
+        response: rpc.LeaseTimeToLiveResponse,
+        inChunks: asChunkedList,
+      },
       (request, call) => serveTimeToLive(context, request, call),
     ),
     unary(
       context,
       '/etcdserverpb.Lease/LeaseLeases',
-      { request: rpc.LeaseLeasesRequest, response: rpc.LeaseLeasesResponse },
-      (_request, call) =>
-        call.reply({
-          header: member.header(member.currentRevision),
-          leases: member.leaseIds().map((ID) => ({ ID })),
-        }),
+      {
+        request: rpc.LeaseLeasesRequest,
+        response: rpc.LeaseLeasesResponse,
+        inChunks: asChunkedList,
+      },
+      (_request, call) => serveLeases(context, call),
     ),
   ]
+}
+
+function serveLeases(
+  { member, memoryBudget }: ServiceContext,
+  call: UnaryCall<Encodable<typeof rpc.LeaseLeasesResponse>>,
+): void {
+  const header = member.header(member.currentRevision)
+  const items = member.leaseIds()
+  if (items.length <= WHOLE_ITEMS_MAX) {
+    call.reply({ header, leases: items.map((ID) => ({ ID })) })
+    return
+  }
+  const start = rpc.LeaseLeasesResponse.encode({ header })
+  const heldBytes = items.length * REFERENCE_BYTES
+  replyWithList(
+    call,
+    ChunkedList.maybeCreate(memoryBudget, { start, items, heldBytes }, LISTED_LEASE),
+  )
+}
+
+function replyWithList<Response>(call: UnaryCall<Response>, list: object | undefined): void {
+  if (list === undefined) call.fail(outOfMemory('responses'))
+  // The transport recognizes the list through `inChunks`.
+  else call.reply(list as Response)
+}
+
+function replyWithKeys(
+  { member, memoryBudget }: ServiceContext,
+  call: UnaryCall<Encodable<typeof rpc.LeaseTimeToLiveResponse>>,
+  fields: Encodable<typeof rpc.LeaseTimeToLiveResponse>,
+  items: readonly string[],
+): void {
+  const keyBytes = items.reduce((sum, key) => sum + key.length, 0)
+  if (items.length <= WHOLE_ITEMS_MAX && keyBytes <= WHOLE_KEY_BYTES_MAX) {
+    call.reply({ ...fields, keys: items.map(bytesFromLatin1) })
+    return
+  }
+  const start = rpc.LeaseTimeToLiveResponse.encode(fields)
+  // A leader shares the strings with its lessor.
+  const copiedBytes = member.isLeader ? 0 : keyBytes + items.length * STRING_BYTES
+  const heldBytes = items.length * REFERENCE_BYTES + copiedBytes
+  replyWithList(
+    call,
+    ChunkedList.maybeCreate(memoryBudget, { start, items, heldBytes }, ATTACHED_KEY),
+  )
 }
 
 /** Serves one keep-alive stream. After a half-close, it ends once all renewals have a response. */
@@ -88,9 +150,15 @@ function renewals(
       }
       const ID = leaseId(request.ID)
       const header = member.header(member.currentRevision)
+      const budget = waiting < UNCOUNTED_RENEWALS ? undefined : context.memoryBudget
+      if (budget?.tryReserve('requests', RENEWAL_BYTES) === false) {
+        call.fail(outOfMemory('requests'))
+        return
+      }
       waiting++
       member.renewLease(ID, (outcome) => {
         waiting--
+        budget?.release('requests', RENEWAL_BYTES)
         if (outcome.kind === 'failed' && outcome.code !== 'LEASE_NOT_FOUND') {
           call.fail(failureOf(outcome.code))
           return
@@ -123,7 +191,7 @@ function serveTimeToLive(
     if (refusal !== undefined) call.fail(failureOf(refusal))
     else if (outcome.kind === 'found') {
       const { ttlSeconds: TTL, grantedTtlSeconds: grantedTTL } = outcome
-      call.reply({ header, ID, TTL, grantedTTL, keys: keys.map(bytesFromLatin1) })
+      replyWithKeys(context, call, { header, ID, TTL, grantedTTL }, keys)
     } else if (outcome.code === 'LEASE_NOT_FOUND') call.reply({ header, ID, TTL: -1 })
     else call.fail(failureOf(outcome.code))
   }

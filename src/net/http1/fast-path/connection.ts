@@ -7,9 +7,12 @@
  * Measured on v2 keys, Node's HTTP server costs several times the CPU of the read itself, and
  * doubles the memory of a waiting client.
  */
+
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { HttpAccess } from '../../../base/net/http-access.js'
+import { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
+import { holdOutput } from '../response/held-output.js'
 import {
   type Body,
   type ChunkListener,
@@ -31,6 +34,8 @@ export interface FastPathOptions {
   /** Calls of the JSON gateway. */
   readonly calls?: PostRoutes | undefined
   readonly access: HttpAccess
+  /** Default: unlimited. */
+  readonly budget?: MemoryBudget
   /** Hands a connection to Node's HTTP server. Unprocessed bytes are back in the socket. */
   readonly fallback: (socket: Duplex) => void
   /** Creates an in-memory connection that reports the client address of `origin`. */
@@ -49,6 +54,7 @@ class FastPath {
   readonly calls: PostRoutes | undefined
   readonly fallback: (socket: Duplex) => void
   readonly createSocketPair: FastPathOptions['createSocketPair']
+  readonly budget: MemoryBudget
   readonly parser: SimpleRequestParser
   readonly headerCache = new HeaderCache()
   #unflushed: FastPathConnection[] = []
@@ -58,7 +64,8 @@ class FastPath {
     for (const connection of unflushed) connection.flushOutput()
   }
 
-  constructor({ keys, calls, access, fallback, createSocketPair }: FastPathOptions) {
+  constructor({ keys, calls, access, budget, fallback, createSocketPair }: FastPathOptions) {
+    this.budget = budget ?? new MemoryBudget()
     this.keys = keys
     this.calls = calls
     this.fallback = fallback
@@ -213,12 +220,14 @@ class FastPathConnection implements Reply, ChunkWriter {
 
   /** Many clients send the headers and the body in separate writes. */
   #awaitBody(start: Buffer, length: number): void {
-    if (this.#isEnded) {
+    const { budget } = this.#fastPath
+    // Node's server charges a body as it arrives, and rejects it if necessary.
+    if (this.#isEnded || !budget.fits('requests', length)) {
       this.#handOver()
       return
     }
     this.#rest = undefined
-    this.#partial = new PartialRequest(start, length, () => this.drop())
+    this.#partial = new PartialRequest(start, length, () => this.drop(), budget)
   }
 
   send(status: number, baseHeaders: HeaderList, more: HeaderList, body: string): void {
@@ -262,6 +271,7 @@ class FastPathConnection implements Reply, ChunkWriter {
     this.#outgoing = ''
     this.#socket.write(text, this.#isAscii ? 'latin1' : 'utf8')
     this.#isAscii = true
+    if (text.length > OUTGOING_LENGTH_MAX) holdOutput(this.#fastPath.budget, this.#socket)
   }
 
   beginWatch(baseHeaders: HeaderList, indexes: IndexHeaders, listener: ChunkListener): ChunkWriter {

@@ -1,3 +1,5 @@
+import type { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
+
 /** Timeout for receiving a body, ms. Equals the request timeout of Node's server. */
 export const BODY_MS_MAX = 5 * 60 * 1000
 /** Initial buffer size, bytes. A client may announce a large body and send little. */
@@ -9,9 +11,13 @@ export class PartialRequest {
   readonly #timer: NodeJS.Timeout
   #bytes: Buffer
   #length: number
+  /** Has the whole request reserved, until `stop`. */
+  #budget: MemoryBudget | undefined
 
   /** `length` is the size of the whole request in bytes; `start` is shorter. */
-  constructor(start: Buffer, length: number, onTimeout: () => void) {
+  constructor(start: Buffer, length: number, onTimeout: () => void, budget?: MemoryBudget) {
+    budget?.reserve('requests', length)
+    this.#budget = budget
     this.#wholeLength = length
     this.#bytes = Buffer.allocUnsafe(this.#capacityFor(start.length))
     this.#length = start.copy(this.#bytes)
@@ -37,6 +43,8 @@ export class PartialRequest {
   /** Cancels the timeout and returns the bytes received so far. */
   stop(): Buffer {
     clearTimeout(this.#timer)
+    this.#budget?.release('requests', this.#wholeLength)
+    this.#budget = undefined
     return this.#bytes.subarray(0, this.#length)
   }
 

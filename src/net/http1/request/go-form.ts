@@ -38,6 +38,8 @@ export class Form {
 }
 
 const PERCENT = 0x25
+/** Distinct names in a form, each of which takes far more memory than its bytes. */
+const PARAMETERS_MAX = 10_000
 
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   '"': '\\"',
@@ -133,6 +135,7 @@ export function addGoQuery(form: Form, query: string): string | undefined {
   let problem: string | undefined
   let from = 0
   while (from < query.length) {
+    if (form.size > PARAMETERS_MAX) return 'number of URL query parameters exceeded limit'
     const end = query.indexOf('&', from)
     const pair = end === -1 ? query.slice(from) : query.slice(from, end)
     from = end === -1 ? query.length : end + 1

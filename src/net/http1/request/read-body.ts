@@ -1,5 +1,7 @@
 /** Reads request and response bodies, up to a limit. */
+
 import type { IncomingMessage } from 'node:http'
+import { CHUNK_OVERHEAD_BYTES, memoryOf } from './request-memory.js'
 
 /** What Go's ParseForm accepts, bytes. */
 export const FORM_BYTES_MAX = 10 * 1024 * 1024
@@ -14,7 +16,8 @@ const EMPTY = Buffer.alloc(0)
 
 /**
  * Collects the body and calls `done` once, or never if the client disconnects first. Bytes beyond
- * the limit are read and discarded, so that the client receives the error response.
+ * the limit are read and discarded, so that the client receives the error response. A body that
+ * exceeds the memory budget is rejected here with 429, and `done` is not called.
  */
 export function readBody(
   request: IncomingMessage,
@@ -23,18 +26,34 @@ export function readBody(
 ): void {
   let chunks: Buffer[] = []
   let length = 0
+  const memory = memoryOf(request)
+  let chargedBytes = 0
+  let isRejected = false
   request.on('data', (chunk: Buffer) => {
+    if (isRejected) return
     length += chunk.length
-    if (length > bytesMax) chunks = []
-    else chunks.push(chunk)
+    const bytes = chunk.length + CHUNK_OVERHEAD_BYTES
+    if (length <= bytesMax && memory?.tryCharge(bytes) !== false) {
+      chunks.push(chunk)
+      chargedBytes += bytes
+      return
+    }
+    chunks = []
+    memory?.release(chargedBytes)
+    chargedBytes = 0
+    isRejected = length <= bytesMax
+    if (isRejected) memory?.reject()
   })
   request.on('end', () => {
+    if (isRejected) return
     if (length > bytesMax) {
       done({ kind: 'too-large' })
       return
     }
     const [first = EMPTY] = chunks
-    done({ kind: 'body', bytes: chunks.length > 1 ? Buffer.concat(chunks, length) : first })
+    const bytes = chunks.length > 1 ? Buffer.concat(chunks, length) : first
+    chunks = []
+    done({ kind: 'body', bytes })
   })
 }
 

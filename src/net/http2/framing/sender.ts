@@ -11,6 +11,7 @@ import {
   INITIAL_WINDOW_BYTES,
 } from '../protocol.js'
 import type { Flushable, FlushQueue } from './flush-queue.js'
+import type { QueuedOutput } from './queued-output.js'
 import type { TrafficCounters } from './traffic-counters.js'
 import { WriteQuantum } from './write-quantum.js'
 
@@ -49,6 +50,8 @@ export interface SenderOptions {
   readonly outputBacklogBytesMax: number
   /** The sender counts its frames here. */
   readonly traffic: TrafficCounters
+  /** Accounts for the queues of the streams. Default: they are not counted. */
+  readonly output?: QueuedOutput | undefined
 }
 
 /** A stream with queued DATA. */
@@ -78,6 +81,7 @@ export class Sender implements Flushable {
   /** Bytes queued on all streams. */
   queuedBytes = 0
   readonly traffic: TrafficCounters
+  readonly output: QueuedOutput | undefined
 
   /**
    * Our encoder's dynamic table as the peer knows it: 4,096 bytes that we never use, or none after
@@ -109,6 +113,7 @@ export class Sender implements Flushable {
   constructor(options: SenderOptions) {
     this.#options = options
     this.traffic = options.traffic
+    this.output = options.output
     this.#isPlainSocket = options.socket instanceof Socket && !('encrypted' in options.socket)
     this.writer.buffer = NOTHING
   }

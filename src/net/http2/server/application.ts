@@ -1,8 +1,11 @@
+import type { MemoryAccount } from '../../../base/scheduling/memory-account.js'
 import type { RequestFields } from '../request-fields.js'
 import type { Http2Stream, StreamConsumer } from '../stream.js'
 
 /** The protocol that a server runs on HTTP/2. `Parsed` is its form of a request's headers. */
 export interface Http2Application<Parsed> {
+  /** Is charged for header blocks that have not arrived completely. Default: none. */
+  readonly requests?: MemoryAccount
   /** Parses request headers. The result is cached and reused for identical header blocks. */
   parseHeaders(request: RequestFields): Parsed
   /**

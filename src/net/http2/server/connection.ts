@@ -5,6 +5,7 @@ import { unmapIpv4 } from '../../../base/net/unmap-ipv4.js'
 import { readSocket } from '../../../runtime/socket-reader.js'
 import type { FlushQueue } from '../framing/flush-queue.js'
 import { FrameReader, type FrameSink } from '../framing/frame-reader.js'
+import type { QueuedOutput } from '../framing/queued-output.js'
 import { ReadQuantum } from '../framing/read-quantum.js'
 import { Sender, type SenderOwner } from '../framing/sender.js'
 import { serverSettings } from '../framing/settings-frame.js'
@@ -45,6 +46,8 @@ export interface Http2ConnectionOptions<Parsed> {
   readonly application: Http2Application<Parsed>
   readonly limits: Http2Limits
   readonly flushQueue: FlushQueue
+  /** Accounts for queued response data. Default: it is not counted. */
+  readonly output?: QueuedOutput | undefined
   /** A monotonic clock. */
   readonly nowMs: () => number
   /** The connection has closed. */
@@ -115,6 +118,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
       owner: this,
       outputBacklogBytesMax: limits.outputBacklogBytesMax,
       traffic: this.#traffic,
+      output: options.output,
     })
     const streams = new StreamTable({ sender, flood, onEmpty: () => this.#onNoStreams() })
     this.#clock = clock

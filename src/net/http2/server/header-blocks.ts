@@ -1,6 +1,7 @@
+import { memoryRejection } from '../../../base/scheduling/memory-budget.js'
 import { EXPANDED_BYTES_MAX, HpackDecoder } from '../hpack/decoder.js'
 import type { Http2Limits } from '../limits.js'
-import { ERROR, Http2LimitError, protocolError } from '../protocol.js'
+import { ERROR, Http2ConnectionError, Http2LimitError, protocolError } from '../protocol.js'
 import { parseRequestFields } from '../request-fields.js'
 import type { Http2Application } from './application.js'
 import { HeaderBlockCache } from './header-block-cache.js'
@@ -42,6 +43,7 @@ export class HeaderBlocks<Parsed> {
   #open: OpenBlock | undefined
   #parts: Uint8Array[] = NO_PARTS
   #bytes = 0
+  #chargedBytes = 0
 
   constructor(limits: Http2Limits, application: Http2Application<Parsed>) {
     this.#limits = limits
@@ -73,6 +75,11 @@ export class HeaderBlocks<Parsed> {
     this.#bytes += end - start
     this.#check('headerBlockBytesMax', this.#bytes)
     this.#check('continuationFramesMax', this.#parts.length - 1)
+    if (this.#application.requests?.tryCharge(this.#bytes - this.#chargedBytes) === false) {
+      this.#drop()
+      throw new Http2ConnectionError(ERROR.ENHANCE_YOUR_CALM, memoryRejection('requests'))
+    }
+    this.#chargedBytes = this.#bytes
     return open
   }
 
@@ -85,10 +92,16 @@ export class HeaderBlocks<Parsed> {
   /** Returns the complete block and closes it. */
   close(): Uint8Array {
     const block = Buffer.concat(this.#parts)
+    this.#drop()
+    return block
+  }
+
+  #drop(): void {
     this.#open = undefined
     this.isOpen = false
     this.#parts = NO_PARTS
-    return block
+    this.#application.requests?.release(this.#chargedBytes)
+    this.#chargedBytes = 0
   }
 
   /** Decodes request headers, or returns the cached result for the same bytes and HPACK table. */

@@ -4,6 +4,9 @@ import type { Http2Stream } from '../stream.js'
 import { ClosedStreams } from './closed-streams.js'
 import type { FloodGuard } from './flood-guard.js'
 
+/** How long a client may read nothing while queued output has exhausted the memory budget. */
+const STALL_MS_WHEN_EXHAUSTED = 2500
+
 export interface StreamTableOptions {
   readonly sender: Sender
   readonly flood: FloodGuard
@@ -73,6 +76,7 @@ export class StreamTable {
 
   remove(stream: Http2Stream, wasResetByUs: boolean): void {
     if (!this.#open.delete(stream.id)) return
+    stream.onRemoved()
     this.#closed.add(stream.id, wasResetByUs)
     if (this.#open.size === 0) this.#options.onEmpty()
   }
@@ -95,6 +99,7 @@ export class StreamTable {
     this.#responded = []
     for (const stream of responded) {
       if (stream.isRemoteClosed || !this.#open.delete(stream.id)) continue
+      stream.onRemoved()
       this.#sender.uint32Frame(FRAME.RST_STREAM, stream.id, ERROR.NO_ERROR)
       this.#closed.add(stream.id, true)
     }
@@ -133,6 +138,7 @@ export class StreamTable {
     this.#responded = []
     for (const stream of streams) {
       stream.discard()
+      stream.onRemoved()
       stream.consumer.onReset()
     }
   }
@@ -148,15 +154,22 @@ export class StreamTable {
     return id > this.#oldIdMax
   }
 
-  /** Resets streams whose complete response the client has not read for `timeoutMs`. */
+  /**
+   * Resets streams whose complete response the client has not read for `timeoutMs`. While queued
+   * output has exhausted the memory budget, it resets any stream that has stalled for a few seconds.
+   */
   resetStalled(nowMs: number, timeoutMs: number): void {
+    const { output } = this.#sender
     for (const stream of this.#open.values()) {
-      if (stream.queuedBytes === 0 || !stream.isEnded) continue
+      if (stream.queuedBytes === 0) continue
       if (stream.progressMs === 0) stream.progressMs = nowMs
-      else if (nowMs - stream.progressMs > timeoutMs) {
-        stream.reset(ERROR.CANCEL)
-        stream.consumer.onReset()
-      }
+      const stalledMs = nowMs - stream.progressMs
+      if (stream.isEnded && stalledMs > timeoutMs) stream.reset(ERROR.CANCEL)
+      else if (stalledMs > STALL_MS_WHEN_EXHAUSTED && output?.isExhausted === true) {
+        output.recordRejection()
+        stream.reset(ERROR.ENHANCE_YOUR_CALM)
+      } else continue
+      stream.consumer.onReset()
     }
   }
 }

@@ -1,0 +1,72 @@
+import type { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
+import type { ChunkedResponse, RpcFailure } from '../../../ports/rpc.js'
+import { Writer } from '../../../wire/writer.js'
+
+const CHUNK_BYTES = 32 * 1024
+
+/** How the items of a list are encoded, each as a whole field with its tag. */
+export interface ItemEncoding<Item> {
+  /** The exact size that `write` produces. */
+  bytesOf(item: Item): number
+  write(item: Item, writer: Writer): void
+}
+
+/** A response that ends with a long repeated field, and is encoded as the client reads it. */
+export class ChunkedList<Item> implements ChunkedResponse {
+  readonly length: number
+  readonly #encoding: ItemEncoding<Item>
+  #start: Uint8Array | undefined
+  #items: readonly Item[]
+  #at = 0
+  #release: (() => void) | undefined
+
+  private constructor(start: Uint8Array, items: readonly Item[], encoding: ItemEncoding<Item>) {
+    this.#start = start
+    this.#items = items
+    this.#encoding = encoding
+    this.length = items.reduce((sum, item) => sum + encoding.bytesOf(item), start.length)
+  }
+
+  /**
+   * Reserves `heldBytes` for the items until the response is closed; undefined if they do not fit.
+   * `start` is the encoding of the other fields.
+   */
+  static maybeCreate<Item>(
+    budget: MemoryBudget | undefined,
+    list: Readonly<{ start: Uint8Array; items: readonly Item[]; heldBytes: number }>,
+    encoding: ItemEncoding<Item>,
+  ): ChunkedList<Item> | undefined {
+    const bytes = list.heldBytes + CHUNK_BYTES
+    if (budget?.tryReserve('responses', bytes) === false) return undefined
+    const response = new ChunkedList(list.start, list.items, encoding)
+    response.#release = () => budget?.release('responses', bytes)
+    return response
+  }
+
+  next(done: (parts: readonly Uint8Array[] | RpcFailure) => void): void {
+    setImmediate(() => done(this.#nextChunk()))
+  }
+
+  close(): void {
+    this.#items = []
+    this.#release?.()
+    this.#release = undefined
+  }
+
+  #nextChunk(): readonly Uint8Array[] {
+    const writer = new Writer(CHUNK_BYTES)
+    if (this.#start !== undefined) writer.raw(this.#start)
+    this.#start = undefined
+    while (this.#at < this.#items.length) {
+      const item = this.#items[this.#at] as Item
+      if (writer.position > 0 && writer.position + this.#encoding.bytesOf(item) > CHUNK_BYTES) break
+      this.#encoding.write(item, writer)
+      this.#at++
+    }
+    return writer.position === 0 ? [] : [writer.take()]
+  }
+}
+
+/** The response as a ChunkedResponse, if it is one. */
+export const asChunkedList = (response: object): ChunkedResponse | undefined =>
+  response instanceof ChunkedList ? response : undefined

@@ -1,0 +1,42 @@
+import type { Writable } from 'node:stream'
+import type { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
+
+/** Less buffered output counts as part of the connection. */
+const UNCOUNTED_BYTES = 64 * 1024
+/** How long a client may leave output unread while the budget for output is exhausted. */
+const STALL_MS_WHEN_EXHAUSTED = 3000
+
+/** The bytes that are reserved for each stream with buffered output. */
+const held = new WeakMap<Writable, { bytes: number }>()
+
+/**
+ * Accounts for the output that a socket or a response has buffered, until it drains. Call it after
+ * a write. If the budget for output is exhausted, the connection is closed instead.
+ */
+export function holdOutput(budget: MemoryBudget, out: Writable): void {
+  const bytes = out.writableLength
+  if (bytes <= UNCOUNTED_BYTES || out.destroyed || !out.writableNeedDrain) return
+  const closeIfExhausted = (): void => {
+    if (!budget.isExhausted('output')) return
+    budget.recordRejection('output')
+    out.destroy()
+  }
+  closeIfExhausted()
+  if (out.destroyed) return
+  const earlier = held.get(out)
+  const reservation = earlier ?? { bytes: 0 }
+  budget.release('output', reservation.bytes)
+  budget.reserve('output', bytes)
+  reservation.bytes = bytes
+  if (earlier !== undefined) return
+  held.set(out, reservation)
+  const timer = setInterval(closeIfExhausted, STALL_MS_WHEN_EXHAUSTED).unref()
+  const release = (): void => {
+    clearInterval(timer)
+    out.off('drain', release).off('close', release)
+    held.delete(out)
+    budget.release('output', reservation.bytes)
+  }
+  // It must run before the listeners that write more.
+  out.prependListener('drain', release).on('close', release)
+}

@@ -1,0 +1,47 @@
+import type { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
+
+/** The objects that keep one part queued, bytes. */
+const PART_OVERHEAD_BYTES = 128
+/** Parts from this size are counted once, however many streams queue them. */
+const SHARED_BYTES_MIN = 256
+
+/**
+ * Accounts for the response data that the streams of all connections have queued. The data exists
+ * already, so it is never rejected here: senders check `isExhausted` before they produce more.
+ */
+export class QueuedOutput {
+  readonly #budget: MemoryBudget
+  /** How many queues hold each part. One watch event can be queued for thousands of streams. */
+  readonly #holders = new Map<Uint8Array, number>()
+
+  constructor(budget: MemoryBudget) {
+    this.#budget = budget
+  }
+
+  get isExhausted(): boolean {
+    return this.#budget.isExhausted('output')
+  }
+
+  hold(part: Uint8Array): void {
+    this.#budget.reserve('output', this.#count(part, 1))
+  }
+
+  release(part: Uint8Array): void {
+    this.#budget.release('output', this.#count(part, -1))
+  }
+
+  /** A response was rejected, or a stream was reset, to limit the queued output. */
+  recordRejection(): void {
+    this.#budget.recordRejection('output')
+  }
+
+  /** Changes the number of holders, and returns the bytes that this adds or frees. */
+  #count(part: Uint8Array, by: 1 | -1): number {
+    const { length } = part
+    if (length < SHARED_BYTES_MIN) return PART_OVERHEAD_BYTES + length
+    const before = this.#holders.get(part) ?? 0
+    if (before + by === 0) this.#holders.delete(part)
+    else this.#holders.set(part, before + by)
+    return PART_OVERHEAD_BYTES + (before === 0 || before + by === 0 ? length : 0)
+  }
+}
