@@ -1,6 +1,9 @@
 // Goal: what clients share at the members survives the loss of a member: watches go on with no event lost or repeated,
 // leases stay, keys that the proxy holds are up to date. Method: a member and a proxy in this process, real clients.
+import { createHmac } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 import { type AddressInfo, createServer, type Server } from 'node:net'
+import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { revision } from '../../../src/base/ids.js'
 import { METHODS } from '../../../src/client/methods.js'
@@ -203,23 +206,35 @@ test('a progress request gets the revision that all watches of the stream have r
 })
 
 test('cached reads and shared watches follow changes of permission', async () => {
-  const own = await startMember({ bcryptCost: 4 })
+  // Tokens are signed here, with any file as the secret, since bcrypt threads need the built bundle.
+  const secretFile = fileURLToPath(import.meta.url)
+  const own = await startMember({ authToken: `jwt,priv-key=${secretFile},sign-method=HS256` })
   ends.push(() => own.stop())
   const cluster = { endpoints: [own.url] }
   const [one, other] = [await startProxy({ cluster }), await startProxy({ cluster })]
-  const root = connect({ ...cluster, user: 'root', password: 'p' })
-  const app = connect({ endpoints: one.endpoints, user: 'app', password: 'p' })
-  ends.push(one.stop, other.stop, root.close.bind(root), app.close.bind(app))
+  ends.push(one.stop, other.stop)
   const key = Buffer.from('k')
   const read = ({ rpc }: SimpleClient): Promise<string> =>
     rpc.call(METHODS.range, { key, serializable: true }).then(({ kvs }) => `${kvs.length}`, String)
   const { rpc } = one.client
   await one.client.put('k', 'secret')
   for (const name of ['root', 'app']) {
-    await rpc.call(METHODS.userAdd, { name, password: 'p' })
+    await rpc.call(METHODS.userAdd, { name, options: { noPassword: true } })
     await rpc.call(METHODS.userGrantRole, { user: name, role: 'root' })
   }
   for (const { client } of [one, one, other, other]) expect(await read(client)).toBe('1')
+  const { authRevision } = await rpc.call(METHODS.authStatus, {})
+  const connectAs = (username: string, endpoints: string[]): SimpleClient => {
+    const claims = { username, revision: Number(authRevision), exp: 4_000_000_000 }
+    const signed = [{ alg: 'HS256', typ: 'JWT' }, claims]
+      .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+      .join('.')
+    const mac = createHmac('sha256', readFileSync(secretFile)).update(signed).digest('base64url')
+    const client = connect({ endpoints, token: `${signed}.${mac}` })
+    ends.push(() => client.close())
+    return client
+  }
+  const [root, app] = [connectAs('root', cluster.endpoints), connectAs('app', one.endpoints)]
   await rpc.call(METHODS.authEnable, {})
   expect(await read(one.client)).toContain('user name is empty')
   await expect.poll(() => read(other.client), { timeout: 20_000 }).toContain('user name is empty')
@@ -229,7 +244,8 @@ test('cached reads and shared watches follow changes of permission', async () =>
   const outcomes = watches.map((watch) => valuesOf(watch, 1).catch(String))
   expect([await read(app), await read(app)]).toEqual(['1', '1'])
   await root.rpc.call(METHODS.userRevokeRole, { name: 'app', role: 'root' })
-  expect(await read(app)).toContain('permission denied')
+  expect(await read(app)).toMatch(/permission denied|auth store is old/)
   await root.put('k', 'newer')
-  for (const outcome of await Promise.all(outcomes)) expect(outcome).toContain('permission denied')
+  for (const outcome of await Promise.all(outcomes))
+    expect(outcome).toMatch(/permission denied|auth store is old/)
 })
