@@ -43,6 +43,29 @@ const WORKERS = [
   'server/workers/client-thread.js',
 ]
 
+/** The globals that fake timers replace, and the exports of real-timers.mjs that stand in. */
+const TIMER_GLOBALS = {
+  setTimeout: 'realSetTimeout',
+  'globalThis.setTimeout': 'realSetTimeout',
+  clearTimeout: 'realClearTimeout',
+  setInterval: 'realSetInterval',
+  'globalThis.setInterval': 'realSetInterval',
+  clearInterval: 'realClearInterval',
+  setImmediate: 'realSetImmediate',
+  clearImmediate: 'realClearImmediate',
+  queueMicrotask: 'realQueueMicrotask',
+  Date: 'realDate',
+  performance: 'realPerformance',
+  'process.hrtime': 'realHrtime',
+  'process.nextTick': 'realNextTick',
+}
+const realTimers = Object.fromEntries(
+  Object.entries(TIMER_GLOBALS).map(([global, name]) => [
+    global,
+    [resolve(import.meta.dirname, 'real-timers.mjs'), name],
+  ]),
+)
+
 function isExternal(id, importer) {
   if (UNUSED.has(id)) return true
   // rolldown makes built-in modules external by itself.
@@ -80,6 +103,7 @@ const daemon = bundleProgram(
     platform: 'node',
     external: isExternal,
     plugins: [callSites(dist), nativeStore()],
+    transform: { inject: realTimers },
   },
   {
     // `etcd` is the command; the other entries are the package's exports.

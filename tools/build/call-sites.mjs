@@ -1,6 +1,6 @@
 /**
- * Adds the source location to each log call, for etcd's `caller` field. This is the only transform
- * of the build: `log.info('text')` becomes `log.info(callSite("member/member.ts:120") ?? 'text')`.
+ * Adds the source location to each log call, for etcd's `caller` field:
+ * `log.info('text')` becomes `log.info(callSite("member/member.ts:120") ?? 'text')`.
  * At run time it costs one assignment.
  */
 import { readFileSync } from 'node:fs'
