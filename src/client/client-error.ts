@@ -45,6 +45,12 @@ export class ClientError extends Error implements RpcFailure {
     return new ClientError({ status, message }, error)
   }
 
+  /** The fields for `JSON.stringify`, which would otherwise omit the message. */
+  toJSON(): Pick<ClientError, 'name' | 'status' | 'message' | 'isUnsent' | 'isLogin'> {
+    const { name, status, message, isUnsent, isLogin } = this
+    return { name, status, message, isUnsent, isLogin }
+  }
+
   /** The message in the wording of Go's client, which `etcdctl` prints after `Error: `. */
   get goText(): string {
     if (this.message.startsWith(ETCD_TEXT)) return this.message

@@ -63,6 +63,9 @@ export interface ClientOptions {
   readonly log?: Log | undefined
 }
 
+/** The calls that leases, locks, elections and transactions are built on. */
+export type CoreClient = Pick<EtcdClient, 'call' | 'watch' | 'keepAlive'>
+
 /** A client of an etcd cluster. */
 export class EtcdClient {
   readonly #network: NetworkChannel | undefined

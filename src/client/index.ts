@@ -1,11 +1,15 @@
 /** The entry point `etcd-server/client`. */
+
+export type { RequestOptions } from './arguments/options.js'
 export type { CallOptions } from './calls.js'
 export type { ClientOptions, EtcdClient } from './client.js'
 export { ClientError } from './client-error.js'
 export type { CampaignOptions, Election, Leadership } from './concurrency/election.js'
 export type { Lock, LockOptions } from './concurrency/lock.js'
 export type { Isolation, Store, TransactOptions } from './concurrency/retried-transaction.js'
-export type { Entry, Keys, Text } from './keys.js'
+export type { Entry, EntryJson } from './entry.js'
+export type { JsonClient } from './json-client.js'
+export type { Keys, Text } from './keys.js'
 export type { Lease } from './lease/lease.js'
 export { METHODS } from './methods.js'
 export { connect, SimpleClient, type SimpleClientOptions } from './simple-client.js'

@@ -1,5 +1,4 @@
 import { prefixEnd } from '../base/prefix-end.js'
-import type { KeyValue } from '../wire/mvccpb.js'
 
 /** A key or a value. Strings are encoded as UTF-8. */
 export type Text = string | Uint8Array
@@ -13,7 +12,8 @@ export type Keys =
 export const bytesOf = (text: Text): Uint8Array =>
   typeof text === 'string' ? Buffer.from(text, 'utf8') : text
 
-const textOf = (bytes: Uint8Array): string =>
+/** Decodes UTF-8. Invalid bytes become U+FFFD. */
+export const textOf = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('utf8')
 
 export interface Bounds {
@@ -35,37 +35,3 @@ export function boundsOf(keys: Keys): Bounds {
   if (isPrefix) return { key, rangeEnd: prefixEnd(given) }
   return { key, rangeEnd: keys.to === undefined ? ZERO : bytesOf(keys.to) }
 }
-
-/** A key with its value and metadata. */
-export class Entry {
-  readonly keyBytes: Uint8Array
-  readonly valueBytes: Uint8Array
-  /** The revision that created the key. */
-  readonly createRevision: number
-  /** The revision of the last write. */
-  readonly modRevision: number
-  /** The number of writes since the key was created. */
-  readonly version: number
-  /** The lease that the key is attached to; 0n = none. */
-  readonly lease: bigint
-
-  constructor(kv: KeyValue) {
-    this.keyBytes = kv.key
-    this.valueBytes = kv.value
-    this.createRevision = kv.createRevision
-    this.modRevision = kv.modRevision
-    this.version = kv.version
-    this.lease = kv.lease
-  }
-
-  get key(): string {
-    return textOf(this.keyBytes)
-  }
-
-  get value(): string {
-    return textOf(this.valueBytes)
-  }
-}
-
-export const entryOf = (kv: KeyValue | undefined): Entry | undefined =>
-  kv === undefined ? undefined : new Entry(kv)

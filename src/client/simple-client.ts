@@ -1,19 +1,27 @@
-import { revision } from '../base/ids.js'
-import { type ClientOptions, EtcdClient } from './client.js'
+import { toClientOptions } from './arguments/client-options.js'
+import { type RequestOptions, requestOptions } from './arguments/options.js'
+import { toBytes, toInteger, toNumber } from './arguments/values.js'
+import { CheckedClient } from './checked-client.js'
+import type { ClientOptions, EtcdClient } from './client.js'
 import { Election } from './concurrency/election.js'
 import { Lock, type LockOptions } from './concurrency/lock.js'
 import { type Store, type TransactOptions, transact } from './concurrency/retried-transaction.js'
-import { boundsOf, bytesOf, Entry, type Keys, type Text } from './keys.js'
+import { AS_TEXT, type Entry } from './entry.js'
+import { JsonClient } from './json-client.js'
+import type { Keys, Text } from './keys.js'
 import { Lease } from './lease/lease.js'
 import { METHODS } from './methods.js'
+import { Namespace } from './namespace.js'
+import { count, type ListOptions, list, type ReadOptions, scan } from './reads.js'
+import type { Scope } from './scope.js'
 import {
-  leaseOf,
   operationResult,
   type Transaction,
   type TransactionResult,
   transactionRequest,
 } from './transaction.js'
 import { Changes, type WatchKeysOptions } from './watch/changes.js'
+import { deleteKeys, type PutOptions, put } from './writes.js'
 
 /** The default timeout of a call. */
 const TIMEOUT_MS = 5000
@@ -23,109 +31,109 @@ const TIMEOUT_MS = 5000
  */
 const KEEP_ALIVE_MS = 30_000
 const KEEP_ALIVE_TIMEOUT_MS = 10_000
-/** The page size of `scan`. */
-const PAGE_ENTRIES = 500
 
 export interface SimpleClientOptions extends ClientOptions {
   /** Timeout of a call in ms, including the wait for a connection. Default: 5000. */
   readonly timeoutMs?: number | undefined
+  /** A prefix for all keys, locks and elections, as with `namespace()`. Default: none. */
+  readonly namespace?: Text | undefined
 }
 
-export interface ReadOptions {
-  /** The revision to read at. Default: the current one. */
-  readonly revision?: number
-  /** Read the member's local state. That is faster, but may be stale. Default: false. */
-  readonly serializable?: boolean
-}
-
-export interface ListOptions extends ReadOptions {
-  /** Default: all. */
-  readonly limit?: number
-  /** Omit the values. Default: false. */
-  readonly keysOnly?: boolean
-}
-
-export interface PutOptions {
-  /** The key is deleted when this lease expires or is revoked. */
-  readonly lease?: bigint | Lease
-}
-
-/** A high-level etcd client for Node.js programs. Calls reject with a ClientError. */
-export class SimpleClient {
-  /** The complete gRPC API, including members, users and maintenance. */
+/** The connection of a client, and the namespace that the client has on it. */
+class Binding {
   readonly rpc: EtcdClient
-  readonly #callOptions: { readonly timeoutMs: number }
+  readonly scope: Scope
 
-  /** Throws if an endpoint is invalid or a certificate cannot be read. */
+  constructor(rpc: EtcdClient, scope: Scope) {
+    this.rpc = rpc
+    this.scope = scope
+  }
+}
+
+function bindingOf(options: SimpleClientOptions): Binding {
+  if (options instanceof Binding) return options
+  const checked = toClientOptions(options)
+  const { keepAliveTimeMs = KEEP_ALIVE_MS, keepAliveTimeoutMs = KEEP_ALIVE_TIMEOUT_MS } = checked
+  const timeoutMs = toNumber(options.timeoutMs ?? TIMEOUT_MS, 'connect(): timeoutMs')
+  const namespace = Namespace.ROOT.nested(toBytes(options.namespace ?? '', 'connect(): namespace'))
+  const rpc = new CheckedClient({ ...checked, keepAliveTimeMs, keepAliveTimeoutMs })
+  return new Binding(rpc, { client: rpc.unchecked, namespace, callOptions: { timeoutMs } })
+}
+
+/**
+ * A high-level etcd client for Node.js programs. A call rejects with a TypeError if an argument is
+ * invalid, and with a ClientError if the request fails.
+ */
+export class SimpleClient {
+  /** The complete gRPC API, including members, users and maintenance. It ignores namespaces. */
+  readonly rpc: EtcdClient
+  readonly #scope: Scope
+
+  /** Throws if an option is invalid or a certificate cannot be read. */
   constructor(options: SimpleClientOptions) {
-    const { keepAliveTimeMs = KEEP_ALIVE_MS, keepAliveTimeoutMs = KEEP_ALIVE_TIMEOUT_MS } = options
-    this.rpc = new EtcdClient({ ...options, keepAliveTimeMs, keepAliveTimeoutMs })
-    this.#callOptions = { timeoutMs: options.timeoutMs ?? TIMEOUT_MS }
+    const { rpc, scope } = bindingOf(options)
+    this.rpc = rpc
+    this.#scope = scope
+  }
+
+  /**
+   * A client that adds `prefix` to all keys and to the names of locks and elections, and removes it
+   * from results. It shares this client's connections, so closing either client closes both.
+   */
+  namespace(prefix: Text): SimpleClient {
+    const namespace = this.#scope.namespace.nested(toBytes(prefix, 'namespace(): the prefix'))
+    return new SimpleClient(new Binding(this.rpc, { ...this.#scope, namespace }) as object)
+  }
+
+  /**
+   * A client for JSON values in the same namespace. `validate` runs on every value that is read or
+   * written, and must return the value or throw.
+   */
+  json<Value = unknown>(validate?: (value: unknown) => Value): JsonClient<Value> {
+    return new JsonClient(this.#scope, validate)
   }
 
   /** The entry of a key, or `undefined`. */
   async get(key: Text, options: ReadOptions = {}): Promise<Entry | undefined> {
-    const [entry] = await this.list(key, options)
-    return entry
+    return (await list('get()', this.#scope, key, options, AS_TEXT))[0]
   }
 
   /** Entries in the order of their keys. */
-  async list(keys: Keys, options: ListOptions = {}): Promise<Entry[]> {
-    const { limit = 0, keysOnly = false, serializable = false } = options
-    const range = { ...boundsOf(keys), revision: revision(options.revision ?? 0) }
-    const request = { ...range, limit, keysOnly, serializable }
-    const { kvs } = await this.rpc.call(METHODS.range, request, this.#callOptions)
-    return kvs.map((kv) => new Entry(kv))
+  list(keys: Keys, options: ListOptions = {}): Promise<Entry[]> {
+    return list('list()', this.#scope, keys, options, AS_TEXT)
   }
 
   /**
    * Like `list`, but paginated, for ranges that do not fit in memory. All pages use one revision.
    */
-  async *scan(keys: Keys, options: ReadOptions = {}): AsyncGenerator<Entry, void, void> {
-    const { serializable = false } = options
-    let { key, rangeEnd } = boundsOf(keys)
-    let at = revision(options.revision ?? 0)
-    for (;;) {
-      const request = { key, rangeEnd, revision: at, serializable, limit: PAGE_ENTRIES }
-      const { kvs, more, header } = await this.rpc.call(METHODS.range, request, this.#callOptions)
-      for (const kv of kvs) yield new Entry(kv)
-      const last = kvs.at(-1)
-      if (!more || last === undefined) return
-      if (at === 0) at = revision(header?.revision ?? 0)
-      // The next possible key.
-      key = Buffer.concat([last.key, new Uint8Array([0])])
-    }
+  scan(keys: Keys, options: ListOptions = {}): AsyncGenerator<Entry, void, void> {
+    return scan(this.#scope, keys, options, AS_TEXT)
   }
 
-  async count(keys: Keys): Promise<number> {
-    const request = { ...boundsOf(keys), countOnly: true }
-    return (await this.rpc.call(METHODS.range, request, this.#callOptions)).count
+  count(keys: Keys, options: ReadOptions = {}): Promise<number> {
+    return count(this.#scope, keys, options)
   }
 
   /** Stores a value, and returns the revision of the write. */
-  async put(key: Text, value: Text, options: PutOptions = {}): Promise<number> {
-    const request = { key: bytesOf(key), value: bytesOf(value), lease: leaseOf(options.lease) }
-    const { header } = await this.rpc.call(METHODS.put, request, this.#callOptions)
-    return header?.revision ?? 0
+  put(key: Text, value: Text, options: PutOptions = {}): Promise<number> {
+    return put(this.#scope, key, value, options)
   }
 
   /** Deletes keys, and returns their number. */
-  async delete(keys: Keys): Promise<number> {
-    return (await this.rpc.call(METHODS.deleteRange, boundsOf(keys), this.#callOptions)).deleted
+  delete(keys: Keys, options: RequestOptions = {}): Promise<number> {
+    return deleteKeys(this.#scope, keys, options)
   }
 
   /** Runs `do` atomically if all conditions hold, and `else` otherwise. */
-  async txn(transaction: Transaction): Promise<TransactionResult> {
-    const request = transactionRequest(transaction)
-    const { succeeded, header, responses } = await this.rpc.call(
-      METHODS.txn,
-      request,
-      this.#callOptions,
-    )
+  async txn(transaction: Transaction, options: RequestOptions = {}): Promise<TransactionResult> {
+    const { client, namespace, callOptions } = this.#scope
+    const request = transactionRequest(namespace, transaction)
+    const given = requestOptions('txn()', options, callOptions)
+    const { succeeded, header, responses } = await client.call(METHODS.txn, request, given)
     return {
       succeeded,
       revision: header?.revision ?? 0,
-      results: responses.map(operationResult),
+      results: responses.map((response) => operationResult(response, namespace)),
     }
   }
 
@@ -137,37 +145,47 @@ export class SimpleClient {
     work: (store: Store) => Promise<Result> | Result,
     options: TransactOptions = {},
   ): Promise<Result> {
-    return transact(this.rpc, work, { ...options, ...this.#callOptions })
+    return transact(this.#scope, work, options)
   }
 
   /** Watches keys from now on, or from a revision. The watch resumes after a lost connection. */
   watch(keys: Keys, options: WatchKeysOptions = {}): Changes {
-    return new Changes(this.rpc, keys, options)
+    return new Changes(this.#scope, keys, options, AS_TEXT)
   }
 
-  /** A lease that is renewed until it is revoked or the client is closed. */
-  lease(ttlSeconds: number): Promise<Lease> {
-    return Lease.grant(this.rpc, ttlSeconds, this.#callOptions)
+  /**
+   * A lease that is renewed until it is revoked or the client is closed. The options apply to the
+   * grant, not to the renewals.
+   */
+  async lease(ttlSeconds: number, options: RequestOptions = {}): Promise<Lease> {
+    const { client, callOptions } = this.#scope
+    const ttl = toInteger(ttlSeconds, 'lease(): the TTL in seconds', 0)
+    return Lease.grant(client, ttl, requestOptions('lease()', options, callOptions), callOptions)
   }
 
   /** Waits until the lock of this name is acquired. */
   lock(name: Text, options: LockOptions = {}): Promise<Lock> {
-    return Lock.take(this.rpc, name, { ...options, callTimeoutMs: this.#callOptions.timeoutMs })
+    return Lock.take(this.#scope, name, options)
   }
 
   /** The lock of this name if it is free, otherwise `undefined`. */
   tryLock(name: Text, options: LockOptions = {}): Promise<Lock | undefined> {
-    return Lock.tryTake(this.rpc, name, { ...options, callTimeoutMs: this.#callOptions.timeoutMs })
+    return Lock.tryTake(this.#scope, name, options)
   }
 
   /** The election of this name, to campaign in or to observe. */
   election(name: Text): Election {
-    return new Election(this.rpc, name, this.#callOptions)
+    return new Election(this.#scope, name)
   }
 
   /** Cancels all calls, watches and lease renewals. */
   close(): Promise<void> {
     return this.rpc.close()
+  }
+
+  /** Closes the client at the end of an `await using` scope. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
   }
 }
 

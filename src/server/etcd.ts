@@ -2,6 +2,9 @@ import { setMaxListeners } from 'node:events'
 import { readFileSync } from 'node:fs'
 import type { Registry } from 'prom-client'
 import { Metrics } from '../api/ops/metrics.js'
+import { checkIsOptions } from '../client/arguments/options.js'
+import { toSignal } from '../client/arguments/values.js'
+import { anySignal } from '../client/deadline.js'
 import { SimpleClient, type SimpleClientOptions } from '../client/simple-client.js'
 import type { EtcdSettings } from '../config/etcd-settings.js'
 import { type ConfigOutcome, parseServerConfig } from '../config/parse-config.js'
@@ -112,6 +115,7 @@ export class Etcd {
    * nothing stays open, and you can call it again with the same options.
    */
   static async start(options: EtcdOptions = {}): Promise<Etcd> {
+    checkIsOptions('Etcd.start()', options)
     const { log: givenLog, registry, clock, entropy, onEnd, ...settings } = options
     const log = givenLog === undefined ? SILENT : redactingLog(givenLog)
     installNativeLatin1()
@@ -134,8 +138,14 @@ export class Etcd {
    * Creates an in-process client of this member, which uses no socket. The client is closed when
    * the member stops. Pass `user` and `password` if authentication is enabled.
    */
-  client(options: Pick<SimpleClientOptions, 'user' | 'password' | 'timeoutMs'> = {}): SimpleClient {
-    const { signal } = this.#ended
+  client(
+    options: Pick<
+      SimpleClientOptions,
+      'user' | 'password' | 'token' | 'timeoutMs' | 'namespace' | 'signal'
+    > = {},
+  ): SimpleClient {
+    checkIsOptions('client()', options)
+    const signal = anySignal(this.#ended.signal, toSignal(options.signal, 'client(): signal'))
     return new SimpleClient({ ...options, signal, transport: this.#server.channel })
   }
 
@@ -165,5 +175,10 @@ export class Etcd {
   async stop(): Promise<void> {
     await this.#server.stop()
     this.#ended.abort()
+  }
+
+  /** Stops the member at the end of an `await using` scope. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop()
   }
 }

@@ -29,9 +29,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   ClientOptions: 'Connection settings of a client.',
   Clock: 'A source of time for an embedded member.',
   Entropy: 'A source of randomness for an embedded member.',
-  'Entry.key': 'The key, decoded as UTF-8.',
   'Entry.keyBytes': 'The key as bytes.',
-  'Entry.value': 'The value, decoded as UTF-8.',
   'Entry.valueBytes': 'The value as bytes.',
   'EtcdClient.endpoints': 'The current endpoints.',
   'EtcdClient.setEndpoints': 'Replaces the endpoints.',
@@ -106,6 +104,7 @@ function memberSection(
   if (member.type !== 'MethodDefinition' && member.type !== 'PropertyDefinition') return []
   if (member.key.type === 'PrivateIdentifier' || member.accessibility === 'private') return []
   const name = member.computed ? `[${module.textOf(member.key)}]` : module.textOf(member.key)
+  if (name.includes('nodejs.util.inspect')) return []
   if (isTypeOnly && (member.static || name === 'constructor')) return []
   if (CALLER_MEMBERS[owner]?.includes(name) === false) return []
   const typeEnd = (('typeAnnotation' in member && member.typeAnnotation) || member).end

@@ -1,10 +1,19 @@
 import { invariant } from '../../base/invariant.js'
 import { STATUS } from '../../net/grpc/status.js'
-import type { EtcdClient } from '../client.js'
+import {
+  checkOptions,
+  type RequestOptions,
+  requestOptions,
+  warnOnce,
+} from '../arguments/options.js'
+import { toBytes, toSignal } from '../arguments/values.js'
 import { ClientError } from '../client-error.js'
-import { bytesOf, Entry, type Text } from '../keys.js'
+import { type Entry, entryOf } from '../entry.js'
+import type { Text } from '../keys.js'
 import { METHODS } from '../methods.js'
+import type { Scope } from '../scope.js'
 import type { Condition } from '../transaction.js'
+import { acquireOptions } from './acquire-options.js'
 import { type AcquireOptions, LockOwnership } from './lock-ownership.js'
 import { observeLeaders } from './observe-leaders.js'
 import { firstOf, prefixOf } from './waiter-queue.js'
@@ -19,7 +28,7 @@ export class Leadership {
     this.#ownership = ownership
   }
 
-  /** The key that holds the leader's value. */
+  /** The key that holds the leader's value, including the prefix of a namespace. */
   get key(): Uint8Array {
     return this.#ownership.waiterKey.key
   }
@@ -38,43 +47,65 @@ export class Leadership {
   }
 
   /** Changes the leader's value. Rejects if this client is no longer the leader. */
-  async proclaim(value: Text): Promise<void> {
-    if (await this.#ownership.change(bytesOf(value))) return
+  async proclaim(value: Text, options: RequestOptions = {}): Promise<void> {
+    const bytes = toBytes(value, 'proclaim(): the value')
+    if (await this.#ownership.change(bytes, 'proclaim()', options)) return
     throw new ClientError({ status: STATUS.FAILED_PRECONDITION, message: 'election: not leader' })
   }
 
   /** Gives up the leadership, so that the next candidate leads. */
-  async resign(): Promise<void> {
-    await this.#ownership.release()
+  async resign(options: RequestOptions = {}): Promise<void> {
+    await this.#ownership.release('resign()', options)
+  }
+
+  /** Resigns at the end of an `await using` scope. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.resign()
+  }
+
+  /** The key as a string, and the ID of its lease as a decimal string. */
+  toJSON(): { key: string; lease: string } {
+    return this.#ownership.toJSON()
+  }
+
+  /** Makes `console.log` show the key and the lease. */
+  [Symbol.for('nodejs.util.inspect.custom')](): object {
+    return this.toJSON()
   }
 }
 
 /** A leader election: at most one leader per name at a time, each with a value. */
 export class Election {
-  readonly #client: EtcdClient
+  readonly #scope: Scope
   readonly #name: Uint8Array
-  readonly #callOptions: { readonly timeoutMs: number }
 
-  constructor(client: EtcdClient, name: Text, callOptions: { readonly timeoutMs: number }) {
-    this.#client = client
-    this.#name = bytesOf(name)
-    this.#callOptions = callOptions
+  constructor(scope: Scope, name: Text) {
+    this.#scope = scope
+    this.#name = scope.namespace.name(toBytes(name, 'election(): the name'))
   }
 
   /** Resolves once this client leads. Others can read `value`, usually a name or an address. */
   async campaign(value: Text, options: CampaignOptions = {}): Promise<Leadership> {
-    const { timeoutMs: callTimeoutMs } = this.#callOptions
-    const wanted = { name: this.#name, value: bytesOf(value), callTimeoutMs }
-    const ownership = await LockOwnership.acquire(this.#client, wanted, options)
+    const { client, callOptions } = this.#scope
+    if (value === undefined)
+      warnOnce('campaign(): no value was given, so the leader has an empty one')
+    const wanted = {
+      name: this.#name,
+      value: toBytes(value === undefined ? '' : value, 'campaign(): the value'),
+      callTimeoutMs: callOptions.timeoutMs,
+    }
+    const waiting = acquireOptions('campaign()', options)
+    const ownership = await LockOwnership.acquire(client, wanted, waiting)
     invariant(ownership !== undefined, 'a blocking campaign returns or throws')
     return new Leadership(ownership)
   }
 
   /** The leader's entry, or `undefined` if no one leads. */
-  async leader(): Promise<Entry | undefined> {
-    const request = firstOf(prefixOf(this.#name))
-    const { kvs } = await this.#client.call(METHODS.range, request, this.#callOptions)
-    return kvs[0] === undefined ? undefined : new Entry(kvs[0])
+  async leader(options: RequestOptions = {}): Promise<Entry | undefined> {
+    const { client, namespace, callOptions } = this.#scope
+    const given = requestOptions('leader()', options, callOptions)
+    const { kvs } = await client.call(METHODS.range, firstOf(prefixOf(this.#name)), given)
+    return kvs[0] === undefined ? undefined : entryOf(kvs[0], namespace)
   }
 
   /**
@@ -82,7 +113,10 @@ export class Election {
    * Short-lived leaders may be skipped; the latest one never is.
    */
   async *observe(options: Readonly<{ signal?: AbortSignal }> = {}): AsyncGenerator<Entry, void> {
-    for await (const { kvs } of observeLeaders(this.#client, this.#name, options))
-      for (const kv of kvs) yield new Entry(kv)
+    const { client, namespace } = this.#scope
+    checkOptions('observe()', options, ['signal'])
+    const signal = toSignal(options.signal, 'observe(): signal')
+    for await (const { kvs } of observeLeaders(client, this.#name, signal ? { signal } : {}))
+      for (const kv of kvs) yield entryOf(kv, namespace)
   }
 }

@@ -1,15 +1,19 @@
 import { STATUS } from '../../net/grpc/status.js'
 import { monotonicMs, sleep } from '../../platform/timers.js'
-import type { EtcdClient } from '../client.js'
+import { type RequestOptions, requestOptions } from '../arguments/options.js'
+import type { CoreClient } from '../client.js'
 import { ClientError } from '../client-error.js'
 import { onDeadline } from '../deadline.js'
+import { textOf } from '../keys.js'
 import { Lease } from '../lease/lease.js'
+import { markAbsolute } from '../namespace.js'
 import type { Condition } from '../transaction.js'
 import {
   changeValue,
   joinQueue,
   leaveQueue,
   type WaiterKey,
+  type WaitOptions,
   waitUntilFirst,
 } from './waiter-queue.js'
 
@@ -30,6 +34,7 @@ export interface AcquireOptions {
   readonly lease?: Lease
   /** How long to wait, in ms. Default: forever. */
   readonly timeoutMs?: number
+  /** Cancels the wait. It has no effect once the wait is over. */
   readonly signal?: AbortSignal
 }
 
@@ -52,6 +57,7 @@ export class LockOwnership {
 
   private constructor(place: WaiterKey, lease: Lease, isOwnLease: boolean, timeoutMs: number) {
     this.waiterKey = place
+    markAbsolute(place.key)
     this.#lease = lease
     this.#isOwnLease = isOwnLease
     this.#callOptions = { timeoutMs }
@@ -62,7 +68,7 @@ export class LockOwnership {
    * non-blocking.
    */
   static async acquire(
-    client: EtcdClient,
+    client: CoreClient,
     wanted: AcquireRequest,
     options: AcquireOptions,
   ): Promise<LockOwnership | undefined> {
@@ -85,6 +91,7 @@ export class LockOwnership {
       onDeadline({ untilMs: Number.POSITIVE_INFINITY, signal: lease.lost }, () => endWith(EXPIRED)),
     ]
     const isOwnLease = options.lease === undefined
+    const leaving = { timeoutMs: callTimeoutMs }
     const waiter = new Waiter(client, wanted, lease, ending.signal)
     try {
       const isOurs = await waiter.wait()
@@ -92,11 +99,11 @@ export class LockOwnership {
       if (lease.lost.aborted) throw new ClientError(EXPIRED)
       if (isOurs && waiter.waiterKey !== undefined)
         return new LockOwnership(waiter.waiterKey, lease, isOwnLease, callTimeoutMs)
-      await leave(waiter.waiterKey, lease, isOwnLease, callTimeoutMs)
+      await leave(waiter.waiterKey, lease, isOwnLease, leaving)
       return undefined
     } catch (error) {
       // If this fails too, the lease expires after its TTL.
-      await leave(waiter.waiterKey, lease, isOwnLease, callTimeoutMs).catch(() => undefined)
+      await leave(waiter.waiterKey, lease, isOwnLease, leaving).catch(() => undefined)
       throw cause ?? error
     } finally {
       for (const release of releases) release()
@@ -117,12 +124,20 @@ export class LockOwnership {
   }
 
   /** Changes the value of the key. Returns false if the ownership was lost. */
-  async change(value: Uint8Array): Promise<boolean> {
-    return !this.lost.aborted && (await changeValue(this.waiterKey, value, this.#callOptions))
+  async change(value: Uint8Array, call: string, options: RequestOptions): Promise<boolean> {
+    const callOptions = requestOptions(call, options, this.#callOptions)
+    return !this.lost.aborted && (await changeValue(this.waiterKey, value, callOptions))
   }
 
-  async release(): Promise<void> {
-    await leave(this.waiterKey, this.#lease, this.#isOwnLease, this.#callOptions.timeoutMs)
+  /** `call` names the public method in messages about `options`. */
+  async release(call: string, options: RequestOptions): Promise<void> {
+    const callOptions = requestOptions(call, options, this.#callOptions)
+    await leave(this.waiterKey, this.#lease, this.#isOwnLease, callOptions)
+  }
+
+  /** The key as a string, and the ID of its lease as a decimal string. */
+  toJSON(): { key: string; lease: string } {
+    return { key: textOf(this.waiterKey.key), lease: String(this.#lease.id) }
   }
 }
 
@@ -130,23 +145,23 @@ async function leave(
   place: WaiterKey | undefined,
   lease: Lease,
   isOwnLease: boolean,
-  timeoutMs: number,
+  options: WaitOptions,
 ): Promise<void> {
-  if (isOwnLease) await lease.revoke({ timeoutMs })
+  if (isOwnLease) await lease.revoke(options)
   // A key that existed before belongs to the caller that created it, so it is not deleted here.
   else if (place?.earlierValue === undefined && place !== undefined)
-    await leaveQueue(place, { timeoutMs })
+    await leaveQueue(place, options)
 }
 
 /** Waits in a queue, and retries after transient errors. */
 class Waiter {
   waiterKey: WaiterKey | undefined
-  readonly #client: EtcdClient
+  readonly #client: CoreClient
   readonly #request: AcquireRequest
   readonly #lease: Lease
   readonly #signal: AbortSignal
 
-  constructor(client: EtcdClient, wanted: AcquireRequest, lease: Lease, signal: AbortSignal) {
+  constructor(client: CoreClient, wanted: AcquireRequest, lease: Lease, signal: AbortSignal) {
     this.#client = client
     this.#request = wanted
     this.#lease = lease

@@ -2,13 +2,14 @@ import { nextRevision, revision } from '../../base/ids.js'
 import { prefixEnd } from '../../base/prefix-end.js'
 import type { KeyValue } from '../../wire/mvccpb.js'
 import type { RangeResponse } from '../../wire/rpc.js'
-import type { EtcdClient } from '../client.js'
+import type { CoreClient } from '../client.js'
 import { METHODS } from '../methods.js'
+import { FAILOVER } from '../watch/watch.js'
 import { firstOf, prefixOf, type WaitOptions } from './waiter-queue.js'
 
 /** Yields each leader of an election and each of its values, until `signal` aborts. */
 export async function* observeLeaders(
-  client: EtcdClient,
+  client: CoreClient,
   name: Uint8Array,
   { signal, ...callOptions }: WaitOptions,
 ): AsyncGenerator<RangeResponse, void, void> {
@@ -23,7 +24,7 @@ export async function* observeLeaders(
     yield only(found, leader)
     // Later changes in the same batch as the first put count too.
     const startRevision = nextRevision(found.kvs.length === 0 ? leader.modRevision : since)
-    const values = client.watch({ key: leader.key, startRevision }, watching)
+    const values = client.watch({ key: leader.key, startRevision }, { ...FAILOVER, ...watching })
     following: for await (const { header, events, canceled } of values) {
       for (const { type, kv } of events) {
         if (type === 'DELETE') break following
@@ -43,13 +44,14 @@ const only = (response: RangeResponse, kv: KeyValue): RangeResponse => ({
 
 /** The first key that is put below the prefix after `since`. */
 async function nextPut(
-  client: EtcdClient,
+  client: CoreClient,
   prefix: Uint8Array,
   since: ReturnType<typeof revision>,
   watching: WaitOptions,
 ): Promise<KeyValue | undefined> {
   const keys = { key: prefix, rangeEnd: prefixEnd(prefix), startRevision: nextRevision(since) }
-  for await (const { events } of client.watch({ ...keys, filters: ['NODELETE'] }, watching)) {
+  const puts = client.watch({ ...keys, filters: ['NODELETE'] }, { ...FAILOVER, ...watching })
+  for await (const { events } of puts) {
     const kv = events[0]?.kv
     if (kv !== undefined) return kv
   }

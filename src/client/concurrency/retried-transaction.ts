@@ -4,11 +4,15 @@ import { revision } from '../../base/ids.js'
 import { STATUS } from '../../net/grpc/status.js'
 import { sleep } from '../../platform/timers.js'
 import { RangeRequest, RequestOp, TxnRequest } from '../../wire/rpc.js'
-import type { EtcdClient } from '../client.js'
+import { checkOptions, type RequestOptions, requestOptions } from '../arguments/options.js'
+import { invalid, toArray, toBytes, toChoice, toInteger, toLeaseId } from '../arguments/values.js'
+import type { CallOptions } from '../calls.js'
 import { ClientError } from '../client-error.js'
-import { bytesOf, type Entry, entryOf, type Text } from '../keys.js'
+import { type Entry, entryOf } from '../entry.js'
+import { type Text, textOf } from '../keys.js'
 import type { Lease } from '../lease/lease.js'
 import { METHODS } from '../methods.js'
+import type { Scope } from '../scope.js'
 import { type Condition, type Operation, transactionRequest } from '../transaction.js'
 
 /**
@@ -24,14 +28,20 @@ export type Isolation =
   | 'repeatable-reads'
   | 'read-committed'
 
-export interface TransactOptions {
+const ISOLATIONS: readonly Isolation[] = [
+  'serializable-snapshot',
+  'serializable',
+  'repeatable-reads',
+  'read-committed',
+]
+
+export interface TransactOptions extends RequestOptions {
   /** Default: `serializable-snapshot`. */
   readonly isolation?: Isolation
   /** Keys to read in advance, in one call. */
   readonly prefetch?: readonly Text[]
   /** Maximum number of attempts on conflicts. Default: 1000. */
   readonly attemptsMax?: number
-  readonly signal?: AbortSignal
 }
 
 /** The view of the store inside a transaction that is retried on conflicts. */
@@ -44,6 +54,7 @@ export interface Store {
   delete(key: Text): void
 }
 
+const OPTIONS = ['isolation', 'prefetch', 'attemptsMax']
 const ATTEMPTS_MAX = 1000
 /** After this many conflicts, each retry waits for a random backoff. */
 const BACKOFF_AFTER = 3
@@ -55,7 +66,7 @@ const READS_MAX = 100
 interface Write {
   readonly key: Text
   /** Undefined = the key is deleted. */
-  readonly value: Text | undefined
+  readonly value: Uint8Array | undefined
   readonly operation: Operation
 }
 
@@ -64,72 +75,76 @@ interface Read {
   readonly entry: Entry | undefined
 }
 
-interface CallTimeout {
-  readonly timeoutMs: number
-}
-
 /** One attempt, with its read set and write set. */
 class Attempt implements Store {
-  readonly #client: EtcdClient
+  readonly #scope: Scope
   readonly #isolation: Isolation
-  readonly #options: CallTimeout & Pick<TransactOptions, 'signal'>
+  readonly #options: CallOptions
   readonly #reads = new Map<string, Read>()
   readonly #writes = new Map<string, Write>()
   /** The revision of the first read; 0 = there was none. */
   #revision = 0
+  #isCommitting = false
 
-  constructor(
-    client: EtcdClient,
-    isolation: Isolation,
-    options: CallTimeout & Pick<TransactOptions, 'signal'>,
-  ) {
-    this.#client = client
+  constructor(scope: Scope, isolation: Isolation, options: CallOptions) {
+    this.#scope = scope
     this.#isolation = isolation
     this.#options = options
   }
 
   async get(key: Text): Promise<string | undefined> {
-    const written = this.#writes.get(latin1FromBytes(bytesOf(key)))
+    const written = this.#writes.get(latin1FromBytes(toBytes(key, 'store.get(): the key')))
     if (written === undefined) return (await this.entry(key))?.value
-    const { value } = written
-    return value === undefined ? undefined : Buffer.from(bytesOf(value)).toString()
+    return written.value === undefined ? undefined : textOf(written.value)
   }
 
   async entry(key: Text): Promise<Entry | undefined> {
-    const name = latin1FromBytes(bytesOf(key))
-    if (!this.#reads.has(name)) await this.#readTogether([key])
+    const bytes = toBytes(key, 'store.entry(): the key')
+    const name = latin1FromBytes(bytes)
+    if (!this.#reads.has(name)) await this.#readTogether([bytes])
     return this.#reads.get(name)?.entry
   }
 
   put(key: Text, value: Text, options: Readonly<{ lease?: bigint | Lease }> = {}): void {
-    const operation = { put: key, value, ...options }
-    this.#writes.set(latin1FromBytes(bytesOf(key)), { key, value, operation })
+    checkOptions('store.put()', options, ['lease'])
+    const bytes = toBytes(value, 'store.put(): the value')
+    const lease = toLeaseId(options.lease, 'store.put(): lease')
+    this.#buffer('store.put()', { key, value: bytes, operation: { put: key, value: bytes, lease } })
   }
 
   delete(key: Text): void {
-    const operation = { delete: key }
-    this.#writes.set(latin1FromBytes(bytesOf(key)), { key, value: undefined, operation })
+    this.#buffer('store.delete()', { key, value: undefined, operation: { delete: key } })
   }
 
-  async read(keys: readonly Text[]): Promise<void> {
+  #buffer(call: string, write: Write): void {
+    if (this.#isCommitting)
+      throw new TypeError(
+        `${call}: the function given to transact() has already returned. Await all of its work.`,
+      )
+    this.#writes.set(latin1FromBytes(toBytes(write.key, `${call}: the key`)), write)
+  }
+
+  async read(keys: readonly Uint8Array[]): Promise<void> {
     for (let at = 0; at < keys.length; at += READS_MAX)
       await this.#readTogether(keys.slice(at, at + READS_MAX))
   }
 
   /** With serializable isolation, all reads use the revision of the first read. */
-  async #readTogether(keys: readonly Text[]): Promise<void> {
+  async #readTogether(keys: readonly Uint8Array[]): Promise<void> {
+    const { client, namespace } = this.#scope
     const isSnapshot = this.#isolation.startsWith('serializable')
     const at = revision(isSnapshot ? this.#revision : 0)
     const success = keys.map((key) => {
-      const requestRange = RangeRequest.create({ key: bytesOf(key), revision: at })
+      const requestRange = RangeRequest.create({ key: namespace.key(key), revision: at })
       return RequestOp.create({ requestRange })
     })
     const request = TxnRequest.create({ success })
-    const { header, responses } = await this.#client.call(METHODS.txn, request, this.#options)
+    const { header, responses } = await client.call(METHODS.txn, request, this.#options)
     if (this.#revision === 0) this.#revision = header?.revision ?? 0
     for (const [index, key] of keys.entries()) {
-      const name = latin1FromBytes(bytesOf(key))
-      const entry = entryOf(responses[index]?.responseRange?.kvs[0])
+      const name = latin1FromBytes(key)
+      const kv = responses[index]?.responseRange?.kvs[0]
+      const entry = kv === undefined ? undefined : entryOf(kv, namespace)
       // Concurrent reads of one key return the same entry.
       if (!this.#reads.has(name)) this.#reads.set(name, { key, entry })
     }
@@ -137,11 +152,13 @@ class Attempt implements Store {
 
   /** Commits the writes. Returns false on a conflict. */
   async write(): Promise<boolean> {
-    const request = transactionRequest({
+    const { client, namespace } = this.#scope
+    this.#isCommitting = true
+    const request = transactionRequest(namespace, {
       if: [...this.#readConditions(), ...this.#writeConditions()],
       do: [...this.#writes.values()].map(({ operation }) => operation),
     })
-    return (await this.#client.call(METHODS.txn, request, this.#options)).succeeded
+    return (await client.call(METHODS.txn, request, this.#options)).succeeded
   }
 
   #readConditions(): Condition[] {
@@ -164,15 +181,21 @@ class Attempt implements Store {
  * the result of the last run.
  */
 export async function transact<Result>(
-  client: EtcdClient,
+  scope: Scope,
   work: (store: Store) => Promise<Result> | Result,
-  options: TransactOptions & CallTimeout,
+  options: TransactOptions,
 ): Promise<Result> {
-  const { isolation = 'serializable-snapshot', attemptsMax = ATTEMPTS_MAX, prefetch = [] } = options
-  const { timeoutMs, signal } = options
-  const callOptions = { timeoutMs, ...(signal === undefined ? {} : { signal }) }
+  if (typeof work !== 'function')
+    throw invalid('transact(): the first argument', 'a function, such as async (store) => {}', work)
+  const callOptions = requestOptions('transact()', options, scope.callOptions, OPTIONS)
+  const { signal } = callOptions
+  const isolation = toChoice(options.isolation, 'transact(): isolation', ISOLATIONS)
+  const attemptsMax = toInteger(options.attemptsMax ?? ATTEMPTS_MAX, 'transact(): attemptsMax', 1)
+  const prefetch = toArray(options.prefetch, 'transact(): prefetch').map((key) =>
+    toBytes(key, 'transact(): a key in prefetch'),
+  )
   for (let count = 1; count <= attemptsMax; count += 1) {
-    const attempt = new Attempt(client, isolation, callOptions)
+    const attempt = new Attempt(scope, isolation, callOptions)
     try {
       if (prefetch.length > 0) await attempt.read(prefetch)
       const result = await work(attempt)

@@ -15,15 +15,16 @@ import {
   TxnRequest,
 } from '../../wire/rpc.js'
 import type { CallOptions } from '../calls.js'
-import type { EtcdClient } from '../client.js'
+import type { CoreClient } from '../client.js'
 import { METHODS } from '../methods.js'
+import { FAILOVER } from '../watch/watch.js'
 
 /** The timeout and cancellation of a wait. */
 export type WaitOptions = Pick<CallOptions, 'signal' | 'timeoutMs'>
 
 /** The key of one waiter in a queue. */
 export interface WaiterKey {
-  readonly client: EtcdClient
+  readonly client: CoreClient
   /** The prefix of all keys of the queue. */
   readonly prefix: Uint8Array
   readonly key: Uint8Array
@@ -57,7 +58,7 @@ const isStill = ({ key, createdAt }: Pick<WaiterKey, 'key' | 'createdAt'>): Comp
 
 /** Adds a key for the lease to the queue of `name`, or finds its existing key. */
 export async function joinQueue(
-  client: EtcdClient,
+  client: CoreClient,
   wanted: Readonly<{ name: Uint8Array; lease: bigint; value: Uint8Array }>,
   options: WaitOptions = {},
 ): Promise<WaiterKey> {
@@ -109,13 +110,14 @@ export async function waitUntilFirst(
 
 /** Returns early if the watch ends. The caller then checks again. */
 async function untilDeleted(
-  client: EtcdClient,
+  client: CoreClient,
   key: Uint8Array,
   from: number,
   signal: AbortSignal | undefined,
 ): Promise<void> {
   const request = { key, startRevision: revision(from), filters: ['NOPUT'] } as const
-  for await (const { events, canceled } of client.watch(request, signal ? { signal } : {})) {
+  const options = signal === undefined ? FAILOVER : { ...FAILOVER, signal }
+  for await (const { events, canceled } of client.watch(request, options)) {
     if (canceled || events.length > 0) return
   }
 }

@@ -1,6 +1,7 @@
 import { errors } from '../../base/errors.js'
 import { leaseId } from '../../base/ids.js'
-import type { EtcdClient } from '../client.js'
+import { type RequestOptions, requestOptions } from '../arguments/options.js'
+import type { CoreClient } from '../client.js'
 import { ClientError } from '../client-error.js'
 import { METHODS } from '../methods.js'
 import { grantLease } from './grant-lease.js'
@@ -13,12 +14,12 @@ export type CallTimeout = Readonly<{ timeoutMs?: number }>
 /** A lease that is kept alive until it is revoked or lost. Its keys are deleted when it expires. */
 export class Lease {
   readonly id: bigint
-  readonly #client: EtcdClient
+  readonly #client: CoreClient
   readonly #keepAlive: KeepAlive
   readonly #life: LeaseLife
   readonly #callOptions: CallTimeout
 
-  private constructor(client: EtcdClient, id: bigint, life: LeaseLife, callOptions: CallTimeout) {
+  private constructor(client: CoreClient, id: bigint, life: LeaseLife, callOptions: CallTimeout) {
     this.id = id
     this.#client = client
     this.#callOptions = callOptions
@@ -26,13 +27,15 @@ export class Lease {
     this.#keepAlive = client.keepAlive(id, { life })
   }
 
-  /** `signal` cancels the request. */
+  /** `options` apply to the grant, and `callOptions` are the defaults of `revoke`. */
   static async grant(
-    client: EtcdClient,
+    client: CoreClient,
     ttlSeconds: number,
-    { signal, ...callOptions }: CallTimeout & Readonly<{ signal?: AbortSignal }>,
+    options: CallTimeout & Readonly<{ signal?: AbortSignal }>,
+    callOptions: CallTimeout = options.timeoutMs === undefined
+      ? {}
+      : { timeoutMs: options.timeoutMs },
   ): Promise<Lease> {
-    const options = { ...callOptions, ...(signal === undefined ? {} : { signal }) }
     const { id, expiresAtMs } = await grantLease(client, ttlSeconds, options)
     return new Lease(client, id, new LeaseLife(expiresAtMs), callOptions)
   }
@@ -50,15 +53,26 @@ export class Lease {
    * Revokes the lease and deletes its keys. A lease that has already expired is not an error. If no
    * server is reachable, the lease expires after its TTL.
    */
-  async revoke(options: CallTimeout = {}): Promise<void> {
+  async revoke(options: RequestOptions = {}): Promise<void> {
+    const given = requestOptions('revoke()', options, this.#callOptions)
     this.#life.leave()
     this.#keepAlive.cancel()
     // The id is random, so a retry cannot revoke another client's lease.
-    const callOptions = { ...this.#callOptions, ...options, isIdempotent: true }
+    const callOptions = { ...given, isIdempotent: true }
     try {
       await this.#client.call(METHODS.leaseRevoke, { ID: leaseId(this.id) }, callOptions)
     } catch (error) {
       if (ClientError.from(error).message !== errors.LEASE_NOT_FOUND.message) throw error
     }
+  }
+
+  /** Revokes the lease at the end of an `await using` scope. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.revoke()
+  }
+
+  /** The ID as a decimal string, because JSON has no 64-bit integers. */
+  toJSON(): { id: string } {
+    return { id: String(this.id) }
   }
 }

@@ -2,63 +2,80 @@ import { errors } from '../../base/errors.js'
 import { revision } from '../../base/ids.js'
 import type { GrpcStatus } from '../../ports/rpc.js'
 import type { Event } from '../../wire/mvccpb.js'
-import type { EtcdClient } from '../client.js'
+import { checkOptions, type RequestOptions, requestOptions } from '../arguments/options.js'
+import { toBounds } from '../arguments/selectors.js'
+import { toChoice, toFlag, toInteger, toSignal } from '../arguments/values.js'
 import { bareReason, ClientError } from '../client-error.js'
-import { boundsOf, Entry, entryOf, type Keys } from '../keys.js'
-import type { Watch } from './watch.js'
+import { deadlineOf, withDeadline } from '../deadline.js'
+import { type Decoder, Entry, entryOf } from '../entry.js'
+import type { Keys } from '../keys.js'
+import type { Namespace } from '../namespace.js'
+import type { Scope } from '../scope.js'
+import { FAILOVER, type Watch } from './watch.js'
 
 export interface WatchKeysOptions {
   /** The first revision to deliver. Default: the next revision. */
   readonly fromRevision?: number
   /** Include the previous entry in each change. Default: false. */
   readonly previous?: boolean
+  /**
+   * What to do when the watch's member has no leader, as in a network partition.
+   * - `failover` (default): try the endpoints until one has a leader, and resume there.
+   * - `throw`: the loop throws `etcdserver: no leader`.
+   * - `stay`: remain on the member, and receive no new changes until it has a leader.
+   */
+  readonly onNoLeader?: 'failover' | 'throw' | 'stay'
+  /** Cancels the watch. The loop then throws a ClientError. */
   readonly signal?: AbortSignal
 }
 
-export interface Change {
+export interface Change<Value = string> {
   readonly type: 'put' | 'delete'
   readonly key: string
   /** Undefined when the key was deleted. */
-  readonly value: string | undefined
+  readonly value: Value | undefined
   /** The revision of the change. */
   readonly revision: number
-  /** The key and value as bytes, with their metadata. */
+  /** The key and value as text and as bytes, with their metadata. */
   readonly entry: Entry
   /** The previous entry, if the watch requested it. */
-  readonly previous: Entry | undefined
+  readonly previous: Entry<Value> | undefined
 }
 
-function changeOf({ type, kv, prevKv }: Event): Change[] {
-  if (kv === undefined) return []
-  const entry = new Entry(kv)
-  const isPut = type === 'PUT'
-  return [
-    {
-      type: isPut ? 'put' : 'delete',
-      key: entry.key,
-      value: isPut ? entry.value : undefined,
-      revision: entry.modRevision,
-      entry,
-      previous: entryOf(prevKv),
-    },
-  ]
-}
+const OPTIONS = ['fromRevision', 'previous', 'onNoLeader', 'signal']
+const ON_NO_LEADER = { failover: FAILOVER, throw: { requireLeader: true }, stay: {} } as const
 
 /** The changes of a watch, in order and without duplicates. Only one loop may iterate over it. */
-export class Changes implements AsyncIterable<Change> {
+export class Changes<Value = string> implements AsyncIterable<Change<Value>> {
   readonly #watch: Watch
+  readonly #namespace: Namespace
+  readonly #decode: Decoder<Value>
 
-  constructor(client: EtcdClient, keys: Keys, options: WatchKeysOptions) {
-    const { fromRevision = 0, previous = false, signal } = options
-    this.#watch = client.watch(
-      { ...boundsOf(keys), startRevision: revision(fromRevision), prevKv: previous },
-      signal === undefined ? {} : { signal },
-    )
+  constructor(scope: Scope, keys: Keys, options: WatchKeysOptions, decode: Decoder<Value>) {
+    const { client, namespace } = scope
+    checkOptions('watch()', options, OPTIONS)
+    const request = {
+      ...toBounds(keys, 'watch()', namespace),
+      startRevision: revision(toInteger(options.fromRevision ?? 0, 'watch(): fromRevision')),
+      prevKv: toFlag(options.previous, 'watch(): previous'),
+    }
+    const policy = toChoice(options.onNoLeader, 'watch(): onNoLeader', [
+      'failover',
+      'throw',
+      'stay',
+    ])
+    const signal = toSignal(options.signal, 'watch(): signal')
+    this.#namespace = namespace
+    this.#decode = decode
+    this.#watch = client.watch(request, { ...ON_NO_LEADER[policy], ...(signal && { signal }) })
   }
 
-  /** Resolves once the watch is established: every later change is delivered. */
-  async ready(): Promise<void> {
-    await this.#watch.created()
+  /**
+   * Resolves once the watch is established: every later change is delivered. It has no timeout by
+   * default. The options end only this wait, not the watch.
+   */
+  async ready(options: RequestOptions = {}): Promise<void> {
+    await withDeadline(deadlineOf(requestOptions('ready()', options, {})), this.#watch.created())
   }
 
   /** Ends the loop. */
@@ -66,10 +83,32 @@ export class Changes implements AsyncIterable<Change> {
     this.#watch.cancel()
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<Change, void, void> {
+  /** Cancels the watch at the end of an `await using` scope. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.cancel()
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<Change<Value>, void, void> {
     for await (const { events, canceled, cancelReason, compactRevision } of this.#watch) {
       if (canceled) throw cancellationError(cancelReason, compactRevision)
-      yield* events.flatMap(changeOf)
+      for (const event of events) {
+        const change = this.#changeOf(event)
+        if (change !== undefined) yield change
+      }
+    }
+  }
+
+  #changeOf({ type, kv, prevKv }: Event): Change<Value> | undefined {
+    if (kv === undefined) return undefined
+    const entry = entryOf(kv, this.#namespace)
+    const isPut = type === 'PUT'
+    return {
+      type: isPut ? 'put' : 'delete',
+      key: entry.key,
+      value: isPut ? this.#decode(entry.value, entry.key) : undefined,
+      revision: entry.modRevision,
+      entry,
+      previous: prevKv === undefined ? undefined : new Entry(prevKv, this.#namespace, this.#decode),
     }
   }
 }

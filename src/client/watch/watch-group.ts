@@ -98,11 +98,12 @@ export class WatchGroup {
   #onEnd(stream: WatchStream, remaining: readonly Watcher[], error: ClientError | undefined): void {
     this.#streams.delete(stream)
     for (const watcher of remaining) this.#streamOf.delete(watcher)
-    if (error !== undefined && isFinal(error)) {
-      for (const watcher of remaining) watcher.onFailed(error)
-      return
+    const isLeaderless = error?.message === errors.NO_LEADER.message
+    for (const watcher of remaining) {
+      const resumes = error === undefined || !isFinal(error) || (isLeaderless && watcher.failsOver)
+      if (resumes) this.#waiting.add(watcher)
+      else watcher.onFailed(error)
     }
-    for (const watcher of remaining) this.#waiting.add(watcher)
     if (this.#waiting.size === 0 || this.#reopening !== undefined) return
     this.#reopening = setTimeout(() => this.#reopen(), this.#backoffMs)
     this.#backoffMs = Math.min(this.#backoffMs * 2, BACKOFF_MS_MAX)

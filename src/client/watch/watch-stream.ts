@@ -13,6 +13,8 @@ const ALL_WATCHES = -1
 export interface Watcher {
   /** The create request that resumes the watch at its next revision. */
   readonly wanted: WatchCreateRequest
+  /** Whether the watch moves to the next endpoint when its member has no leader. */
+  readonly failsOver: boolean
   /** The server created the watch, or rejected it. */
   onCreated(response: WatchResponse): void
   onResponse(response: WatchResponse): void

@@ -16,7 +16,16 @@ const UNREAD_BYTES_MAX = 4 << 20
 /** Estimated memory of an event, apart from its keys and values. */
 const EVENT_BYTES = 200
 
-export type WatchOptions = Omit<CallOptions, 'timeoutMs'>
+export interface WatchOptions extends Omit<CallOptions, 'timeoutMs'> {
+  /**
+   * With `requireLeader`: instead of failing on a member without a leader, try the endpoints until
+   * one has a leader, and resume there. Default: false.
+   */
+  readonly failover?: boolean
+}
+
+/** The options of a watch that leaves a member which is cut off from its cluster. */
+export const FAILOVER = { requireLeader: true, failover: true } as const
 
 export interface WatchHost {
   readonly group: WatchGroup
@@ -35,6 +44,7 @@ const sizeOf = ({ events }: WatchResponse): number =>
  * duplicates. It starts immediately, and only one loop may iterate over it.
  */
 export class Watch implements AsyncIterable<WatchResponse>, Watcher {
+  readonly failsOver: boolean
   readonly #group: WatchGroup
   readonly #request: WatchCreateRequest
   readonly #releases: (() => void)[] = []
@@ -55,8 +65,9 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
   constructor(
     { group, closing }: WatchHost,
     request: Encodable<typeof WatchCreateRequest>,
-    { signal }: WatchOptions,
+    { signal, failover = false }: WatchOptions,
   ) {
+    this.failsOver = failover
     this.#group = group
     this.#request = WatchCreateRequest.create(request)
     this.#next = this.#request.startRevision
