@@ -1,34 +1,83 @@
 /**
- * Sends HTTP requests to the registered servers of a service in turn: `node balance.mjs SERVICE [PORT]`.
+ * Distributes HTTP requests round-robin over the registered servers of a service:
+ * `node balance.mjs SERVICE [PORT [HOST]]`. It listens on 127.0.0.1 unless HOST is given.
+ *
+ * While the cluster is unavailable, it uses the last known servers. On a signal, it drains the
+ * requests in flight.
  */
-import { createServer, request } from 'node:http'
-import { connect } from 'etcd-server/client'
+import { once } from 'node:events'
+import http from 'node:http'
+import https from 'node:https'
+import { pipeline } from 'node:stream'
+import { main, usage } from './support/program.mjs'
+import { snapshots } from './support/snapshots.mjs'
 
-const [service, port = '0'] = process.argv.slice(2)
-if (service === undefined) throw new Error('usage: node balance.mjs SERVICE [PORT]')
-const prefix = `services/${service}/`
-const etcd = connect({ endpoints: process.env.ETCDCTL_ENDPOINTS ?? 'http://127.0.0.1:2379' })
+const IDLE_TIMEOUT_MS = 60_000
+const DRAIN_TIMEOUT_MS = 30_000
+/** Headers that describe one connection, and must not be forwarded. */
+const HOP_BY_HOP = /^(connection|keep-alive|proxy-.*|te|trailer|upgrade)$/
 
-// What is there now, and from the next revision on each change: nothing falls between the two.
-const { results, revision } = await etcd.txn({ do: [{ get: { prefix } }] })
-const servers = new Map(results[0].entries.map(({ key, value }) => [key, value]))
-let turn = 0
+const [service, port = '0', host = '127.0.0.1'] = process.argv.slice(2)
+if (service === undefined) usage('node balance.mjs SERVICE [PORT [HOST]]')
+let servers = []
+let next = 0
 
-const balancer = createServer((incoming, answer) => {
-  const urls = [...servers.values()]
-  const fail = () => answer.headersSent || answer.writeHead(502).end('no server answers\n')
-  if (urls.length === 0) return fail()
-  const { method, headers, url } = incoming
-  const target = new URL(url, urls[turn++ % urls.length])
-  const outgoing = request(target, { method, headers }, (reply) => {
-    answer.writeHead(reply.statusCode, reply.headers)
-    reply.pipe(answer)
+const endToEnd = (headers) =>
+  Object.fromEntries(Object.entries(headers).filter(([name]) => !HOP_BY_HOP.test(name)))
+
+function forward(request, response) {
+  const fail = (status, text) => {
+    if (response.headersSent) response.destroy()
+    else response.writeHead(status).end(`${text}\n`)
+  }
+  if (!request.url.startsWith('/')) return fail(400, 'the request target must be a path')
+  if (servers.length === 0) return fail(503, 'no server is registered')
+  next = (next + 1) % servers.length
+  const server = servers[next]
+  const options = {
+    method: request.method,
+    // Never resolve the path as a URL: with `//host/`, the client would choose the server.
+    path: request.url,
+    headers: {
+      ...endToEnd(request.headers),
+      host: server.host,
+      'x-forwarded-host': request.headers.host ?? '',
+      'x-forwarded-for': request.socket.remoteAddress ?? '',
+    },
+    timeout: IDLE_TIMEOUT_MS,
+  }
+  const outgoing = (server.protocol === 'https:' ? https : http).request(server, options)
+  outgoing.on('response', (reply) => {
+    // Node.js chooses the framing that this client supports.
+    const { 'transfer-encoding': _framing, ...headers } = endToEnd(reply.headers)
+    response.writeHead(reply.statusCode < 100 ? 502 : reply.statusCode, headers)
+    pipeline(reply, response, () => {})
   })
-  incoming.pipe(outgoing.on('error', fail))
-})
-balancer.listen(Number(port), () => console.log(`listening on port ${balancer.address().port}`))
-
-for await (const { type, key, value } of etcd.watch({ prefix }, { fromRevision: revision + 1 })) {
-  if (type === 'put') servers.set(key, value)
-  else servers.delete(key)
+  outgoing.on('timeout', () => outgoing.destroy(new Error('timeout')))
+  outgoing.on('error', () => fail(502, 'the server did not respond'))
+  response.on('close', () => {
+    outgoing.destroy()
+    if (!balancer.listening) balancer.closeIdleConnections()
+  })
+  request.pipe(outgoing)
 }
+
+const balancer = http.createServer(forward)
+
+await main(async (etcd) => {
+  try {
+    for await (const entries of snapshots(etcd, `services/${service}/`)) {
+      servers = entries
+        .filter(({ value }) => /^https?:/.test(value) && URL.canParse(value))
+        .map(({ value }) => new URL(value))
+      console.log(`${servers.length} of ${entries.length} registered servers have a valid URL`)
+      if (balancer.listening) continue
+      await once(balancer.listen(Number(port), host), 'listening')
+      console.log(`listening on port ${balancer.address().port}`)
+    }
+  } finally {
+    balancer.close()
+    console.log('draining')
+    setTimeout(() => balancer.closeAllConnections(), DRAIN_TIMEOUT_MS).unref()
+  }
+})

@@ -1,21 +1,37 @@
 /**
- * Lets programs begin together: `node barrier.mjs NAME COUNT` ends once COUNT programs wait. Those that come later
- * need not wait.
+ * Waits until COUNT processes have arrived: `node barrier.mjs NAME COUNT && next-step`.
+ *
+ * A process that is interrupted exits with an error and no longer counts. The barrier stays open
+ * until you delete the key barriers/NAME/open.
  */
 import { randomUUID } from 'node:crypto'
-import { connect } from 'etcd-server/client'
+import { exitCodeOf, main, retry, stopping, usage, withLease } from './support/program.mjs'
+import { nextChange } from './support/snapshots.mjs'
 
-const [name, count] = process.argv.slice(2)
-if (!(Number(count) > 0)) throw new Error('usage: node barrier.mjs NAME COUNT')
-const etcd = connect({ endpoints: process.env.ETCDCTL_ENDPOINTS ?? 'http://127.0.0.1:2379' })
-const open = `barriers/${name}/open`
-const waiting = { prefix: `barriers/${name}/waiting/` }
+const [name, countText] = process.argv.slice(2)
+const count = Number(countText)
+if (!Number.isInteger(count) || count < 1) usage('node barrier.mjs NAME COUNT')
+// One key for all attempts, so that a retry is not counted twice.
+const ownKey = `waiting/${randomUUID()}`
 
-const opened = etcd.watch(open)
-await opened.ready()
-const lease = await etcd.lease(10)
-await etcd.put(`${waiting.prefix}${randomUUID()}`, '', { lease })
-if ((await etcd.count(waiting)) >= Number(count)) await etcd.put(open, '')
-if ((await etcd.get(open)) === undefined) for await (const _change of opened) break
-await lease.revoke()
-await etcd.close()
+/** Resolves to true once the barrier is open. */
+async function arrive(barrier, lease, signal) {
+  await barrier.put(ownKey, '', { lease, signal })
+  if ((await barrier.count({ prefix: 'waiting/' }, { signal })) >= count)
+    await barrier.put('open', '', { signal })
+  for (;;) {
+    const isOpen = { if: [{ key: 'open', exists: true }] }
+    const { succeeded, revision } = await barrier.txn(isOpen, { signal })
+    if (succeeded) return true
+    await nextChange(barrier.watch('open', { fromRevision: revision + 1, signal }))
+  }
+}
+
+await main(async (etcd) => {
+  const barrier = etcd.namespace(`barriers/${name}/`)
+  while (!stopping.aborted) {
+    const wait = (lease, signal) => retry(() => arrive(barrier, lease, signal), signal)
+    if (await withLease(etcd, wait)) return
+  }
+  process.exitCode = exitCodeOf(stopping.reason)
+})

@@ -1,26 +1,29 @@
 /**
- * Of several programs one leads, and the others take over when it goes: `node election.mjs ELECTION OWN-NAME`.
+ * Elects one leader among several instances: `node election.mjs ELECTION OWN-NAME`.
+ *
+ * A leader resigns on a signal. After losing its leadership, it campaigns again.
  */
-import { once } from 'node:events'
-import { connect } from 'etcd-server/client'
+import { aborted, main, stopping, usage, withLease } from './support/program.mjs'
 
 const [name, self] = process.argv.slice(2)
-if (self === undefined) throw new Error('usage: node election.mjs ELECTION OWN-NAME')
-const etcd = connect({ endpoints: process.env.ETCDCTL_ENDPOINTS ?? 'http://127.0.0.1:2379' })
-const stopping = new AbortController()
-process.once('SIGTERM', () => stopping.abort())
+if (self === undefined) usage('node election.mjs ELECTION OWN-NAME')
 
-while (!stopping.signal.aborted) {
-  try {
-    const leading = await etcd.election(name).campaign(self, { signal: stopping.signal })
-    console.log(`${self} leads`)
-    // Here the leader does its work, until it is asked to stop or may not lead any more.
-    const over = AbortSignal.any([leading.lost, stopping.signal])
-    if (!over.aborted) await once(over, 'abort')
-    console.log(`${self} leads no more`)
-    await leading.resign()
-  } catch (error) {
-    if (!stopping.signal.aborted) console.error(error.message)
-  }
+/**
+ * Replace this with the leader's work. It must return promptly when `signal` is aborted, and must
+ * not block the event loop. Fence its writes with `etcd.txn({ if: [leadership.held], do: [...] })`.
+ */
+async function lead(_leadership, signal) {
+  await aborted(signal)
 }
-await etcd.close()
+
+await main(async (etcd) => {
+  while (!stopping.aborted) {
+    // Revoking the lease hands the leadership over, after the work has stopped.
+    await withLease(etcd, async (lease, signal) => {
+      const leadership = await etcd.election(name).campaign(self, { lease, signal })
+      console.log(`${self} is the leader`)
+      await lead(leadership, signal)
+      console.log(`${self} is no longer the leader`)
+    })
+  }
+})

@@ -1,21 +1,26 @@
 /**
- * Runs a command that may run only once in the whole cluster: `node lock.mjs NAME COMMAND [ARGUMENT...]`. When the
- * lock may be lost, as after a long pause of the machine, the command is asked to end.
+ * Runs a command under a cluster-wide lock: `node lock.mjs NAME COMMAND [ARGUMENT...]`.
+ *
+ * A signal is forwarded to the command, and the lock is released only after the command has exited.
+ * The command is killed if the lock is lost or this program dies.
  */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { connect } from 'etcd-server/client'
+import { exitCodeOf, main, stopping, usage, withLease } from './support/program.mjs'
+import { runCommand } from './support/run-command.mjs'
 
-const [name, command, ...words] = process.argv.slice(2)
-if (command === undefined) throw new Error('usage: node lock.mjs NAME COMMAND [ARGUMENT...]')
-const etcd = connect({ endpoints: process.env.ETCDCTL_ENDPOINTS ?? 'http://127.0.0.1:2379' })
+const [name, command, ...args] = process.argv.slice(2)
+if (command === undefined) usage('node lock.mjs NAME COMMAND [ARGUMENT...]')
 
-const lock = await etcd.lock(name)
-try {
-  const child = spawn(command, words, { stdio: 'inherit', signal: lock.lost })
-  const [code] = await once(child, 'exit')
-  process.exitCode = code ?? 1
-} finally {
-  await lock.release()
-  await etcd.close()
-}
+await main(async (etcd) => {
+  let code
+  // If the lease is lost during the wait, the command has not run, so wait again.
+  while (code === undefined && !stopping.aborted) {
+    // Revoking the lease releases the lock.
+    code = await withLease(etcd, async (lease, signal) => {
+      const lock = await etcd.lock(name, { lease, signal })
+      const exitCode = await runCommand(command, args, lock.lost)
+      if (lock.lost.aborted) console.error('the lock was lost')
+      return exitCode
+    })
+  }
+  process.exitCode = code ?? exitCodeOf(stopping.reason)
+})

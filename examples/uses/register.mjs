@@ -1,42 +1,47 @@
 /**
- * Registers a service as long as it is healthy: `node register.mjs SERVICE URL`. Others find it under
- * services/SERVICE/. When this program dies, the entry is gone after five seconds.
+ * Registers a service while it is healthy: `node register.mjs SERVICE URL`.
+ *
+ * Clients find the URL under services/SERVICE/. The key is deleted on a signal, and expires if this
+ * program dies.
  */
-import { setTimeout as sleep } from 'node:timers/promises'
-import { connect } from 'etcd-server/client'
+import { main, pause, retry, stopping, usage, withLease } from './support/program.mjs'
 
-const CHECK_EVERY_MS = 1000
-const TTL_SECONDS = 5
+const CHECK_INTERVAL_MS = 1000
+const CHECK_TIMEOUT_MS = 5000
+
 const [service, url] = process.argv.slice(2)
-if (url === undefined) throw new Error('usage: node register.mjs SERVICE URL')
+if (!URL.canParse(url) || !/^https?:/.test(url)) usage('node register.mjs SERVICE http://HOST:PORT')
 const key = `services/${service}/${new URL(url).host}`
-const etcd = connect({ endpoints: process.env.ETCDCTL_ENDPOINTS ?? 'http://127.0.0.1:2379' })
-let lease
 
 async function isHealthy() {
+  const check = new AbortController()
+  const cancel = () => check.abort()
+  const timeout = setTimeout(cancel, CHECK_TIMEOUT_MS)
+  stopping.addEventListener('abort', cancel)
   try {
-    return (await fetch(url, { signal: AbortSignal.timeout(CHECK_EVERY_MS) })).ok
+    const response = await fetch(url, { signal: check.signal })
+    await response.body?.cancel()
+    return response.ok
   } catch {
     return false
+  } finally {
+    clearTimeout(timeout)
+    stopping.removeEventListener('abort', cancel)
   }
 }
 
-async function leave() {
-  await lease?.revoke()
-  lease = undefined
-}
-
-process.once('SIGTERM', () => leave().then(() => process.exit()))
-for (;;) {
-  const healthy = await isHealthy()
-  if (lease?.lost.aborted) lease = undefined
-  if (healthy && lease === undefined) {
-    lease = await etcd.lease(TTL_SECONDS)
-    await etcd.put(key, url, { lease })
-    console.log('registered', key)
-  } else if (!healthy && lease !== undefined) {
-    await leave()
-    console.log('removed', key)
+await main(async (etcd) => {
+  while (!stopping.aborted) {
+    if (await isHealthy()) {
+      // Revoking the lease deletes the key.
+      await withLease(etcd, async (lease, signal) => {
+        await retry(() => etcd.put(key, url, { lease, signal }), signal)
+        console.log('registered', key)
+        do await pause(CHECK_INTERVAL_MS)
+        while (!signal.aborted && (await isHealthy()))
+        console.log('removing', key)
+      })
+    }
+    await pause(CHECK_INTERVAL_MS)
   }
-  await sleep(CHECK_EVERY_MS)
-}
+})
