@@ -107,10 +107,12 @@ test('a harmless unknown option causes one warning', async () => {
   await etcd.put('k', 'v', { traceId: 1, ttl: undefined })
   await etcd.put('k', 'v', { traceId: 2 })
   await etcd.get('k', { serialisable: true })
-  expect(sent).toHaveLength(3)
+  await etcd.rpc.call(METHODS.compact, { revision: 1, comment: 'nightly' })
+  expect(sent).toHaveLength(4)
   expect(warn.mock.calls.map(([message]) => message)).toEqual([
     'put(): the unknown option "traceId" is ignored. The options are lease, signal, timeoutMs.',
     'get(): the unknown option "serialisable" is ignored. Did you mean "serializable"?',
+    'rpc.call(): request has no field "comment". Its fields are: revision, physical.',
   ])
 })
 

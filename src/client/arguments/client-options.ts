@@ -61,9 +61,7 @@ function toTls(value: unknown): ClientTls | undefined {
   const file = TLS_FILES.find((name) => value[name] !== undefined)
   const data = TLS_DATA.find((name) => value[name] !== undefined)
   if (file !== undefined && data !== undefined)
-    warnOnce(
-      `connect(): tls.${file} is ignored because tls.${data} is set. Use only files or only PEM data.`,
-    )
+    warnOnce(`connect(): tls.${file} is ignored because tls.${data} is set. Use files or PEM data.`)
   return {
     ...value,
     skipVerify: toFlag(value.skipVerify, 'connect(): tls.skipVerify'),

@@ -1,5 +1,6 @@
 /** Checks of gRPC requests. The encoder trusts its input, and would send zeros for a string key. */
 import type { Codec, Field } from '../../wire/codec.js'
+import { isMistakenField } from './mistakes.js'
 import { warnOnce } from './options.js'
 import { asBytes, invalid, isRecord, toArray, toChoice, toFlag, toNumber } from './values.js'
 
@@ -55,9 +56,10 @@ export function checkMessage(message: unknown, fields: Fields | undefined, what:
     if (value === undefined) continue
     const field = Object.hasOwn(fields, name) ? fields[name] : undefined
     if (field === undefined) {
-      const problem = `${what} has no field "${name}". Its fields are: ${names.join(', ') || 'none'}.`
-      // A default value is not encoded anyway, and a request without fields has only one meaning.
-      if (value && names.length > 0) throw new TypeError(problem)
+      const list = names.join(', ') || 'none'
+      const problem = `${what} has no field "${name}". Its fields are: ${list}.`
+      // A default value would not be encoded anyway.
+      if (value && isMistakenField(name, names)) throw new TypeError(problem)
       warnOnce(problem)
       continue
     }

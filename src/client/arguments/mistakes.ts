@@ -44,7 +44,7 @@ const MISTAKES: readonly Mistake[] = [
   {
     calls: /\bdelete\b/,
     names: /^(prev(kv|ious)?|limit|dryrun)$/,
-    hint: 'A delete removes all selected keys. txn({ do: [{ delete: keys, previous: true }] }) returns them.',
+    hint: 'It deletes all selected keys. To get them, use { delete, previous: true } in txn().',
   },
   {
     calls: READS,
@@ -136,4 +136,16 @@ export function remedyFor(
     : !HARMLESS.has(intended ?? '')
   if (intended !== undefined && matters) return `Did you mean "${intended}"?`
   return MISTAKES.find(({ calls, names }) => calls.test(call) && names.test(normalized(name)))?.hint
+}
+
+/** Names of the high-level API and of other clients, which no gRPC request has in that sense. */
+const FOREIGN_FIELDS = /^(ttl.*|(with|is)?prefix|recursive|from.*|to|if|do|then|else|previous)$/
+
+/** Whether an unknown field of a gRPC request was probably meant to have an effect. */
+export function isMistakenField(name: string, fields: readonly string[]): boolean {
+  const given = normalized(name)
+  const overlaps = (field: string): boolean => field.includes(given) || given.includes(field)
+  const isSimilar =
+    intendedName(name, fields) !== undefined || fields.map(normalized).some(overlaps)
+  return isSimilar || FOREIGN_FIELDS.test(given)
 }
