@@ -340,7 +340,11 @@ describe('transaction', () => {
     put(store, 'a', '1')
     const first = putOp('b')
     const keeping = putOp('c', '', { ignoreValue: true, lease: leaseId(9n) })
-    expect(run({ success: [first, keeping] })).toBe('KEY_NOT_FOUND')
+    const future = rangeOp('a', { revision: revision(3) })
+    expect(run({ success: [first, putOp('c', '', { ignoreValue: true })] })).toBe('KEY_NOT_FOUND')
+    // The first invalid operation decides, and a put's lease is checked before its key.
+    expect(run({ success: [keeping, future] })).toBe('LEASE_NOT_FOUND')
+    expect(run({ success: [future, keeping] })).toBe('FUTURE_REVISION')
     expect(run({ success: [first, putOp('c', 'v', { lease: leaseId(9n) })] })).toBe(
       'LEASE_NOT_FOUND',
     )

@@ -253,13 +253,9 @@ export class Model {
   #txn(request: TxnRequest): string {
     // What is asked is asked of what was there before, within inner transactions too.
     const taken = this.#taken(request)
-    const operations = flat(taken)
-    const lacksLease = operations.some(
-      ({ requestPut }) =>
-        requestPut !== undefined && requestPut.lease !== 0n && !this.#leases.has(requestPut.lease),
-    )
-    if (lacksLease) return 'LEASE_NOT_FOUND'
-    for (const { requestRange } of operations) {
+    for (const { requestPut, requestRange } of flat(taken)) {
+      const lease = requestPut?.lease ?? 0n
+      if (lease !== 0n && !this.#leases.has(lease)) return 'LEASE_NOT_FOUND'
       const at = requestRange?.revision ?? 0
       if (at > this.revision) return 'FUTURE_REVISION'
       if (at > 0 && at < this.compacted) return 'COMPACTED'

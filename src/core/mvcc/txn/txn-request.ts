@@ -53,7 +53,6 @@ export function applyPut(
   leaseExists: LeaseExists,
   isAwaited = true,
 ): WriteOutcome<PutResponse> {
-  // As in etcd, a plain put checks the lease first, and a transaction checks the key first.
   const code = checkLease(request, leaseExists) ?? checkKey((query) => store.range(query), request)
   if (code === 'KEY_NOT_FOUND') store.counts.ranges++
   if (code !== undefined) return failed(code)
@@ -91,7 +90,7 @@ export function applyTxn(
     return store.range(query)
   }
   const plan = planTxn(request, store, checks)
-  const code = checkPuts(plan, read, leaseExists) ?? checkRanges(plan, store)
+  const code = checkPlan(plan, store, read, leaseExists)
   const isReadOnly = code === undefined && isReadOnlyTxn(request)
   // As in etcd, the reads before a write count as a separate store transaction.
   if (!isReadOnly) store.counts.add(checks)
@@ -142,17 +141,19 @@ function planTxn(request: TxnRequest, store: MvccStore, counts: { ranges: number
   return { succeeded, steps }
 }
 
-function checkPuts(
+/** The error of the first operation that cannot run. The order of the checks is etcd 3.7's. */
+function checkPlan(
   plan: Plan,
+  store: MvccStore,
   read: Read,
   leaseExists: LeaseExists,
 ): WriteFailure['code'] | undefined {
   for (const { operation, nested } of plan.steps) {
+    const { requestPut, requestRange } = operation
     const code =
-      nested !== undefined
-        ? checkPuts(nested, read, leaseExists)
-        : operation.requestPut &&
-          (checkKey(read, operation.requestPut) ?? checkLease(operation.requestPut, leaseExists))
+      (nested && checkPlan(nested, store, read, leaseExists)) ??
+      (requestRange && checkRangeRevision(requestRange, store)) ??
+      (requestPut && (checkLease(requestPut, leaseExists) ?? checkKey(read, requestPut)))
     if (code !== undefined) return code
   }
   return undefined
@@ -170,17 +171,6 @@ function checkLease(
   leaseExists: LeaseExists,
 ): 'LEASE_NOT_FOUND' | undefined {
   return lease !== NO_LEASE && !leaseExists(lease) ? 'LEASE_NOT_FOUND' : undefined
-}
-
-function checkRanges(plan: Plan, store: MvccStore): WriteFailure['code'] | undefined {
-  for (const { operation, nested } of plan.steps) {
-    const code =
-      nested !== undefined
-        ? checkRanges(nested, store)
-        : operation.requestRange && checkRangeRevision(operation.requestRange, store)
-    if (code !== undefined) return code
-  }
-  return undefined
 }
 
 /** Checks the revision of a range in a transaction. A range has no other way to fail. */
