@@ -2,8 +2,8 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Socket } from 'node:net'
 import { failureText } from '../../base/failure-text.js'
 import { createHttpAccess, type HttpAccess } from '../../base/net/http-access.js'
+import { borrowsCertificate, ORIGIN_REJECTED } from '../../net/http1/page-origin.js'
 import { formatTarget, parseTarget } from '../../net/http1/request/go-path.js'
-import { borrowsCertificate, ORIGIN_REJECTED } from '../../net/http1/request/page-origin.js'
 import { FORM_BYTES_MAX, readBody } from '../../net/http1/request/read-body.js'
 import { redirectToClean, sendRedirectResponse } from '../../net/http1/response/redirect.js'
 import {

@@ -15,11 +15,7 @@ import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import { isEncrypted, requestedHost } from '../../net/http1/access-control.js'
 import { createFastPath } from '../../net/http1/fast-path/connection.js'
-import {
-  borrowsCertificate,
-  ORIGIN_REJECTED,
-  originRulesOf,
-} from '../../net/http1/request/page-origin.js'
+import { borrowsCertificate, ORIGIN_REJECTED, originRulesOf } from '../../net/http1/page-origin.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { sendTextResponse } from '../../net/http1/response/send.js'
 import { MemorySocket } from '../../net/http2/memory-socket.js'

@@ -8,7 +8,7 @@ import {
   ORIGIN_REJECTED,
   type OriginRules,
   pageOriginOf,
-} from '../../net/http1/request/page-origin.js'
+} from '../../net/http1/page-origin.js'
 import { meterConnections } from '../../net/http1/request/request-memory.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { type HeaderList, sendTextResponse } from '../../net/http1/response/send.js'

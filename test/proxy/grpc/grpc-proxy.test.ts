@@ -245,7 +245,6 @@ test('cached reads and shared watches follow changes of permission', async () =>
   expect([await read(app), await read(app)]).toEqual(['1', '1'])
   await root.rpc.call(METHODS.userRevokeRole, { name: 'app', role: 'root' })
   expect(await read(app)).toMatch(/permission denied|auth store is old/)
-  await root.put('k', 'newer')
   for (const outcome of await Promise.all(outcomes))
     expect(outcome).toMatch(/permission denied|auth store is old/)
 })

@@ -10,6 +10,7 @@ import {
 import { dirname, join } from 'node:path'
 import { failureText } from '../../../base/failure-text.js'
 import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
+import { decodeText } from '../../../platform/fs/text-file.js'
 import type { Environment } from './environment.js'
 
 /** The global flags that a context can store. Passwords and tokens are never stored. */
@@ -69,7 +70,6 @@ function parseSettings(name: string, value: unknown): ContextSettings {
 }
 
 function parseContexts(text: string): Contexts {
-  // trim() also removes a byte order mark.
   const file = new Map(entriesOf(JSON.parse(text.trim() || '{}'), 'the content'))
   const entries = entriesOf(file.get('contexts') ?? {}, '"contexts"')
   return {
@@ -83,7 +83,7 @@ export function readContexts(environment: Environment): Contexts {
   const path = contextFile(environment)
   if (path === undefined || !existsSync(path)) return NO_CONTEXTS
   try {
-    return parseContexts(readFileSync(path, 'utf8'))
+    return parseContexts(decodeText(readFileSync(path)))
   } catch (error) {
     throw new CommandFailure(`cannot read ${path}: ${failureText(error)}; fix or delete the file`)
   }

@@ -3,7 +3,7 @@
  * to the requests of any page, and applies CORS neither to WebSockets nor to sending a simple POST.
  */
 import type { IncomingMessage } from 'node:http'
-import { isEncrypted } from '../access-control.js'
+import { isEncrypted } from './access-control.js'
 
 /**
  * - `trusted`: no page, a page of this server, or one whose origin `--cors` names. It may use the
