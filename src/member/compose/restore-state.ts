@@ -3,7 +3,7 @@ import { type ClusterId, type MemberId, memberId, parseHexId } from '../../base/
 import { API_VERSION } from '../../base/version.js'
 import { Alarms } from '../../core/apply/alarms.js'
 import { StateMachine } from '../../core/apply/state-machine.js'
-import type { AuthRows } from '../../core/auth/v3-auth-rows.js'
+import type { AuthBucket, AuthRows } from '../../core/auth/v3-auth-rows.js'
 import { V3AuthState } from '../../core/auth/v3-auth-state.js'
 import { parseLeaseRow } from '../../core/lease/lease-row.js'
 import { Lessor } from '../../core/lease/lessor.js'
@@ -64,7 +64,7 @@ export interface RestoreOptions {
 
 const readBucket = (
   backend: Backend,
-  bucket: 'lease' | 'alarm' | MembershipBucket | keyof StoredAuth,
+  bucket: 'lease' | 'alarm' | MembershipBucket | AuthBucket,
 ): Promise<readonly EngineEntry[]> =>
   new Promise((resolve, reject) => {
     backend.readBucket(bucket, resolve, reject)

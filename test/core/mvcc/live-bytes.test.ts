@@ -1,5 +1,7 @@
 // Goal: what living keys take is known without a look at their rows. Method: the rows themselves beside it.
+
 import { beforeEach, expect, test } from 'vitest'
+import { leaseId } from '../../../src/base/ids.js'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import { bytes, NO_LEASE, openFixture, put, remove } from '../../store/backend/store-fixture.js'
 
@@ -25,14 +27,23 @@ test('of one key, and of ranges in steps', () => {
     number,
   ]
   expect(['a', 'b', 'c', 'none'].map((key) => liveBytes.of(key))).toEqual([a, b, 0, 0])
-  expect(liveBytes.countOf('b')).toEqual({ bytes: b, keys: 1, next: undefined })
-  expect(liveBytes.countOf('c')).toEqual({ bytes: 0, keys: 0, next: undefined })
   const all = { bytes: a + b + d + e, keys: 4, next: undefined }
   expect(liveBytes.within('a', '\0', 100)).toEqual(all)
   expect(liveBytes.within('a', '\0', 5)).toEqual(all)
   expect(liveBytes.within('a', 'e', 100)).toEqual({ bytes: a + b + d, keys: 3, next: undefined })
   // A deleted key that is still known counts as one that was looked at.
   expect(liveBytes.within('a', '\0', 3)).toEqual({ bytes: a + b, keys: 2, next: 'd' })
+})
+
+test('with another value or lease', () => {
+  const lease = leaseId(0x7f00_0000_0000_0000n)
+  for (const length of [0, 1, 127, 128, 20_000]) {
+    const expected = store.liveBytes.ifReplaced('b', length, undefined)
+    put(store, 'b', 'v'.repeat(length))
+    expect(rowBytes('b')).toBe(expected)
+  }
+  expect(store.liveBytes.ifReplaced('b', undefined, lease)).toBe(rowBytes('b') + 10)
+  expect(store.liveBytes.ifReplaced('c', 1, undefined)).toBe(0)
 })
 
 test('before a change, also where one transaction changes a key twice', () => {

@@ -11,6 +11,7 @@ import { Tenants, type TenantsOptions } from '../../../src/member/tenants/tenant
 import * as rpc from '../../../src/wire/rpc.js'
 import { openFixture, put } from '../../store/backend/store-fixture.js'
 
+const IS_LONG = process.env.INTEROP_LONG === 'true'
 const KEYS = ['a1', 'a2', 'a3', 'ab1', 'ab2', 'b']
 const TENANTS = [
   { name: 'outer', prefix: 'a', limits: { maxBytes: 2500, maxKeys: 3 } },
@@ -48,7 +49,7 @@ const step = fc.oneof(
 test('usage is that of the model and within the limits, whatever is in flight', async () => {
   const { store } = await openFixture()
   // From here on, all revisions have the same encoded size.
-  while (store.currentRevision < 16_384) put(store, 'z', '')
+  while (store.currentRevision < (IS_LONG ? 16_384 : 128)) put(store, 'z', '')
   const sizeOf = (name: string): number => {
     const found = store.range({ key: name, end: '' })
     return found.kind === 'range' ? (found.kvs[0]?.length ?? 0) : 0
@@ -128,6 +129,6 @@ test('usage is that of the model and within the limits, whatever is in flight', 
       }
       while (inFlight.length > 0) settle(-1, true)
     }),
-    { numRuns: process.env.INTEROP_LONG === 'true' ? 20_000 : 200 },
+    { numRuns: IS_LONG ? 20_000 : 200 },
   )
 }, 600_000)
