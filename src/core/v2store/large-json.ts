@@ -7,6 +7,8 @@ const LARGE_BYTES_MIN = 1024 ** 2
 const LONG_BYTES_MIN = 128
 /** Equal values longer than this share one string, because events repeat the tree's values. */
 const SHARED_BYTES_MIN = 1024
+/** Shorter values are never skipped. */
+const SKIPPED_BYTES_MIN = 1024
 
 const QUOTE = 0x22
 const COLON = 0x3a
@@ -37,18 +39,36 @@ const looksLikePlaceholder = (bytes: Uint8Array, open: number): boolean =>
   bytes[open + 1] === BACKSLASH &&
   [...MARK_JSON].every((letter, at) => bytes[open + 1 + at] === letter.charCodeAt(0))
 
+/** Whether the string that starts at `open` is the value of this quoted name and colon. */
+function follows(bytes: Uint8Array, open: number, name: string): boolean {
+  const start = open - name.length
+  const isEqual = [...name].every((letter, at) => bytes[start + at] === letter.charCodeAt(0))
+  return isEqual && bytes[start - 1] !== BACKSLASH
+}
+
 /** The JSON with a numbered placeholder for each long value, and those values. */
-function withoutLongValues(bytes: Uint8Array): { outline: string; values: readonly string[] } {
+function withoutLongValues(
+  bytes: Uint8Array,
+  skippedName: string | undefined,
+): { outline: string; values: readonly string[] } {
   const decoder = new TextDecoder()
   const values: string[] = []
   const byChecksum = new Map<number, string>()
   const outline: string[] = []
+  const skipped = skippedName === undefined ? undefined : `"${skippedName}":`
   let from = 0
   for (let open = bytes.indexOf(QUOTE); open !== -1; ) {
     const close = closeOf(bytes, open)
     if (close === -1) break
     const isExtracted = close - open > LONG_BYTES_MIN || looksLikePlaceholder(bytes, open)
-    if (isExtracted && !isName(bytes, close)) {
+    if (
+      skipped !== undefined &&
+      close - open > SKIPPED_BYTES_MIN &&
+      follows(bytes, open, skipped)
+    ) {
+      outline.push(decoder.decode(bytes.subarray(from, open + 1)))
+      from = close
+    } else if (isExtracted && !isName(bytes, close)) {
       let value: string = JSON.parse(decoder.decode(bytes.subarray(open, close + 1)))
       if (close - open > SHARED_BYTES_MIN) {
         const checksum = crc32c(bytes, open, close)
@@ -85,11 +105,18 @@ function restoreValues(parsed: unknown, values: readonly string[]): unknown {
 
 /**
  * Like `JSON.parse` on these UTF-8 bytes, including its SyntaxError. Long values are on the heap
- * only once, instead of in both the input string and the result. Cost: linear.
+ * only once, instead of in both the input string and the result. Long values of properties named
+ * `skippedName` may be returned as empty strings. Cost: linear.
  */
-export function parseLargeJson(bytes: Uint8Array, largeBytesMin = LARGE_BYTES_MIN): unknown {
+export function parseLargeJson(
+  bytes: Uint8Array,
+  {
+    largeBytesMin = LARGE_BYTES_MIN,
+    skippedName,
+  }: { largeBytesMin?: number; skippedName?: string } = {},
+): unknown {
   if (bytes.length < largeBytesMin) return JSON.parse(new TextDecoder().decode(bytes))
-  const { outline, values } = withoutLongValues(bytes)
+  const { outline, values } = withoutLongValues(bytes, skippedName)
   const parsed: unknown = JSON.parse(outline)
   return values.length === 0 ? parsed : restoreValues(parsed, values)
 }

@@ -1,12 +1,15 @@
 /**
  * The v2 store as JSON: what snapshots of etcd 2.x to 3.7 carry, key by key.
  */
+
 import { compareGo, quoteExact } from '../../base/format/go-json.js'
 import { formatRfc3339Nano, parseRfc3339 } from '../../base/format/rfc3339.js'
 import type { V2Action, V2Event, V2NodeView } from './event.js'
 import { EventHistory } from './event-history.js'
+import { KEY_DEPTH_MAX } from './key-depth.js'
 import { parseLargeJson } from './large-json.js'
 import { type Expiry, TreeNode } from './node.js'
+import { childPath } from './node-path.js'
 import { STATISTICS, Statistics } from './store-statistics.js'
 import { bytesOfText, type WriteText, writeQuoted } from './text-bytes.js'
 
@@ -27,39 +30,64 @@ const PERMANENT = '0001-01-01T00:00:00Z'
 const PERMANENT_NS = -62_135_596_800_000_000_000n
 /** Maximum capacity of the event ring in a snapshot. etcd's is 1000. */
 const HISTORY_CAPACITY_MAX = 1 << 20
+/**
+ * etcd cannot read a tree of this depth: Go's decoder stops at 10,000 levels of JSON, and each node
+ * takes two. In such a tree, whose paths would take quadratic space, only the top nodes have one.
+ */
+const UNREADABLE_DEPTH = 5000
+/** The namespace is one level more than a key has. */
+const TOP_DEPTH_MAX = KEY_DEPTH_MAX + 1
+
+/** The depth of the deepest directory; 0 for the root. */
+function depthOf(root: TreeNode): number {
+  let depth = -1
+  for (let level = [root]; level.length > 0; depth++) {
+    const below: TreeNode[] = []
+    for (const { children } of level)
+      for (const child of children?.values() ?? []) if (child.isDirectory) below.push(child)
+    level = below
+  }
+  return depth
+}
 
 function encodeExpiry(expiry: Expiry | undefined): string {
   if (expiry === undefined) return PERMANENT
   return expiry.text ?? formatRfc3339Nano(expiry.ns)
 }
 
-function writeNodeStart(node: TreeNode, write: WriteText): void {
+function writeNodeStart(node: TreeNode, hasPath: boolean, write: WriteText): void {
+  const path = hasPath ? `"Path":${quoteExact(node.path)},` : ''
   const indexes = `"CreatedIndex":${node.createdIndex},"ModifiedIndex":${node.modifiedIndex}`
   const time = `"ExpireTime":"${encodeExpiry(node.expiry)}"`
-  write(`{"Path":${quoteExact(node.path)},${indexes},${time},"Value":`)
+  write(`{${path}${indexes},${time},"Value":`)
   writeQuoted(node.value, write)
   write(',"Children":')
 }
+
+const DIRECTORY_END = '}}'
 
 /**
  * Children are sorted by name, as Go sorts a map. Iterative, because users control the tree's
  * depth.
  */
-function writeTree(root: TreeNode, write: WriteText): void {
+function writeTree(root: TreeNode, pathDepthMax: number, write: WriteText): void {
+  let depth = 0
   const rest: (string | TreeNode)[] = [root]
   for (let next = rest.pop(); next !== undefined; next = rest.pop()) {
     if (typeof next === 'string') {
+      if (next === DIRECTORY_END) depth--
       write(next)
       continue
     }
-    writeNodeStart(next, write)
+    writeNodeStart(next, depth <= pathDepthMax, write)
     if (next.children === undefined) {
       write('null}')
       continue
     }
     const children = [...next.children].sort((a, b) => compareGo(b[0], a[0]))
     write('{')
-    rest.push('}}')
+    depth++
+    rest.push(DIRECTORY_END)
     for (const [at, [name, child]] of children.entries()) {
       const isFirst = at === children.length - 1
       rest.push(child, `${isFirst ? '' : ','}${quoteExact(name)}:`)
@@ -75,9 +103,10 @@ export function encodeStore(
   { root, history, index, statistics, version }: StoreContents,
   beforeAllocate?: (bytes: number) => void,
 ): Uint8Array {
+  const pathDepthMax = depthOf(root) < UNREADABLE_DEPTH ? Number.POSITIVE_INFINITY : TOP_DEPTH_MAX
   return bytesOfText((write) => {
     write('{"Root":')
-    writeTree(root, write)
+    writeTree(root, pathDepthMax, write)
     write(',"WatcherHub":{"EventHistory":')
     history.write(write)
     write(`},"CurrentIndex":${index},"Stats":${statistics.encode()},"CurrentVersion":${version}}`)
@@ -124,11 +153,13 @@ function parseExpiry(value: unknown): Expiry | undefined {
   return text === formatRfc3339Nano(ns) ? { ns } : { ns, text }
 }
 
-function parseNode(value: unknown): { node: TreeNode; children: JsonObject | undefined } {
-  const json = asObject(value, 'a node')
+function parseNode(
+  json: JsonObject,
+  path: string,
+): { node: TreeNode; children: JsonObject | undefined } {
   const children = json.Children ?? undefined
   const node = new TreeNode({
-    path: asText(json.Path, 'Path'),
+    path,
     createdIndex: asCount(json.CreatedIndex, 'CreatedIndex'),
     modifiedIndex: asCount(json.ModifiedIndex, 'ModifiedIndex'),
     value: asText(json.Value, 'Value'),
@@ -139,19 +170,26 @@ function parseNode(value: unknown): { node: TreeNode; children: JsonObject | und
 }
 
 function parseTree(value: unknown): TreeNode {
-  const root = parseNode(value)
+  const rootJson = asObject(value, 'a node')
+  const root = parseNode(rootJson, asText(rootJson.Path, 'Path'))
   if (root.node.path !== '/' || root.children === undefined) {
     throw new Unreadable('Root is not the root directory')
   }
+  /** The nodes whose paths were omitted or skipped, each after its parent. */
+  const derived: TreeNode[] = []
   const rest = [root]
   for (let next = rest.pop(); next !== undefined; next = rest.pop()) {
     for (const [name, childValue] of Object.entries(next.children ?? {})) {
-      const child = parseNode(childValue)
-      if (!child.node.path.endsWith(`/${name}`)) throw new Unreadable('a node is misplaced')
+      const json = asObject(childValue, 'a node')
+      const path = asText(json.Path, 'Path')
+      if (path !== '' && !path.endsWith(`/${name}`)) throw new Unreadable('a node is misplaced')
+      const child = parseNode(json, path || childPath(next.node.path, name))
       next.node.adopt(name, child.node)
+      if (path === '') derived.push(child.node)
       if (child.children !== undefined) rest.push(child)
     }
   }
+  for (const node of derived.reverse()) node.sharePathWithParent()
   return root.node
 }
 
@@ -235,7 +273,7 @@ function parseStatistics(value: unknown): Statistics {
 /** Parses the JSON of a snapshot, ignoring unknown keys. Cost: linear. */
 export function parseStore(state: Uint8Array): ParseResult {
   try {
-    const json = asObject(parseLargeJson(state), 'the store')
+    const json = asObject(parseLargeJson(state, { skippedName: 'Path' }), 'the store')
     const contents = {
       root: parseTree(json.Root),
       history: parseHistory(json.WatcherHub),

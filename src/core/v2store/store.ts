@@ -161,6 +161,11 @@ export class V2Store {
     return this.#count('update', this.#rewrite('update', found.node, options))
   }
 
+  /** Whether a node exists at a clean path. Does not update the statistics. */
+  has(path: string): boolean {
+    return this.#tree.find(path, this.#index).kind === 'node'
+  }
+
   /** The value of a file, if it exists, without updating the statistics. */
   peek(path: string): string | undefined {
     const found = this.#tree.find(path, this.#index)

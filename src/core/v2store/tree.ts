@@ -73,7 +73,8 @@ export class Tree {
       const child = node.children?.get(name)
       if (child === undefined) {
         const made = new TreeNode({
-          path: childPath(node.path, name),
+          // Slices share the characters of `path`. Separate strings would take quadratic memory.
+          path: path.slice(0, start - 1),
           createdIndex: index + 1,
           isDirectory: true,
         })

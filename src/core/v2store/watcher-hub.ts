@@ -75,6 +75,11 @@ export class V2Watcher {
     return this.#queue.shift()
   }
 
+  /** The events that have not been taken yet, oldest first. */
+  get queued(): readonly V2Event[] {
+    return this.#queue
+  }
+
   /** Whether nothing will be queued any more. What is queued can still be taken. */
   get isEnded(): boolean {
     return this.#isEnded
@@ -189,7 +194,7 @@ export class WatcherHub {
    * node.
    */
   notifyAt(event: V2Event, path: string, isRemoved: boolean): void {
-    const watchers = this.#watchers.get(path)
+    const watchers = this.#count === 0 ? undefined : this.#watchers.get(path)
     if (watchers === undefined) return
     const isOwnPath = event.node.key === path
     if (!isOwnPath && isHiddenBelow(path, event.node.key)) return

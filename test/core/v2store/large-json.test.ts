@@ -32,7 +32,7 @@ function outcomeOf(parse: () => unknown): string {
 
 function expectSame(bytes: Uint8Array): void {
   const whole = outcomeOf(() => JSON.parse(new TextDecoder().decode(bytes)))
-  expect(outcomeOf(() => parseLargeJson(bytes, 0))).toBe(whole)
+  expect(outcomeOf(() => parseLargeJson(bytes, { largeBytesMin: 0 }))).toBe(whole)
 }
 
 test('any document is read as JSON.parse reads it', () => {

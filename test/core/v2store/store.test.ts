@@ -332,6 +332,33 @@ test('a tree as deep as a request can name is listed, copied and removed', () =>
   }
 })
 
+test('a tree that is too deep for etcd has a snapshot of linear size, and expires', () => {
+  const store = new V2Store()
+  const key = '/a'.repeat(6000)
+  store.set({ ...at('/a'), value: '', isDirectory: true, expirationNs: 2n ** 60n })
+  for (const name of ['/x', '/y/z']) set(store, `${key}${name}`, name)
+  const snapshot = store.saveNoCopy()
+  expect(snapshot.length).toBeLessThan(1_000_000)
+  const loaded = new V2Store()
+  expect(loaded.recover(snapshot).kind).toBe('recovered')
+  expect(Buffer.compare(loaded.saveNoCopy(), snapshot)).toBe(0)
+  const listing = { ...at(key), isRecursive: true, isSorted: true }
+  expect(loaded.get(listing)).toEqual(store.get(listing))
+  expect(loaded.deleteExpiredKeys(2n ** 60n, NOW)).toHaveLength(1)
+  expect(loaded.has('/1/a')).toBe(false)
+})
+
+test('a deep tree that etcd can read keeps all its paths', () => {
+  const store = new V2Store()
+  const key = '/dir'.repeat(800)
+  set(store, key, 'x')
+  const snapshot = store.saveNoCopy()
+  expect(Buffer.from(snapshot).includes(`"Path":"/1${key}"`)).toBe(true)
+  const loaded = new V2Store()
+  loaded.recover(snapshot)
+  expect(Buffer.compare(loaded.saveNoCopy(), snapshot)).toBe(0)
+})
+
 test('a store knows whether it holds more than the data of the cluster', () => {
   const store = new V2Store()
   store.set({ path: '/0/version', nowMs: NOW, value: '3.5.0', isDirectory: false })
