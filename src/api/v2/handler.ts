@@ -1,6 +1,7 @@
 /** Routes all of /v2 on Node's request and response objects, from within fastify or before it. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { HttpAccess } from '../../base/net/http-access.js'
+import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { requestedHost } from '../../net/http1/access-control.js'
 import { parseTarget, type Target } from '../../net/http1/request/go-path.js'
 import { redirectToClean, sendRedirectResponse } from '../../net/http1/response/redirect.js'
@@ -40,6 +41,8 @@ export interface V2HandlerOptions {
   /** Only with --client-cert-auth. */
   readonly certificateNames?: CertificateNames | undefined
   readonly metrics?: KeyMetrics | undefined
+  /** For watches and large responses. Default: unlimited. */
+  readonly memoryBudget?: MemoryBudget | undefined
   /** `undefined` disables audit logging. */
   readonly audit?: V2AuditOptions | undefined
 }
@@ -53,7 +56,14 @@ export class V2Handler {
   readonly #audit: V2Audit | undefined
 
   constructor(options: V2HandlerOptions) {
-    const { source, passwords, log, certificateNames, metrics } = options
+    const {
+      source,
+      passwords,
+      log,
+      certificateNames,
+      metrics,
+      memoryBudget = new MemoryBudget(),
+    } = options
     const audit = options.audit && new V2Audit(options.audit)
     const onNamed = audit?.named.bind(audit)
     const store = new AuthStore({ source, passwords, log })
@@ -61,7 +71,7 @@ export class V2Handler {
     this.#source = source
     this.#access = access
     this.#audit = audit
-    this.#keys = new KeysHandler(source, access, { metrics, audit })
+    this.#keys = new KeysHandler(source, access, memoryBudget, { metrics, audit })
     this.#members = new MembersHandler(source, access)
     this.#auth = new AuthHandler({ source, store, access, log })
   }

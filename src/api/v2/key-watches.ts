@@ -1,22 +1,37 @@
 /**
  * v2 watches: long polls and streams. A waiting client costs its connection, one store watcher and
  * one callback, but no timer. Events for a slow client stay in the watcher's queue; when the queue
- * is full, the watcher ends.
+ * is full, the watcher ends. Waiters and queued events reserve from the memory budget.
  */
 
+import type { Duplex } from 'node:stream'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { V2Event } from '../../core/v2store/event.js'
 import type { V2Watcher } from '../../core/v2store/watcher-hub.js'
 import type { ChunkListener, ChunkWriter, Reply } from '../../net/http1/response/reply.js'
 import type { HeaderList } from '../../net/http1/response/send.js'
 import { setInterval } from '../../platform/timers.js'
+import { HeldEvents } from './held-events.js'
 import type { KeyOperation } from './key-request.js'
 import { eventLine, sendV2Error } from './key-response.js'
+import { CHUNK_LENGTH, writePaced } from './paced-text.js'
 import type { V2Source } from './source.js'
 
 /** Waiters served per event-loop iteration, so that one event cannot stall the server. */
 export const WAITERS_PER_BATCH_MAX = 512
 /** Interval of the check for a newly installed snapshot, ms. One timer serves all waiters. */
 const STORE_CHECK_MS = 1000
+
+/** Approximate memory of a waiter and its watcher, apart from the path and the connection. */
+const WAITER_BYTES = 1024
+const NO_EVENTS: readonly V2Event[] = []
+
+/** The permission of a watch, which is checked again after users or roles have changed. */
+export interface WatchPermission {
+  /** `V2Store.authChanges` at the start of the last check. */
+  checkedAt: number
+  isAllowed(): Promise<boolean>
+}
 
 /** Receives the notifications of a waiter. */
 interface WaiterHost {
@@ -35,22 +50,39 @@ class Waiter implements ChunkListener {
   writer: ChunkWriter | undefined
   watcher: V2Watcher | undefined
   isQueued = false
+  readonly socket: Duplex
+  readonly permission: WatchPermission
+  isChecking = false
+  /** The event that is partly written, and the remainder of its line. */
+  current: V2Event | undefined
+  unsent = ''
+  /** The events that this waiter holds in `HeldEvents`. */
+  held = NO_EVENTS
 
-  constructor(host: WaiterHost, operation: KeyOperation) {
+  constructor(
+    host: WaiterHost,
+    operation: KeyOperation,
+    socket: Duplex,
+    permission: WatchPermission,
+  ) {
     this.#host = host
+    this.socket = socket
+    this.permission = permission
     this.path = operation.Path
     this.isRecursive = operation.Recursive
     this.isStream = operation.Stream
     this.sinceIndex = operation.Since
   }
 
+  get bytes(): number {
+    return WAITER_BYTES + this.path.length
+  }
+
   readonly onReadable = (): void => {
     if (this.writer !== undefined) this.#host.onReadable(this)
   }
 
-  onClosed(): void {
-    this.#host.onGone(this)
-  }
+  readonly onClosed = (): void => this.#host.onGone(this)
 
   onDrained(): void {
     this.#host.onReadable(this)
@@ -59,6 +91,8 @@ class Waiter implements ChunkListener {
 
 export class KeyWaiters implements WaiterHost {
   readonly #source: V2Source
+  readonly #budget: MemoryBudget
+  readonly #held: HeldEvents
   readonly #open = new Set<Waiter>()
   #store: ReturnType<V2Source['store']>
   #readable: Waiter[] = []
@@ -67,7 +101,9 @@ export class KeyWaiters implements WaiterHost {
   #lastEvent: V2Event | undefined
   #lastText = ''
 
-  constructor(source: V2Source) {
+  constructor(source: V2Source, budget: MemoryBudget) {
+    this.#budget = budget
+    this.#held = new HeldEvents(budget)
     this.#source = source
     this.#store = source.store()
   }
@@ -77,19 +113,29 @@ export class KeyWaiters implements WaiterHost {
     return this.#open.size
   }
 
-  /** Starts a watch. Responds at once with an error or an event from the history, or else later. */
-  open(reply: Reply, headers: HeaderList, operation: KeyOperation): void {
+  /**
+   * Starts a watch. Responds at once with an error or an event from the history, or else later.
+   * Returns false, without a response, if the memory budget has no capacity for the watch.
+   */
+  open(
+    reply: Reply,
+    headers: HeaderList,
+    operation: KeyOperation,
+    permission: WatchPermission,
+  ): boolean {
     // The client may have disconnected during the password check.
     if (reply.isGone) {
       reply.drop()
-      return
+      return true
     }
     this.followStore()
-    const waiter = new Waiter(this, operation)
+    const waiter = new Waiter(this, operation, reply.socket, permission)
+    if (!this.#budget.tryReserve('watches', waiter.bytes)) return false
     const result = this.#store.watch(waiter)
     if (result.kind === 'error') {
+      this.#budget.release('watches', waiter.bytes)
       sendV2Error(reply, headers, result.error)
-      return
+      return true
     }
     const { watcher } = result
     waiter.watcher = watcher
@@ -102,9 +148,12 @@ export class KeyWaiters implements WaiterHost {
     const writer = reply.beginWatch(headers, indexes, waiter)
     waiter.writer = writer
     this.#open.add(waiter)
+    // A pipelined response that has not started is not told when its connection closes.
+    waiter.socket.once('close', waiter.onClosed)
     this.#timer ??= setInterval(() => this.followStore(), STORE_CHECK_MS).unref()
     this.#deliver(waiter)
     if (this.#open.has(waiter)) writer.flush()
+    return true
   }
 
   /** Queues the waiter, so that it is served after the apply that produced the event. */
@@ -133,18 +182,57 @@ export class KeyWaiters implements WaiterHost {
   #deliver(waiter: Waiter): void {
     const { writer, watcher } = waiter
     if (writer === undefined || watcher === undefined) return
-    while (!writer.needsDrain) {
-      const event = watcher.take()
-      if (event === undefined) {
-        if (watcher.isEnded) this.#end(waiter, '')
+    for (;;) {
+      if (waiter.current !== undefined) {
+        waiter.unsent = writePaced(writer, waiter.unsent)
+        if (waiter.unsent !== '') break
+        waiter.current = undefined
+      }
+      if (watcher.queued.length === 0 && watcher.isEnded) {
+        this.#end(waiter, '')
         return
       }
-      const text = this.#encode(event)
-      if (!watcher.isStream) {
+      const event = writer.needsDrain || !this.#isAllowed(waiter) ? undefined : watcher.take()
+      if (event === undefined) break
+      const text = this.#held.lineOf(event) ?? this.#encode(event)
+      if (!watcher.isStream && text.length <= CHUNK_LENGTH) {
         this.#end(waiter, text)
         return
       }
-      writer.write(text)
+      waiter.current = event
+      waiter.unsent = text
+    }
+    if (this.#open.has(waiter)) this.#holdBacklog(waiter, watcher)
+  }
+
+  /** False while the permission is being checked again. The waiter ends if it was lost. */
+  #isAllowed(waiter: Waiter): boolean {
+    const { permission } = waiter
+    const { authChanges } = this.#store
+    if (waiter.isChecking) return false
+    if (permission.checkedAt === authChanges) return true
+    permission.checkedAt = authChanges
+    waiter.isChecking = true
+    void permission.isAllowed().then((isAllowed) => {
+      waiter.isChecking = false
+      if (!this.#open.has(waiter)) return
+      if (isAllowed) this.onReadable(waiter)
+      else this.#end(waiter, '')
+    })
+    return false
+  }
+
+  /** Reserves the events that the client has not received, or disconnects it if they do not fit. */
+  #holdBacklog(waiter: Waiter, { queued }: V2Watcher): void {
+    const { current, held } = waiter
+    if (current === undefined && queued.length === 0 && held.length === 0) return
+    const backlog = current === undefined ? [...queued] : [current, ...queued]
+    if (this.#held.tryHold(backlog)) {
+      this.#held.release(held)
+      waiter.held = backlog
+    } else {
+      this.onGone(waiter)
+      waiter.socket.destroy()
     }
   }
 
@@ -159,13 +247,18 @@ export class KeyWaiters implements WaiterHost {
 
   #end(waiter: Waiter, text: string): void {
     this.onGone(waiter)
-    waiter.writer?.end(text)
+    // A response that ends within an event must not look complete.
+    if (waiter.current === undefined) waiter.writer?.end(text)
+    else waiter.socket.destroy()
   }
 
   /** Removes a waiter that has ended or disconnected. */
   onGone(waiter: Waiter): void {
     waiter.watcher?.remove()
-    this.#open.delete(waiter)
+    if (!this.#open.delete(waiter)) return
+    waiter.socket.off('close', waiter.onClosed)
+    this.#budget.release('watches', waiter.bytes)
+    this.#held.release(waiter.held)
     if (this.#open.size > 0 || this.#timer === undefined) return
     clearInterval(this.#timer)
     this.#timer = undefined
@@ -186,6 +279,8 @@ export class KeyWaiters implements WaiterHost {
 
   #move(waiter: Waiter, nextIndex: number): void {
     const { watcher } = waiter
+    // The counters of different stores cannot be compared.
+    if (this.#store.authChanges > 0) waiter.permission.checkedAt = -1
     if (watcher === undefined || watcher.isEnded) return
     if (this.#store.adopt(watcher, nextIndex) !== undefined) this.#end(waiter, '')
   }

@@ -1,11 +1,15 @@
 /** /v2/keys: reads, writes and watches. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { errors } from '../../base/errors.js'
 import { exhaustive } from '../../base/invariant.js'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { v2AuthErrors } from '../../base/v2/auth-errors.js'
 import { createV2Error, v2HttpStatus } from '../../base/v2/errors.js'
+import { KEYS_NAMESPACE } from '../../base/v2/paths.js'
 import type { V2ApplyResult } from '../../core/v2store/apply-request.js'
 import { markForMixedCluster } from '../../core/v2store/directory-update.js'
+import { keyDepthProblem } from '../../core/v2store/key-depth.js'
 import type { FormRequest, PrefixRoute } from '../../net/http1/fast-path/routes.js'
 import { bufferText } from '../../net/http1/request/buffer-text.js'
 import { type FormBody, formKind, parseFormBody } from '../../net/http1/request/form-body.js'
@@ -20,10 +24,11 @@ import type { Access } from './authorization.js'
 import type { KeyMetrics } from './key-metrics.js'
 import { KEYS_PREFIX, type KeyOperation, parseKeyRequest, storePath } from './key-request.js'
 import { sendV2Error, sendV2Event } from './key-response.js'
-import { KeyWaiters } from './key-watches.js'
+import { KeyWaiters, type WatchPermission } from './key-watches.js'
 import type { V2Outcome, V2Source } from './source.js'
 
 const ALLOWED = 'HEAD,GET,PUT,POST,DELETE'
+const INVALID_FIELD = 209
 const RAFT_INTERNAL = 300
 const UNAUTHORISED = 110
 const NO_CREDENTIALS = v2AuthErrors.INSUFFICIENT_CREDENTIALS.message
@@ -43,6 +48,7 @@ export class KeysHandler implements PrefixRoute {
   readonly prefix = KEYS_PREFIX
   readonly #source: V2Source
   readonly #access: Access
+  readonly #budget: MemoryBudget
   readonly #clusterHeader: HeaderList
   readonly waiters: KeyWaiters
   readonly #nowMs = (): number => this.#source.nowMs()
@@ -55,15 +61,17 @@ export class KeysHandler implements PrefixRoute {
   constructor(
     source: V2Source,
     access: Access,
+    budget: MemoryBudget,
     observers: { readonly metrics?: KeyMetrics | undefined; readonly audit?: V2Audit | undefined },
   ) {
     this.#metrics = observers.metrics
     this.#audit = observers.audit
     this.#source = source
     this.#access = access
+    this.#budget = budget
     this.#clusterHeader = ['X-Etcd-Cluster-Id', source.clusterIdText]
     this.#lastHeaders = this.#clusterHeader
-    this.waiters = new KeyWaiters(source)
+    this.waiters = new KeyWaiters(source, budget)
   }
 
   /** Serves a request from Node's HTTP server. `baseHeaders` come from the access rules. */
@@ -151,24 +159,28 @@ export class KeysHandler implements PrefixRoute {
     const { operation, noValueOnSuccess } = parsed
     const isWrite = method !== 'GET' && method !== 'HEAD'
     const client = isWrite ? new HttpCaller(reply.socket) : undefined
+    const checkedAt = this.#source.store().authChanges
     if (!this.#access.isEnforced) {
-      this.#execute(exchange, operation, noValueOnSuccess, client)
+      this.#execute(exchange, operation, noValueOnSuccess, client, checkedAt)
       return
     }
     const key = target.path.slice(KEYS_PREFIX.length)
     const access = { key, isWrite, isRecursive: operation.Recursive }
     void this.#access.mayUse(reply, access).then((verdict) => {
-      if (verdict === 'allowed') this.#execute(exchange, operation, noValueOnSuccess, client)
+      if (verdict === 'allowed')
+        this.#execute(exchange, operation, noValueOnSuccess, client, checkedAt)
       else if (verdict === 'overloaded') this.#fail(exchange, errors.TOO_MANY_REQUESTS.message)
       else sendV2Error(reply, headers, createV2Error(UNAUTHORISED, NO_CREDENTIALS, 0))
     })
   }
 
+  /** `checkedAt` is `V2Store.authChanges` at the start of the permission check. */
   #execute(
     exchange: Exchange,
     operation: KeyOperation,
     noValueOnSuccess: boolean,
     client: HttpCaller | undefined,
+    checkedAt: number,
   ): void {
     const { method, reply, headers } = exchange
     const isWait = method === 'GET' && operation.Wait && !operation.Quorum
@@ -178,10 +190,33 @@ export class KeysHandler implements PrefixRoute {
       const exchanged = { ...exchange, method: 'QGET' }
       this.#propose(exchanged, { ...operation, Method: 'QGET' }, noValueOnSuccess)
     } else if (isWait) {
-      this.waiters.open(reply, headers, operation)
+      const permission = this.#watchPermission(exchange, operation.Recursive, checkedAt)
+      if (!this.waiters.open(reply, headers, operation, permission))
+        this.#fail(exchange, errors.TOO_MANY_REQUESTS.message)
     } else if (method === 'GET' || method === 'HEAD') {
       this.#read(exchange, operation.Path, operation.Recursive, operation.Sorted)
     } else this.#propose(exchange, operation, noValueOnSuccess, client)
+  }
+
+  #watchPermission(
+    { reply, target }: Exchange,
+    isRecursive: boolean,
+    checkedAt: number,
+  ): WatchPermission {
+    const requester = { authorization: reply.authorization, socket: reply.socket }
+    const access = { key: target.path.slice(KEYS_PREFIX.length), isWrite: false, isRecursive }
+    const isAllowed = async (): Promise<boolean> =>
+      (await this.#access.mayUse(requester, access)) === 'allowed'
+    return { checkedAt, isAllowed }
+  }
+
+  /** Why a write must not create its key. Existing keys can be changed at any depth. */
+  #depthProblem({ Method, Path }: KeyOperation): string | undefined {
+    if (Method !== 'PUT' && Method !== 'POST') return undefined
+    const key = Path.slice(KEYS_NAMESPACE.length)
+    if (Method === 'POST') return keyDepthProblem(`${key}/0`)
+    const problem = keyDepthProblem(key)
+    return problem === undefined || this.#source.store().has(Path) ? undefined : problem
   }
 
   #read(exchange: Exchange, path: string, isRecursive: boolean, isSorted: boolean): void {
@@ -196,6 +231,12 @@ export class KeysHandler implements PrefixRoute {
     noValueOnSuccess: boolean,
     client?: HttpCaller,
   ): void {
+    const problem = this.#depthProblem(operation)
+    if (problem !== undefined) {
+      const error = createV2Error(INVALID_FIELD, problem, 0)
+      this.#sendResult(exchange, { kind: 'error', error }, false)
+      return
+    }
     const canProposeAsIs = operation.PrevExist !== true || this.#source.hasNoEtcdMembers()
     const done = (outcome: V2Outcome): void => {
       if (outcome.kind === 'applied') this.#sendResult(exchange, outcome.result, noValueOnSuccess)
@@ -207,10 +248,14 @@ export class KeysHandler implements PrefixRoute {
   #sendResult(exchange: Exchange, result: V2ApplyResult, noValueOnSuccess: boolean): void {
     const { reply, headers, method } = exchange
     switch (result.kind) {
-      case 'event':
-        this.#metrics?.completed(method, performance.now() - exchange.startedMs)
-        sendV2Event(reply, headers, result.event, { source: this.#source, noValueOnSuccess })
+      case 'event': {
+        const options = { source: this.#source, budget: this.#budget, noValueOnSuccess }
+        const tookMs = this.#metrics === undefined ? 0 : performance.now() - exchange.startedMs
+        if (sendV2Event(reply, headers, result.event, options))
+          this.#metrics?.completed(method, tookMs)
+        else this.#fail(exchange, errors.TOO_MANY_REQUESTS.message)
         return
+      }
       case 'error':
         this.#metrics?.failed(method, v2HttpStatus(result.error))
         sendV2Error(reply, headers, result.error)

@@ -24,7 +24,7 @@ export interface LocalServer {
 
 /** The v2 API over a store without raft, as the daemon composes it. Listens only when `listen` is called. */
 export async function createLocalServer(
-  options: Pick<V2HandlerOptions, 'audit'> = {},
+  options: Pick<V2HandlerOptions, 'audit' | 'memoryBudget'> = {},
 ): Promise<LocalServer> {
   const access = createHttpAccess({ corsOrigins: [], hostWhitelist: [], isSecure: false })
   const source = new LocalSource()
