@@ -97,7 +97,7 @@ async function readHealth(calls: MemberClient, signal?: AbortSignal): Promise<st
 }
 
 async function readMetrics(calls: MemberClient, signal?: AbortSignal): Promise<Scrape | undefined> {
-  const { status, text } = await calls.page('metrics', signal)
+  const { status, text } = await calls.metrics(signal)
   if (status !== 200) return undefined
   return new Scrape(
     performance.now(),

@@ -126,6 +126,11 @@ export class MemberClient {
     return this.#watches.watch(request, signal)
   }
 
+  /** Fetches `/metrics`. With authentication enabled, the series of tenants need the token. */
+  metrics(signal?: AbortSignal): Promise<{ status: number; text: string }> {
+    return this.page('metrics', signal, { headers: { [CREDENTIALS_HEADER]: this.#token ?? '' } })
+  }
+
   /** Fetches an HTTP endpoint of the member as text: `metrics`, `health`, `v2/keys/…`. */
   async page(
     path: string,

@@ -1,3 +1,4 @@
+import type { IncomingMessage } from 'node:http'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
@@ -16,6 +17,8 @@ import {
 /** Runs in the thread pool, so that it does not block the event loop. */
 const compress = promisify<string, Buffer>(gzip)
 
+const TENANT_SERIES = /^etcd_server_tenant_.*\n/gm
+
 /** The data behind the health, metrics, version and debug endpoints. */
 export interface OpsSource extends HealthSource {
   readonly serverVersion: string
@@ -25,6 +28,8 @@ export interface OpsSource extends HealthSource {
   storageVersion(): string
   /** Prometheus text format 0.0.4. */
   metricsText(): Promise<string>
+  /** Whether a request for `/metrics` gets the series of tenants. Default: every request does. */
+  mayReadTenants?(request: IncomingMessage): boolean
   /** The fields of `/debug/vars` other than `cmdline`. */
   debugVars(): Readonly<Record<string, unknown>>
   /** Called after each `/health` request with the response body. */
@@ -54,7 +59,9 @@ function getOnly(
 /** `/health`, `/livez`, `/readyz` and `/metrics`, served on the metrics and client ports. */
 export function registerHealthRoutes(app: FastifyInstance, source: OpsSource): void {
   app.all('/metrics', async (request, reply) => {
-    const text = await source.metricsText()
+    const all = await source.metricsText()
+    const text =
+      source.mayReadTenants?.(request.raw) === false ? all.replace(TENANT_SERIES, '') : all
     reply.type('text/plain; version=0.0.4; charset=utf-8')
     if (!acceptsGzip(request.headers['accept-encoding'])) return reply.send(text)
     return reply.header('Content-Encoding', 'gzip').send(await compress(text))

@@ -49,6 +49,7 @@ import { PROTOCOL } from '../workers/frame-kinds.js'
 import { callMemoryOf } from './call-memory-of.js'
 import { createHttpApp } from './http-app.js'
 import { type ClientHttp, createClientHttp } from './http-routes.js'
+import { tenantMetricsAccess } from './tenant-metrics-access.js'
 import { createClientThreads, threadService } from './thread-setup.js'
 import { createMemberSource } from './v2-source.js'
 import { v3Methods } from './v3-methods.js'
@@ -329,7 +330,9 @@ export class ClientPort {
       v2: this.#v2,
       openAnswers: this.#openAnswers,
       budget: this.#options.memoryBudget,
-      source: createOpsSource(service.member, metrics, log),
+      source: Object.assign(createOpsSource(service.member, metrics, log), {
+        mayReadTenants: tenantMetricsAccess(service, config.clientTls.certAuth),
+      }),
     })
     this.#apps.push(pages.app)
     return pages
@@ -369,6 +372,7 @@ export class ClientPort {
       log,
       certificateNames: config.clientTls.certAuth ? verifiedNames : undefined,
       metrics: v2RequestMetrics(metrics),
+      memoryBudget: this.#options.memoryBudget,
       audit: audit && {
         level: config.audit.level,
         certificateNames: verifiedNames,

@@ -164,9 +164,14 @@ export class StoredContent {
   }
 
   async #verifyTenantLimit(member: MemberProcess): Promise<void> {
+    const login = { name: 'root', password: 'root' }
+    const { token = '' } = this.#isAuthEnabled
+      ? await this.#call(member, 'auth/authenticate', login)
+      : {}
+    const headers = { authorization: String(token) }
     // A member counts a tenant's keys in the background after its start.
     await until(`${member.name} has counted the tenant's keys`, async () => {
-      const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text()
+      const metrics = await (await fetch(`${member.clientUrl}/metrics`, { headers })).text()
       return metrics.includes(`\netcd_server_tenant_keys{tenant="team"} ${TENANT_KEYS}\n`)
     })
     const put = this.#call(member, 'kv/put', { key: base64('team/one-more') })

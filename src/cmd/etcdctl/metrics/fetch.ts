@@ -12,6 +12,8 @@ export interface FetchOptions {
   readonly timeoutMs: number
   /** Uses a new connection and a full handshake: a resumed TLS session has no certificates. */
   readonly readsCertificates?: boolean
+  /** An auth token, which only the series of tenants need. */
+  readonly token?: string | undefined
 }
 
 /** A response from one of a member's HTTP endpoints, and what the connection reveals about it. */
@@ -36,7 +38,7 @@ function chainOf({ socket }: IncomingMessage): readonly X509Certificate[] {
 export function fetchFromMember(
   endpoint: string,
   path: string,
-  { tls, timeoutMs, readsCertificates = false }: FetchOptions,
+  { tls, timeoutMs, readsCertificates = false, token }: FetchOptions,
 ): Promise<MemberHttpResponse> {
   const scheme = tls === undefined ? 'http' : 'https'
   const url = `${/^https?:\/\//.test(endpoint) ? endpoint : `${scheme}://${endpoint}`}${path}`
@@ -64,6 +66,7 @@ export function fetchFromMember(
         response.on('error', reject)
       },
     )
+    if (token !== undefined) request.setHeader('Authorization', token)
     request.on('timeout', () => request.destroy(new Error('timeout')))
     request.on('error', reject).end()
   })

@@ -1,3 +1,4 @@
+import { METHODS } from '../../../../client/methods.js'
 import { fetchMetrics } from '../../metrics/fetch.js'
 import { endpointsOf } from '../../session/each-endpoint.js'
 import type { Session } from '../../session/session.js'
@@ -22,6 +23,21 @@ export function readTenantUse(page: string): ReadonlyMap<string, TenantUse> {
   return found
 }
 
+/** With authentication enabled, members show tenant metrics only to authenticated clients. */
+async function tokenOf(session: Session): Promise<string | undefined> {
+  const { token, user: name, password } = await session.settings()
+  if (token !== undefined || !name || !password) return token
+  const login = (await session.client()).call(
+    METHODS.authenticate,
+    { name, password },
+    { timeoutMs: session.flags.number('command-timeout') },
+  )
+  return login.then(
+    (response) => response.token,
+    () => undefined,
+  )
+}
+
 /**
  * The usage of each tenant. Keys and bytes are equal on all members; watches are summed. etcd
  * members and endpoints without metrics contribute nothing.
@@ -29,8 +45,9 @@ export function readTenantUse(page: string): ReadonlyMap<string, TenantUse> {
 export async function tenantUsage(session: Session): Promise<ReadonlyMap<string, TenantUse>> {
   const { tls } = await session.settings()
   const timeoutMs = session.flags.number('command-timeout')
+  const token = await tokenOf(session)
   const pages = (await endpointsOf(session)).map((endpoint) =>
-    fetchMetrics(endpoint, { tls, timeoutMs }).then(readTenantUse, () => undefined),
+    fetchMetrics(endpoint, { tls, timeoutMs, token }).then(readTenantUse, () => undefined),
   )
   const all = new Map<string, TenantUse>()
   for (const page of await Promise.all(pages)) {
