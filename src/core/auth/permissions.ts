@@ -32,7 +32,7 @@ export function isRange({ key, rangeEnd }: RangeBytes): boolean {
   return start < end
 }
 
-/** Extends the allowed keys by one more permission, whose range is not empty. */
+/** Extends the allowed keys by one more permission. */
 export function allowAlso(allowed: AllowedKeys, { key, rangeEnd, permType }: Permission): void {
   const range = keyRange(latin1FromBytes(key), latin1FromBytes(rangeEnd))
   if (permType !== 'WRITE') allowed.read.add(range)

@@ -3,35 +3,37 @@ import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { invariant } from '../../base/invariant.js'
 import { type Permission, Role } from '../../wire/mvccpb.js'
 import { isSameRange, type RangeBytes } from './permissions.js'
+import { SortedMap } from './sorted-map.js'
 
 const encodedBytesOf = (permission: Permission): number =>
   Role.encode({ keyPermission: [permission] }).length
 
 /**
  * A role with its permissions, sorted by key. etcd stores a role as one row. That row is encoded
- * once per backend flush, so a change costs only a binary search and a move of references.
+ * once per backend flush, so a change costs only a binary search.
  */
 export class StoredRole {
   readonly name: Uint8Array
-  readonly #permissions: Permission[]
+  /** The permissions that start at each key, in the order of their grants. */
+  readonly #byKey = new SortedMap<Permission[]>()
   #rowBytes: number
 
   constructor(role: Role) {
     this.name = role.name
-    this.#permissions = [...role.keyPermission]
+    for (const permission of role.keyPermission) this.#append(permission)
     this.#rowBytes = Role.encode(role).length
   }
 
-  /** Changes with the role. */
+  /** A copy. Cost: all permissions. */
   get permissions(): readonly Permission[] {
-    return this.#permissions
+    return [...this.#byKey.values()].flat()
   }
 
   /** The value of the role's row. Valid until the next change, which must replace it. */
   get row(): DeferredBytes {
     const length = this.#rowBytes
     const encode = (): Uint8Array => {
-      const value = Role.encode({ name: this.name, keyPermission: this.#permissions })
+      const value = Role.encode({ name: this.name, keyPermission: this.permissions })
       invariant(value.length === length, 'a role has the size that its changes add up to')
       return value
     }
@@ -43,47 +45,36 @@ export class StoredRole {
    * permission with the same key, so another range that starts at that key is listed twice.
    */
   grant(permission: Permission): 'added' | 'replaced' {
-    const [start, end] = this.#spanOf(permission.key)
-    const first = this.#permissions[start]
+    const held = this.#byKey.get(latin1FromBytes(permission.key)) ?? []
+    const [first] = held
     this.#rowBytes += encodedBytesOf(permission)
     if (first === undefined || !isSameRange(first, permission)) {
-      this.#permissions.splice(end, 0, permission)
+      this.#append(permission)
       return 'added'
     }
     this.#rowBytes -= encodedBytesOf(first)
-    this.#permissions[start] = permission
+    held[0] = permission
     return 'replaced'
   }
 
   /** Removes all permissions with this range. Returns whether there was one. */
   revoke(range: RangeBytes): boolean {
-    const [start, end] = this.#spanOf(range.key)
-    const count = this.#permissions.length
-    for (let at = end - 1; at >= start; at--) {
-      const held = this.#permissions[at]
-      if (held === undefined || !isSameRange(held, range)) continue
-      this.#rowBytes -= encodedBytesOf(held)
-      this.#permissions.splice(at, 1)
+    const key = latin1FromBytes(range.key)
+    const held = this.#byKey.get(key) ?? []
+    const kept: Permission[] = []
+    for (const permission of held) {
+      if (isSameRange(permission, range)) this.#rowBytes -= encodedBytesOf(permission)
+      else kept.push(permission)
     }
-    return this.#permissions.length < count
+    if (kept.length === 0) this.#byKey.delete(key)
+    else this.#byKey.set(key, kept)
+    return kept.length < held.length
   }
 
-  /** The positions [start, end) of the permissions with this key. */
-  #spanOf(keyBytes: Uint8Array): readonly [number, number] {
-    const key = latin1FromBytes(keyBytes)
-    return [this.#firstFrom(key), this.#firstFrom(`${key}\0`)]
-  }
-
-  /** The position of the first permission whose key is not less than `key`. */
-  #firstFrom(key: string): number {
-    let low = 0
-    let high = this.#permissions.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      const held = this.#permissions[middle]
-      if (held !== undefined && latin1FromBytes(held.key) < key) low = middle + 1
-      else high = middle
-    }
-    return low
+  #append(permission: Permission): void {
+    const key = latin1FromBytes(permission.key)
+    const held = this.#byKey.get(key)
+    if (held === undefined) this.#byKey.set(key, [permission])
+    else held.push(permission)
   }
 }

@@ -151,7 +151,7 @@ export class V3AuthState implements AuthView {
 
   /** A role's permissions, sorted by key; undefined if there is no such role. */
   permissionsOf(name: string): readonly Permission[] | undefined {
-    return this.#roles.get(name)?.permissions.slice()
+    return this.#roles.get(name)?.permissions
   }
 
   userNames(): readonly string[] {
