@@ -21,7 +21,7 @@ function begin() {
       seen.isGivenUp = true
     }
   }
-  const auth = { isEnabled: false, revision: 1 }
+  const auth = { isEnabled: false, revision: 1, accountOf: () => undefined }
   const backend = { whole: { openDatabaseFile } }
   const beginWork = () => () => undefined
   const membership = { version: { major: 3, minor: 7, patch: 0, preRelease: '' } }
