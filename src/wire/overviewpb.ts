@@ -100,3 +100,17 @@ export const SlowRequestsResponse = define('overviewpb.SlowRequestsResponse', {
   /** The slowest first. */
   requests: repeated(message(2, () => SlowRequest)),
 })
+
+export const MetricsRequest = define('overviewpb.MetricsRequest', {
+  /** 0 = the member that receives the request. */
+  memberId: id<MemberId>(1),
+})
+
+export const MetricsResponse = define('overviewpb.MetricsResponse', {
+  outcome: enumeration(1, OUTCOMES),
+  /** In the Prometheus text format. */
+  text: string(2),
+  /** The member's wall clock. */
+  timeMs: counter(3),
+})
+export type MetricsResponse = Decoded<typeof MetricsResponse>

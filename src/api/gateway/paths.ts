@@ -68,6 +68,7 @@ const SERVICES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'overview/revisions': 'Revisions',
     'overview/space': 'Space',
     'overview/slow-requests': 'SlowRequests',
+    'overview/metrics': 'Metrics',
   },
 }
 

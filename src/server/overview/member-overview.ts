@@ -1,4 +1,5 @@
 import type { Metrics } from '../../api/ops/metrics.js'
+import { diagnosticMetrics } from '../../api/v3/overview/diagnostic-metrics.js'
 import { MemberHistory, SAMPLE_INTERVAL_MS } from '../../api/v3/overview/member-history.js'
 import type {
   OverviewPart,
@@ -15,6 +16,7 @@ import type { PeerTransport } from '../../net/peer/peer-transport.js'
 import type { Clock } from '../../ports/clock.js'
 import {
   HistoryResponse,
+  MetricsResponse,
   type RevisionMark,
   RevisionsResponse,
   SlowRequestsResponse,
@@ -24,7 +26,8 @@ import { HistorySampler } from './history-sampler.js'
 
 /** Path prefix on the peer port, followed by the name of the part. etcd does not have it. */
 const PEER_PATH = '/members/overview/'
-const RESPONSE_BYTES_MAX = 1024 * 1024
+/** The largest response has the metrics of 1,000 tenants with long names, about 2 MB. */
+const RESPONSE_BYTES_MAX = 4 * 1024 * 1024
 
 export interface MemberOverviewOptions {
   readonly member: Member
@@ -38,7 +41,7 @@ export interface MemberOverviewOptions {
   readonly calls: CallOptions
 }
 
-/** Serves this member's history and slow requests to operators, and fetches those of its peers. */
+/** Serves this member's history, metrics and slow requests, and fetches those of its peers. */
 export class MemberOverview implements OverviewSource {
   readonly #options: MemberOverviewOptions
   readonly #history = new MemberHistory()
@@ -69,16 +72,27 @@ export class MemberOverview implements OverviewSource {
     return this.#options.slowRequests.list()
   }
 
+  async metrics(): Promise<MetricsResponse> {
+    const { metrics, clock } = this.#options
+    const text = diagnosticMetrics(await metrics.text())
+    return { outcome: 'ANSWERED', text, timeMs: Math.round(clock.wallMs()) }
+  }
+
   /**
    * The response to a peer's request; undefined for any other path. Slow requests contain keys, so
    * with authentication enabled they are shared only with a peer that presented a certificate.
    */
-  respondToPeer(path: string, hasCertificate: boolean): Uint8Array | 'refused' | undefined {
+  async respondToPeer(
+    path: string,
+    hasCertificate: boolean,
+  ): Promise<Uint8Array | 'refused' | undefined> {
     switch (path) {
       case `${PEER_PATH}history`:
         return HistoryResponse.encode(this.history())
       case `${PEER_PATH}revisions`:
         return RevisionsResponse.encode({ marks: this.revisions() })
+      case `${PEER_PATH}metrics`:
+        return MetricsResponse.encode(await this.metrics())
       case `${PEER_PATH}slow-requests`:
         if (this.#options.member.auth.isEnabled && !hasCertificate) return 'refused'
         return SlowRequestsResponse.encode({ requests: this.slowRequests() })

@@ -53,7 +53,7 @@ const GET_ONLY: RouteResponse = { ...text(405, 'Method Not Allowed'), allow: 'GE
 type OverviewHandler = (
   path: string,
   request: IncomingMessage,
-) => Uint8Array | 'refused' | undefined
+) => Promise<Uint8Array | 'refused' | undefined>
 
 /** The routes of the peer port other than `/raft`. */
 export class PeerRoutes {
@@ -66,7 +66,7 @@ export class PeerRoutes {
     member: Member,
     versions: Parameters<typeof versionJson>[0],
     log: Log,
-    overview: OverviewHandler = () => undefined,
+    overview: OverviewHandler = async () => undefined,
   ) {
     this.#member = member
     this.#versions = versions
@@ -131,8 +131,8 @@ export class PeerRoutes {
     }
   }
 
-  #overviewResponse(path: string, request: IncomingMessage): RouteResponse {
-    const body = request.method === 'GET' ? this.#overview(path, request) : undefined
+  async #overviewResponse(path: string, request: IncomingMessage): Promise<RouteResponse> {
+    const body = request.method === 'GET' ? await this.#overview(path, request) : undefined
     if (body === undefined) return text(404, '404 page not found')
     if (body === 'refused') return text(403, 'Forbidden')
     return { status: 200, type: 'application/protobuf', body, hasClusterHeaders: true }

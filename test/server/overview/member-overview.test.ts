@@ -8,7 +8,11 @@ import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { METHODS } from '../../../src/client/methods.js'
 import { Etcd } from '../../../src/index.js'
-import { HistoryResponse, RevisionsResponse } from '../../../src/wire/overviewpb.js'
+import {
+  HistoryResponse,
+  MetricsResponse,
+  RevisionsResponse,
+} from '../../../src/wire/overviewpb.js'
 
 let folder = ''
 let etcd: Etcd
@@ -121,6 +125,22 @@ test('passes on which revisions another member had when, and shows members its o
   expect(RevisionsResponse.decode(new Uint8Array(await own.arrayBuffer())).outcome).toBe('ANSWERED')
 })
 
+test('serves the metrics for a diagnosis, and relays those of other members', async () => {
+  const { text } = await ask('overview/metrics', {})
+  expect(text).toMatch(/^etcd_server_has_leader 1$/m)
+  expect(text).toContain('etcd_disk_wal_fsync_duration_seconds_bucket')
+  expect(text).not.toMatch(/^#|^grpc_|backend_commit_duration_seconds_bucket/m)
+  const own = await fetch(`http://${etcd.peerAddresses[0]}/members/overview/metrics`)
+  expect(MetricsResponse.decode(new Uint8Array(await own.arrayBuffer())).text).toContain(
+    'etcd_server_has_leader',
+  )
+  answer = { status: 200, body: MetricsResponse.encode({ text: 'a 1', timeMs: 7 }) }
+  expect(await ask('overview/metrics', { member_id: String(otherId) })).toEqual({
+    text: 'a 1',
+    time_ms: '7',
+  })
+})
+
 test('shows its slowest requests to root alone, and passes them on where that is safe', async () => {
   const { requests } = await ask('overview/slow-requests', {})
   const keys = (requests as { type: string; key: string }[]).map(({ type, key }) => [type, key])
@@ -136,6 +156,8 @@ test('shows its slowest requests to root alone, and passes them on where that is
   const [root, eve] = [await tokenOf('root'), await tokenOf('eve')]
   expect(await ask('overview/history', {})).toMatchObject({ code: 3 })
   expect(await ask('overview/history', {}, eve)).toMatchObject({ interval_ms: 10_000 })
+  expect(await ask('overview/metrics', {})).toMatchObject({ code: 3 })
+  expect(await ask('overview/metrics', {}, eve)).toHaveProperty('text')
   expect(await ask('overview/revisions', {})).toMatchObject({ code: 3 })
   expect(await ask('overview/revisions', {}, eve)).not.toHaveProperty('code')
   expect(await ask('overview/slow-requests', {}, eve)).toMatchObject({ code: 7 })

@@ -32,6 +32,7 @@ const PACKAGE = '/etcdserverpb.'
 const EXTENSIONS: Readonly<Record<string, GuardedRequest>> = {
   '/capturepb.Capture/Calls': ANY_ADMIN,
   '/overviewpb.Overview/History': ANY_USER,
+  '/overviewpb.Overview/Metrics': ANY_USER,
   '/overviewpb.Overview/Revisions': ANY_USER,
   '/overviewpb.Overview/SlowRequests': ANY_ADMIN,
 }

@@ -3,6 +3,8 @@ import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import {
   HistoryRequest,
   HistoryResponse,
+  MetricsRequest,
+  MetricsResponse,
   type RevisionMark,
   RevisionsRequest,
   RevisionsResponse,
@@ -24,13 +26,14 @@ const REASONS = {
 /** A peer's encoded response, or the reason why there is none. */
 export type PeerOverview = Uint8Array | keyof typeof REASONS | 'not-a-member'
 /** The data that members can fetch from each other. */
-export type OverviewPart = 'history' | 'revisions' | 'slow-requests'
+export type OverviewPart = 'history' | 'revisions' | 'slow-requests' | 'metrics'
 
 /** This member's own data, and access to that of its peers. */
 export interface OverviewSource {
   history(): Samples
   revisions(): readonly RevisionMark[]
   slowRequests(): readonly SlowRequest[]
+  metrics(): Promise<MetricsResponse>
   /** Always calls `done`, within seconds. */
   ask(member: MemberId, part: OverviewPart, done: (response: PeerOverview) => void): void
 }
@@ -74,6 +77,21 @@ export function overviewMethods(
       ({ memberId }, call) => {
         if (isOwn(memberId)) call.reply({ requests: source.slowRequests() })
         else source.ask(memberId, 'slow-requests', relay(call, SlowRequestsResponse))
+      },
+      'allowed-on-learner',
+    ),
+    unary(
+      context,
+      '/overviewpb.Overview/Metrics',
+      { request: MetricsRequest, response: MetricsResponse },
+      ({ memberId }, call) => {
+        if (!isOwn(memberId)) source.ask(memberId, 'metrics', relay(call, MetricsResponse))
+        else {
+          source.metrics().then(
+            (response) => call.reply(response),
+            (error: unknown) => call.fail(failureOfThrown(error)),
+          )
+        }
       },
       'allowed-on-learner',
     ),

@@ -1,0 +1,11 @@
+/** The histograms that the checks of `doctor` read. The buckets of all others are left out. */
+const HISTOGRAMS = /^etcd_(?:disk_wal_fsync_duration|network_peer_round_trip_time)_seconds_bucket\{/
+const FAMILIES = /^(?:etcd|os|process)_/
+const BUCKET = /^\w+_bucket\{/
+
+/** Reduces the text of `/metrics` to the samples that help to diagnose a member. */
+export const diagnosticMetrics = (text: string): string =>
+  text
+    .split('\n')
+    .filter((line) => FAMILIES.test(line) && (!BUCKET.test(line) || HISTOGRAMS.test(line)))
+    .join('\n')
