@@ -1,5 +1,7 @@
 import { type ByteString, toBase64 } from '../data/byte-string.js'
-import type { MemberClient } from './member-client.js'
+import { countOf, countText } from '../data/format-numbers.js'
+import { expiredLeases, isLeaseNotFound } from './lease-liveness.js'
+import { CallFailure, type MemberClient } from './member-client.js'
 import type { TxnResponse } from './messages.js'
 
 /** etcd's default limits are 128 operations per transaction and 1.5 MiB per request. */
@@ -12,24 +14,57 @@ export interface GuardedChange {
   /** The mod_revision that the key must still have; 0 = the key must not exist. */
   readonly seenRevision: string
   readonly value?: ByteString
-  /** Undefined = an existing key keeps its lease. */
+  /** `0` = no lease; undefined = an existing key keeps its lease. */
   readonly lease?: string | undefined
+}
+
+export interface GuardedChangesOptions {
+  /** Skips a put whose lease has expired, instead of failing. */
+  readonly skipsExpiredLeases?: boolean
 }
 
 /** Batches conditional writes to many keys into transactions within etcd's size limits. */
 export class GuardedChanges {
   readonly #calls: MemberClient
+  readonly #options: GuardedChangesOptions
   #pending: GuardedChange[] = []
   #pendingBytes = 0
   #done = 0
+  #lastDone: GuardedChange | undefined
+  #inDoubt: readonly GuardedChange[] = []
+  readonly #skipped: ByteString[] = []
 
-  constructor(calls: MemberClient) {
+  constructor(calls: MemberClient, options: GuardedChangesOptions = {}) {
     this.#calls = calls
+    this.#options = options
   }
 
   /** The number of changes committed so far. */
   get done(): number {
     return this.#done
+  }
+
+  get lastDone(): GuardedChange | undefined {
+    return this.#lastDone
+  }
+
+  /** The changes of a transaction that got no response, and may or may not have been committed. */
+  get inDoubt(): readonly GuardedChange[] {
+    return this.#inDoubt
+  }
+
+  /** The keys that were not written because their lease had expired. */
+  get skipped(): readonly ByteString[] {
+    return this.#skipped
+  }
+
+  /** Adds the progress to an error. `what` follows the count: `of 9 keys were written`. */
+  failure(cause: unknown, what: string): Error {
+    const reason = cause instanceof Error ? cause.message : String(cause)
+    const { length } = this.#inDoubt
+    const doubt =
+      length === 0 ? '' : ` The outcome for the next ${countOf(length, 'key')} is unknown.`
+    return new Error(`${countText(this.#done)} ${what}.${doubt} Cause: ${reason}`, { cause })
   }
 
   /** Changes passed in one call are committed in the same transaction. */
@@ -50,6 +85,25 @@ export class GuardedChanges {
     const changes = this.#pending
     this.#pending = []
     this.#pendingBytes = 0
+    await this.#commitSkippingExpired(changes)
+  }
+
+  /** Each retry has fewer changes than the attempt before it. */
+  async #commitSkippingExpired(changes: readonly GuardedChange[]): Promise<void> {
+    try {
+      await this.#commit(changes)
+    } catch (error) {
+      if (this.#options.skipsExpiredLeases !== true || !isLeaseNotFound(error)) throw error
+      const leases = changes.flatMap(({ lease = '0' }) => (lease === '0' ? [] : [lease]))
+      const expired = await expiredLeases(this.#calls, leases)
+      if (expired.size === 0) throw error
+      const isExpired = ({ lease = '0' }: GuardedChange): boolean => expired.has(lease)
+      this.#skipped.push(...changes.filter(isExpired).map(({ key }) => key))
+      await this.#commitSkippingExpired(changes.filter((change) => !isExpired(change)))
+    }
+  }
+
+  async #commit(changes: readonly GuardedChange[]): Promise<void> {
     if (changes.length === 0) return
     const compare = changes.map(({ key, seenRevision }) => ({
       target: 'MOD',
@@ -58,12 +112,21 @@ export class GuardedChanges {
       key: toBase64(key),
     }))
     const success = changes.map(operationOf)
-    const { succeeded } = await this.#calls.call<TxnResponse>('kv/txn', { compare, success })
-    if (succeeded !== true)
-      throw new Error('Keys were changed meanwhile. The rest was left as it is.')
+    const { succeeded } = await this.#calls
+      .call<TxnResponse>('kv/txn', { compare, success })
+      .catch((error: unknown) => {
+        if (!isRejection(error)) this.#inDoubt = changes
+        throw error
+      })
+    if (succeeded !== true) throw new Error('Another client has changed one of the keys.')
     this.#done += changes.length
+    this.#lastDone = changes.at(-1)
   }
 }
+
+/** Whether the member responded that it did not apply a request. */
+const isRejection = (error: unknown): boolean =>
+  error instanceof CallFailure && error.kind !== 'unreachable' && error.kind !== 'late'
 
 function operationOf({ key, seenRevision, value, lease }: GuardedChange): unknown {
   if (value === undefined) return { request_delete_range: { key: toBase64(key) } }

@@ -1,5 +1,6 @@
 import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
-import type { ImportEntry } from '../data/files/import-entries.js'
+import type { ImportEntry } from '../data/files/import-file.js'
+import { countOf } from '../data/format-numbers.js'
 import { type GuardedChange, GuardedChanges } from './guarded-changes.js'
 import type { MemberClient } from './member-client.js'
 import type { TxnResponse } from './messages.js'
@@ -81,8 +82,6 @@ export async function runImport(
     onProgress(writer.done)
   } catch (error) {
     if (signal.aborted) throw error
-    const reason = error instanceof Error ? error.message : String(error)
-    const written = `${writer.done} of ${changes.length} keys were written before.`
-    throw new Error(`${reason} ${written}`)
+    throw writer.failure(error, `of ${countOf(changes.length, 'key')} were written`)
   }
 }

@@ -21,6 +21,9 @@ export interface KeyScanOptions {
   readonly isKeysOnly?: boolean
 }
 
+/** All keys with a prefix, and the means to read them. */
+export type PrefixScope = Pick<KeyScanOptions, 'calls' | 'signal' | 'prefix'>
+
 export interface KeyScanPart {
   readonly keys: readonly KeyValue[]
   /** The revision of the whole scan. */

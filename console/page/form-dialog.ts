@@ -52,6 +52,7 @@ export function showFormDialog(dialogOptions: FormDialogOptions): Promise<boolea
   const prefix = `dialog-${++dialogCount}`
   const failure = h('p', { class: 'failure', role: 'alert', hidden: true })
   const confirm = h('button', { class: isDangerous ? 'danger' : 'primary' }, action)
+  const cancel = button('Cancel', () => dialog.close())
   const rows = fields.map((field) => {
     const id = `${prefix}-${field.name}`
     return h(
@@ -69,28 +70,36 @@ export function showFormDialog(dialogOptions: FormDialogOptions): Promise<boolea
     ...text,
     ...rows,
     failure,
-    h('div', { class: 'actions' }, !isNotice && button('Cancel', () => dialog.close()), confirm),
+    h('div', { class: 'actions' }, !isNotice && cancel, confirm),
   )
   const dialog: HTMLDialogElement = h('dialog', { 'aria-labelledby': prefix }, form)
   document.body.append(dialog)
   return new Promise((resolve) => {
-    let isDone = false
-    dialog.addEventListener('close', () => {
+    /** Closing the dialog does not stop a running action, so its outcome must still be reported. */
+    let isSubmitting = false
+    const setSubmitting = (value: boolean): void => {
+      isSubmitting = value
+      confirm.disabled = value
+      cancel.disabled = value
+    }
+    const finish = (isDone: boolean): void => {
+      dialog.close()
       dialog.remove()
       resolve(isDone)
+    }
+    dialog.addEventListener('close', () => {
+      if (!isSubmitting && !dialog.open) finish(false)
     })
     form.addEventListener('submit', (event) => {
       event.preventDefault()
       const given = Array.from(new FormData(form), ([name, value]) => [name, String(value)])
-      confirm.disabled = true
+      setSubmitting(true)
       failure.hidden = true
       Promise.resolve(submit?.(Object.fromEntries(given) as Record<string, string>)).then(
-        () => {
-          isDone = true
-          dialog.close()
-        },
+        () => finish(true),
         (error: unknown) => {
-          confirm.disabled = false
+          setSubmitting(false)
+          if (!dialog.open) dialog.showModal()
           failure.textContent = error instanceof Error ? error.message : String(error)
           failure.hidden = false
         },

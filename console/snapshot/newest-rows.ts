@@ -6,7 +6,7 @@ import {
 } from '../../src/core/mvcc/row-key.js'
 import { Reader, WireError } from '../../src/wire/reader.js'
 import { type ByteString, fromBytes, toBytes } from '../data/byte-string.js'
-import type { ImportEntry } from '../data/files/import-entries.js'
+import type { ImportEntry } from '../data/files/import-file.js'
 import { sizeText } from '../data/format-numbers.js'
 
 /** Tags of the fields of mvccpb.KeyValue. */

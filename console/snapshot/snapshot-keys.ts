@@ -6,8 +6,8 @@ import { beginsDatabase, DATABASE_MAGIC_END } from '../../src/store/bolt/bolt-fo
 import { BoltFileError, type BoltPage } from '../../src/store/bolt/bolt-page.js'
 import { WireError } from '../../src/wire/reader.js'
 import { type ByteString, fromBytes } from '../data/byte-string.js'
-import type { ImportFile } from '../data/files/import-entries.js'
-import { countOf, countText } from '../data/format-numbers.js'
+import { type ImportFile, leaseNotes } from '../data/files/import-file.js'
+import { countText } from '../data/format-numbers.js'
 import { CHUNK_BYTES, ChunkedFile } from './chunked-file.js'
 import { NewestRows } from './newest-rows.js'
 
@@ -65,9 +65,7 @@ export async function readSnapshotKeys(
         'This file has no checksum, like a copy from a data directory. Damage inside a value would not be noticed.',
       )
     }
-    if (leased > 0) {
-      notes.push(`${countOf(leased, 'key')} had a lease. Keys that are created get none, and stay.`)
-    }
+    notes.push(...leaseNotes(leased))
     return { entries, notes }
   } catch (error) {
     if (!(error instanceof BoltFileError)) throw error

@@ -21,7 +21,7 @@ const VIEWS = {
   v2: /New directory…/,
   charts: /MiB/,
   'space?on=1': /keys take/,
-  import: /Look at the changes/,
+  import: /Preview/,
 }
 const WIDTHS = [1280, 400]
 const TAB_STOPS_MAX = 60

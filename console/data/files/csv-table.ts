@@ -8,6 +8,9 @@ const SEPARATOR_LINE = /^sep=([,;\t])\r?\n/i
 /** The first line ends with a lone CR, as in files from Excel for Mac. */
 const ENDS_LINES_WITH_CR = /^[^\r\n]*\r(?!\n)/
 
+/** The first line that has more than separators and blanks. */
+const HEADER_LINE = /^.*?[^\s,;].*/m
+
 export interface CsvRow {
   /** The 1-based line on which the row starts. */
   readonly line: number
@@ -18,6 +21,8 @@ export interface CsvRow {
 export interface CsvTable {
   readonly columns: readonly string[]
   readonly rows: readonly CsvRow[]
+  /** The header has spaces after its separators, so they were ignored in the whole file. */
+  readonly isPadded: boolean
 }
 
 /**
@@ -29,32 +34,41 @@ export function readCsv(text: string, needed: string): CsvTable {
   const body = text.slice(given.length)
   const firstLine = given === '' ? 1 : 2
   const candidates = named === undefined ? SEPARATORS : [named as Separator]
+  const [header = ''] = HEADER_LINE.exec(body) ?? []
   for (const separator of candidates) {
-    const [header] = parseRows(body, separator, firstLine, 1)
-    const columns = header?.cells.map((name) => name.trim().toLowerCase())
-    if (columns?.includes(needed) !== true) continue
-    const rows = parseRows(body, separator, firstLine).slice(1)
+    const columns = columnsOf(withoutPadding(header, separator), separator)
+    if (!columns.includes(needed)) continue
+    const isPadded = header.includes(separator) && !new RegExp(`${separator}[^ ]`).test(header)
+    const table = isPadded ? withoutPadding(body, separator) : body
+    const rows = parseRows(table, separator, firstLine).slice(1)
     for (const { line, cells } of rows) {
       if (cells.slice(columns.length).some((cell) => cell !== '')) {
         throw new Error(
-          `Line ${line} has more cells than the first line has columns. A text with “${separator}” in it needs quotes around it.`,
+          `Line ${line} has more cells than the header has columns. Put cells that contain “${separator}” in quotes.`,
         )
       }
     }
-    return { columns, rows }
+    return { columns, rows, isPadded }
   }
   throw new Error(
-    `Line ${firstLine} has no column “${needed}”. The first line has to name the columns: key, value and, if some values are base64, encoding.`,
+    `Line ${firstLine} has no column “${needed}”. The header must name the columns: key, value and, if some values are base64, encoding.`,
   )
 }
 
-/** Up to `limit` rows that are not blank. `firstLine` is the line number at which `text` starts. */
-function parseRows(
-  text: string,
-  separator: Separator,
-  firstLine: number,
-  limit = Number.POSITIVE_INFINITY,
-): CsvRow[] {
+/** Tolerates misplaced quotes, which are expected while the separator is only a guess. */
+function columnsOf(header: string, separator: Separator): string[] {
+  const [names = []] = Papa.parse<string[]>(header, { delimiter: separator }).data
+  return names.map((name) => name.trim().toLowerCase())
+}
+
+/** Removes the spaces after each separator, except inside quoted cells. */
+function withoutPadding(text: string, separator: Separator): string {
+  const cellStart = new RegExp(`(?:(${separator}) *|^(?="))("[^"]*(?:""[^"]*)*")?`, 'gm')
+  return text.replace(cellStart, '$1$2')
+}
+
+/** The rows that are not blank. `firstLine` is the line number at which `text` starts. */
+function parseRows(text: string, separator: Separator, firstLine: number): CsvRow[] {
   const rows: CsvRow[] = []
   let line = firstLine
   let start = 0
@@ -62,7 +76,7 @@ function parseRows(
     delimiter: separator,
     // The parser takes one line ending per file. With LF, a file may mix LF and CRLF.
     newline: ENDS_LINES_WITH_CR.test(text) ? '\r' : '\n',
-    step({ data, errors: [error], meta: { cursor } }, parser) {
+    step({ data, errors: [error], meta: { cursor } }) {
       const source = text.slice(start, cursor)
       const cells = withoutLineEnding(data, source)
       if (error !== undefined) throw quoteError(error, line)
@@ -71,7 +85,6 @@ function parseRows(
       if (cells.some(isIndentedQuote))
         throw new Error(`Line ${line} has a space between “${separator}” and a quote.`)
       if (cells.some((cell) => cell.trim() !== '')) rows.push({ line, cells })
-      if (rows.length >= limit) parser.abort()
       line += source.match(/\r\n|\n|\r/g)?.length ?? 0
       start = cursor
     },
@@ -89,7 +102,7 @@ function withoutLineEnding(cells: readonly string[], source: string): readonly s
 function quoteError({ code }: Papa.ParseError, line: number): Error {
   return new Error(
     code === 'MissingQuotes'
-      ? `The quote that begins in line ${line} does not end.`
+      ? `The quote that opens in line ${line} is never closed.`
       : `Line ${line} has text after a closing quote. Put the whole cell in quotes, and double each quote inside it.`,
   )
 }

@@ -1,4 +1,5 @@
 import { type ByteString, fromText, toText } from '../byte-string.js'
+import { countText } from '../format-numbers.js'
 
 /** Invisible characters, including bidirectional controls. */
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}\p{Cn}]/u
@@ -37,4 +38,13 @@ export function keyOfName(name: string): ByteString {
     from = match.index + match[0].length
   }
   return key + fromText(name.slice(from))
+}
+
+const LISTED_KEYS_MAX = 5
+
+/** The first few keys for a message: `a, b, c, d, e and 7 more`. */
+export function keyListText(keys: readonly ByteString[]): string {
+  const listed = keys.slice(0, LISTED_KEYS_MAX).map(nameOfKey).join(', ')
+  const rest = keys.length - LISTED_KEYS_MAX
+  return rest > 0 ? `${listed} and ${countText(rest)} more` : listed
 }

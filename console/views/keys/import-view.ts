@@ -1,13 +1,9 @@
 import { writeAddress } from '../../data/address.js'
 import { type ByteString, toText, truncateUtf8 } from '../../data/byte-string.js'
 import { decodeTextFile } from '../../data/files/file-text.js'
-import {
-  type ImportFile,
-  JSON_ENCODINGS,
-  type JsonEncoding,
-  movedEntries,
-  readImport,
-} from '../../data/files/import-entries.js'
+import { movedEntries, readImport } from '../../data/files/import-entries.js'
+import type { ImportFile } from '../../data/files/import-file.js'
+import { JSON_ENCODINGS, type JsonEncoding } from '../../data/files/import-json.js'
 import { countOf, countText, sizeText } from '../../data/format-numbers.js'
 import { keyOfName, nameOfKey } from '../../data/keys/key-name.js'
 import { readKubernetes } from '../../data/kubernetes/kubernetes-object.js'
@@ -26,7 +22,7 @@ const FILE_BYTES_MAX = 256 * 1024 * 1024
 const PREVIEW_BYTES = 200
 const STEP_NAMES = { checking: 'Checking the snapshot', reading: 'Reading its keys' } as const
 const ENCODING_NAMES: Readonly<Record<JsonEncoding, string>> = {
-  file: 'as etcdctl and the console write it',
+  file: 'detect',
   text: 'text',
   base64: 'base64',
 }
@@ -38,7 +34,7 @@ export function createImportView(options: ViewOptions): View {
   const plain = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' }
   const file = h('input', { type: 'file', required: true })
   const prefix = h('input', { ...plain, placeholder: 'all keys' })
-  const target = h('input', { ...plain, placeholder: 'the same' })
+  const target = h('input', { ...plain, placeholder: 'unchanged' })
   const encoding = h(
     'select',
     {},
@@ -46,7 +42,7 @@ export function createImportView(options: ViewOptions): View {
   )
   const state = h('p', { class: 'note', role: 'status' })
   const result = h('div')
-  const previewButton = h('button', { class: 'primary' }, 'Look at the changes')
+  const previewButton = h('button', { class: 'primary' }, 'Preview')
   const setStatus = (text: string): void => {
     if (state.textContent !== text) state.replaceChildren(text)
   }
@@ -84,7 +80,7 @@ export function createImportView(options: ViewOptions): View {
     if (plan.changes.length === 0) {
       const isAbsent = wanted.length === 0 && from !== ''
       result.append(
-        emptyBox(isAbsent ? 'No key of the file has this prefix.' : 'There is nothing to write.'),
+        emptyBox(isAbsent ? 'No key in the file has this prefix.' : 'There is nothing to write.'),
       )
       return
     }
@@ -120,17 +116,17 @@ export function createImportView(options: ViewOptions): View {
   const form = h(
     'form',
     { submit, change: discardPlan },
-    h('div', { class: 'bar' }, labelled('File', file), labelled('Keys in JSON', encoding)),
+    h('div', { class: 'bar' }, labelled('File', file), labelled('JSON encoding', encoding)),
     h(
       'div',
       { class: 'bar' },
-      labelled('Only keys that begin with', prefix),
-      labelled('New beginning', target),
+      labelled('Only keys with prefix', prefix),
+      labelled('New prefix', target),
       previewButton,
     ),
   )
   const about =
-    'A snapshot of “etcdctl snapshot save”, CSV with the columns key and value, or JSON as the console and “etcdctl get -w json” write it. Nothing is written before you have seen what changes. Leases are not imported.'
+    'Choose a snapshot, a CSV file with the columns key and value, or a JSON file from the console, “etcdctl get -w json” or “consul kv export”. Nothing is written until you confirm the preview. Leases are not imported.'
   return {
     element: h('div', {}, h('h1', {}, 'Import keys'), h('p', {}, about), form, state, result),
     show({ prefix: given = '' }) {
@@ -160,7 +156,7 @@ async function readChosen(file: File, options: ReadOptions): Promise<ImportFile>
     })
   }
   if (file.size > FILE_BYTES_MAX) {
-    throw new Error(`The file has more than ${sizeText(FILE_BYTES_MAX)}. Split it.`)
+    throw new Error(`The file is larger than ${sizeText(FILE_BYTES_MAX)}. Split it.`)
   }
   return readImport(decodeTextFile(new Uint8Array(await file.arrayBuffer())), encoding)
 }
@@ -169,9 +165,9 @@ function summaryOf({ created, changed, same }: ImportPlan, leftOut: number): str
   const parts = [
     `${countText(created)} new`,
     `${countText(changed)} changed`,
-    `${countText(same)} the same`,
+    `${countText(same)} unchanged`,
   ]
-  if (leftOut > 0) parts.push(`${countText(leftOut)} left out`)
+  if (leftOut > 0) parts.push(`${countText(leftOut)} outside the prefix`)
   return `${parts.join(', ')}.`
 }
 
@@ -187,7 +183,7 @@ function changesTable({ shown, changes }: ImportPlan): HTMLElement[] {
   const rest = changes.length - shown.length
   return [
     table('Changes', ['Key', 'Change', 'Old value', 'New value'], rows),
-    ...(rest > 0 ? [h('p', { class: 'rest' }, `And ${countOf(rest, 'key')} more.`)] : []),
+    ...(rest > 0 ? [h('p', { class: 'rest' }, `And ${countOf(rest, 'more key')}.`)] : []),
   ]
 }
 
@@ -196,6 +192,6 @@ function preview(value: ByteString): HTMLElement {
   const start = toText(truncateUtf8(value, PREVIEW_BYTES))
   const size =
     value.length > PREVIEW_BYTES || start === undefined ? ` (${sizeText(value.length)})` : ''
-  const text = object === undefined ? (start ?? 'no text') : `${object.kind} ${object.name}`
+  const text = object === undefined ? (start ?? 'binary') : `${object.kind} ${object.name}`
   return h('span', { class: 'code' }, `${text}${size}`)
 }

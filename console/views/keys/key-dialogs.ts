@@ -1,10 +1,7 @@
 import { type ByteString, fromText } from '../../data/byte-string.js'
-import { countOf } from '../../data/format-numbers.js'
 import { leaseOfName } from '../../data/hex-ids.js'
 import { keyOfName, nameOfKey } from '../../data/keys/key-name.js'
-import { KeyReader } from '../../member/key-reader.js'
 import { KeyWriter } from '../../member/key-writer.js'
-import { h } from '../../page/elements.js'
 import { showFormDialog } from '../../page/form-dialog.js'
 import type { ViewOptions } from '../../page/view.js'
 
@@ -28,7 +25,7 @@ export async function createKey(
         name: 'lease',
         label: 'Lease (optional)',
         isOptional: true,
-        hint: 'The id of the lease that the key ends with.',
+        hint: 'A lease id in hex. The key is deleted when the lease expires.',
       },
     ],
     action: 'Create',
@@ -47,43 +44,4 @@ export async function createKey(
   if (!isDone) return undefined
   page.notify('The key was created.')
   return created
-}
-
-/**
- * Counts the keys with a prefix, asks for confirmation, and deletes them if none has changed since.
- * Returns the revision of the deletion; undefined = nothing was deleted.
- */
-export async function deleteKeys(
-  options: ViewOptions,
-  prefix: ByteString,
-): Promise<string | undefined> {
-  const { page, signal } = options
-  const reader = new KeyReader({ calls: page.calls, signal })
-  const { count, revision } = await reader.count(prefix)
-  const which = prefix === '' ? 'every key of the cluster' : 'all keys that begin with'
-  let deletion: string | undefined
-  const isDone = await showFormDialog({
-    title: `Delete ${countOf(count, 'key')}?`,
-    text: [
-      h('p', {}, `This deletes ${which}${prefix === '' ? '.' : ''}`),
-      prefix !== '' && h('p', { class: 'key-name' }, nameOfKey(prefix)),
-      h('p', {}, 'It can be undone until the history is compacted. Leases are not restored.'),
-    ],
-    fields: [{ name: 'count', label: `Type ${count} to confirm` }],
-    action: 'Delete',
-    isDangerous: true,
-    submit: async (given) => {
-      if (given.count?.replace(/\D/g, '') !== String(count)) {
-        throw new Error('The number does not match.')
-      }
-      const outcome = await new KeyWriter(page.calls).deletePrefix(prefix, revision)
-      if (outcome.kind === 'written') {
-        deletion = outcome.revision
-        return
-      }
-      throw new Error('Keys were changed since they were counted. Nothing was deleted.')
-    },
-  })
-  if (isDone) page.notify(`${countOf(count, 'key')} deleted.`)
-  return deletion
 }

@@ -1,10 +1,10 @@
 import { writeAddress } from '../../data/address.js'
-import type { ByteString } from '../../data/byte-string.js'
-import { button, h } from '../../page/elements.js'
+import { toText } from '../../data/byte-string.js'
+import { countOf } from '../../data/format-numbers.js'
+import { button, type Child, h } from '../../page/elements.js'
 import type { Parameters, ViewOptions } from '../../page/view.js'
-import { deleteKeys } from './key-dialogs.js'
 import { keyExportButton } from './key-export-button.js'
-import { copyKeys, restoreKeys } from './prefix-dialogs.js'
+import { copyKeys, deleteKeys, restoreKeys, type Selection, skippedText } from './prefix-dialogs.js'
 
 export interface PrefixActionsOptions extends ViewOptions {
   /** The current URL parameters, which select the keys to act on. */
@@ -16,7 +16,7 @@ export interface PrefixActionsOptions extends ViewOptions {
 
 export interface PrefixActions {
   readonly buttons: readonly HTMLElement[]
-  /** Offers to undo a deletion. */
+  /** Offers to undo a deletion, and lists the keys that a restore skipped. */
   readonly undo: HTMLElement
   /** Must be called when the selection of keys changes. */
   refresh(): void
@@ -30,32 +30,45 @@ export function prefixActions(options: PrefixActionsOptions): PrefixActions {
     undo.replaceChildren()
     onChanged()
   }
-  const restore = async (prefix: ByteString, revision: string): Promise<void> => {
+  const report = (...children: readonly Child[]): void =>
+    undo.replaceChildren(h('p', { class: 'state weak' }, ...children))
+  const selection = (): Selection => {
+    const { prefix = '', find = '' } = shown()
+    return { prefix, searchText: toText(find) ?? '' }
+  }
+  const restore = async (keys: Selection, revision: string, isUndo = false): Promise<void> => {
     const exactness = options.exactness()
-    if (!(await restoreKeys(options, { prefix, revision, exactness }))) return
+    const outcome = await restoreKeys(options, { ...keys, revision, exactness, isUndo })
+    if (outcome === undefined) return
     if (shown().rev === undefined) done()
     else page.go(writeAddress('keys', { ...shown(), rev: undefined }))
+    const restored = `${countOf(outcome.count, 'key')} restored.`
+    // A notification would disappear before the list is read.
+    if (outcome.skipped.length > 0) report(`${restored} ${skippedText(outcome.skipped, 'skipped')}`)
+    else page.notify(restored)
   }
   const removeAll = button(
     'Delete all…',
     async () => {
-      const { prefix = '' } = shown()
-      const revision = await deleteKeys(options, prefix)
-      if (revision === undefined) return
+      const keys = selection()
+      const deletion = await deleteKeys(options, keys)
+      if (deletion === undefined) return
       done()
-      const before = String(BigInt(revision) - 1n)
-      const undoButton = button('Undo…', () => restore(prefix, before))
-      undo.append(h('p', { class: 'state weak' }, 'These keys were deleted. ', undoButton))
+      const { count, undoRevision } = deletion
+      report(
+        `${countOf(count, 'key')} deleted. `,
+        undoRevision !== undefined && button('Undo…', () => restore(keys, undoRevision, true)),
+      )
     },
     { class: 'danger' },
   )
   const copy = button('Copy or move…', async () => {
-    const target = await copyKeys(options, shown().prefix ?? '')
+    const target = await copyKeys(options, selection(), onChanged)
     if (target === undefined) return
     done()
     page.go(writeAddress('keys', { by: shown().by, prefix: target }))
   })
-  const restorePast = button('Restore…', () => restore(shown().prefix ?? '', shown().rev ?? ''))
+  const restorePast = button('Restore…', () => restore(selection(), shown().rev ?? ''))
   const watch = h('a', { class: 'button' }, 'Watch')
   const saved = () => ({ prefix: shown().prefix ?? '', revision: shown().rev })
   const saves = (['CSV', 'JSON'] as const).map((form) => keyExportButton(options, form, saved))

@@ -134,7 +134,10 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
       const path = partsOf(key).join('/')
       const isDone = await showFormDialog({
         title: 'Delete this key?',
-        text: [h('p', { class: 'key-name' }, key)],
+        text: [
+          h('p', { class: 'key-name' }, key),
+          h('p', {}, 'This cannot be undone, because the v2 store keeps no history.'),
+        ],
         action: 'Delete',
         isDangerous: true,
         submit: () => {

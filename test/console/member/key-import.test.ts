@@ -41,7 +41,7 @@ test('nothing is written over a key that changed since the look, nor with it', a
   const plan = await planImport(entries, options)
   expect(plan).toMatchObject({ created: 249, changed: 1, same: 0 })
   store.set('key150', 'theirs', '7')
-  await expect(runImport(plan, options)).rejects.toThrow('100 of 250 keys were written before')
+  await expect(runImport(plan, options)).rejects.toThrow('100 of 250 keys were written')
   expect(Object.keys(store.all())).toHaveLength(101)
   expect(store.all().key150).toBe('theirs')
   // Another look shows what is left.

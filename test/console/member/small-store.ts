@@ -1,5 +1,5 @@
 import { fromBase64, toBase64 } from '../../../console/data/byte-string.js'
-import type { MemberClient } from '../../../console/member/member-client.js'
+import { CallFailure, type MemberClient } from '../../../console/member/member-client.js'
 import type { KeyValue } from '../../../console/member/messages.js'
 
 interface Range {
@@ -22,14 +22,20 @@ export class SmallStore {
   /** By revision, from 1 on. */
   readonly #states: ReadonlyMap<string, KeyValue>[] = [new Map(), new Map()]
   readonly transactions: Txn[] = []
+  readonly expiredLeases = new Set<string>()
+  /** Runs before each transaction that writes. */
+  beforeWrite: () => void = () => undefined
 
   get revision(): number {
     return this.#states.length - 1
   }
 
   readonly calls = {
-    call: async (path: string, body: unknown) =>
-      path === 'kv/range' ? this.#range(body as Range) : this.#txn(body as Txn),
+    call: async (path: string, body: unknown) => {
+      if (path === 'kv/range') return this.#range(body as Range)
+      if (path === 'kv/txn') return this.#txn(body as Txn)
+      return { TTL: this.expiredLeases.has((body as { ID: string }).ID) ? '-1' : '5' }
+    },
   } as unknown as MemberClient
 
   /** Undefined deletes the key. */
@@ -37,7 +43,7 @@ export class SmallStore {
     const next = new Map(this.#states.at(-1))
     const mod_revision = String(this.revision + 1)
     const create_revision = next.get(key)?.create_revision ?? mod_revision
-    const held = lease === undefined ? {} : { lease }
+    const held = lease === undefined || lease === '0' ? {} : { lease }
     const entry = {
       key: toBase64(key),
       value: toBase64(value ?? ''),
@@ -71,6 +77,10 @@ export class SmallStore {
   }
 
   #txn(txn: Txn) {
+    if (txn.compare !== undefined) this.beforeWrite()
+    if (txn.success.some(({ request_put: put }) => this.expiredLeases.has(put?.lease ?? ''))) {
+      throw new CallFailure('refused', 'etcdserver: requested lease not found')
+    }
     this.transactions.push(txn)
     const state = this.#states.at(-1)
     const succeeded = (txn.compare ?? []).every(

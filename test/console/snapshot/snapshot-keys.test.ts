@@ -70,7 +70,7 @@ const many = (count: number): Change[] =>
 test('gives the newest value of each living key with the prefix', async () => {
   expect(await read(summed(await database(rowsOf(HISTORY))), { prefix: 'a/' })).toEqual({
     entries: LIVING,
-    notes: ['1 key had a lease. Keys that are created get none, and stay.'],
+    notes: [expect.stringContaining('1 key had a lease.')],
   })
   expect(await read(summed(await database([])))).toEqual({ entries: [], notes: [] })
 })

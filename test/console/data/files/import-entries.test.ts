@@ -3,11 +3,8 @@
 import { describe, expect, test } from 'vitest'
 import { fromText } from '../../../../console/data/byte-string.js'
 import { decodeTextFile } from '../../../../console/data/files/file-text.js'
-import {
-  type JsonEncoding,
-  movedEntries,
-  readImport,
-} from '../../../../console/data/files/import-entries.js'
+import { movedEntries, readImport } from '../../../../console/data/files/import-entries.js'
+import type { JsonEncoding } from '../../../../console/data/files/import-json.js'
 
 const entriesOf = (file: string | Uint8Array, encoding: JsonEncoding = 'file') => {
   const text = decodeTextFile(Uint8Array.from(Buffer.from(file)))
@@ -37,6 +34,18 @@ describe('a CSV file', () => {
       'that names its separator',
       'sep=;\r\nkey;value\r\napp/a;one\r\napp/ü;"two\nlines, ""quoted"""',
     ],
+    [
+      'with a quoted header and semicolons',
+      '"key";"value"\r\n"app/a";"one"\r\n"app/ü";"two\nlines, ""quoted"""',
+    ],
+    [
+      'with a space after each comma',
+      'key, value\napp/a,   one\napp/ü, "two\nlines, ""quoted"""\n',
+    ],
+    [
+      'with quotes and spaces',
+      '\n"key"; "value"\n"app/a"; "one"\n"app/ü"; "two\nlines, ""quoted"""',
+    ],
     ['with other columns', 'Value, Key \none,app/a\n"two\nlines, ""quoted""",app/ü\n'],
     ['with all cells quoted', '"key","value"\n"app/a","one"\n"app/ü","two\nlines, ""quoted"""'],
   ])('%s', (_form, file) => {
@@ -65,13 +74,13 @@ describe('a CSV file', () => {
     ['key,value\na, "1"\n', 'Line 2 has a space between “,” and a quote'],
     ['key,value\na\n', 'Line 2 has no value'],
     ['key,value\n,1\n', 'Line 2 has no key'],
-    ['key,value\na,"1\n2\n\nb,3\n', 'The quote that begins in line 2 does not end'],
+    ['key,value\na,"1\n2\n\nb,3\n', 'The quote that opens in line 2 is never closed'],
     ['key,value\n"a" b,1\n', 'Line 2 has text after a closing quote'],
     ['key,value,encoding\na,*,base64\n', 'Line 2 is not base64'],
     ['key,value,encoding\na,ff,hex\n', 'Line 2 has the encoding “hex”'],
     [
       'key,value\na,1\n"x\ny",2\na,3\n',
-      'Line 5 has the key a again, with another value than Line 2',
+      'Line 5 has the key a again, with a different value than Line 2',
     ],
     ['\ufeff \r\n', 'The file is empty'],
   ])('is refused with the line: %j', (file, message) => {
@@ -91,11 +100,11 @@ describe('a JSON file', () => {
   })
 
   test.each([
-    ['{\n"a": "1",\n"b": x\n}', 'Line 3 is no JSON'],
-    ['{\n"a": "1",\n', 'Line 2 is no JSON'],
-    ['{\n"a": [1, {}, [], true],\n\n}\n', 'Line 4 is no JSON'],
-    ['{"a":\n"b\nc"}', 'Line 2 is no JSON'],
-    ['{"port": 8080}', 'Key 1 of the file, port, has a value that is no text'],
+    ['{\n"a": "1",\n"b": x\n}', 'Line 3 is not valid JSON'],
+    ['{\n"a": "1",\n', 'Line 2 is not valid JSON'],
+    ['{\n"a": [1, {}, [], true],\n\n}\n', 'Line 4 is not valid JSON'],
+    ['{"a":\n"b\nc"}', 'Line 2 is not valid JSON'],
+    ['{"port": null}', 'Key 1 of the file, port, has no value'],
     ['[{"value":"1"}]', 'Key 1 of the file has no key'],
     ['["a"]', 'Key 1 of the file'],
     ['{"kvs":[{"key":"YQ=="}]}', '--keys-only'],
@@ -103,6 +112,29 @@ describe('a JSON file', () => {
   ])('is refused with the place: %s', (file, message) => {
     expect(() => entriesOf(file)).toThrow(message)
   })
+})
+
+test.each<[string, Record<string, string>, string]>([
+  ['key, value\na, b c\n"d, e", " f"', { a: 'b c', 'd, e': ' f' }, 'spaces were ignored'],
+  ['key,value\na, b\n', { a: ' b' }, 'starts with a space, which is kept'],
+  ['key,value,lease\na,b,7f\nc,d,\n', { a: 'b', c: 'd' }, '1 key had a lease'],
+  ['{"kvs":[{"key":"YQ==","value":"Yg==","lease":7}]}', { a: 'b' }, '1 key had a lease'],
+  [
+    '{"a": 1.10, "b:,": 9223372036854775807, "c": true}',
+    { a: '1.10', 'b:,': '9223372036854775807', c: 'true' },
+    'exactly as written (3 values)',
+  ],
+  ['[{"value": -1e3, "key": "a"}]', { a: '-1e3' }, 'exactly as written'],
+  ['{"a": {"b": [1, "}"]}, "c": []}', { a: '{"b": [1, "}"]}', c: '[]' }, 'not split into keys'],
+  ['[{"key":"abcd","flags":0,"value":"Yg=="}]', { abcd: 'b' }, 'Consul export'],
+  ['[{"Key":"a/","Flags":42,"Value":null}]', { 'a/': '' }, '1 key had Consul flags'],
+])('the import of %j says what it assumed', (file, entries, note) => {
+  expect(entriesOf(file)).toEqual(entries)
+  expect(readImport(file, 'file').notes).toContainEqual(expect.stringContaining(note))
+})
+
+test('an empty result of etcdctl has no keys', () => {
+  expect(entriesOf('{"header":{"cluster_id":1,"revision":9}}')).toEqual({})
 })
 
 test('the keys below a prefix can go elsewhere', () => {

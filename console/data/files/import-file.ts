@@ -1,0 +1,36 @@
+/** The types and helpers that the parsers of import files share. */
+import { type ByteString, fromBase64 } from '../byte-string.js'
+import { countOf } from '../format-numbers.js'
+
+export interface ImportEntry {
+  readonly key: ByteString
+  readonly value: ByteString
+}
+
+export interface ImportFile<Entry = ImportEntry> {
+  readonly entries: readonly Entry[]
+  /** What the parser assumed, and what is not imported exactly as it is in the file. */
+  readonly notes: readonly string[]
+}
+
+export interface ParsedEntry extends ImportEntry {
+  /** For error messages: a line number or the ordinal of a key. */
+  readonly location: string
+}
+
+export function decodeBase64(text: string, location: string): ByteString {
+  try {
+    return fromBase64(text.trim())
+  } catch {
+    throw new Error(`${location} is not base64.`)
+  }
+}
+
+/** The warning about `count` keys that had a lease; empty if there are none. */
+export const leaseNotes = (count: number): string[] =>
+  count === 0
+    ? []
+    : [
+        `${countOf(count, 'key')} had a lease. Leases are not imported, so new keys never expire. ` +
+          'An imported lock stays locked until you delete its key.',
+      ]
