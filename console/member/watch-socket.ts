@@ -4,7 +4,7 @@ import { CallFailure, parseStreamLine } from './responses.js'
 /** The API's watch create request. */
 export type WatchRequest = Readonly<{
   key: string
-  range_end: string
+  range_end?: string
   start_revision?: string
 }>
 

@@ -20,7 +20,7 @@ const TREE_KEYS: readonly (readonly [keys: string, meaning: string])[] = [
   ['Shift+Enter', 'Show only this folder'],
 ]
 const OTHER_KEYS: readonly (readonly [keys: string, meaning: string])[] = [
-  ['Ctrl+Enter', 'Save the value that is edited'],
+  ['Ctrl+Enter', 'Review the edited value; press again to save it'],
   ['Esc', 'Close a dialog'],
 ]
 /**
@@ -74,10 +74,13 @@ export const showShortcuts = (): Promise<boolean> =>
     },
   })
 
+/** Events from the editor's shadow root have its host as their target. */
+const TYPING_TARGETS = 'input, select, textarea, dialog, .code-editor'
+
 /** Activates the element whose shortcut was pressed, unless the user is typing. */
 export function listenForShortcuts(): void {
   document.addEventListener('keydown', (event) => {
-    const isTyping = (event.target as Element).closest('input, select, textarea, dialog') !== null
+    const isTyping = (event.target as Element).closest(TYPING_TARGETS) !== null
     if (isTyping || event.ctrlKey || event.altKey || event.metaKey || event.isComposing) return
     if (event.key.length !== 1 || !shortcutsEnabled()) return
     const found = [...document.querySelectorAll<HTMLElement>('[aria-keyshortcuts]')].find(

@@ -1,6 +1,7 @@
 /**
- * Bundles the web console into one page and one script. It is part of `npm run build`; after a
- * change in `console/` only, `node tools/build/bundle-console.mjs` is enough.
+ * Bundles the web console into a page, its script, and the editor, which is loaded on demand. It
+ * is part of `npm run build`; after a change in `console/` only,
+ * `node tools/build/bundle-console.mjs` is enough.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -8,25 +9,36 @@ import { rolldown } from 'rolldown'
 
 const source = resolve(import.meta.dirname, '../../console')
 const target = resolve(import.meta.dirname, '../../dist/console')
-const BUNDLED_PACKAGES = ['@noble/hashes', 'diff', 'papaparse']
+/** The scripts that src/api/console/console-page.ts serves. */
+const SCRIPTS = ['console.js', 'editor.js']
 const STYLE_LINK = '<link rel="stylesheet" href="style.css">'
 
-function licenceComment(name) {
-  const file = resolve(import.meta.dirname, '../../node_modules', name, 'LICENSE')
-  return `/*! ${name}\n${readFileSync(file, 'utf8')}*/`
+/** The licence of each package that has code in a chunk. */
+function licenceComments({ moduleIds }) {
+  const roots = moduleIds.flatMap(
+    (id) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(id.replaceAll('\\', '/')) ?? [],
+  )
+  const commentOf = (root) =>
+    `/*! ${root.split('/node_modules/').at(-1)}\n${readFileSync(join(root, 'LICENSE'), 'utf8')}*/`
+  return [...new Set(roots)].sort().map(commentOf).join('\n')
 }
 
 const bundle = await rolldown({ input: join(source, 'main.ts'), platform: 'browser' })
-await bundle.write({
+const { output } = await bundle.write({
   dir: target,
   entryFileNames: 'console.js',
+  chunkFileNames: '[name].js',
   format: 'esm',
   minify: true,
   // The licences require that their texts are distributed with the code.
-  postBanner: BUNDLED_PACKAGES.map(licenceComment).join('\n'),
+  postBanner: licenceComments,
   cleanDir: true,
 })
 await bundle.close()
+const written = output.map(({ fileName }) => fileName).sort()
+if (written.join() !== SCRIPTS.join()) {
+  throw new Error(`the console was bundled into ${written}, but members serve only ${SCRIPTS}`)
+}
 // The style sheet is inlined, so that the layout appears with the first response on a slow
 // connection.
 const style = readFileSync(join(source, 'style.css'), 'utf8')

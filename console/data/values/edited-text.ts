@@ -1,9 +1,8 @@
 import { type ByteString, fromBase64, fromText, toBase64, toText } from '../byte-string.js'
 
 /**
- * How a value is encoded in a textarea so that only the user's edits change it. A textarea
- * normalizes line breaks to `
- * `, so a value with mixed line breaks is edited as base64.
+ * How a value is encoded in the editor so that only the user's edits change it. The editor
+ * normalizes line breaks to LF, so a value with mixed line breaks is edited as base64.
  */
 export type EditFormat = 'text' | 'text with \\r\\n' | 'base64'
 
@@ -24,6 +23,6 @@ export function valueOfEdited(form: EditFormat, text: string): ByteString {
   try {
     return fromBase64(text.replace(/\s/g, ''))
   } catch {
-    throw new Error('This is not base64.')
+    throw new Error('The value is not valid base64.')
   }
 }

@@ -4,18 +4,25 @@ import { countText } from '../../data/format-numbers.js'
 import { idName } from '../../data/hex-ids.js'
 import { nameOfKey } from '../../data/keys/key-name.js'
 import { kubernetesOwns } from '../../data/kubernetes/kubernetes-owned.js'
+import type { ValueFormat } from '../../data/values/value-formats.js'
+import { followKey } from '../../member/key-follower.js'
 import type { KeyReader } from '../../member/key-reader.js'
 import { KeyWriter } from '../../member/key-writer.js'
 import type { KeyValue } from '../../member/messages.js'
-import { button, fact, h, link } from '../../page/elements.js'
+import { button, fact, h, link, present } from '../../page/elements.js'
 import { showFormDialog } from '../../page/form-dialog.js'
-import { emptyBox, fill, type ViewOptions } from '../../page/view.js'
+import { patch } from '../../page/patch.js'
+import { emptyBox, fill, messageOf, type ViewOptions } from '../../page/view.js'
 import { pinButton } from '../keys/bookmarks-box.js'
-import { draftOf, keyEditor, startDraft } from './key-editor.js'
+import { type Draft, drafts, newDraft } from './drafts.js'
+import { KeyEditor } from './key-editor.js'
 import { keyHistoryBox } from './key-history-box.js'
 import { ownershipNote, restoreWhole } from './kubernetes-owned-box.js'
 import { missingKey } from './missing-key.js'
 import { valueBox } from './value-box.js'
+
+const LIVE_INTERVAL_MS = 250
+const LIVE_RETRY_MS = 2000
 
 export interface KeyDetailOptions extends ViewOptions {
   readonly reader: KeyReader
@@ -29,129 +36,241 @@ export interface KeyDetailOptions extends ViewOptions {
   readonly onPin: () => void
 }
 
-/** Shows one key: its value, metadata and actions. */
-export function keyDetail(options: KeyDetailOptions): HTMLElement {
-  const { key, reader } = options
-  const region = h('div')
-  const load = (): void => {
-    void fill({
-      ...options,
-      region,
-      load: async () => {
-        const found = await reader.get(key)
-        return [found === undefined ? missing(options, load) : content(options, found, load)]
+/** Shows one key with its metadata and actions, and updates it live until `signal` aborts. */
+export class KeyDetail {
+  readonly element: HTMLElement
+  readonly #options: KeyDetailOptions
+  /** Undefined = the key does not exist. */
+  #current: KeyValue | undefined
+  #isLoaded = false
+  /** The latest read. Reads run one after another, so that an older response never wins. */
+  #reading: Promise<unknown> = Promise.resolve()
+  #tab: 'value' | 'history' = 'value'
+  #format: ValueFormat | undefined
+  #editing: Readonly<{ editor: KeyEditor; end: AbortController }> | undefined
+  readonly #region = h('div')
+  readonly #stale = h('p', { class: 'state weak', role: 'status', hidden: true })
+  readonly #content = h('div')
+  readonly #facts = h('dl', { class: 'facts before' })
+  readonly #ownership = h('div', { class: 'before' })
+  readonly #valueTab = button('Value', () => this.#showTab('value'))
+  readonly #historyTab = button('History', () => this.#showTab('history'), {
+    'aria-keyshortcuts': 'h',
+  })
+  readonly #editButton = button('Edit', () => this.#editCurrent(), { 'aria-keyshortcuts': 'e' })
+  readonly #actions: HTMLElement
+  readonly #body: HTMLElement
+
+  constructor(options: KeyDetailOptions) {
+    this.#options = options
+    const { page, signal, key, revision } = options
+    const isLive = revision === undefined
+    this.#actions = h(
+      'div',
+      { class: 'bar before' },
+      h(
+        'div',
+        { class: 'choice', role: 'group', 'aria-label': 'Show' },
+        this.#valueTab,
+        this.#historyTab,
+      ),
+      isLive && this.#editButton,
+      pinButton(key, options.onPin),
+      button('Duplicate…', () => options.onCopy(fromBase64(this.#current?.value))),
+      isLive && button('Delete…', () => this.#delete(), { class: 'danger' }),
+    )
+    this.#body = h(
+      'div',
+      { class: 'value-first' },
+      this.#content,
+      this.#actions,
+      this.#ownership,
+      this.#facts,
+    )
+    const title = h('h2', { class: 'key-name' }, nameOfKey(key))
+    this.element = h('article', {}, title, this.#stale, this.#region)
+    const load = async (): Promise<HTMLElement[]> => {
+      await this.#read()
+      if (isLive) {
+        const refresh = (): Promise<void> => this.#refresh()
+        const timing = { intervalMs: LIVE_INTERVAL_MS, retryMs: LIVE_RETRY_MS }
+        void followKey({ ...timing, calls: page.calls, signal, key, refresh })
+      }
+      return [this.#body]
+    }
+    void fill({ page, signal, region: this.#region, load })
+  }
+
+  #read(): Promise<void> {
+    const { reader, key, signal } = this.#options
+    const reading = this.#reading.then(async () => {
+      const current = await reader.get(key)
+      if (!signal.aborted) this.#show(current)
+    })
+    this.#reading = reading.catch(() => undefined)
+    return reading
+  }
+
+  async #refresh(): Promise<void> {
+    try {
+      await this.#read()
+      this.#stale.hidden = true
+    } catch (error) {
+      const text = `Live updates are paused, so this value may be stale: ${messageOf(error)}`
+      if (this.#stale.textContent !== text) this.#stale.textContent = text
+      this.#stale.hidden = false
+      throw error
+    }
+  }
+
+  #show(current: KeyValue | undefined): void {
+    const isFirst = !this.#isLoaded
+    if (!isFirst && current?.mod_revision === this.#current?.mod_revision) return
+    const isNewValue = current?.value !== this.#current?.value
+    const hasExisted = this.#current !== undefined
+    this.#isLoaded = true
+    this.#current = current
+    this.#showMetadata()
+    const { key, revision } = this.#options
+    const draft = isFirst && revision === undefined ? drafts.get(key) : undefined
+    if (draft !== undefined) this.#edit(draft)
+    else if (this.#editing !== undefined) this.#editing.editor.showCurrent(current)
+    else if (current === undefined || !hasExisted) this.#showTab('value')
+    // The history stays as it is, so that a busy key does not reset the selected versions.
+    else if (this.#tab === 'value' && isNewValue) this.#showTab('value')
+  }
+
+  #showMetadata(): void {
+    const current = this.#current
+    for (const part of [this.#actions, this.#ownership, this.#facts])
+      part.hidden = current === undefined
+    if (current === undefined) return
+    const owned = kubernetesOwns(fromBase64(current.value))
+    const isPast = this.#options.revision !== undefined
+    this.#editButton.hidden = owned !== undefined
+    patch(this.#ownership, present([!isPast && owned !== undefined && ownershipNote(owned)]))
+    patch(this.#facts, [
+      fact('Version', countText(current.version ?? '0')),
+      fact('Mod revision', countText(current.mod_revision)),
+      fact('Create revision', countText(current.create_revision)),
+      fact('Lease', leaseLink(current.lease)),
+    ])
+  }
+
+  /** Closes the editor, whose draft is kept, and marks the tab that replaces it. */
+  #select(tab: 'value' | 'history' | undefined): void {
+    this.#editing?.end.abort()
+    this.#editing = undefined
+    this.#valueTab.setAttribute('aria-pressed', String(tab === 'value'))
+    this.#historyTab.setAttribute('aria-pressed', String(tab === 'history'))
+  }
+
+  #showTab(tab: 'value' | 'history'): void {
+    this.#tab = tab
+    this.#select(tab)
+    const { reader, key } = this.#options
+    const current = this.#current
+    if (current === undefined) this.#content.replaceChildren(this.#missing())
+    else if (tab === 'value') this.#showValue(fromBase64(current.value))
+    else {
+      const onRestore = (older: ByteString): void => void this.#restore(older)
+      this.#content.replaceChildren(keyHistoryBox({ reader, key, current, onRestore }))
+    }
+  }
+
+  /** Keeps the chosen format, the scroll position and the focus across live updates. */
+  #showValue(value: ByteString): void {
+    const before = this.#content.querySelector('pre.value')
+    const [top, hadFocus] = [before?.scrollTop ?? 0, before === document.activeElement]
+    const onFormat = (format: ValueFormat): void => {
+      this.#format = format
+    }
+    this.#content.replaceChildren(
+      valueBox(this.#options.key, value, { format: this.#format, onFormat }),
+    )
+    const after = this.#content.querySelector<HTMLElement>('pre.value')
+    after?.scrollTo({ top })
+    if (hadFocus) after?.focus({ preventScroll: true })
+  }
+
+  #missing(): HTMLElement {
+    const { revision, onTreeChanged } = this.#options
+    if (revision !== undefined) return emptyBox('This key did not exist at that revision.')
+    const onRestored = (): void => {
+      void this.#read()
+      onTreeChanged()
+    }
+    return missingKey({ ...this.#options, onRestored })
+  }
+
+  #editCurrent(): void {
+    const current = this.#current
+    if (current === undefined) return
+    this.#edit(drafts.get(this.#options.key) ?? newDraft(current, fromBase64(current.value)))
+  }
+
+  #edit(draft: Draft): void {
+    const { page, key, signal, onTreeChanged } = this.#options
+    this.#select(undefined)
+    const end = new AbortController()
+    const onDone = (): void => {
+      if (this.#current === undefined) onTreeChanged()
+      this.#showTab('value')
+      if (!signal.aborted) void this.#read()
+    }
+    const editor = new KeyEditor({
+      page,
+      signal: AbortSignal.any([signal, end.signal]),
+      key,
+      draft,
+      onDone,
+    })
+    this.#editing = { editor, end }
+    editor.showCurrent(this.#current)
+    this.#content.replaceChildren(editor.element)
+  }
+
+  async #restore(older: ByteString): Promise<void> {
+    const { page, key } = this.#options
+    const current = this.#current
+    if (current === undefined) return
+    if (kubernetesOwns(older) === undefined) this.#edit(newDraft(current, older))
+    else if (await restoreWhole({ page, key, current, value: older })) {
+      await this.#read()
+      this.#showTab('value')
+    }
+  }
+
+  async #delete(): Promise<void> {
+    const { page, key, onTreeChanged } = this.#options
+    if (this.#current === undefined) return
+    const { mod_revision, lease } = this.#current
+    const until = lease === undefined ? '' : ', or until its lease expires'
+    let wasChanged = false
+    const isDone = await showFormDialog({
+      title: 'Delete this key?',
+      text: [
+        h('p', { class: 'key-name' }, nameOfKey(key)),
+        h('p', {}, `You can restore it until the next compaction${until}.`),
+      ],
+      action: 'Delete',
+      isDangerous: true,
+      submit: async () => {
+        const outcome = await new KeyWriter(page.calls).delete(key, mod_revision)
+        wasChanged = outcome.kind === 'changed'
       },
     })
+    if (!isDone) return
+    page.notify(
+      wasChanged ? 'The key was not deleted, because it has just changed.' : 'The key was deleted.',
+    )
+    if (!wasChanged) onTreeChanged()
+    await this.#read()
   }
-  load()
-  return h('article', {}, h('h2', { class: 'key-name' }, nameOfKey(key)), region)
-}
-
-function missing(options: KeyDetailOptions, reload: () => void): HTMLElement {
-  if (options.revision !== undefined) return emptyBox('This key did not exist at that revision.')
-  const onRestored = (): void => {
-    reload()
-    options.onTreeChanged()
-  }
-  const { page, key } = options
-  if (draftOf(key) === undefined) return missingKey({ ...options, onRestored })
-  // The key was deleted during an edit. Keep showing the draft.
-  const current: KeyValue = { key: '', create_revision: '0', mod_revision: '0' }
-  return keyEditor({ page, key, current, onDone: onRestored })
-}
-
-function content(options: KeyDetailOptions, found: KeyValue, reload: () => void): HTMLElement {
-  const { page, key, reader, revision } = options
-  const value = fromBase64(found.value)
-  const below = h('div')
-  const tabs = h('div', { class: 'choice', role: 'group', 'aria-label': 'Show' })
-  const press = (name: string): void => {
-    for (const tab of tabs.children)
-      tab.setAttribute('aria-pressed', String(tab.textContent === name))
-  }
-  const showValue = (): void => {
-    press('Value')
-    below.replaceChildren(valueBox(key, value))
-  }
-  const edit = (): void => {
-    press('')
-    below.replaceChildren(keyEditor({ page, key, current: found, onDone: reload }))
-    below.querySelector('textarea')?.focus()
-  }
-  const showHistory = (): void => {
-    const onRestore = (older: ByteString): void => {
-      if (kubernetesOwns(older) !== undefined) {
-        void restoreWhole({ page, key, current: found, value: older }).then((isDone) => {
-          if (isDone) reload()
-        })
-        return
-      }
-      startDraft(key, older, found.mod_revision)
-      edit()
-    }
-    press('History')
-    below.replaceChildren(keyHistoryBox({ reader, key, current: found, onRestore }))
-  }
-  const isPast = revision !== undefined
-  const owned = kubernetesOwns(value)
-  tabs.append(
-    button('Value', showValue),
-    button('History', showHistory, { 'aria-keyshortcuts': 'h' }),
-  )
-  const actions = [
-    tabs,
-    !isPast && owned === undefined && button('Edit', edit, { 'aria-keyshortcuts': 'e' }),
-    pinButton(key, options.onPin),
-    button('Duplicate…', () => options.onCopy(value)),
-    !isPast && button('Delete…', () => remove(options, found, reload), { class: 'danger' }),
-  ]
-  if (draftOf(key) === undefined || isPast) showValue()
-  else edit()
-  return h(
-    'div',
-    { class: 'value-first' },
-    below,
-    h('div', { class: 'bar before' }, ...actions),
-    !isPast && owned !== undefined && ownershipNote(owned),
-    h(
-      'dl',
-      { class: 'facts before' },
-      fact('Version', countText(found.version ?? '0')),
-      fact('Mod revision', countText(found.mod_revision)),
-      fact('Create revision', countText(found.create_revision)),
-      fact('Lease', leaseLink(found.lease)),
-    ),
-  )
 }
 
 function leaseLink(lease: string | undefined): HTMLElement | string {
   if (lease === undefined) return 'none'
   const id = idName(lease)
   return link(id, writeAddress('leases', { id }))
-}
-
-async function remove(
-  { page, key, onTreeChanged }: KeyDetailOptions,
-  { mod_revision }: KeyValue,
-  reload: () => void,
-): Promise<void> {
-  let wasChanged = false
-  const isDone = await showFormDialog({
-    title: 'Delete this key?',
-    text: [h('p', { class: 'key-name' }, nameOfKey(key))],
-    action: 'Delete',
-    isDangerous: true,
-    submit: async () => {
-      const outcome = await new KeyWriter(page.calls).delete(key, mod_revision)
-      wasChanged = outcome.kind === 'changed'
-    },
-  })
-  if (!isDone) return
-  page.notify(
-    wasChanged
-      ? 'The key was changed meanwhile and was not deleted. This is what it is now.'
-      : 'The key was deleted.',
-  )
-  reload()
-  if (!wasChanged) onTreeChanged()
 }

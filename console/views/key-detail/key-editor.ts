@@ -1,145 +1,246 @@
-import { type ByteString, fromBase64, fromBytes, toText } from '../../data/byte-string.js'
-import {
-  type EditFormat,
-  editedText,
-  editFormatOf,
-  valueOfEdited,
-} from '../../data/values/edited-text.js'
-import { isJson, prettyJson } from '../../data/values/value-formats.js'
+import { type ByteString, fromBase64, fromBytes, toBase64 } from '../../data/byte-string.js'
+import { countText } from '../../data/format-numbers.js'
+import { valueOfEdited } from '../../data/values/edited-text.js'
+import { prettyJson } from '../../data/values/value-formats.js'
+import type { Editor } from '../../editor/editor.js'
+import type { EditorLanguage, SyntaxProblem } from '../../editor/syntax-problem.js'
 import { KeyWriter } from '../../member/key-writer.js'
+import { isLeaseNotFound } from '../../member/lease-liveness.js'
 import type { KeyValue } from '../../member/messages.js'
-import { button, h } from '../../page/elements.js'
-import { messageOf, type Page } from '../../page/view.js'
+import { button, type Child, h, labelled, present } from '../../page/elements.js'
+import { messageOf, type ViewOptions } from '../../page/view.js'
 import { diffBox } from './diff-box.js'
+import { type Draft, drafts, newDraft } from './drafts.js'
+import { loadEditor } from './load-editor.js'
 
-/** An unsaved edit. It survives navigation to another key. */
-export interface Draft {
-  readonly form: EditFormat
-  readonly text: string
-  /** The mod_revision on which the edit is based. */
-  readonly seenRevision: string
+const LANGUAGE_NAMES: Readonly<Record<EditorLanguage, string>> = {
+  text: 'Text',
+  json: 'JSON',
+  yaml: 'YAML',
 }
 
-const drafts = new Map<ByteString, Draft>()
-addEventListener('beforeunload', (event) => {
-  if (drafts.size > 0) event.preventDefault()
-})
-
-export const draftOf = (key: ByteString): Draft | undefined => drafts.get(key)
-
-export function startDraft(key: ByteString, value: ByteString, seenRevision: string): void {
-  const form = editFormatOf(value)
-  drafts.set(key, { form, text: editedText(form, value), seenRevision })
-}
-
-export interface KeyEditorOptions {
-  readonly page: Page
+export interface KeyEditorOptions extends ViewOptions {
   readonly key: ByteString
-  readonly current: KeyValue
+  readonly draft: Draft
   /** Called when the edit was saved or discarded. */
-  readonly onDone: (wasSaved: boolean) => void
+  readonly onDone: () => void
 }
 
-/** Edits a value. If the key has changed in the meantime, saving shows the conflict first. */
-export function keyEditor({ page, key, current, onDone }: KeyEditorOptions): HTMLElement {
-  const value = fromBase64(current.value)
-  if (!drafts.has(key)) startDraft(key, value, current.mod_revision)
-  let draft = drafts.get(key) as Draft
-  const wasJson = isJson(toText(value) ?? '')
-  const area = h('textarea', { 'aria-label': 'New value', spellcheck: 'false', rows: 16 })
-  area.value = draft.text
-  const note = h('p', { class: 'note', role: 'status' })
-  const problem = h('div', { role: 'alert' })
-  const updateDraft = (change: Partial<Draft>): void => {
-    draft = { ...draft, ...change }
-    drafts.set(key, draft)
-    const isBroken = wasJson && draft.form !== 'base64' && !isJson(draft.text)
-    note.textContent = isBroken ? 'The value was JSON and is not any more.' : ''
+/** A write that the user has reviewed. */
+type Write = Parameters<KeyWriter['put']>[1]
+
+/** Edits a value. Saving takes two steps: the user reviews a diff, and then confirms it. */
+export class KeyEditor {
+  readonly element: HTMLElement
+  readonly #options: KeyEditorOptions
+  #draft: Draft
+  #editor: Editor | undefined
+  /** The write that the visible diff describes. Any edit discards it. */
+  #reviewed: Write | undefined
+  readonly #slot = h(
+    'div',
+    { 'aria-busy': 'true' },
+    h('p', { class: 'state' }, 'Loading the editor…'),
+  )
+  readonly #concurrentChange = h('div', { role: 'status' })
+  readonly #validation = h('p', { class: 'note', role: 'status' })
+  readonly #review = h('div', { class: 'review', role: 'status' })
+  readonly #language: HTMLSelectElement = h(
+    'select',
+    { change: () => this.#setLanguage(this.#language.value as EditorLanguage) },
+    ...Object.entries(LANGUAGE_NAMES).map(([value, name]) => h('option', { value }, name)),
+  )
+  readonly #format = button('Format JSON', () =>
+    this.#editor?.setText(prettyJson(this.#draft.text) ?? this.#draft.text),
+  )
+  readonly #file = h('input', { type: 'file', hidden: true, change: () => this.#loadFile() })
+  readonly #tools = h(
+    'div',
+    { class: 'bar', hidden: true },
+    button('Review changes', () => this.#showReview(), { class: 'primary', title: 'Ctrl+Enter' }),
+    button('Cancel', () => this.#end()),
+    button('From file…', () => this.#file.click()),
+    this.#format,
+    labelled('Syntax', this.#language),
+    this.#file,
+  )
+
+  constructor(options: KeyEditorOptions) {
+    this.#options = options
+    this.#draft = options.draft
+    drafts.set(options.key, options.draft)
+    const parts = [this.#concurrentChange, this.#slot, this.#validation, this.#tools, this.#review]
+    this.element = h('section', { class: 'editor' }, ...parts)
+    void this.#load()
   }
-  const end = (wasSaved: boolean): void => {
-    drafts.delete(key)
-    onDone(wasSaved)
+
+  /** Reports a concurrent change, and leaves the draft alone. Undefined = the key was deleted. */
+  showCurrent(current: KeyValue | undefined): void {
+    if (current?.mod_revision === this.#draft.base.mod_revision) return
+    const what =
+      current === undefined ? 'deleted' : `changed at revision ${countText(current.mod_revision)}`
+    const text = `This key was ${what} while you were editing it. Your draft is kept.`
+    this.#concurrentChange.replaceChildren(h('p', { class: 'state weak' }, text))
   }
-  const showNewer = (now: KeyValue | undefined, edited: ByteString): void => {
-    const seenRevision = now?.mod_revision ?? '0'
-    const theirs = fromBase64(now?.value)
-    problem.replaceChildren(
-      h(
-        'div',
-        { class: 'state failure' },
-        h(
-          'p',
-          {},
-          now === undefined
-            ? 'The key was deleted while you edited it. Nothing was saved.'
-            : 'This key was changed while you edited it. Nothing was saved. What yours would change:',
-        ),
-        now !== undefined && diffBox(theirs, edited),
-        button('Discard mine', () => end(false)),
-        ' ',
-        button(now === undefined ? 'Create it with mine' : 'Overwrite with mine', () => {
-          updateDraft({ seenRevision })
-          void save()
-        }),
-      ),
-    )
+
+  async #load(): Promise<void> {
+    const { signal } = this.#options
+    const editor = await loadEditor({
+      text: this.#draft.text,
+      label: 'New value',
+      onChange: (text) => this.#update({ text }),
+      onValidated: (problem) => this.#showValidation(problem),
+      onSubmit: () => {
+        if (this.#reviewed === undefined) this.#showReview()
+        else void this.#save(this.#reviewed)
+      },
+    })
+    if (signal.aborted) {
+      editor.destroy()
+      return
+    }
+    signal.addEventListener('abort', () => editor.destroy())
+    this.#editor = editor
+    this.#slot.replaceWith(editor.element)
+    this.#tools.hidden = false
+    this.#setLanguage(this.#draft.language)
+    editor.focus()
   }
-  const save = async (): Promise<void> => {
-    problem.replaceChildren()
-    saveButton.disabled = true
+
+  #update(change: Partial<Draft>): void {
+    this.#draft = { ...this.#draft, ...change }
+    drafts.set(this.#options.key, this.#draft)
+    this.#show(undefined)
+  }
+
+  #setLanguage(language: EditorLanguage): void {
+    this.#update({ language })
+    this.#language.value = language
+    this.#language.disabled = this.#draft.form === 'base64'
+    this.#format.hidden = language !== 'json'
+    this.#showValidation(undefined)
+    this.#editor?.setLanguage(language)
+  }
+
+  #showValidation(problem: SyntaxProblem | undefined): void {
+    const { form, language } = this.#draft
+    const hint = form === 'base64' ? 'This value is not plain text, so it is edited as base64.' : ''
+    this.#validation.classList.toggle('failure', problem !== undefined)
+    this.#validation.textContent =
+      problem === undefined
+        ? hint
+        : `Invalid ${LANGUAGE_NAMES[language]} in line ${problem.line}: ${problem.message}`
+  }
+
+  async #loadFile(): Promise<void> {
+    const [chosen] = this.#file.files ?? []
+    if (chosen === undefined) return
+    const draft = newDraft(this.#draft.base, fromBytes(new Uint8Array(await chosen.arrayBuffer())))
+    // Otherwise, choosing the same file again would fire no event.
+    this.#file.value = ''
+    this.#update(draft)
+    this.#editor?.setText(draft.text)
+    this.#setLanguage(draft.language)
+  }
+
+  /** Replaces the review. `write` is what Ctrl+Enter then saves. */
+  #show(write: Write | undefined, ...children: readonly Child[]): void {
+    this.#reviewed = write
+    this.#review.replaceChildren(...present(children))
+    if (children.length > 0) this.#review.scrollIntoView({ block: 'nearest' })
+  }
+
+  #showReview(): void {
+    const { form, text, base } = this.#draft
+    let value: ByteString
     try {
-      const edited = valueOfEdited(draft.form, area.value)
-      const change = { value: edited, seenRevision: draft.seenRevision }
-      const outcome = await new KeyWriter(page.calls).put(key, change)
-      if (outcome.kind === 'changed') showNewer(outcome.now, edited)
-      else {
-        page.notify(`Saved at revision ${outcome.revision}.`)
-        end(true)
-      }
+      value = valueOfEdited(form, text)
     } catch (error) {
-      problem.replaceChildren(h('p', { class: 'failure' }, messageOf(error)))
-    } finally {
-      saveButton.disabled = false
+      this.#show(undefined, h('p', { class: 'failure' }, messageOf(error)))
+      return
+    }
+    const problem = this.#editor?.problem()
+    this.#showValidation(problem)
+    const write = { value, seenRevision: base.mod_revision }
+    const isValid = problem === undefined
+    const save = button(isValid ? 'Save' : 'Save with the syntax error', () => this.#save(write), {
+      class: isValid ? 'primary' : 'danger',
+    })
+    const diff = diffBox(fromBase64(base.value), value)
+    this.#show(isValid ? write : undefined, h('h3', {}, 'Your changes'), diff, save)
+  }
+
+  async #save(write: Write): Promise<void> {
+    const { page, key } = this.#options
+    const { text } = this.#draft
+    this.#show(undefined, h('p', { class: 'note' }, 'Saving…'))
+    try {
+      const outcome = await new KeyWriter(page.calls).put(key, write)
+      if (outcome.kind === 'changed') {
+        this.#showConflict(outcome.now, write.value)
+        return
+      }
+      page.notify(`Saved at revision ${countText(outcome.revision)}.`)
+      if (this.#draft.text === text) this.#end()
+      else this.#continueAfterSave(write.value, outcome.revision)
+    } catch (error) {
+      if (!isLeaseNotFound(error)) {
+        this.#show(undefined, h('p', { class: 'failure' }, messageOf(error)))
+        return
+      }
+      const reason =
+        'Nothing was saved, because the lease of this key has expired. Without a lease, the key will never expire.'
+      this.#offer(
+        { value: write.value, seenRevision: '0' },
+        'Create it without a lease',
+        h('p', {}, reason),
+      )
     }
   }
-  const saveButton = button('Save', save, { class: 'primary', title: 'Ctrl+Enter' })
-  const file = h('input', { type: 'file', hidden: true })
-  file.addEventListener('change', async () => {
-    const [chosen] = file.files ?? []
-    if (chosen === undefined) return
-    const given = fromBytes(new Uint8Array(await chosen.arrayBuffer()))
-    const form = editFormatOf(given)
-    area.value = editedText(form, given)
-    updateDraft({ form, text: area.value })
-    showForm()
-  })
-  const formatButton = button('Format JSON', () => {
-    area.value = prettyJson(area.value) ?? area.value
-    updateDraft({ text: area.value })
-  })
-  const form = h('span', { class: 'note' })
-  const showForm = (): void => {
-    form.textContent = draft.form === 'base64' ? 'As base64, since it is no plain text.' : ''
+
+  /** Keeps what was typed while the request was in flight, as an edit of the saved value. */
+  #continueAfterSave(value: ByteString, mod_revision: string): void {
+    this.#update({ base: { ...this.#draft.base, value: toBase64(value), mod_revision } })
+    this.#concurrentChange.replaceChildren()
   }
-  showForm()
-  area.addEventListener('input', () => updateDraft({ text: area.value }))
-  area.addEventListener('keydown', (event) => {
-    if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) void save()
-  })
-  const actions = [
-    saveButton,
-    button('Cancel', () => end(false)),
-    button('From a file…', () => file.click()),
-    wasJson && formatButton,
-    file,
-    form,
-  ]
-  return h(
-    'section',
-    { class: 'editor' },
-    area,
-    note,
-    problem,
-    h('div', { class: 'bar' }, ...actions),
-  )
+
+  #showConflict(current: KeyValue | undefined, value: ByteString): void {
+    if (current === undefined) {
+      const { lease } = this.#draft.base
+      const write = { value, seenRevision: '0', ...(lease !== undefined && { lease }) }
+      this.#offer(
+        write,
+        'Create it again',
+        h('p', {}, 'Nothing was saved, because the key was deleted.'),
+      )
+      return
+    }
+    this.#offer(
+      { value, seenRevision: current.mod_revision },
+      'Overwrite',
+      h(
+        'p',
+        {},
+        'Nothing was saved, because the key has changed. Overwriting it makes these changes:',
+      ),
+      diffBox(fromBase64(current.value), value),
+    )
+  }
+
+  /** Explains why a save failed, and offers another write. */
+  #offer(write: Write, action: string, ...explanation: readonly Child[]): void {
+    const discard = button('Discard my draft', () => this.#end())
+    const buttons = h(
+      'div',
+      { class: 'bar' },
+      discard,
+      button(action, () => this.#save(write)),
+    )
+    this.#show(undefined, h('div', { class: 'state failure' }, ...explanation, buttons))
+  }
+
+  #end(): void {
+    drafts.delete(this.#options.key)
+    this.#options.onDone()
+  }
 }

@@ -9,8 +9,8 @@ import { diffBox } from './diff-box.js'
 
 const VERSIONS_PER_PAGE = 20
 const ENDS = {
-  created: 'The key was created with the oldest of these.',
-  compacted: 'What was before has been compacted away.',
+  created: 'This is the complete history of the key.',
+  compacted: 'Older versions have been compacted.',
 } as const
 
 export interface KeyHistoryOptions {

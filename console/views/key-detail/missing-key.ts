@@ -2,6 +2,7 @@ import { type ByteString, fromBase64 } from '../../data/byte-string.js'
 import { countText } from '../../data/format-numbers.js'
 import { type Deletion, findDeletion } from '../../member/deleted-key.js'
 import { KeyWriter } from '../../member/key-writer.js'
+import { isLeaseNotFound } from '../../member/lease-liveness.js'
 import { button, h } from '../../page/elements.js'
 import { emptyBox, fill, messageOf, type ViewOptions } from '../../page/view.js'
 import { valueBox } from './value-box.js'
@@ -17,7 +18,8 @@ export function missingKey(options: MissingKeyOptions): HTMLElement {
   const region = h('div')
   const load = async (): Promise<HTMLElement[]> => {
     const deletion = await findDeletion(page.calls, key, signal)
-    if (deletion === undefined) return [emptyBox('No deletion of this key is left in the history.')]
+    if (deletion === undefined)
+      return [emptyBox('No deletion of this key was found since the last compaction.')]
     return lastValue(options, deletion)
   }
   const findButton = button('Find its last value', () => {
@@ -30,18 +32,34 @@ export function missingKey(options: MissingKeyOptions): HTMLElement {
 function lastValue(options: MissingKeyOptions, { revision, last }: Deletion): HTMLElement[] {
   const { page, key, onRestored } = options
   const deletion = h('p', {}, `It was deleted at revision ${countText(revision)}.`)
-  if (last === undefined) return [deletion, emptyBox('What it was has been compacted away.')]
+  if (last === undefined) return [deletion, emptyBox('Its last value has been compacted.')]
   const value = fromBase64(last.value)
-  const restore = button('Restore', async () => {
+  const restore = async (lease: string | undefined): Promise<void> => {
     try {
-      const outcome = await new KeyWriter(page.calls).put(key, { value, seenRevision: '0' })
+      const change = { value, seenRevision: '0', ...(lease !== undefined && { lease }) }
+      const outcome = await new KeyWriter(page.calls).put(key, change)
       page.notify(
         outcome.kind === 'written' ? 'The key was restored.' : 'The key already exists again.',
       )
       onRestored()
     } catch (error) {
-      page.notify(messageOf(error))
+      if (!isLeaseNotFound(error)) {
+        page.notify(messageOf(error))
+        return
+      }
+      const text =
+        'The key was not restored, because its lease has expired. Without a lease it would never ' +
+        'expire, so a lock would stay locked.'
+      actions.replaceChildren(
+        h('p', { class: 'state weak' }, text),
+        button('Restore without a lease', () => restore(undefined), { class: 'danger' }),
+      )
     }
-  })
-  return [deletion, valueBox(key, value), restore]
+  }
+  const actions = h(
+    'div',
+    { role: 'status' },
+    button('Restore', () => restore(last.lease)),
+  )
+  return [deletion, valueBox(key, value), actions]
 }

@@ -54,8 +54,19 @@ function coloured(language: Language, text: string): (Node | string)[] {
   })
 }
 
-/** Shows a value in its most readable format, with buttons for the other formats. */
-export function valueBox(key: ByteString, value: ByteString): HTMLElement {
+export interface ValueBoxOptions {
+  /** The initial format, if the value supports it. Default: the most readable one. */
+  readonly format?: ValueFormat | undefined
+  /** Called when the user picks a format. */
+  readonly onFormat?: (format: ValueFormat) => void
+}
+
+/** Shows a value in one format, with buttons for the other formats. */
+export function valueBox(
+  key: ByteString,
+  value: ByteString,
+  options: ValueBoxOptions = {},
+): HTMLElement {
   const text = h('pre', { class: 'value', tabindex: 0, role: 'region', 'aria-label': 'Value' })
   const rest = h('p', { class: 'rest', hidden: true })
   const note = h('span', { class: 'note' })
@@ -63,7 +74,11 @@ export function valueBox(key: ByteString, value: ByteString): HTMLElement {
   const formats = VALUE_FORMATS.flatMap((format) => {
     const disabled = !supportsFormat(format, value)
     if (disabled && RARE_FORMATS.has(format)) return []
-    return [{ format, pick: button(FORMAT_NAMES[format], () => show(format), { disabled }) }]
+    const choose = (): void => {
+      options.onFormat?.(format)
+      show(format)
+    }
+    return [{ format, pick: button(FORMAT_NAMES[format], choose, { disabled }) }]
   })
   const showAll = (format: ValueFormat): HTMLElement => button('Show all', () => show(format, true))
   const showHex = (isAll: boolean): void => {
@@ -99,7 +114,8 @@ export function valueBox(key: ByteString, value: ByteString): HTMLElement {
       showAll(format),
     )
   }
-  show(bestFormat(value))
+  const { format: wanted } = options
+  show(wanted !== undefined && supportsFormat(wanted, value) ? wanted : bestFormat(value))
   const object = readKubernetes(value)
   return h(
     'section',

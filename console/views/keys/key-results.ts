@@ -68,7 +68,7 @@ export class KeyResults {
           const next = keyAfter(fromBase64(last.key))
           this.#state.append(
             ' ',
-            button('Search on', () => this.#search(next)),
+            button('Continue the search', () => this.#search(next)),
           )
           return
         }

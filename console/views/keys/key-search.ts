@@ -27,8 +27,8 @@ const SEARCHED_NAMES: Readonly<Record<SearchScope, string>> = {
 }
 const ORDER_NAMES: Readonly<Record<Order, string>> = {
   name: 'by name',
-  changed: 'changed last first',
-  created: 'created last first',
+  changed: 'recently changed first',
+  created: 'recently created first',
   versions: 'most versions first',
 }
 
@@ -113,7 +113,7 @@ export function searchForm(onSearch: (search: KeySearch) => void): {
   readonly form: HTMLElement
   fill(search: KeySearch): void
 } {
-  const text = h('input', { ...PLAIN, id: 'find', type: 'search', placeholder: 'a part of it' })
+  const text = h('input', { ...PLAIN, id: 'find', type: 'search', placeholder: 'substring' })
   const searched = choice('Search in', SEARCH_SCOPES, SEARCHED_NAMES)
   const order = choice('Sort', ORDERS, ORDER_NAMES)
   const submit = (event: Event): void => {

@@ -5,7 +5,7 @@ import { nameOfKey } from '../../data/keys/key-name.js'
 import { KeyReader } from '../../member/key-reader.js'
 import { button, h, link } from '../../page/elements.js'
 import type { Parameters, View, ViewOptions } from '../../page/view.js'
-import { keyDetail } from '../key-detail/key-detail.js'
+import { KeyDetail } from '../key-detail/key-detail.js'
 import { bookmarksBox, keyBookmarks } from './bookmarks-box.js'
 import { createKey } from './key-dialogs.js'
 import {
@@ -39,6 +39,8 @@ export function createKeysView(options: ViewOptions): View {
   let tree: KeyTree | KeyResults | undefined
   let searching = new AbortController()
   signal.addEventListener('abort', () => searching.abort())
+  /** Aborts when another key is shown. */
+  let openKey = new AbortController()
   /** The parameters for which the tree was built. */
   let treeOf = ''
   let openFolders = new Set<ByteString>()
@@ -92,8 +94,8 @@ export function createKeysView(options: ViewOptions): View {
   const staleNotice = (): HTMLElement[] => {
     if (shown.own === undefined) return []
     const address = writeAddress('keys', { ...shown, own: undefined })
-    const text = 'These are the keys that this member has. They may be old. '
-    return [h('p', { class: 'state weak' }, text, link('Ask the cluster', address))]
+    const text = 'These keys are read from this member only, and may be stale. '
+    return [h('p', { class: 'state weak' }, text, link('Read from the cluster', address))]
   }
   /** Breadcrumbs, shown when a prefix is selected. */
   const crumbs = (): HTMLElement[] => {
@@ -107,7 +109,7 @@ export function createKeysView(options: ViewOptions): View {
       ),
     )
     const all = link('All keys', writeAddress('keys', { by, rev }))
-    return [h('nav', { class: 'crumbs', 'aria-label': 'Folders above' }, all, ...links)]
+    return [h('nav', { class: 'crumbs', 'aria-label': 'Parent prefixes' }, all, ...links)]
   }
   /** Expands the folders that contain a key, so that it is visible in the tree. */
   const reveal = (key: ByteString): boolean => {
@@ -120,10 +122,12 @@ export function createKeysView(options: ViewOptions): View {
   }
   const showKey = (): void => {
     const { key, rev } = shown
+    openKey.abort()
+    openKey = new AbortController()
     element.classList.toggle('has-key', key !== undefined)
     tree?.select(key)
     if (key === undefined) {
-      detail.replaceChildren(h('p', { class: 'state' }, 'Choose a key to see its value.'))
+      detail.replaceChildren(h('p', { class: 'state' }, 'Select a key to see its value.'))
       return
     }
     keyBookmarks.visit(key)
@@ -133,15 +137,16 @@ export function createKeysView(options: ViewOptions): View {
       link('← Back to the keys', writeAddress('keys', { ...shown, key: undefined }), {
         class: 'back',
       }),
-      keyDetail({
-        ...options,
+      new KeyDetail({
+        page,
+        signal: AbortSignal.any([signal, openKey.signal]),
         reader: reader(),
         key,
         revision: rev,
         onTreeChanged: showTree,
         onPin: bookmarks.refresh,
         onCopy,
-      }),
+      }).element,
     )
   }
   const create = async (from: Parameters & { readonly key: ByteString }): Promise<void> => {

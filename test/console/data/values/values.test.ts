@@ -83,7 +83,7 @@ describe('a value', () => {
       }),
     )
     expect(editFormatOf('a\r\nb')).not.toBe('base64')
-    expect(() => valueOfEdited('base64', 'ü')).toThrow('This is not base64.')
+    expect(() => valueOfEdited('base64', 'ü')).toThrow('not valid base64')
   })
 })
 
