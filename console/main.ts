@@ -2,6 +2,7 @@ import { readAddress, writeAddress } from './data/address.js'
 import { healthOf, readCluster } from './member/cluster-reader.js'
 import { MemberClient } from './member/member-client.js'
 import type { MemberListResponse } from './member/messages.js'
+import { loginStore } from './member/saved-login.js'
 import { h } from './page/elements.js'
 import { showFormDialog } from './page/form-dialog.js'
 import { listenForShortcuts, showShortcuts } from './page/shortcuts.js'
@@ -90,6 +91,8 @@ const calls: MemberClient = new MemberClient({
   onReachable: (isReachable) => reachability.report(isReachable),
   onRevision: (revision) => revisionTimes.note(Date.now(), Number(revision)),
   visibility: document,
+  // Session storage survives a reload, and is cleared when the tab is closed.
+  logins: loginStore(() => sessionStorage, apiBaseUrl()),
   explainDelay: async () => healthOf(await readCluster(calls)).advice,
 })
 
@@ -193,7 +196,8 @@ slot('menu').addEventListener('click', ({ target }) => {
   // Browsers ignore a link to the current URL, so reload the view explicitly.
   if (target instanceof HTMLAnchorElement && target.hash === location.hash) show()
 })
-showMemberName().catch(() => undefined)
+if (calls.user === undefined) showMemberName().catch(() => undefined)
+else showUser()
 offerV2().catch(() => undefined)
 for (const skip of document.querySelectorAll('.skip')) {
   skip.addEventListener('click', (event) => {

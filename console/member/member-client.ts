@@ -10,6 +10,7 @@ import {
   parseResponse,
   parseStreamLine,
 } from './responses.js'
+import type { Login, LoginStore } from './saved-login.js'
 import type { WatchRequest } from './watch-socket.js'
 import { type Visibility, Watches } from './watches.js'
 
@@ -39,23 +40,24 @@ export interface MemberClientOptions {
   /** Explains why a request timed out; undefined = the member does not know. */
   readonly explainDelay?: () => Promise<string | undefined>
   readonly visibility?: Visibility
+  /** Keeps the login across reloads. Default: in memory only. */
+  readonly logins?: LoginStore
 }
 
 export class MemberClient {
   readonly #options: MemberClientOptions
   readonly #watches: Watches
-  /** Kept in memory only, so that it does not outlive the page. */
-  #token: string | undefined
-  #user: string | undefined
+  #login: Login | undefined
   #signingIn: Promise<boolean> | undefined
   /** The user cancelled the sign-in dialog, so polling calls must not open it again. */
   #isDeclined = false
 
   constructor(options: MemberClientOptions) {
     this.#options = options
+    this.#login = options.logins?.load()
     this.#watches = new Watches({
       base: options.base,
-      token: () => this.#token,
+      token: () => this.#login?.token,
       visibility: options.visibility,
       stream: (create_request, signal) => this.stream('watch', { create_request }, signal),
     })
@@ -63,7 +65,7 @@ export class MemberClient {
 
   /** The name of the user that has signed in. */
   get user(): string | undefined {
-    return this.#user
+    return this.#login?.user
   }
 
   /** Rejects with the reason when the name or the password is wrong. */
@@ -72,14 +74,16 @@ export class MemberClient {
     const response = await this.#send('v3/auth/authenticate', { method: 'POST', body })
     const text = await response.text()
     if (!response.ok) throw failureOf(response.status, text)
-    this.#token = parseResponse<{ token?: string }>(text).token
-    this.#user = name
-    this.#options.onUser()
+    this.#setLogin({ user: name, token: parseResponse<{ token?: string }>(text).token })
   }
 
   signOut(): void {
-    this.#token = undefined
-    this.#user = undefined
+    this.#setLogin(undefined)
+  }
+
+  #setLogin(login: Login | undefined): void {
+    this.#login = login
+    this.#options.logins?.save(login)
     this.#options.onUser()
   }
 
@@ -148,7 +152,7 @@ export class MemberClient {
     isStream = false,
   ): Promise<Response> {
     for (;;) {
-      const token = this.#token
+      const token = this.#login?.token
       const response = await this.#send(`v3/${path}`, {
         method: 'POST',
         body: JSON.stringify(body),
@@ -160,7 +164,7 @@ export class MemberClient {
       if (failure.kind === 'late' && !NEED_NO_QUORUM.has(path)) throw await this.#explained(failure)
       if (failure.kind !== 'sign-in') throw failure
       // Another call may have signed in meanwhile.
-      if (token !== this.#token) continue
+      if (token !== this.#login?.token) continue
       if (this.#isDeclined || !(await this.signIn())) throw failure
       signal?.throwIfAborted()
     }
@@ -183,7 +187,7 @@ export class MemberClient {
     } catch (error) {
       if (init.signal?.aborted === true && !isTimeout(init.signal.reason)) throw error
       this.#options.onReachable(false)
-      throw new CallFailure('unreachable', 'The member does not answer.')
+      throw new CallFailure('unreachable', 'The member is not responding.')
     }
   }
 }
