@@ -1,6 +1,8 @@
+import { type Tenant, tenantNameOf, tenantRole } from '../../src/core/auth/tenant-role.js'
 import { type ByteString, fromBase64 } from '../data/byte-string.js'
 import type { MemberClient } from './member-client.js'
 import type { Permission } from './messages.js'
+import { readTenant } from './tenant-store.js'
 
 /** Limited because each user and role takes a separate request. */
 export const SHOWN_NAMES = 200
@@ -30,28 +32,39 @@ export async function readUser(calls: MemberClient, name: string): Promise<UserE
 
 export async function readRole(calls: MemberClient, name: string): Promise<RoleEntry> {
   const { perm = [] } = await calls.call<{ perm?: Permission[] }>('auth/role/get', { role: name })
-  const rights = perm.map(({ permType = 'READ', key, range_end }) => ({
+  const permissions = perm.map(({ permType = 'READ', key, range_end }) => ({
     type: TYPES[permType],
     key: fromBase64(key),
     end: fromBase64(range_end),
   }))
-  return { name, permissions: rights }
+  return { name, permissions }
 }
 
 export interface AuthState {
   readonly isEnabled: boolean
   readonly users: readonly UserEntry[]
+  /** Excludes the roles that store tenants. */
   readonly roles: readonly RoleEntry[]
-  /** The number of users and roles that were not loaded. */
+  readonly tenants: readonly Tenant[]
+  /** The number of users, roles and tenants that were not loaded. */
   readonly unread: number
 }
 
-/** All users and roles, which only root may see. */
+/** All users, roles and tenants, which only root may see. */
 export async function readAuth(calls: MemberClient): Promise<AuthState> {
   const { enabled = false } = await calls.call<{ enabled?: boolean }>('auth/status')
   const { users = [] } = await calls.call<{ users?: string[] }>('auth/user/list')
-  const { roles = [] } = await calls.call<{ roles?: string[] }>('auth/role/list')
-  const unread = [users, roles].reduce(
+  const { roles: all = [] } = await calls.call<{ roles?: string[] }>('auth/role/list')
+  const names = all.flatMap((role) => tenantNameOf(role) ?? [])
+  const found = await Promise.all(
+    names.slice(0, SHOWN_NAMES).map((name) => readTenant(calls, name)),
+  )
+  // A role that only has a tenant's name, without tenant settings, is an ordinary role.
+  const tenantRoles = new Set(
+    names.filter((_, at) => at >= SHOWN_NAMES || found[at] !== undefined).map(tenantRole),
+  )
+  const roles = all.filter((role) => !tenantRoles.has(role))
+  const unread = [users, roles, names].reduce(
     (sum, { length }) => sum + Math.max(0, length - SHOWN_NAMES),
     0,
   )
@@ -59,6 +72,7 @@ export async function readAuth(calls: MemberClient): Promise<AuthState> {
     isEnabled: enabled,
     users: await Promise.all(users.slice(0, SHOWN_NAMES).map((name) => readUser(calls, name))),
     roles: await Promise.all(roles.slice(0, SHOWN_NAMES).map((name) => readRole(calls, name))),
+    tenants: found.filter((tenant) => tenant !== undefined),
     unread,
   }
 }
@@ -70,5 +84,5 @@ export async function readOwnPermissions(
 ): Promise<readonly RolePermission[]> {
   const { roles } = await readUser(calls, name)
   const entries = await Promise.all(roles.map((role) => readRole(calls, role)))
-  return entries.flatMap(({ permissions: rights }) => rights)
+  return entries.flatMap(({ permissions }) => permissions)
 }

@@ -73,6 +73,7 @@ export interface StatusResponse {
   readonly raftTerm?: string
   readonly raftAppliedIndex?: string
   readonly errors?: readonly string[]
+  readonly downgradeInfo?: Readonly<{ enabled?: boolean; targetVersion?: string }>
   readonly isLearner?: boolean
 }
 

@@ -42,7 +42,7 @@ export function failureOf(status: number, body: string): CallFailure {
   } catch {
     // A proxy or a stopping member responds with plain text.
     if (status === 502 || status === 503 || status === 504) {
-      return new CallFailure('unreachable', `The member does not answer (HTTP ${status}).`)
+      return new CallFailure('unreachable', `The member is not responding (HTTP ${status}).`)
     }
   }
   const inner = typeof parsed.error === 'object' ? parsed.error : undefined
@@ -69,7 +69,7 @@ export function parseResponse<Result>(text: string): Result {
   try {
     return JSON.parse(text) as Result
   } catch {
-    throw new CallFailure('refused', `This is no answer of etcd: ${text.trim().slice(0, 300)}`)
+    throw new CallFailure('refused', `The response is not from etcd: ${text.trim().slice(0, 300)}`)
   }
 }
 

@@ -36,10 +36,10 @@ export const messageOf = (error: unknown): string =>
   error instanceof Error ? error.message : String(error)
 
 const HINTS: Readonly<Record<CallFailure['kind'], string>> = {
-  unreachable: 'The page continues as soon as the member is back.',
+  unreachable: 'The page resumes when the member responds again.',
   'sign-in': 'Authentication is enabled: sign in to continue.',
   denied: 'Your user has no permission for this.',
-  late: 'Nothing is lost by trying again. The view “Cluster” shows which members run.',
+  late: 'You can retry. The Cluster view shows which members are running.',
   refused: '',
 }
 

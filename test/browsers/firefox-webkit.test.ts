@@ -30,7 +30,7 @@ const VIEWS = {
   v2: 'New directory…',
   charts: 'MiB',
   'space?on=1': '10 keys take',
-  import: 'Look at the changes',
+  import: 'Preview',
 }
 /** As WebDriver writes these keys. */
 const [ENTER, ARROW_DOWN] = ['\uE007', '\uE015']
@@ -128,6 +128,16 @@ for (const { name, needs, start } of BROWSERS) {
       await see('grüß')
     })
 
+    test('edits a value in the editor', async () => {
+      await open('keys?key=app/00009')
+      await see('"number": 9')
+      await press('Edit')
+      await see('Review changes')
+      await type('x')
+      await see('Invalid JSON in line 1')
+      await press('Cancel')
+    })
+
     test('watches over a web socket', async () => {
       await open('watch?prefix=live/&on=1')
       await see('Watching since revision')
@@ -142,7 +152,7 @@ for (const { name, needs, start } of BROWSERS) {
       await cluster.ctl(['snapshot', 'save', file])
       await open('import?prefix=app/0')
       await fill('File', file)
-      await fill('New beginning', `copy/0${ENTER}`)
+      await fill('New prefix', `copy/0${ENTER}`)
       await press('Write 10 keys')
       await see('10 keys written.')
       expect(await cluster.ctl(['get', '--print-value-only', 'copy/00007'])).toBe('{"number":7}')

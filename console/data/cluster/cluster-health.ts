@@ -32,9 +32,9 @@ export function clusterHealth(view: ClusterView): ClusterHealth {
   if (voters.connected < needed) {
     const advice = [
       `There is no quorum: ${voters.count} members vote, ${needed} of them must run, and this`,
-      `member reaches ${voters.connected} of them, counting itself. Until then the cluster takes no`,
-      `writes, and reads fail. Start ${listText(missing, 'or')} again, or repair the network`,
-      'between them. If they are lost for good, restore a snapshot.',
+      `member reaches ${voters.connected} of them, counting itself. Without a quorum, writes and`,
+      `linearizable reads fail. Start ${listText(missing, 'or')} again, or repair the network`,
+      'between them. If they are permanently lost, restore a snapshot.',
     ]
     return { kind: 'bad', text: 'no quorum', advice: advice.join(' ') }
   }

@@ -18,7 +18,7 @@ export function rangeText(key: ByteString, end: ByteString): string {
     case 'prefix':
       return `${name}…`
     case 'from':
-      return `${name} and all behind it`
+      return `${name} and all later keys`
     case 'range':
       return `${name} up to ${nameOfKey(end)}`
     case 'all':

@@ -24,6 +24,14 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
   }
   const confirm = (title: string, action: string, submit: () => Promise<unknown>): Promise<void> =>
     ask({ title, action, submit, isDangerous: true })
+  const confirmDeletion = (title: string, submit: () => Promise<unknown>): Promise<void> =>
+    ask({
+      title,
+      text: [h('p', {}, 'This cannot be undone.')],
+      action: 'Delete',
+      submit,
+      isDangerous: true,
+    })
   const choice = (name: string, label: string, names: readonly string[]): FormField => ({
     name,
     label,
@@ -49,15 +57,15 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
     turnOn() {
       const hasRoot = state.users.some(({ name }) => name === ROOT)
       const hint = hasRoot
-        ? 'Leave it empty to keep the one it has.'
-        : 'Keep it well: only root can disable authentication.'
+        ? 'Leave it empty to keep the current password.'
+        : 'Store it safely: only root can disable authentication.'
       return ask({
         title: 'Enable authentication?',
         text: [
           h(
             'p',
             {},
-            'From then on every client needs a user and a password. Others are refused at once.',
+            'Every client will need a user name and password. Other clients are rejected immediately.',
           ),
         ],
         fields: [{ ...PASSWORD, label: 'Password of the user root', isOptional: hasRoot, hint }],
@@ -85,7 +93,7 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
         submit: (user) => calls.call('auth/user/add', user),
       }),
     deleteUser: (name: string) =>
-      confirm(`Delete the user ${name}?`, 'Delete', () => calls.call('auth/user/delete', { name })),
+      confirmDeletion(`Delete the user ${name}?`, () => calls.call('auth/user/delete', { name })),
     changePassword: (name: string) =>
       ask({
         title: `New password of ${name}`,
@@ -118,7 +126,7 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
         submit: (role) => calls.call('auth/role/add', role),
       }),
     deleteRole: (role: string) =>
-      confirm(`Delete the role ${role}?`, 'Delete', () => calls.call('auth/role/delete', { role })),
+      confirmDeletion(`Delete the role ${role}?`, () => calls.call('auth/role/delete', { role })),
     grantPermission: (name: string) =>
       ask({
         title: `Grant a permission to ${name}`,
@@ -163,7 +171,7 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
 
 function rangeOf(kind: string, key: ByteString): Readonly<Record<string, string>> {
   if (kind === 'key') {
-    if (key === '') throw new Error('A key has at least one character.')
+    if (key === '') throw new Error('The key must not be empty.')
     return { key: toBase64(key) }
   }
   return { key: toBase64(key === '' ? '\0' : key), range_end: toBase64(prefixEnd(key)) }

@@ -9,10 +9,11 @@ import {
 import { button, h, row, table } from '../../page/elements.js'
 import { emptyBox, fill, type View, type ViewOptions } from '../../page/view.js'
 import { authDialogs } from './auth-dialogs.js'
+import { tenantSettingsCard } from './tenant-settings-card.js'
 
 type Dialogs = ReturnType<typeof authDialogs>
 
-/** Users, roles, and whether authentication is enabled. */
+/** Users, roles, tenants, and whether authentication is enabled. */
 export function createUsersView(options: ViewOptions): View {
   const region = h('div')
   const load = (): void =>
@@ -26,6 +27,7 @@ export function createUsersView(options: ViewOptions): View {
           switchCard(state, dialogs),
           usersCard(state, dialogs),
           rolesCard(state, dialogs),
+          tenantSettingsCard({ page: options.page, state, onDone: load }),
           state.unread > 0 &&
             h('p', { class: 'note' }, `${countOf(state.unread, 'more name')} not shown.`),
         ]
@@ -49,7 +51,7 @@ function switchCard({ isEnabled: isOn }: AuthState, dialogs: Dialogs): HTMLEleme
       'p',
       {},
       isOn
-        ? 'Every call needs a user, who may do what its roles say. The role root may do everything.'
+        ? 'Every request needs a user, whose roles determine its permissions. The role root has all permissions.'
         : 'Everyone who can connect may read and change everything.',
     ),
     isOn
@@ -87,8 +89,8 @@ function usersCard({ users }: AuthState, dialogs: Dialogs): HTMLElement {
 }
 
 function rolesCard({ roles }: AuthState, dialogs: Dialogs): HTMLElement {
-  const roleRow = ({ name, permissions: rights }: RoleEntry): HTMLElement => {
-    const tags = rights.map((permission) =>
+  const roleRow = ({ name, permissions }: RoleEntry): HTMLElement => {
+    const tags = permissions.map((permission) =>
       tag(`${permission.type}: ${rangeText(permission.key, permission.end)}`, () =>
         dialogs.revokePermission(name, permission),
       ),
@@ -115,6 +117,6 @@ function rolesCard({ roles }: AuthState, dialogs: Dialogs): HTMLElement {
   )
 }
 
-/** Something that can be taken away. */
+/** A role or permission, with a button that revokes it. */
 const tag = (text: string, onRemove: () => void): HTMLElement =>
   h('span', { class: 'mark' }, text, button('×', onRemove, { 'aria-label': `Revoke ${text}` }))

@@ -8,6 +8,7 @@ import {
 } from '../../data/cluster/chart-shape.js'
 import { HOUR_MS, type MemberHistory, type Point, type Series } from '../../data/cluster/history.js'
 import { h, row, svg, table } from '../../page/elements.js'
+import { enlargeButton } from '../../page/enlarge-button.js'
 import { patch } from '../../page/patch.js'
 
 const [WIDTH, HEIGHT] = [360, 64]
@@ -30,7 +31,7 @@ export interface ChartCard {
 
 /** Charts one metric for all members side by side, on a shared scale. */
 export function chartCard(series: Series): ChartCard {
-  const scale = h('span', { class: 'note' })
+  const scale = h('span', { class: 'note end' })
   const region = h('div', { class: 'panels' })
   const values = h('div')
   let latest: { readonly members: readonly ChartedMember[]; readonly nowMs: number } | undefined
@@ -61,7 +62,13 @@ export function chartCard(series: Series): ChartCard {
     element: h(
       'section',
       { class: 'card' },
-      h('div', { class: 'bar title' }, h('h2', {}, series.title), scale),
+      h(
+        'div',
+        { class: 'bar title' },
+        h('h2', {}, series.title),
+        scale,
+        enlargeButton(series.title),
+      ),
       region,
       details,
     ),
@@ -122,7 +129,7 @@ class Panel {
     this.#line,
     this.#dots,
   )
-  readonly #times = h('div', { class: 'note times', 'aria-hidden': 'true' }, h('span'), h('span'))
+  readonly #times = h('div', { class: 'note times', 'aria-hidden': 'true' })
   readonly element = h(
     'div',
     {},
@@ -153,9 +160,13 @@ class Panel {
     this.#times.hidden = isEmpty
     const summary = [`${name}: `, state && `${state}, `, summaryText(this.#series, points)].join('')
     this.#picture.setAttribute('aria-label', summary)
-    const [from, to] = this.#times.children
-    from?.replaceChildren(clockText(frame.endMs - HOUR_MS))
-    to?.replaceChildren(clockText(frame.endMs))
+    const tick = (part: number): HTMLElement =>
+      h(
+        'span',
+        { class: QUARTERS.includes(part) && 'when-enlarged' },
+        clockText(frame.endMs - HOUR_MS * (1 - part)),
+      )
+    patch(this.#times, [0, ...QUARTERS, 1].map(tick))
   }
 
   /** Shows the value at this fraction of the hour; undefined = the latest value. */
@@ -198,6 +209,6 @@ function valuesTable(
       ...values.map((value) => (value === undefined ? '–' : series.text(value))),
     ),
   )
-  const caption = `${series.title}: the highest of each five minutes`
+  const caption = `${series.title}: maximum per five minutes`
   return table(caption, ['From', ...members.map(({ name }) => name)], rows)
 }

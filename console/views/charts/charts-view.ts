@@ -78,8 +78,8 @@ function missingText(members: readonly ChartedMember[]): string {
     members.flatMap(({ name, history }) => (history.state === state ? [name] : [])).join(', ')
   const [down, without] = [named('down'), named('not-offered')]
   return [
-    down && `No answer from ${down}. Lines end where they were last known.`,
-    without && `No history of ${without}: members of etcd and of older versions keep none.`,
+    down && `No response from ${down}. Lines end at the last known sample.`,
+    without && `No history for ${without}: etcd and older versions do not record one.`,
   ]
     .filter((text) => text !== '')
     .join(' ')

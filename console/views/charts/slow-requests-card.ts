@@ -18,7 +18,7 @@ interface NamedMember {
 }
 
 const REASONS: Readonly<Record<SlowRequestsOutcome, string>> = {
-  UNREACHABLE: 'does not answer',
+  UNREACHABLE: 'is not responding',
   NOT_OFFERED: 'keeps none: it runs etcd or an older version',
   NOT_SHARED:
     'shows them only in its own console, since the members have no certificates for each other',

@@ -7,6 +7,7 @@ import { CallFailure } from '../../member/member-client.js'
 import { button, fact, h, link, present } from '../../page/elements.js'
 import { patch } from '../../page/patch.js'
 import { failureBox, isAborted, repeat, type View, type ViewOptions } from '../../page/view.js'
+import { diagnosisCards } from './diagnosis-cards.js'
 import { memberDialogs } from './member-dialogs.js'
 import { membersTable } from './members-table.js'
 import { metricCard } from './metric-card.js'
@@ -25,7 +26,9 @@ export function createClusterView({ page, signal }: ViewOptions): View {
   const members = h('section', { class: 'card' })
   const tenants = h('div')
   const rates = createRates()
-  const body = h('div', { hidden: true }, rates.element, members, tenants)
+  const diagnosis = diagnosisCards({ page, signal })
+  const cards = [diagnosis.findings, rates.element, members, diagnosis.backups, tenants]
+  const body = h('div', { hidden: true }, ...cards)
   const element = h('div', {}, h('h1', {}, 'Cluster'), summary, body)
   let latest: ClusterState | undefined
   const dialogs = memberDialogs({
@@ -40,6 +43,7 @@ export function createClusterView({ page, signal }: ViewOptions): View {
   const draw = (state: ClusterState): void => {
     latest = state
     rates.show(state.scrape)
+    diagnosis.update(state)
     body.hidden = false
     patch(summary, [...healthBoxes(state), ...alarmBoxes(state), summaryCard(state)])
     const add = button('Add a member…', () => dialogs.add())
@@ -102,7 +106,7 @@ function summaryCard(state: ClusterState): HTMLElement {
           value: size / quota,
           high: HIGH_USE,
           optimum: 0,
-          'aria-label': 'Part of the quota that is used',
+          'aria-label': 'Backend quota usage',
         }),
     ),
   )
@@ -113,7 +117,7 @@ function deadText({ scrape }: ClusterState): string {
   const count = scrape?.sum('etcd_server_dead_members') ?? 0
   if (count === 0) return ''
   const what = count === 1 ? '1 member counts as dead' : `${count} members count as dead`
-  return ` ${what}: the cluster removes one when another has taken its place.`
+  return ` ${what}: the cluster removes a dead member once a replacement has joined.`
 }
 
 /** Shows the cluster's problem and its remedy, if there is one. */
@@ -129,8 +133,8 @@ function healthBoxes(state: ClusterState): HTMLElement[] {
 }
 
 const ALARMS: Readonly<Record<string, string>> = {
-  NOSPACE: 'The store is full: the cluster takes no writes that need space.',
-  CORRUPT: 'The data of this member differ from those of the others: the cluster takes no writes.',
+  NOSPACE: 'The backend quota is exhausted: the cluster rejects writes that need space.',
+  CORRUPT: 'This member’s data differs from that of the others: the cluster rejects all writes.',
 }
 
 function alarmBoxes({ alarms, members, status }: ClusterState): HTMLElement[] {
@@ -163,7 +167,7 @@ function createRates(): { readonly element: HTMLElement; show(scrape: Scrape | u
   let before: Scrape | undefined
   const element = h(
     'dl',
-    { class: 'cards', 'aria-label': 'This member at the moment' },
+    { class: 'cards', 'aria-label': 'Current load of this member' },
     ...cards.map((card) => card.element),
   )
   return {

@@ -123,7 +123,7 @@ function compactCard({ page, state, reload }: CardOptions): HTMLElement {
         h(
           'p',
           {},
-          'What keys were before this revision is gone for good. What they are now stays.',
+          'Older versions are deleted permanently, so earlier deletions can no longer be undone. Current values are kept.',
         ),
       ],
       fields: [{ name: 'revision', label: 'Up to revision', type: 'number', value: revision }],

@@ -1,4 +1,6 @@
+import { countOf } from '../../data/format-numbers.js'
 import { h, svg } from '../../page/elements.js'
+import { enlargeButton } from '../../page/enlarge-button.js'
 
 /** The length of the sparkline: two minutes of samples. */
 const VALUES = 60
@@ -13,9 +15,10 @@ export interface MetricCard {
 }
 
 /** A live metric with a sparkline of its recent values. */
-export function metricCard(title: string, note = ''): MetricCard {
+export function metricCard(title: string): MetricCard {
   const values: (number | undefined)[] = []
   const text = h('div', { class: 'figure none' }, 'no data yet')
+  const scale = h('div', { class: 'note when-enlarged' })
   const line = svg('polyline', {
     fill: 'none',
     stroke: 'currentColor',
@@ -36,8 +39,7 @@ export function metricCard(title: string, note = ''): MetricCard {
     'div',
     { class: 'card' },
     h('dt', {}, title),
-    h('dd', {}, text, note !== '' && h('span', { class: 'note' }, note)),
-    picture,
+    h('dd', {}, text, scale, picture, enlargeButton(title)),
   )
   return {
     element,
@@ -47,7 +49,9 @@ export function metricCard(title: string, note = ''): MetricCard {
       text.classList.toggle('none', value === undefined)
       values.push(value)
       if (values.length > VALUES) values.shift()
-      const highest = Math.max(...values.map((one) => one ?? 0), 1e-9)
+      const peak = Math.max(...values.map((one) => one ?? 0))
+      scale.textContent = `The last ${countOf(values.length, 'sample')}, from 0 to ${textOf(peak)}`
+      const highest = Math.max(peak, 1e-9)
       const points = values.flatMap((one, at) => {
         if (one === undefined) return []
         // Always span the card's full width: a short line looks like a rendering glitch.

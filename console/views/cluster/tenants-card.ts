@@ -1,16 +1,22 @@
+import { writeAddress } from '../../data/address.js'
 import type { Scrape } from '../../data/cluster/metric-samples.js'
 import { type TenantUsage, tenantsOf } from '../../data/cluster/tenant-usage.js'
-import { type Child, h, row, table } from '../../page/elements.js'
+import { type Child, h, link, row, table } from '../../page/elements.js'
 
 /** Each tenant's usage and limits; undefined = there are no tenants. */
 export function tenantsCard(scrape: Scrape | undefined): HTMLElement | undefined {
   const tenants = scrape === undefined ? [] : tenantsOf(scrape)
   if (tenants.length === 0) return undefined
-  const columns = ['Name', 'Space', 'Keys', 'Watches here', 'Refused here']
+  const columns = ['Tenant', 'Storage', 'Keys', 'Watches on this member', 'Rejected by this member']
   return h(
     'section',
     { class: 'card' },
-    h('h2', {}, 'Tenants'),
+    h(
+      'div',
+      { class: 'bar title' },
+      h('h2', {}, 'Tenants'),
+      link('Manage tenants', writeAddress('users')),
+    ),
     table('Tenants', columns, tenants.map(tenantRow)),
   )
 }

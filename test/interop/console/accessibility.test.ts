@@ -60,6 +60,7 @@ describeWith(['daemon', 'chromium'], 'what axe finds in the console', () => {
     await open(page, '#/keys?key=app/a')
     for (const name of ['Edit', 'History', 'New key…', 'Copy or move…', 'Delete all…']) {
       await page.getByRole('button', { name, exact: true }).click()
+      await page.locator('main [aria-busy]').first().waitFor({ state: 'detached' })
       expect(await findings(page), name).toEqual([])
       if (name.endsWith('…')) await page.keyboard.press('Escape')
     }

@@ -83,6 +83,12 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
       await card('Database')
         .getByRole('img', { name: new RegExp(`^${name}: [\\d.]+ MiB at`) })
         .waitFor()
+    const chartWidth = async () =>
+      (await card('Database').getByRole('img').first().boundingBox())?.width ?? 0
+    const small = await chartWidth()
+    await press('Enlarge Database')
+    expect(await chartWidth()).toBeGreaterThan(3 * small)
+    await press('Shrink Database')
     await card('Watchers').locator('summary').focus()
     await page.keyboard.press('Enter')
     const table = card('Watchers').getByRole('table')
@@ -145,17 +151,17 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
     const image = card('Memory').getByRole('img', { name: `${name}: ` })
     await image.waitFor()
     await third?.kill()
-    await see(`No answer from ${name}.`)
+    await see(`No response from ${name}.`)
     await card('Memory').getByText('down', { exact: true }).waitFor()
     const drawn = ['.line', '.dots'].map((part) => image.locator(part).getAttribute('d'))
     expect((await Promise.all(drawn)).join('')).toMatch(/^M/)
     // A page that is opened now knows nothing of it, and draws nothing.
     await page.reload()
-    await see(`No answer from ${name}.`)
+    await see(`No response from ${name}.`)
     await card('Memory').getByRole('img').nth(1).waitFor()
     expect(await card('Memory').getByRole('img').count()).toBe(2)
     await press('Show')
-    await see(`${name} does not answer.`)
+    await see(`${name} is not responding.`)
   })
 
   test('fits a telephone', async () => {

@@ -66,6 +66,8 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await open('')
     await see('leader')
     await see('this member')
+    await see('single point of failure')
+    await see('To enable backups')
     expect(page.url()).toContain('#/cluster')
   })
 
@@ -77,24 +79,114 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await see('"new": true')
     await press('Edit')
     await page.getByLabel('New value').fill('{"new":false}')
+    await press('Review changes')
+    await see('-   "new": true')
+    await see('+   "new": false')
     await press('Save')
-    await see('"new": false')
+    await page.locator('.value').getByText('false').waitFor()
     expect(await stored('app/flags/checkout')).toBe('{"new":false}')
   })
 
   test('saves nothing over a newer value until it was seen', async () => {
     await press('Edit')
     await page.getByLabel('New value').fill('mine')
+    await see('Invalid JSON in line 1')
     await put('app/flags/checkout', 'theirs')
-    await press('Save')
+    await see('while you were editing it')
+    await press('Review changes')
+    await press('Save with the syntax error')
     await see('Nothing was saved')
     expect(await stored('app/flags/checkout')).toBe('theirs')
-    await press('Overwrite with mine')
+    await press('Overwrite')
     await see('Saved at revision')
     expect(await stored('app/flags/checkout')).toBe('mine')
+    await page.locator('.value').getByText('mine').waitFor()
     await press('History')
     await see('- theirs')
     await see('+ mine')
+  })
+
+  test('updates an open key live, in the chosen format', async () => {
+    await put('open', 'first')
+    await open('#/keys?key=open')
+    await see('first')
+    await press('Hex')
+    await put('open', 'ABC')
+    await see('41 42 43')
+    await call('kv/deleterange', { key: base64('open') })
+    await see('This key does not exist.')
+    await put('open', 'name: web\nport: 80\n')
+    await page.getByRole('button', { name: 'Edit' }).waitFor()
+  })
+
+  test('validates YAML in a styled editor, in which letters are no shortcuts', async () => {
+    await press('Edit')
+    const editor = page.getByLabel('New value')
+    await editor.press('Control+End')
+    await page.keyboard.type('name: h')
+    await see('Invalid YAML in line 3')
+    // The Content-Security-Policy must not block the editor's styles.
+    const styled = "document.querySelector('.code-editor').shadowRoot.querySelector('.cm-editor')"
+    expect(await page.evaluate(`getComputedStyle(${styled}).display`)).toBe('flex')
+    await press('Cancel')
+  })
+
+  test('warns that a deletion exceeds the search, and undoes it with live leases only', async () => {
+    const grant = async () => (await call('lease/grant', { TTL: 600 })).ID
+    const [alive, revoked] = [await grant(), await grant()]
+    await put('locks/alive', '1', { lease: alive })
+    await put('locks/revoked', '1', { lease: revoked })
+    await put('locks/taken', 'mine')
+    await open('#/keys?prefix=locks/&find=alive')
+    await see('1 of 3 keys found')
+    await press('Delete all…')
+    await see('The search does not limit this action.')
+    await page.getByLabel('Type 3 to confirm').fill('3')
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
+    await see('3 keys deleted.')
+    await put('locks/taken', 'theirs')
+    await call('lease/revoke', { ID: revoked })
+    await press('Undo…')
+    await press('Restore')
+    await see('1 key restored. 1 key skipped, because its lease has expired: locks/revoked.')
+    const { kvs } = await call('kv/range', { key: base64('locks/'), range_end: base64('locks0') })
+    expect(kvs).toMatchObject([
+      { key: base64('locks/alive'), lease: alive },
+      { value: base64('theirs') },
+    ])
+  })
+
+  test('says beforehand that a large deletion cannot be undone', async () => {
+    const range = '**/v3/kv/range'
+    await page.route(range, (route) =>
+      route.request().postDataJSON().count_only === true
+        ? route.fulfill({ json: { header: { revision: '1' }, count: '50001' } })
+        : route.fallback(),
+    )
+    await press('Delete all…')
+    await see('This deletion cannot be undone.')
+    await press('Cancel')
+    await page.unroute(range)
+  })
+
+  test('manages tenants, which are not listed as roles', async () => {
+    await open('#/users')
+    await press('New tenant…')
+    await page.getByLabel('Name').fill('team')
+    await page.getByLabel('Key prefix').fill('team/')
+    await page.getByLabel('Storage').fill('200MB')
+    await press('Create')
+    await page.getByRole('cell', { name: '200 MB' }).waitFor()
+    await see('There are no roles.')
+    await press('Limits…')
+    await page.getByLabel('Keys', { exact: true }).fill('1')
+    await press('Save')
+    await page.getByRole('cell', { name: '1', exact: true }).waitFor()
+    await put('team/a', '')
+    expect((await put('team/b', '')).message).toContain('limit of 1 key')
+    await press('Remove…')
+    await press('Remove')
+    await see('There are no tenants.')
   })
 
   test('shows hostile keys and values as text', async () => {
@@ -278,9 +370,9 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await see('this member')
     const [member] = cluster.members
     await member?.stop()
-    await page.getByText('This member does not answer.').waitFor()
+    await page.getByText('This member is not responding.').waitFor()
     member?.start()
-    await page.getByText('This member does not answer.').waitFor({ state: 'hidden' })
+    await page.getByText('This member is not responding.').waitFor({ state: 'hidden' })
     await cluster.healthy()
     complaints.length = 0
   })
@@ -297,6 +389,8 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await see('authentication failed')
     await page.getByLabel('Password').fill('secret')
     await press('Sign in')
+    await page.getByRole('button', { name: 'Sign out' }).waitFor()
+    await page.reload()
     await press('Disable…')
     await page.getByRole('dialog').getByRole('button', { name: 'Disable' }).click()
     await page.getByRole('button', { name: 'Enable…' }).waitFor()

@@ -63,7 +63,7 @@ test('the end of a prefix is that of the daemon', () => {
 test('a range is named by what it holds', () => {
   expect(rangeText('a', '')).toBe('a')
   expect(rangeText('a/', 'a0')).toBe('a/…')
-  expect(rangeText('a', '\0')).toBe('a and all behind it')
+  expect(rangeText('a', '\0')).toBe('a and all later keys')
   expect(rangeText('a', 'c')).toBe('a up to c')
   expect(rangeText('\0', '\0')).toBe('all keys')
 })
