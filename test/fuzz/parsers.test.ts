@@ -139,7 +139,7 @@ const PARSERS: Readonly<Record<string, () => Parser>> = {
     errors: [StreamFormatError],
   }),
   'peer message stream': () => ({
-    samples: [peerStream(new MessageFrameEncoder(new SharedEntries()))],
+    samples: [peerStream(new MessageFrameEncoder())],
     parse: inChunks(() => new MessageFrameDecoder({ onFrame: ignore })),
     errors: [StreamFormatError],
   }),
