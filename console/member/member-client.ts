@@ -132,7 +132,9 @@ export class MemberClient {
 
   /** Fetches `/metrics`. With authentication enabled, the series of tenants need the token. */
   metrics(signal?: AbortSignal): Promise<{ status: number; text: string }> {
-    return this.page('metrics', signal, { headers: { [CREDENTIALS_HEADER]: this.#token ?? '' } })
+    return this.page('metrics', signal, {
+      headers: { [CREDENTIALS_HEADER]: this.#login?.token ?? '' },
+    })
   }
 
   /** Fetches an HTTP endpoint of the member as text: `metrics`, `health`, `v2/keys/…`. */
