@@ -72,29 +72,30 @@ export class MemberOverview implements OverviewSource {
     return this.#options.slowRequests.list()
   }
 
-  async metrics(): Promise<MetricsResponse> {
+  async metrics(hasTenants = true): Promise<MetricsResponse> {
     const { metrics, clock } = this.#options
-    const text = diagnosticMetrics(await metrics.text())
+    const text = diagnosticMetrics(await metrics.text(), hasTenants)
     return { outcome: 'ANSWERED', text, timeMs: Math.round(clock.wallMs()) }
   }
 
   /**
-   * The response to a peer's request; undefined for any other path. Slow requests contain keys, so
-   * with authentication enabled they are shared only with a peer that presented a certificate.
+   * The response to a peer's request; undefined for any other path. With authentication enabled,
+   * keys and tenant names are shared only with a peer that presented a certificate.
    */
   async respondToPeer(
     path: string,
     hasCertificate: boolean,
   ): Promise<Uint8Array | 'refused' | undefined> {
+    const isTrusted = hasCertificate || !this.#options.member.auth.isEnabled
     switch (path) {
       case `${PEER_PATH}history`:
         return HistoryResponse.encode(this.history())
       case `${PEER_PATH}revisions`:
         return RevisionsResponse.encode({ marks: this.revisions() })
       case `${PEER_PATH}metrics`:
-        return MetricsResponse.encode(await this.metrics())
+        return MetricsResponse.encode(await this.metrics(isTrusted))
       case `${PEER_PATH}slow-requests`:
-        if (this.#options.member.auth.isEnabled && !hasCertificate) return 'refused'
+        if (!isTrusted) return 'refused'
         return SlowRequestsResponse.encode({ requests: this.slowRequests() })
       default:
         return undefined

@@ -7,6 +7,7 @@ import type { AddressInfo } from 'node:net'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { METHODS } from '../../../src/client/methods.js'
+import { tenantChange } from '../../../src/core/auth/tenant-role.js'
 import { Etcd } from '../../../src/index.js'
 import {
   HistoryResponse,
@@ -150,14 +151,21 @@ test('shows its slowest requests to root alone, and passes them on where that is
   const { rpc } = etcd.client()
   for (const name of ['root', 'eve']) await rpc.call(METHODS.userAdd, { name, password: 'pw' })
   await rpc.call(METHODS.userGrantRole, { user: 'root', role: 'root' })
+  const { grant } = tenantChange({ name: 'team', prefix: 'team/', limits: { maxKeys: 9 } }, [])
+  await rpc.call(METHODS.roleAdd, { name: 'tenant/team' })
+  await rpc.call(METHODS.roleGrantPermission, { name: 'tenant/team', perm: grant })
+  const peerMetrics = async () =>
+    (await fetch(`http://${etcd.peerAddresses[0]}/members/overview/metrics`)).text()
+  expect(await peerMetrics()).toContain('tenant="team"')
   await rpc.call(METHODS.authEnable, {})
+  expect(await peerMetrics()).not.toContain('tenant="team"')
   const tokenOf = async (name: string): Promise<string> =>
     String((await ask('auth/authenticate', { name, password: 'pw' })).token)
   const [root, eve] = [await tokenOf('root'), await tokenOf('eve')]
   expect(await ask('overview/history', {})).toMatchObject({ code: 3 })
   expect(await ask('overview/history', {}, eve)).toMatchObject({ interval_ms: 10_000 })
   expect(await ask('overview/metrics', {})).toMatchObject({ code: 3 })
-  expect(await ask('overview/metrics', {}, eve)).toHaveProperty('text')
+  expect((await ask('overview/metrics', {}, eve)).text).toContain('tenant="team"')
   expect(await ask('overview/revisions', {})).toMatchObject({ code: 3 })
   expect(await ask('overview/revisions', {}, eve)).not.toHaveProperty('code')
   expect(await ask('overview/slow-requests', {}, eve)).toMatchObject({ code: 7 })

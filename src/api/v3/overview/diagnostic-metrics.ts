@@ -3,9 +3,13 @@ const HISTOGRAMS = /^etcd_(?:disk_wal_fsync_duration|network_peer_round_trip_tim
 const FAMILIES = /^(?:etcd|os|process)_/
 const BUCKET = /^\w+_bucket\{/
 
-/** Reduces the text of `/metrics` to the samples that help to diagnose a member. */
-export const diagnosticMetrics = (text: string): string =>
+/**
+ * Reduces the text of `/metrics` to the samples that help to diagnose a member. The series of
+ * tenants reveal names and key counts, so they can be left out.
+ */
+export const diagnosticMetrics = (text: string, hasTenants: boolean): string =>
   text
     .split('\n')
     .filter((line) => FAMILIES.test(line) && (!BUCKET.test(line) || HISTOGRAMS.test(line)))
+    .filter((line) => hasTenants || !line.startsWith('etcd_server_tenant_'))
     .join('\n')
