@@ -1,9 +1,11 @@
 // Goal: the remedy of each finding of `etcdctl doctor` works on real clusters, also on etcd. Method: cause the problem, paste
 // the suggested commands or restart with the suggested flags, and run `doctor` again. Most cases need INTEROP_LONG=true.
 import { execFileSync } from 'node:child_process'
-import { renameSync } from 'node:fs'
+import { readdirSync, renameSync } from 'node:fs'
+import { connect } from 'node:net'
 import { join } from 'node:path'
 import { afterEach, describe, expect, test } from 'vitest'
+import { SimpleClient } from '../../../src/client/simple-client.js'
 import type { Finding } from '../../../src/diagnosis/finding.js'
 import { Operator } from '../../cmd/etcdctl/pasted-command.js'
 import { Cluster } from '../support/cluster.js'
@@ -226,6 +228,52 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.6', 'etcd-3.7'], 'remedies of
       const env = { ...process.env, PATH: `${join(ROOT, 'bin')}:${process.env.PATH}` }
       execFileSync('sh', ['-c', restore], { cwd: member.options.folder, env, stdio: 'ignore' })
       await gone(/backup/)
+    })
+
+    /** Puts one key `count` times, with `inFlight` requests at a time. */
+    async function load(member: MemberProcess, count: number, inFlight: number, value: string) {
+      const client = new SimpleClient({ endpoints: [member.clientUrl], timeoutMs: 60_000 })
+      const writer = async (): Promise<void> => {
+        for (let done = 0; done < count / inFlight; done += 1) await client.put('k', value)
+      }
+      await Promise.all(Array.from({ length: inFlight }, writer)).finally(() => client.close())
+    }
+
+    test('a fragmented backend is defragmented', async () => {
+      const [member] = await start(['ours'])
+      await load(member, 300, 1, 'x'.repeat(1_000_000))
+      await operator.ctl('compaction', '301', '--physical', '--command-timeout', '1m')
+      await fix(/is fragmented/)
+    })
+
+    test('a million old revisions are compacted', { timeout: 600_000 }, async () => {
+      const [member] = await start(['ours'])
+      await load(member, 1_000_000, 500, '')
+      await fix(/old revisions and keeps growing/)
+    })
+
+    test('a member gets more file descriptors', async () => {
+      const [member] = await start(['ours'])
+      const setLimit = (limit: number) =>
+        execFileSync('prlimit', ['--pid', String(member.pid), `--nofile=${limit}:`])
+      const sockets = Array.from({ length: 100 }, () =>
+        connect(Number(new URL(member.clientUrl).port), '127.0.0.1').on('error', () => undefined),
+      )
+      const used = () => readdirSync(`/proc/${member.pid}/fd`).length
+      await until('the connections are accepted', () => used() > 110)
+      setLimit(Math.ceil(used() / 0.85))
+      await found(/file descriptors/)
+      setLimit(1024)
+      await gone(/file descriptors/)
+      for (const socket of sockets) socket.destroy()
+    })
+
+    test('a wrong advertised client URL is corrected', async () => {
+      const [, , member] = await start(THREE)
+      await restart(member, ['--advertise-client-urls', 'http://127.0.0.1:1'])
+      await found(/The other members reach it/)
+      await restart(member)
+      await gone(/unreachable/)
     })
 
     test("a tenant's write rate is raised", async () => {
