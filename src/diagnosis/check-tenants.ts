@@ -34,20 +34,20 @@ const RESOURCES: Readonly<Record<string, Resource>> = {
     flag: '--max-keys',
     usage: 'etcd_server_tenant_keys',
     rejected: 'writes that add keys',
-    text: (amount) => `${amount} keys`,
+    text: (amount) => `${amount} key${amount === 1 ? '' : 's'}`,
     reduce: 'delete some of its keys',
   },
   watches: {
     flag: '--max-watches',
     usage: 'etcd_server_tenant_watches',
     rejected: 'new watches',
-    text: (amount) => `${amount} watches`,
+    text: (amount) => `${amount} watch${amount === 1 ? '' : 'es'}`,
     reduce: 'close some of its watches',
   },
   writes_per_second: {
     flag: '--writes-per-second',
     rejected: 'writes',
-    text: (amount) => `${amount} writes per second`,
+    text: (amount) => `${amount} write${amount === 1 ? '' : 's'} per second`,
     reduce: 'slow down its clients',
   },
 }

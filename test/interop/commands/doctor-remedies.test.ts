@@ -280,7 +280,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.6', 'etcd-3.7'], 'remedies of
       await start(['ours'])
       await operator.ctl('tenant', 'add', 'team', '--prefix', '/team/', '--writes-per-second', '1')
       await until('a rejection', async () => (await operator.ctl('put', '/team/k', 'v')).code !== 0)
-      await fix(/limited to 1 writes/)
+      await fix(/limited to 1 write per/)
     })
   })
 })
