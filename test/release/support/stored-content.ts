@@ -165,10 +165,10 @@ export class StoredContent {
 
   async #verifyTenantLimit(member: MemberProcess): Promise<void> {
     const login = { name: 'root', password: 'root' }
-    const { token = '' } = this.#isAuthEnabled
+    const response = this.#isAuthEnabled
       ? await this.#call(member, 'auth/authenticate', login)
-      : {}
-    const headers = { authorization: String(token) }
+      : undefined
+    const headers = { authorization: String(response?.token ?? '') }
     // A member counts a tenant's keys in the background after its start.
     await until(`${member.name} has counted the tenant's keys`, async () => {
       const metrics = await (await fetch(`${member.clientUrl}/metrics`, { headers })).text()
