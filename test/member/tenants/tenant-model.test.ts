@@ -41,9 +41,20 @@ function transaction(depth: number): fc.Arbitrary<rpc.TxnRequest> {
     fc.record({ compare: key.map((name) => [exists(name)]), success: branch, failure: branch }),
   )
 }
+const unconditional = (operations: readonly Partial<rpc.RequestOp>[]) => {
+  const both = operations.map((one) => rpc.RequestOp.create(one))
+  return { request: { compare: [], success: both, failure: both } }
+}
+const settling = fc.record({
+  settled: fc.nat(),
+  isApplied: fc.constantFrom(true, true, true, false),
+})
 const step = fc.oneof(
-  transaction(1).map((request) => ({ request })),
-  fc.record({ settled: fc.nat(), isApplied: fc.constantFrom(true, true, true, false) }),
+  { weight: 1, arbitrary: transaction(1).map((request) => ({ request })) },
+  // Moves compete for the space of the keys that they delete, also with plain puts and deletions.
+  { weight: 3, arbitrary: fc.tuple(deleting, putting).map(unconditional) },
+  { weight: 2, arbitrary: fc.tuple(fc.oneof(putting, putting, deleting)).map(unconditional) },
+  { weight: 5, arbitrary: settling },
 )
 
 test('usage is that of the model and within the limits, whatever is in flight', async () => {
@@ -113,10 +124,15 @@ test('usage is that of the model and within the limits, whatever is in flight', 
   const deleteAll = rpc.TxnRequest.create({
     success: [rpc.RequestOp.create({ requestDeleteRange })],
   })
+  const filling = ['a1', 'ab1'].map((name) => ({
+    requestPut: rpc.PutRequest.create({ key: bytes(name), value: new Uint8Array(1100) }),
+  }))
+  const { request: fill } = unconditional(filling)
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
       while (inFlight.length > 0) inFlight.pop()?.done({ kind: 'failed', code: 'CANCELED' })
       apply(deleteAll)
+      apply(fill)
       // Reloading the tenants must lose nothing, and leaked reservations would add up over the runs.
       for (const [at, one] of steps.entries()) {
         if (at === 20) tenants = new Tenants(options, TENANTS, tenants)
@@ -129,6 +145,6 @@ test('usage is that of the model and within the limits, whatever is in flight', 
       }
       while (inFlight.length > 0) settle(-1, true)
     }),
-    { numRuns: IS_LONG ? 20_000 : 200 },
+    { numRuns: IS_LONG ? 20_000 : 300 },
   )
 }, 600_000)
