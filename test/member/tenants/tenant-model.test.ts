@@ -57,6 +57,18 @@ const step = fc.oneof(
   { weight: 5, arbitrary: settling },
 )
 
+const putOf = (name: string) => ({
+  requestPut: rpc.PutRequest.create({ key: bytes(name), value: new Uint8Array(1100) }),
+})
+const deleteA1 = { requestDeleteRange: rpc.DeleteRangeRequest.create({ key: bytes('a1') }) }
+const move = unconditional([deleteA1, putOf('a2')])
+const applied = (settled: number) => ({ settled, isApplied: true })
+/** Rare sequences in which another request takes the space that a move in flight relies on. */
+const RACES = [
+  [move, unconditional([deleteA1]), applied(1), unconditional([putOf('a3')])],
+  [move, unconditional([putOf('a1')]), applied(0)],
+]
+
 test('usage is that of the model and within the limits, whatever is in flight', async () => {
   const { store } = await openFixture()
   // From here on, all revisions have the same encoded size.
@@ -124,10 +136,7 @@ test('usage is that of the model and within the limits, whatever is in flight', 
   const deleteAll = rpc.TxnRequest.create({
     success: [rpc.RequestOp.create({ requestDeleteRange })],
   })
-  const filling = ['a1', 'ab1'].map((name) => ({
-    requestPut: rpc.PutRequest.create({ key: bytes(name), value: new Uint8Array(1100) }),
-  }))
-  const { request: fill } = unconditional(filling)
+  const { request: fill } = unconditional([putOf('a1'), putOf('ab1')])
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
       while (inFlight.length > 0) inFlight.pop()?.done({ kind: 'failed', code: 'CANCELED' })
@@ -145,6 +154,6 @@ test('usage is that of the model and within the limits, whatever is in flight', 
       }
       while (inFlight.length > 0) settle(-1, true)
     }),
-    { numRuns: IS_LONG ? 20_000 : 300 },
+    { numRuns: IS_LONG ? 20_000 : 300, examples: RACES.map((steps): [typeof steps] => [steps]) },
   )
 }, 600_000)
