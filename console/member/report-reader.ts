@@ -5,7 +5,7 @@ import type { MemberClient } from './member-client.js'
 import type { MemberEntry } from './messages.js'
 
 /** A slower response says too little about the member's clock. */
-const CLOCK_ROUND_TRIP_MS_MAX = 500
+const CLOCK_ROUND_TRIP_MS_MAX = 1500
 
 interface MetricsResponse {
   /** Omitted if the member responded. */
