@@ -8,6 +8,7 @@ import { Authority } from '../support/certificates.js'
 import { Cluster } from '../support/cluster.js'
 import { etcdctl, mustEtcdctl } from '../support/etcdctl.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
+import { onlyLong } from '../support/long-run.js'
 import { type MemberKind, MemberProcess, ROOT } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith, type Requirement } from '../support/requirements.js'
@@ -62,8 +63,8 @@ function vote(
 const kinds: readonly (readonly [MemberKind, readonly Requirement[]])[] = [
   ['ours', []],
   ['etcd', ['etcd']],
-  ['etcd-3.5', ['etcd-3.5']],
   ['etcd-3.7', ['etcd-3.7']],
+  ...onlyLong(['etcd-3.5', ['etcd-3.5']] as const),
 ]
 
 for (const [kind, needs] of kinds) {
