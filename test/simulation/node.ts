@@ -1,6 +1,5 @@
 import { SimpleTokens } from '../../src/api/v3/tokens/simple-tokens.js'
 import type { ClusterId, MemberId } from '../../src/base/ids.js'
-import { MemoryBudget } from '../../src/base/scheduling/memory-budget.js'
 import { memberAttributesPath } from '../../src/base/v2/paths.js'
 import { type ClusterMember, encodeAttributes } from '../../src/core/membership/cluster-member.js'
 import type { Membership } from '../../src/core/membership/membership.js'
@@ -33,6 +32,7 @@ import { SimulatedPanic, type SimulatedSeam } from './simulated-seam.js'
 import { SimulatedClock } from './world/clock.js'
 import { SimulatedDisk } from './world/disk.js'
 import { SimulatedEngines } from './world/engine.js'
+import { SimulatedMemoryBudget } from './world/memory.js'
 import type { Host, SimulatedNetwork } from './world/network.js'
 import { SimulatedPasswords } from './world/passwords.js'
 import type { Prng } from './world/prng.js'
@@ -105,7 +105,7 @@ export class SimulatedNode implements Host {
   /** Of the users who signed in, as the process that is up knows them. */
   tokens: SimpleTokens | undefined
   /** The memory budget of the current process. */
-  memoryBudget = new MemoryBudget()
+  memoryBudget = new SimulatedMemoryBudget()
   events: PeerEvents | undefined
   /** The core of the process that is up, for looking at only. */
   raft: RawNode | undefined
@@ -393,7 +393,7 @@ export class SimulatedNode implements Host {
       appliedIndex: () => this.member?.appliedIndex ?? 0,
     })
     this.tokens = tokens
-    this.memoryBudget = new MemoryBudget(options.world.memoryBudgetBytes || undefined)
+    this.memoryBudget = new SimulatedMemoryBudget(options.world.proposalBytesMax || undefined)
     const compose = (onEnd: OnEnd) =>
       composeMember({
         start,

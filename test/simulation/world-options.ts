@@ -28,8 +28,8 @@ export interface WorldOptions {
   readonly previousPerMille: number
   /** The thresholds of the fair queue and the in-flight window; absent = the defaults. */
   readonly admission?: AdmissionSizes
-  /** Size of each member's memory budget; absent or 0 = unlimited. */
-  readonly memoryBudgetBytes?: number
+  /** What each member's memory budget has for proposals; absent or 0 = unlimited. */
+  readonly proposalBytesMax?: number
 }
 
 const SITE_PER_MILLE = 250
@@ -45,7 +45,7 @@ export function drawWorld(prng: Prng): WorldOptions {
     compactionMeanMs: prng.pick([0, 0, 200, 500]),
     previousPerMille: prng.pick([0, 300]),
     admission: drawAdmission(prng),
-    memoryBudgetBytes: prng.pick([0, 0, 0, 16_000]),
+    proposalBytesMax: prng.pick([0, 0, 0, 8000]),
   }
 }
 
