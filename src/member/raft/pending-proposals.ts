@@ -104,7 +104,7 @@ export class PendingProposals {
     return this.#find(id, hashOf(id))?.proposal
   }
 
-  /** Whether the proposal is pending. Entries are applied in order, so the oldest is tried first. */
+  /** Whether the proposal is pending. Entries apply in order, so the oldest is tried first. */
   has(id: RequestId): boolean {
     const oldest = this.#oldest
     return oldest !== undefined && (oldest.proposal.id === id || this.get(id) !== undefined)

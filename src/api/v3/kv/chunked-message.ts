@@ -3,6 +3,7 @@ import type { Encodable } from '../../../wire/codec.js'
 import { RangeResponse, type ResponseHeader } from '../../../wire/rpc.js'
 import type { KeyValueSource } from './key-value-sources.js'
 import { KEY_VALUES_FIELD, keyValueParts } from './large-range.js'
+import type { SendSlots } from './send-slots.js'
 
 /** Key-values of one field of a response, which are produced while they are sent. */
 export interface KeyValueSegment {
@@ -17,15 +18,21 @@ export interface KeyValueSegment {
 export type Segment = Uint8Array | KeyValueSegment
 
 interface ChunkedMessageOptions {
+  readonly slots: SendSlots
+  /** The fair-queuing key of the call. */
+  readonly client: string
   /** The fields that the audit log and captures read. */
   readonly header: ResponseHeader | undefined
   readonly succeeded?: boolean | undefined
   /** Called before each chunk is produced. */
   readonly onProgress?: () => void
   readonly onClosed?: () => void
-  /** Translates the failure of a source for the client. */
-  readonly explain?: (failure: RpcFailure) => RpcFailure
+  /** For a write: turns the cause of a failure into an error that the client does not retry. */
+  readonly explain?: ((cause: RpcFailure) => RpcFailure) | undefined
 }
+
+/** The cause for `explain` if a response gets no send slot. It must not suggest a retry. */
+const NO_SLOT: RpcFailure = { status: 8, message: 'other large responses are not being read' }
 
 export const lengthOf = (segments: readonly Segment[]): number =>
   segments.reduce((sum, { length }) => sum + length, 0)
@@ -38,6 +45,8 @@ export class ChunkedMessage implements ChunkedResponse {
   readonly #options: ChunkedMessageOptions
   /** The segments that are not sent yet, last first. */
   readonly #segments: Segment[]
+  /** Set once the first chunk has been requested. */
+  #releaseSlot: (() => void) | undefined
 
   constructor(segments: readonly Segment[], options: ChunkedMessageOptions) {
     this.header = options.header
@@ -51,13 +60,22 @@ export class ChunkedMessage implements ChunkedResponse {
   }
 
   next(done: (parts: readonly Uint8Array[] | RpcFailure) => void): void {
-    this.#options.onProgress?.()
+    const { slots, client, explain, onProgress } = this.#options
+    if (this.#releaseSlot === undefined) {
+      this.#releaseSlot = slots.acquire(client, (failure) =>
+        failure === undefined ? this.next(done) : done(explain?.(NO_SLOT) ?? failure),
+      )
+      return
+    }
+    slots.onProgress()
+    onProgress?.()
     if (this.#hasKeyValues) this.#read([], done)
     else setImmediate(done, this.#segments.splice(0).reverse() as Uint8Array[])
   }
 
   close(): void {
     for (const segment of this.#segments.splice(0)) if ('source' in segment) segment.source.close()
+    this.#releaseSlot?.()
     this.#options.onClosed?.()
   }
 

@@ -6,6 +6,7 @@ import { revisionToHold } from '../../../core/mvcc/range/read-position.js'
 import type { DeferredReads } from '../../../core/mvcc/txn/response-reads.js'
 import type { CallContext, RpcFailure } from '../../../ports/rpc.js'
 import * as rpc from '../../../wire/rpc.js'
+import { clientOf } from '../auth/permission-checks.js'
 import { failureOf, type ServiceContext } from '../method.js'
 import { ChunkedMessage, lengthOf, rangeSegments, type Segment } from './chunked-message.js'
 import { fieldPrefix } from './large-range.js'
@@ -50,8 +51,9 @@ export function completeResponse(
   const hold = store.hold(oldest)
   // A graceful shutdown waits for the response.
   const endReading = context.responseBudget.beginReading()
-  const explain = (failure: RpcFailure): RpcFailure =>
-    isApplied ? responseLost(header.revision, failure) : failure
+  const explain = isApplied
+    ? (cause: RpcFailure): RpcFailure => responseLost(header.revision, cause)
+    : undefined
   const results = new Map<object, CollectedRange>()
   const pending = deferred.entries()
   let earlierBytes = 0
@@ -63,10 +65,16 @@ export function completeResponse(
       ? txnSegments({ ...response, header }, results)
       : deletionSegments({ ...response, header }, results.get(response))
     hold.onClientProgress()
-    const onProgress = (): void => hold.onClientProgress()
-    const onClosed = (): void => hold.release()
-    const succeeded = isTxn ? response.succeeded : undefined
-    done(new ChunkedMessage(segments, { header, succeeded, onProgress, onClosed, explain }))
+    const message = new ChunkedMessage(segments, {
+      slots: context.responseBudget.sendSlots,
+      client: clientOf(context, call),
+      header,
+      succeeded: isTxn ? response.succeeded : undefined,
+      onProgress: () => hold.onClientProgress(),
+      onClosed: () => hold.release(),
+      explain,
+    })
+    done(message)
     endReading()
   }
   const readNext = (): void => {
@@ -83,7 +91,7 @@ export function completeResponse(
         for (const { source } of results.values()) source.close()
         hold.release()
         endReading()
-        done(explain(result))
+        done(explain?.(result) ?? result)
         return
       }
       results.set(message, result)

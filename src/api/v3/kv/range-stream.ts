@@ -3,11 +3,13 @@ import { revision } from '../../../base/ids.js'
 import type { RangeChunk, RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
 import { checkRangeRequest, queryOf } from '../../../core/mvcc/range/range-request.js'
 import { asKeyValues } from '../../../core/mvcc/stored-key-value.js'
+import { outOfMemory } from '../../../net/grpc/call-failures.js'
 import type { RpcFailure, RpcMethod, StreamCall } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
 import { checkPermission, clientOf, permissionSnapshot } from '../auth/permission-checks.js'
 import { failureOf, type ServiceContext, serverStream } from '../method.js'
+import { observedCall } from '../observed-call.js'
 import { CHUNK_KVS_MAX, ChunkReader } from './chunk-reader.js'
 import { collectRange } from './range-collector.js'
 
@@ -38,10 +40,10 @@ export function rangeStreamMethod(context: ServiceContext): RpcMethod {
         return
       }
       const copy = { ...request, key: request.key.slice(), rangeEnd: request.rangeEnd.slice() }
-      if (request.serializable) stream(context, copy, call)
+      if (request.serializable) streamInSlot(context, copy, call)
       else {
         const onLinearized = (failure: ErrorCode | undefined): void => {
-          if (failure === undefined) stream(context, copy, call)
+          if (failure === undefined) streamInSlot(context, copy, call)
           else call.fail(failureOf(failure))
         }
         context.member.linearize(onLinearized, undefined, copy.key.length + copy.rangeEnd.length)
@@ -58,6 +60,19 @@ function unsupportedPart(request: rpc.RangeRequest): string | undefined {
     (at) => at !== 0,
   )
   return isFiltered ? 'revision filters' : undefined
+}
+
+/** Starts the stream once it has a send slot, which it releases however the call ends. */
+function streamInSlot(context: ServiceContext, request: rpc.RangeRequest, call: Call): void {
+  if (call.isCancelled) return
+  const { member, responseBudget } = context
+  const release = responseBudget.sendSlots.acquire(clientOf(context, call), (failure) => {
+    if (failure !== undefined) observed.fail(failure)
+    else if (!member.isServing) observed.fail(failureOf('STOPPED'))
+    else if (!responseBudget.admitOutput()) observed.fail(outOfMemory('output'))
+    else stream(context, request, observed)
+  })
+  const observed = observedCall(call, release)
 }
 
 function stream(context: ServiceContext, request: rpc.RangeRequest, call: Call): void {
@@ -102,6 +117,7 @@ function sendSorted(
         call.fail('status' in kvs ? kvs : failureOf('AUTH_OLD_REVISION'))
         return
       }
+      context.responseBudget.sendSlots.onProgress()
       left -= kvs.length
       if (left === 0) {
         const header = context.member.header(revision(cursor.revision))
@@ -141,6 +157,7 @@ function sendInKeyOrder(
       call.fail('status' in chunk ? chunk : failureOf('AUTH_OLD_REVISION'))
       return
     }
+    responseBudget.sendSlots.onProgress()
     returned += chunk.kvs.length
     const parts = [unsent, chunk.kvs].filter((kvs) => kvs.length > 0)
     unsent = chunk.isFull ? [] : (parts.pop() ?? [])

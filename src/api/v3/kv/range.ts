@@ -115,7 +115,7 @@ function readInChunks(context: ServiceContext, range: RangeCall, cursor: RangeCu
       call.reply({ header, kvs, more, count })
     } else {
       cursor.hold.onClientProgress()
-      call.reply(new ChunkedMessage(rangeSegments({ header, more, count }, result), { header }))
+      call.reply(chunkedRange(context, call, { header, more, count }, result))
     }
     member.rangeServed(request, query, startedMs, {
       reply: { header: undefined, kvs: [], more, count },
@@ -154,6 +154,19 @@ export function failRange(
   member.readEnded('range', false, startedMs)
 }
 
+function chunkedRange(
+  context: ServiceContext,
+  call: RangeCall['call'],
+  response: Parameters<typeof rangeSegments>[0],
+  kvs: Parameters<typeof rangeSegments>[1],
+): ChunkedMessage {
+  return new ChunkedMessage(rangeSegments(response, kvs), {
+    slots: context.responseBudget.sendSlots,
+    client: clientOf(context, call),
+    header: response.header,
+  })
+}
+
 function replyRange(
   context: ServiceContext,
   call: RangeCall['call'],
@@ -173,5 +186,5 @@ function replyRange(
   const source = bufferedKeyValues(kvs, scheduler, (taken) => responseBudget.release(taken))
   const framed = kvs.reduce((sum, kv) => sum + framedBytes(kv), 0)
   const rest = { header, more: reply.more, count: reply.count }
-  call.reply(new ChunkedMessage(rangeSegments(rest, { source, framedBytes: framed }), { header }))
+  call.reply(chunkedRange(context, call, rest, { source, framedBytes: framed }))
 }

@@ -2,6 +2,7 @@ import { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
 import { setTimeout } from '../../../platform/timers.js'
 import { ChunkSlots } from './chunk-slots.js'
 import { ResponseScheduler } from './response-scheduler.js'
+import { SendSlots } from './send-slots.js'
 
 /** A response of this size is buffered even if other responses have used up the budget. */
 export const SMALL_RESPONSE_BYTES = 64 * 1024
@@ -9,6 +10,9 @@ export const SMALL_RESPONSE_BYTES = 64 * 1024
 const CHUNK_SLOTS_MIN = 4
 const CHUNK_SLOTS_MAX = 32
 const BYTES_PER_CHUNK_SLOT = 2 * 1024 * 1024
+/** A response that is being sent holds a full send queue and one chunk at most. */
+const BYTES_PER_SEND_SLOT = 512 * 1024
+const SEND_SLOTS_MIN = 32
 
 /**
  * The share of the member's memory budget in which the large responses of all clients are buffered.
@@ -18,6 +22,7 @@ export class ResponseMemoryBudget {
   readonly bytesMax: number
   readonly scheduler = new ResponseScheduler()
   readonly chunkSlots: ChunkSlots
+  readonly sendSlots: SendSlots
   readonly #memory: MemoryBudget
   #bytes = 0
   /** Number of responses that are read from the MVCC store while they are sent. */
@@ -40,6 +45,15 @@ export class ResponseMemoryBudget {
     this.#memory = memory
     const slots = Math.floor(bytesMax / BYTES_PER_CHUNK_SLOT)
     this.chunkSlots = new ChunkSlots(Math.min(CHUNK_SLOTS_MAX, Math.max(CHUNK_SLOTS_MIN, slots)))
+    const sendCount = Math.max(SEND_SLOTS_MIN, Math.floor(memory.bytesMax / BYTES_PER_SEND_SLOT))
+    this.sendSlots = new SendSlots(sendCount, () => memory.recordRejection('output'))
+  }
+
+  /** Returns false, and counts a rejection, if unread responses have exhausted their share. */
+  admitOutput(): boolean {
+    if (!this.#memory.isExhausted('output')) return true
+    this.#memory.recordRejection('output')
+    return false
   }
 
   /** Whether this share or the member's budget is exceeded. */

@@ -4,6 +4,7 @@ import { ChunkedMessage, rangeSegments } from '../../../../src/api/v3/kv/chunked
 import { bufferedKeyValues } from '../../../../src/api/v3/kv/key-value-sources.js'
 import { framedBytes, rangeInParts } from '../../../../src/api/v3/kv/large-range.js'
 import { ResponseScheduler } from '../../../../src/api/v3/kv/response-scheduler.js'
+import { SendSlots } from '../../../../src/api/v3/kv/send-slots.js'
 import { preEncoded, preEncodedField } from '../../../../src/wire/codec.js'
 import { KeyValue } from '../../../../src/wire/mvccpb.js'
 import { RangeResponse } from '../../../../src/wire/rpc.js'
@@ -42,7 +43,11 @@ test('pieces are the same bytes, and as many as was said before', async () => {
   })
   const { header, more, count } = response
   const segments = rangeSegments({ header, more, count } as never, { source, framedBytes: framed })
-  const pieces = new ChunkedMessage(segments, { header: undefined })
+  const pieces = new ChunkedMessage(segments, {
+    slots: new SendSlots(1, () => undefined),
+    client: 'a',
+    header: undefined,
+  })
   const parts: Uint8Array[] = []
   const next = (): Promise<readonly Uint8Array[]> =>
     new Promise((resolve) => pieces.next((given) => resolve(given as readonly Uint8Array[])))

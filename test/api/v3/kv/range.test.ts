@@ -113,7 +113,8 @@ test('a read-only transaction is streamed if it does not fit', async () => {
     return gateway.local.channel.unary(called, rpc.TxnRequest.create({ success }))
   }
   expect((await txn(50)).responses[0]?.responseRange?.kvs).toHaveLength(50)
-  expect((await txn(0)).responses[0]?.responseRange?.kvs).toEqual((await range()).kvs)
+  const whole = (await txn(0)).responses[0]?.responseRange
+  expect(whole && shown(whole)).toEqual(shown(await range()))
 })
 
 test('the same as JSON', async () => {
