@@ -51,6 +51,8 @@ export async function serveStream(options: StreamedCall): Promise<void> {
     await relay(options)
   } finally {
     budget.release('streams', STREAM_BYTES)
+    // A paused socket would not notice that its client has left.
+    options.request.resume()
   }
 }
 
@@ -73,7 +75,7 @@ async function relay(options: StreamedCall): Promise<void> {
     void forward(requests, stream, (error) => {
       if (error instanceof RpcError) openCalls.abort(signal, error)
       else failureOfHandler(error, options.onError)
-    })
+    }).then(() => request.resume())
   } else {
     void stream.end()
     request.resume()

@@ -1,5 +1,7 @@
 // Goal: the budget is never exceeded, and no use can exclude the others. Method: reserve until rejected.
+
 import { expect, test } from 'vitest'
+import { MemoryAccount } from '../../../src/base/scheduling/memory-account.js'
 import {
   MEMORY_USES,
   MemoryBudget,
@@ -28,4 +30,45 @@ test('all uses together stay within the budget', () => {
 
 test('releasing more than was reserved is a bug', () => {
   expect(() => new MemoryBudget(10).release('reads', 1)).toThrow('more memory than was reserved')
+})
+
+test('threads share the budget, and the reservations of a thread end with it', () => {
+  const main = new MemoryBudget(900)
+  main.reserve('watches', 300)
+  main.allowThreads(1)
+  const shared = main.addThread()
+  if (shared === undefined) throw new Error('no row for the thread')
+  expect(main.addThread()).toBeUndefined()
+  expect(exhaust(MemoryBudget.join(shared), 'streams')).toBe(400)
+  expect(main.fits('streams', 1)).toBe(false)
+  main.removeThread(shared)
+  expect([main.bytesOf('streams'), main.rejectionsOf('streams')]).toEqual([0, 1])
+  expect(exhaust(main, 'watches')).toBe(600)
+})
+
+test('under memory pressure, long-lived uses get an eighth', () => {
+  const budget = new MemoryBudget(800)
+  budget.setPressure(true)
+  expect([exhaust(budget, 'watches'), exhaust(budget, 'requests')]).toEqual([100, 466])
+})
+
+test('a small use is not blamed when another has overdrawn the budget', () => {
+  const budget = new MemoryBudget(800)
+  budget.reserve('responses', 1000)
+  budget.reserve('output', 10)
+  expect([budget.isExhausted('responses'), budget.isExhausted('output')]).toEqual([true, false])
+})
+
+test('an account serves its allowance from a full budget, and releases everything when closed', () => {
+  const budget = new MemoryBudget(90_000)
+  const greedy = new MemoryAccount(budget, 'requests', 1000)
+  while (greedy.tryCharge(100));
+  const modest = new MemoryAccount(budget, 'requests', 1000)
+  expect([modest.tryCharge(1000), modest.tryCharge(1)]).toEqual([true, false])
+  greedy.close()
+  greedy.release(100)
+  expect([budget.bytesOf('requests'), greedy.tryCharge(1)]).toEqual([0, false])
+  expect(modest.tryCharge(1)).toBe(true)
+  modest.release(1)
+  expect(budget.bytesOf('requests')).toBe(0)
 })

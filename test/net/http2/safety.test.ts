@@ -1,4 +1,5 @@
 /** Hostile and broken clients: each kind of flood ends its connection, memory stays bounded, others go on. */
+import type { Socket } from 'node:net'
 import { afterEach, describe, expect, test } from 'vitest'
 import type { Http2Limits } from '../../../src/net/http2/limits.js'
 import { type HelloServer, startHelloServer } from './hello-server.js'
@@ -302,8 +303,10 @@ describe('time limits', () => {
     await start()
     const client = RawClient.open(server.port)
     await client.sync()
+    const bytesRead = () => ([...server.connections][0]?.socket as Socket).bytesRead
+    const before = bytesRead()
     client.send(bytes())
-    await new Promise((resolve) => setTimeout(resolve, 20))
+    await expect.poll(bytesRead).toBeGreaterThanOrEqual(before + bytes().length)
     tick(1_000)
     tick(9_000)
     expect(client.isClosed).toBe(false)
