@@ -3,6 +3,7 @@
  * malformed requests, and the capitalization of header names. As in Go, an error sent before any
  * handler runs has no Date header and closes the connection.
  */
+
 import {
   createServer,
   IncomingMessage,
@@ -14,6 +15,7 @@ import {
 import type { Duplex } from 'node:stream'
 import { allowHalfOpenHttp } from '../../runtime/http-internals.js'
 import { canonicalName } from './canonical-header-name.js'
+import { closeWithConnection } from './response/pipelined-responses.js'
 import { omitKeepAliveHeaders } from './response/send.js'
 
 /**
@@ -120,6 +122,7 @@ export function createGoHttpServer(handle: RequestHandler): Server {
       ServerResponse: GoResponse,
     },
     (request, response) => {
+      closeWithConnection(response)
       const problem = hostProblem(request)
       const encoding = request.headers['transfer-encoding'] ?? 'chunked'
       if (problem !== undefined) sendBareError(request.socket, `400 Bad Request${problem}`)

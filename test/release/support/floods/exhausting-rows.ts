@@ -40,11 +40,11 @@ const idleStreams = (path: string, use: MemoryUse): ExhaustingRow => ({
   step: async (client) => times(1000, () => client.open(path)),
 })
 
-const unfinishedBodies = (line: string): ExhaustingRow => ({
+const unfinishedBodies = (line: string, type = FORM): ExhaustingRow => ({
   name: `unfinished bodies of ${line}`,
   use: 'requests',
   step: (client) => {
-    const start = `${header(line, FORM, 'Content-Length: 1040000')}{"key":"`
+    const start = `${header(line, type, 'Content-Length: 1040000')}{"key":"`
     return Promise.all(times(2, () => client.send(start, MEGABYTE)))
   },
 })
@@ -116,8 +116,9 @@ export const EXHAUSTING_ROWS: readonly ExhaustingRow[] = [
     name: 'watchers that catch up and are not read',
     use: 'output',
     error: /NGHTTP2_ENHANCE_YOUR_CALM/,
-    step: async (client) => {
-      const range = { key: btoa('large/'), range_end: btoa('large0') }
+    step: async (client, round) => {
+      // Watchers of the same range would share one response.
+      const range = { key: btoa(`large-${round}`), range_end: btoa('large/9') }
       const create = request(WATCH, { create_request: { ...range, start_revision: 2 } })
       await written(client.open(WATCH, 'stalled'), create)
     },
@@ -129,7 +130,7 @@ export const EXHAUSTING_ROWS: readonly ExhaustingRow[] = [
   unfinishedBodies('POST /v3/watch'),
   unfinishedBodies('PUT /v2/keys/flood'),
   unfinishedBodies('PUT /v2/auth/users/ann'),
-  unfinishedBodies('POST /v2/members'),
+  unfinishedBodies('POST /v2/members', 'Content-Type: application/json'),
   {
     name: 'unfinished bodies on the HTTP fast path',
     use: 'requests',
