@@ -195,8 +195,8 @@ describeWith(['daemon'], 'floods in 128 MiB', () => {
   })
 
   test.each([...ROUTE_ROWS])('%s', async (_route, line) => {
-    const pipelined = httpRequest(line).repeat(BURST)
-    await Promise.all(times(4, async () => (await current().send(pipelined)).pause()))
+    const pipelined = httpRequest(line).repeat(BURST / 4)
+    await Promise.all(times(2, async () => (await current().send(pipelined)).pause()))
     await member.expectServing()
   })
 

@@ -10,22 +10,27 @@ import * as rpc from '../../../wire/rpc.js'
 import { Writer } from '../../../wire/writer.js'
 import { adminStreamCheck } from '../auth/admin-stream.js'
 import { failureOf, type ServiceContext, serverStream } from '../method.js'
+import { BackendScans } from './backend-scans.js'
 
 type Call = StreamCall<Encodable<typeof rpc.SnapshotResponse>>
 
 /** Bytes of the file in one message, as etcd sends them. */
 const BLOB_BYTES = 32 * 1024
+/** The thread that exports a snapshot, and its buffers. */
+const SNAPSHOT_BYTES = 12 * 1024 ** 2
 
 /**
  * Maintenance.Snapshot: streams the backend as an etcd database file, followed by its SHA-256, with
  * which `etcdctl snapshot save` verifies the file.
  */
 export function snapshotMethod(context: ServiceContext): RpcMethod {
+  const scans = new BackendScans(context.memoryBudget, SNAPSHOT_BYTES)
   return serverStream(
     context,
     '/etcdserverpb.Maintenance/Snapshot',
     { request: rpc.SnapshotRequest, response: rpc.SnapshotResponse },
     (_request, call) => {
+      if (!scans.tryBegin(call)) return
       const { member } = context
       const { backend, membership } = member
       // The storage version in the file. There is none before 3.6.
@@ -38,6 +43,7 @@ export function snapshotMethod(context: ServiceContext): RpcMethod {
       }
       const cancel = backend.whole.openDatabaseFile((failure, file) => {
         if (file === undefined) {
+          scans.end()
           fail(failure)
           return
         }
@@ -53,6 +59,7 @@ export function snapshotMethod(context: ServiceContext): RpcMethod {
           .finally(() => {
             file.close()
             onClosed()
+            scans.end()
           })
       })
       call.onCancel(cancel)

@@ -13,6 +13,8 @@ import { JSON_TYPE, sendResponse } from '../response/send.js'
 export const HTTP_ALLOWANCE_BYTES = 12 * 1024
 /** The objects of a request and its response, bytes. */
 const REQUEST_BYTES = 6 * 1024
+/** A pipelined request may have its whole response, such as the metrics, wait in memory. */
+const PIPELINED_BYTES = 256 * 1024
 /** The objects of one chunk of input or one header string, bytes. */
 export const CHUNK_OVERHEAD_BYTES = 128
 const STRING_OVERHEAD_BYTES = 32
@@ -119,7 +121,7 @@ export function admitRequest(request: IncomingMessage, response: ServerResponse)
   if (meter === undefined) return true
   meter.onRequest(request)
   const memory = new RequestMemory(meter.account, response)
-  let bytes = REQUEST_BYTES + url.length
+  let bytes = (response.socket === null ? PIPELINED_BYTES : REQUEST_BYTES) + url.length
   for (const text of rawHeaders) bytes += STRING_OVERHEAD_BYTES + text.length
   if (!memory.tryCharge(bytes)) {
     memory.reject()

@@ -1,7 +1,7 @@
 /** One row for each kind of memory that clients can make a member hold. */
 import type { MemoryUse } from '../../../../src/base/scheduling/memory-budget.js'
 import { type FloodClient, framed, times, written } from './flood-client.js'
-import { encoded, LARGE_LEASE, LEASE } from './surface-rows.js'
+import { encoded, LARGE_LEASE } from './surface-rows.js'
 
 export interface ExhaustingRow {
   readonly name: string
@@ -157,10 +157,16 @@ export const EXHAUSTING_ROWS: readonly ExhaustingRow[] = [
     name: 'gateway streams',
     use: 'streams',
     step: (client) => {
-      const keepAlive = httpRequest('POST /v3/lease/keepalive', `{"ID":${LEASE}}`)
       const watch = httpRequest('POST /v3/watch', '{"create_request":{"key":"YQ=="}}')
-      return Promise.all(times(50, () => client.send(keepAlive + watch + watch)))
+      return Promise.all(times(50, () => client.send(watch)))
     },
+  },
+  {
+    name: 'pipelined watches',
+    use: 'requests',
+    // The responses with the error wait for that of the first watch.
+    error: 'none',
+    step: (client) => client.send(httpRequest('POST /v3/watch', '{}').repeat(10)),
   },
   {
     name: 'idle connections',

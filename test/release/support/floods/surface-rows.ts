@@ -70,7 +70,7 @@ const SERVICES: Readonly<Record<string, Readonly<Record<string, object>>>> = {
     Observe: { name: key },
     Resign: { leader },
   },
-  'overviewpb.Overview': { History: {}, Revisions: {}, Space: {}, SlowRequests: {} },
+  'overviewpb.Overview': { History: {}, Metrics: {}, Revisions: {}, Space: {}, SlowRequests: {} },
   'capturepb.Capture': { Calls: {} },
   'grpc.health.v1.Health': { Check: {}, List: {}, Watch: {} },
   'grpc.reflection.v1.ServerReflection': { ServerReflectionInfo: {} },
