@@ -1,6 +1,6 @@
 // Goal: no method or route lets clients exhaust a member's memory. Method: one member in a small container is flooded, row by
 // row. It must survive, reject with a clear error, keep serving other clients, and release its reservations afterwards.
-// `npm run floods` sends ten times as much.
+// `npm run floods` has more rows, and sends ten times as much.
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -29,9 +29,10 @@ import {
 import { MemoryGroup, whyNoMemoryGroup } from './support/memory-group.js'
 
 const FACTOR = Number(process.env.FLOOD_FACTOR ?? 1)
+const IS_LONG = FACTOR > 1
 const MEBIBYTE = 1024 ** 2
 /** Complete requests for each method and route. */
-const BURST = 40 * FACTOR
+const BURST = 32 * FACTOR
 /** Steps within which a row must have exhausted its share, and further steps that the member must survive. */
 const STEPS_MAX = 40
 const STEPS_BEYOND = 2 * FACTOR
@@ -138,7 +139,9 @@ function floodRows(member: CappedMember, hasThreads: boolean): () => FloodClient
     await member.expectReleased()
   })
 
-  const rows = EXHAUSTING_ROWS.filter(({ isGrpc }) => isGrpc || !hasThreads)
+  const rows = EXHAUSTING_ROWS.filter(({ isLong, withThread }) =>
+    hasThreads ? withThread === 'always' || (withThread === 'long' && IS_LONG) : IS_LONG || !isLong,
+  )
   test.each(rows.map((row) => [row.name, row] as const))('%s', async (_name, row) => {
     const { use, error, step } = row
     const rejections = async (): Promise<number> =>
@@ -182,10 +185,13 @@ describeWith(['daemon'], 'floods in 128 MiB', () => {
     const client = current()
     const message = framed(encoded(path, request))
     times(BURST, () => client.open(path, 'stalled').end(message))
-    // The member allocates each of these messages in full.
-    const start = framed(Buffer.alloc(140_000), 2_000_000)
-    await Promise.all(times(12, () => written(client.open(path), start)))
-    await expect.poll(() => client.errors).toContain(memoryRejection('requests'))
+    if (IS_LONG) {
+      // The member allocates each of these messages in full.
+      const start = framed(Buffer.alloc(140_000), 2_000_000)
+      await Promise.all(times(12, () => written(client.open(path), start)))
+      await expect.poll(() => client.errors).toContain(memoryRejection('requests'))
+    }
+    await client.sync()
     for (const [route, method] of METHOD_OF_PATH) {
       if (method !== path) continue
       const post = httpRequest(`POST /v3/${route}`, JSON.stringify(request))

@@ -9,8 +9,10 @@ export interface ExhaustingRow {
   readonly use: MemoryUse
   /** The error that the client must see, if it is not the budget's own. `none`: the connection is closed. */
   readonly error?: RegExp | 'none'
-  /** Whether a client thread holds this memory, if there is one. */
-  readonly isGrpc?: true
+  /** Runs only in the long variant, because another row covers most of its code. */
+  readonly isLong?: true
+  /** When the row also runs on a member with a client thread. */
+  readonly withThread?: 'always' | 'long'
   /** Makes the member hold about 2 MB more. */
   readonly step: (client: FloodClient, round: number) => Promise<unknown>
 }
@@ -36,7 +38,6 @@ const LONG_FRAME = Buffer.from('82ff000000000020000000000000', 'hex')
 const idleStreams = (path: string, use: MemoryUse): ExhaustingRow => ({
   name: `idle streams of ${path}`,
   use,
-  isGrpc: true,
   step: async (client) => times(1000, () => client.open(path)),
 })
 
@@ -62,12 +63,12 @@ const waiters = (path: string): ExhaustingRow => ({
 })
 
 export const EXHAUSTING_ROWS: readonly ExhaustingRow[] = [
-  idleStreams(WATCH, 'streams'),
-  idleStreams(PUT, 'requests'),
+  { ...idleStreams(WATCH, 'streams'), withThread: 'always' },
+  { ...idleStreams(PUT, 'requests'), withThread: 'long', isLong: true },
   {
     name: 'unfinished gRPC messages',
     use: 'requests',
-    isGrpc: true,
+    withThread: 'always',
     step: (client) =>
       Promise.all(times(2, () => written(client.open(PUT), framed(MEGABYTE, MEGABYTE.length + 1)))),
   },
@@ -76,14 +77,14 @@ export const EXHAUSTING_ROWS: readonly ExhaustingRow[] = [
     use: 'streams',
     // A header block that spans frames is charged before its stream exists.
     error: /memory budget for (streams|requests) is exhausted/,
-    isGrpc: true,
+    withThread: 'long',
     step: async (client) =>
       times(100, (at) => client.open(WATCH, 'reading', { note: `${at}`.padEnd(15_000, 'n') })),
   },
   {
     name: 'watches',
     use: 'watches',
-    isGrpc: true,
+    withThread: 'long',
     step: (client, round) => {
       const creates = times(3000, (at) => {
         const key = `watched/${round}/${at}`
@@ -96,7 +97,7 @@ export const EXHAUSTING_ROWS: readonly ExhaustingRow[] = [
     name: 'unread responses',
     use: 'output',
     error: /the response was dropped because the memory budget for output is exhausted/,
-    isGrpc: true,
+    withThread: 'long',
     step: async (client) => {
       const message = request(RANGE, { key: btoa('medium'), serializable: true })
       times(200, () => client.open(RANGE, 'stalled').end(message))
@@ -106,7 +107,7 @@ export const EXHAUSTING_ROWS: readonly ExhaustingRow[] = [
     name: 'requests on a watch stream that is not read',
     use: 'output',
     error: /NGHTTP2_ENHANCE_YOUR_CALM/,
-    isGrpc: true,
+    withThread: 'long',
     step: (client) => {
       const invalid = request(WATCH, { create_request: { key: btoa('b'), range_end: btoa('a') } })
       return written(client.open(WATCH, 'stalled'), Buffer.concat(times(10_000, () => invalid)))
@@ -124,13 +125,13 @@ export const EXHAUSTING_ROWS: readonly ExhaustingRow[] = [
     },
   },
   waiters('/v3lockpb.Lock/Lock'),
-  waiters('/v3electionpb.Election/Campaign'),
-  waiters('/v3electionpb.Election/Observe'),
+  { ...waiters('/v3electionpb.Election/Campaign'), isLong: true },
+  { ...waiters('/v3electionpb.Election/Observe'), isLong: true },
   unfinishedBodies('POST /v3/kv/put'),
   unfinishedBodies('POST /v3/watch'),
   unfinishedBodies('PUT /v2/keys/flood'),
-  unfinishedBodies('PUT /v2/auth/users/ann'),
-  unfinishedBodies('POST /v2/members', 'Content-Type: application/json'),
+  { ...unfinishedBodies('PUT /v2/auth/users/ann'), isLong: true },
+  { ...unfinishedBodies('POST /v2/members', 'Content-Type: application/json'), isLong: true },
   {
     name: 'unfinished bodies on the HTTP fast path',
     use: 'requests',
@@ -172,7 +173,7 @@ export const EXHAUSTING_ROWS: readonly ExhaustingRow[] = [
     name: 'idle connections',
     use: 'connections',
     error: 'none',
-    isGrpc: true,
+    withThread: 'long',
     step: (client) => {
       const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0'
       return Promise.all(times(100, () => client.send(preface)))
