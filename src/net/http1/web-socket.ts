@@ -5,7 +5,8 @@ import { createRequire } from 'node:module'
 import type { Duplex } from 'node:stream'
 import type * as Ws from 'ws'
 import type { MemoryAccount } from '../../base/scheduling/memory-account.js'
-import { CHUNK_OVERHEAD_BYTES, takeAccount } from './request/request-memory.js'
+import { takeAccount } from './connection-meter.js'
+import { CHUNK_OVERHEAD_BYTES } from './request/request-memory.js'
 
 const NORMAL_CLOSURE = 1000
 const TRY_AGAIN_LATER = 1013

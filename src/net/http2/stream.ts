@@ -111,7 +111,7 @@ export class Http2Stream {
     return this.#sender.queuedBytes > 0
   }
 
-  /** Charges the account until the stream is closed. False if the bytes do not fit. Call it once. */
+  /** Charges the account until the stream is closed. False if the bytes do not fit. */
   tryCharge(account: MemoryAccount, bytes: number): boolean {
     if (!account.tryCharge(bytes)) return false
     this.#account = account

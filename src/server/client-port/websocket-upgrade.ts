@@ -2,6 +2,7 @@ import { type IncomingMessage, type Server, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { isGatewayPath, serveWebSocket } from '../../api/gateway/web-sockets.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
+import { meterConnections } from '../../net/http1/connection-meter.js'
 import { createGoHttpServer } from '../../net/http1/go-http-server.js'
 import {
   borrowsCertificate,
@@ -9,7 +10,6 @@ import {
   type OriginRules,
   pageOriginOf,
 } from '../../net/http1/page-origin.js'
-import { meterConnections } from '../../net/http1/request/request-memory.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { type HeaderList, sendTextResponse } from '../../net/http1/response/send.js'
 import { setTimeout } from '../../platform/timers.js'

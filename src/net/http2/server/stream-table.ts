@@ -156,7 +156,7 @@ export class StreamTable {
 
   /**
    * Resets streams whose complete response the client has not read for `timeoutMs`. While queued
-   * output has exhausted the memory budget, it resets any stream that has stalled for a few seconds.
+   * output has exhausted the memory budget, a few seconds suffice, for any stream.
    */
   resetStalled(nowMs: number, timeoutMs: number): void {
     const { output } = this.#sender

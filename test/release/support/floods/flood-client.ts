@@ -144,7 +144,6 @@ export class FloodClient {
     const session = connect(this.url, {
       maxSessionMemory: 1000,
       maxSendHeaderBlockLength: 2 ** 20,
-      maxSessionRejectedStreams: 1e6,
       settings: { initialWindowSize: connection === 'stalled' ? 0 : 2 ** 20 },
     })
     session.on('error', (error) => this.errors.add(error.message))
