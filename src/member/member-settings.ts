@@ -82,8 +82,8 @@ export interface AdmissionSizes {
 }
 
 const QUANTUM_BYTES = 64 * 1024
-/** Thousands of typical writes fit, so they are never queued. */
-const WINDOW_BYTES_MIN = 1024 * 1024
+/** A thousand typical writes fit. On a fast network, the window settles near three times this. */
+const WINDOW_BYTES_MIN = 512 * 1024
 /** Limits the delay of a heartbeat after the entries, and fits a peer stream's buffer. */
 const WINDOW_BYTES_MAX = 32 * 1024 * 1024
 /** The window is at most this fraction of `logBytesMax`, as its entries are in the Raft log. */

@@ -6,8 +6,8 @@ import type { Clock } from '../../ports/clock.js'
  * capacity is idle. Group commit alone can double the latency without any queue.
  */
 const GAIN = 3
-/** The initial delivery rate is one largest window in this time: 512 MiB/s by default. */
-const INITIAL_DELIVERY_MS = 64
+/** The initial delivery rate is one largest window in this time: 250 MiB/s by default. */
+const INITIAL_DELIVERY_MS = 128
 /** The base latency is the lowest of this many measurements. */
 const BASE_SAMPLES = 3
 /** The base latency is measured again after this many consecutive rounds under load. */
