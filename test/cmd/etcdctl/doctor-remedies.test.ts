@@ -74,6 +74,19 @@ test.each([
   await client.put('/team/b', 'x'.repeat(600))
 })
 
+test('tenants are checked with authentication enabled, too', async () => {
+  const { client, member, operator } = await started({ bcryptCost: 4 })
+  await operator.ctl('tenant', 'add', 'team', '--prefix', '/team/', '--max-keys', '1')
+  await client.put('/team/a', 'x')
+  await expect(client.put('/team/b', 'x')).rejects.toThrow('reached its limit')
+  await operator.ctl('user', 'add', 'root:secret')
+  await operator.ctl('role', 'add', 'root')
+  await operator.ctl('user', 'grant-role', 'root', 'root')
+  expect(await operator.ctl('auth', 'enable')).toMatchObject({ code: 0, stderr: '' })
+  const root = new Operator(['--endpoints', member.url, '--user', 'root:secret'])
+  expect(await root.finding(/are rejected/)).toMatchObject({ about: 'tenant team' })
+})
+
 test('a member that never started is removed, although ETCDCTL_ENDPOINTS has a dead endpoint', async () => {
   const { member } = await started()
   const operator = new Operator([], { ETCDCTL_ENDPOINTS: `${member.url},http://127.0.0.1:1` })
@@ -86,6 +99,7 @@ test('commands name the user, but never the password', async () => {
   const { member, operator } = await started({ bcryptCost: 4 })
   await operator.ctl('member', 'add', 'm1', '--learner', '--peer-urls', 'http://127.0.0.1:1')
   await operator.ctl('user', 'add', 'root:secret')
+  await operator.ctl('role', 'add', 'root')
   await operator.ctl('user', 'grant-role', 'root', 'root')
   await operator.ctl('auth', 'enable')
   const flagged = new Operator(['--endpoints', member.url, '--user', 'root:secret'])

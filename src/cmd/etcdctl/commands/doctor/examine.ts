@@ -12,6 +12,7 @@ import type { Examination, Observation, ShownFlags } from '../../../../diagnosis
 import { MemberMetrics } from '../../../../diagnosis/member-metrics.js'
 import type { AlarmMember, Member } from '../../../../wire/rpc.js'
 import { fetchFromMember, fetchMetrics } from '../../metrics/fetch.js'
+import { metricsToken } from '../../metrics/token.js'
 import { connectionOf } from '../../session/connection-flags.js'
 import type { Session } from '../../session/session.js'
 import { clientCertificateEnd, serverCertificateEnds } from './certificates.js'
@@ -48,6 +49,7 @@ class Examiner {
   readonly #unseen: string[] = []
   /** Every endpoint that responded, given or from the member list. */
   readonly #views = new Map<string, ClusterView>()
+  #token: string | undefined
 
   constructor(session: Session) {
     this.#session = session
@@ -60,6 +62,9 @@ class Examiner {
       await Promise.all(endpoints.map((endpoint) => this.#status(endpoint))),
     )
     const reference = await this.#reference(given)
+    // A login needs a quorum.
+    if (reference.status.leader !== 0n)
+      this.#token = await metricsToken(this.#session, this.#timeoutMs)
     const observations = await Promise.all(
       (reference.members ?? []).map((member) => this.#observe(member, reference, given)),
     )
@@ -193,6 +198,7 @@ class Examiner {
       const page = await fetchFromMember(endpoint, '/metrics', {
         ...options,
         readsCertificates: true,
+        token: this.#token,
       })
       const metrics = new MemberMetrics(page.status === 200 ? page.text : '')
       const hereMs = (startedMs + Date.now()) / 2

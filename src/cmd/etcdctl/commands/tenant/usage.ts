@@ -1,5 +1,5 @@
-import { METHODS } from '../../../../client/methods.js'
 import { fetchMetrics } from '../../metrics/fetch.js'
+import { metricsToken } from '../../metrics/token.js'
 import { endpointsOf } from '../../session/each-endpoint.js'
 import type { Session } from '../../session/session.js'
 
@@ -23,21 +23,6 @@ export function readTenantUse(page: string): ReadonlyMap<string, TenantUse> {
   return found
 }
 
-/** With authentication enabled, members show tenant metrics only to authenticated clients. */
-async function tokenOf(session: Session): Promise<string | undefined> {
-  const { token, user: name, password } = await session.settings()
-  if (token !== undefined || !name || !password) return token
-  const login = (await session.client()).call(
-    METHODS.authenticate,
-    { name, password },
-    { timeoutMs: session.flags.number('command-timeout') },
-  )
-  return login.then(
-    (response) => response.token,
-    () => undefined,
-  )
-}
-
 /**
  * The usage of each tenant. Keys and bytes are equal on all members; watches are summed. etcd
  * members and endpoints without metrics contribute nothing.
@@ -45,7 +30,7 @@ async function tokenOf(session: Session): Promise<string | undefined> {
 export async function tenantUsage(session: Session): Promise<ReadonlyMap<string, TenantUse>> {
   const { tls } = await session.settings()
   const timeoutMs = session.flags.number('command-timeout')
-  const token = await tokenOf(session)
+  const token = await metricsToken(session, timeoutMs)
   const pages = (await endpointsOf(session)).map((endpoint) =>
     fetchMetrics(endpoint, { tls, timeoutMs, token }).then(readTenantUse, () => undefined),
   )
