@@ -30,11 +30,7 @@ export function checkCall(
   call: CallContext,
   request: unknown,
 ): Caller | ErrorCode {
-  const caller = admit(context, method, call) ?? callerOf(context, method, call, request)
-  const { scheduler } = context.responseBudget
-  if (scheduler.heavyClient !== undefined && typeof caller !== 'string')
-    scheduler.onRequest(caller.username || call.remoteAddress)
-  return caller
+  return admit(context, method, call) ?? callerOf(context, method, call, request)
 }
 
 /** Whether the call was rejected for a token that this member may not have applied yet. */

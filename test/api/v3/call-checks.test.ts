@@ -4,7 +4,6 @@ import { setImmediate as setImmediatePassed } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import type { Access } from '../../../src/api/v3/access.js'
 import { ClientVersionCounts } from '../../../src/api/v3/client-version-counts.js'
-import { ResponseMemoryBudget } from '../../../src/api/v3/kv/response-memory-budget.js'
 import { bidiStream, type ServiceContext, serverStream, unary } from '../../../src/api/v3/method.js'
 import type { ErrorCode } from '../../../src/base/errors.js'
 import { MemoryChannel } from '../../../src/net/grpc/memory-channel.js'
@@ -26,7 +25,6 @@ async function pass(
     /** The client leaves at once. */
     isLeft?: boolean
   } = {},
-  responseBudget = new ResponseMemoryBudget(),
 ): Promise<string[]> {
   const story: string[] = []
   let isInStep = false
@@ -53,7 +51,7 @@ async function pass(
     },
   }
   const clientRequests = new ClientVersionCounts()
-  const context = { member, access, clientRequests, responseBudget } as unknown as ServiceContext
+  const context = { member, access, clientRequests } as unknown as ServiceContext
   const handled = (): void => {
     story.push('handled')
   }
@@ -103,18 +101,6 @@ test.each(OF_ONE_REQUEST)('%s: authenticated, authorised, handled, measured', as
     'handled',
     'measured 0',
   ])
-})
-
-test('beside a flood of lists the turns learn who else asks', async () => {
-  const responseBudget = new ResponseMemoryBudget()
-  const asking: string[] = []
-  responseBudget.scheduler.onRequest = (client) => asking.push(client)
-  await pass('Unary', {}, responseBudget)
-  expect(asking).toEqual([])
-  responseBudget.scheduler.heavyClient = 'bob'
-  await pass('Unary', {}, responseBudget)
-  await pass('Unary', { authorisation: 'PERMISSION_DENIED' }, responseBudget)
-  expect(asking).toEqual(['ann'])
 })
 
 test('a stream of requests is handled, and then measured', async () => {

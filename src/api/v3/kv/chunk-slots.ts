@@ -1,7 +1,5 @@
 import { FairQueue } from '../../../base/scheduling/fair-queue.js'
 
-const ONE = (): number => 1
-
 /**
  * Limits the chunks that have been read from the MVCC store and are not processed yet. Without a
  * limit, each of a thousand concurrent ranges would have a chunk in memory. A slot is never held
@@ -26,7 +24,7 @@ export class ChunkSlots {
   }
 
   release(): void {
-    const [start] = this.#waiting.take(ONE, 0)
+    const start = this.#waiting.shift()
     if (start === undefined) this.#freeCount++
     else start()
   }

@@ -1,14 +1,7 @@
 import { FairQueue, NO_CLIENT } from '../../../base/scheduling/fair-queue.js'
-import { setTimeout } from '../../../platform/timers.js'
 
 /** Time slice per event-loop iteration, ms. A single task takes less than 2 ms. */
 const TIME_SLICE_MS = 1
-/** A client with at least this many queued responses may be throttled. */
-export const THROTTLED_RESPONSES_MIN = 128
-/** Other clients count as active for this long after their last request, ms. */
-export const OTHERS_ACTIVE_MS = 1000
-/** A throttled client pauses for this multiple of each time slice that it used. */
-const PAUSE_FACTOR = 3
 
 type Task = () => void
 
@@ -20,15 +13,10 @@ export interface TaskScheduler {
   run(task: Task): void
 }
 
-const ONE = (): number => 1
-
 /**
  * Cooperative fair scheduling of the work on large responses: a short time slice per event-loop
  * iteration, round-robin among clients. Other requests are served in between, and a client waits
  * for at most one task of each other client.
- *
- * While others are active, a client with very many queued responses is throttled to a quarter of
- * the time: a thread that is never idle also makes small requests wait for a CPU.
  */
 export class ResponseScheduler implements TaskScheduler {
   /** At most one task per response being read, and one per client in `#notStarted`. */
@@ -40,9 +28,6 @@ export class ResponseScheduler implements TaskScheduler {
   #isScheduled = false
   /** Start of the current time slice. */
   #sliceStartMs = 0
-  #otherRequestMs = Number.NEGATIVE_INFINITY
-  /** The client to throttle: it has very many queued responses, and no other client has any. */
-  heavyClient: string | undefined = undefined
 
   constructor(nowMs = () => performance.now()) {
     this.#nowMs = nowMs
@@ -79,11 +64,6 @@ export class ResponseScheduler implements TaskScheduler {
     this.add(beginNext, client)
   }
 
-  /** Records a request that arrives while there is a `heavyClient`. */
-  onRequest(client: string): void {
-    if (client !== this.heavyClient) this.#otherRequestMs = this.#nowMs()
-  }
-
   /** The scheduler for one client's responses. */
   forClient(client: string): TaskScheduler {
     return { add: (task) => this.add(task, client), run: (task) => this.run(task, client) }
@@ -97,32 +77,19 @@ export class ResponseScheduler implements TaskScheduler {
     return true
   }
 
-  #schedule(next = this.#run): void {
+  #schedule(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
     this.#sliceStartMs = this.#nowMs()
-    setImmediate(next)
-  }
-
-  #findHeavyClient(): string | undefined {
-    const client = this.#waiting.onlyClient
-    if (client === undefined) return undefined
-    const count = this.#waiting.count + (this.#notStarted.get(client)?.length ?? 0)
-    return count >= THROTTLED_RESPONSES_MIN ? client : undefined
+    setImmediate(this.#run)
   }
 
   readonly #run = (): void => {
     this.#isScheduled = false
-    this.heavyClient = this.#findHeavyClient()
     if (this.#waiting.count === 0) return
-    const isThrottled =
-      this.heavyClient !== undefined && this.#nowMs() - this.#otherRequestMs < OTHERS_ACTIVE_MS
     // Schedule first, because a task may throw.
-    this.#schedule(isThrottled ? this.#pause : this.#run)
-    do for (const task of this.#waiting.take(ONE, 0)) task()
+    this.#schedule()
+    do this.#waiting.shift()?.()
     while (this.#waiting.count > 0 && this.#nowMs() - this.#sliceStartMs < TIME_SLICE_MS)
   }
-
-  readonly #pause = (): void =>
-    void setTimeout(this.#run, PAUSE_FACTOR * (this.#nowMs() - this.#sliceStartMs))
 }

@@ -1,11 +1,7 @@
 // Goal: many large answers hold the event loop no longer than one does. Method: pieces of several answers beside
 // something else that wants its turn.
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import {
-  OTHERS_ACTIVE_MS,
-  ResponseScheduler,
-  THROTTLED_RESPONSES_MIN,
-} from '../../../../src/api/v3/kv/response-scheduler.js'
+import { expect, test } from 'vitest'
+import { ResponseScheduler } from '../../../../src/api/v3/kv/response-scheduler.js'
 
 /** Turns whose pieces take `tookMs` each. */
 function turnsOf(tookMs: number): ResponseScheduler {
@@ -85,45 +81,4 @@ test('few answers of one client have begun at a time, and another client waits f
   while (begun.length < 101 || open.count > 0) await new Promise(setImmediate)
   expect(begun.indexOf('quiet')).toBe(1)
   expect(open.most).toBeLessThanOrEqual(5)
-})
-
-describe('a flood of answers', () => {
-  /** Answers of one piece, each of which takes 2 ms. */
-  function flood(count: number) {
-    vi.useFakeTimers({ toFake: ['setTimeout', 'setImmediate', 'Date'], now: 0 })
-    onTestFinished(() => void vi.useRealTimers())
-    let workedMs = 0
-    const scheduler = new ResponseScheduler(() => Date.now() + workedMs)
-    const add = (client: string): void => scheduler.begin(() => (workedMs += 2), client)
-    for (let at = 0; at < count; at++) add('noisy')
-    vi.advanceTimersToNextTimer()
-    /** How long the thread rests within the next turns, for each millisecond of work. */
-    const restShare = (): number => {
-      const before = { restedMs: Date.now(), workedMs }
-      while (workedMs < before.workedMs + 40) vi.advanceTimersToNextTimer()
-      return (Date.now() - before.restedMs) / (workedMs - before.workedMs)
-    }
-    return { scheduler, add, restShare }
-  }
-
-  test('gets a quarter of the time while another client is active, and then all of it', () => {
-    const { scheduler, restShare } = flood(1000)
-    const alone = restShare()
-    scheduler.onRequest('noisy')
-    expect(restShare()).toBe(alone)
-    scheduler.onRequest('quiet')
-    expect(restShare() - alone).toBeGreaterThan(2.5)
-    vi.setSystemTime(Date.now() + OTHERS_ACTIVE_MS)
-    restShare()
-    expect(restShare()).toBe(alone)
-  })
-
-  test('is none with fewer answers, and does not hold up those of another client', () => {
-    expect(flood(THROTTLED_RESPONSES_MIN - 2).scheduler.heavyClient).toBeUndefined()
-    const { scheduler, add } = flood(1000)
-    expect(scheduler.heavyClient).toBe('noisy')
-    for (let at = 0; at < 50; at++) add('quiet')
-    vi.advanceTimersToNextTimer()
-    expect(scheduler.heavyClient).toBeUndefined()
-  })
 })
