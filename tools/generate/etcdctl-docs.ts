@@ -73,7 +73,8 @@ etcdctl --context prod member list    # for one command; or set ETCDCTL_CONTEXT
 - If you pass endpoints that are not in the current context, that context is not applied, so its credentials do not reach another cluster. Add \`--context\` to apply it anyway.
 - A command that can overwrite or delete something first prints the context and its endpoints to standard error, such as \`Using context "dev" (127.0.0.1:2379)\`.
 - A context stores no password. Set \`ETCDCTL_PASSWORD\`, or enter the password at the prompt.
-- \`etcdctl shell\` keeps the context that it started with. The v2 commands use a context's endpoints, TLS files and user.
+- \`etcdctl shell\` keeps the context that it started with.
+- The v2 commands use a context's endpoints, TLS files and user. With \`ETCDCTL_API=2\` there is no \`--context\` flag, so set \`ETCDCTL_CONTEXT\` instead.
 
 Contexts are stored in \`etcdctl/contexts.json\` under \`$XDG_CONFIG_HOME\` or \`~/.config\`.
 
