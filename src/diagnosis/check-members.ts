@@ -135,7 +135,8 @@ function checkLearners(examination: Examination): readonly Finding[] {
     }
     const what = 'It is a learner that has caught up with the leader and can be promoted.'
     const commands = [etcdctl(examination, ['member', 'promote', idToHex(member.ID)])]
-    return [{ severity: 'advice', about, what, remedy: 'promote it to a voter', commands }]
+    const remedy = 'promote it to a voter, unless it is meant to stay a learner'
+    return [{ severity: 'advice', about, what, remedy, commands }]
   })
 }
 

@@ -85,6 +85,7 @@ test('tenants are checked with authentication enabled, too', async () => {
   expect(await operator.ctl('auth', 'enable')).toMatchObject({ code: 0, stderr: '' })
   const root = new Operator(['--endpoints', member.url, '--user', 'root:secret'])
   expect(await root.finding(/are rejected/)).toMatchObject({ about: 'tenant team' })
+  expect((await root.ctl('doctor')).stderr).toBe('')
 })
 
 test('a member that never started is removed, although ETCDCTL_ENDPOINTS has a dead endpoint', async () => {

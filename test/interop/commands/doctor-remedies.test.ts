@@ -107,6 +107,16 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.6', 'etcd-3.7'], 'remedies of
       await fix(/4 voters tolerate no more/)
     })
 
+    test('a learner is examined with authentication enabled, although it rejects logins', async () => {
+      const [voter] = await start(['ours'])
+      await cluster.add('ours', { isLearner: true })
+      await operator.ctl('user', 'add', 'root:secret')
+      await operator.ctl('user', 'grant-role', 'root', 'root')
+      await operator.ctl('auth', 'enable')
+      operator = new Operator(['--endpoints', voter.clientUrl], { ETCDCTL_USER: 'root:secret' })
+      await fix(/can be promoted/)
+    })
+
     test('a corrupt member is removed', async () => {
       const [first, corrupt] = await start(THREE, ['--experimental-corrupt-check-time', '1s'])
       await cluster.ctl(['put', 'k', 'the-sound-value'])

@@ -25,7 +25,9 @@ export interface Context {
   readonly settings: ContextSettings
 }
 
-const addressOf = (endpoint: string): string => endpoint.trim().replace(/^https?:\/\/|\/$/gi, '')
+/** An endpoint without its scheme, for comparisons. */
+export const addressOf = (endpoint: string): string =>
+  endpoint.trim().replace(/^https?:\/\/|\/$/gi, '')
 
 /**
  * The context named `name`, or else the current one. The current context does not apply if

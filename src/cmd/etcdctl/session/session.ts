@@ -133,10 +133,10 @@ export class Session {
     return this.#client
   }
 
-  /** Creates another client, which is closed with the session. */
-  connectTo(settings: ClientOptions): EtcdClient {
+  /** Creates another client, which is closed with the session. A quiet one logs no attempts. */
+  connectTo(settings: ClientOptions, { isQuiet = false } = {}): EtcdClient {
     try {
-      const client = this.#connect({ ...settings, log: this.#logOf(settings) })
+      const client = this.#connect({ ...settings, log: this.#logOf(settings, isQuiet) })
       this.#clients.push(client)
       return client
     } catch (error) {
@@ -147,12 +147,13 @@ export class Session {
   }
 
   /** Logs each failed attempt as etcd's client does. In a terminal, only records it for a hint. */
-  #logOf(settings: ClientOptions): Log {
+  #logOf(settings: ClientOptions, isQuiet: boolean): Log {
     const endpoints = [settings.endpoints ?? []].flat()
     const warn = (message: string, fields: LogFields = {}): void => {
       const { error = '' } = fields
       this.#lastAttempt = { attempt: String(error), endpoints }
-      if (!this.console.isTerminal) this.log('warn', message, { logger: 'etcd-client', ...fields })
+      if (isQuiet || this.console.isTerminal) return
+      this.log('warn', message, { logger: 'etcd-client', ...fields })
     }
     const silent = (): void => undefined
     return { isDebugEnabled: false, debug: silent, info: silent, warn, error: warn }

@@ -13,7 +13,7 @@ export const doctorCommand: Command<Run> = {
     'urgent.\n' +
     'Suggested commands include the endpoints and TLS flags. Checks that could not run are ' +
     'listed last.\n' +
-    'One reachable endpoint is enough, even without a quorum.\n' +
+    'One reachable voting member is enough, even without a quorum.\n' +
     'The exit code is 6 if there is a BROKEN or DANGER finding, and 0 otherwise.\n',
   run: async (session) => {
     if (session.args.length > 0) throw badArguments('doctor command does not accept any arguments')

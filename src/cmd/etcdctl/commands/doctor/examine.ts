@@ -4,7 +4,7 @@ import { visibleText } from '../../../../base/format/visible-text.js'
 import { idToHex, memberId } from '../../../../base/ids.js'
 import { CommandFailure, EXIT } from '../../../../cli/command-failure.js'
 import { splitFlag } from '../../../../cli/flag-parser.js'
-import type { ClientOptions } from '../../../../client/client.js'
+import type { ClientOptions, EtcdClient } from '../../../../client/client.js'
 import { ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
 import { isSpaceShort } from '../../../../diagnosis/check-space.js'
@@ -14,6 +14,7 @@ import type { AlarmMember, Member } from '../../../../wire/rpc.js'
 import { fetchFromMember, fetchMetrics } from '../../metrics/fetch.js'
 import { metricsToken } from '../../metrics/token.js'
 import { connectionOf } from '../../session/connection-flags.js'
+import { addressOf } from '../../session/context.js'
 import type { Session } from '../../session/session.js'
 import { clientCertificateEnd, serverCertificateEnds } from './certificates.js'
 import { areSeparate, type ClusterView, otherClustersOf } from './other-clusters.js'
@@ -36,7 +37,8 @@ const idOf = (view: ClusterView | undefined): bigint | undefined => view?.status
 const reasonOf = ({ message, goText }: ClientError): string =>
   /([^:"]+)"?$/.exec(/desc = "(.*)"/.exec(message)?.[1] ?? goText)?.[1]?.trim() ?? goText
 
-const USER_EMPTY = errors.USER_EMPTY.message.replace('etcdserver: ', '')
+const reasonFor = (name: keyof typeof errors): string =>
+  errors[name].message.replace('etcdserver: ', '')
 
 const noLeaderAt = (endpoint: string): string =>
   `${endpoint} has no leader: the quorum is lost, and authentication requires a quorum.\n` +
@@ -68,10 +70,10 @@ class Examiner {
     const observations = await Promise.all(
       (reference.members ?? []).map((member) => this.#observe(member, reference, given)),
     )
-    const memberUrls = observations.flatMap(({ member }) => member.clientURLs)
+    const addresses = observations.flatMap(({ member }) => member.clientURLs.map(addressOf))
     for (const { endpoint, view, failure } of given) {
       if (view !== undefined) this.#views.set(endpoint, view)
-      else if (!memberUrls.includes(endpoint))
+      else if (!addresses.includes(addressOf(endpoint)))
         this.#unseen.push(`The endpoint ${endpoint}: ${failure}.`)
     }
     const survey = isSpaceShort(observations) ? await this.#survey(observations) : undefined
@@ -88,18 +90,28 @@ class Examiner {
     }
   }
 
+  /** Failed attempts are not logged: some are expected, and the report explains the others. */
+  #connect(settings: ClientOptions): EtcdClient {
+    return this.#session.connectTo(settings, { isQuiet: true })
+  }
+
   /** Tries without credentials first: up to etcd 3.6, Status needs no login, and so no quorum. */
   async #status(endpoint: string): Promise<StatusResult> {
     const given = { ...(await this.#session.settings()), endpoints: [endpoint] }
     const { user, password: _password, ...settings } = given
-    const result = await this.#statusWith(endpoint, settings)
-    const isRefused = result.failure === USER_EMPTY && user !== undefined
-    return isRefused ? await this.#statusWith(endpoint, given) : result
+    const anonymous = await this.#statusWith(endpoint, settings)
+    if (anonymous.failure !== reasonFor('USER_EMPTY') || user === undefined) return anonymous
+    const result = await this.#statusWith(endpoint, given)
+    const isLearner =
+      result.view === undefined && result.failure === reasonFor('LEARNER_RPC_NOT_SUPPORTED')
+    // A learner rejects logins, but accepts a token from a voter.
+    const token = isLearner ? await metricsToken(this.#session, this.#timeoutMs) : undefined
+    return token === undefined ? result : await this.#statusWith(endpoint, { ...settings, token })
   }
 
   /** Uses a serializable member list, which needs no quorum. */
   async #statusWith(endpoint: string, settings: ClientOptions): Promise<StatusResult> {
-    const client = this.#session.connectTo(settings)
+    const client = this.#connect(settings)
     const options = { timeoutMs: this.#timeoutMs }
     let view: ClusterView | undefined
     try {
@@ -227,7 +239,7 @@ class Examiner {
       status === undefined ? [] : [endpoint],
     )
     try {
-      const client = this.#session.connectTo({ ...settings, endpoints })
+      const client = this.#connect({ ...settings, endpoints })
       return await surveyPrefixes(client, this.#timeoutMs)
     } catch (error) {
       const why = ClientError.from(error).goText
