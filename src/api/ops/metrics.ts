@@ -1,5 +1,6 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { invariant } from '../../base/invariant.js'
+import { SingleFlight } from '../../base/scheduling/single-flight.js'
 import { goRuntimeFamilies } from './go-runtime-metrics.js'
 import { FAMILIES, type Family, type MetricName } from './metric-families.js'
 import { familiesOf, metricsText } from './metrics-text.js'
@@ -40,6 +41,12 @@ export class Metrics {
   readonly #plain = new Map<MetricName, { labels: Labels; histogram: PlainHistogram }[]>()
   readonly #onScrape: (() => void)[] = []
   #scrapesInFlight = 0
+  /** Concurrent scrapes share one rendering, which takes about a megabyte while it runs. */
+  readonly #renders = new SingleFlight<Promise<string>>((done) => {
+    const text = this.#render()
+    const settle = (): void => done(text)
+    text.then(settle, settle)
+  })
 
   /** `registry` may already hold other metrics, but not those of another member. */
   constructor(registry = new Registry()) {
@@ -119,7 +126,7 @@ export class Metrics {
     this.#scrapesInFlight++
     let code = 500
     try {
-      const body = await this.#render()
+      const body = await new Promise<string>((resolve) => this.#renders.request(resolve))
       code = 200
       return body
     } finally {

@@ -15,7 +15,15 @@ import {
 } from './health-checks.js'
 
 /** Runs in the thread pool, so that it does not block the event loop. */
-const compress = promisify<string, Buffer>(gzip)
+const gzipText = promisify<string, Buffer>(gzip)
+/** The compressions in flight, by text. Concurrent scrapes have the same text and share one. */
+const compressions = new Map<string, Promise<Buffer>>()
+
+function compress(text: string): Promise<Buffer> {
+  const result = compressions.get(text) ?? gzipText(text).finally(() => compressions.delete(text))
+  compressions.set(text, result)
+  return result
+}
 
 const TENANT_SERIES = /^etcd_server_tenant_.*\n/gm
 

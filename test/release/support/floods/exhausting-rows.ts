@@ -13,7 +13,7 @@ export interface ExhaustingRow {
   readonly isLong?: true
   /** When the row also runs on a member with a client thread. */
   readonly withThread?: 'always' | 'long'
-  /** Makes the member hold about 2 MB more. */
+  /** Makes the member hold a few megabytes more. */
   readonly step: (client: FloodClient, round: number) => Promise<unknown>
 }
 
@@ -56,7 +56,7 @@ const waiters = (path: string): ExhaustingRow => ({
   use: 'waiters',
   step: async (client) => {
     const message = request(path, { name: btoa('held'), lease: LARGE_LEASE })
-    times(150, () => client.open(path).end(message))
+    times(300, () => client.open(path).end(message))
     // A write that follows theirs, so that they do not pile up in the proposal queue.
     await client.call('/etcdserverpb.KV/DeleteRange', encoded(RANGE, { key: btoa('none') }))
   },
