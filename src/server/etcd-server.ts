@@ -405,6 +405,8 @@ export class EtcdServer {
 
   #watchMemory(): Pick<StartupContext, 'memory' | 'isShortOfMemory' | 'collectBeforeAllocating'> {
     const budget = this.#memoryBudget
+    // Startup can fail before a later phase stops the timers.
+    this.#closers.add('memory checks', () => this.#timers.close())
     warnOfRejections(budget, this.#log, this.#timers)
     const limitBytes = memoryLimit(this.#config.memoryLimitBytes)
     if (limitBytes === undefined) return { memory: undefined, isShortOfMemory: () => false }
