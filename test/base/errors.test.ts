@@ -17,6 +17,8 @@ const BESIDE_THE_TABLE: readonly ErrorCode[] = [
   'INTERNAL',
   'TENANT_LIMIT',
   'DOWNGRADE_UNKNOWN_TO_MEMBER',
+  'INVITE_MEMBER_ALIVE',
+  'RESPONSE_LOST',
 ]
 
 describe('the catalogue', () => {

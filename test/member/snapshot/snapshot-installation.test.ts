@@ -62,11 +62,11 @@ test.each([
     await group.advance(500)
     return call
   }
-  // The list waits between two chunks, as it does while other lists are served.
+  // The list waits before it reads a chunk, as it does while other lists are served.
   const chunks: (() => void)[] = []
   const busy = vi
-    .spyOn(answers.scheduler, 'run')
-    .mockImplementation((chunk) => void chunks.push(chunk))
+    .spyOn(answers.chunkSlots, 'acquire')
+    .mockImplementation((_client, chunk) => void chunks.push(chunk))
   const interrupted = await list()
   busy.mockRestore()
   const endInstallation = await beginInstallation()
