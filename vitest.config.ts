@@ -65,8 +65,18 @@ const otherSuites = [
 
 const ALONE = 'test/**/*.alone.test.ts'
 
+/** Tests that start many whole members in their own process. They would take `npm test` past two minutes. */
+const INTEGRATION = [
+  'test/cmd/etcdctl/doctor*.test.ts',
+  'test/cmd/etcdutl/**/*.test.ts',
+  'test/config/every-flag/**/*.test.ts',
+  'test/proxy/grpc/**/*.test.ts',
+  'test/server/datadir/**/*.test.ts',
+  'test/server/startup/**/*.test.ts',
+]
+
 /**
- * `unit` and `alone` need only Node and npm; `interop`, `simulation` and `crash` are what .ci/run adds.
+ * `unit`, `alone` and `integration` need only Node and npm; `interop`, `simulation` and `crash` are what .ci/run adds.
  * The files of `unit` share a few processes, since loading all modules again costs more than most tests. A file
  * that mocks modules or inspects its whole process is named `*.alone.test.ts` and has a process of its own.
  */
@@ -79,7 +89,18 @@ export default defineConfig({
           name: 'unit',
           execArgv: optimiseLater,
           include: ['test/**/*.test.ts'],
-          exclude: [...otherSuites, ALONE],
+          exclude: [...otherSuites, ...INTEGRATION, ALONE],
+          isolate: false,
+          maxWorkers,
+        },
+      }),
+      withBuiltModules({
+        test: {
+          ...node,
+          name: 'integration',
+          execArgv: optimiseLater,
+          include: INTEGRATION,
+          exclude: [ALONE],
           isolate: false,
           maxWorkers,
         },
