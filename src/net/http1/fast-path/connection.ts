@@ -351,8 +351,12 @@ class FastPathConnection implements Reply, ChunkWriter {
     }
     socket.pause()
     if (rest !== undefined) socket.unshift(rest)
-    this.#fastPath.fallback(socket)
-    socket.resume()
+    // Within a `data` event, Node.js stops reading if the buffer is full once the listeners return.
+    // If the next owner had already called `read()`, nothing would start reading again.
+    process.nextTick(() => {
+      this.#fastPath.fallback(socket)
+      socket.resume()
+    })
   }
 }
 
