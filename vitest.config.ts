@@ -67,12 +67,12 @@ const ALONE = 'test/**/*.alone.test.ts'
 
 /** Tests that start many whole members in their own process. They would take `npm test` past two minutes. */
 const INTEGRATION = [
+  'test/backup/**/*.test.ts',
   'test/cmd/etcdctl/doctor*.test.ts',
   'test/cmd/etcdutl/**/*.test.ts',
   'test/config/every-flag/**/*.test.ts',
-  'test/proxy/grpc/**/*.test.ts',
-  'test/server/datadir/**/*.test.ts',
-  'test/server/startup/**/*.test.ts',
+  'test/proxy/**/*.test.ts',
+  'test/server/**/*.test.ts',
 ]
 
 /**
