@@ -24,7 +24,10 @@ mkdir "$place/node_modules"
 node -e '
   const { existsSync, readFileSync } = require("node:fs")
   const [root, folder] = process.argv.slice(1)
-  const dependenciesOf = (path) => Object.keys(JSON.parse(readFileSync(`${path}/package.json`, "utf8")).dependencies ?? {})
+  const dependenciesOf = (path) => {
+    const { dependencies, optionalDependencies } = JSON.parse(readFileSync(`${path}/package.json`, "utf8"))
+    return Object.keys({ ...dependencies, ...optionalDependencies })
+  }
   const bundled = ["fastify", "level", "light-my-request", "pino", "prom-client"]
   const needed = new Set(["classic-level", ...dependenciesOf(root).filter((name) => !bundled.includes(name))])
   for (const name of needed) {

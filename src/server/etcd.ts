@@ -14,6 +14,7 @@ import { detectDefaultHost } from '../config/sources/default-host.js'
 import type { Notice } from '../config/sources/notice.js'
 import { nodeDisk } from '../platform/fs/disk.js'
 import { redactingLog } from '../platform/log/redacting-log.js'
+import { installNativeCrc32c } from '../platform/native-crc32c.js'
 import { installNativeLatin1 } from '../platform/native-latin1.js'
 import type { Clock, Entropy } from '../ports/clock.js'
 import type { Log } from '../ports/log.js'
@@ -118,6 +119,7 @@ export class Etcd {
     checkIsOptions('Etcd.start()', options)
     const { log: givenLog, registry, clock, entropy, onEnd, ...settings } = options
     const log = givenLog === undefined ? SILENT : redactingLog(givenLog)
+    installNativeCrc32c()
     installNativeLatin1()
     const config = configOf(settings, log)
     if (!config.runtimeTuning) disableRuntimeTuning()

@@ -6,8 +6,15 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, extname, join, resolve } from 'node:path'
 import { parseCommandLine } from '../lib/command-line.mjs'
 
-/** The backend, configuration files, self-signed certificates and WebSockets. */
-const LOADED = ['classic-level', 'yaml', '@peculiar/x509', 'reflect-metadata', 'ws']
+/** The backend, CRC-32C, configuration files, self-signed certificates and WebSockets. */
+const LOADED = [
+  'classic-level',
+  '@node-rs/crc32',
+  'yaml',
+  '@peculiar/x509',
+  'reflect-metadata',
+  'ws',
+]
 /** Sources of the native addon, tests and documentation. */
 const LEFT_OUT = new Set(['deps', 'binding.cc', 'binding.gyp', 'test', 'tests', 'docs'])
 const LEFT_OUT_TYPES = new Set(['.map', '.md', '.ts', '.mts', '.cts'])
@@ -27,8 +34,11 @@ for (const name of needed) {
   const path = join(installed, name)
   // It may be nested inside the package that depends on it.
   if (!existsSync(path)) continue
-  const { dependencies = {} } = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8'))
-  for (const other of Object.keys(dependencies)) {
+  const { dependencies, optionalDependencies } = JSON.parse(
+    readFileSync(join(path, 'package.json'), 'utf8'),
+  )
+  // The binaries of an addon are optional dependencies, of which npm installs the one that fits.
+  for (const other of Object.keys({ ...dependencies, ...optionalDependencies })) {
     if (!other.startsWith('@types/')) needed.add(other)
   }
   const isWanted = (file) =>

@@ -30,12 +30,42 @@ function viewOf(bytes: Uint8Array): DataView {
   return view
 }
 
+/** CRC-32C of all `bytes`, continued from the unsigned `seed`. */
+export type NativeCrc32c = (bytes: Uint8Array, seed: number) => number
+
+/** For shorter inputs, the call into an addon costs more than it saves. */
+const NATIVE_BYTES_MIN = 1024
+let loadNative: (() => NativeCrc32c | undefined) | undefined
+let native: NativeCrc32c | undefined
+
+/**
+ * Replaces the implementation for large inputs. `load` is called once, at the first large input.
+ * If it returns undefined, the portable implementation stays in use.
+ */
+export function useNativeCrc32c(load: () => NativeCrc32c | undefined): void {
+  loadNative = load
+}
+
 /**
  * CRC-32C of `bytes[start, end)`, continued from `seed`: the CRC of the preceding bytes, or 0. Same
- * as Go's `crc32.Update(seed, Castagnoli, bytes)`. Uses slicing-by-16 with word reads: 0.7 to 1 µs
- * for 330 bytes, against 1.7 to 3 µs for slicing-by-8 with byte reads.
+ * as Go's `crc32.Update(seed, Castagnoli, bytes)`.
  */
 export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 0): number {
+  if (end - start >= NATIVE_BYTES_MIN) {
+    if (loadNative !== undefined) {
+      native = loadNative()
+      loadNative = undefined
+    }
+    if (native !== undefined) return native(bytes.subarray(start, end), seed >>> 0)
+  }
+  return portableCrc32c(bytes, start, end, seed)
+}
+
+/**
+ * Slicing-by-16 with word reads: 0.7 to 1 µs for 330 bytes, against 1.7 to 3 µs for slicing-by-8
+ * with byte reads.
+ */
+function portableCrc32c(bytes: Uint8Array, start: number, end: number, seed: number): number {
   const t = tables
   let crc = ~seed
   let at = start

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { writeError } from '../../cli/standard-output.js'
 import { parseServerConfig } from '../../config/parse-config.js'
 import { detectDefaultHost } from '../../config/sources/default-host.js'
+import { installNativeCrc32c } from '../../platform/native-crc32c.js'
 import { installNativeLatin1 } from '../../platform/native-latin1.js'
 import { sizeThreadPool } from '../../platform/process/thread-pool.js'
 import { disableRuntimeTuning } from '../../runtime/tuning.js'
@@ -20,6 +21,7 @@ const readText = (path: string): string => readFileSync(path, 'utf8')
 /** The entry point of the `etcd` command. `argv` excludes the program name. */
 export async function main(argv: readonly string[]): Promise<void> {
   sizeThreadPool(process.env)
+  installNativeCrc32c()
   installNativeLatin1()
   // `etcd help gateway` is `etcd gateway --help`.
   const isHelp = argv[0] === 'help' && argv.length === 2

@@ -5,6 +5,7 @@ import { ProcessConsole } from '../../cli/console.js'
 import { UsageError } from '../../cli/flag-parser.js'
 import { parseCommandLine, usageErrorText, withHelp } from '../../cli/parse.js'
 import { usageText } from '../../cli/usage.js'
+import { installNativeCrc32c } from '../../platform/native-crc32c.js'
 import { etcdutl } from './commands.js'
 import type { Run, Terminal } from './context/command-context.js'
 import { consoleLog } from './context/console-log.js'
@@ -36,6 +37,7 @@ export async function runUtl(
     case 'run':
   }
   terminal.err(asked.read.warnings)
+  installNativeCrc32c()
   const log = consoleLog((text) => terminal.err(text))
   try {
     const lockTimeoutMs = asked.read.values.number('timeout')

@@ -4,11 +4,13 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { invariant } from '../../../base/invariant.js'
 import { BUCKETS, bucketByte } from '../../../store/backend/buckets.js'
 import { planDatabase } from '../../../store/bolt/database-writer.js'
+import { installNativeCrc32c } from '../../native-crc32c.js'
 import type { FrozenFiles } from '../frozen/frozen-files.js'
 import { FrozenRows } from '../frozen/frozen-rows.js'
 import type { ExportMessage } from './database-thread.js'
 
 invariant(parentPort !== null, 'runs as a worker thread')
+installNativeCrc32c()
 const port = parentPort
 const send = (message: ExportMessage, transfer: readonly ArrayBuffer[] = []): void =>
   port.postMessage(message, transfer)

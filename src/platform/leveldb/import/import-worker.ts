@@ -5,10 +5,12 @@ import { invariant } from '../../../base/invariant.js'
 import { databaseEntries } from '../../../store/backend/database-entries.js'
 import { BoltFile } from '../../../store/bolt/bolt-file.js'
 import { readAhead } from '../../fs/read-ahead.js'
+import { installNativeCrc32c } from '../../native-crc32c.js'
 import type { ImportSource } from './import-thread.js'
 import { buildLevel } from './level-builder.js'
 
 invariant(parentPort !== null, 'runs as a worker thread')
+installNativeCrc32c()
 const { path, bytes, index, directory } = workerData as ImportSource & {
   readonly directory: string
 }
