@@ -1,4 +1,5 @@
 # docker build -f examples/Dockerfile -t etcd-server:0.9.0 -t etcd-server .
+# For the control plane of a kubeadm cluster, add --target kubeadm (docs/operate/kubeadm.md).
 FROM node:22-slim AS build
 WORKDIR /opt/etcd-server
 COPY package.json package-lock.json ./
@@ -13,15 +14,23 @@ RUN npm run build && tools/package/name-node.sh . /usr/local/bin/node \
   && mkdir image/dist && mv dist/bundle dist/console image/dist/ \
   && mv bin node package.json proto examples/image/* image/
 
-FROM node:22-slim
+FROM node:22-slim AS programs
 LABEL org.opencontainers.image.title="etcd-server" \
   org.opencontainers.image.description="An etcd-compatible key-value daemon on Node.js" \
   org.opencontainers.image.version="0.9.0" \
   org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=build /opt/etcd-server/image /opt/etcd-server
+RUN ln -s /opt/etcd-server/bin/etcd /opt/etcd-server/bin/etcdctl /opt/etcd-server/bin/etcdutl /usr/local/bin/
+
+# Runs as root, like etcd's own image: kubeadm's data directory and private keys belong to root.
+FROM programs AS kubeadm
+EXPOSE 2379 2380
+CMD ["etcd"]
+
+# The default target.
+FROM programs
 # /data belongs to group 0, which is the group of a container that runs as an arbitrary UID.
-RUN ln -s /opt/etcd-server/bin/etcd /opt/etcd-server/bin/etcdctl /opt/etcd-server/bin/etcdutl /usr/local/bin/ \
-  && mkdir -m 770 /data && chown 1000:0 /data
+RUN mkdir -m 770 /data && chown 1000:0 /data
 # The user node. Kubernetes needs a numeric UID to verify runAsNonRoot.
 USER 1000:1000
 VOLUME /data

@@ -2,9 +2,12 @@
 # Builds examples/Dockerfile as `etcd-server` with podman, in a place of its own: FOLDER keeps images and settings, and a
 # second run takes what is there. Where no registry can be reached, node:22-slim is made from Debian's packages and the
 # Node.js of this machine. Needs root, podman, netavark, iptables, runc and debootstrap.
-# Usage: image.sh FOLDER, then podman with CONTAINERS_CONF=FOLDER/containers.conf CONTAINERS_STORAGE_CONF=FOLDER/storage.conf
+# Usage: image.sh FOLDER [CHECKOUT [OPTION...]], where the options are for `podman build` and replace the default tag.
+# Then run podman with CONTAINERS_CONF=FOLDER/containers.conf CONTAINERS_STORAGE_CONF=FOLDER/storage.conf
 set -euo pipefail
-root=$(cd "$(dirname "$0")/../../.." && pwd)
+root=$(cd "${2:-$(dirname "$0")/../../..}" && pwd)
+options=("${@:3}")
+[ ${#options[@]} -gt 0 ] || options=(--tag etcd-server)
 folder=$(mkdir -p "$1/images" "$1/run" && cd "$1" && pwd)
 files=$(ulimit -Hn)
 
@@ -44,4 +47,4 @@ make_base() {
   rm -rf "$system"
 }
 podman image exists "$BASE" || timeout 60 podman pull --quiet "$BASE" || make_base
-podman build --file "$root/examples/Dockerfile" --tag etcd-server --format docker --pull=never --network host "$root"
+podman build --file "$root/examples/Dockerfile" "${options[@]}" --format docker --pull=never --network host "$root"
