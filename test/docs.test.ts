@@ -86,6 +86,8 @@ const OF_OTHER_PROGRAMS = new Set([
     'build-arg',
     'timeout',
   ],
+  // kubeadm, ctr, docker build
+  ...['config', 'control-plane', 'mount', 'target'],
   // apt-get, and the runner of etcd's end-to-end suite
   ...['no-install-recommends', 'run', 'server', 'ctl'],
   // useradd, systemctl
