@@ -45,7 +45,7 @@ export const OURS = {
   extra: ['--log-level=error'],
 }
 
-async function freePort() {
+export async function freePort() {
   const server = createServer()
   await new Promise((done) => server.listen(0, '127.0.0.1', done))
   const { port } = server.address()

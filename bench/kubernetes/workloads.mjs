@@ -1,0 +1,68 @@
+/** The workloads of the Kubernetes benchmark, in the order in which they run. Each one takes a client of the API. */
+import { randomBytes } from 'node:crypto'
+import { sleep } from '../lib/servers.mjs'
+
+const NAMESPACE = '/api/v1/namespaces/default'
+const CLIENTS = 8
+const SECRETS = 240
+const SECRET_BYTES = 496_000
+const EVENTS = 1500
+const IDLE_MS = 15_000
+
+/** Calls `task` with each number below `count`, from several concurrent clients. */
+async function repeat(count, task) {
+  let next = 0
+  const client = async () => {
+    while (next < count) await task(next++)
+  }
+  await Promise.all(Array.from({ length: CLIENTS }, client))
+}
+
+/** Random data does not compress, like Helm's gzipped releases or encrypted Secrets. */
+const secret = (number) => ({
+  metadata: { name: `secret-${number}` },
+  data: { release: randomBytes(SECRET_BYTES).toString('base64') },
+})
+
+const event = (number) => ({
+  metadata: { name: `event-${number}` },
+  involvedObject: { kind: 'Pod', namespace: 'default', name: `pod-${number}` },
+  type: 'Normal',
+  reason: 'Scheduled',
+  message: `Successfully assigned default/pod-${number} to node-${number % 10}`,
+})
+
+async function listInPages(api, resource, limit) {
+  let token = ''
+  do {
+    const page = await api('GET', `${NAMESPACE}/${resource}?limit=${limit}&continue=${token}`)
+    token = JSON.parse(page).metadata.continue
+  } while (token)
+}
+
+async function lists(api) {
+  for (let round = 0; round < 3; round++) await listInPages(api, 'secrets', 20)
+  for (let round = 0; round < 10; round++) await listInPages(api, 'events', 100)
+  // The API server responds from its cache, after it has asked etcd for the current revision.
+  await repeat(200, () => api('GET', `${NAMESPACE}/configmaps`))
+}
+
+export const WORKLOADS = [
+  {
+    name: 'create 240 Secrets (119 MB)',
+    run: (api) => repeat(SECRETS, (number) => api('POST', `${NAMESPACE}/secrets`, secret(number))),
+  },
+  {
+    name: 'update the Secrets',
+    run: (api) =>
+      repeat(SECRETS, (number) =>
+        api('PUT', `${NAMESPACE}/secrets/secret-${number}`, secret(number)),
+      ),
+  },
+  {
+    name: 'create 1,500 events',
+    run: (api) => repeat(EVENTS, (number) => api('POST', `${NAMESPACE}/events`, event(number))),
+  },
+  { name: 'paginated and consistent lists', run: lists },
+  { name: '15 s of an idle control plane', run: () => sleep(IDLE_MS), isIdle: true },
+]
