@@ -4,8 +4,8 @@
 # tests. Needs Go. Usage: test/external/kubernetes-tests.sh FOLDER, then in FOLDER/kubernetes-tests/etcd3 or its sibling
 # factory: ETCD_PROGRAM=/usr/bin/etcd ./run -test.v
 set -euo pipefail
-# Kubernetes 1.36.
-readonly VERSION=v0.36.8
+# Kubernetes 1.37.
+readonly VERSION=v0.37.2
 readonly TARGET=$(mkdir -p "$1" && cd "$1" && pwd)/kubernetes-tests
 readonly OURS=$(cd "$(dirname "$0")/kubernetes-tests" && pwd)
 
