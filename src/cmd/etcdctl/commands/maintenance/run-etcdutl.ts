@@ -11,6 +11,8 @@ export async function runOffline(
 ): Promise<void> {
   console.err(`${notice}\n\n`)
   const { consoleLog } = await import('../../../etcdutl/context/console-log.js')
+  const { installNativeCrc32c } = await import('../../../../platform/native-crc32c.js')
+  installNativeCrc32c()
   try {
     await work({ terminal: console, log: consoleLog((text) => console.err(text)) })
   } catch (error) {

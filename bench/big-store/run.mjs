@@ -1,0 +1,101 @@
+/** `npm run bench:store`. docs/reference/benchmarks.md describes the scenarios. */
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
+import { join, relative, resolve } from 'node:path'
+import { OURS, PEER, scratchFile } from '../lib/servers.mjs'
+import { options } from './options.mjs'
+import { ScenarioRun, valueBytesOf } from './scenario-run.mjs'
+
+/** Disk space of a member for its WAL and snapshot files. */
+const WAL_BYTES = 1e9
+
+const print = (line) => process.stdout.write(`${line}\n`)
+
+function fail(message) {
+  process.stderr.write(`bench: ${message}\n`)
+  process.exit(1)
+}
+
+/**
+ * An estimate. A backend needs half as much again while its history is reclaimed, a new member
+ * needs a whole copy, and etcd's pages are not full.
+ */
+function diskBytesOf(scenario) {
+  const copies = options.members + (scenario === 'scale' && options.catchUp ? 1 : 0.5)
+  return copies * (valueBytesOf(scenario) * (options.etcd ? 1.5 : 1.05) + WAL_BYTES)
+}
+
+function checkDiskSpace(directory) {
+  const { bavail, bsize } = statfsSync(directory)
+  const [needed, free] = [Math.max(...options.scenarios.map(diskBytesOf)), bavail * bsize]
+  if (needed <= free) return
+  fail(
+    `this run needs about ${Math.ceil(needed / 1e9)} GB, but ${directory} has ` +
+      `${Math.floor(free / 1e9)} GB free. Lower --gigabytes, or use --directory, --no-etcd or --no-catch-up`,
+  )
+}
+
+function buildGenerator() {
+  const program = scratchFile('big-store-load')
+  const cwd = join(import.meta.dirname, 'load')
+  const words = ['build', '-buildvcs=false', '-o', program, '.']
+  const { status, error } = spawnSync('go', words, { cwd, stdio: 'inherit' })
+  if (status !== 0) fail(`could not build the load generator with Go: ${error?.message ?? status}`)
+  return program
+}
+
+/** Three columns: etcd's value, ours and the ratio. */
+function columns(etcd, ours, digits) {
+  const ratio = etcd > 0 && ours > 0 ? etcd / ours : undefined
+  return [etcd?.toFixed(digits), ours?.toFixed(digits), ratio?.toFixed(2)]
+}
+
+function printTable(scenario, { etcd = [], ours }) {
+  const printRow = (name, cells) =>
+    print(`${name.padEnd(46)}${cells.map((cell = '') => cell.padStart(8)).join('')}`.trimEnd())
+  printRow(`\n${scenario.padEnd(46)}`, ['result', '', '', 'CPU s', '', '', 'disk MB'])
+  printRow('', Array(3).fill(['etcd', 'ours', 'ratio']).flat())
+  for (const [name, { unit }] of new Map([...etcd, ...ours].map((row) => [row.name, row]))) {
+    const [theirs, own] = [etcd, ours].map((rows) => rows.find((row) => row.name === name))
+    printRow(`${name} (${unit})`, [
+      ...columns(theirs?.value, own?.value, 0),
+      ...columns(theirs?.cpuSeconds, own?.cpuSeconds, 2),
+      ...columns(theirs?.writtenMB, own?.writtenMB, 0),
+    ])
+  }
+}
+
+if (options.etcd && !existsSync(PEER.command[0]))
+  fail('no etcd to compare with: run test/external/etcd.sh .tmp/gobin 3.7, or use --no-etcd')
+const directory = resolve(options.directory ?? scratchFile(''), `big-store-${process.pid}`)
+const parent = resolve(directory, '..')
+mkdirSync(parent, { recursive: true })
+checkDiskSpace(parent)
+const generator = buildGenerator()
+mkdirSync(directory)
+process.on('exit', () => rmSync(directory, { recursive: true, force: true }))
+
+let current
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.on(signal, async () => {
+    await current?.stop()
+    fail(`stopped by ${signal}`)
+  })
+
+if (options.etcd) print(`Compared with etcd ${PEER.version}. A ratio above 1 means ours is better.`)
+const resultFile = scratchFile('big-store.json')
+const measured = {}
+for (const scenario of options.scenarios) {
+  measured[scenario] = {}
+  for (const kind of options.etcd ? [PEER, OURS] : [OURS]) {
+    current = new ScenarioRun({ kind, scenario, directory, generator })
+    const { results, failure } = await current.run()
+    measured[scenario][kind.name] = results
+    if (failure === undefined) continue
+    print(`${scenario} FAILED on ${kind.name}: ${failure.message}`)
+    process.exitCode = 1
+  }
+  printTable(scenario, measured[scenario])
+  writeFileSync(resultFile, `${JSON.stringify(measured, null, 2)}\n`)
+}
+print(`\nWrote ${relative('.', resultFile)}.`)
