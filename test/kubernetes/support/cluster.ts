@@ -77,7 +77,11 @@ export async function startCluster({ nodes = 1, images = [] }: ClusterOptions = 
       () => false,
     ))
   ) {
-    for (const archive of archives) await script(['load', archive])
+    for (let node = 1; node <= nodes; node += 1) {
+      for (const archive of archives) {
+        await onNode(node, ['ctr', '--namespace', 'k8s.io', 'images', 'import', archive])
+      }
+    }
     return
   }
   await script(['up', String(nodes), ...archives])
