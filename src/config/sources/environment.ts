@@ -96,12 +96,22 @@ function isReplaced(settings: Settings, flag: FlagDefinition, environment: Envir
 const PASSWORD_VARIABLES = ['ETCD_ROOT_PASSWORD', 'ETCD_ROOT_PASSWORD_FILE']
 const isSecret = (variable: string): boolean => /PASSWORD|SECRET/.test(variable)
 
+/** The variables that Kubernetes sets in each pod for each Service of its namespace. */
+const SERVICE_LINK =
+  /^(.+?)_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)(?:_[A-Z]+)?)?)$/
+
+/** Whether Kubernetes set this variable for a Service with a name such as `etcd-client`. */
+function isServiceLink(variable: string, environment: Environment): boolean {
+  const [, service] = SERVICE_LINK.exec(variable) ?? []
+  return service !== undefined && environment[`${service}_SERVICE_HOST`] !== undefined
+}
+
 /** A warning for each unused `ETCD_` variable, naming its replacement if there is one. */
 function unknownVariables(environment: Environment, known: ReadonlySet<string>): readonly Notice[] {
   const notices: Notice[] = []
   for (const [variable, text] of Object.entries(environment)) {
     if (text === undefined || known.has(variable) || !variable.startsWith('ETCD_')) continue
-    if (PASSWORD_VARIABLES.includes(variable)) continue
+    if (PASSWORD_VARIABLES.includes(variable) || isServiceLink(variable, environment)) continue
     const flag = flagsInNameOrder.find(({ name }) => environmentName(name) === variable)
     const newer = flag === undefined ? undefined : successorOf(flag)
     const fields = {

@@ -95,6 +95,21 @@ test('an unknown variable with our prefix is a warning, others are ignored', () 
   expect(warnings.filter((n) => n.message.startsWith('unrecognized'))).toHaveLength(1)
 })
 
+test('the variables that Kubernetes sets for a Service cause no warning', () => {
+  const suffixes = [
+    ...['SERVICE_HOST', 'SERVICE_PORT', 'SERVICE_PORT_CLIENT', 'PORT', 'PORT_2379_TCP'],
+    ...['PORT_2379_TCP_PROTO', 'PORT_2379_TCP_PORT', 'PORT_2379_TCP_ADDR'],
+  ]
+  const links = ['ETCD', 'ETCD_CLIENT'].flatMap((name) => suffixes.map((end) => `${name}_${end}`))
+  const mistakes = ['ETCD_PEER_PORT', 'ETCD_CLIENT_URLS']
+  const outcome = given([], Object.fromEntries([...links, ...mistakes].map((name) => [name, '1'])))
+  const notices = outcome.kind === 'run' ? outcome.notices : []
+  const unknown = notices.filter(({ message }) => message.startsWith('unrecognized'))
+  expect(unknown.map(({ fields }) => fields)).toEqual(
+    mistakes.map((name) => ({ 'environment-variable': `${name}=1` })),
+  )
+})
+
 test('no warning shows a password', () => {
   const outcome = given([], { ETCD_ROOT_PASSWORD: 'hunter2', ETCD_OTHER_PASSWORD: 'hunter2' })
   expect(JSON.stringify(outcome)).not.toContain('hunter2')
