@@ -57,6 +57,8 @@ const PAUSE_MS_MIN = 1000
 const PAUSE_MS_MAX = 15_000
 /** Consecutive failed attempts (about ten minutes) after which startup fails. */
 export const ATTEMPTS_MAX = 45
+/** Failed attempts (about a minute) that are normal while other members join or restart. */
+const ATTEMPTS_EXPECTED = 7
 
 const peerUrlsOf = (members: readonly ClusterMember[]): readonly string[] =>
   members.flatMap(({ peerUrls }) => peerUrls)
@@ -80,7 +82,7 @@ export async function joinAsLearner(options: JoinOptions): Promise<MemberSlot> {
         throw new JoinFailure('refuse', `gave up after ${attempts} attempts: ${error.message}`)
       }
       const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** (attempts - 1))
-      options.log.warn('waiting to join the cluster', {
+      options.log[attempts > ATTEMPTS_EXPECTED ? 'warn' : 'info']('waiting to join the cluster', {
         reason: error.message,
         attempt: attempts,
         'attempts-max': ATTEMPTS_MAX,

@@ -23,6 +23,8 @@ const ALIVE_TIMEOUT_MS = 2000
 export interface NetworkClusterOptions {
   /** The client or peer URLs of `--join`. */
   readonly urls: readonly string[]
+  /** URLs that are known to be peer URLs: this member's, and those of `--initial-cluster`. */
+  readonly knownPeerUrls: readonly string[]
   /** The client URLs of this process, on which it does not respond yet. */
   readonly ownClientUrls: readonly string[]
   readonly proof: CredentialKind
@@ -76,7 +78,9 @@ export class NetworkCluster implements ClusterCalls {
   async view(): Promise<RunningCluster> {
     const { urls } = this.#options
     const endpoints = (await Promise.all(urls.map((url) => this.#endpointsOf(url)))).flat()
-    const results = await Promise.all([...new Set(endpoints)].map((one) => this.#query(one)))
+    const results = await Promise.all(
+      [...new Set(endpoints)].map((one) => (one instanceof JoinFailure ? one : this.#query(one))),
+    )
     const seen = results.filter(
       (result): result is EndpointView => !(result instanceof JoinFailure),
     )
@@ -151,9 +155,19 @@ export class NetworkCluster implements ClusterCalls {
   }
 
   /** Resolves a peer URL to the client URLs of all members. Any other URL is used as it is. */
-  async #endpointsOf(url: string): Promise<readonly string[]> {
-    const found = await this.viewOfPeers([this.#options.peerUrlOf(url)])
-    const clientUrls = found?.members.flatMap((member) => member.clientUrls) ?? []
+  async #endpointsOf(url: string): Promise<readonly string[] | JoinFailure> {
+    const { peerUrlOf, knownPeerUrls } = this.#options
+    const peerUrl = peerUrlOf(url)
+    let reason = 'no member has started yet'
+    const calls = { ...this.#options.calls, timeoutMs: ALIVE_TIMEOUT_MS }
+    const remote = await fetchMembers([peerUrl], calls, ({ error }) => {
+      reason = error
+    })
+    const members = (remote && parseMembers(remote.membersJson)) ?? []
+    const clientUrls = members.flatMap((member) => member.clientUrls)
+    // A peer port rejects gRPC, and with TLS its member would log each attempt as a warning.
+    if (clientUrls.length === 0 && knownPeerUrls.includes(peerUrl))
+      return new JoinFailure('wait', `${url}: ${reason}`)
     // The member that this one replaces is still listed. A call to its URL would only time out.
     const others = clientUrls.filter((one) => !this.#options.ownClientUrls.includes(one))
     return [others, clientUrls].find((urls) => urls.length > 0) ?? [url]

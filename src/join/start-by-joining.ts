@@ -74,6 +74,9 @@ function clusterOf(start: JoiningStart): NetworkCluster {
   const { config, join } = start
   return new NetworkCluster({
     urls: join.urls,
+    knownPeerUrls: urlTexts(
+      [config.initialAdvertisePeerUrls, ...config.initialCluster.members.values()].flat(),
+    ),
     peerUrlOf: (address) => asPeerUrl(address, config),
     tlsOf: (endpoint) => clientTlsFor(endpoint, config),
     ...credentialsOf(join, config.name),
