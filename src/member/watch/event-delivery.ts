@@ -1,17 +1,19 @@
 import type { StoreEvent } from '../../core/mvcc/store-event.js'
 import type { ResponseEncoder } from './response-encoder.js'
-import type { SharedEvent } from './shared-event.js'
+import { eventParts, REFERENCED_BYTES_MIN, type SharedEvent } from './shared-event.js'
 import type { Watcher } from './watcher.js'
 
 /**
  * Responses are shared for watch ids below this. Most streams have few watches, numbered from 0.
  */
 const SHARED_IDS = 64
+/** The two slots after the responses hold the parts of a large event, without and with prev_kv. */
+const LARGE_EVENT_SLOT = 2 * SHARED_IDS
+const SLOT_COUNT = LARGE_EVENT_SLOT + 2
 
-/**
- * Fields up to this total size are concatenated into one part; larger ones are sent without a copy.
- */
+/** Fields are concatenated into one part up to this total size and this mean size. */
 const JOINED_BYTES_MAX = 1024 * 1024
+const JOINED_MEAN_BYTES_MAX = 4096
 
 /** Encoded events: as single `fields` for fragmenting, and as fewer `parts` for sending. */
 export interface EventContent {
@@ -28,7 +30,7 @@ export class EventDelivery {
   /**
    * The responses of one event by watch id, without and with prev_kv; valid for `#sharedFor` only.
    */
-  readonly #shared = new Array<readonly Uint8Array[] | undefined>(2 * SHARED_IDS).fill(undefined)
+  readonly #shared = new Array<readonly Uint8Array[] | undefined>(SLOT_COUNT).fill(undefined)
   #eventsSent = 0
   #responsesSent = 0
   #sharedFor: SharedEvent | undefined = undefined
@@ -124,10 +126,7 @@ export class EventDelivery {
     const { id } = watcher
     const { wantsPrevious } = watcher.settings
     if (id < 0 || id >= SHARED_IDS) return this.#compose(watcher, shared, revision)
-    if (this.#sharedFor !== shared) {
-      this.forget()
-      this.#sharedFor = shared
-    }
+    this.#shareFor(shared)
     const slot = wantsPrevious ? id + SHARED_IDS : id
     let parts = this.#shared[slot]
     if (parts === undefined) {
@@ -138,8 +137,27 @@ export class EventDelivery {
   }
 
   #compose(watcher: Watcher, shared: SharedEvent, revision: number): readonly Uint8Array[] {
-    const field = this.fieldOf(shared, watcher.settings.wantsPrevious)
-    return [this.#encoder.head(revision, watcher.id, false), field]
+    const { wantsPrevious } = watcher.settings
+    const { event } = shared
+    const head = this.#encoder.head(revision, watcher.id, false)
+    if (event.kv.length < REFERENCED_BYTES_MIN) return [head, this.fieldOf(shared, wantsPrevious)]
+    return [head, ...this.#largeEventParts(shared, wantsPrevious)]
+  }
+
+  /** Cached, so that prev_kv is read once for all watchers. */
+  #largeEventParts(shared: SharedEvent, wantsPrevious: boolean): readonly Uint8Array[] {
+    this.#shareFor(shared)
+    const { event } = shared
+    const slot = LARGE_EVENT_SLOT + Number(wantsPrevious)
+    const hasPrevious = wantsPrevious && !event.isCreate
+    this.#shared[slot] ??= eventParts(event, hasPrevious ? this.#prevKv(event) : undefined)
+    return this.#shared[slot]
+  }
+
+  #shareFor(shared: SharedEvent): void {
+    if (this.#sharedFor === shared) return
+    this.forget()
+    this.#sharedFor = shared
   }
 }
 
@@ -147,7 +165,8 @@ export class EventDelivery {
 export function contentOfFields(fields: readonly Uint8Array[]): EventContent {
   let bytes = 0
   for (const field of fields) bytes += field.length
-  const isSmall = fields.length > 1 && bytes <= JOINED_BYTES_MAX
+  const isSmall =
+    fields.length > 1 && bytes <= Math.min(JOINED_BYTES_MAX, fields.length * JOINED_MEAN_BYTES_MAX)
   return { fields, parts: isSmall ? [join(fields, bytes)] : fields, bytes }
 }
 

@@ -1,6 +1,7 @@
-import { copyToSlab } from '../../base/bytes/slab.js'
 import type { StoreEvent } from '../../core/mvcc/store-event.js'
-import { Writer } from '../../wire/writer.js'
+import { varintSize } from '../../core/raft/entry-size.js'
+import { SlabWriter } from '../../wire/slab-writer.js'
+import type { Writer } from '../../wire/writer.js'
 
 /** Tags of WatchResponse.events (11) and of Event's type (1), kv (2) and prev_kv (3). */
 const EVENTS_TAG = 0x5a
@@ -8,8 +9,15 @@ const TYPE_TAG = 0x08
 const TYPE_DELETE = 1
 const KV_TAG = 0x12
 const PREV_KV_TAG = 0x1a
+/** Upper bound on the tags and lengths of one event, with the slack that a Writer reserves. */
+const FRAMING_BYTES_MAX = 32
+/** A key-value of at least this size is cheaper to send as a part of its own than to copy. */
+export const REFERENCED_BYTES_MIN = 16 * 1024
 
-const writer = new Writer(4096)
+const slabs = new SlabWriter()
+
+/** Reads the key-value that an event replaced. */
+type ReadPrevious = (event: StoreEvent) => Uint8Array | undefined
 
 /**
  * An event that is encoded at most once with prev_kv and once without, for any number of watchers.
@@ -30,7 +38,7 @@ export class SharedEvent {
   }
 
   /** The event as a field of WatchResponse, with prev_kv if there is one. */
-  withPrevious(prevKv: (event: StoreEvent) => Uint8Array | undefined): Uint8Array {
+  withPrevious(prevKv: ReadPrevious): Uint8Array {
     if (this.#withPrevious !== undefined) return this.#withPrevious
     const previous = this.event.isCreate ? undefined : prevKv(this.event)
     this.#withPrevious = previous === undefined ? this.plain() : encode(this.event, previous)
@@ -38,20 +46,45 @@ export class SharedEvent {
   }
 }
 
-function encode(event: StoreEvent, previous: Uint8Array | undefined): Uint8Array {
-  writer.reset()
-  writer.uint32(EVENTS_TAG)
-  const start = writer.open()
-  if (event.type === 'DELETE') {
-    writer.uint32(TYPE_TAG)
-    writer.uint32(TYPE_DELETE)
-  }
-  writer.uint32(KV_TAG)
-  writer.bytes(event.kv)
-  if (previous !== undefined) {
-    writer.uint32(PREV_KV_TAG)
-    writer.bytes(previous)
-  }
-  writer.close(start)
-  return copyToSlab(writer.view())
+/** An event as a field of WatchResponse, in parts that refer to its key-values. */
+export function eventParts(
+  event: StoreEvent,
+  previous: Uint8Array | undefined,
+): readonly Uint8Array[] {
+  writePrefix(slabs.begin(FRAMING_BYTES_MAX), event, previous)
+  const prefix = slabs.end()
+  if (previous === undefined) return [prefix, event.kv]
+  writeFieldPrefix(slabs.begin(FRAMING_BYTES_MAX), PREV_KV_TAG, previous.length)
+  return [prefix, event.kv, slabs.end(), previous]
 }
+
+function encode(event: StoreEvent, previous: Uint8Array | undefined): Uint8Array {
+  const writer = slabs.begin(event.kv.length + (previous?.length ?? 0) + FRAMING_BYTES_MAX)
+  writePrefix(writer, event, previous)
+  writer.raw(event.kv)
+  if (previous !== undefined) {
+    writeFieldPrefix(writer, PREV_KV_TAG, previous.length)
+    writer.raw(previous)
+  }
+  return slabs.end()
+}
+
+/** Writes everything that precedes the bytes of the event's key-value. */
+function writePrefix(writer: Writer, event: StoreEvent, previous: Uint8Array | undefined): void {
+  const isDelete = event.type === 'DELETE'
+  const length = (isDelete ? 2 : 0) + fieldBytes(event.kv) + fieldBytes(previous)
+  writeFieldPrefix(writer, EVENTS_TAG, length)
+  if (isDelete) {
+    writer.byte(TYPE_TAG)
+    writer.byte(TYPE_DELETE)
+  }
+  writeFieldPrefix(writer, KV_TAG, event.kv.length)
+}
+
+function writeFieldPrefix(writer: Writer, tag: number, length: number): void {
+  writer.byte(tag)
+  writer.uint32(length)
+}
+
+const fieldBytes = (value: Uint8Array | undefined): number =>
+  value === undefined ? 0 : 1 + varintSize(value.length) + value.length

@@ -7,8 +7,11 @@ import type { GrpcLimits } from './limits.js'
 
 /** Minimum size of the first buffer, unless the whole message is smaller. */
 const FIRST_BUFFER_BYTES = 32_768
-/** The buffer grows to this multiple of the bytes received so far. */
-const GROWTH_FACTOR = 8
+/**
+ * The buffer grows to this multiple of the bytes received so far. It is small, because such a
+ * buffer is used only until the message gets its full size.
+ */
+const GROWTH_FACTOR = 2
 /**
  * A message of at most this multiple of the bytes received gets its full size at once, so most
  * messages need one buffer.
@@ -97,7 +100,7 @@ export class PartialMessage {
     if (this.#budget.requests?.tryCharge(more) === false) return outOfMemory('requests')
     this.#budget.assemblingBytes += more
     this.#body = isWhole ? allocatePadded(length) : new Uint8Array(grownSize)
-    this.#body.set(body)
+    this.#body.set(body.subarray(0, this.#bodyRead))
     return undefined
   }
 }

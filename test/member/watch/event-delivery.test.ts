@@ -18,7 +18,7 @@ function watching(hub: Hub, options: Partial<CreateOptions> = {}): TestClient {
 
 const changes = (keys: string) => [...keys].map((key) => ({ key, value: 'v'.repeat(20) }))
 
-test('fields are joined into one part unless there is one only, or more than a mebibyte', () => {
+test('fields are joined into one part unless there is only one, or they are large', () => {
   const [one, two] = [Uint8Array.of(1), Uint8Array.of(2, 3)]
   expect(contentOfFields([one, two])).toEqual({
     fields: [one, two],
@@ -26,8 +26,27 @@ test('fields are joined into one part unless there is one only, or more than a m
     bytes: 3,
   })
   expect(contentOfFields([two]).parts[0]).toBe(two)
-  const large = new Uint8Array(1024 * 1024 - 1)
-  expect([one, two].map((more) => contentOfFields([large, more]).parts.length)).toEqual([1, 2])
+  const partCount = (count: number, bytes: number) =>
+    contentOfFields(new Array<Uint8Array>(count).fill(new Uint8Array(bytes))).parts.length
+  expect([partCount(256, 4096), partCount(257, 4096), partCount(2, 4097)]).toEqual([1, 257, 2])
+})
+
+test('a large event is sent without a copy, and its prev_kv is read once', () => {
+  const { hub, put, store } = setUp()
+  const values = ['1', '2'].map((digit) => digit.repeat(20_000)) as [string, string]
+  put('a', values[0])
+  const settings = [{ id: 0 }, { id: 1, prevKv: true }, { id: 64, prevKv: true }]
+  const clients = settings.map((options) => watching(hub, options))
+  const reads = vi.spyOn(store, 'prevKv')
+  put('a', values[1])
+  const seen = clients.map((client) => {
+    const event = client.take()[0]?.events[0]
+    return [event?.kv, event?.prevKv].map((kv) => kv && Buffer.from(kv.value).toString())
+  })
+  expect(seen).toEqual([[values[1], undefined], values.toReversed(), values.toReversed()])
+  expect(reads).toHaveBeenCalledOnce()
+  const keyValues = new Set(clients.map(({ parts }) => parts.at(-1)?.[2]))
+  expect([...keyValues]).toEqual([reads.mock.calls[0]?.[0].kv])
 })
 
 test.each([
