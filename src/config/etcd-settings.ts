@@ -58,6 +58,12 @@ export interface EtcdSettings {
    * Default `0`.
    */
   readonly quotaBackendBytes?: number | undefined
+  /**
+   * While this member is the leader, disarm the NOSPACE alarm once the backend of every member
+   * is at most 75% of its quota.
+   * Default `false`.
+   */
+  readonly autoDisarmNospace?: boolean | undefined
   /** Maximum time before pending changes are committed to the backend (0: 100ms). Default `0s`. */
   readonly backendBatchInterval?: number | string | undefined
   /** Maximum number of pending changes before a backend commit (0: 10000). Default `0`. */

@@ -13,6 +13,8 @@ import type { StartPoint } from '../member/compose/start-point.js'
 import type { Member } from '../member/member.js'
 import type { ClientChannel } from '../net/grpc/client-channel.js'
 import { HealthService } from '../net/grpc/health.js'
+import { fetchBackendUsage } from '../net/peer/calls/backend-usage.js'
+import type { CallOptions } from '../net/peer/calls/cluster-discovery.js'
 import type { PeerTransport } from '../net/peer/peer-transport.js'
 import { nodeDisk } from '../platform/fs/disk.js'
 import type { TableThreads } from '../platform/leveldb/verify/table-threads.js'
@@ -51,6 +53,7 @@ import { withBoundPorts } from './listeners/bound-urls.js'
 import { allocateDescriptors } from './listeners/descriptor-budget.js'
 import { AutoCompactor } from './maintenance/auto-compactor.js'
 import { CorruptionChecker } from './maintenance/corruption-checker.js'
+import { NOSPACE_CHECK_MS, NoSpaceDisarmer } from './maintenance/nospace-disarmer.js'
 import { feedBudgetMetrics, warnOfRejections } from './memory/budget-metrics.js'
 import { releaseMemoryWhenIdle } from './memory/idle-release.js'
 import { budgetBytes, cacheSizes, MemoryGuard, memoryLimit } from './memory/memory-limit.js'
@@ -335,6 +338,7 @@ export class EtcdServer {
     }
     if (!start.isNew) this.#timers.later(member.settings.electionTimeoutMs, check)
     backups?.run(member)
+    if (config.autoDisarmNoSpace) this.#disarmNoSpaceAutomatically(member, calls)
     checker.run(config.corruptionChecks, this.#timers)
     await this.#clientPort.serveMetrics({ member, identities })
     const publication = {
@@ -483,6 +487,16 @@ export class EtcdServer {
       this.#closers.add('compaction', () => compactor.stop())
     }
     return guard
+  }
+
+  #disarmNoSpaceAutomatically(member: Member, calls: CallOptions): void {
+    const disarmer = new NoSpaceDisarmer({
+      member,
+      clock: this.#clock,
+      log: this.#log,
+      fetchUsage: (peer) => fetchBackendUsage(peer, calls),
+    })
+    this.#timers.every(NOSPACE_CHECK_MS, () => void disarmer.check())
   }
 
   /** Once a restarted member reaches a peer, it waits only one heartbeat before it may campaign. */

@@ -138,6 +138,14 @@ export const memberFlags = [
     help: 'Backend size that raises an alarm and stops writes (0: 2 GiB; negative: no limit).',
   },
   {
+    name: 'auto-disarm-nospace',
+    kind: 'boolean',
+    own: '0.10.0',
+    help:
+      'While this member is the leader, disarm the NOSPACE alarm once the backend of every member\n' +
+      'is at most 75% of its quota.',
+  },
+  {
     name: 'backend-bbolt-freelist-type',
     kind: 'text',
     shown: 'map',

@@ -15,6 +15,7 @@ import {
   TEXT_TYPE,
   writeRawResponse,
 } from '../../net/http1/response/send.js'
+import { BACKEND_USAGE_PATH } from '../../net/peer/calls/backend-usage.js'
 import {
   LeaseInternalRequest,
   LeaseInternalResponse,
@@ -25,6 +26,7 @@ import { setTimeout } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 import { timeToLiveWithKeys } from '../../wire/lease-lists.js'
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, ResponseHeader } from '../../wire/rpc.js'
+import { backendUsageOf } from '../maintenance/nospace-disarmer.js'
 
 /** Limit of a request body. A lease id or a revision is far smaller. */
 const BODY_BYTES_MAX = 64 * 1024
@@ -111,6 +113,14 @@ export class PeerRoutes {
           status: 200,
           type: JSON_TYPE,
           body: encodeSilenceReport(this.#member.silenceReport()),
+          hasClusterHeaders: true,
+        }
+      case BACKEND_USAGE_PATH:
+        if (method !== 'GET') return GET_ONLY
+        return {
+          status: 200,
+          type: JSON_TYPE,
+          body: JSON.stringify(backendUsageOf(this.#member)),
           hasClusterHeaders: true,
         }
       case '/version':

@@ -86,6 +86,7 @@ const SHOWN_IN: Readonly<Record<string, string>> = {
   'net/peer/peer-transport': 'raft-read-timeout raft-write-timeout',
   'platform/tls/secure-server': 'certificate-recheck-interval',
   'platform/tls/tls': 'client-cert-file client-key-file',
+  'server/maintenance/nospace-disarmer': 'auto-disarm-nospace',
   'store/snapshot/snapshot-files': 'max-snapshots',
   'store/wal/wal': 'max-wals unsafe-no-fsync',
 }
