@@ -1,14 +1,15 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { idToHex, type MemberId, NO_MEMBER } from '../../base/ids.js'
-import { InvariantViolation } from '../../base/invariant.js'
+import { InvariantViolation, invariant } from '../../base/invariant.js'
 import type { PeerNetwork, SnapshotBody } from '../../ports/peer-network.js'
 import type { Message } from '../../wire/raftpb.js'
 import { FlushQueue } from '../http2/framing/flush-queue.js'
 import type { PeerContext, PeerTransportOptions } from './context/peer-context.js'
-import { IDLE_CHECKS, PEER_TIMINGS, REMOTES_MAX, SNAPSHOTS_MAX } from './context/peer-limits.js'
+import { IDLE_CHECKS, PEER_SIZES, PEER_TIMINGS, REMOTES_MAX } from './context/peer-limits.js'
 import { SharedInterval } from './context/shared-interval.js'
 import { SharedEntries } from './frames/frame-encoder.js'
 import { PeerAgent } from './http/dial.js'
+import { NODE_TIMERS } from './http/peer-timers.js'
 import { Peer, Remote } from './peer.js'
 import { PeerHandler } from './peer-handler.js'
 
@@ -18,12 +19,15 @@ function createContext(
 ): PeerContext {
   let wasRemovalReported = false
   const timings = { ...PEER_TIMINGS, ...options.timings }
+  const { timers = NODE_TIMERS } = options
   return {
     ...options,
     ...transport,
+    timers,
     timings,
-    linkHeartbeats: new SharedInterval(timings.linkHeartbeatMs),
-    idleChecks: new SharedInterval(timings.streamIdleMs / IDLE_CHECKS),
+    sizes: { ...PEER_SIZES, ...options.sizes },
+    linkHeartbeats: new SharedInterval(timers, timings.linkHeartbeatMs),
+    idleChecks: new SharedInterval(timers, timings.streamIdleMs / IDLE_CHECKS),
     unsent: new FlushQueue(),
     idText: idToHex(options.id),
     clusterIdText: idToHex(options.clusterId),
@@ -128,8 +132,11 @@ export class PeerTransport implements PeerNetwork {
   }
 
   sendSnapshot(message: Message, body: SnapshotBody): void {
+    const hasSnapshot = message.type === 'MsgSnap' && message.snapshot !== undefined
+    invariant(hasSnapshot, 'a snapshot body follows a MsgSnap with its snapshot')
     const peer = this.#peers.get(message.to)
-    if (this.#isStopped || peer === undefined || this.#snapshotsInFlight >= SNAPSHOTS_MAX) {
+    const isFull = this.#snapshotsInFlight >= this.#context.sizes.snapshotsMax
+    if (this.#isStopped || peer === undefined || isFull) {
       body.close()
       if (!this.#isStopped) this.#context.events.snapshotSent(message.to, 'failure')
       return

@@ -85,6 +85,7 @@ export class Peer {
     }
     this.#commits = new CommitCoalescer({
       clock: context.clock,
+      timers: context.timers,
       // Without a stream the commit update is dropped; heartbeats carry the commit index too.
       send: (message, nowMs) => {
         const { stream } = this.#writers.append

@@ -1,11 +1,8 @@
 import { idToHex, type MemberId } from '../../base/ids.js'
+import { invariant } from '../../base/invariant.js'
 import { Message } from '../../wire/raftpb.js'
 import type { PeerContext } from './context/peer-context.js'
-import {
-  ERROR_BODY_BYTES_MAX,
-  PIPELINE_QUEUE_MAX,
-  PIPELINE_WORKERS,
-} from './context/peer-limits.js'
+import { ERROR_BODY_BYTES_MAX } from './context/peer-limits.js'
 import type { PeerStatus } from './context/peer-status.js'
 import type { UrlPicker } from './context/url-picker.js'
 import type { PeerAgent } from './http/dial.js'
@@ -17,7 +14,7 @@ import { postFailure } from './protocol/post-response.js'
  * Messages that are commands: a duplicate appends the entries again or moves the leadership again.
  * Raft tolerates duplicates of all other messages.
  */
-const AT_MOST_ONCE: ReadonlySet<Message['type']> = new Set([
+export const AT_MOST_ONCE: ReadonlySet<Message['type']> = new Set([
   'MsgProp',
   'MsgTransferLeader',
   'MsgTimeoutNow',
@@ -45,9 +42,10 @@ export class Pipeline {
 
   /** Returns false, without queuing the message, if the queue is full. */
   send(message: Message): boolean {
-    if (this.#isStopped || this.#queue.length >= PIPELINE_QUEUE_MAX) return false
+    const { pipelineQueueMax, pipelineWorkers } = this.#options.context.sizes
+    if (this.#isStopped || this.#queue.length >= pipelineQueueMax) return false
     this.#queue.push(message)
-    if (this.#aborts.size < PIPELINE_WORKERS) this.#work()
+    if (this.#aborts.size < pipelineWorkers) this.#work()
     return true
   }
 
@@ -62,6 +60,7 @@ export class Pipeline {
     const message = this.#queue.shift()
     if (message === undefined) return
     const { context, agent, picker } = this.#options
+    invariant(message.to === this.#options.peerId, 'a pipeline posts messages to its own peer')
     const url = picker.pick()
     const body = Message.encode(message)
     const startMs = context.clock.monotonicMs()
@@ -72,6 +71,7 @@ export class Pipeline {
       headers: { 'Content-Type': 'application/protobuf', ...peerHeaders(context) },
       body,
       agent,
+      timers: context.timers,
       timeoutMs: context.timings.pipelineResponseMs,
       responseBytesMax: ERROR_BODY_BYTES_MAX,
       isIdempotent: !AT_MOST_ONCE.has(message.type),

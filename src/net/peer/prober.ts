@@ -29,8 +29,8 @@ export class Prober {
   readonly #agent: PeerAgent
   readonly #peerId: MemberId
   readonly #urls: readonly URL[]
-  readonly #interval: NodeJS.Timeout
-  #reportTimer: NodeJS.Timeout
+  readonly #cancelProbes: () => void
+  #cancelReport: () => void
   #abort: (() => void) | undefined
   #at = 0
   /** Time of the next report, monotonic ms. */
@@ -49,11 +49,9 @@ export class Prober {
     this.#peerId = peerId
     this.#urls = urls.map((url) => new URL(url))
     const { probeMs, probeReportUnhealthyMs } = context.timings
-    this.#interval = setInterval(() => this.#probe(), probeMs)
-    this.#reportTimer = setTimeout(() => this.#reportStatus(), probeReportUnhealthyMs)
+    this.#cancelProbes = context.timers.every(probeMs, () => this.#probe())
+    this.#cancelReport = context.timers.later(probeReportUnhealthyMs, () => this.#reportStatus())
     this.#nextReportMs = context.clock.monotonicMs() + probeReportUnhealthyMs
-    this.#interval.unref()
-    this.#reportTimer.unref()
   }
 
   /** Smoothed round-trip time; undefined = unknown, or the last probe failed. */
@@ -62,8 +60,8 @@ export class Prober {
   }
 
   stop(): void {
-    clearInterval(this.#interval)
-    clearTimeout(this.#reportTimer)
+    this.#cancelProbes()
+    this.#cancelReport()
     this.#abort?.()
   }
 
@@ -82,6 +80,7 @@ export class Prober {
       method: 'GET',
       path: '/raft/probing',
       agent: this.#agent,
+      timers: context.timers,
       timeoutMs: context.timings.streamIdleMs,
       responseBytesMax: RESPONSE_BYTES_MAX,
     })
@@ -121,9 +120,8 @@ export class Prober {
     }
     const { probeReportHealthyMs, probeReportUnhealthyMs } = timings
     const nextMs = this.#error === undefined ? probeReportHealthyMs : probeReportUnhealthyMs
-    this.#reportTimer = setTimeout(() => this.#reportStatus(), nextMs)
+    this.#cancelReport = this.#context.timers.later(nextMs, () => this.#reportStatus())
     this.#nextReportMs = this.#context.clock.monotonicMs() + nextMs
-    this.#reportTimer.unref()
   }
 
   #warn(name: string): void {

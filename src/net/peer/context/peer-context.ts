@@ -7,8 +7,9 @@ import type { PeerEvents } from '../../../ports/peer-network.js'
 import type { Message } from '../../../wire/raftpb.js'
 import type { FlushQueue } from '../../http2/framing/flush-queue.js'
 import type { DialOptions } from '../http/dial.js'
+import type { PeerTimers } from '../http/peer-timers.js'
 import type { LocalHistory } from './history-id.js'
-import type { PeerTimings } from './peer-limits.js'
+import type { PeerSizes, PeerTimings } from './peer-limits.js'
 import type { SharedInterval } from './shared-interval.js'
 
 /** Traffic callbacks for metrics and the v2 statistics. They must be fast and must not throw. */
@@ -57,13 +58,21 @@ export interface PeerTransportOptions {
   readonly tlsClientOptions?: () => ConnectionOptions | undefined
   /** Makes the TLS connection; undefined = Node's own `tls.connect`. */
   readonly connectTls?: DialOptions['connectTls']
+  /** Makes a plaintext connection. The simulator supplies virtual sockets. */
+  readonly connectPlain?: NonNullable<DialOptions['connectPlain']>
+  /** Default: NODE_TIMERS. */
+  readonly timers?: PeerTimers
   readonly observer?: PeerObserver
+  /** Changes to PEER_SIZES. The simulator uses them to reach the limits with small messages. */
+  readonly sizes?: Partial<PeerSizes>
   /** Changes to PEER_TIMINGS, for tests. */
   readonly timings?: Partial<PeerTimings>
 }
 
 /** The transport's options plus the state derived from them. */
-export interface PeerContext extends Omit<PeerTransportOptions, 'timings'> {
+export interface PeerContext extends Omit<PeerTransportOptions, 'sizes' | 'timings'> {
+  readonly timers: PeerTimers
+  readonly sizes: PeerSizes
   readonly timings: PeerTimings
   /**
    * Delivers a message to the member after the sender's cluster id, version and membership were

@@ -21,6 +21,51 @@ export const RESPONSE_HEADER_BYTES_MAX = 16 * 1024
 /** Maximum size of the body of an error response. */
 export const ERROR_BODY_BYTES_MAX = 4096
 
+/** The buffer sizes of a stream's frame decoder, bytes. */
+export interface DecoderSizes {
+  /** Initial size of the buffer for incomplete frames. Complete frames do not need that buffer. */
+  readonly pendingBytesMin: number
+  /** A buffer up to this size is kept for the next incomplete frame. */
+  readonly pendingKeptBytesMax: number
+  /**
+   * Frames between these sizes share slabs. glibc returns freed slabs to the OS, as it does larger
+   * frames. A smaller frame may be the only one for hours, and would pin a whole slab.
+   */
+  readonly sharedBytesMin: number
+  readonly sharedBytesMax: number
+}
+
+/** The sizes of queues and buffers. The first five default to the constants of the same name. */
+export interface PeerSizes extends DecoderSizes {
+  readonly streamMessagesMax: number
+  readonly streamBytesMax: number
+  readonly pipelineQueueMax: number
+  readonly pipelineWorkers: number
+  readonly snapshotsMax: number
+  /** Initial size of a stream's output buffer. */
+  readonly outputBytes: number
+  /**
+   * Size of the next output buffer after a chunk larger than a quarter of this: each chunk queued
+   * for a slow peer pins its whole buffer. glibc returns a buffer of this size to the OS, but not
+   * the smaller ones that a growing buffer would leave behind.
+   */
+  readonly largeOutputBytes: number
+}
+
+export const PEER_SIZES: PeerSizes = {
+  streamMessagesMax: STREAM_MESSAGES_MAX,
+  streamBytesMax: STREAM_BYTES_MAX,
+  pipelineQueueMax: PIPELINE_QUEUE_MAX,
+  pipelineWorkers: PIPELINE_WORKERS,
+  snapshotsMax: SNAPSHOTS_MAX,
+  outputBytes: 16 * 1024,
+  largeOutputBytes: 256 * 1024,
+  pendingBytesMin: 4096,
+  pendingKeptBytesMax: 256 * 1024,
+  sharedBytesMin: 4096,
+  sharedBytesMax: 128 * 1024,
+}
+
 /** Intervals and timeouts in milliseconds; tests shorten them. */
 export interface PeerTimings {
   /** Read timeout of a stream, and timeout of a probe. */

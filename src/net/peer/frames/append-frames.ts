@@ -22,7 +22,7 @@ import { preEncoded } from '../../../wire/codec.js'
 import { Entry, Message } from '../../../wire/raftpb.js'
 import { Reader, WireError } from '../../../wire/reader.js'
 import type { Writer } from '../../../wire/writer.js'
-import { FRAME_BYTES_MAX } from '../context/peer-limits.js'
+import { type DecoderSizes, FRAME_BYTES_MAX } from '../context/peer-limits.js'
 import { FrameDecoder, type FrameSink, readU64, StreamFormatError } from './frame-decoder.js'
 import {
   closeU64,
@@ -92,8 +92,8 @@ export class AppendFrameDecoder extends FrameDecoder {
   #scanned = 0
   #entriesLeft = 0
 
-  constructor(options: AppendDecoderOptions, sink: FrameSink) {
-    super(sink)
+  constructor(options: AppendDecoderOptions, sink: FrameSink, sizes?: DecoderSizes) {
+    super(sink, sizes)
     this.#options = options
   }
 

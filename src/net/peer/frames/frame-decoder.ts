@@ -3,23 +3,15 @@
  */
 import { invariant } from '../../../base/invariant.js'
 import type { Message } from '../../../wire/raftpb.js'
+import { type DecoderSizes, PEER_SIZES } from '../context/peer-limits.js'
 
 /** The peer sent malformed stream data. The connection is closed. */
 export class StreamFormatError extends Error {
   override readonly name = 'StreamFormatError'
 }
 
-/** Initial size of the buffer for incomplete frames. Complete frames do not need that buffer. */
-const PENDING_BYTES_MIN = 4096
-/** A buffer up to this size is kept for the next incomplete frame. */
-const PENDING_KEPT_BYTES_MAX = 256 * 1024
-/**
- * Frames between these sizes share slabs. glibc returns freed slabs to the OS, as it does larger
- * frames. A smaller frame may be the only one for hours, and would pin a whole slab.
- */
-const SHARED_BYTES_MIN = 4096
-const SHARED_BYTES_MAX = 128 * 1024
-const SLAB_BYTES = 4 * SHARED_BYTES_MAX
+/** Size of a slab, in multiples of the largest frame that shares one. */
+const SLAB_FRAMES = 4
 
 /** Reads an unsigned big-endian 64-bit number; throws if it is not a safe integer. */
 export function readU64(bytes: Uint8Array, at: number): number {
@@ -45,13 +37,15 @@ export interface FrameSink {
  */
 export abstract class FrameDecoder {
   readonly #sink: FrameSink
+  readonly #sizes: DecoderSizes
   #pending = new Uint8Array(0)
   #pendingBytes = 0
   #slab = new ArrayBuffer(0)
   #slabUsedBytes = 0
   #isStopped = false
 
-  constructor(sink: FrameSink) {
+  constructor(sink: FrameSink, sizes: DecoderSizes = PEER_SIZES) {
+    this.#sizes = sizes
     this.#sink = sink
   }
 
@@ -83,7 +77,7 @@ export abstract class FrameDecoder {
     if (used === 0 || this.#isStopped) return
     this.#pending.copyWithin(0, used, this.#pendingBytes)
     this.#pendingBytes -= used
-    if (this.#pendingBytes > 0 || this.#pending.length <= PENDING_KEPT_BYTES_MAX) return
+    if (this.#pendingBytes > 0 || this.#pending.length <= this.#sizes.pendingKeptBytesMax) return
     this.#pending = new Uint8Array(0)
   }
 
@@ -94,7 +88,7 @@ export abstract class FrameDecoder {
       if (frameEnd < 0) break
       invariant(frameEnd > start && frameEnd <= end, 'a frame lies within the input')
       const size = frameEnd - start
-      const isShared = size >= SHARED_BYTES_MIN && size < SHARED_BYTES_MAX
+      const isShared = size >= this.#sizes.sharedBytesMin && size < this.#sizes.sharedBytesMax
       const frame = isShared ? this.#allocateInSlab(size) : new Uint8Array(size)
       frame.set(bytes.subarray(start, frameEnd))
       const message = this.decode(frame)
@@ -106,7 +100,7 @@ export abstract class FrameDecoder {
 
   #allocateInSlab(bytes: number): Uint8Array {
     if (this.#slabUsedBytes + bytes > this.#slab.byteLength) {
-      this.#slab = new ArrayBuffer(SLAB_BYTES)
+      this.#slab = new ArrayBuffer(SLAB_FRAMES * this.#sizes.sharedBytesMax)
       this.#slabUsedBytes = 0
     }
     const view = new Uint8Array(this.#slab, this.#slabUsedBytes, bytes)
@@ -117,7 +111,9 @@ export abstract class FrameDecoder {
   #appendPending(input: Uint8Array): void {
     const needed = this.#pendingBytes + input.length
     if (needed > this.#pending.length) {
-      const grown = new Uint8Array(Math.max(PENDING_BYTES_MIN, needed, this.#pending.length * 2))
+      const grown = new Uint8Array(
+        Math.max(this.#sizes.pendingBytesMin, needed, this.#pending.length * 2),
+      )
       grown.set(this.#pending.subarray(0, this.#pendingBytes))
       this.#pending = grown
     }

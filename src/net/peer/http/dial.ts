@@ -5,6 +5,7 @@ import type { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
 import { invariant } from '../../../base/invariant.js'
 import { DIAL_ERROR_MESSAGES } from './dial-errors.js'
+import { NODE_TIMERS, type PeerTimers } from './peer-timers.js'
 
 /**
  * Read buffer shared by all plaintext connections; its content is consumed before the next read. It
@@ -21,15 +22,20 @@ export interface DialOptions {
   readonly tlsClientOptions?: () => ConnectionOptions | undefined
   /** Makes the TLS connection. Default: Node's own `tls.connect`. */
   readonly connectTls?: ((options: ConnectionOptions) => TLSSocket) | undefined
+  /** Makes a plaintext connection; see `dial` for `onBytes`. Default: Node's own `net.connect`. */
+  readonly connectPlain?: (target: DialTarget, onBytes?: (bytes: Uint8Array) => void) => Socket
+  /** Default: NODE_TIMERS. */
+  readonly timers?: PeerTimers
 }
 
 const isTls = (url: URL): boolean => url.protocol === 'https:' || url.protocol === 'unixs:'
 const isUnix = (url: URL): boolean => url.protocol === 'unix:' || url.protocol === 'unixs:'
 
-type Target = { path: string } | { host: string; port: number; localAddress?: string }
+/** A Unix socket or a TCP address. */
+export type DialTarget = { path: string } | { host: string; port: number; localAddress?: string }
 
 /** The address to connect to. `unix://host:port` names a socket file `host:port`, as in etcd. */
-function targetOf(url: URL, localAddress: string | undefined): Target {
+function targetOf(url: URL, localAddress: string | undefined): DialTarget {
   if (isUnix(url)) return { path: url.host + url.pathname.replace(/\/$/, '') }
   const port = url.port === '' ? (isTls(url) ? 443 : 80) : Number(url.port)
   const target = { host: url.hostname.replace(/^\[|\]$/g, ''), port }
@@ -47,23 +53,22 @@ export function dial(
   onBytes?: (bytes: Uint8Array) => void,
 ): Socket {
   const target = targetOf(url, options.localAddress)
-  const socket = isTls(url) ? dialTls(url, target, options) : dialPlain(target, onBytes)
+  const { connectPlain = dialPlain, timers = NODE_TIMERS } = options
+  const socket = isTls(url) ? dialTls(url, target, options) : connectPlain(target, onBytes)
   if (isTls(url) && onBytes !== undefined) socket.on('data', onBytes)
   // A request listens for errors only until it has its response, but a reset may come later.
   socket.on('error', () => undefined)
   socket.setNoDelay(true)
   socket.setKeepAlive(true, KEEP_ALIVE_MS)
-  const timer = setTimeout(
-    () => socket.destroy(new Error(`dial tcp ${url.host}: i/o timeout`)),
-    options.dialTimeoutMs,
+  const settle = timers.later(options.dialTimeoutMs, () =>
+    socket.destroy(new Error(`dial tcp ${url.host}: i/o timeout`)),
   )
-  const settle = (): void => clearTimeout(timer)
   socket.once(isTls(url) ? 'secureConnect' : 'connect', settle)
   socket.once('close', settle)
   return socket
 }
 
-function dialPlain(target: Target, onBytes: ((bytes: Uint8Array) => void) | undefined): Socket {
+function dialPlain(target: DialTarget, onBytes?: (bytes: Uint8Array) => void): Socket {
   if (onBytes === undefined) return connect(target)
   const callback = (count: number): boolean => {
     onBytes(READ_BUFFER.subarray(0, count))
@@ -72,7 +77,7 @@ function dialPlain(target: Target, onBytes: ((bytes: Uint8Array) => void) | unde
   return connect({ ...target, onread: { buffer: READ_BUFFER, callback } })
 }
 
-function dialTls(url: URL, target: Target, options: DialOptions): Socket {
+function dialTls(url: URL, target: DialTarget, options: DialOptions): Socket {
   const name = url.hostname.replace(/^\[|\]$/g, '')
   return (options.connectTls ?? connectTls)({
     ...target,

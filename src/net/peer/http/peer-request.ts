@@ -3,6 +3,7 @@ import { type Agent, type ClientRequest, type IncomingMessage, request } from 'n
 import { readWhole } from '../../http1/request/read-body.js'
 import { isReadMethod, isResetOfReusedSocket } from '../../http1/resend.js'
 import { type DialOptions, dial, networkErrorText } from './dial.js'
+import { NODE_TIMERS, type PeerTimers } from './peer-timers.js'
 
 /** Opens a request to a peer URL, on a pooled connection of the agent or on a dedicated one. */
 export function openPeerRequest(
@@ -40,6 +41,8 @@ export interface PeerCall {
   readonly responseBytesMax: number
   /** Whether the peer may receive the request twice. Default: only a GET may. */
   readonly isIdempotent?: boolean
+  /** Default: NODE_TIMERS. */
+  readonly timers?: PeerTimers
 }
 
 /**
@@ -50,16 +53,18 @@ export function callPeer(
   call: PeerCall,
   isRetry = false,
 ): Promise<PeerResponse> & { abort(): void } {
-  const { body, isIdempotent = isReadMethod(call.method) } = call
+  const { body, isIdempotent = isReadMethod(call.method), timers = NODE_TIMERS } = call
   const outgoing = openPeerRequest(call.url, {
     ...call,
     headers: { ...call.headers, ...(body === undefined ? {} : { 'Content-Length': body.length }) },
   })
   let abortRetry: (() => void) | undefined
   const result = new Promise<PeerResponse>((resolve, reject) => {
-    const timer = setTimeout(() => outgoing.destroy(new Error('i/o timeout')), call.timeoutMs)
+    const cancelTimeout = timers.later(call.timeoutMs, () =>
+      outgoing.destroy(new Error('i/o timeout')),
+    )
     const fail = (error: Error): void => {
-      clearTimeout(timer)
+      cancelTimeout()
       reject(new Error(networkErrorText(error), { cause: error }))
       // A partly read response would keep its connection occupied.
       outgoing.destroy()
@@ -69,14 +74,14 @@ export function callPeer(
         fail(error)
         return
       }
-      clearTimeout(timer)
+      cancelTimeout()
       const retry = callPeer(call, true)
       abortRetry = () => retry.abort()
       retry.then(resolve, reject)
     })
     outgoing.on('response', (response) => {
       readWhole(response, call.responseBytesMax).then((content) => {
-        clearTimeout(timer)
+        cancelTimeout()
         resolve({ status: response.statusCode ?? 0, headers: response.headers, body: content })
       }, fail)
     })

@@ -8,7 +8,7 @@ import type { Message } from '../../../wire/raftpb.js'
 import { sendPeerMessage, sendPeerText } from '../../http1/response/peer-response.js'
 import { sendEmptyResponse } from '../../http1/response/send.js'
 import type { PeerContext } from '../context/peer-context.js'
-import { FRAME_BYTES_MAX, SNAPSHOTS_MAX } from '../context/peer-limits.js'
+import { FRAME_BYTES_MAX } from '../context/peer-limits.js'
 import { readU64, StreamFormatError } from '../frames/frame-decoder.js'
 import { decodeMessage } from '../frames/message-frames.js'
 import { admit } from '../protocol/message-gate.js'
@@ -51,7 +51,7 @@ export class SnapshotReceiver {
       }
       this.#discardRest(request)
     }
-    if (this.#running >= SNAPSHOTS_MAX) {
+    if (this.#running >= this.#context.sizes.snapshotsMax) {
       reject(500, 'failed to save KV snapshot (too many snapshots at once)')
       return
     }
@@ -80,11 +80,11 @@ export class SnapshotReceiver {
     const { snapshotIdleMs } = this.#context.timings
     const next = async (): Promise<IteratorResult<Uint8Array>> => {
       const giveUp = (): unknown => request.destroy(new Error('i/o timeout'))
-      const timer = setTimeout(giveUp, snapshotIdleMs)
+      const cancelTimeout = this.#context.timers.later(snapshotIdleMs, giveUp)
       try {
         return await chunks.next()
       } finally {
-        clearTimeout(timer)
+        cancelTimeout()
       }
     }
     return { next }
@@ -192,8 +192,8 @@ export class SnapshotReceiver {
   #discardRest(request: IncomingMessage): void {
     if (request.complete || request.destroyed) return
     request.resume()
-    const timer = setTimeout(() => request.socket.destroy(), this.#context.timings.lingerMs)
-    const settle = (): void => clearTimeout(timer)
+    const { timers, timings } = this.#context
+    const settle = timers.later(timings.lingerMs, () => request.socket.destroy())
     request.once('end', settle)
     request.once('close', settle)
   }

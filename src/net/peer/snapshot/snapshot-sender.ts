@@ -124,9 +124,9 @@ export class SnapshotSender {
       request.on('error', reject)
       request.on('close', () => reject(new Error('unexpected EOF')))
       request.on('response', (response: IncomingMessage) => {
-        const timer = setTimeout(
-          () => response.destroy(new Error('i/o timeout')),
+        const cancelTimeout = context.timers.later(
           Math.min(RESPONSE_BODY_TIMEOUT_MS, context.timings.snapshotResponseMs),
+          () => response.destroy(new Error('i/o timeout')),
         )
         readWhole(response, ERROR_BODY_BYTES_MAX)
           .then((body) =>
@@ -141,7 +141,7 @@ export class SnapshotSender {
             ),
           )
           .catch(reject)
-          .finally(() => clearTimeout(timer))
+          .finally(cancelTimeout)
       })
     })
     // The promise is awaited only after the upload. Avoid an unhandled rejection until then.

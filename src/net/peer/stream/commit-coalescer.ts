@@ -1,6 +1,7 @@
 import { invariant } from '../../../base/invariant.js'
 import type { Clock } from '../../../ports/clock.js'
 import type { Message } from '../../../wire/raftpb.js'
+import type { PeerTimers } from '../http/peer-timers.js'
 
 /** Maximum delay of a commit update, ms. */
 export const COMMIT_DELAY_MS = 3
@@ -16,6 +17,7 @@ const LATEST_WEIGHT = 1 / 16
 
 export interface CommitCoalescerOptions {
   readonly clock: Clock
+  readonly timers: Pick<PeerTimers, 'later'>
   /** Writes an append to the peer's stream; `nowMs` is the current time. */
   readonly send: (message: Message, nowMs: number) => void
 }
@@ -38,7 +40,7 @@ export class CommitCoalescer {
   readonly #options: CommitCoalescerOptions
   #held: Message | undefined
   #heldAtMs = 0
-  #timer: NodeJS.Timeout | undefined
+  #cancelTimer: (() => void) | undefined
   /** Whether the latest update was closely followed by an append that made it redundant. */
   #isSteady = false
   #lastUpdateMs = Number.NEGATIVE_INFINITY
@@ -76,7 +78,7 @@ export class CommitCoalescer {
     }
     this.#held = message
     this.#heldAtMs = nowMs
-    this.#timer ??= setTimeout(() => this.#onTimer(), COMMIT_DELAY_MS)
+    this.#cancelTimer ??= this.#options.timers.later(COMMIT_DELAY_MS, this.#onTimer)
   }
 
   /**
@@ -97,16 +99,16 @@ export class CommitCoalescer {
   /** Sends the delayed update and clears the timer. */
   stop(): void {
     this.flush()
-    clearTimeout(this.#timer)
-    this.#timer = undefined
+    this.#cancelTimer?.()
+    this.#cancelTimer = undefined
   }
 
-  #onTimer(): void {
-    this.#timer = undefined
+  readonly #onTimer = (): void => {
+    this.#cancelTimer = undefined
     if (this.#held === undefined) return
     const leftMs = this.#heldAtMs + COMMIT_DELAY_MS - this.#options.clock.monotonicMs()
     if (leftMs > 0) {
-      this.#timer = setTimeout(() => this.#onTimer(), leftMs)
+      this.#cancelTimer = this.#options.timers.later(leftMs, this.#onTimer)
       return
     }
     this.#timeoutShare += (1 - this.#timeoutShare) * LATEST_WEIGHT

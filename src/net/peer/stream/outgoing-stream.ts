@@ -4,7 +4,6 @@ import { invariant } from '../../../base/invariant.js'
 import type { Message } from '../../../wire/raftpb.js'
 import { Writer } from '../../../wire/writer.js'
 import type { PeerContext } from '../context/peer-context.js'
-import { STREAM_BYTES_MAX, STREAM_MESSAGES_MAX } from '../context/peer-limits.js'
 import type { FrameEncoder } from '../frames/frame-encoder.js'
 import { networkErrorText } from '../http/dial.js'
 
@@ -15,13 +14,6 @@ import { networkErrorText } from '../http/dial.js'
 const CHUNK_HEADER_BYTES = 10
 /** Tells the reader that the stream was closed deliberately. */
 const LAST_CHUNK = '0\r\n\r\n'
-const OUTPUT_BYTES = 16 * 1024
-/**
- * Size of the next buffer after a chunk larger than a quarter of this: each chunk queued for a slow
- * peer pins its whole buffer. glibc returns a buffer of this size to the OS, but not the smaller
- * ones that a growing buffer would leave behind.
- */
-const LARGE_OUTPUT_BYTES = 256 * 1024
 /**
  * Bytes that a slow peer must accept per `streamStuckMs`. Node reports only the completion of a
  * write, not its progress, so the timeout grows with the size of the write.
@@ -51,7 +43,7 @@ export class OutgoingStream {
   readonly #stopHeartbeats: () => void
   readonly #onClose = (): void => this.#lose('write', 'EOF')
   readonly #onError = (error: Error): void => this.#lose('write', networkErrorText(error))
-  #out = new Writer(OUTPUT_BYTES)
+  #out: Writer
   #isFlushQueued = false
   #isOpen = true
   /** Messages in `#out`, then running totals: written to the socket, and accepted by the kernel. */
@@ -79,6 +71,7 @@ export class OutgoingStream {
     this.#encoder = encoder
     this.#events = events
     this.#lastProgressMs = context.clock.monotonicMs()
+    this.#out = new Writer(context.sizes.outputBytes)
     this.#out.position = CHUNK_HEADER_BYTES
     socket.setNoDelay(true)
     // #beat detects a stalled stream. The server's socket timeout would be reset on every write.
@@ -96,9 +89,11 @@ export class OutgoingStream {
   send(message: Message): boolean {
     invariant(this.#isOpen, 'a closed stream takes no messages')
     const messages = this.#queuedMessages + this.#writtenMessages - this.#acceptedMessages
-    if (messages >= STREAM_MESSAGES_MAX) return false
+    invariant(messages >= 0, 'the kernel accepts only messages that were written')
+    const { sizes } = this.#context
+    if (messages >= sizes.streamMessagesMax) return false
     const waitingBytes = this.#hasBacklog ? this.#socket.writableLength : 0
-    if (waitingBytes + this.#out.position > STREAM_BYTES_MAX) return false
+    if (waitingBytes + this.#out.position > sizes.streamBytesMax) return false
     this.#encoder.message(message, this.#out)
     this.#queuedMessages++
     if (!this.#isFlushQueued) {
@@ -120,8 +115,9 @@ export class OutgoingStream {
       socket.destroy()
       return
     }
-    const timer = setTimeout(() => socket.destroy(), this.#context.timings.lingerMs)
-    socket.once('close', () => clearTimeout(timer))
+    const { timers, timings } = this.#context
+    const cancelTimeout = timers.later(timings.lingerMs, () => socket.destroy())
+    socket.once('close', cancelTimeout)
     socket.end(LAST_CHUNK, () => socket.destroySoon())
   }
 
@@ -150,10 +146,11 @@ export class OutgoingStream {
     if (waitingBytes === 0) this.#acceptedMessages = written
     else if (!this.#hasBacklog) this.#noteProgress(waitingBytes)
     this.#hasBacklog = waitingBytes > 0
+    const { largeOutputBytes, outputBytes } = this.#context.sizes
     // The socket owns the buffer until it has drained.
-    if (this.#hasBacklog || out.buffer.length > LARGE_OUTPUT_BYTES) {
-      const isLarge = contentBytes > LARGE_OUTPUT_BYTES / 4
-      this.#out = new Writer(isLarge ? LARGE_OUTPUT_BYTES : OUTPUT_BYTES)
+    if (this.#hasBacklog || out.buffer.length > largeOutputBytes) {
+      const isLarge = contentBytes > largeOutputBytes / 4
+      this.#out = new Writer(isLarge ? largeOutputBytes : outputBytes)
     }
     this.#out.position = CHUNK_HEADER_BYTES
     this.#events.onSent(contentBytes)

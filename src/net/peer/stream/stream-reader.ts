@@ -2,6 +2,7 @@ import type { Socket } from 'node:net'
 import { failureText } from '../../../base/failure-text.js'
 import { failpoint } from '../../../base/fault-injection/failpoints.js'
 import { idToHex, type MemberId } from '../../../base/ids.js'
+import { invariant } from '../../../base/invariant.js'
 import type { LogFields } from '../../../ports/log.js'
 import type { Message } from '../../../wire/raftpb.js'
 import { HISTORY_MISMATCH } from '../context/history-id.js'
@@ -39,7 +40,7 @@ export interface StreamReaderOptions {
 export class StreamReader {
   readonly #options: StreamReaderOptions
   #attempt: StreamAttempt | undefined
-  #timer: NodeJS.Timeout | undefined
+  #cancelRedial: (() => void) | undefined
   #lastDialMs = Number.NEGATIVE_INFINITY
   #isStopped = false
 
@@ -64,12 +65,14 @@ export class StreamReader {
   stop(): void {
     if (this.#isStopped) return
     this.#isStopped = true
-    clearTimeout(this.#timer)
+    this.#cancelRedial?.()
     this.#attempt?.abort()
     this.#options.context.log.info('stopped stream reader with remote peer', this.#fields())
   }
 
   #dial(): void {
+    const isWaiting = this.#attempt === undefined && !this.#isStopped
+    invariant(isWaiting, 'a stream reader has at most one connection, and none after its stop')
     this.#lastDialMs = this.#options.context.clock.monotonicMs()
     this.#attempt = new StreamAttempt(this.#options, () => this.#onAttemptEnded())
   }
@@ -77,9 +80,10 @@ export class StreamReader {
   #onAttemptEnded(): void {
     this.#attempt = undefined
     if (this.#isStopped) return
-    const { clock, timings } = this.#options.context
+    const { clock, timers, timings } = this.#options.context
     const sinceDial = clock.monotonicMs() - this.#lastDialMs
-    this.#timer = setTimeout(() => this.#dial(), Math.max(0, timings.dialRetryMs - sinceDial))
+    const delayMs = Math.max(0, timings.dialRetryMs - sinceDial)
+    this.#cancelRedial = timers.later(delayMs, () => this.#dial())
   }
 
   #fields(): LogFields {
@@ -201,8 +205,8 @@ class StreamAttempt implements FrameSink, ResponseSink {
     const { context, kind, peerId, status: peerStatus } = this.#options
     this.#decoder =
       kind === 'append'
-        ? new AppendFrameDecoder({ remoteId: peerId, localId: context.id }, this)
-        : new MessageFrameDecoder(this)
+        ? new AppendFrameDecoder({ remoteId: peerId, localId: context.id }, this, context.sizes)
+        : new MessageFrameDecoder(this, context.sizes)
     peerStatus.program = isOfEtcd(headers) ? 'etcd' : 'this'
     peerStatus.version = headers.get('x-server-version')
     peerStatus.activate()

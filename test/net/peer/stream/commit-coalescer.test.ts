@@ -1,6 +1,7 @@
 // Goal: a follower always learns of every commit in order, and costs no message of its own while appends follow each
 // other closely. Method: the keeper alone, on fake timers whose clock is also the clock it asks.
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { NODE_TIMERS } from '../../../../src/net/peer/http/peer-timers.js'
 import {
   COMMIT_DELAY_MS,
   CommitCoalescer,
@@ -33,6 +34,7 @@ beforeEach(() => {
   sent = []
   notices = new CommitCoalescer({
     clock: { monotonicMs: () => performance.now(), wallMs: () => 0 },
+    timers: NODE_TIMERS,
     send: (message) => sent.push(describeAppend(message)),
   })
 })
