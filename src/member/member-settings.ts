@@ -71,6 +71,16 @@ export interface MemberSettings {
   readonly hasPriorityRequests?: boolean
   /** Replaces the default sizes. The simulator uses it to cause backlogs with small writes. */
   readonly admission?: AdmissionSizes | undefined
+  /** Replaces the default limits. The simulator uses it to reach them with small writes. */
+  readonly retention?: RetentionSizes | undefined
+}
+
+/** The limits up to which a leader retains entries for a follower that was sent a snapshot. */
+export interface RetentionSizes {
+  /** Payload of the whole in-memory Raft log. */
+  readonly bytesMax: number
+  /** Entries in addition to `catchUpEntries`. */
+  readonly entriesMax: number
 }
 
 /** The thresholds of the fair queue and the in-flight window, bytes. */

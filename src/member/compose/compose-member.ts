@@ -232,6 +232,7 @@ function composeHub(
 function createNode(options: MemberComposition<PeerNetwork>): RawNode {
   const { start, settings, ports } = options
   const { log } = ports
+  const { appends } = settings
   return new RawNode({
     id: start.id,
     electionTicks: settings.electionTicks,
@@ -244,8 +245,9 @@ function createNode(options: MemberComposition<PeerNetwork>): RawNode {
     preVote: settings.preVote,
     requesterConfirmsRead: true,
     respondsToCommitOnly: false,
-    maxInflightMessages: INFLIGHT_MESSAGES_MAX,
-    maxInflightBytes: INFLIGHT_BYTES_MAX,
+    maxInflightMessages: appends?.inflightMessagesMax ?? INFLIGHT_MESSAGES_MAX,
+    maxInflightBytes: appends?.inflightBytesMax ?? INFLIGHT_BYTES_MAX,
+    ...(appends && { maxSizePerMessageBytes: appends.messageBytesMax }),
     randomBelow: (bound) => ports.entropy.below(bound),
     logger: {
       debug: (text) => {

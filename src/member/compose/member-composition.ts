@@ -29,6 +29,12 @@ export interface MemberComposition<Network extends PeerNetwork> {
 export interface CompositionSettings extends MemberSettings {
   readonly learnersMax: number
   readonly preVote: boolean
+  /** Replaces the default limits of the leader's appends to one follower. For the simulator. */
+  readonly appends?: {
+    readonly messageBytesMax: number
+    readonly inflightMessagesMax: number
+    readonly inflightBytesMax: number
+  }
   /** Changes after which the backend is flushed without waiting for its interval. */
   readonly backendBatchChangesMax: number
   /** Memory limits of the backend; by default, the backend's own. */

@@ -1,12 +1,12 @@
 import { idToHex, type LogIndex, type MemberId, ZERO_INDEX } from '../../base/ids.js'
+import { invariant } from '../../base/invariant.js'
 import type { MemberOptions } from '../member-options.js'
+import type { RetentionSizes } from '../member-settings.js'
 
 /** Entries are no longer retained for a follower that has not responded for this long, ms. */
 const SILENCE_MS_MAX = 30_000
-/** Nor once the in-memory Raft log holds more payload bytes than this. */
-const RETAINED_BYTES_MAX = 128 * 1024 ** 2
-/** Nor beyond this many extra entries: a small entry takes far more memory than its payload. */
-const RETAINED_ENTRIES_MAX = 1_000_000
+/** Nor beyond these. Entries are counted too: a small one takes more memory than its payload. */
+const RETENTION_SIZES: RetentionSizes = { bytesMax: 128 * 1024 ** 2, entriesMax: 1_000_000 }
 /** Interval between polls of the followers' progress, ms. */
 const POLL_MS = 100
 
@@ -17,7 +17,10 @@ interface Receiver {
   silentSinceMs: number | undefined
 }
 
-export type CatchUpRetentionOptions = Pick<MemberOptions, 'clock' | 'log' | 'node' | 'storage'>
+export interface CatchUpRetentionOptions
+  extends Pick<MemberOptions, 'clock' | 'log' | 'node' | 'storage'> {
+  readonly sizes?: RetentionSizes | undefined
+}
 
 /**
  * Followers that were sent a snapshot and still need the entries after it. If the leader truncated
@@ -36,6 +39,8 @@ export class CatchUpRetention {
 
   /** A snapshot that ends with this entry is being sent to the follower. */
   add(id: MemberId, index: LogIndex): void {
+    const isFollowedByLog = index + 1 >= this.#options.storage.firstIndex()
+    invariant(isFollowedByLog, 'the Raft log has all entries after a snapshot that is being sent')
     this.#receivers.set(id, { index, silentSinceMs: undefined })
   }
 
@@ -45,11 +50,11 @@ export class CatchUpRetention {
    */
   compactionIndexFor(wanted: LogIndex, required: LogIndex = ZERO_INDEX): LogIndex {
     if (this.#receivers.size === 0) return wanted
-    const { clock, storage } = this.#options
+    const { clock, sizes = RETENTION_SIZES, storage } = this.#options
     const nowMs = clock.monotonicMs()
     if (required > 0 || nowMs - this.#polledMs >= POLL_MS) this.#poll(wanted, nowMs)
-    const isFull = storage.payloadBytes > RETAINED_BYTES_MAX
-    const lowest = isFull ? wanted : Math.max(required, wanted - RETAINED_ENTRIES_MAX)
+    const isFull = storage.payloadBytes > sizes.bytesMax
+    const lowest = isFull ? wanted : Math.max(required, wanted - sizes.entriesMax)
     let cut = wanted
     for (const [id, { index }] of this.#receivers) {
       if (index < lowest) this.#abandon(id, index)

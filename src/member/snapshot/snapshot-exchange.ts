@@ -88,6 +88,8 @@ export class SnapshotExchange {
         const applied = loop.appliedIndex
         // After a restart the backend can be ahead of the replayed entries. Raft will ask again.
         if (this.#options.current.state.backend.consistentIndex > applied) return
+        const requested = message.snapshot?.metadata.index ?? 0
+        invariant(applied >= requested, 'a snapshot is at least as new as the one Raft asked for')
         taken = snapshots.current(applied)
         node.reportSnapshotIndex(message.to, applied)
         snapshots.catchingUp.add(message.to, applied)
@@ -102,6 +104,8 @@ export class SnapshotExchange {
    */
   install(snapshot: Snapshot, write: DurableWrite, done: () => void): void {
     const { log, loop, logWriter, snapshots, wal } = this.#options
+    const isNewer = snapshot.metadata.index > loop.appliedIndex
+    invariant(isNewer, 'a received snapshot is newer than the applied state')
     this.isReplacing = true
     log.info('applying snapshot', {
       'current-snapshot-index': snapshots.savedIndex,

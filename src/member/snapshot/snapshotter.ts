@@ -68,8 +68,8 @@ export class Snapshotter {
 
   constructor(options: SnapshotterOptions) {
     this.#options = options
-    const { clock, current, log, node, storage } = options
-    this.catchingUp = new CatchUpRetention({ clock, log, node, storage })
+    const { clock, current, log, node, settings, storage } = options
+    this.catchingUp = new CatchUpRetention({ clock, log, node, sizes: settings.retention, storage })
     this.savedIndex = options.snapshotIndex
     this.#dueAtBytes = this.#bytesUntilNext(0)
     if (current.state.membership.downgrade.isEnabled) this.cutThrough(storage.lastIndex())
@@ -134,6 +134,7 @@ export class Snapshotter {
     } else if (applied - storage.firstIndex() < keep + slack) return
     const cut = this.catchingUp.compactionIndexFor(logIndex(wanted), logIndex(required))
     if (cut < storage.firstIndex()) return
+    invariant(cut <= applied, 'only applied entries are truncated from the Raft log')
     mark('member/log-cut')
     storage.createSnapshot({ index: applied, data: NOTHING, confState })
     storage.compact(cut)
