@@ -6,6 +6,7 @@ import type { Configuration } from './checkers/membership-changes.js'
 import { type EndReason, type NodeAdapter, type NodeContext, SimulatedNode } from './node.js'
 import type { SimulationOptions } from './options.js'
 import { SimulatedSeam } from './simulated-seam.js'
+import { SocketNetwork } from './transport/socket-network.js'
 import { type Damage, damage } from './world/damage.js'
 import { SimulatedNetwork } from './world/network.js'
 import type { Prng } from './world/prng.js'
@@ -35,6 +36,8 @@ export class Cluster {
   readonly world: World
   readonly options: SimulationOptions
   readonly network: SimulatedNetwork
+  /** Defined if the members use the production peer transport. */
+  readonly sockets: SocketNetwork | undefined
   readonly nodes: SimulatedNode[] = []
   readonly seam: SimulatedSeam
   readonly #context: NodeContext
@@ -67,11 +70,13 @@ export class Cluster {
       options.network,
       options.world.linkMessagesMax,
     )
+    this.sockets = options.transport && new SocketNetwork(world, this.network, options.transport)
     this.seam = new SimulatedSeam(world, options.world.buggify)
     this.#context = {
       seam: this.seam,
       world,
       network: this.network,
+      sockets: this.sockets,
       options,
       adapters,
       afterEvent,
@@ -97,7 +102,7 @@ export class Cluster {
 
   /** Whether promises may be under way: only then microtasks are waited for. */
   get isAsync(): boolean {
-    if (this.network.streamCount > 0) return true
+    if (this.sockets !== undefined || this.network.streamCount > 0) return true
     for (const node of this.nodes) if (node.isBooting || node.isReplacingState) return true
     return false
   }

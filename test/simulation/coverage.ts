@@ -1,7 +1,9 @@
 import { BUGGIFY_SITES, COVERAGE_MARKS } from '../../src/base/fault-injection/buggify.js'
 import { FAULTS, type SimulationOptions, swarm } from './options.js'
 import { REACHED_FAILPOINTS } from './simulated-seam.js'
+import { drawTransport, type TransportOptions } from './transport/transport-options.js'
 import { type Mark, WORLD_MARKS } from './world/marks.js'
+import { Prng } from './world/prng.js'
 
 /** Everything that a set of runs has to come across. */
 export const COVERAGE: readonly Mark[] = [
@@ -25,6 +27,18 @@ export const COVERAGE_SEEDS: readonly number[] = [
   31_027, 31_024, 31_026, 31_004, 31_015, 31_001, 31_006, 31_009, 31_014, 31_000, 31_002, 31_005,
   31_007, 31_010, 31_071,
 ]
+
+const withEverySocketFault = (seed: number): TransportOptions => ({
+  ...drawTransport(new Prng(seed).fork('sockets')),
+  faults: {
+    windowBytes: 4096,
+    splitPerMille: 100,
+    lossPerMille: 1,
+    streamResetPerMille: 2,
+    requestResetPerMille: 50,
+    streamOutageMeanMs: 5000,
+  },
+})
 
 /** A run in which everything may happen, often; each drawn differently. */
 export function everything(seed: number): SimulationOptions {
@@ -67,6 +81,9 @@ export function everything(seed: number): SimulationOptions {
       reportPerMille: 500,
       tornSnapshotPerMille: 200,
     },
+    transport: seed % 8 === 3 ? withEverySocketFault(seed) : undefined,
+    replication: seed % 8 === 7 ? options.replication : undefined,
+    cancelMeanMs: seed % 8 === 3 ? 500 : 0,
     disk: hasSlowDisks
       ? { latencyMeanUs: 20_000, stallPerMille: 10 }
       : { latencyMeanUs: 1000, stallPerMille: 2 },

@@ -8,6 +8,25 @@ function forbid(name: string): () => never {
 }
 
 /**
+ * A replacement for `process.nextTick`, which Node's streams and HTTP modules use. The real queue
+ * runs only once there are no more microtasks, which is never during a run.
+ */
+function createNextTick(): typeof process.nextTick {
+  const resolved = Promise.resolve()
+  const ticks: (() => void)[] = []
+  const runAll = (): void => {
+    try {
+      for (const tick of ticks) tick()
+    } finally {
+      ticks.length = 0
+    }
+  }
+  return (callback, ...args) => {
+    if (ticks.push(() => callback(...args)) === 1) void resolved.then(runAll)
+  }
+}
+
+/**
  * Runs something with the clocks, timers and dice of Node out of reach: a call of them throws. A run only ever
  * yields to microtasks, so no other code of the process runs meanwhile and needs them.
  */
@@ -16,9 +35,10 @@ export async function withoutRealWorld<T>(run: () => Promise<T>): Promise<T> {
   const kept = new Map<string, unknown>(FORBIDDEN.map((name) => [name, globals[name]]))
   const random = Math.random
   const now = performance.now
-  const { hrtime } = process
+  const { hrtime, nextTick } = process
   const { getRandomValues, randomUUID } = crypto
   for (const name of FORBIDDEN) globals[name] = forbid(name)
+  process.nextTick = createNextTick()
   Math.random = forbid('Math.random')
   performance.now = forbid('performance.now')
   process.hrtime = Object.assign(forbid('process.hrtime'), { bigint: forbid('process.hrtime') })
@@ -33,6 +53,7 @@ export async function withoutRealWorld<T>(run: () => Promise<T>): Promise<T> {
     Math.random = random
     performance.now = now
     process.hrtime = hrtime
+    process.nextTick = nextTick
     Object.assign(crypto, { getRandomValues, randomUUID })
   }
 }

@@ -38,6 +38,7 @@ export class Nemesis {
     const { network, options, seam } = this.#cluster
     network.healAll()
     network.unclogAll()
+    this.#cluster.sockets?.calm()
     seam.calm()
     this.#operator.keepFreeOfAlarms()
     network.options = {

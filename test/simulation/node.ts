@@ -29,6 +29,8 @@ import { WalError } from '../../src/store/wal/wal-error.js'
 import { simulatedLeaderCalls } from './leader-calls.js'
 import type { SimulationOptions } from './options.js'
 import { SimulatedPanic, type SimulatedSeam } from './simulated-seam.js'
+import { createSimulatedTransport } from './transport/simulated-transport.js'
+import type { SocketNetwork } from './transport/socket-network.js'
 import { SimulatedClock } from './world/clock.js'
 import { SimulatedDisk } from './world/disk.js'
 import { SimulatedEngines } from './world/engine.js'
@@ -71,6 +73,7 @@ const TOKEN_TTL_MS = 20_000
 export interface NodeContext {
   readonly world: World
   readonly network: SimulatedNetwork
+  readonly sockets: SocketNetwork | undefined
   readonly options: SimulationOptions
   readonly adapters: readonly NodeAdapter[]
   /** Called after each event of a node that is up. */
@@ -376,6 +379,7 @@ export class SimulatedNode implements Host {
       progressIntervalMs: 1000,
       fragmentBytes: 2_000_000,
       admission: options.world.admission,
+      ...options.replication,
     }
     const soon = (work: () => void): void => {
       this.defer(TURN_US, work)
@@ -412,7 +416,17 @@ export class SimulatedNode implements Host {
           passwords: new SimulatedPasswords(`${this.place}`, scheduler.later),
           createNetwork: (events) => {
             this.events = events
-            return network.attach(this, events)
+            const { sockets } = this.#context
+            if (sockets === undefined) return network.attach(this, events)
+            return createSimulatedTransport({
+              network: sockets,
+              host: this,
+              id: start.id,
+              clusterId: start.clusterId,
+              events,
+              log: place.log,
+              electionTimeoutMs,
+            })
           },
           every: (intervalMs, work) => this.#every(intervalMs, work),
           onEnd,

@@ -1,3 +1,5 @@
+import { drawReplication, type ReplicationOptions } from './replication-options.js'
+import { drawTransport, type TransportOptions } from './transport/transport-options.js'
 import { Prng } from './world/prng.js'
 import { drawWorld, PLAIN_WORLD, type WorldOptions } from './world-options.js'
 
@@ -18,7 +20,13 @@ export interface SimulationOptions {
   /** Whether clients are users, with rights that come and go; absent = there are none. */
   readonly hasUsers?: boolean
   readonly workload: Readonly<Record<WorkKind, number>>
+  /** Mean interval at which a client cancels writes and sends new ones; absent or 0 = never. */
+  readonly cancelMeanMs?: number
   readonly network: NetworkOptions
+  /** Absent = the message-level network. Otherwise only the delay of `network` applies. */
+  readonly transport?: TransportOptions | undefined
+  /** Absent = the defaults. */
+  readonly replication?: ReplicationOptions | undefined
   readonly disk: { readonly latencyMeanUs: number; readonly stallPerMille: number }
   readonly clocks: { readonly driftPpmMax: number; readonly creepUs: number }
   readonly member: {
@@ -94,6 +102,8 @@ export const LATER_FAULTS = [
 export const FAULTS = [...FIRST_FAULTS, ...LATER_FAULTS] as const
 export type FaultKind = (typeof FAULTS)[number]
 
+/** Chance that a run uses the production peer transport. */
+const TRANSPORT_PER_MILLE = 500
 /** Chance that a run has users. */
 const USERS_PER_MILLE = 200
 /** Chance that one of the later faults happens in a run. */
@@ -203,7 +213,7 @@ export function completed(options: SimulationOptions): SimulationOptions {
 
 /** Swarm: which faults happen at all, and how often, differs from run to run, as does the world around them. */
 export function swarm(seed: number): SimulationOptions {
-  const options = drawFirst(seed)
+  const options = { ...drawFirst(seed), ...drawPeerTraffic(new Prng(seed).fork('peer-traffic')) }
   if (FIRST_FAULTS.every((kind) => options.faults[kind] === 0)) return options
   const later = weights(new Prng(seed).fork('later'), LATER_FAULTS, LATER_PER_MILLE)
   return {
@@ -217,6 +227,16 @@ export function swarm(seed: number): SimulationOptions {
     hasUsers: new Prng(seed).fork('users').perMille(USERS_PER_MILLE),
     world: drawWorld(new Prng(seed).fork('world')),
     faults: { ...options.faults, ...later },
+  }
+}
+
+function drawPeerTraffic(
+  prng: Prng,
+): Pick<SimulationOptions, 'cancelMeanMs' | 'replication' | 'transport'> {
+  return {
+    cancelMeanMs: prng.pick([0, 1000, 3000]),
+    replication: drawReplication(prng.fork('replication')),
+    transport: prng.perMille(TRANSPORT_PER_MILLE) ? drawTransport(prng.fork('sockets')) : undefined,
   }
 }
 

@@ -32,6 +32,7 @@ import { compareHashes, Nemesis } from './nemesis.js'
 import type { NodeAdapter, SimulatedNode } from './node.js'
 import { COMPACTION_WORK, type SimulationOptions, swarm } from './options.js'
 import { Administrator } from './workload/administrator.js'
+import { CancellingClient } from './workload/cancelling-client.js'
 import { Client } from './workload/client.js'
 import { Rests } from './workload/rests.js'
 import { V2Client } from './workload/v2-client.js'
@@ -93,6 +94,7 @@ export class Simulation {
   readonly #v2Clients: V2Client[] = []
   readonly #watchers: WatchClient[] = []
   readonly #v2Watchers: V2WatchClient[] = []
+  readonly #cancellers: CancellingClient[] = []
   readonly #nemesis: Nemesis
   readonly #observer: Observer
 
@@ -119,6 +121,10 @@ export class Simulation {
       const from = this.#cluster.nodes[place]
       if (from !== undefined) observer.onSent(from, message)
     }
+    this.#cluster.network.onSnapshotSent = ({ place }, message) => {
+      const from = this.#cluster.nodes[place]
+      if (from !== undefined) observer.onSnapshotSent(from, message)
+    }
     this.#cluster.network.onSnapshotChunk = ({ place }, message, chunk) => {
       const from = this.#cluster.nodes[place]
       if (from !== undefined) observer.onSnapshotChunk(from, message, chunk)
@@ -144,6 +150,10 @@ export class Simulation {
     if (this.#options.hasUsers === true) this.#administrators.push(new Administrator(context))
     for (let id = 1; id <= this.#options.clientCount; id++)
       this.#clients.push(new Client(id, context))
+    const { cancelMeanMs: meanMs = 0 } = this.#options
+    // Its writes are anonymous.
+    if (meanMs > 0 && this.#options.hasUsers !== true)
+      this.#cancellers.push(new CancellingClient({ ...context, meanMs }))
     const { compactionMeanMs } = this.#options.world
     if (compactionMeanMs > 0) {
       const work = { thinkMeanMs: compactionMeanMs, workload: COMPACTION_WORK }
@@ -163,6 +173,7 @@ export class Simulation {
     try {
       return await this.#run()
     } finally {
+      this.#cluster.sockets?.close()
       this.#cluster.seam.leave()
     }
   }
@@ -196,8 +207,8 @@ export class Simulation {
     return false
   }
 
-  get #workers(): readonly (Client | V2Client | Administrator)[] {
-    return [...this.#clients, ...this.#v2Clients, ...this.#administrators]
+  get #workers(): readonly (Client | V2Client | Administrator | CancellingClient)[] {
+    return [...this.#clients, ...this.#v2Clients, ...this.#administrators, ...this.#cancellers]
   }
 
   /** A quorum is whole again, the others are away or slow: it must lead itself, take writes and converge. */
@@ -332,6 +343,8 @@ export class Simulation {
       return
     }
     const { operations } = this.#history
+    for (const client of this.#cancellers)
+      this.#expect('cancelled-write', client.check(this.#commits.committed))
     this.#expect('replay-check', replayCheck(this.#commits, operations))
     this.#expect('search-check', searchCheck(operations, this.#keys()))
     const early = checkLeases(

@@ -32,6 +32,8 @@ export interface Checker {
   onMember?(place: SimulatedNode, member: Member): void
   /** A message leaves a process, whatever becomes of it. */
   onSent?(from: SimulatedNode, message: Message): void
+  /** A leader begins to send a snapshot. */
+  onSnapshotSent?(from: SimulatedNode, message: Message): void
   /** A part of a snapshot's body leaves, from its beginning on; the same message for all parts. */
   onSnapshotChunk?(from: SimulatedNode, message: Message, chunk: Uint8Array): void
   /** For each index once, in their order. */
@@ -64,6 +66,7 @@ export class Observer {
       onReadIndex: this.#who('onReadIndex'),
       onMember: this.#who('onMember'),
       onSent: this.#who('onSent'),
+      onSnapshotSent: this.#who('onSnapshotSent'),
       onSnapshotChunk: this.#who('onSnapshotChunk'),
       onCommitted: this.#who('onCommitted'),
       onApplied: this.#who('onApplied'),
@@ -108,6 +111,10 @@ export class Observer {
 
   onSent(from: SimulatedNode, message: Message): void {
     for (const checker of this.#told.onSent) checker.onSent(from, message)
+  }
+
+  onSnapshotSent(from: SimulatedNode, message: Message): void {
+    for (const checker of this.#told.onSnapshotSent) checker.onSnapshotSent(from, message)
   }
 
   onSnapshotChunk(from: SimulatedNode, message: Message, chunk: Uint8Array): void {

@@ -1,5 +1,7 @@
 import type { SimulatedNode } from '../node.js'
 import type { World } from '../world/world.js'
+import { AtMostOnce } from './at-most-once.js'
+import { CatchUp } from './catch-up.js'
 import type { Checker } from './checker.js'
 import type { CommitHistory } from './commit-history.js'
 import { Compactions } from './compaction.js'
@@ -38,6 +40,8 @@ export function onlineCheckers(
     new Compactions(world, commits),
     new LeaseEnds(world, commits),
     new SnapshotBodies(world),
+    new AtMostOnce(world),
+    new CatchUp(world),
     new QueueBounds(world),
   ]
 }

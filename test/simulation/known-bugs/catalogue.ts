@@ -8,6 +8,7 @@ import { LIVENESS_BUGS } from './liveness-bugs.js'
 import { READ_BUGS } from './read-bugs.js'
 import { SNAPSHOT_BUGS } from './snapshot-bugs.js'
 import { STORE_BUGS } from './store-bugs.js'
+import { TRANSPORT_BUGS } from './transport-bugs.js'
 import { V2_BUGS } from './v2-bugs.js'
 import { WATCH_BUGS } from './watch-bugs.js'
 
@@ -21,6 +22,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   ...WATCH_BUGS,
   ...V2_BUGS,
   ...SNAPSHOT_BUGS,
+  ...TRANSPORT_BUGS,
   ...LIVENESS_BUGS,
   ...AUTH_BUGS,
   ...DAMAGE_BUGS,

@@ -1,5 +1,6 @@
 import { FAULTS, type SimulationOptions, WORK } from '../options.js'
 import type { RunResult } from '../simulation.js'
+import { NO_SOCKET_FAULTS } from '../transport/transport-options.js'
 
 /** Runs that one shrinking may take. */
 const SHRINK_RUNS_MAX = 150
@@ -99,6 +100,13 @@ const WORLD_PARTS: Readonly<Record<string, (options: SimulationOptions) => Simul
   duplicates: (now) => ({ ...now, network: { ...now.network, duplicatePerMille: 0 } }),
   reordering: (now) => ({ ...now, network: { ...now.network, reorders: false } }),
   'torn-snapshots': (now) => ({ ...now, network: { ...now.network, tornSnapshotPerMille: 0 } }),
+  transport: (now) => ({ ...now, transport: undefined }),
+  'socket-faults': (now) => ({
+    ...now,
+    transport: now.transport && { ...now.transport, faults: NO_SOCKET_FAULTS },
+  }),
+  'replication-limits': (now) => ({ ...now, replication: undefined }),
+  cancellations: (now) => ({ ...now, cancelMeanMs: 0 }),
   'disk-stalls': (now) => ({ ...now, disk: { ...now.disk, stallPerMille: 0 } }),
   drift: (now) => ({ ...now, clocks: { driftPpmMax: 0, creepUs: 0 } }),
   'stray-wall-clocks': (now) => ({ ...now, world: { ...now.world, wall: 'steady' } }),

@@ -67,6 +67,8 @@ export class SimulatedNetwork {
   streamCount = 0
   /** Sees what leaves each process, lost or not. */
   onSent: (from: Host, message: Message) => void = () => undefined
+  /** Sees each MsgSnap that a process begins to send. */
+  onSnapshotSent: (from: Host, message: Message) => void = () => undefined
   /** Sees each chunk of a snapshot's body as it leaves, and who sends it under which message. */
   onSnapshotChunk: (from: Host, message: Message, chunk: Uint8Array) => void = () => undefined
 
@@ -104,6 +106,17 @@ export class SimulatedNetwork {
 
   isCut(from: number, to: number): boolean {
     return this.#isShut(this.#link(from, to), from, to)
+  }
+
+  /** Whether a packet gets through now. */
+  isFlowing(from: number, to: number): boolean {
+    const link = this.#link(from, to)
+    return link.cloggedUntilUs <= this.#queue.nowUs && !this.#isShut(link, from, to)
+  }
+
+  /** Draws the latency of one packet, microseconds. */
+  transitUs(from: number, to: number): number {
+    return this.delayUs() + this.#slownessUs(from, to)
   }
 
   #isShut({ isCut }: Link, from: number, to: number): boolean {
@@ -216,7 +229,7 @@ export class SimulatedNetwork {
 
   #carry(from: Host, to: Host, link: Link, bytes: Uint8Array): void {
     link.underWay++
-    let arrivalUs = this.#queue.nowUs + this.delayUs() + this.#slownessUs(from.place, to.place)
+    let arrivalUs = this.#queue.nowUs + this.transitUs(from.place, to.place)
     if (link.cloggedUntilUs > arrivalUs) {
       this.#mark('clogged')
       arrivalUs = link.cloggedUntilUs + this.#prng.below(CLOG_RELEASE_US)
@@ -324,6 +337,7 @@ class Attachment implements PeerNetwork {
   }
 
   sendSnapshot(message: Message, body: SnapshotBody): void {
+    this.#network.onSnapshotSent(this.#host, message)
     if (!this.#peers.has(message.to) || this.#snapshotsUnderWay >= SNAPSHOTS_MAX) {
       body.close()
       this.#events.snapshotSent(message.to, 'failure')
