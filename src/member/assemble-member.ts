@@ -183,6 +183,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const maintenance = new BackendMaintenance({
     clock,
     every,
+    log,
     observer,
     settings,
     current,

@@ -4,6 +4,7 @@
  *
  * Slow operations complete through a callback, which is called once and never synchronously.
  */
+import type { SegmentFiles } from './segment-files.js'
 
 /** Completion callback of an operation. The failure is undefined on success. */
 export type Completion = (failure: Error | undefined) => void
@@ -58,63 +59,21 @@ export interface DatabaseFile {
   readonly bytes: number
   /** The next part; undefined at the end. One call at a time. */
   next(): Promise<Uint8Array | undefined>
-  /** SHA-256 of all parts, after the last one. If absent, the reader must compute it. */
-  readonly sum?: () => Uint8Array
-  close(): void
-}
-
-/** A database file whose length is being computed, which needs a pass over the whole backend. */
-export interface PlannedFile {
-  /** Rejects if the engine cannot be read or the file was cancelled. */
-  readonly planned: Promise<DatabaseFile>
-  /** Cancels the work on a file that is no longer needed. */
-  cancel(): void
-}
-
-/** A synchronous iterator over entries. Must be closed exactly once. */
-export interface EngineScan {
-  /**
-   * The next entry, with the first byte of its key removed; undefined at the end. It is valid until
-   * the next call. Throws if the engine cannot be read.
-   */
-  next(): EngineEntry | undefined
   close(): void
 }
 
 export interface KeyValueEngine {
+  /** The segment files in the engine's directory. They are renamed and removed with it. */
+  readonly segmentFiles: SegmentFiles
   /** Bytes that the engine's files took in addition to their contents when it was opened. */
   readonly overheadBytes: number
   /** Whether a corrupt tail of the contents was ever truncated. Default false. */
   readonly wasCut?: boolean
   /** The value, or undefined if the key is absent. Synchronous; the caller owns the bytes. */
   get(key: Uint8Array): Uint8Array | undefined
-  /**
-   * Values of many keys, read off the main thread where the engine can; undefined for absent ones.
-   */
-  getMany(
-    keys: readonly Uint8Array[],
-    done: CompletionWith<readonly (Uint8Array | undefined)[]>,
-  ): void
   batch(): EngineBatch
-  iterator(
-    range: EngineRange,
-    options?:
-      | { readonly snapshot?: EngineSnapshot }
-      | { readonly snapshot?: never; readonly isReverse: boolean },
-  ): EngineIterator
-  /**
-   * Scans the keys with a given first byte on the calling thread, several times faster than an
-   * iterator. No write may be in flight when this is called.
-   */
-  scan(firstByte: number): EngineScan
+  iterator(range: EngineRange, options?: { readonly snapshot?: EngineSnapshot }): EngineIterator
   snapshot(): EngineSnapshot
-  /**
-   * All buckets as of this call, as a database file built by a worker thread. Absent if the engine
-   * has no such thread. Fails if the thread cannot read the contents; the engine itself still may.
-   */
-  readonly databaseFile?: () => PlannedFile
-  /** Whether that worker thread is running and competing for CPU time. */
-  readonly isThreadBusy?: boolean
   /** Bytes that the range takes on disk, excluding the memtable. Cheap. */
   approximateSize(range: EngineRange, done: CompletionWith<number>): void
   /** Rewrites the range without its dead entries, in the background. Reads and writes continue. */
@@ -136,4 +95,8 @@ export interface KeyValueEngines {
   rename(from: string, to: string, done: Completion): void
   /** Removes a closed engine durably; succeeds when it is absent. */
   destroy(name: string, done: Completion): void
+  /** Resolves when all engines opened so far are verified; rejects if one is corrupt. */
+  verified(): Promise<void>
+  /** Free space of the disk that holds the engines. */
+  freeBytes(): number
 }

@@ -48,6 +48,8 @@ export interface PeerNetwork {
   isOfEtcd(id: MemberId): boolean
   /** Whether the peer is known to run this program; false until it was reached. */
   isOfThisProgram(id: MemberId): boolean
+  /** Whether the peer is known to accept segment files in a snapshot; false until it was reached. */
+  acceptsSegments(id: MemberId): boolean
 }
 
 /** The network's calls to the member. All are synchronous and fast. */

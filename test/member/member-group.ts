@@ -290,6 +290,7 @@ export class MemberGroup {
       removePeer: (id) => peers.delete(id),
       activeSinceMs: (id) => (reach(id) === undefined ? undefined : 0),
       isOfEtcd: (id) => !this.seats.some(({ member }) => member.id === id),
+      acceptsSegments: () => true,
       isOfThisProgram: (id) => this.seats.some(({ member }) => member.id === id),
     }
   }

@@ -15,8 +15,6 @@ import type { World } from './world/world.js'
 
 /** How long after an end a process is started again, microseconds. */
 const RESTART_MEAN_US = 1_000_000
-/** Chance that a start finds the index damaged that is kept beside the rows. */
-const DAMAGED_INDEX_PER_MILLE = 150
 /** Chance that a store is damaged while its process runs. */
 const RUNNING_PER_MILLE = 300
 /** Between two looks at a change of membership under way, microseconds. */
@@ -43,7 +41,6 @@ export class Cluster {
   readonly #context: NodeContext
   readonly #prng: Prng
   readonly #storePrng: Prng
-  readonly #indexPrng: Prng
   #replacement: Replacement | undefined
   /** Members that stay as they are: what ended is not started again, and no change of membership goes on. */
   outside: ReadonlySet<SimulatedNode> = new Set()
@@ -62,7 +59,6 @@ export class Cluster {
     this.#configuration = configuration
     this.#prng = world.prng.fork('cluster')
     this.#storePrng = world.prng.fork('damaged-stores')
-    this.#indexPrng = world.prng.fork('damaged-indexes')
     this.network = new SimulatedNetwork(
       world.queue,
       world.prng.fork('network'),
@@ -163,10 +159,6 @@ export class Cluster {
     if (directory === undefined) {
       this.#beginAgain(node)
       return
-    }
-    // A start does without it: this may happen to all members at once.
-    if (this.#indexPrng.perMille(DAMAGED_INDEX_PER_MILLE)) {
-      if (node.engines.damageIndex(this.#indexPrng)) this.world.mark('index-damaged')
     }
     node.boot({ kind: 'restart' })
   }

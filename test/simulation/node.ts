@@ -161,6 +161,7 @@ export class SimulatedNode implements Host {
     this.engines = new SimulatedEngines(
       (task) => this.defer(TURN_US + enginePrng.skewed(latencyMeanUs / 2), task),
       () => threadPrng.perMille(500),
+      { disk: this.disk, segmentBytes: 2 ** world.prng.fork(`segments/${place}`).between(7, 15) },
     )
   }
 

@@ -37,7 +37,6 @@ const WORKERS = [
   'platform/passwords/password-worker.js',
   'platform/leveldb/verify/level-check-worker.js',
   'platform/failpoint-worker.js',
-  'platform/leveldb/export/database-worker.js',
   'platform/leveldb/import/import-worker.js',
   'platform/leveldb/live-copy/log-watch-worker.js',
   'server/workers/client-thread.js',

@@ -17,13 +17,20 @@ let slabUsed = 0
 export function copyToSlab(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Array {
   const length = end - start
   if (length > SLAB_ITEM_BYTES_MAX) return bytes.slice(start, end)
+  const copy = allocate(length)
+  copy.set(start === 0 && end === bytes.length ? bytes : bytes.subarray(start, end))
+  return copy
+}
+
+/** A zeroed array, in a shared slab if it is small. See `copyToSlab`. */
+export function allocate(length: number): Uint8Array {
+  if (length > SLAB_ITEM_BYTES_MAX) return new Uint8Array(length)
   if (slabUsed + length > SLAB_BYTES) {
     slab = new Uint8Array(SLAB_BYTES)
     slabUsed = 0
   }
   const at = slabUsed
   slabUsed += length
-  slab.set(start === 0 && end === bytes.length ? bytes : bytes.subarray(start, end), at)
   // `subarray` looks up the species constructor first, and takes twice as long.
   return new Uint8Array(slab.buffer, at, length)
 }

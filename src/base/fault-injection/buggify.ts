@@ -6,7 +6,6 @@
 
 /** Sites at which a limit becomes tiny, a batch becomes short, or something happens early. */
 export const BUGGIFY_SITES = [
-  'backend/drop-rows',
   'backend/flush-due',
   'backend/few-are-many',
   'backend/one-row-chunk',
@@ -38,9 +37,6 @@ export type BuggifySite = (typeof BUGGIFY_SITES)[number]
 /** Rare branches that a set of simulation runs must cover. */
 export const COVERAGE_MARKS = [
   'backend/flushes-gathered',
-  'backend/index-kept',
-  'backend/index-passed-over',
-  'backend/index-read',
   'member/apply-cut-off',
   'member/behind-snapshot',
   'member/change-again',
@@ -57,6 +53,10 @@ export const COVERAGE_MARKS = [
   'member/snapshot-installed',
   'member/transfer-at-stop',
   'member/window-shrinks',
+  'segments/deleted-during-merge',
+  'segments/dropped',
+  'segments/merged',
+  'segments/sealed',
   'snapshot/set-aside',
   'wal/behind-write',
   'wal/segment-begun',

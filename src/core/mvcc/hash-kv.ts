@@ -1,12 +1,8 @@
 import { crc32c } from '../../base/bytes/crc32c.js'
-import { NO_SLOT } from './key-index/key-index.js'
-import { encodeRowKey, ROW_KEY_BYTES, TOMBSTONE_KEY_BYTES, writeRevision } from './row-key.js'
-import type { Row } from './rows.js'
 import type { StoreState } from './store-state.js'
-import { readStoredKey } from './stored-key-value.js'
 
-/** Rows hashed in one step, which blocks the event loop for about 1 ms. */
-const ROWS_PER_CHUNK = 500
+/** Keys visited in one step, which blocks the event loop for about 1 ms. */
+const SLOTS_PER_CHUNK = 2000
 const BUCKET_NAME = new Uint8Array([0x6b, 0x65, 0x79])
 
 export interface KeyValueHash {
@@ -31,45 +27,31 @@ export function hashRows(
 ): void {
   const { revision, compactRevision, keepsTombstones = false } = bounds
   const pin = state.pin(compactRevision)
-  const cursor = state.rows.rowCursor(0, revision)
+  const { index, rows } = state
+  const hasher = rows.rowHasher()
   const skipsInvisible =
     hasLiveKey(state, revision) || (keepsTombstones && hasTombstoneAt(state, revision))
-  let hash = crc32c(BUCKET_NAME)
-  /**
-   * One buffer for all keys. It ends in the tombstone mark, which is hashed only for tombstones.
-   */
-  const key = encodeRowKey(0, 0, true)
-  const isHashed = (row: Row): boolean => {
-    if (row.main > compactRevision) return true
-    return isVisible(state, row, skipsInvisible ? revision : compactRevision)
-  }
-  const onRows = (rows: readonly Row[]): void => {
-    if (rows.length === 0) {
-      cursor.close()
-      state.unpin(pin)
-      done({ hash, revision, compactRevision })
+  // Of the rows up to the compacted revision, only those that are visible here are hashed.
+  const visibleMain = skipsInvisible ? revision : compactRevision
+  const slotEnd = compactRevision > 0 ? index.slotEnd : 0
+  const select = (from: number): void => {
+    const until = Math.min(slotEnd, from + SLOTS_PER_CHUNK)
+    for (let slot = from; slot < until; slot++) {
+      const link = index.visibleAt(slot, visibleMain)
+      const main = index.chains.main(link)
+      if (link !== 0 && main <= compactRevision) hasher.select(main, index.chains.sub(link))
+    }
+    if (until < slotEnd) {
+      rows.defer(() => select(until))
       return
     }
-    // Read ahead while the current rows are hashed.
-    cursor.next(ROWS_PER_CHUNK, onRows)
-    for (const row of rows) {
-      if (!isHashed(row)) continue
-      writeRevision(key, 0, row.main, row.sub)
-      const keyBytes = row.isTombstone ? TOMBSTONE_KEY_BYTES : ROW_KEY_BYTES
-      hash = crc32c(row.value, 0, row.value.length, crc32c(key, 0, keyBytes, hash))
-    }
+    const range = { seed: crc32c(BUCKET_NAME), selectedToMain: compactRevision, toMain: revision }
+    hasher.hash(range, (hash) => {
+      state.unpin(pin)
+      done({ hash, revision, compactRevision })
+    })
   }
-  cursor.next(ROWS_PER_CHUNK, onRows)
-}
-
-/** Whether this row is the one visible at `revision`. A tombstone is never visible. */
-function isVisible(state: StoreState, row: Row, revision: number): boolean {
-  if (row.isTombstone) return false
-  const { index } = state
-  const slot = index.slotOf(readStoredKey(row.value))
-  const link = slot === NO_SLOT ? 0 : index.visibleAt(slot, revision)
-  // Link 0, the null link, has revision 0.
-  return index.chains.main(link) === row.main && index.chains.sub(link) === row.sub
+  rows.defer(() => select(0))
 }
 
 function hasTombstoneAt({ index }: StoreState, revision: number): boolean {

@@ -1,4 +1,4 @@
-import { type LeaseId, type Revision, revision } from '../../base/ids.js'
+import { type LeaseId, NO_LEASE, type Revision, revision } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { Compare } from '../../wire/rpc.js'
 import { Compaction, compactionMeta } from './compaction.js'
@@ -23,15 +23,13 @@ import {
   readRangeWithin,
 } from './range/range-query.js'
 import { positionAfter, type ReadPosition } from './range/read-position.js'
-import { IndexPartReader, IndexPartWriter } from './restore/index-parts.js'
-import { addRowToIndex, type PreloadedIndex } from './restore/preloaded-index.js'
-import type { IndexedRows, IndexParts, RestoreTarget } from './restore/restore-target.js'
 import { readMain } from './row-key.js'
-import type { Row, RowStore } from './rows.js'
+import type { RestoreTarget, Row, RowStore } from './rows.js'
 import { STORE_CLOSED } from './store-closed.js'
 import type { StoreCounts } from './store-counts.js'
 import type { StoreEvent } from './store-event.js'
 import { NEVER_COMPACTED, StoreState } from './store-state.js'
+import { readStoredMetadata } from './stored-key-value.js'
 import { Comparisons } from './txn/txn-compare.js'
 import { WriteTransaction } from './txn/write-transaction.js'
 
@@ -75,9 +73,7 @@ export class MvccStore implements RestoreTarget {
   readonly liveBytes: LiveBytes
   #transaction: WriteTransaction | undefined
   /** Leases of live keys, while rows are being restored. */
-  #restoredLeases = new Map<string, LeaseId>()
-  /** Reads the parts of a persisted index. */
-  #partReader: IndexPartReader | undefined
+  readonly #restoredLeases = new Map<string, LeaseId>()
 
   constructor(options: MvccStoreOptions) {
     this.#state = new StoreState(options)
@@ -132,41 +128,17 @@ export class MvccStore implements RestoreTarget {
     return this.#state.index.chains.count
   }
 
-  /**
-   * Restores one row of bucket `key`. Rows arrive in revision order, before `finishRestore`.
-   * Returns false if the persisted index already had the row.
-   */
-  restoreRow(row: Row): boolean {
-    return addRowToIndex(this.#state, this.#restoredLeases, row)
-  }
-
-  /** Adopts an index that was built from all rows, instead of restoring the rows. */
-  restoreIndex(read: PreloadedIndex): void {
-    this.#state.replaceIndex(read)
-    this.#restoredLeases = read.leases
-  }
-
-  /** Restores a part that `indexParts` produced in an earlier run; see RestoreTarget. */
-  restoreIndexPart(part: Uint8Array, lastMain: number, rows: IndexedRows): boolean {
+  /** Restores one row of bucket `key`. Rows arrive in revision order, before `finishRestore`. */
+  restoreRow({ main, sub, isTombstone, value }: Row, bytes: number): void {
     const state = this.#state
-    state.currentRevision = Math.max(state.currentRevision, lastMain)
-    this.#partReader ??= new IndexPartReader(state, this.#restoredLeases)
-    return this.#partReader.read(part, rows)
-  }
-
-  discardIndexParts(): void {
-    this.#state.resetIndex()
-    this.#partReader = undefined
-    this.#restoredLeases.clear()
-  }
-
-  /**
-   * Serializes the index: keys in order with their revisions and leases, about 20 bytes per key
-   * plus the key itself. The store may change between two parts.
-   */
-  indexParts(revisionsMax: number): IndexParts | undefined {
-    if (this.#state.hasLostLeases) return undefined
-    return new IndexPartWriter(this.#state, revisionsMax)
+    invariant(main >= state.currentRevision || main <= 1, 'rows are restored in revision order')
+    state.currentRevision = Math.max(state.currentRevision, main)
+    const { key, createRevision, version: stored, lease } = readStoredMetadata(value)
+    // A row without content only raises the revision (etcdutl snapshot restore --bump-revision).
+    const version = isTombstone ? 0 : Math.max(1, stored)
+    state.index.restore(key, { main, sub, createRevision, version, bytes })
+    if (lease !== NO_LEASE && !isTombstone) this.#restoredLeases.set(key, lease)
+    else if (this.#restoredLeases.size > 0) this.#restoredLeases.delete(key)
   }
 
   /**
@@ -177,7 +149,6 @@ export class MvccStore implements RestoreTarget {
   finishRestore(): void {
     const state = this.#state
     state.index.endRestore()
-    this.#partReader = undefined
     const finished = state.rows.getMeta(compactionMeta.finished)
     const scheduled = state.rows.getMeta(compactionMeta.scheduled)
     if (finished !== undefined) {
@@ -355,7 +326,7 @@ export class MvccStore implements RestoreTarget {
     // A compaction records its hash, which stays available after a later one removes the rows.
     const known = wanted > 0 ? this.#compaction.hashAt(wanted) : undefined
     if (known !== undefined) {
-      state.rows.getRows([], [], () => done({ kind: 'hash', ...known, currentRevision }))
+      state.rows.defer(() => done({ kind: 'hash', ...known, currentRevision }))
       return undefined
     }
     if (wanted > 0 && wanted < state.compactedRevision) return { kind: 'failed', code: 'COMPACTED' }

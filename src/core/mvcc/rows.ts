@@ -9,7 +9,8 @@ export interface Row {
 }
 
 /**
- * Iterates over rows in revision order, as of its creation. One `next` at a time. Must be closed.
+ * Iterates in revision order over the rows that existed at its creation. A row that is deleted
+ * meanwhile may be skipped. One `next` at a time. Must be closed.
  */
 export interface RowCursor {
   /** Up to `rowsMax` more rows; none at the end. `done` is never called synchronously. */
@@ -29,11 +30,31 @@ export interface TombstoneRun {
 export interface BulkTombstones {
   /** Minimum number of keys for which this is worthwhile. */
   readonly keysMin: number
+  /** The rows are visible immediately, and are encoded only when they are read or written. */
+  append(run: TombstoneRun): void
+}
+
+/** Hashes the rows that existed at its creation. */
+export interface RowHasher {
+  /** Includes an existing row at or below `selectedToMain`. */
+  select(main: number, sub: number): void
   /**
-   * The rows are visible immediately, but are encoded for the disk in chunks while other work
-   * continues. None of them may be deleted before `done`, which is never called synchronously.
+   * Continues the CRC-32C `seed` over the key and value of the selected rows, and of all rows after
+   * `selectedToMain` up to `toMain`. `done` is never called synchronously.
    */
-  append(run: TombstoneRun, done: () => void): void
+  hash(
+    bounds: Readonly<{ seed: number; selectedToMain: number; toMain: number }>,
+    done: (hash: number) => void,
+  ): void
+}
+
+/** Builds the key index at startup. */
+export interface RestoreTarget {
+  /**
+   * Restores one row. Rows arrive in revision order. The KeyValue may lack its `value` field;
+   * `valueBytes` is its full size.
+   */
+  restoreRow(row: Row, valueBytes: number): void
 }
 
 /**
@@ -59,10 +80,13 @@ export interface RowStore {
   appendRow(main: number, sub: number, isTombstone: boolean, value: Uint8Array): void
   /** An optional fast path for many tombstones. */
   readonly tombstones?: BulkTombstones
-  /** `valueBytes` is the size of the row's value. */
+  /** `valueBytes` is the size of the row's value. Reads may find the row until the next flush. */
   deleteRow(main: number, sub: number, isTombstone: boolean, valueBytes: number): void
   /** Rows with `fromMain <= main <= toMain`. */
   rowCursor(fromMain: number, toMain: number): RowCursor
+  rowHasher(): RowHasher
+  /** Runs a task in a later event-loop iteration. */
+  defer(task: () => void): void
   getMeta(key: string): Uint8Array | undefined
   putMeta(key: string, value: Uint8Array): void
 }

@@ -2,7 +2,6 @@ import { invariant } from '../../base/invariant.js'
 import { KeyIndex } from './key-index/key-index.js'
 import type { HashSeed } from './key-index/slot-table.js'
 import type { LeaseAttachments } from './lease-attachments.js'
-import type { RestoringIndex } from './restore/preloaded-index.js'
 import type { RowStore } from './rows.js'
 import { StoreCounts } from './store-counts.js'
 
@@ -21,8 +20,7 @@ export interface Pin {
 
 /** State shared by the parts of the MVCC store. Internal to src/core/mvcc. */
 export class StoreState {
-  #index: KeyIndex
-  readonly #seed: HashSeed | undefined
+  readonly index: KeyIndex
   readonly rows: RowStore
   readonly attachments: LeaseAttachments
   readonly counts = new StoreCounts()
@@ -32,28 +30,21 @@ export class StoreState {
   compactedRevision = NEVER_COMPACTED
   /** Revision of the last finished physical compaction. */
   finishedCompactRevision = NEVER_COMPACTED
-  /**
-   * Whether some rows refer to leases that were missing at startup. Only the rows have those ids.
-   */
+  /** Whether some rows refer to leases that were missing at startup. Only the rows have those ids. */
   hasLostLeases = false
   readonly #pins = new Set<Pin>()
 
   constructor(
     options: Readonly<{ rows: RowStore; attachments: LeaseAttachments; hashSeed?: HashSeed }>,
   ) {
-    this.#seed = options.hashSeed
-    this.#index = new KeyIndex(this.#seed)
+    this.index = new KeyIndex(options.hashSeed)
     this.rows = options.rows
     this.attachments = options.attachments
   }
 
-  get index(): KeyIndex {
-    return this.#index
-  }
-
   /** The value of a row that the index says exists. */
   storedValue(link: number): Uint8Array {
-    const { chains } = this.#index
+    const { chains } = this.index
     const value = this.rows.getRow(chains.main(link), chains.sub(link))
     invariant(
       value !== undefined,
@@ -66,7 +57,7 @@ export class StoreState {
   /** The values of many such rows. */
   storedValues(links: readonly number[]): Uint8Array[] {
     const { rows } = this
-    const { mains, subs } = this.#index.chains.revisionsOf(links)
+    const { mains, subs } = this.index.chains.revisionsOf(links)
     const values: Uint8Array[] = []
     for (let at = 0; at < mains.length; at++) {
       const value = rows.getRow(mains[at] as number, subs[at] as number)
@@ -74,18 +65,6 @@ export class StoreState {
       values.push(value)
     }
     return values
-  }
-
-  /** Resets to an empty index. Only during a restore, before the first read. */
-  resetIndex(): void {
-    this.#index = new KeyIndex(this.#seed)
-    this.currentRevision = 1
-  }
-
-  /** Adopts a complete index. Only during a restore, before the first read. */
-  replaceIndex({ index, currentRevision }: RestoringIndex): void {
-    this.#index = index
-    this.currentRevision = currentRevision
   }
 
   pin(above: number): Pin {

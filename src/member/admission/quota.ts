@@ -8,10 +8,10 @@ import type { ProposalAdmission } from './proposal-admission.js'
  * and again when it is applied.
  */
 export const fitsQuota = (
-  { sizeBytes }: Pick<Backend, 'sizeBytes'>,
+  { inUseBytes }: Pick<Backend, 'inUseBytes'>,
   { quotaBytes }: { readonly quotaBytes: number },
   bytes: number,
-): boolean => sizeBytes + bytes < quotaBytes
+): boolean => inUseBytes + bytes < quotaBytes
 
 export interface NoSpaceAlarmOptions extends Pick<MemberOptions, 'id'> {
   readonly admission: Pick<ProposalAdmission, 'propose'>

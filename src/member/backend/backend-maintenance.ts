@@ -1,3 +1,4 @@
+import type { Backend } from '../../store/backend/backend.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import type { LogMessages } from '../observe/log-messages.js'
@@ -5,8 +6,14 @@ import type { RaftLoop } from '../raft/raft-loop.js'
 import type { RunState } from '../run-state.js'
 import type { SnapshotExchange } from '../snapshot/snapshot-exchange.js'
 
+/** The scrub verifies one chunk of the segments at this interval, which is about 5 MB/s. */
+const SCRUB_CHUNK_INTERVAL_MS = 100
+/** Delay of the first scrub after a start, and the pause between two scrubs. */
+const SCRUB_DELAY_MS = 60_000
+const SCRUB_PAUSE_MS = 24 * 3_600_000
+
 export interface BackendMaintenanceOptions
-  extends Pick<MemberOptions, 'clock' | 'every' | 'observer' | 'settings'> {
+  extends Pick<MemberOptions, 'clock' | 'every' | 'log' | 'observer' | 'settings'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly runState: Pick<RunState, 'isStopped'>
   readonly events: Pick<LogMessages, 'defragmented' | 'defragmenting'>
@@ -14,22 +21,52 @@ export interface BackendMaintenanceOptions
   readonly exchange: Pick<SnapshotExchange, 'isReplacing'>
 }
 
-/** Flushes the backend, applies its backpressure to the Raft loop, and defragments it. */
+/**
+ * Flushes the backend, applies its backpressure to the Raft loop, and schedules its merges, scrubs
+ * and defragmentations.
+ */
 export class BackendMaintenance {
   readonly #options: BackendMaintenanceOptions
   isDefragmenting = false
+  /** The backend and the compaction for which merges were last started. */
+  #reclaimed: { readonly backend: Backend; readonly revision: number } | undefined
+  #scrubDueMs = 0
 
   constructor(options: BackendMaintenanceOptions) {
     this.#options = options
   }
 
-  /** Starts the periodic flush, which runs until the member stops. */
+  /** Starts the periodic work, which runs until the member stops. */
   start(): void {
-    const { every, exchange, settings } = this.#options
+    const { clock, current, every, exchange, runState, settings } = this.#options
+    this.#scrubDueMs = clock.monotonicMs() + SCRUB_DELAY_MS
     every(settings.backendBatchIntervalMs, () => {
-      if (this.#options.runState.isStopped) return
-      if (!exchange.isReplacing && this.#options.current.state.backend.isDirty) this.#flush()
+      if (runState.isStopped || exchange.isReplacing) return
+      if (current.state.backend.isDirty) this.#flush()
+      this.#maybeReclaim()
+      this.#maybeScrub()
     })
+  }
+
+  /** Merges segments after each compaction, and once for what a restart or a snapshot has left. */
+  #maybeReclaim(): void {
+    const { backend, store } = this.#options.current.state
+    const revision = store.finishedCompactRevision
+    if (this.#reclaimed?.backend === backend && this.#reclaimed.revision === revision) return
+    this.#reclaimed = { backend, revision }
+    backend.reclaim((failure) => {
+      if (failure === undefined || backend.rows.isClosed) return
+      this.#options.log.warn('failed to merge segments; retrying after the next compaction', {
+        error: failure.message,
+      })
+    })
+  }
+
+  #maybeScrub(): void {
+    const nowMs = this.#options.clock.monotonicMs()
+    if (nowMs < this.#scrubDueMs) return
+    const isFinished = this.#options.current.state.backend.scrubSome()
+    this.#scrubDueMs = isFinished ? nowMs + SCRUB_PAUSE_MS : this.#scrubDueMs + SCRUB_CHUNK_INTERVAL_MS
   }
 
   /** Flushes if the applied entries have filled a batch. */

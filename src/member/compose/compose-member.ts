@@ -4,7 +4,7 @@ import { invariant } from '../../base/invariant.js'
 import { RawNode } from '../../core/raft/raw-node.js'
 import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { PeerEvents, PeerNetwork } from '../../ports/peer-network.js'
-import type { PreloadedRows } from '../../store/backend/preloaded-rows.js'
+import { CorruptSegment } from '../../store/segments/corrupt-segment.js'
 import type { Snapshot } from '../../wire/raftpb.js'
 import { FailpointQueue } from '../failpoint-queue.js'
 import { Member } from '../member.js'
@@ -44,7 +44,6 @@ const JOIN_GRACE_MS = 60_000
  */
 export async function composeMember<Network extends PeerNetwork>(
   options: MemberComposition<Network>,
-  rows?: PreloadedRows,
   opened?: KeyValueEngine,
 ): Promise<{ readonly member: Member; readonly network: Network }> {
   const { start, settings, ports } = options
@@ -53,10 +52,12 @@ export async function composeMember<Network extends PeerNetwork>(
   const restore = (
     engine: KeyValueEngine,
     snapshot: Snapshot | undefined,
-    read?: PreloadedRows,
   ): Promise<ReplicatedState> => {
-    const onBackendFailure = (failure: Error): void =>
-      ports.onEnd('failed', 'failed to write the backend', failure)
+    const onBackendFailure = (failure: Error): void => {
+      const isCorrupt = failure instanceof CorruptSegment
+      const message = isCorrupt ? 'the backend is corrupt' : 'failed to write the backend'
+      ports.onEnd('failed', message, failure)
+    }
     // The v2 store needs about as much memory as its JSON, and reading the WAL has left garbage.
     if (snapshot !== undefined) ports.collectBeforeAllocating?.(snapshot.data.length)
     return restoreState(
@@ -68,13 +69,11 @@ export async function composeMember<Network extends PeerNetwork>(
         hashSeed: ports.hashSeed,
         defer: (task) => scheduler.soon(task),
         onBackendFailure,
-        log,
       },
-      read,
     )
   }
-  const engine = opened ?? (await openLive(engines, snapshotIndex, log))
-  const state = await restore(engine, start.snapshot, rows)
+  const engine = opened ?? (await openLive(engines, snapshotIndex, { log }))
+  const state = await restore(engine, start.snapshot)
   if (start.snapshot !== undefined) {
     logRecovery({ log, start }, start.snapshot, state)
     start.snapshot = { data: new Uint8Array(0), metadata: start.snapshot.metadata }
@@ -97,7 +96,6 @@ export async function composeMember<Network extends PeerNetwork>(
     snapshotFilesMax: settings.snapshotFilesMax,
     // Send first, so that followers write concurrently with the leader.
     beforeSmallWrite: () => network.flush(),
-    areThreadsBusy: () => member?.backend.whole.isThreadBusy ?? false,
   })
   ports.every(PURGE_INTERVAL_MS, () => wal.purge())
   const unsavedHardState = raiseCommitToProven(start.storage, state.backend.consistentIndex)

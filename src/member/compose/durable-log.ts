@@ -20,11 +20,6 @@ const INLINE_BYTES_MAX = 128 * 1024
 const FAST_MS_MAX = 0.5
 /** The same limit for writes with pauses between them, as a single sequential client makes them. */
 const FAST_MS_MAX_SPACED = 1
-/**
- * The same limit while other threads of the process are busy. Handing a write to the pool and being
- * woken again can then take milliseconds each, so a stall of this length is acceptable.
- */
-const FAST_MS_MAX_CONTENDED = 10
 
 type Write = Parameters<MemberWal['save']>[0]
 
@@ -39,9 +34,7 @@ export class DurableLog implements MemberWal {
   readonly #walFilesMax: number
   readonly #snapshotFilesMax: number
   readonly #beforeSmallWrite: () => void
-  readonly #areThreadsBusy: () => boolean
   readonly #latency = new DiskLatency(FAST_MS_MAX, FAST_MS_MAX_SPACED)
-  readonly #contendedLatency = new DiskLatency(FAST_MS_MAX_CONTENDED)
   readonly #saves: { readonly snapshot: Snapshot; readonly done: Done }[] = []
   /** Index of the newest snapshot that is recorded in the WAL. */
   #recordedSnapshotIndex: LogIndex
@@ -61,8 +54,6 @@ export class DurableLog implements MemberWal {
      * core.
      */
     readonly beforeSmallWrite: () => void
-    /** Whether other threads of the process are busy. Default never. */
-    readonly areThreadsBusy?: () => boolean
   }) {
     this.#wal = options.wal
     this.#snapshots = options.snapshots
@@ -71,7 +62,6 @@ export class DurableLog implements MemberWal {
     this.#walFilesMax = options.walFilesMax
     this.#snapshotFilesMax = options.snapshotFilesMax
     this.#beforeSmallWrite = options.beforeSmallWrite
-    this.#areThreadsBusy = options.areThreadsBusy ?? (() => false)
   }
 
   get queuedBytes(): number {
@@ -134,7 +124,7 @@ export class DurableLog implements MemberWal {
    */
   #saveInline(write: Write): 'saved' | 'refused' | WalError {
     this.#beforeSmallWrite()
-    const latency = this.#areThreadsBusy() ? this.#contendedLatency : this.#latency
+    const latency = this.#latency
     if (!latency.isFast()) return 'refused'
     const startedMs = this.#clock.monotonicMs()
     try {

@@ -1,32 +1,37 @@
 import { failpointText, passFailpoint } from '../../base/fault-injection/failpoints.js'
 import type { LogIndex } from '../../base/ids.js'
 import type { KeyValueEngine, KeyValueEngines } from '../../ports/key-value-engine.js'
-import type { Log } from '../../ports/log.js'
 import type { Backend } from '../../store/backend/backend.js'
-import { discardStaged, installStaged, openEngine } from '../../store/backend/open-engine.js'
-import { SnapshotLoader } from '../../store/backend/snapshot-loader.js'
+import { stagedName } from '../../store/backend/engine-names.js'
+import { type MigrationOptions, migratedEngine } from '../../store/backend/migrate-backend.js'
+import {
+  buildEngine,
+  discardStaged,
+  installStaged,
+  openEngine,
+} from '../../store/backend/open-engine.js'
+import { promisedVoid } from '../../store/backend/promised.js'
+import { loadSnapshot } from '../../store/backend/snapshot-loader.js'
 import { beginsDatabase, DATABASE_MAGIC_END } from '../../store/bolt/bolt-format.js'
-import { promised, promisedVoid } from './promised.js'
 
 /**
  * Opens the live storage engine of a member that starts from a snapshot. If a crash interrupted the
- * installation of that snapshot, the installation is completed first.
+ * installation of that snapshot, the installation is completed first. A backend in data format 1 is
+ * migrated.
  */
 export async function openLive(
   engines: KeyValueEngines,
   snapshot: LogIndex,
-  log?: Pick<Log, 'info'>,
+  options: MigrationOptions = {},
 ): Promise<KeyValueEngine> {
-  const { engine, staged } = await promised<{ engine: KeyValueEngine; staged: readonly number[] }>(
-    (done) => openEngine(engines, done),
-  )
+  const { engine, staged } = await openEngine(engines)
   if (!staged.includes(snapshot)) {
-    await promisedVoid((done) => discardStaged(engines, snapshot, done))
-    return engine
+    await discardStaged(engines, snapshot)
+    return migratedEngine(engines, engine, options)
   }
-  log?.info('Recovering from snapshot backend', { 'snapshot-index': snapshot })
+  options.log?.info('Recovering from snapshot backend', { 'snapshot-index': snapshot })
   await promisedVoid((done) => engine.close(done))
-  return promised((done) => installStaged(engines, snapshot, done))
+  return migratedEngine(engines, await installStaged(engines, snapshot), options)
 }
 
 /** Replaces the live engine with the staged content of a received snapshot. */
@@ -36,7 +41,8 @@ export async function replaceEngine(
   snapshot: LogIndex,
 ): Promise<KeyValueEngine> {
   await promisedVoid((done) => live.close(done))
-  return promised((done) => installStaged(engines, snapshot, done))
+  // An earlier release may have staged this snapshot.
+  return migratedEngine(engines, await installStaged(engines, snapshot), {})
 }
 
 /** Like `stageSnapshot`, for a body that is etcd's database file. */
@@ -59,19 +65,12 @@ export async function stageSnapshot(
     await stageDatabase(snapshot, body)
     return
   }
-  const receiver = await promised<SnapshotLoader>((done) =>
-    SnapshotLoader.open(engines, snapshot, done),
-  )
-  try {
-    for await (const chunk of body) await promisedVoid((done) => receiver.push(chunk, done))
+  await buildEngine(engines, stagedName(snapshot), async (engine) => {
+    await loadSnapshot(engine, body)
     await new Promise<void>((pass) => passFailpoint('snapDBRenameBeforeDirSync', pass))
     const unsynced = failpointText('snapDBDirSyncError')
     if (unsynced !== undefined) throw new Error(unsynced)
-    await promisedVoid((done) => receiver.finish(done))
-  } catch (error) {
-    await promisedVoid((done) => receiver.abort(done))
-    throw error
-  }
+  })
 }
 
 /** Reads enough bytes to detect the format, or the whole body if it is shorter. */

@@ -39,7 +39,7 @@ export interface CompositionSettings extends MemberSettings {
   readonly backendBatchChangesMax: number
   /** Memory limits of the backend; by default, the backend's own. */
   readonly backendMemory?:
-    | Pick<BackendOptions, 'batchBytesMax' | 'pendingBytesMax' | 'recentBytesMax' | 'cacheBytesMax'>
+    | Pick<BackendOptions, 'batchBytesMax' | 'pendingBytesMax' | 'cacheBytesMax'>
     | undefined
   /** Number of WAL segments and of snapshot files to keep; 0 keeps all. */
   readonly walFilesMax: number

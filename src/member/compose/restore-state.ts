@@ -27,9 +27,7 @@ import type { HashSeed } from '../../core/mvcc/key-index/slot-table.js'
 import { MvccStore } from '../../core/mvcc/mvcc-store.js'
 import { V2Store } from '../../core/v2store/store.js'
 import type { EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
-import type { Log } from '../../ports/log.js'
 import { Backend } from '../../store/backend/backend.js'
-import type { PreloadedRows } from '../../store/backend/preloaded-rows.js'
 import { readStored } from '../../store/backend/unreadable-store.js'
 import { fitsQuota } from '../admission/quota.js'
 import type { ReplicatedState } from '../replicated-state.js'
@@ -58,8 +56,6 @@ export interface RestoreOptions {
   /** Runs a task in a later event-loop iteration. */
   readonly defer: (task: () => void) => void
   readonly onBackendFailure: (failure: Error) => void
-  /** Gets a warning if the persisted key index cannot be used. */
-  readonly log?: Pick<Log, 'warn'>
 }
 
 const readBucket = (
@@ -165,24 +161,16 @@ function isBefore35({ version }: Membership): boolean {
   return version !== undefined && version.major === 3 && version.minor < 5
 }
 
-/**
- * Restores the replicated state from the engine's content and the snapshot's v2 store. Pass `rows`
- * if the engine's rows were already read.
- */
+/** Restores the replicated state from the engine's content and the snapshot's v2 store. */
 export async function restoreState(
   // Closures below retain `options` as long as the state lives, so the large JSON is split off.
   { v2State, ...options }: RestoreOptions,
-  rows?: PreloadedRows,
 ): Promise<ReplicatedState> {
   const { settings } = options
   const backendOptions = {
     engine: options.engine,
     defer: options.defer,
     onFailure: options.onBackendFailure,
-    onIndexIgnored: (why: string) =>
-      options.log?.warn('rebuilding the key index from all backend rows; this is slower', {
-        'kept-index': why,
-      }),
     batchChangesMax: settings.backendBatchChangesMax,
     ...settings.backendMemory,
   }
@@ -195,7 +183,7 @@ export async function restoreState(
   readStored('a lease', () => lessor.restore(leases.map(({ value }) => parseLeaseRow(value))))
   const { hashSeed } = options
   const store = new MvccStore({ rows: backend.rows, attachments: lessor, hashSeed })
-  await promisedVoid((done) => backend.restoreRows(store, done, rows))
+  await promisedVoid((done) => backend.restoreRows(store, done))
   readStored('how far compactions got', () => store.finishRestore())
   const alarms = new Alarms({
     putAlarm: (key) => backend.put('alarm', key, new Uint8Array(0)),

@@ -67,8 +67,9 @@ export class SnapshotExchange {
     const { inbox, log, loop, network, node, snapshots, times } = this.#options
     const { state } = this.#options.current
     let taken: Snapshot | undefined
-    // Only this program reads the native format; any other or unknown peer gets etcd's format.
-    const form = network.isOfThisProgram(message.to) ? 'own' : 'etcd'
+    // Only this program reads the native formats; any other or unknown peer gets etcd's format.
+    const own = network.acceptsSegments(message.to) ? 'segments' : 'rows'
+    const form = network.isOfThisProgram(message.to) ? own : 'etcd'
     state.backend.whole.openSnapshot(
       (failure, content) => {
         if (content === undefined || taken === undefined) {

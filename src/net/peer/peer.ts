@@ -109,6 +109,10 @@ export class Peer {
     return this.#status.program
   }
 
+  get acceptsSegments(): boolean {
+    return this.#status.acceptsSegments
+  }
+
   get version(): string | undefined {
     return this.#status.version
   }

@@ -1,24 +1,18 @@
-import { failureText } from '../../base/failure-text.js'
 import type {
   Completion,
   CompletionWith,
   EngineBatch,
   EngineIterator,
   EngineRange,
-  EngineScan,
   EngineSnapshot,
   KeyValueEngine,
-  PlannedFile,
 } from '../../ports/key-value-engine.js'
-import type { Log } from '../../ports/log.js'
 import { UNUSED_RANGE } from '../../store/backend/buckets.js'
-import { BatchReader } from './binding/batch-reader.js'
+import type { SegmentDirectory } from '../fs/segment-directory.js'
 import { complete, completeVoid } from './binding/completions.js'
 import { type Database, LevelIterator } from './binding/level-iterator.js'
-import { DatabaseThread } from './export/database-thread.js'
-import { type FilesOfLevel, freezeFiles } from './frozen/frozen-files.js'
+import type { FilesOfLevel } from './frozen/frozen-files.js'
 import { FrozenLevel } from './frozen/frozen-level.js'
-import { FrozenRows } from './frozen/frozen-rows.js'
 import { ObsoleteFiles, type ObsoleteFilesOptions } from './live-copy/obsolete-files.js'
 import { syncOlderLogs } from './older-logs.js'
 
@@ -28,9 +22,6 @@ interface NativeDatabase extends FilesOfLevel {
   compactRange(start: Uint8Array, end: Uint8Array): Promise<void>
 }
 
-/** Limit of concurrent export threads. Further exports run on the main thread. */
-const DATABASE_THREADS_MAX = 2
-
 /** Approximate memtable overhead of one change, excluding its value. */
 const CHANGE_BYTES = 48
 
@@ -39,11 +30,9 @@ export type OnWritten = (tookMs: number) => void
 
 export interface EngineHooks {
   readonly directory: string
+  readonly segmentFiles: SegmentDirectory
   readonly overheadBytes: number
   readonly wasCut: boolean
-  /** The program of the export thread. Undefined = no export threads. */
-  readonly program: URL | undefined
-  readonly log: Log | undefined
   readonly onWritten: OnWritten | undefined
   readonly onClosed: () => unknown
   /** Undefined = obsolete files are deleted at once. */
@@ -52,71 +41,38 @@ export interface EngineHooks {
 
 /** One open LevelDB database. */
 export class LevelEngine implements KeyValueEngine {
+  readonly segmentFiles: SegmentDirectory
   readonly overheadBytes: number
   readonly wasCut: boolean
   readonly #database: Database
   readonly #native: NativeDatabase
   readonly #hooks: EngineHooks
-  readonly #manyReads: BatchReader
   readonly #obsolete: ObsoleteFiles | undefined
-  readonly #threads = new Set<DatabaseThread>()
-  #isClosing = false
-  readonly databaseFile?: () => PlannedFile
 
   constructor(database: Database, hooks: EngineHooks) {
+    this.segmentFiles = hooks.segmentFiles
     this.overheadBytes = hooks.overheadBytes
     this.wasCut = hooks.wasCut
-    const { program } = hooks
-    if (program !== undefined) this.databaseFile = () => this.#startThread(program)
     this.#database = database
     this.#native = database as unknown as NativeDatabase
     this.#hooks = hooks
-    this.#manyReads = new BatchReader(database)
     // LevelDB deletes obsolete files after each flush, and flushes before any manual compaction.
     this.#obsolete =
       hooks.retention &&
       new ObsoleteFiles(this.#native, hooks.retention, () => this.#compact(UNUSED_RANGE))
   }
 
-  get isThreadBusy(): boolean {
-    return this.#threads.size > 0
-  }
-
   get(key: Uint8Array): Uint8Array | undefined {
     return this.#database.getSync(key)
   }
 
-  getMany(
-    keys: readonly Uint8Array[],
-    done: CompletionWith<readonly (Uint8Array | undefined)[]>,
-  ): void {
-    complete<readonly (Uint8Array | undefined)[]>(this.#manyReads.read(keys), done, [])
-  }
-
   batch(): EngineBatch {
-    return new LevelBatch(this.#database, this.#manyReads, this.#hooks, this.#obsolete)
+    return new LevelBatch(this.#database, this.#hooks, this.#obsolete)
   }
 
-  iterator(
-    range: EngineRange,
-    options: { readonly snapshot?: EngineSnapshot; readonly isReverse?: boolean } = {},
-  ): EngineIterator {
-    const { snapshot, isReverse } = options
+  iterator(range: EngineRange, { snapshot }: { snapshot?: EngineSnapshot } = {}): EngineIterator {
     if (snapshot instanceof FrozenLevel) return snapshot.iterator(range)
-    return new LevelIterator(this.#database, range, isReverse === true)
-  }
-
-  scan(firstByte: number): EngineScan {
-    const files = freezeFiles(this.#native)
-    const rows = new FrozenRows(files, firstByte)
-    const walk = rows.rowsOf(firstByte)
-    return {
-      next: () => walk.next().value ?? undefined,
-      close: () => {
-        rows.close()
-        files.close()
-      },
-    }
+    return new LevelIterator(this.#database, range)
   }
 
   snapshot(): EngineSnapshot {
@@ -143,48 +99,13 @@ export class LevelEngine implements KeyValueEngine {
   }
 
   #compact({ start, end }: EngineRange): Promise<void> {
-    return this.#manyReads.runCompaction(() => this.#native.compactRange(start, end))
+    return this.#native.compactRange(start, end)
   }
 
   close(done: Completion): void {
-    this.#isClosing = true
-    // Wait for the threads: another database may reuse the directory and its file names.
-    const ended = Promise.all([
-      ...[...this.#threads].map((thread) => thread.end()),
-      this.#obsolete?.suspend(),
-    ])
+    // Wait for the files: another backend may reuse the directory and its file names.
+    const ended = Promise.all([this.segmentFiles.close(), this.#obsolete?.suspend()])
     completeVoid(ended.then(() => this.#database.close()).then(this.#hooks.onClosed), done)
-  }
-
-  #startThread(program: URL): PlannedFile {
-    let thread: DatabaseThread | undefined
-    let isCancelled = false
-    const plan = async (): Promise<DatabaseThread> => {
-      if (this.#threads.size >= DATABASE_THREADS_MAX) throw new Error('all threads are busy')
-      const started = new DatabaseThread(this.#native, {
-        program,
-        onEnded: () => this.#threads.delete(started),
-      })
-      thread = started
-      this.#threads.add(started)
-      try {
-        return await started.planned()
-      } catch (error) {
-        if (!this.#isClosing && !isCancelled) {
-          this.#hooks.log?.warn('database export thread failed; using the slower main thread', {
-            error: failureText(error),
-          })
-        }
-        throw error
-      }
-    }
-    return {
-      planned: plan(),
-      cancel: () => {
-        isCancelled = true
-        thread?.close()
-      },
-    }
   }
 }
 
@@ -200,7 +121,6 @@ interface RawBatch {
 class LevelBatch implements EngineBatch {
   readonly #batch: ReturnType<Database['batch']>
   readonly #raw: RawBatch
-  readonly #manyReads: BatchReader
   readonly #hooks: EngineHooks
   readonly #obsolete: ObsoleteFiles | undefined
   #valueBytes = 0
@@ -209,14 +129,12 @@ class LevelBatch implements EngineBatch {
 
   constructor(
     database: Database,
-    manyReads: BatchReader,
     hooks: EngineHooks,
     obsolete?: ObsoleteFiles,
   ) {
     this.#obsolete = obsolete
     this.#batch = database.batch()
     this.#raw = this.#batch as unknown as RawBatch
-    this.#manyReads = manyReads
     this.#hooks = hooks
   }
 
@@ -236,9 +154,8 @@ class LevelBatch implements EngineBatch {
     const { sync } = options
     const { directory, onWritten } = this.#hooks
     const startedMs = performance.now()
-    const write = (): Promise<void> => this.#batch.write({ sync })
     this.#obsolete?.beforeWrite(this.#valueBytes + this.count * CHANGE_BYTES)
-    const written = this.#manyReads.beforeWrite(write).then(async () => {
+    const written = this.#batch.write({ sync }).then(async () => {
       this.#obsolete?.poll()
       if (sync) await syncOlderLogs(directory)
       onWritten?.(performance.now() - startedMs)

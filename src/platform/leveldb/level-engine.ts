@@ -1,3 +1,4 @@
+import { statfsSync } from 'node:fs'
 import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
@@ -15,6 +16,7 @@ import { LIVE } from '../../store/backend/engine-names.js'
 import { builtProgram } from '../built-program.js'
 import type { RetentionPolicy } from '../fs/copy-grace-period.js'
 import { nodeDisk } from '../fs/disk.js'
+import { SegmentDirectory, type SegmentDirectoryOptions } from '../fs/segment-directory.js'
 import { complete, completeVoid } from './binding/completions.js'
 import { type ImportSource, ImportThread } from './import/import-thread.js'
 import { buildLevel } from './import/level-builder.js'
@@ -63,10 +65,11 @@ export class LevelEngines implements KeyValueEngines {
   readonly #onWritten: OnWritten | undefined
   readonly #memory: EngineMemory | undefined
   readonly #retention: RetentionPolicy | undefined
+  readonly #segments: SegmentDirectoryOptions
   readonly #openNames = new Set<string>()
   /** Settles when the last queued directory change has finished. */
   #changed: Promise<unknown> = Promise.resolve()
-  readonly #opened = new Set<Database>()
+  readonly #opened = new Map<Database, SegmentDirectory>()
   /** The current or most recent import thread. */
   #thread: ImportThread | undefined
   /** Databases that were just written and synced, and need no verification. */
@@ -83,7 +86,9 @@ export class LevelEngines implements KeyValueEngines {
     onWritten?: OnWritten,
     memory?: EngineMemory,
     retention?: RetentionPolicy,
+    segments: SegmentDirectoryOptions = {},
   ) {
+    this.#segments = segments
     this.#retention = retention
     this.#parent = parent
     this.#memory = memory
@@ -113,7 +118,15 @@ export class LevelEngines implements KeyValueEngines {
   async close(): Promise<void> {
     this.#isClosed = true
     await Promise.all([this.#checks.close(), this.#thread?.end()])
-    await Promise.all([...this.#opened].map((database) => database.close()))
+    const closing = [...this.#opened].map(([database, files]) =>
+      files.close().then(() => database.close()),
+    )
+    await Promise.all(closing)
+  }
+
+  freeBytes(): number {
+    const { bavail, bsize } = statfsSync(this.#parent)
+    return bavail * bsize
   }
 
   open(name: string, done: CompletionWith<KeyValueEngine | undefined>): void {
@@ -221,7 +234,8 @@ export class LevelEngines implements KeyValueEngines {
         writeBufferSize: this.#memory.writeBufferBytes,
       }),
     })
-    this.#opened.add(database)
+    const segmentFiles = new SegmentDirectory(directory, this.#segments)
+    this.#opened.set(database, segmentFiles)
     database.once('closed', () => this.#opened.delete(database))
     try {
       await database.open()
@@ -245,13 +259,11 @@ export class LevelEngines implements KeyValueEngines {
         program: this.#memory === undefined ? builtProgram('log-watch-worker') : undefined,
       },
       directory,
+      segmentFiles,
       overheadBytes,
       onWritten: this.#onWritten,
       onClosed,
-      log: this.#log,
       wasCut: checked.wasCut,
-      // A thread needs as much memory as a small database.
-      program: this.#memory === undefined ? builtProgram('database-worker') : undefined,
     })
   }
 

@@ -13,14 +13,11 @@ import type {
 import type { Log } from '../../ports/log.js'
 import { databaseEntries, indexOfDatabase } from '../../store/backend/database-entries.js'
 import { RECEIVING } from '../../store/backend/engine-names.js'
-import type { PreloadedRows } from '../../store/backend/preloaded-rows.js'
 import { BoltFile } from '../../store/bolt/bolt-file.js'
 import { assertRevisionFits, markedRevision } from './revision-limit.js'
 
 /** Size at which a batch is written to the engine, bytes. */
 const BATCH_BYTES = 1024 * 1024
-/** Rows to read before yielding to the event loop. */
-const ROWS_PER_YIELD = 1000
 
 export interface DatabaseCopy {
   readonly engines: LevelEngines
@@ -30,15 +27,6 @@ export interface DatabaseCopy {
   readonly indexOf: (found: LogIndex) => LogIndex
   /** Receives a warning if the keys in the file are out of order. */
   readonly log?: Log
-  /** Collects the rows during the copy, if that saves reading them again. */
-  readonly rows?: PreloadedRows
-}
-
-export interface CopiedDatabase {
-  /** Number of entries in the engine. */
-  readonly entries: number
-  /** `DatabaseCopy.rows`, if it received all rows. */
-  readonly rows: PreloadedRows | undefined
 }
 
 export const engineNames = (engines: KeyValueEngines): Promise<readonly string[]> =>
@@ -49,7 +37,7 @@ export const engineNames = (engines: KeyValueEngines): Promise<readonly string[]
  * copy leaves nothing that could be mistaken for a complete backend. Throws a BoltFileError if the
  * file cannot be read.
  */
-export async function copyDatabase(path: string, copy: DatabaseCopy): Promise<CopiedDatabase> {
+export async function copyDatabase(path: string, copy: DatabaseCopy): Promise<number> {
   const { engines, to, indexOf } = copy
   await promisedVoid((done) => engines.destroy(RECEIVING, done))
   const file = openSync(path, 'r')
@@ -61,13 +49,10 @@ export async function copyDatabase(path: string, copy: DatabaseCopy): Promise<Co
     const found = indexOfDatabase(from)
     const index = found === undefined ? undefined : indexOf(found)
     const built = engines.buildInThread(RECEIVING, { path, bytes, index })
-    const [inThread, rows] = await Promise.all([
-      built?.catch(() => undefined),
-      built && copy.rows && readRows(from, copy.rows, built),
-    ])
+    const inThread = await built?.catch(() => undefined)
     const entries = inThread ?? (await buildInline(copy, path, () => databaseEntries(from, index)))
     await promisedVoid((done) => engines.rename(RECEIVING, to, done))
-    return { entries, rows: inThread === undefined ? undefined : rows }
+    return entries
   } catch (error) {
     // Remove the partial copy: the disk may be full.
     await promisedVoid((done) => engines.destroy(RECEIVING, done))
@@ -122,33 +107,4 @@ async function sortInto(engines: LevelEngines, entries: Iterable<EngineEntry>): 
     await promisedVoid((done) => engine.close(done))
   }
   return count
-}
-
-/**
- * Reads the rows of the file while `built` builds the engine, and stops early if that fails.
- * Returns undefined if the rows cannot be read this way.
- */
-async function readRows(
-  from: BoltFile,
-  rows: PreloadedRows,
-  built: Promise<number>,
-): Promise<PreloadedRows | undefined> {
-  let hasFailed = false
-  built.catch(() => {
-    hasFailed = true
-  })
-  try {
-    let count = 0
-    for (const entry of from.entries('key')) {
-      rows.add(entry)
-      if (++count % ROWS_PER_YIELD === 0) await new Promise((resolve) => setImmediate(resolve))
-      if (hasFailed) return undefined
-    }
-    rows.end()
-    return rows
-  } catch {
-    // The file is out of order or corrupt. Building the engine fixes the former and reports the
-    // latter. Startup then reads the rows from the engine, with the same checks.
-    return undefined
-  }
 }

@@ -5,7 +5,7 @@ import type { Disk } from '../../ports/disk.js'
  * The version of the layout of `member/`. A release that changes the layout increments it and
  * migrates older data.
  */
-export const STORE_FORMAT = 1
+export const STORE_FORMAT = 2
 
 export const STORE_FORMAT_NAME = 'format'
 
@@ -17,16 +17,12 @@ const quoted = (text: string): string =>
   JSON.stringify(text.length > QUOTED_MAX ? `${text.slice(0, QUOTED_MAX)}…` : text)
 
 /**
- * Checks the format file in a member's directory, and writes it if it is missing, which means
- * format 1. Throws if a later version wrote the data: this version would lose what it does not
- * know.
+ * Returns the format of a member's directory. Without a format file, that is 1. Throws if a later
+ * version wrote the data: this version would lose what it does not know.
  */
-export function checkStoreFormat(disk: Disk, directory: string): void {
+export function checkStoreFormat(disk: Disk, directory: string): number {
   const path = join(directory, STORE_FORMAT_NAME)
-  if (disk.stat(path) === undefined) {
-    writeFormat(disk, directory)
-    return
-  }
+  if (disk.stat(path) === undefined) return 1
   const text = new TextDecoder().decode(disk.read(path)).trim()
   if (!/^[1-9][0-9]*$/.test(text)) {
     throw new Error(
@@ -34,7 +30,7 @@ export function checkStoreFormat(disk: Disk, directory: string): void {
         `${STORE_FORMAT} here; ${REMOVE}`,
     )
   }
-  if (Number(text) <= STORE_FORMAT) return
+  if (Number(text) <= STORE_FORMAT) return Number(text)
   throw new Error(
     `${path} says that the data has format ${quoted(text)}, and this version knows formats up to ` +
       `${STORE_FORMAT}: start the version that wrote it, or a later one. If none ever ran here, ` +
@@ -42,7 +38,9 @@ export function checkStoreFormat(disk: Disk, directory: string): void {
   )
 }
 
-function writeFormat(disk: Disk, directory: string): void {
+/** Records the current format, so that earlier releases no longer start on the directory. */
+export function recordStoreFormat(disk: Disk, directory: string): void {
+  if (checkStoreFormat(disk, directory) === STORE_FORMAT) return
   const path = join(directory, STORE_FORMAT_NAME)
   const unfinished = `${path}.tmp`
   const file = disk.open(unfinished, { create: true, isDurable: true })

@@ -1,10 +1,8 @@
 import type { LogIndex } from '../../base/ids.js'
-import type { HashSeed } from '../../core/mvcc/key-index/slot-table.js'
 import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import { INSTALLING, LIVE } from '../../store/backend/engine-names.js'
-import { PreloadedRows } from '../../store/backend/preloaded-rows.js'
 import { BoltFileError } from '../../store/bolt/bolt-page.js'
 import { copyDatabase, engineNames } from './copy-database.js'
 
@@ -14,8 +12,6 @@ export interface ImportOptions {
   /** etcd's database file, `member/snap/db`. */
   readonly path: string
   readonly log: Log
-  /** The hash seed of the key index. */
-  readonly hashSeed: HashSeed
   /**
    * The last index of the WAL if the data is a backup. `etcdctl backup --with-v3` drops entries and
    * renumbers the rest, but leaves the database's consistent index unchanged.
@@ -30,24 +26,22 @@ export interface ImportOptions {
  */
 export async function importEtcdDatabase(
   options: ImportOptions,
-): Promise<PreloadedRows | undefined> {
+): Promise<void> {
   const { disk, engines, path, log, indexMax } = options
   const stat = disk.stat(path)
   const existing = await engineNames(engines)
   if (existing.includes(LIVE) || existing.includes(INSTALLING) || stat === undefined) {
-    return undefined
+    return
   }
   log.info('importing the etcd database', { path, bytes: stat.bytes })
-  const { entries, rows } = await copyDatabase(path, {
+  const entries = await copyDatabase(path, {
     engines,
     to: INSTALLING,
     log,
-    rows: new PreloadedRows(options.hashSeed),
     indexOf: (found) => (indexMax !== undefined && found > indexMax ? indexMax : found),
   }).catch((error) => {
     if (!(error instanceof BoltFileError)) throw error
     throw new BoltFileError(`cannot import ${path}: ${error.message}`, { cause: error })
   })
   log.info('imported the etcd database', { path, entries })
-  return rows
 }

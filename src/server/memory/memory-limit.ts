@@ -44,7 +44,6 @@ export interface CacheSizes {
   readonly backend: {
     readonly batchBytesMax: number
     readonly pendingBytesMax: number
-    readonly recentBytesMax: number
     readonly cacheBytesMax: number
   }
   /** For LevelDB itself. */
@@ -78,7 +77,6 @@ export function cacheSizes(limitBytes: number | undefined): CacheSizes | undefin
     backend: {
       batchBytesMax: share(8),
       pendingBytesMax: share(64),
-      recentBytesMax: share(16),
       cacheBytesMax: share(32),
     },
     engine: { cacheBytes: share(16), writeBufferBytes: share(8) },

@@ -3,7 +3,6 @@
 import { bytesFromLatin1 } from '../../base/bytes/latin1.js'
 import { ZERO_INDEX } from '../../base/ids.js'
 import { metaCounter } from '../../member/compose/backend-position.js'
-import { openLive } from '../../member/compose/engine-lifecycle.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
@@ -13,6 +12,7 @@ import {
   closeWal,
   importDatabase,
   type OpenedBackend,
+  openLiveEngine,
   openWal,
   type StartupContext,
 } from './phases.js'
@@ -46,13 +46,15 @@ export async function openData(
   }
   // Added after the WAL, so that it is closed before the WAL.
   closers.add('backend', () => engines.close())
-  if (start.isNew) return { start, store: { engines } }
+  if (start.isNew) {
+    return { start, store: { engines, engine: await openLiveEngine(context, engines, ZERO_INDEX) } }
+  }
   const snapshotIndex = start.snapshot?.metadata.index ?? ZERO_INDEX
-  const rows = await importDatabase(context, engines, {
+  await importDatabase(context, engines, {
     snapshotIndex,
     indexMax: start.forcedAfter,
   })
-  return openBackend(context, start, { engines, rows }).catch(async (error: unknown) => {
+  return openBackend(context, start, { engines }).catch(async (error: unknown) => {
     // If verification finds a corrupt table, report that as the cause.
     const cause = await engines.verified().then(
       () => error,
@@ -69,7 +71,7 @@ async function openBackend(
 ): Promise<OpenedData> {
   const { engines } = store
   const snapshotIndex = start.snapshot?.metadata.index ?? ZERO_INDEX
-  const engine = await openLive(engines, snapshotIndex, context.log)
+  const engine = await openLiveEngine(context, engines, snapshotIndex)
   const index = readStored('its last entry', () => metaCounter(engine.get(CONSISTENT_INDEX)))
   const unchanged = { start, store: { ...store, engine } }
   if (index < snapshotIndex) {

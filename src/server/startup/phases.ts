@@ -11,6 +11,7 @@ import type { AuthObserver } from '../../core/auth/v3-auth-state.js'
 import type { HashSeed } from '../../core/mvcc/key-index/slot-table.js'
 import type { PeerCaller } from '../../join/peer-callers.js'
 import { composeMember } from '../../member/compose/compose-member.js'
+import { openLive } from '../../member/compose/engine-lifecycle.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Member } from '../../member/member.js'
 import type { MemberObserver } from '../../member/observe/metrics-observer.js'
@@ -25,7 +26,6 @@ import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
 import type { RequestTracer } from '../../ports/tracing.js'
 import { LIVE } from '../../store/backend/engine-names.js'
-import type { PreloadedRows } from '../../store/backend/preloaded-rows.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import type { Wal } from '../../store/wal/wal.js'
 import type { Entry } from '../../wire/raftpb.js'
@@ -33,6 +33,7 @@ import { ClusterHistory } from '../bootstrap/cluster-history.js'
 import { findStart } from '../bootstrap/find-start.js'
 import type { CopyProtection } from '../datadir/copy-protection.js'
 import { adoptReceivedDatabase, importSource } from '../datadir/etcd-database-file.js'
+import { recordStoreFormat } from '../datadir/format-version.js'
 import { type ImportOptions, importEtcdDatabase } from '../datadir/import-database.js'
 import { databaseStage } from '../datadir/receive-etcd-snapshot.js'
 import type { Closers } from '../lifecycle/closers.js'
@@ -154,11 +155,10 @@ export const hashSeedOf = (entropy: Entropy): HashSeed => ({
   high: entropy.below(2 ** 32),
 })
 
-/** The backend's engines, plus its engine and rows if they were already opened and read. */
+/** The backend's engines, plus its engine if that was already opened. */
 export interface OpenedBackend {
   readonly engines: LevelEngines
   readonly engine?: KeyValueEngine
-  readonly rows?: PreloadedRows | undefined
 }
 
 /**
@@ -184,6 +184,7 @@ export function prepareBackend(
     onWritten,
     context.memory?.engine,
     context.copyProtection.backendPolicy,
+    { unsafeNoFsync: config.unsafeNoFsync },
   )
   closers.add('backend verification', () => engines.close())
   engines.verifyAhead(LIVE, begun)
@@ -192,24 +193,36 @@ export function prepareBackend(
 
 /** Imports etcd's database file where there is no backend yet. The WAL must be locked. */
 export function importDatabase(
-  { config: { dataDir }, entropy, log }: StartupContext,
+  { config: { dataDir }, log }: StartupContext,
   engines: LevelEngines,
   {
     indexMax,
     snapshotIndex,
   }: Pick<ImportOptions, 'indexMax'> & { readonly snapshotIndex: LogIndex },
-): Promise<PreloadedRows | undefined> {
+): Promise<void> {
   const disk = nodeDisk
   adoptReceivedDatabase({ disk, dataDir }, snapshotIndex, log)
   const path = importSource({ disk, dataDir })
-  return importEtcdDatabase({ disk, engines, path, log, indexMax, hashSeed: hashSeedOf(entropy) })
+  return importEtcdDatabase({ disk, engines, path, log, indexMax })
+}
+
+/** Opens the live engine, and migrates the data directory to the current format. */
+export async function openLiveEngine(
+  { config, log }: StartupContext,
+  engines: LevelEngines,
+  snapshotIndex: LogIndex,
+): Promise<KeyValueEngine> {
+  const recordFormat = (): void => recordStoreFormat(nodeDisk, join(config.dataDir, 'member'))
+  const engine = await openLive(engines, snapshotIndex, { log, beforeSwitch: recordFormat })
+  recordFormat()
+  return engine
 }
 
 /** Creates the member from its persisted state, without starting it. */
 export async function restoreMember(
   context: StartupContext,
   start: StartPoint,
-  { engine, engines, rows }: OpenedBackend,
+  { engine, engines }: OpenedBackend,
   hooks: MemberHooks,
 ): Promise<{ member: Member; transport: PeerTransport; calls: CallOptions }> {
   const { config, log, metrics, clock, entropy, timers, closers } = context
@@ -276,7 +289,6 @@ export async function restoreMember(
           authObserver: context.authObserver,
         },
       },
-      rows,
       engine,
     ),
   )

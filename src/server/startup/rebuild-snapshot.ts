@@ -9,7 +9,6 @@ import {
   confStateOf,
   snapshotOfBackend,
 } from '../../member/compose/backend-position.js'
-import { openLive } from '../../member/compose/engine-lifecycle.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
 import { snapshotName } from '../../store/snapshot/snapshot-name.js'
@@ -19,7 +18,7 @@ import { WalError, type WalErrorCode } from '../../store/wal/wal-error.js'
 import { WalMetadata, type WalSnapshot } from '../../wire/disk-messages.js'
 import { rescueHint } from '../bootstrap/rescue-hint.js'
 import { databaseIndex, etcdDatabasePath } from '../datadir/etcd-database-file.js'
-import { closeWal, importDatabase, type StartupContext } from './phases.js'
+import { closeWal, importDatabase, openLiveEngine, type StartupContext } from './phases.js'
 import { positionOf, saveStartSnapshot, syncAndClose } from './repair-steps.js'
 
 /** The errors of a WAL that is opened at an outdated snapshot, or at its beginning. */
@@ -56,7 +55,7 @@ export async function rebuildSnapshot(
   const opened = Wal.open({ disk: nodeDisk, directory: config.walDir, from: record, log })
   try {
     await importDatabase(context, engines, { snapshotIndex: record.index })
-    const engine = await openLive(engines, record.index, log)
+    const engine = await openLiveEngine(context, engines, record.index)
     await engines.verified()
     const position = await positionOf(engine)
     await syncAndClose(engine)

@@ -1,36 +1,38 @@
 import type { DaemonError } from '../../base/errors.js'
-import type { LogIndex } from '../../base/ids.js'
 import { SingleFlight } from '../../base/scheduling/single-flight.js'
 import type {
-  Completion,
+  CompletionWith,
   DatabaseFile,
   KeyValueEngine,
-  PlannedFile,
 } from '../../ports/key-value-engine.js'
+import type { SegmentSet } from '../segments/segment-set.js'
+import { hashBackend } from './backend-hash.js'
+import { BackendView } from './backend-view.js'
+import type { BatchWriter } from './batch-writer.js'
 import { createDatabaseFile } from './database-file.js'
-import { hashEngine } from './engine-hash.js'
 import type { ReadGate } from './read-gate.js'
 import { createSnapshotBody, type StoreSnapshot } from './snapshot-stream.js'
 
 export interface BackendSnapshotsOptions {
   readonly engine: KeyValueEngine
-  /** Holds the changes that are not in the engine yet: see `Backend`. */
-  readonly backend: {
-    readonly writtenIndex: LogIndex
-    flush(sync: boolean, done: Completion, onCut?: () => void): void
-  }
+  readonly segments: Pick<SegmentSet, 'segments'>
+  readonly writer: Pick<BatchWriter, 'fail' | 'flush' | 'writtenIndex'>
   /** Runs a task in a later event-loop iteration. */
   readonly defer: (task: () => void) => void
   /** Keeps the engine open while it is read. */
   readonly reads: ReadGate
-  /** Called if the engine cannot be read. */
-  readonly onFailure: (failure: Error) => void
 }
 
 /**
+ * What a receiver can read: segment files (this program from 0.10.0 on), a stream of rows (its
+ * earlier releases), or etcd's database file.
+ */
+export type SnapshotForm = 'segments' | 'rows' | 'etcd'
+
+/**
  * Point-in-time views of all buckets: a snapshot for another member, a database file or a hash.
- * Pending changes are flushed first, and an engine snapshot is taken before the next batch starts.
- * Writes continue meanwhile.
+ * Pending changes are flushed first, and the view is taken before the next batch starts. Writes
+ * continue meanwhile.
  *
  * Nothing starts on a closed backend. An open snapshot or file does not keep the engine open: its
  * next read fails.
@@ -46,71 +48,55 @@ export class BackendSnapshots {
   /**
    * Opens a snapshot as of one Raft entry, to be streamed to another member. `onCut` is called at
    * that entry, either now or after the batch in flight is written, so that the caller can capture
-   * the rest of the snapshot. `form` selects this program's format or etcd's database file.
+   * the rest of the snapshot.
    */
   openSnapshot(
-    done: (failure: Error | undefined, snapshot: StoreSnapshot | undefined) => void,
+    done: CompletionWith<StoreSnapshot | undefined>,
     onCut?: () => void,
-    form: 'own' | 'etcd' = 'own',
+    form: SnapshotForm = 'segments',
   ): void {
-    const { backend, engine } = this.#options
-    this.#flush((failure) => {
-      if (failure !== undefined) {
-        done(failure, undefined)
-        return
+    const { defer, writer } = this.#options
+    this.#openView((failure, view) => {
+      const index = writer.writtenIndex
+      if (view === undefined) done(failure, undefined)
+      else if (form !== 'etcd') {
+        done(undefined, { index, body: createSnapshotBody(view, form === 'rows' ? 1 : 2) })
+      } else {
+        createDatabaseFile(view, defer).then(
+          (body) => done(undefined, { index, body }),
+          (error: Error) => done(error, undefined),
+        )
       }
-      // No other batch starts before this returns, so the engine is exactly at `writtenIndex`.
-      const index = backend.writtenIndex
-      if (form === 'own') {
-        done(undefined, { index, body: createSnapshotBody(engine) })
-        return
-      }
-      createDatabaseFile(engine).planned.then(
-        (body) => done(undefined, { index, body }),
-        (error: Error) => done(error, undefined),
-      )
     }, onCut)
   }
 
-  /** Whether a worker thread is building a database file. */
-  get isThreadBusy(): boolean {
-    return this.#options.engine.isThreadBusy ?? false
-  }
-
   /**
-   * Opens the current contents as an etcd database file. Writes continue meanwhile. Returns a
-   * function that cancels the work; `done` is called even then.
+   * Opens the current contents as an etcd database file. Returns a function that cancels the work;
+   * `done` is called even then.
    */
-  openDatabaseFile(
-    done: (failure: Error | undefined, file: DatabaseFile | undefined) => void,
-  ): () => void {
-    const { engine } = this.#options
+  openDatabaseFile(done: CompletionWith<DatabaseFile | undefined>): () => void {
     let isCancelled = false
-    let file: PlannedFile | undefined
-    this.#flush((failure) => {
-      if (failure !== undefined || isCancelled) {
+    let planning: BackendView | undefined
+    this.#openView((failure, view) => {
+      if (view === undefined || isCancelled) {
+        view?.close()
         done(failure, undefined)
         return
       }
-      // The engine snapshot is taken before this call returns.
-      file = createDatabaseFile(engine)
-      file.planned.then(
-        (planned) => done(undefined, planned),
-        (error: Error) => done(error, undefined),
+      planning = view
+      const finish: typeof done = (error, file) => {
+        planning = undefined
+        done(error, file)
+      }
+      createDatabaseFile(view, this.#options.defer).then(
+        (file) => finish(undefined, file),
+        (error: Error) => finish(error, undefined),
       )
     })
     return () => {
       isCancelled = true
-      file?.cancel()
+      planning?.close()
     }
-  }
-
-  /** Brings the engine up to date. A later `close` flushes after this, so `done` finds it open. */
-  #flush(done: Completion, onCut?: () => void): void {
-    const { backend, defer, reads } = this.#options
-    const rejection = reads.rejection()
-    if (rejection === undefined) backend.flush(false, done, onCut)
-    else defer(() => done(rejection))
   }
 
   /** etcd's Hash over all buckets. On a closed backend it returns an error, without `done`. */
@@ -125,18 +111,38 @@ export class BackendSnapshots {
     return undefined
   }
 
-  /** Passes undefined to `done` if the engine fails, which makes the process exit. */
+  /** Passes undefined to `done` if the backend fails, which makes the process exit. */
   #computeHash(done: (hash: number | undefined) => void): void {
-    const { backend, engine, onFailure } = this.#options
-    backend.flush(false, (failure) => {
-      if (failure !== undefined) {
+    this.#flushedView((_, view) => {
+      if (view === undefined) {
         done(undefined)
         return
       }
-      hashEngine(engine, (error, hash) => {
-        if (error !== undefined) onFailure(error)
-        done(error === undefined ? hash : undefined)
+      const finish = (hash: number | undefined): void => {
+        view.close()
+        done(hash)
+      }
+      hashBackend(view).then(finish, (error: Error) => {
+        this.#options.writer.fail(error)
+        finish(undefined)
       })
     })
+  }
+
+  /** A later `close` flushes after this, so `done` finds the engine open. */
+  #openView(done: CompletionWith<BackendView | undefined>, onCut?: () => void): void {
+    const rejection = this.#options.reads.rejection()
+    if (rejection === undefined) this.#flushedView(done, onCut)
+    else this.#options.defer(() => done(rejection, undefined))
+  }
+
+  /** No other batch starts before `done` returns, so the view is exactly at `writtenIndex`. */
+  #flushedView(done: CompletionWith<BackendView | undefined>, onCut?: () => void): void {
+    const { engine, segments, writer } = this.#options
+    const onFlushed = (failure: Error | undefined): void => {
+      if (failure !== undefined) done(failure, undefined)
+      else done(undefined, new BackendView(engine, segments.segments, (error) => writer.fail(error)))
+    }
+    writer.flush(false, onFlushed, onCut)
   }
 }

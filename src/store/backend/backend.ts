@@ -1,24 +1,28 @@
 import type { DeferredBytes } from '../../base/bytes/deferred-bytes.js'
+import { failpointText, passFailpoint } from '../../base/fault-injection/failpoints.js'
 import type { LogIndex, Term } from '../../base/ids.js'
-import type { RestoreTarget } from '../../core/mvcc/restore/restore-target.js'
+import { runSteps } from '../../base/scheduling/steps.js'
+import type { RestoreTarget } from '../../core/mvcc/rows.js'
 import type { Completion, EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
+import { CorruptSegment } from '../segments/corrupt-segment.js'
+import { loadSegments } from '../segments/load-segments.js'
+import { recordBytes } from '../segments/segment-format.js'
+import { SEGMENT_LIST_RANGE } from '../segments/segment-list.js'
+import { SegmentSet } from '../segments/segment-set.js'
 import { BackendSnapshots } from './backend-snapshots.js'
 import { BatchWriter } from './batch-writer.js'
 import { type Bucket, WHOLE_RANGE } from './buckets.js'
-import { defragment } from './defragment.js'
-import { IndexPersister } from './index-persister.js'
-import type { PreloadedRows } from './preloaded-rows.js'
 import { ReadGate } from './read-gate.js'
-import { RecentRows } from './recent-rows.js'
-import { RowTotals } from './row-totals.js'
+import { SegmentMaintenance } from './segment-maintenance.js'
 import { SmallBuckets } from './small-buckets.js'
 import { StoredRows } from './stored-rows.js'
+import { UnreadableStore } from './unreadable-store.js'
 
 export interface BackendOptions {
   readonly engine: KeyValueEngine
   /** Runs a task in a later event-loop iteration. */
   readonly defer: (task: () => void) => void
-  /** Called once if an engine read or write fails. The process must then exit. */
+  /** Called once if a write fails, or a read fails or finds corrupt data. The process must then exit. */
   readonly onFailure: (failure: Error) => void
   /** Changes after which a flush is due (etcd's backend-batch-limit). Default 10,000. */
   readonly batchChangesMax?: number
@@ -26,19 +30,14 @@ export interface BackendOptions {
   readonly batchBytesMax?: number
   /** Unwritten bytes above which `isOverloaded`. Default 64 MiB. */
   readonly pendingBytesMax?: number
-  /** Size of the cache of recently written rows. Default 16 MiB. */
-  readonly recentBytesMax?: number
-  /** Size of the cache of rows read from the engine. Default 32 MiB. */
+  /** Size of the cache of small rows. Default 32 MiB. */
   readonly cacheBytesMax?: number
-  /** Rows that startup may have to read before the key index is persisted. Default 10,000. */
-  readonly unindexedRowsMax?: number
-  /** Called with the reason if startup ignores the persisted index, which makes it slower. */
-  readonly onIndexIgnored?: (why: string) => void
 }
 
 /**
- * The durable state that entries are applied to: etcd's buckets on a key-value engine, with a write
- * buffer that reads see immediately. `BatchWriter` writes the buffer to the engine in batches.
+ * The durable state that entries are applied to: etcd's buckets, with a write buffer that reads see
+ * immediately. The rows of bucket `key` are in segment files, and all other data is in a key-value
+ * engine. `BatchWriter` writes the buffer to both in atomic batches.
  *
  * The backend has no clock. Its owner calls `flush` every batch interval while `isDirty`, and
  * immediately when `isFlushDue`: always between entries, never within one.
@@ -51,9 +50,9 @@ export class Backend {
   readonly #engine: KeyValueEngine
   readonly #options: Required<BackendOptions>
   readonly #small: SmallBuckets
-  readonly #totals = new RowTotals()
+  readonly #segments: SegmentSet
   readonly #writer: BatchWriter
-  readonly #indexPersister: IndexPersister
+  readonly #maintenance: SegmentMaintenance
   /** Keeps the engine open until the reads in flight have finished. */
   readonly #reads: ReadGate
   /** Callbacks of `close`; at most two. */
@@ -67,49 +66,21 @@ export class Backend {
       batchChangesMax: 10_000,
       batchBytesMax: 8 * 1024 * 1024,
       pendingBytesMax: 64 * 1024 * 1024,
-      recentBytesMax: 16 * 1024 * 1024,
       cacheBytesMax: 32 * 1024 * 1024,
-      unindexedRowsMax: 10_000,
-      onIndexIgnored: () => undefined,
       ...options,
     }
-    const { defer, onFailure, cacheBytesMax, recentBytesMax, unindexedRowsMax } = this.#options
-    const small = new SmallBuckets(engine, this.#totals)
-    this.#small = small
+    const { defer, onFailure, cacheBytesMax } = this.#options
+    const small = new SmallBuckets(engine)
     const reads = new ReadGate(defer)
+    const segments = new SegmentSet(engine.segmentFiles)
+    const writer = new BatchWriter({ engine, defer, onFailure, small, segments })
+    this.#small = small
     this.#reads = reads
-    const recent = new RecentRows()
-    const writer = new BatchWriter({
-      engine,
-      defer,
-      onFailure,
-      small,
-      recent,
-      recentBytesMax,
-      onWritten: () => this.#persistIndex(),
-    })
+    this.#segments = segments
     this.#writer = writer
-    const totals = this.#totals
-    this.rows = new StoredRows({
-      engine,
-      defer,
-      writer,
-      recent,
-      small,
-      totals,
-      reads,
-      cacheBytesMax,
-    })
-    const fail = (failure: Error): void => writer.fail(failure)
-    this.whole = new BackendSnapshots({ engine, backend: this, defer, reads, onFailure: fail })
-    this.#indexPersister = new IndexPersister({
-      engine,
-      small,
-      defer,
-      unindexedRowsMax,
-      totals,
-      onIgnored: this.#options.onIndexIgnored,
-    })
+    this.#maintenance = new SegmentMaintenance({ segments, writer, reads, defer })
+    this.rows = new StoredRows({ segments, defer, writer, small, reads, cacheBytesMax })
+    this.whole = new BackendSnapshots({ engine, segments, writer, defer, reads })
   }
 
   /** The last Raft entry whose effects are in the buckets, including the write buffer. */
@@ -136,7 +107,7 @@ export class Backend {
     return this.#writer.isDirty
   }
 
-  /** Whether a batch is being written to the engine. */
+  /** Whether a batch is being written. */
   get isWriting(): boolean {
     return this.#writer.isWriting
   }
@@ -151,26 +122,23 @@ export class Backend {
     return this.#writer.pendingBytes
   }
 
-  /** The engine is not keeping up. The owner should stop applying until this is false again. */
+  /** The disk is not keeping up. The owner should stop applying until this is false again. */
   get isOverloaded(): boolean {
     return this.#writer.isOverloaded(this.#options.pendingBytesMax)
   }
 
-  /** Bytes used by all buckets, plus the engine's overhead. */
+  /** Size of the data that no compaction has deleted (`dbSizeInUse`). The quota limits this. */
   get inUseBytes(): number {
-    return this.#bucketBytes + this.#engine.overheadBytes
+    return this.rows.inUseBytes + this.#otherBytes
   }
 
-  get #bucketBytes(): number {
-    return this.#totals.inUseBytes + this.#totals.otherBytes
-  }
-
-  /**
-   * Database size for the quota: the peak usage since the last defragmentation, plus the engine's
-   * overhead.
-   */
+  /** `inUseBytes`, plus the deleted rows that no merge has dropped yet (`dbSize`). */
   get sizeBytes(): number {
-    return this.#totals.peakBytes + this.#engine.overheadBytes
+    return this.#segments.storedBytes + this.#writer.bufferedRowBytes + this.#otherBytes
+  }
+
+  get #otherBytes(): number {
+    return this.#small.bytes + this.#engine.overheadBytes
   }
 
   /** Marks everything up to a Raft entry as applied. Written with the next batch. */
@@ -213,21 +181,18 @@ export class Backend {
   }
 
   /**
-   * Restores the rows of bucket `key` into the target in revision order, and counts the bytes in
-   * use. With a persisted index, only the rows after it are read; with `read`, none are. Call this
-   * at startup, before the first change. The target's index is persisted from then on. Fails if the
-   * rows cannot be read.
+   * Loads the segments, and passes the rows of bucket `key` to the target in revision order. Call
+   * this at startup, before the first change. Fails if the rows cannot be read.
    */
-  restoreRows(target: RestoreTarget, done: Completion, read?: PreloadedRows): void {
-    this.#indexPersister.restore(target, read, (failure) => {
-      if (failure !== undefined) {
-        done(failure)
-        return
-      }
-      this.#engine.approximateSize(WHOLE_RANGE, (error, bytes) => {
-        this.#totals.peakBytes = Math.max(this.#bucketBytes, error === undefined ? bytes : 0)
-        done(undefined)
-      })
+  restoreRows(target: RestoreTarget, done: Completion): void {
+    const loading = loadSegments(this.#engine, (row, valueBytes) => {
+      this.rows.countRows(row.main, recordBytes(row.isTombstone, valueBytes))
+      target.restoreRow(row, valueBytes)
+    })
+    runSteps(loading, (failure, loaded) => {
+      if (loaded !== undefined) this.#segments.restore(loaded)
+      const isExplained = failure === undefined || failure instanceof CorruptSegment
+      done(isExplained ? failure : new UnreadableStore('a row', failure))
     })
   }
 
@@ -239,42 +204,57 @@ export class Backend {
     this.#writer.flush(sync, done, onCut)
   }
 
-  /**
-   * Persists the next part of the key index: with the pending changes, or immediately if there are
-   * none.
-   */
-  #persistIndex(): void {
-    if (this.#closeCallbacks.length > 0) return
-    const isClean = !this.#writer.isDirty
-    if (this.#indexPersister.maybeWrite(this.#writer) && isClean) this.flush(false)
-  }
-
-  /** Drops cached rows. Later reads fetch them from the engine. */
+  /** Drops cached rows and buffers. */
   dropCaches(): void {
-    this.#writer.dropWrittenRows()
     this.rows.clearCache()
-    if (this.#closeCallbacks.length === 0) this.#writer.flushMemtable()
+    if (!this.#reads.isClosed) this.#writer.releaseMemory()
   }
 
-  /** Rewrites the engine's files without dead entries, in the background. */
+  /** Merges the segments that are mostly garbage, in the background. Call it after a compaction. */
+  reclaim(done: Completion): void {
+    this.#maintenance.reclaim('mostly-garbage', done)
+  }
+
+  /** Verifies the next chunk of the segments in the background. Returns true at the end of a pass. */
+  scrubSome(): boolean {
+    return this.#maintenance.scrubSome()
+  }
+
+  /** Rewrites all files that have garbage, in the background. */
   defragment(done: Completion): void {
-    this.flush(true, (failure) => {
-      if (failure !== undefined) {
-        done(failure)
-        return
-      }
-      defragment(this.#engine, this.#reads, (error) => {
-        if (error === undefined) this.#totals.peakBytes = this.#bucketBytes
-        done(error)
-      })
+    const openError = failpointText('defragOpenFileError')
+    if (openError !== undefined) {
+      this.#options.defer(() => done(new Error(openError)))
+      return
+    }
+    const finish: Completion = (error) => {
+      const text = failpointText('defragdbFail')
+      const failure = text === undefined ? error : new Error(text)
+      if (failure !== undefined) done(failure)
+      else passFailpoint('defragBeforeRename', () => done(undefined))
+    }
+    passFailpoint('defragBeforeCopy', () =>
+      this.#maintenance.reclaim('any-garbage', (error) => {
+        const failure = error ?? this.#reads.rejection()
+        if (failure === undefined) this.#compactEngine(finish)
+        else done(failure)
+      }),
+    )
+  }
+
+  #compactEngine(done: Completion): void {
+    const end = this.#reads.begin()
+    const range = { start: SEGMENT_LIST_RANGE.start, end: WHOLE_RANGE.end }
+    this.#engine.compactRange(range, (failure) => {
+      end()
+      done(failure)
     })
   }
 
   /**
-   * Flushes durably, persists the key index if that is worthwhile, and closes the engine once the
-   * reads in flight have finished. From this call on, new reads fail with STOPPED and the store
-   * must not change. A second call waits for the first; it happens when a member shuts down while
-   * it installs a snapshot.
+   * Flushes durably, and closes the engine once the reads in flight have finished. From this call
+   * on, new reads fail with STOPPED and the store must not change. A second call waits for the
+   * first; it happens when a member shuts down while it installs a snapshot.
    */
   close(done: Completion): void {
     const closed = this.#closed
@@ -290,11 +270,7 @@ export class Backend {
       for (const each of this.#closeCallbacks) each(failure)
     }
     this.flush(true, (failure) => {
-      const close = (): void => this.#engine.close((error) => finish(failure ?? error))
-      const end = (): void => this.#reads.afterReads(close)
-      if (failure !== undefined) end()
-      // If the index cannot be written, the next startup rebuilds it.
-      else this.#indexPersister.finish(() => !this.isDirty, end)
+      this.#reads.afterReads(() => this.#engine.close((error) => finish(failure ?? error)))
     })
   }
 }

@@ -2,12 +2,13 @@ import { buggify, mark } from '../../base/fault-injection/buggify.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { type LogIndex, logIndex, type Term, term } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
+import { runSteps, type Steps, wait } from '../../base/scheduling/steps.js'
 import { ROW_KEY_BYTES, writeRevision } from '../../core/mvcc/row-key.js'
-import type { TombstoneRun } from '../../core/mvcc/rows.js'
-import type { Completion, EngineBatch, KeyValueEngine } from '../../ports/key-value-engine.js'
+import type { Completion, KeyValueEngine } from '../../ports/key-value-engine.js'
+import type { SegmentSet } from '../segments/segment-set.js'
 import { UNUSED_RANGE } from './buckets.js'
-import { PendingTombstones } from './pending-tombstones.js'
-import type { RecentRows } from './recent-rows.js'
+import type { RowBuffer } from './row-buffer.js'
+import { RowChanges } from './row-changes.js'
 import type { SmallBuckets } from './small-buckets.js'
 
 /** An idle engine keeps a smaller memtable than this: it is not worth a table file of its own. */
@@ -16,13 +17,10 @@ const MEMTABLE_FLUSH_BYTES_MIN = 1024 * 1024
 export interface BatchWriterOptions {
   readonly engine: KeyValueEngine
   readonly defer: (task: () => void) => void
-  /** The engine failed. Called once. */
+  /** A write or read of the backend failed. Called once. */
   readonly onFailure: (failure: Error) => void
-  readonly recent: RecentRows
+  readonly segments: SegmentSet
   readonly small: SmallBuckets
-  readonly recentBytesMax: number
-  /** Called when a batch was written and no other flush is waiting. */
-  readonly onWritten: () => void
 }
 
 /** When a batch is large enough to be written: see `BackendOptions`. */
@@ -45,21 +43,19 @@ interface Flush {
 }
 
 /**
- * Writes all changes since the last flush to the engine in one atomic batch. The batch includes the
- * consistent index, so that after a crash the WAL is replayed from exactly that entry. At most one
- * batch is in flight; the next one accumulates meanwhile.
+ * Writes all changes since the last flush as one atomic batch: first the rows, which are appended
+ * to the segments and synced, and then one engine batch with everything else. That batch has the
+ * segments' new lengths and the consistent index, so after a crash the WAL is replayed from exactly
+ * that entry. At most one batch is in flight; the next one accumulates meanwhile.
  */
 export class BatchWriter {
   readonly #options: BatchWriterOptions
   readonly #small: SmallBuckets
-  /** Row changes since the last flush. */
-  #batch: EngineBatch | undefined
-  #rowBytes = 0
-  /** The share of bulk rows in `#rowBytes` and in `#bytesInFlight`. */
-  #bulkBytes = 0
-  #bulkBytesInFlight = 0
-  readonly #tombstones = new PendingTombstones()
-  #bytesInFlight = 0
+  /** The changes of bucket `key` since the last flush. */
+  changes = new RowChanges()
+  /** Those of the batch in flight, until its rows can be read from the segments. */
+  #appending: RowChanges | undefined
+  #smallBytesInFlight = 0
   /** True from sealing a batch until its callbacks have run. No other batch starts meanwhile. */
   #isWriting = false
   /** Bytes written since the engine was last asked to flush its memtable. */
@@ -106,14 +102,8 @@ export class BatchWriter {
 
   /** Whether there is anything that a flush would write. */
   get isDirty(): boolean {
-    const isChanged =
-      this.#batch !== undefined || !this.#tombstones.isEmpty || this.#small.isChanged
+    const isChanged = !this.changes.isEmpty || this.#small.isChanged
     return isChanged || this.#index > this.#writtenIndex
-  }
-
-  /** Whether a flush would have to wait, for the previous batch or for bulk rows to be encoded. */
-  get isBusy(): boolean {
-    return this.#isWriting || !this.#tombstones.isEmpty
   }
 
   /** Whether a batch is being written. */
@@ -123,33 +113,45 @@ export class BatchWriter {
 
   /** Whether the changes since the last flush fill a batch, and a flush would not have to wait. */
   isDue({ batchBytesMax, batchChangesMax }: BatchLimits): boolean {
-    const batch = this.#batch
-    if (batch === undefined || batch.count === 0 || this.isBusy) return false
-    const isFull = batch.count >= batchChangesMax || this.collectedBytes >= batchBytesMax
+    const { count } = this.changes
+    if (count === 0 || this.#isWriting) return false
+    const isFull = count >= batchChangesMax || this.#collectedBytes >= batchBytesMax
     return isFull || buggify('backend/flush-due')
   }
 
   /** Whether more bytes are pending than the engine can be expected to keep up with. */
   isOverloaded(pendingBytesMax: number): boolean {
+    const bulkBytes = this.changes.bulkBytes + (this.#appending?.bulkBytes ?? 0)
     const allowedBytes =
-      pendingBytesMax + Math.min(this.bulkBytes, BULK_ALLOWANCE_FACTOR * pendingBytesMax)
+      pendingBytesMax + Math.min(bulkBytes, BULK_ALLOWANCE_FACTOR * pendingBytesMax)
     const isTooMuch = this.pendingBytes > allowedBytes
     return isTooMuch || buggify('backend/overloaded')
   }
 
   /** Bytes of all changes since the last flush. */
-  get collectedBytes(): number {
-    return this.#rowBytes + this.#small.changedBytes
+  get #collectedBytes(): number {
+    return this.changes.bytes + this.#small.changedBytes
   }
 
   /** Bytes that are only in memory so far, including the batch in flight. */
   get pendingBytes(): number {
-    return this.collectedBytes + this.#bytesInFlight
+    return this.bufferedRowBytes + this.#small.changedBytes + this.#smallBytesInFlight
   }
 
-  /** The part of `pendingBytes` that is bulk rows. */
-  get bulkBytes(): number {
-    return this.#bulkBytes + this.#bulkBytesInFlight
+  /** Size of the rows that are not in a segment yet. */
+  get bufferedRowBytes(): number {
+    return this.changes.bytes + (this.#appending?.bytes ?? 0)
+  }
+
+  /** The rows that are not in a segment yet, oldest first. */
+  get buffers(): readonly RowBuffer[] {
+    const { rows } = this.changes
+    return this.#appending === undefined ? [rows] : [this.#appending.rows, rows]
+  }
+
+  /** The value of a row that is not in a segment yet; undefined for any other. */
+  bufferedRow(main: number, sub: number): Uint8Array | undefined {
+    return this.changes.rows.get(main, sub) ?? this.#appending?.rows.get(main, sub)
   }
 
   setIndex(index: LogIndex, entryTerm: Term): void {
@@ -158,69 +160,26 @@ export class BatchWriter {
     this.#term = entryTerm
   }
 
-  /** Adds a row of size `bytes` under an engine key. The caller may reuse `key` afterwards. */
-  putRow(key: Uint8Array, value: Uint8Array, bytes: number): void {
-    this.#changes().put(key, value)
-    this.#rowBytes += bytes
-  }
-
-  /** Adds bulk tombstones of total size `bytes`, in chunks. See `BulkTombstones` for `done`. */
-  putTombstones(run: TombstoneRun, bytes: number, done: () => void): void {
-    const isFirst = this.#tombstones.isEmpty
-    this.#tombstones.add(run, done)
-    this.#rowBytes += bytes
-    this.#bulkBytes += bytes
-    if (isFirst) this.#options.defer(() => this.#encodeTombstones())
-  }
-
-  #encodeTombstones(): void {
-    if (this.#failure !== undefined) {
-      this.#tombstones.clear()
-      return
-    }
-    const batch = this.#changes()
-    this.#tombstones.encodeChunk((key, value) => batch.put(key, value))
-    if (!this.#tombstones.isEmpty) this.#options.defer(() => this.#encodeTombstones())
-    else if (!this.#isWriting && this.#waiting.length > 0) this.#write()
-  }
-
-  /** Adds an entry that belongs to no bucket. It does not count toward the pending bytes. */
-  put(key: Uint8Array, value: Uint8Array): void {
-    this.putRow(key, value, 0)
-  }
-
-  delete(key: Uint8Array): void {
-    this.deleteRow(key)
-  }
-
-  deleteRow(key: Uint8Array): void {
-    this.#changes().delete(key)
-  }
-
   /** See `Backend.flush`. */
   flush(sync: boolean, done: Completion | undefined, onCut: (() => void) | undefined): void {
     this.#waiting.push({ sync, done, onCut })
     if (this.#failure !== undefined) this.#failWaiting(this.#failure)
-    else if (!this.isBusy) this.#write()
-  }
-
-  /** Drops written rows from memory, unless a batch is in flight. */
-  dropWrittenRows(): void {
-    if (!this.#isWriting) this.#options.recent.dropOldest(0)
+    else if (!this.#isWriting) this.#write()
   }
 
   /**
-   * Makes the engine flush a large memtable to its files. LevelDB does this before compacting any
-   * range, and a range without keys causes no other work.
+   * Frees the segments' write buffer, and makes the engine flush a large memtable to its files.
+   * LevelDB does this before compacting any range, and a range without keys causes no other work.
    */
-  flushMemtable(): void {
+  releaseMemory(): void {
+    if (!this.#isWriting) this.#options.segments.releaseBuffer()
     if (this.#bufferedBytes < MEMTABLE_FLUSH_BYTES_MIN || this.#failure !== undefined) return
     this.#bufferedBytes = 0
     // If the engine fails here, the next write fails too and reports it.
     this.#options.engine.compactRange(UNUSED_RANGE, () => undefined)
   }
 
-  /** Records that an engine read or write failed. Nothing is written from then on. */
+  /** Records that a read or write failed. Nothing is written from then on. */
   fail(failure: Error): void {
     if (this.#failure !== undefined) return
     this.#failure = failure
@@ -237,14 +196,6 @@ export class BatchWriter {
     })
   }
 
-  #changes(): EngineBatch {
-    if (this.#batch !== undefined) return this.#batch
-    failpoint('beforeStartDBTxn')
-    this.#batch = this.#options.engine.batch()
-    failpoint('afterStartDBTxn')
-    return this.#batch
-  }
-
   #write(): void {
     if (this.#failure !== undefined) return
     const flushes = this.#waiting
@@ -253,58 +204,64 @@ export class BatchWriter {
     if (flushes.length > 1) mark('backend/flushes-gathered')
     this.#isWriting = true
     for (const flush of flushes) flush.onCut?.()
-    if (!this.isDirty && !(sync && this.#hasUnsynced)) {
+    const needsSync = sync && (this.#hasUnsynced || this.#options.segments.hasUnlistedFiles)
+    if (!this.isDirty && !needsSync) {
       this.#options.defer(() => this.#finish(flushes))
       return
     }
-    const written = this.#index
-    const batch = this.#seal()
-    failpoint('beforeCommit')
-    batch.write({ sync }, (failure) => {
-      failpoint('afterCommit')
-      if (failure !== undefined) {
-        this.fail(failure)
-        for (const flush of flushes) flush.done?.(failure)
+    runSteps(this.#writeBatch(sync), (failure) => {
+      if (failure === undefined) {
+        this.#finish(flushes)
         return
       }
-      this.#small.onWritten()
-      this.#bufferedBytes += this.#bytesInFlight
-      this.#bytesInFlight = 0
-      this.#bulkBytesInFlight = 0
-      this.#writtenIndex = written
-      this.#hasUnsynced = !sync
-      if (sync) this.#durableIndex = written
-      const { recent, recentBytesMax } = this.#options
-      recent.dropOldest(buggify('backend/drop-rows') ? 0 : recentBytesMax)
-      this.#finish(flushes)
+      this.#waiting.unshift(...flushes)
+      if (this.#failure === undefined) this.fail(failure)
+      else this.#failWaiting(this.#failure)
     })
   }
 
-  /** Seals all pending changes into one batch. Later changes go into the next one. */
-  #seal(): EngineBatch {
-    invariant(this.#tombstones.isEmpty, 'a batch has all rows of its revisions')
-    const batch = this.#changes()
+  *#writeBatch(sync: boolean): Steps {
+    const { engine, segments } = this.#options
+    const [changes, written] = [this.changes, this.#index]
+    failpoint('beforeStartDBTxn')
+    const batch = engine.batch()
+    failpoint('afterStartDBTxn')
     // The consistent index is in every batch, and only there.
     failpoint('commitBeforePreCommitHook')
     this.#small.setMeta('consistent_index', counterBytes(this.#index))
     this.#small.setMeta('term', counterBytes(this.#term))
     failpoint('commitAfterPreCommitHook')
-    this.#bytesInFlight = this.collectedBytes
-    this.#bulkBytesInFlight = this.#bulkBytes
-    this.#bulkBytes = 0
+    this.#smallBytesInFlight = this.#small.changedBytes
     this.#small.moveInto(batch)
-    this.#batch = undefined
-    this.#rowBytes = 0
-    this.#options.recent.cut()
-    return batch
+    this.#appending = changes
+    this.changes = new RowChanges()
+    try {
+      yield* segments.append(changes.rows.rows(), changes.seals)
+      segments.commit(batch, changes)
+    } catch (error) {
+      batch.discard()
+      throw error
+    }
+    this.#appending = undefined
+    failpoint('beforeCommit')
+    yield* wait((done) => batch.write({ sync }, done))
+    failpoint('afterCommit')
+    this.#small.onWritten()
+    this.#bufferedBytes += this.#smallBytesInFlight
+    this.#smallBytesInFlight = 0
+    this.#writtenIndex = written
+    this.#hasUnsynced = !sync
+    if (sync) {
+      this.#durableIndex = written
+      segments.onDurable()
+    }
   }
 
-  /** Runs the callbacks before the next batch starts, so they see the engine at `writtenIndex`. */
+  /** Runs the callbacks before the next batch starts, so they see the backend at `writtenIndex`. */
   #finish(flushes: readonly Flush[]): void {
     for (const flush of flushes) flush.done?.(undefined)
     this.#isWriting = false
-    if (this.#waiting.length === 0) this.#options.onWritten()
-    else if (!this.isBusy) this.#write()
+    if (this.#waiting.length > 0) this.#write()
   }
 }
 

@@ -43,11 +43,6 @@ export function bucketRange(bucket: Bucket): {
   return { start: new Uint8Array([byte]), end: new Uint8Array([byte + 1]) }
 }
 
-/** Prefix of the persisted key index. It sorts below all buckets, so bucket scans never see it. */
-export const PERSISTED_INDEX_BYTE = 0x0e
-/** Prefix of the persisted key index of releases 0.2.0 to 0.4.0. */
-export const LEGACY_INDEX_BYTE = 0x0f
-
 /** All engine keys of all buckets. */
 export const WHOLE_RANGE = {
   start: new Uint8Array([FIRST_BYTE]),

@@ -1,113 +1,89 @@
-import { readMain, readSub, TOMBSTONE_KEY_BYTES, writeRevision } from '../../core/mvcc/row-key.js'
+import { runSteps } from '../../base/scheduling/steps.js'
 import type { Row, RowCursor } from '../../core/mvcc/rows.js'
-import type { EngineEntry, EngineIterator, EngineRange } from '../../ports/key-value-engine.js'
-import { KEY_BUCKET_BYTE } from './buckets.js'
-import type { RowSegment } from './row-segment.js'
+import type { RowRange, Segment } from '../segments/segment.js'
+import type { SegmentSet } from '../segments/segment-set.js'
+import type { RowBuffer } from './row-buffer.js'
 
-/** Engine keys of rows with `fromMain <= main < untilMain`. */
-export function rowRange(fromMain: number, untilMain: number): EngineRange {
-  const bound = (main: number): Uint8Array => {
-    if (main > Number.MAX_SAFE_INTEGER) return new Uint8Array([KEY_BUCKET_BYTE + 1])
-    const key = new Uint8Array(18)
-    key[0] = KEY_BUCKET_BYTE
-    writeRevision(key, 1, main, 0)
-    return key.subarray(0, 9)
-  }
-  return { start: bound(fromMain), end: bound(untilMain) }
+export interface StoredRowCursorOptions {
+  readonly segments: Pick<SegmentSet, 'seek'>
+  /** The rows that are newer than those of the segments, oldest first. */
+  readonly buffers: () => readonly RowBuffer[]
+  readonly fromMain: number
+  readonly toMain: number
+  readonly defer: (task: () => void) => void
+  readonly fail: (failure: Error) => void
+  /** Called once, by the first `close`. */
+  readonly onClose: () => void
 }
 
-/** Decodes an engine entry of bucket `key`. The revision starts at offset `at` of the key. */
-export function rowOfEntry({ key, value }: EngineEntry, at = 1): Row {
-  return {
-    main: readMain(key, at),
-    sub: readSub(key, at),
-    isTombstone: key.length === TOMBSTONE_KEY_BYTES + at,
-    value,
-  }
-}
-
-/** A part of a segment as it was when a cursor was opened. */
-export interface SegmentPart {
-  readonly segment: RowSegment
-  /** Half-open range of positions in the segment. */
-  readonly from: number
-  readonly until: number
-}
-
-/** Iterates over the engine's rows, then over the segments, whose rows are all newer. */
-export class MergedRowCursor implements RowCursor {
-  #iterator: EngineIterator | undefined
-  readonly #parts: readonly SegmentPart[]
-  readonly #defer: (task: () => void) => void
-  readonly #fail: (failure: Error) => void
-  readonly #onClose: () => void
-  #part = 0
-  #position: number
+/**
+ * Iterates over rows in revision order. It remembers only a revision, so batches and merges may
+ * move the rows between two calls.
+ */
+export class StoredRowCursor implements RowCursor {
+  readonly #options: StoredRowCursorOptions
+  #main: number
+  #sub = 0
   #isClosed = false
 
-  constructor(
-    options: Readonly<{
-      iterator: EngineIterator | undefined
-      parts: readonly SegmentPart[]
-      defer: (task: () => void) => void
-      fail: (failure: Error) => void
-      /** Called once, by the first `close`. */
-      onClose: () => void
-    }>,
-  ) {
-    this.#iterator = options.iterator
-    this.#parts = options.parts
-    this.#defer = options.defer
-    this.#fail = options.fail
-    this.#onClose = options.onClose
-    this.#position = options.parts[0]?.from ?? 0
+  constructor(options: StoredRowCursorOptions) {
+    this.#options = options
+    this.#main = options.fromMain
   }
 
   next(rowsMax: number, done: (rows: readonly Row[]) => void): void {
-    if (this.#iterator === undefined) {
-      const rows = this.#fromSegments(rowsMax)
-      this.#defer(() => done(rows))
+    const found = this.#nextBlock(rowsMax)
+    if (found === undefined) {
+      const rows = this.#fromBuffers(rowsMax)
+      this.#options.defer(() => done(rows))
       return
     }
-    this.#iterator.next(rowsMax, (failure, entries) => {
-      if (failure !== undefined) {
-        this.#fail(failure)
-        return
-      }
-      if (entries.length > 0) {
-        done(entries.map((entry) => rowOfEntry(entry)))
-        return
-      }
-      this.#closeIterator()
-      done(this.#fromSegments(rowsMax))
+    runSteps(found.segment.readBlock(found.block), (failure, read) => {
+      if (failure !== undefined) this.#options.fail(failure)
+      // A compaction may have deleted the whole block during the read.
+      else if (read === undefined || read.rows.length === 0) this.next(rowsMax, done)
+      else done(read.rows)
     })
   }
 
   close(): void {
-    this.#closeIterator()
     if (this.#isClosed) return
     this.#isClosed = true
-    this.#onClose()
+    this.#options.onClose()
   }
 
-  #closeIterator(): void {
-    this.#iterator?.close()
-    this.#iterator = undefined
-  }
-
-  #fromSegments(rowsMax: number): Row[] {
-    const rows: Row[] = []
-    while (rows.length < rowsMax) {
-      const part = this.#parts[this.#part]
-      if (part === undefined) break
-      if (this.#position >= part.until) {
-        this.#part++
-        this.#position = this.#parts[this.#part]?.from ?? 0
-        continue
-      }
-      const row = part.segment.rowAt(this.#position++)
-      if (row !== undefined) rows.push(row)
+  /** Advances past the next block of live rows in a segment, and returns it. */
+  #nextBlock(rowsMax: number): { readonly segment: Segment; readonly block: RowRange } | undefined {
+    const { segments, toMain } = this.#options
+    for (;;) {
+      const found = segments.seek(this.#main, this.#sub)
+      if (found === undefined) return undefined
+      const { segment, position } = found
+      const { table } = segment
+      const until = Math.min(segment.rowCount, table.lowerBound(toMain + 1, 0))
+      if (position >= until) return undefined
+      const live = segment.firstLiveBlock({ from: position, until })
+      const block = live && { from: live.from, until: Math.min(live.until, live.from + rowsMax) }
+      const last = (block?.until ?? until) - 1
+      this.#advancePast(table.main(last), table.sub(last))
+      if (block !== undefined) return { segment, block }
     }
+  }
+
+  #fromBuffers(rowsMax: number): Row[] {
+    const rows: Row[] = []
+    for (const buffer of this.#options.buffers()) {
+      const until = buffer.lowerBound(this.#options.toMain + 1, 0)
+      let at = buffer.lowerBound(this.#main, this.#sub)
+      while (at < until && rows.length < rowsMax) rows.push(buffer.rowAt(at++))
+    }
+    const last = rows.at(-1)
+    if (last !== undefined) this.#advancePast(last.main, last.sub)
     return rows
+  }
+
+  #advancePast(main: number, sub: number): void {
+    this.#main = main
+    this.#sub = sub + 1
   }
 }

@@ -3,9 +3,10 @@ import { bytesFromLatin1, latin1FromBytes } from '../../base/bytes/latin1.js'
 import { invariant } from '../../base/invariant.js'
 import type { EngineBatch, EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
 import { BUCKETS, type Bucket, bucketByte, bucketRange, engineKey } from './buckets.js'
-import { ENTRY_OVERHEAD_BYTES, type RowTotals } from './row-totals.js'
 
 const ENTRIES_PER_READ = 1000
+/** Approximate engine overhead per entry, in addition to key and value. */
+const ENTRY_OVERHEAD_BYTES = 12
 
 /** The last change of each key, by engine key as a latin1 string; undefined = deleted. */
 type Changes<Value = Uint8Array> = Map<string, Value | undefined>
@@ -22,7 +23,6 @@ const entryBytes = (key: Uint8Array, value: { readonly length: number } | undefi
  */
 export class SmallBuckets {
   readonly #engine: KeyValueEngine
-  readonly #totals: Pick<RowTotals, 'addOther'>
   /** The buckets that have not been read yet, each with its growth since the backend was opened. */
   readonly #unmeasured = new Map<Bucket, number>(SIZED_BUCKETS.map((bucket) => [bucket, 0]))
   #changes: Changes<Uint8Array | DeferredBytes> = new Map()
@@ -30,9 +30,10 @@ export class SmallBuckets {
   #changedBytes = 0
   /** Whether there are changes that are in no batch yet. Read-only outside this class. */
   isChanged = false
+  /** Size of the buckets that have been read. Read-only outside this class. */
+  bytes = 0
 
-  constructor(engine: KeyValueEngine, totals: Pick<RowTotals, 'addOther'>) {
-    this.#totals = totals
+  constructor(engine: KeyValueEngine) {
     this.#engine = engine
   }
 
@@ -74,7 +75,7 @@ export class SmallBuckets {
 
   #grow(bucket: Bucket, bytes: number): void {
     const grown = this.#unmeasured.get(bucket)
-    if (grown === undefined) this.#totals.addOther(bytes)
+    if (grown === undefined) this.bytes += bytes
     else this.#unmeasured.set(bucket, grown + bytes)
   }
 
@@ -84,7 +85,7 @@ export class SmallBuckets {
 
   /**
    * Reads a whole bucket as of now, in key order. Keys are returned without the bucket prefix. From
-   * its first read on, a bucket counts in the totals. Startup reads all of them.
+   * its first read on, a bucket counts in `bytes`. Startup reads all of them.
    */
   readAll(
     bucket: Bucket,
@@ -110,7 +111,7 @@ export class SmallBuckets {
       if (grown !== undefined) {
         this.#unmeasured.delete(bucket)
         const bytes = entries.reduce((sum, { key, value }) => sum + entryBytes(key, value), 0)
-        this.#totals.addOther(bytes + grown - grownBefore)
+        this.bytes += bytes + grown - grownBefore
       }
       done(undefined, entries)
     }

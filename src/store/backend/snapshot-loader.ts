@@ -1,204 +1,135 @@
 import { crc32c } from '../../base/bytes/crc32c.js'
-import type {
-  Completion,
-  EngineEntry,
-  KeyValueEngine,
-  KeyValueEngines,
-} from '../../ports/key-value-engine.js'
-import { bucketOfByte } from './buckets.js'
-import { RECEIVING, stagedName } from './engine-names.js'
+import { getWord } from '../../base/bytes/words.js'
+import type { EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
+import { listedChunk, listedSegment, validBytes } from '../segments/segment-list.js'
+import { BackendBuilder } from './backend-builder.js'
+import { bucketOfByte, KEY_BUCKET_BYTE } from './buckets.js'
+import { ReceivedSegments } from './received-segments.js'
 import {
   END_MARK,
-  getWord,
+  FILE_CHUNK_BYTE,
+  FILE_CHUNK_KEY_BYTES,
   invalidSnapshot,
   RECORD_BYTES_MAX,
   RECORD_HEADER_BYTES,
   SNAPSHOT_MAGIC,
 } from './snapshot-format.js'
 
-/**
- * Loads a streamed snapshot into a separate engine and verifies it. After `finish` succeeds, it is
- * staged under the index of its Raft snapshot: durable, but unused until `installStaged`.
- *
- * open → receiving → finished | aborted. Each call must complete before the next one.
- */
-export class SnapshotLoader {
-  readonly #engines: KeyValueEngines
-  readonly #index: number
-  #engine: KeyValueEngine | undefined
-  #rest: Uint8Array = new Uint8Array(0)
-  #crc = 0
-  #hasHeader = false
-  #isComplete = false
-  /** Written again with sync at the end, which makes all earlier writes durable. */
-  #lastRecord: EngineEntry | undefined
+/** Reads exact numbers of bytes from chunks that may end anywhere, and computes their checksum. */
+class ChunkReader {
+  readonly #chunks: AsyncIterator<Uint8Array>
+  #chunk: Uint8Array = new Uint8Array(0)
+  #at = 0
+  /** Of all bytes that were taken. */
+  crc = 0
 
-  private constructor(engines: KeyValueEngines, index: number, engine: KeyValueEngine) {
-    this.#engines = engines
-    this.#index = index
-    this.#engine = engine
+  constructor(chunks: AsyncIterator<Uint8Array>) {
+    this.#chunks = chunks
   }
 
-  /** Starts receiving the snapshot at `index`. Removes the leftovers of an earlier attempt. */
-  static open(
-    engines: KeyValueEngines,
-    index: number,
-    done: (failure: Error | undefined, receiver: SnapshotLoader | undefined) => void,
-  ): void {
-    engines.destroy(RECEIVING, (failure) => {
-      if (failure !== undefined) {
-        done(failure, undefined)
-        return
-      }
-      engines.open(RECEIVING, (openFailure, engine) => {
-        if (engine === undefined) done(openFailure, undefined)
-        else done(undefined, new SnapshotLoader(engines, index, engine))
-      })
-    })
+  /** The next bytes if the current chunk has all of them, which saves an `await`. */
+  takeNow(length: number): Uint8Array | undefined {
+    if (this.#at + length > this.#chunk.length) return undefined
+    const bytes = this.#chunk.subarray(this.#at, this.#at + length)
+    this.#at += length
+    this.crc = crc32c(bytes, 0, length, this.crc)
+    return bytes
   }
 
-  /** Loads the next chunk, which may end anywhere. Fails if the bytes are not a valid snapshot. */
-  push(chunk: Uint8Array, done: Completion): void {
-    const engine = this.#engine
-    if (engine === undefined) {
-      done(invalidSnapshot('chunk after the end'))
-      return
+  /** The next bytes, as they lie in the chunks. Memory grows only with what has arrived. */
+  async takeParts(length: number): Promise<Uint8Array[]> {
+    const parts: Uint8Array[] = []
+    for (let rest = length; rest > 0; ) {
+      if (await this.isAtEnd()) throw invalidSnapshot('truncated')
+      const part = this.takeNow(Math.min(rest, this.#chunk.length - this.#at)) as Uint8Array
+      parts.push(part)
+      rest -= part.length
     }
-    const bytes = joined(this.#rest, chunk)
-    const batch = engine.batch()
-    let at: number
-    try {
-      at = this.#take(bytes, (key, value) => {
-        batch.put(key, value)
-        this.#lastRecord = { key, value }
-      })
-    } catch (thrown) {
-      batch.discard()
-      done(thrown instanceof Error ? thrown : invalidSnapshot('unreadable'))
-      return
-    }
-    this.#rest = bytes.slice(at)
-    if (batch.count === 0) {
-      batch.discard()
-      done(undefined)
-      return
-    }
-    batch.write({ sync: false }, done)
+    return parts
   }
 
-  /**
-   * Stages the snapshot durably, or fails if it is incomplete. A leader may send a snapshot twice.
-   * One that is already staged under this index is complete and may be about to be installed, so it
-   * is kept and the new one is discarded.
-   */
-  finish(done: Completion): void {
-    const engine = this.#engine
-    if (engine === undefined || !this.#isComplete || this.#rest.length > 0) {
-      done(invalidSnapshot('truncated'))
-      return
-    }
-    const staged = stagedName(this.#index)
-    const steps: ((next: Completion) => void)[] = [
-      (next) => syncAll(engine, this.#lastRecord, next),
-      (next) => this.#close(engine, next),
-      (next) => this.#stage(staged, next),
-    ]
-    runSteps(steps, done)
-  }
-
-  #stage(staged: string, done: Completion): void {
-    this.#engines.list((failure, names) => {
-      if (failure !== undefined) done(failure)
-      else if (names.includes(staged)) this.#engines.destroy(RECEIVING, done)
-      else this.#engines.rename(RECEIVING, staged, done)
-    })
-  }
-
-  /**
-   * Aborts and removes what was received. Also call this after a failed `finish`: an engine that is
-   * left open would block the next attempt.
-   */
-  abort(done: Completion): void {
-    const engine = this.#engine
-    if (engine === undefined) {
-      done(undefined)
-      return
-    }
-    const steps = [
-      (next: Completion) => this.#close(engine, next),
-      (next: Completion) => this.#engines.destroy(RECEIVING, next),
-    ]
-    runSteps(steps, done)
-  }
-
-  #close(engine: KeyValueEngine, done: Completion): void {
-    this.#engine = undefined
-    engine.close(done)
-  }
-
-  /** Reads complete records and returns the number of bytes consumed. */
-  #take(bytes: Uint8Array, put: (key: Uint8Array, value: Uint8Array) => void): number {
+  async take(length: number): Promise<Uint8Array> {
+    const parts = await this.takeParts(length)
+    const bytes = new Uint8Array(length)
     let at = 0
-    if (!this.#hasHeader) {
-      if (bytes.length < SNAPSHOT_MAGIC.length) return 0
-      if (SNAPSHOT_MAGIC.some((byte, index) => bytes[index] !== byte))
-        throw invalidSnapshot('wrong magic number')
-      this.#hasHeader = true
-      at = SNAPSHOT_MAGIC.length
+    for (const part of parts) {
+      bytes.set(part, at)
+      at += part.length
     }
-    while (bytes.length - at >= RECORD_HEADER_BYTES) {
-      if (this.#isComplete) throw invalidSnapshot('bytes after the end')
-      const keyBytes = getWord(bytes, at)
-      if (keyBytes === END_MARK) {
-        const crc = crc32c(bytes, 0, at + 4, this.#crc)
-        if (getWord(bytes, at + 4) !== crc) throw invalidSnapshot('checksum mismatch')
-        this.#isComplete = true
-        at += RECORD_HEADER_BYTES
-        this.#crc = 0
-        return this.#endsAt(bytes, at)
-      }
-      const size = keyBytes + getWord(bytes, at + 4)
-      if (size > RECORD_BYTES_MAX || keyBytes === 0) throw invalidSnapshot('bad record length')
-      if (bytes.length - at < RECORD_HEADER_BYTES + size) break
-      const start = at + RECORD_HEADER_BYTES
-      if (bucketOfByte(bytes[start] as number) === undefined)
-        throw invalidSnapshot('unknown bucket')
-      put(bytes.subarray(start, start + keyBytes), bytes.subarray(start + keyBytes, start + size))
-      at = start + size
+    return bytes
+  }
+
+  async isAtEnd(): Promise<boolean> {
+    while (this.#at === this.#chunk.length) {
+      const next = await this.#chunks.next()
+      if (next.done === true) return true
+      this.#chunk = next.value
+      this.#at = 0
     }
-    this.#crc = crc32c(bytes, 0, at, this.#crc)
-    return at
-  }
-
-  #endsAt(bytes: Uint8Array, at: number): number {
-    if (bytes.length > at) throw invalidSnapshot('bytes after the end')
-    return at
+    return false
   }
 }
 
-function syncAll(engine: KeyValueEngine, last: EngineEntry | undefined, done: Completion): void {
-  const batch = engine.batch()
-  if (last !== undefined) batch.put(last.key, last.value)
-  batch.write({ sync: true }, done)
-}
-
-function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
-  if (first.length === 0) return second
-  const both = new Uint8Array(first.length + second.length)
-  both.set(first)
-  both.set(second, first.length)
-  return both
-}
-
-/** Runs steps one after the other until one fails. */
-export function runSteps(steps: readonly ((next: Completion) => void)[], done: Completion): void {
-  const [first, ...rest] = steps
-  if (first === undefined) {
-    done(undefined)
-    return
+/**
+ * Loads a snapshot stream of either version into an empty engine, and makes it durable. Rejects
+ * unless the stream is complete and intact. The chunks must not change afterwards.
+ */
+export async function loadSnapshot(
+  engine: KeyValueEngine,
+  body: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  const chunks = body[Symbol.asyncIterator]()
+  try {
+    await loadRecords(engine, new ChunkReader(chunks))
+  } finally {
+    await chunks.return?.()
   }
-  first((failure) => {
-    if (failure !== undefined) done(failure)
-    else runSteps(rest, done)
-  })
+}
+
+async function loadRecords(engine: KeyValueEngine, reader: ChunkReader): Promise<void> {
+  const magic = await reader.take(SNAPSHOT_MAGIC.length + 1)
+  const version = magic[SNAPSHOT_MAGIC.length]
+  const isKnown = version === 1 || version === 2
+  if (!isKnown || SNAPSHOT_MAGIC.some((byte, at) => magic[at] !== byte)) {
+    throw invalidSnapshot('wrong magic number')
+  }
+  const builder = new BackendBuilder(engine)
+  const files = new ReceivedSegments(engine.segmentFiles)
+  for (;;) {
+    const crc = reader.crc
+    const header = reader.takeNow(RECORD_HEADER_BYTES) ?? (await reader.take(RECORD_HEADER_BYTES))
+    const [keyBytes, valueBytes] = [getWord(header, 0), getWord(header, 4)]
+    if (keyBytes === END_MARK) {
+      if (valueBytes !== crc32c(header, 0, 4, crc)) throw invalidSnapshot('checksum mismatch')
+      break
+    }
+    if (keyBytes === 0 || keyBytes + valueBytes > RECORD_BYTES_MAX) {
+      throw invalidSnapshot('bad record length')
+    }
+    const key = reader.takeNow(keyBytes) ?? (await reader.take(keyBytes))
+    if (version === 2 && key[0] === FILE_CHUNK_BYTE && keyBytes === FILE_CHUNK_KEY_BYTES) {
+      await files.append(getWord(key, 1), await reader.takeParts(valueBytes))
+      continue
+    }
+    const entry = { key, value: reader.takeNow(valueBytes) ?? (await reader.take(valueBytes)) }
+    const isBucket = bucketOfByte(key[0] as number) !== undefined
+    if (version === 1 ? !isBucket : !isSegmentStreamEntry(entry, files)) {
+      throw invalidSnapshot('unknown bucket')
+    }
+    builder.add(entry)
+    if (builder.isFull) await builder.flush()
+  }
+  if (!(await reader.isAtEnd())) throw invalidSnapshot('bytes after the end')
+  await files.finish()
+  await builder.finish()
+}
+
+/** Whether an entry belongs to a small bucket, or lists a segment that has arrived whole. */
+function isSegmentStreamEntry(entry: EngineEntry, files: ReceivedSegments): boolean {
+  const prefix = entry.key[0] as number
+  if (bucketOfByte(prefix) !== undefined) return prefix !== KEY_BUCKET_BYTE
+  const listed = listedSegment(entry)
+  if (listed === undefined) return listedChunk(entry) !== undefined
+  if (files.bytesOf(listed.id) === validBytes(listed)) return true
+  throw invalidSnapshot(`segment ${listed.id} has the wrong length`)
 }

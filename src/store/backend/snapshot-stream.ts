@@ -1,13 +1,20 @@
 import { crc32c } from '../../base/bytes/crc32c.js'
+import { putWord } from '../../base/bytes/words.js'
 import { buggify } from '../../base/fault-injection/buggify.js'
 import type { LogIndex } from '../../base/ids.js'
-import type { EngineEntry, EngineIterator, KeyValueEngine } from '../../ports/key-value-engine.js'
+import type { EngineEntry } from '../../ports/key-value-engine.js'
 import type { SnapshotBody } from '../../ports/peer-network.js'
-import { WHOLE_RANGE } from './buckets.js'
-import { END_MARK, putWord, RECORD_HEADER_BYTES, SNAPSHOT_MAGIC } from './snapshot-format.js'
-
-/** Entries per chunk: some tens of kilobytes with values of typical size. */
-const ENTRIES_PER_CHUNK = 200
+import { SEGMENT_LIST_RANGE } from '../segments/segment-list.js'
+import type { BackendView } from './backend-view.js'
+import { BUCKETS, bucketByte, WHOLE_RANGE } from './buckets.js'
+import {
+  END_MARK,
+  FILE_CHUNK_BYTE,
+  FILE_CHUNK_KEY_BYTES,
+  RECORD_HEADER_BYTES,
+  SNAPSHOT_MAGIC,
+  type StreamVersion,
+} from './snapshot-format.js'
 
 /** The contents of the backend as of a Raft index. */
 export interface StoreSnapshot {
@@ -15,67 +22,80 @@ export interface StoreSnapshot {
   readonly body: SnapshotBody
 }
 
-/** Takes an engine snapshot now and streams it in this program's own format. */
-export function createSnapshotBody(engine: KeyValueEngine): SnapshotBody {
-  return new EngineSnapshotBody(engine.iterator(WHOLE_RANGE))
+/** Streams a view, which the body then owns, in this program's own format. */
+export function createSnapshotBody(view: BackendView, version: StreamVersion): SnapshotBody {
+  const chunks = withTrailer(version === 1 ? rowStream(view) : segmentStream(view))
+  let isClosed = false
+  return {
+    next: async () => {
+      if (isClosed) throw new Error('the snapshot was closed')
+      return (await chunks.next()).value
+    },
+    close: () => {
+      isClosed = true
+      void chunks.return(undefined)
+      view.close()
+    },
+  }
 }
 
-class EngineSnapshotBody implements SnapshotBody {
-  readonly #iterator: EngineIterator
-  #crc = 0
-  #state: 'header' | 'records' | 'end' | 'closed' = 'header'
-
-  constructor(iterator: EngineIterator) {
-    this.#iterator = iterator
+async function* withTrailer(
+  chunks: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array, undefined> {
+  let crc = 0
+  for await (const chunk of chunks) {
+    crc = crc32c(chunk, 0, chunk.length, crc)
+    yield chunk
   }
+  const trailer = new Uint8Array(RECORD_HEADER_BYTES)
+  putWord(trailer, 0, END_MARK)
+  putWord(trailer, 4, crc32c(trailer, 0, 4, crc))
+  yield trailer
+  return undefined
+}
 
-  next(): Promise<Uint8Array | undefined> {
-    if (this.#state === 'end') return Promise.resolve(undefined)
-    if (this.#state === 'closed') return Promise.reject(new Error('the snapshot was closed'))
-    if (this.#state === 'header') {
-      this.#state = 'records'
-      return Promise.resolve(this.#summed(SNAPSHOT_MAGIC.slice()))
+async function* rowStream(view: BackendView): AsyncGenerator<Uint8Array> {
+  yield Uint8Array.of(...SNAPSHOT_MAGIC, 1)
+  for (const bucket of BUCKETS) {
+    const prefix = Uint8Array.of(bucketByte(bucket))
+    for await (const entries of view.entries(bucket)) {
+      if (!buggify('backend/one-row-chunk')) yield encodeRecords(entries, prefix)
+      else for (const entry of entries) yield encodeRecords([entry], prefix)
     }
-    return new Promise((resolve, reject) => {
-      const entriesMax = buggify('backend/one-row-chunk') ? 1 : ENTRIES_PER_CHUNK
-      this.#iterator.next(entriesMax, (failure, entries) => {
-        if (failure !== undefined) reject(failure)
-        else resolve(entries.length === 0 ? this.#end() : this.#summed(encodeRecords(entries)))
-      })
-    })
-  }
-
-  close(): void {
-    if (this.#state === 'closed') return
-    this.#state = 'closed'
-    this.#iterator.close()
-  }
-
-  #end(): Uint8Array {
-    this.#state = 'end'
-    const trailer = new Uint8Array(8)
-    putWord(trailer, 0, END_MARK)
-    putWord(trailer, 4, crc32c(trailer, 0, 4, this.#crc))
-    return trailer
-  }
-
-  #summed(chunk: Uint8Array): Uint8Array {
-    this.#crc = crc32c(chunk, 0, chunk.length, this.#crc)
-    return chunk
   }
 }
 
-function encodeRecords(entries: readonly EngineEntry[]): Uint8Array {
+async function* segmentStream(view: BackendView): AsyncGenerator<Uint8Array> {
+  yield Uint8Array.of(...SNAPSHOT_MAGIC, 2)
+  for (const segment of view.segments) {
+    for await (const chunk of view.fileChunks(segment)) {
+      const header = new Uint8Array(RECORD_HEADER_BYTES + FILE_CHUNK_KEY_BYTES)
+      putWord(header, 0, FILE_CHUNK_KEY_BYTES)
+      putWord(header, 4, chunk.length)
+      header[RECORD_HEADER_BYTES] = FILE_CHUNK_BYTE
+      putWord(header, RECORD_HEADER_BYTES + 1, segment.segment.id)
+      yield header
+      yield chunk
+    }
+  }
+  for (const range of [SEGMENT_LIST_RANGE, WHOLE_RANGE]) {
+    for await (const entries of view.engineEntries(range)) yield encodeRecords(entries)
+  }
+}
+
+function encodeRecords(entries: readonly EngineEntry[], prefix = new Uint8Array(0)): Uint8Array {
+  const headerBytes = RECORD_HEADER_BYTES + prefix.length
   let bytes = 0
-  for (const { key, value } of entries) bytes += RECORD_HEADER_BYTES + key.length + value.length
+  for (const { key, value } of entries) bytes += headerBytes + key.length + value.length
   const chunk = new Uint8Array(bytes)
   let at = 0
   for (const { key, value } of entries) {
-    putWord(chunk, at, key.length)
+    putWord(chunk, at, prefix.length + key.length)
     putWord(chunk, at + 4, value.length)
-    chunk.set(key, at + RECORD_HEADER_BYTES)
-    chunk.set(value, at + RECORD_HEADER_BYTES + key.length)
-    at += RECORD_HEADER_BYTES + key.length + value.length
+    chunk.set(prefix, at + RECORD_HEADER_BYTES)
+    chunk.set(key, at + headerBytes)
+    chunk.set(value, at + headerBytes + key.length)
+    at += headerBytes + key.length + value.length
   }
   return chunk
 }

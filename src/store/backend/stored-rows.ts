@@ -1,88 +1,93 @@
 import { buggify } from '../../base/fault-injection/buggify.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
-import { ROW_KEY_BYTES, writeRevision } from '../../core/mvcc/row-key.js'
-import type { BulkTombstones, RowCursor, RowStore } from '../../core/mvcc/rows.js'
-import type { KeyValueEngine } from '../../ports/key-value-engine.js'
+import { invariant } from '../../base/invariant.js'
+import { runSteps } from '../../base/scheduling/steps.js'
+import type { BulkTombstones, RowCursor, RowHasher, RowStore } from '../../core/mvcc/rows.js'
+import { tombstoneBytes } from '../../core/mvcc/stored-key-value.js'
+import { readValues, type WantedRow } from '../segments/read-values.js'
+import { recordBytes } from '../segments/segment-format.js'
+import type { SegmentSet } from '../segments/segment-set.js'
 import type { BatchWriter } from './batch-writer.js'
-import { KEY_BUCKET_BYTE } from './buckets.js'
 import type { ReadGate } from './read-gate.js'
-import type { RecentRows } from './recent-rows.js'
-import { MergedRowCursor, rowRange } from './row-cursor.js'
-import type { RowTotals } from './row-totals.js'
+import { StoredRowCursor } from './row-cursor.js'
 import type { SmallBuckets } from './small-buckets.js'
+import { StoredRowHasher } from './stored-row-hasher.js'
 import { ValueCache } from './value-cache.js'
 
-const TOMBSTONE_MARK = 0x74
-/** The tombstones of a deletion of at least this many keys are encoded in chunks. */
+/** The tombstones of a deletion of at least this many keys are encoded only when written. */
 const BULK_KEYS_MIN = 1000
 
 export interface StoredRowsOptions {
-  readonly engine: KeyValueEngine
+  readonly segments: SegmentSet
   /** Runs a task in a later event-loop iteration. */
   readonly defer: (task: () => void) => void
-  /** Writes changes to the engine, and is notified of failed reads. */
+  /** Holds the rows that are not in a segment yet, and is notified of failed reads. */
   readonly writer: BatchWriter
-  /** Rows that were passed to `writer` and may not be written yet. */
-  readonly recent: RecentRows
   readonly small: SmallBuckets
-  readonly totals: RowTotals
-  /** Keeps the engine open while it is read. */
+  /** Keeps the files open while they are read. */
   readonly reads: ReadGate
-  /** Size of the cache of rows read from the engine. */
+  /** Size of the cache of small rows. */
   readonly cacheBytesMax: number
 }
 
 /**
- * The key revisions: bucket `key`. A lookup tries recently written rows, then the read cache, then
- * the engine.
+ * The key revisions: bucket `key`. A lookup tries the write buffer, then the cache, then the
+ * segments. A read that finds corrupt data fails the backend.
  */
 export class StoredRows implements RowStore {
-  readonly #engine: KeyValueEngine
-  readonly #defer: (task: () => void) => void
+  readonly #options: StoredRowsOptions
+  readonly #segments: SegmentSet
   readonly #writer: BatchWriter
-  readonly #recent: RecentRows
-  readonly #small: SmallBuckets
-  readonly #totals: RowTotals
-  readonly #reads: ReadGate
   readonly #cache: ValueCache
+  /** Size of the rows that no compaction has deleted. Read-only outside this class. */
+  inUseBytes = 0
+  /** Main revision of the newest row. */
+  #lastMain = 0
   readonly tombstones: BulkTombstones = {
     get keysMin() {
       return buggify('backend/few-are-many') ? 1 : BULK_KEYS_MIN
     },
-    append: (run, done) => {
-      this.#recent.appendTombstones(run)
-      this.#writer.putTombstones(run, this.#totals.addTombstones(run), done)
+    append: (run) => {
+      let bytes = 0
+      for (const key of run.keys) bytes += recordBytes(true, tombstoneBytes(key))
+      const changes = this.#writer.changes
+      changes.rows.appendTombstones(run)
+      changes.bytes += bytes
+      changes.bulkBytes += bytes
+      this.countRows(run.main, bytes)
     },
   }
-  readonly #rowKey = new Uint8Array(ROW_KEY_BYTES + 1)
-  readonly #tombstoneKey = new Uint8Array(ROW_KEY_BYTES + 2)
 
   constructor(options: StoredRowsOptions) {
-    this.#engine = options.engine
-    this.#defer = options.defer
+    this.#options = options
+    this.#segments = options.segments
     this.#writer = options.writer
-    this.#recent = options.recent
-    this.#small = options.small
-    this.#totals = options.totals
-    this.#reads = options.reads
     this.#cache = new ValueCache(options.cacheBytesMax)
-    this.#rowKey[0] = KEY_BUCKET_BYTE
-    this.#tombstoneKey[0] = KEY_BUCKET_BYTE
-    this.#tombstoneKey[ROW_KEY_BYTES + 1] = TOMBSTONE_MARK
   }
 
   get isClosed(): boolean {
-    return this.#reads.isClosed
+    return this.#options.reads.isClosed
+  }
+
+  /** Counts new or restored rows of the newest revision. */
+  countRows(main: number, bytes: number): void {
+    this.#lastMain = main
+    this.inUseBytes += bytes
   }
 
   getRow(main: number, sub: number): Uint8Array | undefined {
-    const recent = this.#recent.get(main, sub)
-    if (recent !== undefined) return recent
-    const cached = this.#cache.get(main, sub)
-    if (cached !== undefined) return cached
-    const value = this.#engine.get(this.#keyOfRow(main, sub, false))
-    if (value !== undefined) this.#cache.set(main, sub, value)
-    return value
+    const known = this.#writer.bufferedRow(main, sub) ?? this.#cache.get(main, sub)
+    if (known !== undefined) return known
+    const found = this.#segments.find(main, sub)
+    if (found === undefined) return undefined
+    try {
+      const value = found.segment.readValue(found.position)
+      this.#cache.set(main, sub, value)
+      return value
+    } catch (error) {
+      this.#writer.fail(error as Error)
+      throw error
+    }
   }
 
   getRows(
@@ -90,75 +95,75 @@ export class StoredRows implements RowStore {
     subs: readonly number[],
     done: (values: readonly (Uint8Array | undefined)[]) => void,
   ): void {
-    const missing: number[] = []
-    const keys: Uint8Array[] = []
-    const values = mains.map((main, at) => {
-      const sub = subs[at] ?? 0
-      const value = this.#recent.get(main, sub) ?? this.#cache.get(main, sub)
-      if (value === undefined) {
-        missing.push(at)
-        keys.push(this.#keyOfRow(main, sub, false).slice())
+    const wanted: WantedRow[] = []
+    const values = mains.map((main, target) => {
+      const sub = subs[target] ?? 0
+      const known = this.#writer.bufferedRow(main, sub) ?? this.#cache.get(main, sub)
+      const found = known === undefined ? this.#segments.find(main, sub) : undefined
+      if (found !== undefined) {
+        wanted.push({ segment: found.segment, position: found.position, target })
       }
-      return value
+      return known
     })
-    if (keys.length === 0) {
-      this.#defer(() => done(values))
+    if (wanted.length === 0) {
+      this.#options.defer(() => done(values))
       return
     }
-    const end = this.#reads.begin()
-    this.#engine.getMany(keys, (failure, found) => {
+    const end = this.#options.reads.begin()
+    runSteps(readValues(wanted, values), (failure) => {
       end()
-      if (failure !== undefined) {
-        this.#writer.fail(failure)
-        return
-      }
-      missing.forEach((index, at) => {
-        values[index] = found[at]
-      })
-      done(values)
+      if (failure === undefined) done(values)
+      else this.#writer.fail(failure)
     })
   }
 
   appendRow(main: number, sub: number, isTombstone: boolean, value: Uint8Array): void {
+    const bytes = recordBytes(isTombstone, value.length)
+    const changes = this.#writer.changes
     failpoint('beforeWritebackBuf')
-    this.#recent.append(main, sub, isTombstone, value)
+    changes.rows.append(main, sub, isTombstone, value)
     failpoint('afterWritebackBuf')
-    const bytes = this.#totals.add(main, isTombstone, value.length)
-    this.#writer.putRow(this.#keyOfRow(main, sub, isTombstone), value, bytes)
+    changes.bytes += bytes
+    this.countRows(main, bytes)
   }
 
   deleteRow(main: number, sub: number, isTombstone: boolean, valueBytes: number): void {
-    this.#recent.delete(main, sub)
-    this.#writer.deleteRow(this.#keyOfRow(main, sub, isTombstone))
-    this.#totals.remove(isTombstone, valueBytes)
+    this.#writer.changes.deletions.push(main, sub)
+    this.inUseBytes -= recordBytes(isTombstone, valueBytes)
+    invariant(this.inUseBytes >= 0, 'a row is deleted once')
   }
 
   rowCursor(fromMain: number, toMain: number): RowCursor {
-    const until = Math.min(toMain + 1, this.#recent.oldestMain)
-    const iterator = fromMain < until ? this.#engine.iterator(rowRange(fromMain, until)) : undefined
-    const parts = this.#recent.parts(fromMain, toMain)
-    const onClose = this.#reads.begin()
-    const fail = (failure: Error): void => this.#writer.fail(failure)
-    return new MergedRowCursor({ iterator, parts, defer: this.#defer, fail, onClose })
+    const { defer, reads } = this.#options
+    return new StoredRowCursor({
+      segments: this.#segments,
+      buffers: () => this.#writer.buffers,
+      fromMain,
+      toMain: Math.min(toMain, this.#lastMain),
+      defer,
+      fail: (failure) => this.#writer.fail(failure),
+      onClose: reads.begin(),
+    })
+  }
+
+  rowHasher(): RowHasher {
+    return new StoredRowHasher(this.#segments.segments, this.#writer.buffers, this.#options.defer)
+  }
+
+  defer(task: () => void): void {
+    this.#options.defer(task)
   }
 
   getMeta(key: string): Uint8Array | undefined {
-    return this.#small.getMeta(key)
+    return this.#options.small.getMeta(key)
   }
 
   putMeta(key: string, value: Uint8Array): void {
-    this.#small.setMeta(key, value)
+    this.#options.small.setMeta(key, value)
   }
 
   /** Clears the read cache. */
   clearCache(): void {
     this.#cache.clear()
-  }
-
-  /** The engine's key of a row, in a buffer that the next call reuses. */
-  #keyOfRow(main: number, sub: number, isTombstone: boolean): Uint8Array {
-    const rowKey = isTombstone ? this.#tombstoneKey : this.#rowKey
-    writeRevision(rowKey, 1, main, sub)
-    return rowKey
   }
 }

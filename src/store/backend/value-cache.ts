@@ -3,11 +3,13 @@ import { copyToSlab } from '../../base/bytes/slab.js'
 /** Revisions with a larger sub revision are not cached, because the map key packs main and sub. */
 const SUBS = 1024
 const MAIN_MAX = Number.MAX_SAFE_INTEGER / SUBS
+/** Reading a larger value from the page cache costs little compared with sending it. */
+const VALUE_BYTES_MAX = 4000
 /** Memory overhead of a map entry and a typed array. */
 const ENTRY_BYTES = 160
 
 /**
- * Cache of values read from the engine, bounded in bytes. It has two generations. When the young
+ * Cache of small values read from the segments, bounded in bytes. It has two generations. When the young
  * one reaches half of the limit, it replaces the old one, which evicts the values not read since.
  */
 export class ValueCache {
@@ -32,7 +34,7 @@ export class ValueCache {
   }
 
   set(main: number, sub: number, value: Uint8Array): void {
-    if (sub >= SUBS || main >= MAIN_MAX || value.length > this.#bytesMax / 16) return
+    if (sub >= SUBS || main >= MAIN_MAX || value.length > VALUE_BYTES_MAX) return
     this.#add(main * SUBS + sub, value)
   }
 

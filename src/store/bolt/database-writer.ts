@@ -9,6 +9,9 @@ import {
   type PlannedBucket,
 } from './page-encoder.js'
 
+/** Rows, one by one or in batches. An `await` per row costs more than processing a small row. */
+type Rows = AsyncIterable<BoltEntry | readonly BoltEntry[]> | Iterable<BoltEntry>
+
 /** One bucket of a database that is to be written. */
 export interface BucketSource {
   readonly name: string
@@ -16,7 +19,17 @@ export interface BucketSource {
    * The rows in bytewise key order. Called twice, and must yield the same rows both times. A row is
    * used only until the next one is requested.
    */
-  rows(): AsyncIterable<BoltEntry> | Iterable<BoltEntry>
+  rows(): Rows
+  /**
+   * Replaces `rows` in the first pass, and yields `valueBytes` instead of the values. Only for a
+   * bucket that is too large to be inline.
+   */
+  readonly sizes?: () => Rows
+}
+
+async function* batchesOf(rows: Rows): AsyncGenerator<Iterable<BoltEntry>> {
+  if (Symbol.iterator in rows) yield rows
+  else for await (const each of rows) yield 'key' in each ? [each] : each
 }
 
 export interface PlannedDatabase {
@@ -57,8 +70,8 @@ export async function planDatabase(buckets: readonly BucketSource[]): Promise<Pl
 /** The first pass over a bucket. Returns the rows themselves if the bucket can be inline. */
 async function contentOf(source: BucketSource): Promise<PlannedBucket['content']> {
   const plan = new BucketPlan()
-  let small: BoltEntry[] | undefined = []
-  let bytes = leafBytes(small)
+  let small: BoltEntry[] | undefined = source.sizes === undefined ? [] : undefined
+  let bytes = leafBytes([])
   const add = (row: BoltEntry): void => {
     plan.add(row.key, row.valueBytes ?? row.value.length)
     if (small === undefined) return
@@ -67,23 +80,16 @@ async function contentOf(source: BucketSource): Promise<PlannedBucket['content']
     if (bytes <= INLINE_BYTES_MAX) small.push({ key: row.key.slice(), value: row.value.slice() })
     else small = undefined
   }
-  const rows = source.rows()
-  // An `await` per row would cost more than processing the row.
-  if (Symbol.iterator in rows) for (const row of rows) add(row)
-  else for await (const row of rows) add(row)
+  for await (const batch of batchesOf(source.sizes?.() ?? source.rows())) {
+    for (const row of batch) add(row)
+  }
   return small ?? plan
 }
 
 async function* leavesOf(source: BucketSource, plan: BucketPlan): AsyncGenerator<Uint8Array> {
   const leaves = new LeafWriter(plan, PART_BYTES)
-  const rows = source.rows()
-  if (Symbol.iterator in rows) {
-    for (const row of rows) {
-      const part = leaves.add(row)
-      if (part !== undefined) yield part
-    }
-  } else {
-    for await (const row of rows) {
+  for await (const batch of batchesOf(source.rows())) {
+    for (const row of batch) {
       const part = leaves.add(row)
       if (part !== undefined) yield part
     }

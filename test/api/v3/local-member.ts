@@ -68,6 +68,7 @@ const network: PeerNetwork = {
   removePeer: () => undefined,
   activeSinceMs: () => undefined,
   isOfEtcd: () => false,
+  acceptsSegments: () => false,
   isOfThisProgram: () => false,
 }
 const leaderCalls: LeaderCalls = {

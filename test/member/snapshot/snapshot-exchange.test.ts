@@ -51,6 +51,7 @@ function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?:
     times: { begin: (work) => () => story.push(`timed ${work}`) },
     inbox: { snapshotSent: (id, outcome) => story.push(`${id}: ${outcome}`) },
     network: {
+      acceptsSegments: () => true,
       isOfThisProgram: (id) => id === 2n,
       sendSnapshot: (message, sent) => {
         story.push(`sent ${message.snapshot?.metadata.index}`)

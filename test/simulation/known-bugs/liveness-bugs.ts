@@ -1,8 +1,26 @@
 import type { LogIndex } from '../../../src/base/ids.js'
 import { ProgressTracker } from '../../../src/core/raft/tracker/progress-tracker.js'
-import { SnapshotLoader } from '../../../src/store/backend/snapshot-loader.js'
+import type { KeyValueEngine } from '../../../src/ports/key-value-engine.js'
+import { RECEIVING } from '../../../src/store/backend/engine-names.js'
+import { SimulatedEngines } from '../world/engine.js'
 import type { KnownBug } from './known-bug.js'
 import { replaced, shaped } from './tools.js'
+
+/** Only a complete snapshot is synced. */
+function staysOpenUnlessSynced(engine: KeyValueEngine): void {
+  const [batch, close] = [engine.batch.bind(engine), engine.close.bind(engine)]
+  let isSynced = false
+  engine.batch = () => {
+    const made = batch()
+    const { write } = made
+    made.write = (options, done) => {
+      isSynced ||= options.sync
+      write(options, done)
+    }
+    return made
+  }
+  engine.close = (done) => (isSynced ? close(done) : done(undefined))
+}
 
 /** Nothing is ever wrong, and it does not go on. */
 export const LIVENESS_BUGS: readonly KnownBug[] = [
@@ -37,7 +55,15 @@ export const LIVENESS_BUGS: readonly KnownBug[] = [
       )(options),
       network: { ...options.network, tornSnapshotPerMille: 500 },
     }),
-    install: () => replaced(SnapshotLoader.prototype, 'abort', () => (done) => done(undefined)),
+    install: () =>
+      replaced(SimulatedEngines.prototype, 'open', (open) => {
+        return function (this: SimulatedEngines, name, done): void {
+          open.call(this, name, (failure, engine) => {
+            if (engine !== undefined && name === RECEIVING) staysOpenUnlessSynced(engine)
+            done(failure, engine)
+          })
+        }
+      }),
   },
   {
     name: 'a snapshot that did not arrive is never sent again',

@@ -215,7 +215,9 @@ export class SimulatedDisk implements Disk {
   }
 
   readInto(path: string, offset: number, target: Uint8Array): number {
-    const part = this.read(path).subarray(offset, offset + target.length)
+    const part = this.#file(path)
+      .cached.view()
+      .subarray(offset, offset + target.length)
     target.set(part)
     return part.length
   }

@@ -7,7 +7,6 @@ import type {
   EngineEntry,
   EngineIterator,
   EngineRange,
-  EngineScan,
   EngineSnapshot,
   KeyValueEngine,
   KeyValueEngines,
@@ -15,9 +14,10 @@ import type {
 
 import type { Log } from '../../../src/ports/log.js'
 import { LIVE } from '../../../src/store/backend/engine-names.js'
-import { diskError } from './disk.js'
+import { diskError, SimulatedDisk } from './disk.js'
 import type { Change } from './level-files.js'
-import type { Prng } from './prng.js'
+import { Prng } from './prng.js'
+import { SimulatedSegmentFiles } from './segment-files.js'
 import { apply, type StoreDamage, StoredEngine } from './stored-engine.js'
 
 /** Runs a task later: the simulator's event queue, or setImmediate in plain tests. */
@@ -28,6 +28,16 @@ interface Content {
   readonly values: Map<string, Uint8Array>
   holders: number
 }
+
+/** Where the engines keep their segment files, and the size at which those are sealed. */
+export interface SegmentStorage {
+  /** Default: a disk of their own, which `crash`, `powerLoss` and `wipe` affect too. */
+  readonly disk?: SimulatedDisk
+  readonly segmentBytes?: number
+}
+
+const SEGMENT_BYTES = 16 * 1024
+const FREE_BYTES = 2 ** 40
 
 const CLOSED = 'the engine is closed'
 
@@ -41,6 +51,11 @@ const keyOf = bytesFromLatin1
 export class SimulatedEngines implements KeyValueEngines {
   readonly #defer: Defer
   readonly #commitsEarly: () => boolean
+  /** Has the segment files. */
+  readonly disk: SimulatedDisk
+  readonly #ownsDisk: boolean
+  readonly #segmentBytes: number
+  #directoryCount = 0
   readonly #stored = new Map<string, StoredEngine>()
   readonly #open = new Map<string, SimulatedEngine>()
   /** Processes that had these engines and ended. */
@@ -56,7 +71,15 @@ export class SimulatedEngines implements KeyValueEngines {
    * `commitsEarly` says of each batch whether it is there, for readers and after a crash, as soon as
    * it is handed over, long before its completion: an engine writes in a thread of its own.
    */
-  constructor(defer: Defer, commitsEarly: () => boolean = () => false) {
+  constructor(
+    defer: Defer,
+    commitsEarly: () => boolean = () => false,
+    { disk, segmentBytes = SEGMENT_BYTES }: SegmentStorage = {},
+  ) {
+    const timing = { latencyUs: () => 0, complete: (_: number, task: () => void) => defer(task) }
+    this.disk = disk ?? new SimulatedDisk(timing, new Prng(1))
+    this.#ownsDisk = disk === undefined
+    this.#segmentBytes = segmentBytes
     this.#defer = defer
     this.#commitsEarly = commitsEarly
   }
@@ -67,7 +90,7 @@ export class SimulatedEngines implements KeyValueEngines {
         done(new Error(`engine ${name} is open already`), undefined)
         return
       }
-      const stored = this.#stored.get(name) ?? new StoredEngine()
+      const stored = this.#stored.get(name) ?? this.#create()
       this.#stored.set(name, stored)
       let values: Map<string, Uint8Array>
       try {
@@ -77,21 +100,44 @@ export class SimulatedEngines implements KeyValueEngines {
         return
       }
       const generation = this.#generation
-      const engine = new SimulatedEngine({ stored, values }, this.#defer, this.#commitsEarly, {
-        onClose: () => this.#open.delete(name),
-        takeFailure: () => {
-          const fails = this.failsNextWrite
-          this.failsNextWrite = false
-          return fails
+      const storage = { disk: this.disk, segmentBytes: this.#segmentBytes }
+      const engine = new SimulatedEngine(
+        { stored, values, storage },
+        this.#defer,
+        this.#commitsEarly,
+        {
+          onClose: () => this.#open.delete(name),
+          takeFailure: () => {
+            const fails = this.failsNextWrite
+            this.failsNextWrite = false
+            return fails
+          },
+          // What a process left open ended with it.
+          count: (change) => {
+            if (generation === this.#generation) this.openHandles += change
+          },
         },
-        // What a process left open ended with it.
-        count: (change) => {
-          if (generation === this.#generation) this.openHandles += change
-        },
-      })
+      )
       this.#open.set(name, engine)
       done(undefined, engine)
     })
+  }
+
+  /** An engine keeps its directory for life, so renaming it moves no file. */
+  #create(): StoredEngine {
+    const directory = `/segments-${++this.#directoryCount}`
+    this.disk.makeDirectory(directory)
+    this.disk.syncDirectory('/')
+    return new StoredEngine(directory)
+  }
+
+  /** The directory with the segment files of the live engine. */
+  get liveDirectory(): string | undefined {
+    return this.#stored.get(LIVE)?.directory
+  }
+
+  freeBytes(): number {
+    return this.disk.isFull ? 0 : FREE_BYTES
   }
 
   /** Resolves when what was opened so far is verified; rejects when some of it is damaged. */
@@ -124,6 +170,8 @@ export class SimulatedEngines implements KeyValueEngines {
         done(new Error(`engine ${name} is open`))
         return
       }
+      const directory = this.#stored.get(name)?.directory
+      if (directory !== undefined) this.disk.removeTree(directory)
       this.#stored.delete(name)
       done(undefined)
     })
@@ -141,6 +189,8 @@ export class SimulatedEngines implements KeyValueEngines {
       list: (done) => isAlive() && this.list(done),
       rename: (from, to, done) => isAlive() && this.rename(from, to, done),
       destroy: (name, done) => isAlive() && this.destroy(name, done),
+      verified: () => this.verified(),
+      freeBytes: () => this.freeBytes(),
     }
   }
 
@@ -156,22 +206,19 @@ export class SimulatedEngines implements KeyValueEngines {
   wipe(): void {
     this.crash()
     this.#stored.clear()
+    if (this.#ownsDisk) this.disk.wipe()
   }
 
   /** The machine loses power: of the unsynced batches of each engine the last `lose(count)` are gone. */
   powerLoss(lose: (unsyncedCount: number) => number): void {
     this.crash()
+    if (this.#ownsDisk) this.disk.powerLoss()
     for (const stored of this.#stored.values()) stored.powerLoss(lose)
   }
 
   /** Changes values of that engine behind the back of all checksums; for machines that are off. */
   alter(change: (value: Uint8Array) => Uint8Array | undefined): void {
     this.#stored.get(LIVE)?.alter(change)
-  }
-
-  /** Damages the kept index of the engine that the next start begins with; for machines that are off. */
-  damageIndex(prng: Prng): boolean {
-    return this.#stored.get(LIVE)?.damageIndex(prng) === true
   }
 
   /** Damages a file of the engine that the next start begins with; for machines that are off. */
@@ -204,6 +251,7 @@ interface Handles {
 }
 
 class SimulatedEngine implements KeyValueEngine {
+  readonly segmentFiles: SimulatedSegmentFiles
   readonly overheadBytes = 0
   readonly wasCut: boolean
   readonly #stored: StoredEngine
@@ -219,7 +267,15 @@ class SimulatedEngine implements KeyValueEngine {
   #isWriting = false
 
   constructor(
-    { stored, values }: { readonly stored: StoredEngine; readonly values: Content['values'] },
+    {
+      stored,
+      values,
+      storage,
+    }: {
+      readonly stored: StoredEngine
+      readonly values: Content['values']
+      readonly storage: Required<SegmentStorage>
+    },
     defer: Defer,
     commitsEarly: () => boolean,
     handles: Handles,
@@ -234,23 +290,13 @@ class SimulatedEngine implements KeyValueEngine {
         if (!this.#isDead) task()
       })
     this.#content = { values, holders: 0 }
+    const { directory } = stored
+    this.segmentFiles = new SimulatedSegmentFiles({ ...storage, directory, defer: this.#defer })
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
     this.#assertOpen()
     return this.#content.values.get(nameOf(key))
-  }
-
-  getMany(
-    keys: readonly Uint8Array[],
-    done: CompletionWith<readonly (Uint8Array | undefined)[]>,
-  ): void {
-    if (this.#isClosed) {
-      this.#defer(() => done(new Error(CLOSED), []))
-      return
-    }
-    const values = keys.map((key) => this.get(key))
-    this.#defer(() => done(undefined, values))
   }
 
   batch(): EngineBatch {
@@ -275,7 +321,7 @@ class SimulatedEngine implements KeyValueEngine {
 
   iterator(
     range: EngineRange,
-    options: { readonly snapshot?: EngineSnapshot; readonly isReverse?: boolean } = {},
+    options: { readonly snapshot?: EngineSnapshot } = {},
   ): EngineIterator {
     this.#assertOpen()
     const { snapshot } = options
@@ -285,7 +331,6 @@ class SimulatedEngine implements KeyValueEngine {
     const end = nameOf(range.end)
     const sorted = this.#namesOf(content)
     const names = sorted.slice(lowerBound(sorted, start), lowerBound(sorted, end))
-    if (options.isReverse === true) names.reverse()
     let at = 0
     let isOpen = true
     this.#handles.count(1)
@@ -305,38 +350,6 @@ class SimulatedEngine implements KeyValueEngine {
       close: () => {
         if (!isOpen) return
         isOpen = false
-        content.holders--
-        this.#handles.count(-1)
-      },
-    }
-  }
-
-  scan(firstByte: number): EngineScan {
-    const start = Uint8Array.of(firstByte)
-    const end = Uint8Array.of(firstByte + 1)
-    const content = this.#content
-    content.holders++
-    this.#handles.count(1)
-    const sorted = this.#namesOf(content)
-    const names = sorted
-      .slice(lowerBound(sorted, nameOf(start)), lowerBound(sorted, nameOf(end)))
-      .values()
-    let last: EngineEntry | undefined
-    return {
-      next: () => {
-        // Who still looks at an entry that is over finds nonsense.
-        for (const gone of [last?.key, last?.value]) gone?.fill(0xaa)
-        const name = names.next().value
-        last =
-          name === undefined
-            ? undefined
-            : {
-                key: keyOf(name.slice(1)),
-                value: new Uint8Array(content.values.get(name) ?? []),
-              }
-        return last
-      },
-      close: () => {
         content.holders--
         this.#handles.count(-1)
       },
@@ -370,6 +383,7 @@ class SimulatedEngine implements KeyValueEngine {
 
   close(done: Completion): void {
     this.#isClosed = true
+    this.segmentFiles.isClosed = true
     this.#defer(() => {
       this.#handles.onClose()
       done(undefined)
@@ -378,6 +392,7 @@ class SimulatedEngine implements KeyValueEngine {
 
   kill(): void {
     this.#isDead = true
+    this.segmentFiles.isClosed = true
   }
 
   /** As LevelDB does: who goes on with an engine that was closed has made a mistake. */

@@ -36,7 +36,6 @@ export const WORLD_MARKS = [
   'clock-periodic',
   'clock-noisy',
   'refused-damaged',
-  'index-damaged',
   'store-bit-flip',
   'store-bad-page',
   'store-cut-file',

@@ -372,6 +372,11 @@ class Attachment implements PeerNetwork {
     return false
   }
 
+  /** Some members get a stream of rows, as members of earlier releases do. */
+  acceptsSegments(id: MemberId): boolean {
+    return id % 4n !== 0n
+  }
+
   isOfThisProgram(): boolean {
     return true
   }

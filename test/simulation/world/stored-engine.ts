@@ -4,7 +4,6 @@ import {
 } from '../../../src/platform/leveldb/verify/level-check.js'
 import type { Disk } from '../../../src/ports/disk.js'
 import type { Log } from '../../../src/ports/log.js'
-import { PERSISTED_INDEX_BYTE } from '../../../src/store/backend/buckets.js'
 import { SimulatedDisk } from './disk.js'
 import { type Change, type Changes, readLevelFiles, writeLevelFiles } from './level-files.js'
 import type { Prng } from './prng.js'
@@ -49,6 +48,12 @@ export class StoredEngine {
   damageFound: Error | undefined
   /** Whether a damaged end was ever cut off. */
   wasCut = false
+  /** Where its segment files are on the member's disk. */
+  readonly directory: string
+
+  constructor(directory = '/segments') {
+    this.directory = directory
+  }
 
   write(changes: Changes, sync: boolean): void {
     this.#unsynced.push(changes)
@@ -113,20 +118,6 @@ export class StoredEngine {
       if (other !== undefined) altered.push([key, other])
     }
     this.write(altered, true)
-  }
-
-  /** Changes, cuts or removes one entry of the index that is kept beside the rows; false when there is none. */
-  damageIndex(prng: Prng): boolean {
-    if (this.#files !== undefined) return false
-    const entries = [...this.open(undefined)].filter(
-      ([name]) => name.charCodeAt(0) === PERSISTED_INDEX_BYTE,
-    )
-    if (entries.length === 0) return false
-    const [name, value] = prng.pick(entries)
-    const at = prng.below(value.length)
-    const flipped = value.map((byte, place) => (place === at ? byte ^ (1 << prng.below(8)) : byte))
-    this.write([[name, prng.pick([flipped, value.slice(0, at), undefined])]], true)
-    return true
   }
 
   /** Damages one of the files of an engine that is not open; false when there is nothing in it. */

@@ -49,54 +49,28 @@ export interface Fixture {
 
 export interface FixtureOptions {
   readonly engines?: KeyValueEngines
-  readonly recentBytesMax?: number
   readonly cacheBytesMax?: number
-  readonly unindexedRowsMax?: number
-  readonly onIndexIgnored?: (why: string) => void
   readonly keepsTombstoneAtRevision?: boolean
   readonly hashesCompactions?: boolean
 }
 
 /** A store over a backend over an engine, restored from what the engine holds. */
 export async function openFixture(options: FixtureOptions = {}): Promise<Fixture> {
-  const { engines = new SimulatedEngines(defer), ...rest } = options
-  const { recentBytesMax, cacheBytesMax, unindexedRowsMax, onIndexIgnored, ...store } = rest
-  const opened = await new Promise<{ engine: KeyValueEngine; staged: readonly number[] }>(
-    (resolve, reject) => {
-      openEngine(engines, (failure, result) => (result ? resolve(result) : reject(failure)))
-    },
-  )
-  const fixture = await fixtureOf(
-    opened.engine,
-    { recentBytesMax, cacheBytesMax, unindexedRowsMax, onIndexIgnored },
-    store,
-  )
-  return { ...fixture, engines, ...opened }
-}
-
-async function fixtureOf(
-  engine: KeyValueEngine,
-  sizes: Record<'recentBytesMax' | 'cacheBytesMax' | 'unindexedRowsMax', number | undefined> & {
-    readonly onIndexIgnored: ((why: string) => void) | undefined
-  },
-  storeOptions: { keepsTombstoneAtRevision?: boolean; hashesCompactions?: boolean },
-): Promise<Pick<Fixture, 'backend' | 'store' | 'attachments'>> {
+  const { engines = new SimulatedEngines(defer), cacheBytesMax, ...storeOptions } = options
+  const { engine, staged } = await openEngine(engines)
   const backend = new Backend({
     engine,
     defer,
     onFailure: (failure) => {
       throw failure
     },
-    ...(sizes.recentBytesMax === undefined ? {} : { recentBytesMax: sizes.recentBytesMax }),
-    ...(sizes.unindexedRowsMax === undefined ? {} : { unindexedRowsMax: sizes.unindexedRowsMax }),
-    ...(sizes.cacheBytesMax === undefined ? {} : { cacheBytesMax: sizes.cacheBytesMax }),
-    ...(sizes.onIndexIgnored && { onIndexIgnored: sizes.onIndexIgnored }),
+    ...(cacheBytesMax === undefined ? {} : { cacheBytesMax }),
   })
   const attachments = new PlainAttachments()
   const store = new MvccStore({ rows: backend.rows, attachments, ...storeOptions })
   await promisedVoid((done) => backend.restoreRows(store, done))
   store.finishRestore()
-  return { backend, store, attachments }
+  return { engines, engine, staged, backend, store, attachments }
 }
 
 export const flushed = (backend: Backend, sync = false): Promise<void> =>

@@ -16,7 +16,7 @@ type Call = StreamCall<Encodable<typeof rpc.SnapshotResponse>>
 
 /** Bytes of the file in one message, as etcd sends them. */
 const BLOB_BYTES = 32 * 1024
-/** The thread that exports a snapshot, and its buffers. */
+/** The buffers of one snapshot. */
 const SNAPSHOT_BYTES = 12 * 1024 ** 2
 
 /**
@@ -75,7 +75,7 @@ async function sendFile(
   call: Call,
   checkPermission: () => ErrorCode | undefined,
 ): Promise<boolean> {
-  const hash = file.sum === undefined ? createHash('sha256') : undefined
+  const hash = createHash('sha256')
   const drained = (): Promise<void> =>
     new Promise((resolve) => {
       call.onDrain(resolve)
@@ -85,7 +85,7 @@ async function sendFile(
   while (!call.isCancelled) {
     const part = await file.next()
     if (part === undefined) {
-      call.send({ remainingBytes: 0, blob: hash?.digest() ?? file.sum?.(), version })
+      call.send({ remainingBytes: 0, blob: hash.digest(), version })
       call.end()
       return true
     }
@@ -96,7 +96,7 @@ async function sendFile(
         return false
       }
       const blob = part.subarray(at, at + BLOB_BYTES)
-      hash?.update(blob)
+      hash.update(blob)
       remainingBytes -= blob.length
       const canSendMore = call.sendEncoded([blobPrefix(remainingBytes, version, blob.length), blob])
       if (!canSendMore && !call.isCancelled) await drained()

@@ -1,3 +1,4 @@
+import { crc32c } from '../../../base/bytes/crc32c.js'
 import { invariant } from '../../../base/invariant.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
 import { type HashKvResult, MvccStore } from '../../../core/mvcc/mvcc-store.js'
@@ -7,7 +8,7 @@ import {
   readSub,
   TOMBSTONE_KEY_BYTES,
 } from '../../../core/mvcc/row-key.js'
-import type { Row, RowCursor, RowStore } from '../../../core/mvcc/rows.js'
+import type { Row, RowHasher, RowStore } from '../../../core/mvcc/rows.js'
 import type { BoltEntry } from '../../../store/bolt/bolt-file.js'
 import type { StoredRows } from './stored-rows.js'
 
@@ -22,8 +23,14 @@ export function rowOf({ key, value }: BoltEntry): Row | undefined {
 class FileRows implements RowStore {
   readonly #store: StoredRows
   readonly #meta: ReadonlyMap<string, Uint8Array>
+  readonly #onFailure: (failure: unknown) => void
 
-  constructor(store: StoredRows, meta: ReadonlyMap<string, Uint8Array>) {
+  constructor(
+    store: StoredRows,
+    meta: ReadonlyMap<string, Uint8Array>,
+    onFailure: (failure: unknown) => void,
+  ) {
+    this.#onFailure = onFailure
     this.#store = store
     this.#meta = meta
   }
@@ -32,8 +39,16 @@ class FileRows implements RowStore {
     invariant(false, 'rows of a file are read in order only')
   }
 
-  getRows(_mains: unknown, _subs: unknown, done: (values: readonly undefined[]) => void): void {
-    setImmediate(() => done([]))
+  getRows(): void {
+    invariant(false, 'rows of a file are read in order only')
+  }
+
+  rowCursor(): never {
+    invariant(false, 'rows of a file are only hashed')
+  }
+
+  defer(task: () => void): void {
+    setImmediate(task)
   }
 
   appendRow(): void {
@@ -52,48 +67,31 @@ class FileRows implements RowStore {
     return this.#meta.get(key)
   }
 
-  rowCursor(fromMain: number, toMain: number): RowCursor {
-    const rows = rowsBetween(this.#store, fromMain, toMain)
+  rowHasher(): RowHasher {
+    const selected = new Set<string>()
+    const hashAll = async (bounds: Parameters<RowHasher['hash']>[0]): Promise<number> => {
+      let hash = bounds.seed
+      for await (const entry of this.#store.rows('key')) {
+        const row = rowOf(entry)
+        if (row === undefined) continue
+        if (row.main > bounds.toMain) break
+        if (row.main <= bounds.selectedToMain && !selected.has(`${row.main}.${row.sub}`)) continue
+        for (const bytes of [entry.key, entry.value]) hash = crc32c(bytes, 0, bytes.length, hash)
+      }
+      return hash
+    }
     return {
-      next: (rowsMax, done) => {
-        void take(rows, rowsMax).then((taken) => setImmediate(() => done(taken)))
-      },
-      close: () => {
-        void rows.return(undefined)
-      },
+      select: (main, sub) => void selected.add(`${main}.${sub}`),
+      hash: (bounds, done) => void hashAll(bounds).then(done, this.#onFailure),
     }
   }
-}
-
-async function* rowsBetween(
-  store: StoredRows,
-  fromMain: number,
-  toMain: number,
-): AsyncGenerator<Row, undefined> {
-  for await (const entry of store.rows('key')) {
-    const row = rowOf(entry)
-    if (row === undefined || row.main < fromMain) continue
-    if (row.main > toMain) return undefined
-    yield row
-  }
-  return undefined
-}
-
-async function take(rows: AsyncGenerator<Row, undefined>, rowsMax: number): Promise<Row[]> {
-  const taken: Row[] = []
-  while (taken.length < rowsMax) {
-    const { value } = await rows.next()
-    if (value === undefined) break
-    taken.push(value)
-  }
-  return taken
 }
 
 function restoreEntry(keys: MvccStore, entry: BoltEntry): void {
   const row = rowOf(entry)
   if (row === undefined) return
   try {
-    keys.restoreRow(row)
+    keys.restoreRow(row, row.value.length)
   } catch (error) {
     throw corruptRowError(row.main, error)
   }
@@ -115,13 +113,15 @@ export async function hashOfKeys(store: StoredRows, revision: number): Promise<H
   const meta = new Map<string, Uint8Array>()
   const decoder = new TextDecoder()
   for await (const { key, value } of store.rows('meta')) meta.set(decoder.decode(key), value)
+  let onFailure: (failure: unknown) => void = () => undefined
   const keys = new MvccStore({
-    rows: new FileRows(store, meta),
+    rows: new FileRows(store, meta, (failure) => onFailure(failure)),
     attachments: { leaseOf: () => 0n as never, attach: () => {}, detach: () => {} },
   })
   for await (const entry of store.rows('key')) restoreEntry(keys, entry)
   keys.finishRestore()
   return new Promise((resolve, reject) => {
+    onFailure = reject
     const refused = keys.hashKv(revision, resolve)
     if (refused === undefined) return
     const reason =

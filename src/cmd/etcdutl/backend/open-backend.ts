@@ -2,14 +2,14 @@ import { chownSync, closeSync, fstatSync, openSync, readdirSync, statSync } from
 import { join } from 'node:path'
 import { failureText } from '../../../base/failure-text.js'
 import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
-import { promised, promisedVoid } from '../../../member/compose/promised.js'
+import { promisedVoid } from '../../../member/compose/promised.js'
 import { readAhead } from '../../../platform/fs/read-ahead.js'
 import { statPath } from '../../../platform/fs/stat-path.js'
 import { LevelEngines } from '../../../platform/leveldb/level-engine.js'
 import type { KeyValueEngine } from '../../../ports/key-value-engine.js'
 import type { Log } from '../../../ports/log.js'
 import { BUCKETS, type Bucket } from '../../../store/backend/buckets.js'
-import { rowsOf } from '../../../store/backend/database-file.js'
+import { BackendView, flattened } from '../../../store/backend/backend-view.js'
 import { INSTALLING, LIVE } from '../../../store/backend/engine-names.js'
 import { openEngine } from '../../../store/backend/open-engine.js'
 import { BoltFile } from '../../../store/bolt/bolt-file.js'
@@ -87,23 +87,21 @@ export interface OpenedEngine extends StoredRows {
 export async function openLevelDbBackend(dataDir: string, log: Log): Promise<OpenedEngine> {
   const directory = join(dataDir, 'member')
   const engines = new LevelEngines(directory, log)
-  const opened = await promised<{ readonly engine: KeyValueEngine }>((done) =>
-    openEngine(engines, done),
-  ).catch(async (error: unknown) => {
+  const opened = await openEngine(engines).catch(async (error: unknown) => {
     await engines.close()
     if (!HELD.test(failureText(error))) throw error
     throw new CommandFailure(`${dataDir} is in use: stop the member that runs on it first`)
   })
   const { engine } = opened
   await engines.verified()
-  const snapshot = engine.snapshot()
+  const view = await BackendView.open(engine)
   return {
     engine,
     bytes: directoryBytes(join(directory, LIVE)),
     buckets: BUCKETS,
-    rows: (bucket) => rowsOf(engine, bucket as Bucket, snapshot),
+    rows: (bucket) => flattened(view.entries(bucket as Bucket)),
     close: async () => {
-      snapshot.close()
+      view.close()
       await promisedVoid((done) => engine.close(done))
       await engines.close()
       restoreOwnership(join(directory, LIVE))

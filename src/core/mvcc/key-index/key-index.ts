@@ -1,6 +1,5 @@
 import { invariant } from '../../../base/invariant.js'
 import { CounterColumn, WordColumn } from './columns.js'
-import type { KeyHashList } from './key-hash.js'
 import { KeyTree } from './key-tree.js'
 import { KeyTreeBuilder } from './key-tree-builder.js'
 import { RevisionChains } from './revision-chains.js'
@@ -14,24 +13,6 @@ export const NO_SLOT = -1
 export interface FoundKeys {
   readonly slots: readonly number[]
   readonly links: readonly number[]
-}
-
-/** A key of a persisted index, whose revisions have already been pushed onto the chains. */
-export interface PersistedKey {
-  readonly key: string
-  /** The key shares at least this many leading bytes with the previous key. */
-  readonly sharedBytes: number
-  readonly head: number
-  readonly createRevision: number
-  readonly version: number
-}
-
-/**
- * Keys that are not in the list, the hash table and the tree yet, because bulk loading is faster.
- */
-interface GatheredKeys {
-  readonly keys: KeyTreeBuilder
-  readonly hashes: KeyHashList
 }
 
 /**
@@ -50,10 +31,6 @@ export class KeyIndex {
   readonly #version = new CounterColumn()
   readonly #ordered = new KeyTree((slot) => this.#version.get(slot) !== 0)
   readonly #freeSlots: number[] = []
-  /** Keys of a persisted index, while it is being restored. */
-  #gathered: GatheredKeys | undefined
-  /** True until the tree is built, at the latest by `endRestore`. */
-  #isUnordered = true
   #firstRewriteMain = 0
 
   constructor(seed?: HashSeed) {
@@ -63,12 +40,6 @@ export class KeyIndex {
   /** The lowest main revision at which a compaction removes a restored row; 0 = none. */
   get firstRewriteMain(): number {
     return this.#firstRewriteMain
-  }
-
-  /** Records that a compaction at `main` or later removes a restored row. */
-  noteRewrite(main: number): void {
-    const first = this.#firstRewriteMain
-    if (first === 0 || main < first) this.#firstRewriteMain = main
   }
 
   /** Number of keys that are live at the newest revision. */
@@ -155,27 +126,7 @@ export class KeyIndex {
     return slots
   }
 
-  /**
-   * Restores a key of a persisted index. Keys must arrive in order and before any row; returns
-   * false otherwise. The key can be looked up once the first row is restored, or after
-   * `endRestore`.
-   */
-  restoreKey({ key, sharedBytes, head, createRevision, version }: PersistedKey): boolean {
-    this.#gathered ??= { keys: new KeyTreeBuilder(), hashes: this.#slots.gather() }
-    const { keys, hashes } = this.#gathered
-    const slot = keys.count
-    if (!keys.maybeAppend(key, slot, version !== 0)) return false
-    hashes.add(key, sharedBytes)
-    this.#head.set(slot, head)
-    this.#created.set(slot, createRevision)
-    this.#version.set(slot, version)
-    return true
-  }
-
-  /**
-   * Restores a row read from disk. Rows arrive in revision order, followed by `endRestore`. Returns
-   * false if the persisted index already had the row.
-   */
+  /** Restores a row read from disk. Rows arrive in revision order, followed by `endRestore`. */
   restore(
     key: string,
     row: Readonly<{
@@ -185,50 +136,29 @@ export class KeyIndex {
       version: number
       bytes: number
     }>,
-  ): boolean {
-    if (this.#gathered !== undefined) this.#endGathering(this.#gathered)
+  ): void {
     const found = this.#slots.get(key)
     const isNew = found === NO_SLOT
-    if (!isNew && !this.chains.isBefore(this.#head.get(found), row.main, row.sub)) return false
     const slot = isNew ? this.#takeSlot(key) : found
     if (isNew) this.#slots.addLastLookup(slot)
-    else this.noteRewrite(row.main)
+    else if (this.#firstRewriteMain === 0) this.#firstRewriteMain = row.main
     const isTombstone = row.version === 0
-    const wasLive = !isNew && this.#version.get(slot) !== 0
     const head = isNew ? 0 : this.#head.get(slot)
     this.#head.set(slot, this.chains.push(head, row.main, row.sub, isTombstone))
     this.setRowBytes(slot, row.bytes)
     this.#created.set(slot, isTombstone ? 0 : row.createRevision)
     this.#version.set(slot, row.version)
-    if (this.#isUnordered) return true
-    if (isNew) this.#ordered.insert(key, slot)
-    else if (wasLive === isTombstone) this.#ordered.addLive(key, isTombstone ? -1 : 1)
-    return true
   }
 
   /**
    * Sorts the restored keys in bulk, which is three times faster than inserting them one by one.
    */
   endRestore(): void {
-    if (this.#gathered !== undefined) this.#endGathering(this.#gathered)
-    if (!this.#isUnordered) return
     const keys = new KeyTreeBuilder()
     for (const slot of sortedSlots(this.#keys)) {
       keys.append(this.keyOf(slot), slot, this.#version.get(slot) !== 0)
     }
-    this.#order(keys)
-  }
-
-  #endGathering({ keys, hashes }: GatheredKeys): void {
-    this.#gathered = undefined
-    keys.listBySlot(this.#keys)
-    this.#slots.fill(hashes)
-    this.#order(keys)
-  }
-
-  #order(keys: KeyTreeBuilder): void {
     this.#ordered.build(keys)
-    this.#isUnordered = false
   }
 
   /** Number of live keys in [start, end) at the newest revision; O(log n). */

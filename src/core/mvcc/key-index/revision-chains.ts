@@ -123,27 +123,6 @@ export class RevisionChains {
   }
 
   /**
-   * Collects the oldest `max` links, or a few more, whose main revision is above `main` into
-   * `links`, newest first. Returns the newest of them. Cost: O(log n) plus the number of links
-   * collected.
-   */
-  linksAfter(head: number, main: number, max: number, links: number[]): number {
-    const from = main === 0 ? 0 : this.#word(this.find(head, main), DEPTH)
-    let last = head
-    while (this.#word(last, DEPTH) > from + max) {
-      const jump = this.#word(last, JUMP)
-      last = this.#word(jump, DEPTH) >= from + max ? jump : this.previous(last)
-    }
-    // Keep the links of one main revision together.
-    if (last !== head) last = this.find(head, this.main(last))
-    links.length = 0
-    for (let link = last; this.#word(link, DEPTH) > from; link = this.previous(link)) {
-      links.push(link)
-    }
-    return last
-  }
-
-  /**
    * Removes the links older than the one visible at `main`, and calls `visit` for each. A tombstone
    * that is the newest link at `main` is removed too, unless it is exactly at `main` and
    * `keepsTombstone` is set. Returns the new head; 0 if the chain is now empty.

@@ -1,5 +1,5 @@
 import { invariant } from '../../../base/invariant.js'
-import { hashOf, initialHashState, KeyHashList } from './key-hash.js'
+import { hashOf, initialHashState } from './key-hash.js'
 
 const SHARDS = 64
 const SHARD_BITS = 6
@@ -46,39 +46,11 @@ export class SlotTable {
 
   /** The key's slot; -1 when it is absent. */
   get(key: string): number {
-    const hash = hashOf(key, this.#start, 0)
+    const hash = hashOf(key, this.#start)
     this.#lastHash = hash
     const shard = this.#shardOf(hash)
     const cell = this.#find(shard, hash, key)
     return (shard.cells[cell * 2 + 1] as number) - 1
-  }
-
-  /** Starts collecting key hashes for `fill`. */
-  gather(): KeyHashList {
-    return new KeyHashList(this.#start)
-  }
-
-  /**
-   * Bulk-loads the empty table with distinct keys; the slot of each is the index of its hash. No
-   * shard grows meanwhile, and the short loop lets the CPU overlap many cache misses.
-   */
-  fill(gathered: KeyHashList): void {
-    const shards = this.#shards
-    invariant(
-      shards.every(({ used }) => used === 0),
-      'only an empty table is filled',
-    )
-    const hashes = gathered.all()
-    for (let slot = 0; slot < hashes.length; slot++) this.#shardOf(hashes[slot] as number).used++
-    for (const shard of shards) {
-      while (isOverloaded(shard, shard.used)) shard.mask = shard.mask * 2 + 1
-      // Fill it now: a page that is read before it is written causes two page faults.
-      shard.cells = new Int32Array((shard.mask + 1) * 2).fill(0)
-    }
-    for (let slot = 0; slot < hashes.length; slot++) {
-      const hash = hashes[slot] as number
-      put(this.#shardOf(hash), hash, slot + 1)
-    }
   }
 
   /** Adds the key that the last `get` did not find. */
@@ -91,7 +63,7 @@ export class SlotTable {
 
   /** Removes a key that must be present. */
   delete(key: string): void {
-    const hash = hashOf(key, this.#start, 0)
+    const hash = hashOf(key, this.#start)
     const shard = this.#shardOf(hash)
     const { cells, mask } = shard
     let hole = this.#find(shard, hash, key)

@@ -92,7 +92,7 @@ export class RangeCursor {
     const { index, rows } = this.#state
     if (rows.isClosed || !this.hold.isReadable) {
       const failure = rows.isClosed ? STORE_CLOSED : COMPACTED
-      rows.getRows([], [], () => done(failure))
+      rows.defer(() => done(failure))
       return
     }
     const slots: number[] = []

@@ -146,10 +146,8 @@ export class WriteTransaction {
       const lease = attachments.leaseOf(key)
       if (lease !== NO_LEASE) attachments.detach(lease, key)
     }
-    // Block compaction, which would otherwise delete rows that are not written yet.
-    const pin = this.#state.pin(this.beginRevision)
     const run = { main, sub, keys }
-    tombstones.append(run, () => this.#state.unpin(pin))
+    tombstones.append(run)
     this.#list ??= this.#listOfAll()
     this.#list.addTombstones(run)
   }

@@ -18,6 +18,8 @@ export class PeerStatus {
   #activeSinceMs: number | undefined
   /** The server implementation that the peer's last stream came from. */
   program: 'unknown' | 'etcd' | 'this' = 'unknown'
+  /** Whether its last stream said that it can receive a snapshot as segment files. */
+  acceptsSegments = false
   /**
    * The version that the peer reported on a stream that is still open; undefined = it must be
    * fetched.

@@ -208,6 +208,7 @@ class StreamAttempt implements FrameSink, ResponseSink {
         ? new AppendFrameDecoder({ remoteId: peerId, localId: context.id }, this, context.sizes)
         : new MessageFrameDecoder(this, context.sizes)
     peerStatus.program = isOfEtcd(headers) ? 'etcd' : 'this'
+    peerStatus.acceptsSegments = headers.get('x-server-accepts') === 'segments'
     peerStatus.version = headers.get('x-server-version')
     peerStatus.activate()
     context.log.info('established TCP streaming connection with remote peer', this.#fields())

@@ -42,8 +42,8 @@ export function openIterator(database: Database, options: IteratorOptions = {}):
 export class LevelIterator implements EngineIterator {
   readonly #iterator: OpenIterator
 
-  constructor(database: Database, range: EngineRange, isReverse: boolean) {
-    this.#iterator = openIterator(database, { gte: range.start, lt: range.end, reverse: isReverse })
+  constructor(database: Database, range: EngineRange) {
+    this.#iterator = openIterator(database, { gte: range.start, lt: range.end })
   }
 
   next(entriesMax: number, done: CompletionWith<readonly EngineEntry[]>): void {

@@ -1,0 +1,126 @@
+import { mark } from '../../base/fault-injection/buggify.js'
+import { runSteps, type Steps, wait } from '../../base/scheduling/steps.js'
+import type { Completion } from '../../ports/key-value-engine.js'
+import { CorruptSegment } from '../segments/corrupt-segment.js'
+import { isMostlyGarbage, isWorthSealing, planMerge } from '../segments/merge-plan.js'
+import { mergeSegments } from '../segments/merge-segments.js'
+import type { Segment } from '../segments/segment.js'
+import { scrubChunks } from '../segments/segment-scrub.js'
+import type { SegmentSet } from '../segments/segment-set.js'
+import type { BatchWriter } from './batch-writer.js'
+import type { ReadGate } from './read-gate.js'
+
+/** Which segments are rewritten: those that are mostly garbage, or all that have any. */
+export type ReclaimScope = 'mostly-garbage' | 'any-garbage'
+
+export interface SegmentMaintenanceOptions {
+  readonly segments: SegmentSet
+  readonly writer: BatchWriter
+  /** Keeps the files open. Its closing abandons a merge. */
+  readonly reads: ReadGate
+  /** Runs a task in a later event-loop iteration. */
+  readonly defer: (task: () => void) => void
+}
+
+/** Background work on the segments: merging them to reclaim space, and scrubbing them. */
+export class SegmentMaintenance {
+  readonly #options: SegmentMaintenanceOptions
+  /** The requests for the next round of merges, which serves all of them. */
+  #waiting: { readonly scope: ReclaimScope; readonly done: Completion }[] = []
+  #isMerging = false
+  #scrub: Generator<Steps<unknown>> | undefined
+  #isScrubReading = false
+
+  constructor(options: SegmentMaintenanceOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Merges segments until none is in `scope`. A failure other than corruption, such as a full disk,
+   * leaves the backend usable.
+   */
+  reclaim(scope: ReclaimScope, done: Completion): void {
+    this.#waiting.push({ scope, done })
+    if (this.#isMerging) return
+    this.#isMerging = true
+    this.#options.defer(() => this.#runRound())
+  }
+
+  #runRound(): void {
+    const requests = this.#waiting
+    this.#waiting = []
+    const isThorough = requests.some(({ scope }) => scope === 'any-garbage')
+    const end = this.#options.reads.begin()
+    runSteps(this.#merge(isThorough), (failure) => {
+      end()
+      if (failure instanceof CorruptSegment) this.#options.writer.fail(failure)
+      for (const { done } of requests) done(failure)
+      if (this.#waiting.length > 0) this.#options.defer(() => this.#runRound())
+      else this.#isMerging = false
+    })
+  }
+
+  *#merge(isThorough: boolean): Steps {
+    const { segments: set, writer } = this.#options
+    const { segmentBytes } = set.files
+    this.#checkOpen()
+    // The deletions of the last compaction may still be in the write buffer.
+    if (writer.isDirty || writer.isWriting) yield* this.#flush(false)
+    const open = set.segments.at(-1)
+    if (open !== undefined && open.index === undefined) {
+      const isSealed = isThorough ? open.garbageBytes > 0 : isWorthSealing(open, segmentBytes)
+      if (isSealed) {
+        writer.changes.seals = true
+        yield* this.#flush(false)
+      }
+    }
+    // Each segment is rewritten once for any garbage, so that the round ends under constant load.
+    const unvisited = new Set(isThorough ? set.segments : [])
+    const isWasteful = (segment: Segment): boolean =>
+      isMostlyGarbage(segment) || (segment.garbageBytes > 0 && unvisited.has(segment))
+    for (;;) {
+      const inputs = planMerge(set.segments, segmentBytes, isWasteful)
+      if (inputs.length === 0) break
+      const merge = yield* mergeSegments(set, inputs, () => this.#checkOpen())
+      // If the backend is closing, the output remains as an unlisted file.
+      this.#checkOpen()
+      writer.changes.merges.push(merge)
+      yield* this.#flush(true)
+      mark(merge.output === undefined ? 'segments/dropped' : 'segments/merged')
+    }
+    if (set.hasUnlistedFiles) yield* this.#flush(true)
+  }
+
+  *#flush(sync: boolean): Steps {
+    yield* wait((done) => this.#options.writer.flush(sync, done, undefined))
+    this.#checkOpen()
+  }
+
+  #checkOpen(): void {
+    const rejection = this.#options.reads.rejection()
+    if (rejection !== undefined) throw rejection
+  }
+
+  /**
+   * Verifies the next chunk of the segment files, unless the previous one is still being read.
+   * Returns true at the end of a pass; the next call starts another. Corruption fails the backend.
+   */
+  scrubSome(): boolean {
+    const { reads, segments, writer } = this.#options
+    if (this.#isScrubReading || reads.isClosed) return false
+    this.#scrub ??= scrubChunks(segments)
+    const chunk = this.#scrub.next()
+    if (chunk.done === true) {
+      this.#scrub = undefined
+      return true
+    }
+    this.#isScrubReading = true
+    const end = reads.begin()
+    runSteps(chunk.value, (failure) => {
+      end()
+      this.#isScrubReading = false
+      if (failure !== undefined) writer.fail(failure)
+    })
+    return false
+  }
+}

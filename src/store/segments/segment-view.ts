@@ -1,0 +1,59 @@
+import type { Steps } from '../../base/scheduling/steps.js'
+import type { Row } from '../../core/mvcc/rows.js'
+import type { DeletedRows } from './deleted-rows.js'
+import { readIndex } from './load-segments.js'
+import type { RowRange, SealedIndex, Segment } from './segment.js'
+import { headerProblem, SEGMENT_HEADER_BYTES } from './segment-format.js'
+
+/** A segment as it is now, unaffected by later batches. The file must be pinned while it is read. */
+export class SegmentView {
+  readonly segment: Segment
+  readonly rowCount: number
+  readonly deleted: DeletedRows
+  readonly #index: SealedIndex | undefined
+
+  constructor(segment: Segment) {
+    this.segment = segment
+    this.rowCount = segment.rowCount
+    this.deleted = segment.deleted.copy()
+    this.#index = segment.index
+  }
+
+  /** For each block with live rows, the steps that read those rows. */
+  *liveRows(): Generator<Steps<readonly Row[]>> {
+    const { segment, rowCount: until, deleted } = this
+    let block = segment.firstLiveBlock({ from: 0, until }, deleted)
+    while (block !== undefined) {
+      yield this.#readRows(block)
+      block = segment.firstLiveBlock({ from: block.until, until }, deleted)
+    }
+  }
+
+  /** For each chunk of the file up to its valid end, the steps that read and verify that chunk. */
+  *fileChunks(): Generator<Steps<Uint8Array>> {
+    const { segment, rowCount: until } = this
+    yield this.#readHeader()
+    for (let from = 0; from < until; ) {
+      const block = segment.firstBlock({ from, until })
+      yield this.#readBytes(block)
+      from = block.until
+    }
+    if (this.#index !== undefined) yield readIndex(segment, segment.recordsEnd, this.#index)
+  }
+
+  *#readRows(block: RowRange): Steps<readonly Row[]> {
+    return (yield* this.segment.readBlock(block, this.deleted)).rows
+  }
+
+  *#readBytes(block: RowRange): Steps<Uint8Array> {
+    return (yield* this.segment.readBlock(block, this.deleted)).bytes
+  }
+
+  *#readHeader(): Steps<Uint8Array> {
+    const { segment } = this
+    const header = yield* segment.read({ id: segment.id, offset: 0, length: SEGMENT_HEADER_BYTES })
+    const problem = headerProblem(header)
+    if (problem !== undefined) throw segment.corrupt(0, problem)
+    return header
+  }
+}

@@ -1,0 +1,169 @@
+import { invariant } from '../../base/invariant.js'
+import { type Steps, wait } from '../../base/scheduling/steps.js'
+import type { Row } from '../../core/mvcc/rows.js'
+import type { FileSpan, SegmentFiles } from '../../ports/segment-files.js'
+import { CorruptSegment } from './corrupt-segment.js'
+import { DeletedRows } from './deleted-rows.js'
+import { RowTable } from './row-table.js'
+import { isRecordIntact, SEGMENT_HEADER_BYTES, valueOffset } from './segment-format.js'
+
+/** Consecutive records are read in blocks of up to this size, or of one record. */
+export const BLOCK_BYTES = 512 * 1024
+
+/** The size and checksum of the index that follows the records of a sealed segment. */
+export interface SealedIndex {
+  readonly bytes: number
+  readonly checksum: number
+}
+
+/** A half-open range of positions in a segment. */
+export interface RowRange {
+  readonly from: number
+  readonly until: number
+}
+
+/** What is known about one segment file without reading it, and verified reads of its rows. */
+export class Segment {
+  readonly id: number
+  readonly files: SegmentFiles
+  /** While a batch is being written, this also has rows that are not in the file yet. */
+  readonly table: RowTable
+  readonly deleted = new DeletedRows()
+  /** The number of rows that can be read. */
+  rowCount = 0
+  /** Undefined while rows are still being appended. */
+  index: SealedIndex | undefined
+  /** Size and number of the deleted records. Read-only outside this class. */
+  garbageBytes = 0
+  garbageCount = 0
+  #pinCount = 0
+  #isObsolete = false
+
+  constructor(files: SegmentFiles, id: number, expectedRows?: number) {
+    this.files = files
+    this.id = id
+    this.table = new RowTable(expectedRows)
+  }
+
+  /** The offset at which the readable records end. */
+  get recordsEnd(): number {
+    return this.table.offset(this.rowCount)
+  }
+
+  /** Size of all readable records, including deleted ones. */
+  get storedBytes(): number {
+    return this.recordsEnd - SEGMENT_HEADER_BYTES
+  }
+
+  get liveBytes(): number {
+    return this.storedBytes - this.garbageBytes
+  }
+
+  /** Whether the file is gone, or will be once its readers have finished. */
+  get isObsolete(): boolean {
+    return this.#isObsolete
+  }
+
+  /** Counts a row as garbage. Its bit in `deleted` is set by the caller. */
+  countGarbage(position: number): void {
+    this.garbageBytes += this.table.recordBytes(position)
+    this.garbageCount++
+  }
+
+  /** Keeps the file in place until `unpin`. */
+  pin(): void {
+    invariant(!this.#isObsolete || this.#pinCount > 0, 'a removed segment is not read')
+    this.#pinCount++
+  }
+
+  unpin(): void {
+    this.#pinCount--
+    invariant(this.#pinCount >= 0, 'a segment is unpinned once')
+    if (this.#isObsolete && this.#pinCount === 0) this.files.remove(this.id)
+  }
+
+  /** Removes the file as soon as it is not pinned. The durable segment list must not name it. */
+  discard(): void {
+    this.#isObsolete = true
+    if (this.#pinCount === 0) this.files.remove(this.id)
+  }
+
+  spanOf({ from, until }: RowRange): FileSpan {
+    const offset = this.table.offset(from)
+    return { id: this.id, offset, length: this.table.offset(until) - offset }
+  }
+
+  /** Reads the value of one row on the calling thread. Throws CorruptSegment. */
+  readValue(position: number): Uint8Array {
+    const record = this.files.readSync(this.spanOf({ from: position, until: position + 1 }))
+    return this.valueIn(record, 0, position)
+  }
+
+  /** Verifies the record at `bytes[at]` against the table, and returns its value. */
+  valueIn(bytes: Uint8Array, at: number, position: number): Uint8Array {
+    const { table } = this
+    const end = at + table.recordBytes(position)
+    if (!isRecordIntact(bytes, at, end, table.checksum(position))) {
+      const revision = `${table.main(position)}.${table.sub(position)}`
+      const problem = end > bytes.length ? 'is cut off' : 'has a wrong checksum'
+      throw this.corrupt(table.offset(position), `the row of revision ${revision} ${problem}`)
+    }
+    const start = at + valueOffset(table.isTombstone(position))
+    return new Uint8Array(bytes.buffer, bytes.byteOffset + start, end - start)
+  }
+
+  /** The first block of a range, which is empty only if the range is. */
+  firstBlock({ from, until }: RowRange): RowRange {
+    const endMax = this.table.offset(from) + BLOCK_BYTES
+    let end = Math.min(until, from + 1)
+    while (end < until && this.table.offset(end + 1) <= endMax) end++
+    return { from, until: end }
+  }
+
+  /** The first block of a range that starts and ends with a live row; undefined if none is live. */
+  firstLiveBlock(range: RowRange, deleted = this.deleted): RowRange | undefined {
+    let { from } = range
+    while (from < range.until && deleted.has(from)) from++
+    if (from >= range.until) return undefined
+    let { until } = this.firstBlock({ from, until: range.until })
+    while (deleted.has(until - 1)) until--
+    return { from, until }
+  }
+
+  /** Reads a block off the main thread, and verifies its live rows. Throws CorruptSegment. */
+  *readBlock(
+    block: RowRange,
+    deleted = this.deleted,
+  ): Steps<{ readonly bytes: Uint8Array; readonly rows: Row[] }> {
+    const { table } = this
+    const span = this.spanOf(block)
+    const bytes = yield* this.read(span)
+    const rows: Row[] = []
+    for (let position = block.from; position < block.until; position++) {
+      if (deleted.has(position)) continue
+      rows.push({
+        main: table.main(position),
+        sub: table.sub(position),
+        isTombstone: table.isTombstone(position),
+        value: this.valueIn(bytes, table.offset(position) - span.offset, position),
+      })
+    }
+    return { bytes, rows }
+  }
+
+  /** Reads a span of this file off the main thread. Throws CorruptSegment if the file is short. */
+  *read(span: FileSpan): Steps<Uint8Array> {
+    this.pin()
+    try {
+      const bytes = yield* wait<Uint8Array>((done) => this.files.read(span, done))
+      if (bytes.length === span.length) return bytes
+      throw this.corrupt(span.offset + bytes.length, 'the file is truncated')
+    } finally {
+      this.unpin()
+    }
+  }
+
+  corrupt(offset: number, reason: string): CorruptSegment {
+    return new CorruptSegment(this.files.pathOf(this.id), offset, reason)
+  }
+}

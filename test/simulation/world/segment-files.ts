@@ -1,0 +1,107 @@
+import type { DiskFile } from '../../../src/ports/disk.js'
+import type { FileSpan, SegmentFiles } from '../../../src/ports/segment-files.js'
+import type { SimulatedDisk } from './disk.js'
+
+type Done = (failure: Error | undefined) => void
+type ReadDone = (failure: Error | undefined, bytes: Uint8Array) => void
+
+function concatenated(chunks: readonly Uint8Array[]): Uint8Array {
+  const bytes = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0))
+  let at = 0
+  for (const chunk of chunks) {
+    bytes.set(chunk, at)
+    at += chunk.length
+  }
+  return bytes
+}
+
+/** Segment files in a directory of a simulated disk, which tears or loses whatever was not synced. */
+export class SimulatedSegmentFiles implements SegmentFiles {
+  readonly segmentBytes: number
+  readonly #disk: SimulatedDisk
+  readonly #directory: string
+  readonly #defer: (task: () => void) => void
+  isClosed = false
+
+  constructor(options: {
+    readonly disk: SimulatedDisk
+    readonly directory: string
+    readonly segmentBytes: number
+    readonly defer: (task: () => void) => void
+  }) {
+    this.#disk = options.disk
+    this.#directory = options.directory
+    this.segmentBytes = options.segmentBytes
+    this.#defer = options.defer
+  }
+
+  pathOf(id: number): string {
+    return `${this.#directory}/${id}.seg`
+  }
+
+  list(): ReadonlyMap<number, number> {
+    const ids = this.#disk.list(this.#directory).map((name) => Number.parseInt(name, 10))
+    return new Map(ids.map((id) => [id, this.#disk.stat(this.pathOf(id))?.bytes ?? 0]))
+  }
+
+  create(id: number): void {
+    this.#open(id, true)
+  }
+
+  truncate(id: number, bytes: number): void {
+    this.#open(id).truncate(bytes)
+  }
+
+  readSync({ id, offset, length }: FileSpan): Uint8Array {
+    this.#open(id)
+    const bytes = new Uint8Array(length)
+    return bytes.subarray(0, this.#disk.readInto(this.pathOf(id), offset, bytes))
+  }
+
+  read(span: FileSpan, done: ReadDone): void {
+    this.readMany([span], done)
+  }
+
+  /** Reads at the latest moment, so that a file that is removed too early fails the read. */
+  readMany(spans: readonly FileSpan[], done: ReadDone): void {
+    let bytes: Uint8Array = new Uint8Array(0)
+    const read = (): void => {
+      bytes = concatenated(spans.map((span) => this.readSync(span)))
+    }
+    this.#later(read, (failure) => done(failure, bytes))
+  }
+
+  write(id: number, chunks: readonly Uint8Array[], offset: number, done: Done): void {
+    this.#later(() => this.#open(id).writeSync(concatenated(chunks), offset), done)
+  }
+
+  sync(id: number, done: Done): void {
+    const sync = (): void => {
+      this.#open(id).sync()
+      this.#disk.syncDirectory(this.#directory)
+    }
+    this.#later(sync, done)
+  }
+
+  remove(id: number): void {
+    const path = this.pathOf(id)
+    if (!this.isClosed && this.#disk.stat(path) !== undefined) this.#disk.remove(path)
+  }
+
+  #later(work: () => void, done: Done): void {
+    this.#defer(() => {
+      let failure: Error | undefined
+      try {
+        work()
+      } catch (error) {
+        failure = error as Error
+      }
+      done(failure)
+    })
+  }
+
+  #open(id: number, create = false): DiskFile {
+    if (this.isClosed) throw new Error('the backend is closed')
+    return this.#disk.open(this.pathOf(id), { create, isDurable: false })
+  }
+}
