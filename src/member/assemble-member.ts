@@ -378,6 +378,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     inbox,
   })
   const life = new MemberLifecycle({
+    onFatal,
     clock,
     id,
     log,

@@ -52,6 +52,7 @@ export interface MemberLifecycleOptions
   readonly supervisor: Pick<ClusterSupervisor, 'tick'>
   readonly transfer: Pick<LeadershipTransfer, 'beforeStop'>
   readonly drain: Pick<ShutdownDrain, 'finish'>
+  readonly onFatal: (message: string, cause: unknown) => void
 }
 
 /**
@@ -128,6 +129,11 @@ export class MemberLifecycle {
   advanceTicks(ticks: number): void {
     for (let tick = 0; tick < ticks; tick++) this.#options.node.tick()
     this.#options.loop.poke()
+  }
+
+  /** Stops the member at once, because its state is in doubt, and reports the failure. */
+  fail(message: string, cause: unknown): void {
+    this.#options.onFatal(message, cause)
   }
 
   /**

@@ -95,8 +95,6 @@ export interface KeyValueEngines {
   rename(from: string, to: string, done: Completion): void
   /** Removes a closed engine durably; succeeds when it is absent. */
   destroy(name: string, done: Completion): void
-  /** Resolves when all engines opened so far are verified; rejects if one is corrupt. */
-  verified(): Promise<void>
   /** Free space of the disk that holds the engines. */
   freeBytes(): number
 }

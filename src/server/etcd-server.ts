@@ -17,7 +17,6 @@ import { fetchBackendUsage } from '../net/peer/calls/backend-usage.js'
 import type { CallOptions } from '../net/peer/calls/cluster-discovery.js'
 import type { PeerTransport } from '../net/peer/peer-transport.js'
 import { nodeDisk } from '../platform/fs/disk.js'
-import type { TableThreads } from '../platform/leveldb/verify/table-threads.js'
 import { eventLoopScheduler, systemClock, systemEntropy } from '../platform/system.js'
 import { sleep } from '../platform/timers.js'
 import type { Clock, Entropy } from '../ports/clock.js'
@@ -101,8 +100,6 @@ export interface ServerOptions {
   readonly rootPassword?: string | undefined
   /** Whether the server has the process to itself, and may therefore tune and trim the heap. */
   readonly isAlone?: boolean | undefined
-  /** Threads that are already verifying the backend (`verifyBackendEarly`). Usable only once. */
-  readonly earlyVerification?: TableThreads | undefined
   /** Default: a new instance. */
   readonly metrics?: Metrics | undefined
   /** Default: the system clock and entropy. */
@@ -182,7 +179,7 @@ export class EtcdServer {
       server.#abort = reject
     })
     try {
-      await Promise.race([server.#start(options.earlyVerification), aborted])
+      await Promise.race([server.#start(), aborted])
     } catch (error) {
       server.#isShuttingDown = true
       await server.#closers.close()
@@ -242,7 +239,7 @@ export class EtcdServer {
     this.#log.info('closed etcd server', fields)
   }
 
-  async #start(earlyVerification: TableThreads | undefined): Promise<void> {
+  async #start(): Promise<void> {
     // Start before the keys are loaded, so that the heap profile includes them.
     if (this.#config.enablePprof) startProfiling()
     // Invalid options fail startup before anything is modified.
@@ -292,7 +289,7 @@ export class EtcdServer {
       memoryBudget: this.#memoryBudget,
       ...this.#watchMemory(),
     }
-    const engines = prepareBackend(context, earlyVerification)
+    const engines = prepareBackend(context)
     const { start, store } = await openData(context, engines)
     const backups = await openMemberBackups(context, start)
     const slowRequests = new SlowestRequests(() => this.#clock.monotonicMs())

@@ -22,7 +22,7 @@ import {
   restart,
   type WalLocation,
 } from '../../src/server/bootstrap/find-start.js'
-import { type OnEnd, restoreVerified } from '../../src/server/startup/restore-verified.js'
+import type { OnEnd } from '../../src/server/startup/phases.js'
 import { SnapshotError } from '../../src/store/snapshot/snapshot-error.js'
 import { SnapshotFiles } from '../../src/store/snapshot/snapshot-files.js'
 import { WalError } from '../../src/store/wal/wal-error.js'
@@ -399,49 +399,47 @@ export class SimulatedNode implements Host {
     })
     this.tokens = tokens
     this.memoryBudget = new SimulatedMemoryBudget(options.world.proposalBytesMax || undefined)
-    const compose = (onEnd: OnEnd) =>
-      composeMember({
-        start,
-        settings,
-        ports: {
-          authObserver: tokens,
-          memoryBudget: this.memoryBudget,
-          engines: this.engines.ofProcess(),
-          snapshotFiles: place.snapshots,
-          clock: this.clock,
-          scheduler,
-          entropy: this.prng,
-          hashSeed: { low: 1, high: 2 },
-          log: place.log,
-          leaderCalls: simulatedLeaderCalls(this, network, world),
-          passwords: new SimulatedPasswords(`${this.place}`, scheduler.later),
-          createNetwork: (events) => {
-            this.events = events
-            const { sockets } = this.#context
-            if (sockets === undefined) return network.attach(this, events)
-            return createSimulatedTransport({
-              network: sockets,
-              host: this,
-              id: start.id,
-              clusterId: start.clusterId,
-              events,
-              log: place.log,
-              electionTimeoutMs,
-            })
-          },
-          every: (intervalMs, work) => this.#every(intervalMs, work),
-          onEnd,
-          adapt: {
-            node: (node) => {
-              this.raft = node
-              return adapters.reduce((made, adapter) => adapter.node?.(this, made) ?? made, node)
-            },
-            log: (log) =>
-              adapters.reduce((made, adapter) => adapter.log?.(this, made) ?? made, log),
-          },
+    const onEnd: OnEnd = (...end) => this.#onEnd(incarnation, ...end)
+    return composeMember({
+      start,
+      settings,
+      ports: {
+        authObserver: tokens,
+        memoryBudget: this.memoryBudget,
+        engines: this.engines.ofProcess(),
+        snapshotFiles: place.snapshots,
+        clock: this.clock,
+        scheduler,
+        entropy: this.prng,
+        hashSeed: { low: 1, high: 2 },
+        log: place.log,
+        leaderCalls: simulatedLeaderCalls(this, network, world),
+        passwords: new SimulatedPasswords(`${this.place}`, scheduler.later),
+        createNetwork: (events) => {
+          this.events = events
+          const { sockets } = this.#context
+          if (sockets === undefined) return network.attach(this, events)
+          return createSimulatedTransport({
+            network: sockets,
+            host: this,
+            id: start.id,
+            clusterId: start.clusterId,
+            events,
+            log: place.log,
+            electionTimeoutMs,
+          })
         },
-      })
-    return restoreVerified(this.engines, (...end) => this.#onEnd(incarnation, ...end), compose)
+        every: (intervalMs, work) => this.#every(intervalMs, work),
+        onEnd,
+        adapt: {
+          node: (node) => {
+            this.raft = node
+            return adapters.reduce((made, adapter) => adapter.node?.(this, made) ?? made, node)
+          },
+          log: (log) => adapters.reduce((made, adapter) => adapter.log?.(this, made) ?? made, log),
+        },
+      },
+    })
   }
 
   #onEnd(incarnation: number, ...[reason, message, cause]: Parameters<OnEnd>): void {

@@ -35,10 +35,8 @@ const IMPORT = /^(?:import|export) (?:.* from )?'(\.[^']+\.js)'/gm
 /** Entry points of worker threads. Each becomes one self-contained file. */
 const WORKERS = [
   'platform/passwords/password-worker.js',
-  'platform/leveldb/verify/level-check-worker.js',
   'platform/failpoint-worker.js',
   'platform/leveldb/import/import-worker.js',
-  'platform/leveldb/live-copy/log-watch-worker.js',
   'server/workers/client-thread.js',
 ]
 

@@ -49,8 +49,6 @@ export async function main(argv: readonly string[]): Promise<void> {
   }
   if (!outcome.config.runtimeTuning) disableRuntimeTuning()
   // Loaded lazily, so that `--version`, flag errors and subcommands do not pay for the server.
-  const { verifyBackendEarly } = await import('./early-verification.js')
-  const checks = verifyBackendEarly(outcome.config)
   const { runDaemon } = await import('./run-daemon.js')
-  await runDaemon(outcome.config, log, checks)
+  await runDaemon(outcome.config, log)
 }

@@ -6,7 +6,6 @@ import { startOrRejoin } from '../../join/rejoin.js'
 import { installFailpoints } from '../../platform/failpoint-server.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { failureWithOwner } from '../../platform/fs/owner-hint.js'
-import type { TableThreads } from '../../platform/leveldb/verify/table-threads.js'
 import type { ProcessLog } from '../../platform/log/log.js'
 import { takeRootPassword } from '../../server/auth/root-password.js'
 import {
@@ -27,15 +26,8 @@ const FAILED_EXIT_CODE = 1
 /** The permission bits of group and others. */
 const OTHERS = 0o077
 
-/**
- * Runs a member or a proxy until the process exits. `checks` are threads that are already verifying
- * the backend.
- */
-export async function runDaemon(
-  config: ServerConfig,
-  log: ProcessLog,
-  checks?: TableThreads,
-): Promise<void> {
+/** Runs a member or a proxy until the process exits. */
+export async function runDaemon(config: ServerConfig, log: ProcessLog): Promise<void> {
   exitOnUncaughtErrors(log)
   exitOnEarlySignals()
   try {
@@ -50,7 +42,7 @@ export async function runDaemon(
   process.umask(process.umask() | OTHERS)
   const kind = directoryKind(config, log)
   try {
-    await serve(config, kind, log, checks)
+    await serve(config, kind, log)
   } catch (error) {
     if (error instanceof InvariantViolation) throw error
     logNotices(log, startFailure(error, config))
@@ -79,14 +71,13 @@ async function serve(
   config: ServerConfig,
   kind: DataDirectoryKind,
   log: ProcessLog,
-  checks: TableThreads | undefined,
 ): Promise<void> {
   if (kind === 'proxy' || (kind === 'empty' && config.v2Proxy.mode !== 'off')) {
     await serveAsProxy(config, log)
     return
   }
   try {
-    await serveAsMember(config, log, checks)
+    await serveAsMember(config, log)
   } catch (error) {
     if (kind !== 'empty' || !shouldFallBackToProxy(error, config)) throw error
     logNotices(log, proxyFallback(error))
@@ -101,11 +92,7 @@ async function serveAsProxy(config: ServerConfig, log: ProcessLog): Promise<void
   stopOnSignals(() => proxy.stop(), log)
 }
 
-async function serveAsMember(
-  config: ServerConfig,
-  log: ProcessLog,
-  checks: TableThreads | undefined,
-): Promise<void> {
+async function serveAsMember(config: ServerConfig, log: ProcessLog): Promise<void> {
   let server: EtcdServer | undefined
   const metrics = new Metrics()
   metrics.onScrape(() => {
@@ -115,26 +102,13 @@ async function serveAsMember(
   })
   const served = withHealthSocket(config, process.env)
   const rootPassword = takeRootPassword(process.env)
-  let unused = checks
   server = await startOrRejoin({
     config,
     log,
     disk: nodeDisk,
     onEnd: (reason, message) => void end(server, log, reason, message),
-    start: (onEnd) => {
-      const earlyVerification = unused
-      // A member that rejoins has a new backend, so the threads are used only once.
-      unused = undefined
-      return EtcdServer.start({
-        config: served,
-        log,
-        metrics,
-        rootPassword,
-        isAlone: true,
-        onEnd,
-        earlyVerification,
-      })
-    },
+    start: (onEnd) =>
+      EtcdServer.start({ config: served, log, metrics, rootPassword, isAlone: true, onEnd }),
   })
   const started = server
   stopOnSignals(() => started.stop(), log)

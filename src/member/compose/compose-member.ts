@@ -49,6 +49,7 @@ export async function composeMember<Network extends PeerNetwork>(
   const { start, settings, ports } = options
   const { engines, clock, scheduler, log, adapt } = ports
   const snapshotIndex = start.snapshot?.metadata.index ?? ZERO_INDEX
+  let member: Member | undefined
   const restore = (
     engine: KeyValueEngine,
     snapshot: Snapshot | undefined,
@@ -56,21 +57,20 @@ export async function composeMember<Network extends PeerNetwork>(
     const onBackendFailure = (failure: Error): void => {
       const isCorrupt = failure instanceof CorruptSegment
       const message = isCorrupt ? 'the backend is corrupt' : 'failed to write the backend'
-      ports.onEnd('failed', message, failure)
+      if (member === undefined) ports.onEnd('failed', message, failure)
+      else member.life.fail(message, failure)
     }
     // The v2 store needs about as much memory as its JSON, and reading the WAL has left garbage.
     if (snapshot !== undefined) ports.collectBeforeAllocating?.(snapshot.data.length)
-    return restoreState(
-      {
-        engine,
-        clusterId: start.clusterId,
-        v2State: snapshot?.data,
-        settings,
-        hashSeed: ports.hashSeed,
-        defer: (task) => scheduler.soon(task),
-        onBackendFailure,
-      },
-    )
+    return restoreState({
+      engine,
+      clusterId: start.clusterId,
+      v2State: snapshot?.data,
+      settings,
+      hashSeed: ports.hashSeed,
+      defer: (task) => scheduler.soon(task),
+      onBackendFailure,
+    })
   }
   const engine = opened ?? (await openLive(engines, snapshotIndex, { log }))
   const state = await restore(engine, start.snapshot)
@@ -80,7 +80,6 @@ export async function composeMember<Network extends PeerNetwork>(
   }
   assertBackendMatchesWal(start, { ...state, wasCut: engine.wasCut })
   raiseBackendToSnapshot(start, state.backend)
-  let member: Member | undefined
   const current = (): Member => {
     invariant(member !== undefined, 'the member exists before anything runs')
     return member

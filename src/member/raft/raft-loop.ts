@@ -1,3 +1,4 @@
+import { AbortedByFailure } from '../../base/aborted-by-failure.js'
 import { buggify, mark } from '../../base/fault-injection/buggify.js'
 import { failpoint, failpointDefers, failpoints } from '../../base/fault-injection/failpoints.js'
 import type { LogIndex } from '../../base/ids.js'
@@ -164,6 +165,8 @@ export class RaftLoop {
         if (this.#applying.length === 0) break
         isReady = this.#applySome() && this.#node.hasReady()
       } while (isReady && !this.#isStopped)
+    } catch (error) {
+      if (!(error instanceof AbortedByFailure)) throw error
     } finally {
       this.#isRunning = false
     }

@@ -56,8 +56,20 @@ export class DescriptorCache {
       if (this.#files.size < DESCRIPTORS_MAX) break
       this.evict(oldest)
     }
-    const file = { descriptor: this.#open(id), userCount: 0 }
+    const file = { descriptor: this.#openOrMakeRoom(id), userCount: 0 }
     this.#files.set(id, file)
     return file
+  }
+
+  /** A failed read is fatal, so a process without free descriptors gives up the idle ones first. */
+  #openOrMakeRoom(id: number): number {
+    try {
+      return this.#open(id)
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException
+      if (code !== 'EMFILE' && code !== 'ENFILE') throw error
+      for (const other of this.#files.keys()) this.evict(other)
+      return this.#open(id)
+    }
   }
 }

@@ -1,11 +1,23 @@
-import { closeSync, constants, fdatasync, ftruncateSync, mkdirSync, openSync } from 'node:fs'
-import { read, readdirSync, readSync, statSync, writev } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  fdatasync,
+  ftruncateSync,
+  mkdirSync,
+  openSync,
+  read,
+  readdirSync,
+  readSync,
+  statSync,
+  writev,
+} from 'node:fs'
 import { open, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { allocate } from '../../base/bytes/slab.js'
 import { failureText } from '../../base/failure-text.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import type { FileSpan, SegmentFiles } from '../../ports/segment-files.js'
+import { CorruptSegment } from '../../store/segments/corrupt-segment.js'
 import { DescriptorCache } from './descriptor-cache.js'
 import { statPath } from './stat-path.js'
 
@@ -34,6 +46,8 @@ export interface SegmentDirectoryOptions {
 /** The segment files of one backend, in a directory that is created with the first of them. */
 export class SegmentDirectory implements SegmentFiles {
   readonly segmentBytes: number
+  /** Delays the removal of files, if set. */
+  retention: { removeSegment(bytes: number, remove: () => void): void } | undefined
   readonly #directory: string
   readonly #isSyncDisabled: boolean
   readonly #descriptors = new DescriptorCache((id) => openSync(this.pathOf(id), constants.O_RDWR))
@@ -61,7 +75,8 @@ export class SegmentDirectory implements SegmentFiles {
     if (statPath(this.#directory) === undefined) return sizes
     for (const name of readdirSync(this.#directory)) {
       const digits = NAME.exec(name)?.[1]
-      if (digits !== undefined) sizes.set(Number(digits), statSync(join(this.#directory, name)).size)
+      if (digits !== undefined)
+        sizes.set(Number(digits), statSync(join(this.#directory, name)).size)
     }
     return sizes
   }
@@ -173,6 +188,12 @@ export class SegmentDirectory implements SegmentFiles {
     this.#unnamed.delete(id)
     // Closed first, so that the thread pool frees the blocks, which can take many milliseconds.
     this.#descriptors.evict(id)
+    if (this.retention === undefined) this.#unlink(id)
+    else this.retention.removeSegment(statPath(this.pathOf(id))?.size ?? 0, () => this.#unlink(id))
+  }
+
+  #unlink(id: number): void {
+    if (this.#closed !== undefined) return
     this.#inFlightCount++
     // A file that cannot be removed is found again at the next start.
     const end = (): void => this.#endOperation()
@@ -230,6 +251,9 @@ export class SegmentDirectory implements SegmentFiles {
   }
 
   #failure(operation: string, id: number, cause: unknown): Error {
+    if (operation === 'read' && (cause as NodeJS.ErrnoException).code === 'ENOENT') {
+      return new CorruptSegment(this.pathOf(id), 0, 'the file is missing')
+    }
     return new Error(`store: cannot ${operation} ${this.pathOf(id)}: ${failureText(cause)}`, {
       cause,
     })

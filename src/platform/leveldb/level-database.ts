@@ -22,9 +22,6 @@ interface NativeDatabase extends FilesOfLevel {
   compactRange(start: Uint8Array, end: Uint8Array): Promise<void>
 }
 
-/** Approximate memtable overhead of one change, excluding its value. */
-const CHANGE_BYTES = 48
-
 /** Called with how long LevelDB took to write a batch, ms. */
 export type OnWritten = (tookMs: number) => void
 
@@ -60,6 +57,7 @@ export class LevelEngine implements KeyValueEngine {
     this.#obsolete =
       hooks.retention &&
       new ObsoleteFiles(this.#native, hooks.retention, () => this.#compact(UNUSED_RANGE))
+    this.segmentFiles.retention = this.#obsolete
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -86,8 +84,11 @@ export class LevelEngine implements KeyValueEngine {
   compactRange(range: EngineRange, done: Completion): void {
     const obsolete = this.#obsolete
     if (obsolete === undefined || range === UNUSED_RANGE) {
-      obsolete?.beforeFlush()
-      completeVoid(this.#compact(range), done)
+      obsolete?.poll()
+      completeVoid(
+        this.#compact(range).finally(() => obsolete?.poll()),
+        done,
+      )
       return
     }
     // The purpose of a defragmentation is to free disk space, so it retains nothing.
@@ -104,7 +105,7 @@ export class LevelEngine implements KeyValueEngine {
 
   close(done: Completion): void {
     // Wait for the files: another backend may reuse the directory and its file names.
-    const ended = Promise.all([this.segmentFiles.close(), this.#obsolete?.suspend()])
+    const ended = Promise.all([this.#obsolete?.suspend(), this.segmentFiles.close()])
     completeVoid(ended.then(() => this.#database.close()).then(this.#hooks.onClosed), done)
   }
 }
@@ -123,15 +124,10 @@ class LevelBatch implements EngineBatch {
   readonly #raw: RawBatch
   readonly #hooks: EngineHooks
   readonly #obsolete: ObsoleteFiles | undefined
-  #valueBytes = 0
   /** Changes so far. */
   count = 0
 
-  constructor(
-    database: Database,
-    hooks: EngineHooks,
-    obsolete?: ObsoleteFiles,
-  ) {
+  constructor(database: Database, hooks: EngineHooks, obsolete?: ObsoleteFiles) {
     this.#obsolete = obsolete
     this.#batch = database.batch()
     this.#raw = this.#batch as unknown as RawBatch
@@ -139,7 +135,6 @@ class LevelBatch implements EngineBatch {
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
-    this.#valueBytes += value.length
     // The first change goes through the public API, so that the batch knows it is not empty.
     if (this.count++ === 0) this.#batch.put(key, value)
     else this.#raw._put(key, value)
@@ -154,7 +149,7 @@ class LevelBatch implements EngineBatch {
     const { sync } = options
     const { directory, onWritten } = this.#hooks
     const startedMs = performance.now()
-    this.#obsolete?.beforeWrite(this.#valueBytes + this.count * CHANGE_BYTES)
+    this.#obsolete?.poll()
     const written = this.#batch.write({ sync }).then(async () => {
       this.#obsolete?.poll()
       if (sync) await syncOlderLogs(directory)

@@ -13,7 +13,6 @@ import type {
 } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
 import { LIVE } from '../../store/backend/engine-names.js'
-import { builtProgram } from '../built-program.js'
 import type { RetentionPolicy } from '../fs/copy-grace-period.js'
 import { nodeDisk } from '../fs/disk.js'
 import { SegmentDirectory, type SegmentDirectoryOptions } from '../fs/segment-directory.js'
@@ -23,10 +22,10 @@ import { buildLevel } from './import/level-builder.js'
 import { LevelEngine, type OnWritten } from './level-database.js'
 import { overheadOf } from './level-overhead.js'
 import { repairCopy } from './live-copy/copy-repair.js'
+import { maybeRollBackToSegments } from './live-copy/segment-rollback.js'
 import { checkLevelDirectory } from './verify/level-check.js'
 import { rewriteKeys } from './verify/split-keys.js'
-import { TableChecks } from './verify/table-checks.js'
-import type { TableThreads } from './verify/table-threads.js'
+import { verifyTables } from './verify/table-checks.js'
 
 type Database = Level<Uint8Array, Uint8Array>
 
@@ -48,9 +47,6 @@ const THREAD_BYTES_MIN = 16 * 1024 * 1024
 const PINNED_MEMTABLES_MAX = 8
 const PINNED_MEMTABLES_MAX_SMALL = 3
 
-/** A marker file that describes a corruption. No database is opened while it exists. */
-const CORRUPTION_MARKER = 'leveldb.damaged'
-
 /** LevelDB's memory budget. At times it holds two write buffers. */
 export interface EngineMemory {
   readonly cacheBytes: number
@@ -61,7 +57,6 @@ export interface EngineMemory {
 export class LevelEngines implements KeyValueEngines {
   readonly #parent: string
   readonly #log: Log | undefined
-  readonly #checks: TableChecks
   readonly #onWritten: OnWritten | undefined
   readonly #memory: EngineMemory | undefined
   readonly #retention: RetentionPolicy | undefined
@@ -72,8 +67,6 @@ export class LevelEngines implements KeyValueEngines {
   readonly #opened = new Map<Database, SegmentDirectory>()
   /** The current or most recent import thread. */
   #thread: ImportThread | undefined
-  /** Databases that were just written and synced, and need no verification. */
-  readonly #justBuilt = new Set<string>()
   #isClosed = false
 
   /**
@@ -94,30 +87,12 @@ export class LevelEngines implements KeyValueEngines {
     this.#memory = memory
     this.#onWritten = onWritten
     this.#log = log
-    this.#checks = new TableChecks({
-      mark: join(parent, CORRUPTION_MARKER),
-      // A thread needs as much memory as a small database.
-      ...(memory && { inlineBytesMax: Number.POSITIVE_INFINITY }),
-    })
-  }
-
-  /**
-   * Starts verifying an engine that will be opened soon, or adopts threads that have already
-   * started. The directory is only read.
-   */
-  verifyAhead(name: string, started?: TableThreads): void {
-    this.#checks.ahead(join(this.#parent, name), started)
-  }
-
-  /** Resolves when all engines opened so far are verified; rejects if one is corrupt. */
-  verified(): Promise<void> {
-    return this.#checks.finish()
   }
 
   /** Closes the engines that are still open, as they are, and opens no more. */
   async close(): Promise<void> {
     this.#isClosed = true
-    await Promise.all([this.#checks.close(), this.#thread?.end()])
+    await this.#thread?.end()
     const closing = [...this.#opened].map(([database, files]) =>
       files.close().then(() => database.close()),
     )
@@ -171,7 +146,6 @@ export class LevelEngines implements KeyValueEngines {
           }
           throw error
         })
-      this.#justBuilt.add(name)
       return count
     })
   }
@@ -189,18 +163,14 @@ export class LevelEngines implements KeyValueEngines {
 
   rename(from: string, to: string, done: Completion): void {
     const moved = this.#change(from, async () => {
-      await this.#checks.cancel(join(this.#parent, from))
       await rename(join(this.#parent, from), join(this.#parent, to))
       await this.#sync()
-      if (this.#justBuilt.delete(from)) this.#justBuilt.add(to)
     })
     completeVoid(moved, done)
   }
 
   destroy(name: string, done: Completion): void {
     const removed = this.#change(name, async () => {
-      this.#justBuilt.delete(name)
-      await this.#checks.cancel(join(this.#parent, name))
       await rm(join(this.#parent, name), { recursive: true, force: true })
       await this.#sync()
     })
@@ -225,8 +195,14 @@ export class LevelEngines implements KeyValueEngines {
     const directory = join(this.#parent, name)
     await repairCopy(directory, this.#log)
     const checked = checkLevelDirectory(nodeDisk, directory, this.#log)
-    await this.#checks.begin(directory, this.#justBuilt.delete(name) ? [] : checked.tables)
-    if (this.#isClosed) throw new Error('store: closed')
+    await verifyTables(directory, checked.tables, () => this.#assertNotClosed())
+    const segmentFiles = new SegmentDirectory(directory, this.#segments)
+    const segmentSizes = (): ReadonlyMap<number, number> => segmentFiles.list()
+    const isRolledBack = await maybeRollBackToSegments(directory, checked, {
+      segmentSizes,
+      log: this.#log,
+    })
+    this.#assertNotClosed()
     const database = new Level<Uint8Array, Uint8Array>(directory, {
       ...OPEN_OPTIONS,
       ...(this.#memory && {
@@ -234,7 +210,6 @@ export class LevelEngines implements KeyValueEngines {
         writeBufferSize: this.#memory.writeBufferBytes,
       }),
     })
-    const segmentFiles = new SegmentDirectory(directory, this.#segments)
     this.#opened.set(database, segmentFiles)
     database.once('closed', () => this.#opened.delete(database))
     try {
@@ -253,17 +228,13 @@ export class LevelEngines implements KeyValueEngines {
     const policy = name === LIVE ? this.#retention : undefined
     const memtablesMax = this.#memory ? PINNED_MEMTABLES_MAX_SMALL : PINNED_MEMTABLES_MAX
     return new LevelEngine(database, {
-      retention: policy && {
-        policy,
-        memtablesMax,
-        program: this.#memory === undefined ? builtProgram('log-watch-worker') : undefined,
-      },
+      retention: policy && { policy, memtablesMax },
       directory,
       segmentFiles,
       overheadBytes,
       onWritten: this.#onWritten,
       onClosed,
-      wasCut: checked.wasCut,
+      wasCut: checked.wasCut || isRolledBack,
     })
   }
 
@@ -273,6 +244,10 @@ export class LevelEngines implements KeyValueEngines {
       if (this.#isClosed) throw new Error('store: closed')
       yield entry
     }
+  }
+
+  #assertNotClosed(): void {
+    if (this.#isClosed) throw new Error('store: closed')
   }
 
   /** Renames are durable once the directory is. */

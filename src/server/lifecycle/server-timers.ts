@@ -1,3 +1,4 @@
+import { runAbortable } from '../../base/aborted-by-failure.js'
 import { setInterval, setTimeout } from '../../platform/timers.js'
 import type { Scheduler } from '../../ports/clock.js'
 
@@ -21,12 +22,12 @@ export class ServerTimers implements Scheduler {
 
   /** Work scheduled by a periodic task runs right after it, since there is no I/O to wait for. */
   soon(work: () => void): void {
-    if (this.#deferred === undefined) this.#scheduler.soon(work)
+    if (this.#deferred === undefined) this.#scheduler.soon(() => runAbortable(work))
     else this.#deferred.push(work)
   }
 
   next(work: () => void): void {
-    if (this.#deferred === undefined) this.#scheduler.next(work)
+    if (this.#deferred === undefined) this.#scheduler.next(() => runAbortable(work))
     else this.#deferred.push(work)
   }
 
@@ -34,7 +35,7 @@ export class ServerTimers implements Scheduler {
     if (this.#isClosed) return () => undefined
     const timer = setTimeout(() => {
       this.#delays.delete(timer)
-      work()
+      runAbortable(work)
     }, delayMs)
     this.#delays.add(timer)
     return () => {
@@ -68,10 +69,10 @@ export class ServerTimers implements Scheduler {
     const deferred: (() => void)[] = []
     this.#deferred = deferred
     try {
-      for (let at = 0; at < works.length && !this.#isClosed; at++) works[at]?.()
+      for (const work of works) if (!this.#isClosed) runAbortable(work)
     } finally {
       this.#deferred = undefined
     }
-    for (let at = 0; at < deferred.length; at++) deferred[at]?.()
+    for (const work of deferred) runAbortable(work)
   }
 }

@@ -54,13 +54,8 @@ export async function openData(
     snapshotIndex,
     indexMax: start.forcedAfter,
   })
-  return openBackend(context, start, { engines }).catch(async (error: unknown) => {
-    // If verification finds a corrupt table, report that as the cause.
-    const cause = await engines.verified().then(
-      () => error,
-      (corruption: unknown) => corruption,
-    )
-    throw withSingleMemberHint(cause, start, { disk: nodeDisk, ...config })
+  return openBackend(context, start, { engines }).catch((error: unknown) => {
+    throw withSingleMemberHint(error, start, { disk: nodeDisk, ...config })
   })
 }
 
@@ -75,12 +70,10 @@ async function openBackend(
   const index = readStored('its last entry', () => metaCounter(engine.get(CONSISTENT_INDEX)))
   const unchanged = { start, store: { ...store, engine } }
   if (index < snapshotIndex) {
-    await engines.verified()
     const isRepaired = await maybeRollBackendForward(context, start, engine)
     return isRepaired ? { start, store: { engines } } : unchanged
   }
   if (index <= (start.forcedAfter ?? start.storage.lastIndex())) return unchanged
-  await engines.verified()
   if (!(await maybeAdvanceWal(context, start, engine))) return unchanged
   await closeWal(start.wal)
   const advanced = await openWal(context)

@@ -19,13 +19,11 @@ import type { CallOptions } from '../../net/peer/calls/cluster-discovery.js'
 import { PeerTransport } from '../../net/peer/peer-transport.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { LevelEngines } from '../../platform/leveldb/level-engine.js'
-import type { TableThreads } from '../../platform/leveldb/verify/table-threads.js'
 import { PasswordThreads } from '../../platform/passwords/password-threads.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
 import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
 import type { RequestTracer } from '../../ports/tracing.js'
-import { LIVE } from '../../store/backend/engine-names.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import type { Wal } from '../../store/wal/wal.js'
 import type { Entry } from '../../wire/raftpb.js'
@@ -46,10 +44,12 @@ import { peerObserver } from '../metrics/server-metrics.js'
 import { createLeaderCalls } from '../peer-port/leader-calls.js'
 import { type Identities, peerDialOptions } from '../tls/identities.js'
 import { memberSettingsOf } from './member-settings.js'
-import { type OnEnd, restoreVerified } from './restore-verified.js'
 
 /** Timeout of a call to another member, ms. */
 const PEER_CALL_TIMEOUT_MS = 5000
+
+/** Called with the reason when a member cannot continue. */
+export type OnEnd = (reason: 'failed' | 'removed', message: string, cause: unknown) => void
 
 /** The services that all startup phases share. */
 export interface StartupContext {
@@ -161,14 +161,8 @@ export interface OpenedBackend {
   readonly engine?: KeyValueEngine
 }
 
-/**
- * Prepares the backend's engines and starts verifying their files in threads, concurrently with
- * reading the WAL. `begun` are threads that have already started on that.
- */
-export function prepareBackend(
-  context: StartupContext,
-  begun: TableThreads | undefined,
-): LevelEngines {
+/** Creates the backend's engines, without opening one. */
+export function prepareBackend(context: StartupContext): LevelEngines {
   const { config, log, metrics, closers } = context
   const commit = 'disk_backend_commit'
   const commitTimes = metrics.plainHistogram(`etcd_${commit}_duration_seconds`, {})
@@ -186,8 +180,7 @@ export function prepareBackend(
     context.copyProtection.backendPolicy,
     { unsafeNoFsync: config.unsafeNoFsync },
   )
-  closers.add('backend verification', () => engines.close())
-  engines.verifyAhead(LIVE, begun)
+  closers.add('backend', () => engines.close())
   return engines
 }
 
@@ -237,60 +230,57 @@ export async function restoreMember(
     hooks.onEntryApplied?.(entry)
   }
   let connected: PeerTransport | undefined
-  // Nothing is served, sent or applied until the backend's files are verified.
-  const { member, network } = await restoreVerified(engines, context.onEnd, (onEnd) =>
-    composeMember(
-      {
-        start,
-        settings: memberSettingsOf(config, context.memory),
-        ports: {
-          memoryBudget: context.memoryBudget,
-          isShortOfMemory: context.isShortOfMemory,
-          collectBeforeAllocating: context.collectBeforeAllocating,
-          engines,
-          snapshotFiles: context.snapshots,
-          clock,
-          scheduler: timers,
-          entropy,
-          hashSeed: hashSeedOf(entropy),
+  const { member, network } = await composeMember(
+    {
+      start,
+      settings: memberSettingsOf(config, context.memory),
+      ports: {
+        memoryBudget: context.memoryBudget,
+        isShortOfMemory: context.isShortOfMemory,
+        collectBeforeAllocating: context.collectBeforeAllocating,
+        engines,
+        snapshotFiles: context.snapshots,
+        clock,
+        scheduler: timers,
+        entropy,
+        hashSeed: hashSeedOf(entropy),
+        log,
+        leaderCalls: createLeaderCalls(
+          () => calls,
           log,
-          leaderCalls: createLeaderCalls(
-            () => calls,
+          (id) => connected?.versionOf(id),
+        ),
+        stageDatabase: databaseStage(engines, join(config.dataDir, 'member', 'snap')),
+        createNetwork: (events) => {
+          const transport = new PeerTransport({
+            id: start.id,
+            clusterId: start.clusterId,
+            ownUrls: () => urlTexts(config.initialAdvertisePeerUrls),
+            events,
+            history,
             log,
-            (id) => connected?.versionOf(id),
-          ),
-          stageDatabase: databaseStage(engines, join(config.dataDir, 'member', 'snap')),
-          createNetwork: (events) => {
-            const transport = new PeerTransport({
-              id: start.id,
-              clusterId: start.clusterId,
-              ownUrls: () => urlTexts(config.initialAdvertisePeerUrls),
-              events,
-              history,
-              log,
-              clock,
-              timings: {
-                streamIdleMs: config.raftReadTimeoutMs,
-                streamStuckMs: config.raftWriteTimeoutMs,
-              },
-              observer: peerObserver(metrics, idToHex(start.id), context.traffic),
-              ...calls,
-            })
-            closers.add('connections to other members', () => transport.stop())
-            connected = transport
-            return transport
-          },
-          every: (intervalMs, work) => timers.every(intervalMs, work),
-          onEnd,
-          observer: { ...memberObserver(metrics), slowest: hooks.slowest },
-          tracer: context.tracer,
-          onEntryApplied,
-          passwords,
-          authObserver: context.authObserver,
+            clock,
+            timings: {
+              streamIdleMs: config.raftReadTimeoutMs,
+              streamStuckMs: config.raftWriteTimeoutMs,
+            },
+            observer: peerObserver(metrics, idToHex(start.id), context.traffic),
+            ...calls,
+          })
+          closers.add('connections to other members', () => transport.stop())
+          connected = transport
+          return transport
         },
+        every: (intervalMs, work) => timers.every(intervalMs, work),
+        onEnd: context.onEnd,
+        observer: { ...memberObserver(metrics), slowest: hooks.slowest },
+        tracer: context.tracer,
+        onEntryApplied,
+        passwords,
+        authObserver: context.authObserver,
       },
-      engine,
-    ),
+    },
+    engine,
   )
   history.onRestored(member.currentRevision)
   return { member, transport: network, calls }

@@ -56,7 +56,6 @@ export async function rebuildSnapshot(
   try {
     await importDatabase(context, engines, { snapshotIndex: record.index })
     const engine = await openLiveEngine(context, engines, record.index)
-    await engines.verified()
     const position = await positionOf(engine)
     await syncAndClose(engine)
     const checked = checkedPosition(context, opened, position)

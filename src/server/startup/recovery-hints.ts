@@ -6,6 +6,7 @@ import { asConfChangeV2, decodeConfChange } from '../../core/raft/confchange/con
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Disk } from '../../ports/disk.js'
 import { LIVE } from '../../store/backend/engine-names.js'
+import { ONLY_MEMBER_HINT } from '../../store/segments/corrupt-segment.js'
 import { validSnapshots } from '../../store/wal/valid-snapshots.js'
 import { WalError } from '../../store/wal/wal-error.js'
 import { type RescueConfig, rescueHint } from '../bootstrap/rescue-hint.js'
@@ -72,7 +73,8 @@ export function withSingleMemberHint(
   if (!isOnlyVoter(start)) return hint === '' ? error : new Error(text + hint, { cause: error })
   const advice =
     (BACKEND_ERROR.test(text) ? rebuildAdvice(start, location) : undefined) ?? RESTORE_ADVICE
-  return new Error(text.replace(REPLACE_MEMBER_HINT, advice) + hint, { cause: error })
+  const adapted = text.replace(`; ${ONLY_MEMBER_HINT}`, '').replace(REPLACE_MEMBER_HINT, advice)
+  return new Error(adapted + hint, { cause: error })
 }
 
 /** Advice for rebuilding the backend without data loss; undefined if that is impossible. */

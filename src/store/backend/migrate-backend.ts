@@ -1,7 +1,6 @@
 /** Migrates a backend from data format 1, where the engine holds the rows, to segments. */
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { humanSize } from '../../base/format/human-size.js'
-import { promised, promisedVoid } from './promised.js'
 import type { EngineEntry, KeyValueEngine, KeyValueEngines } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
 import { BackendBuilder } from './backend-builder.js'
@@ -9,6 +8,7 @@ import { engineEntries } from './backend-view.js'
 import { bucketRange, WHOLE_RANGE } from './buckets.js'
 import { INSTALLING } from './engine-names.js'
 import { buildEngine, installPending } from './open-engine.js'
+import { promised, promisedVoid } from './promised.js'
 
 /** The copy may need this multiple of the old size: segments also have their key indexes. */
 const SPACE_FACTOR = 1.25
@@ -46,8 +46,6 @@ export async function migratedEngine(
   { log, beforeSwitch }: MigrationOptions,
 ): Promise<KeyValueEngine> {
   if (!(await hasRows(old))) return old
-  // The copy would give corrupt data new checksums.
-  await engines.verified()
   const totalBytes = await promised<number>((done) => old.approximateSize(WHOLE_RANGE, done))
   assertSpace(totalBytes, engines.freeBytes())
   log?.info('migrating the backend to data format 2', { size: humanSize(totalBytes) })

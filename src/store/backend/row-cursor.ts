@@ -1,3 +1,4 @@
+import { runAbortable } from '../../base/aborted-by-failure.js'
 import { runSteps } from '../../base/scheduling/steps.js'
 import type { Row, RowCursor } from '../../core/mvcc/rows.js'
 import type { RowRange, Segment } from '../segments/segment.js'
@@ -42,7 +43,7 @@ export class StoredRowCursor implements RowCursor {
       if (failure !== undefined) this.#options.fail(failure)
       // A compaction may have deleted the whole block during the read.
       else if (read === undefined || read.rows.length === 0) this.next(rowsMax, done)
-      else done(read.rows)
+      else runAbortable(() => done(read.rows))
     })
   }
 

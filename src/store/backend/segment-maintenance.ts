@@ -1,4 +1,6 @@
 import { mark } from '../../base/fault-injection/buggify.js'
+import { failpoint } from '../../base/fault-injection/failpoints.js'
+import { InvariantViolation } from '../../base/invariant.js'
 import { runSteps, type Steps, wait } from '../../base/scheduling/steps.js'
 import type { Completion } from '../../ports/key-value-engine.js'
 import { CorruptSegment } from '../segments/corrupt-segment.js'
@@ -52,6 +54,7 @@ export class SegmentMaintenance {
     const isThorough = requests.some(({ scope }) => scope === 'any-garbage')
     const end = this.#options.reads.begin()
     runSteps(this.#merge(isThorough), (failure) => {
+      if (failure instanceof InvariantViolation) throw failure
       end()
       if (failure instanceof CorruptSegment) this.#options.writer.fail(failure)
       for (const { done } of requests) done(failure)
@@ -82,6 +85,7 @@ export class SegmentMaintenance {
       const inputs = planMerge(set.segments, segmentBytes, isWasteful)
       if (inputs.length === 0) break
       const merge = yield* mergeSegments(set, inputs, () => this.#checkOpen())
+      failpoint('segmentAfterMerge')
       // If the backend is closing, the output remains as an unlisted file.
       this.#checkOpen()
       writer.changes.merges.push(merge)

@@ -1,3 +1,4 @@
+import { AbortedByFailure, runAbortable } from '../../base/aborted-by-failure.js'
 import { buggify } from '../../base/fault-injection/buggify.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { invariant } from '../../base/invariant.js'
@@ -86,7 +87,7 @@ export class StoredRows implements RowStore {
       return value
     } catch (error) {
       this.#writer.fail(error as Error)
-      throw error
+      throw new AbortedByFailure(error as Error)
     }
   }
 
@@ -112,7 +113,7 @@ export class StoredRows implements RowStore {
     const end = this.#options.reads.begin()
     runSteps(readValues(wanted, values), (failure) => {
       end()
-      if (failure === undefined) done(values)
+      if (failure === undefined) runAbortable(() => done(values))
       else this.#writer.fail(failure)
     })
   }

@@ -6,6 +6,7 @@ import { readMain, readSub } from '../../core/mvcc/row-key.js'
 import type { EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { SegmentFiles } from '../../ports/segment-files.js'
 import { CorruptSegment } from './corrupt-segment.js'
+import { CHUNK_ROWS } from './deleted-rows.js'
 import { BLOCK_BYTES, type SealedIndex, Segment } from './segment.js'
 import {
   claimedRecordBytes,
@@ -13,6 +14,7 @@ import {
   isRecordIntact,
   isTombstoneRecord,
   RECORD_PREFIX_BYTES,
+  recordBytes,
   SEGMENT_HEADER_BYTES,
   valueOffset,
 } from './segment-format.js'
@@ -51,12 +53,13 @@ export function* loadSegments(engine: KeyValueEngine, onRow: OnIndexedRow): Step
   const list = entries.flatMap((entry) => listedSegment(entry) ?? [])
   list.sort((a, b) => a.firstMain - b.firstMain || a.firstSub - b.firstSub)
   const found = new Map(list.map((one) => [one.id, inspect(files, one, sizes.get(one.id))]))
+  const rowCounts = new Map(list.map(({ id, rowCount }) => [id, rowCount]))
   for (const entry of entries) {
     if (listedSegment(entry) !== undefined) continue
     const listed = listedChunk(entry)
     const segment = listed && found.get(listed.id)
-    if (listed === undefined || segment === undefined)
-      throw new Error('the segment list is invalid')
+    if (listed === undefined || segment === undefined) throw invalidList()
+    if (listed.number * CHUNK_ROWS >= (rowCounts.get(listed.id) ?? 0)) throw invalidList()
     segment.deleted.chunks[listed.number] = listed.chunk
   }
   const segments: Segment[] = []
@@ -75,6 +78,8 @@ export function* loadSegments(engine: KeyValueEngine, onRow: OnIndexedRow): Step
   const nextId = ids.reduce((highest, id) => Math.max(highest, id), 0) + 1
   return { segments, writer, unlistedIds: ids.filter((id) => !found.has(id)), nextId }
 }
+
+const invalidList = (): Error => new Error('the segment list is invalid')
 
 function* readList(engine: KeyValueEngine): Steps<readonly EngineEntry[]> {
   const iterator = engine.iterator(SEGMENT_LIST_RANGE)
@@ -101,6 +106,8 @@ function inspect(files: SegmentFiles, listed: ListedSegment, size?: number): Seg
   if (size < validBytes(listed)) {
     throw corrupt(size, `the file is truncated; it must have ${validBytes(listed)} bytes`)
   }
+  const rowsMax = listed.recordsEnd / recordBytes(false, 0)
+  if (listed.rowCount === 0 || listed.rowCount > rowsMax) throw invalidList()
   const problem = headerProblem(files.readSync({ id, offset: 0, length: SEGMENT_HEADER_BYTES }))
   if (problem !== undefined) throw corrupt(0, problem)
   return new Segment(files, id, listed.rowCount)
@@ -129,7 +136,11 @@ function* loadSegment(
 }
 
 /** Reads and verifies the index of a sealed segment. */
-export function* readIndex(segment: Segment, offset: number, index: SealedIndex): Steps<Uint8Array> {
+export function* readIndex(
+  segment: Segment,
+  offset: number,
+  index: SealedIndex,
+): Steps<Uint8Array> {
   const bytes = yield* segment.read({ id: segment.id, offset, length: index.bytes })
   if (crc32c(bytes) === index.checksum) return bytes
   throw segment.corrupt(offset, 'the key index has a wrong checksum')

@@ -1,4 +1,3 @@
-import { failpoint } from '../../base/fault-injection/failpoints.js'
 import type { Steps } from '../../base/scheduling/steps.js'
 import type { Segment } from './segment.js'
 import type { Merge, SegmentSet } from './segment-set.js'
@@ -26,7 +25,6 @@ export function* mergeSegments(
     if (output.table.count > 0) {
       output.index = yield* writer.seal()
       output.rowCount = output.table.count
-      failpoint('segmentAfterMerge')
       return { inputs, output }
     }
   } catch (error) {

@@ -1,6 +1,6 @@
 import type { Steps } from '../../base/scheduling/steps.js'
 import type { Row } from '../../core/mvcc/rows.js'
-import type { DeletedRows } from './deleted-rows.js'
+import { DeletedRows } from './deleted-rows.js'
 import { readIndex } from './load-segments.js'
 import type { RowRange, SealedIndex, Segment } from './segment.js'
 import { headerProblem, SEGMENT_HEADER_BYTES } from './segment-format.js'
@@ -46,7 +46,9 @@ export class SegmentView {
   }
 
   *#readBytes(block: RowRange): Steps<Uint8Array> {
-    return (yield* this.segment.readBlock(block, this.deleted)).bytes
+    // A start reads every record of an open segment, so the deleted ones must be intact too.
+    const skipped = this.#index === undefined ? new DeletedRows() : this.deleted
+    return (yield* this.segment.readBlock(block, skipped)).bytes
   }
 
   *#readHeader(): Steps<Uint8Array> {

@@ -83,6 +83,7 @@ test.each([
   ['member/wal', 'leveldb'],
   ['member/snap', 'leveldb'],
   ['member/leveldb', 'leveldb'],
+  ['member/leveldb/segments', 'leveldb'],
   ['member/leveldb.installing', 'leveldb.installing'],
 ])('in %s is refused or does no harm', async (directory, store) => {
   const source = join(pristine, directory.replace('.installing', ''))

@@ -1,8 +1,8 @@
 // Goal: a copy of a running member can be made, and starts or names a way to its data. Method: members in this process;
 // one part of the directory is put back to an earlier moment, as when cp reaches that part first.
-import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { run } from '../../cmd/etcdutl/offline.js'
 import {
   addLearner,
@@ -37,23 +37,44 @@ async function rescue(data: DirectoryUnderTest): Promise<void> {
   data.dataDir = rescued
 }
 
-test('no listed name disappears while LevelDB flushes its memtable', async () => {
-  const data = new DirectoryUnderTest()
-  await data.run(async ({ client }) => {
-    const listed = readdirSync(data.path(), { recursive: true, encoding: 'utf8' })
-    for (let count = 0; count < 10; count++) await client.put('a', 'v'.repeat(1_000_000))
-    await vi.waitFor(
-      async () => {
-        // LevelDB flushes a full memtable at the next write.
-        await client.put('b', 'v')
-        const names = readdirSync(data.path('leveldb'), { withFileTypes: true })
-        expect(names.filter((one) => one.isFile() && one.name.endsWith('.log'))).toHaveLength(1)
-        expect(names.some(({ name }) => name.endsWith('.ldb'))).toBe(true)
-        expect(listed.filter((name) => !existsSync(data.path(name)))).toEqual([])
-      },
-      { timeout: 30_000 },
-    )
+/** Overwrites a key until its history fills several segments, and waits until they are merged. */
+async function overwriteAndMerge({ client, http }: RunningMember): Promise<void> {
+  const status = async () => JSON.parse(await http('POST', '/v3/maintenance/status', {}))
+  for (let count = 0; count < 8; count++) await client.put('large', 'v'.repeat(3000))
+  await client.put('large', 'small')
+  const { header, dbSize } = await status()
+  await http('POST', '/v3/kv/compaction', { revision: header.revision, physical: true })
+  await vi.waitFor(async () => expect(dbSize - (await status()).dbSize).toBeGreaterThan(15_000), {
+    timeout: 30_000,
   })
+}
+
+test.each([
+  ['before', /\.seg$/],
+  ['after', /leveldb\/[^/]+$/],
+])('a copy starts whose segments were copied %s its LevelDB files', async (order, first) => {
+  vi.stubEnv('ETCD_TEST_SEGMENT_BYTES', '4000')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const data = new DirectoryUnderTest()
+  const copy = join(data.root, 'copy')
+  const copyFiles = (names: readonly string[]): void => {
+    for (const name of names) cpSync(data.path(name), join(copy, 'member', name))
+  }
+  const listFiles = (): string[] =>
+    readdirSync(data.path(), { recursive: true, encoding: 'utf8' }).filter((name) =>
+      statSync(data.path(name), { throwIfNoEntry: false })?.isFile(),
+    )
+  await data.run((member) => countUp(member, 'a', 3))
+  await data.run(async (member) => {
+    const listed = listFiles()
+    copyFiles(listed.filter((name) => first.test(name)))
+    await overwriteAndMerge(member)
+    await countUp(member, 'b', 2)
+    copyFiles(listed.filter((name) => !first.test(name)))
+  })
+  data.dataDir = copy
+  expect(await data.run(valuesOf('a', 'b', 'large'))).toEqual(['3', '2', 'small'])
+  expect(data.warnings.join().includes('lists missing segment data')).toBe(order === 'before')
 })
 
 test('a single member resumes from a backend that is ahead of its WAL', async () => {

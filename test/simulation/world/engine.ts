@@ -140,13 +140,6 @@ export class SimulatedEngines implements KeyValueEngines {
     return this.disk.isFull ? 0 : FREE_BYTES
   }
 
-  /** Resolves when what was opened so far is verified; rejects when some of it is damaged. */
-  verified(): Promise<void> {
-    const damage = this.#stored.get(LIVE)?.damageFound
-    if (damage === undefined) return Promise.resolve()
-    return new Promise((_, reject) => this.#defer(() => reject(damage)))
-  }
-
   list(done: CompletionWith<readonly string[]>): void {
     this.#defer(() => done(undefined, [...this.#stored.keys()].sort()))
   }
@@ -189,7 +182,6 @@ export class SimulatedEngines implements KeyValueEngines {
       list: (done) => isAlive() && this.list(done),
       rename: (from, to, done) => isAlive() && this.rename(from, to, done),
       destroy: (name, done) => isAlive() && this.destroy(name, done),
-      verified: () => this.verified(),
       freeBytes: () => this.freeBytes(),
     }
   }

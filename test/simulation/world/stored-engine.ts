@@ -13,8 +13,6 @@ export const STORE_DAMAGES = ['store-bit-flip', 'store-bad-page', 'store-cut-fil
 export type StoreDamage = (typeof STORE_DAMAGES)[number]
 
 const DIRECTORY = '/leveldb'
-/** Chance that damaged tables are verified beside their use. */
-const LARGE_PER_MILLE = 400
 const PAGE_BYTES = 4096
 /** So many batches stay in the log; with one more they become tables. */
 const LOGGED_MAX = 100
@@ -42,10 +40,6 @@ export class StoredEngine {
   /** Written without sync, oldest first; a power loss removes some number of the last. */
   #unsynced: Changes[] = []
   #files: SimulatedDisk | undefined
-  /** Tables of a large store are verified while it is in use already. */
-  #isLarge = false
-  /** What is wrong with a table of an engine that was opened all the same. */
-  damageFound: Error | undefined
   /** Whether a damaged end was ever cut off. */
   wasCut = false
   /** Where its segment files are on the member's disk. */
@@ -89,10 +83,9 @@ export class StoredEngine {
 
   #readFiles(files: SimulatedDisk, log: Log | undefined): void {
     const damage = this.verify(files, DIRECTORY, log)
-    if (damage !== undefined && !this.#isLarge) throw damage
-    this.damageFound = damage
+    if (damage !== undefined) throw damage
     const found = readLevelFiles(files, DIRECTORY)
-    if (damage === undefined) this.#files = undefined
+    this.#files = undefined
     this.#rows.clear()
     for (const [key, value] of found) this.#rows.set(key, value)
     this.#lastLayer = []
@@ -103,7 +96,7 @@ export class StoredEngine {
   verify(files: Disk, directory: string, log: Log | undefined): Error | undefined {
     const { tables, wasCut } = checkLevelDirectory(files, directory, log)
     this.wasCut ||= wasCut
-    for (const { path } of tables) {
+    for (const path of tables) {
       const damage = checkTableContent(path, files.read(path))
       if (damage !== undefined) return damage
     }
@@ -156,7 +149,6 @@ export class StoredEngine {
       }
     }
     this.#files = files
-    this.#isLarge = prng.perMille(LARGE_PER_MILLE)
     return true
   }
 }

@@ -8,8 +8,8 @@ import { statPath } from '../../../platform/fs/stat-path.js'
 import { LevelEngines } from '../../../platform/leveldb/level-engine.js'
 import type { KeyValueEngine } from '../../../ports/key-value-engine.js'
 import type { Log } from '../../../ports/log.js'
-import { BUCKETS, type Bucket } from '../../../store/backend/buckets.js'
 import { BackendView, flattened } from '../../../store/backend/backend-view.js'
+import { BUCKETS, type Bucket } from '../../../store/backend/buckets.js'
 import { INSTALLING, LIVE } from '../../../store/backend/engine-names.js'
 import { openEngine } from '../../../store/backend/open-engine.js'
 import { BoltFile } from '../../../store/bolt/bolt-file.js'
@@ -93,7 +93,6 @@ export async function openLevelDbBackend(dataDir: string, log: Log): Promise<Ope
     throw new CommandFailure(`${dataDir} is in use: stop the member that runs on it first`)
   })
   const { engine } = opened
-  await engines.verified()
   const view = await BackendView.open(engine)
   return {
     engine,

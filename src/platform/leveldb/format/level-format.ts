@@ -26,6 +26,8 @@ export interface Corruption {
 export interface LogScan {
   /** The intact records, up to the first incomplete or corrupt one. */
   readonly records: readonly Uint8Array[]
+  /** For each record, the offset at which the previous one ends. */
+  readonly starts: readonly number[]
   /** Offset after the last intact record. */
   readonly goodEnd: number
   /** Undefined if the log ends at a record boundary, or inside a record (a torn write). */
@@ -47,9 +49,10 @@ const viewOf = (bytes: Uint8Array): DataView =>
 export function scanLog(bytes: Uint8Array): LogScan {
   const view = viewOf(bytes)
   const records: Uint8Array[] = []
+  const starts: number[] = []
   let parts: Uint8Array[] = []
   let goodEnd = 0
-  const stop = (damage?: Corruption): LogScan => ({ records, goodEnd, damage })
+  const stop = (damage?: Corruption): LogScan => ({ records, starts, goodEnd, damage })
   for (let at = 0; at < bytes.length; ) {
     const left = LOG_BLOCK_BYTES - (at % LOG_BLOCK_BYTES)
     if (left < RECORD_HEADER_BYTES) {
@@ -78,6 +81,7 @@ export function scanLog(bytes: Uint8Array): LogScan {
     at = end
     if (type !== RECORD_FULL && type !== RECORD_LAST) continue
     records.push(parts.length === 1 ? (parts[0] as Uint8Array) : joined(parts))
+    starts.push(goodEnd)
     parts = []
     goodEnd = at
   }

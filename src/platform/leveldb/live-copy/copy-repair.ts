@@ -8,8 +8,7 @@ import { nodeDisk } from '../../fs/disk.js'
 import { statPath } from '../../fs/stat-path.js'
 import { scanLog } from '../format/level-format.js'
 import { type Manifest, readManifest } from '../format/manifest-reader.js'
-import { LINK_SUFFIX } from './log-placeholder.js'
-import { LOG_OR_TABLE } from './obsolete-files.js'
+import { LINK_SUFFIX, LOG_OR_TABLE } from './obsolete-files.js'
 
 /** An earlier version of the manifest whose files all exist. */
 interface Rollback {
@@ -38,8 +37,8 @@ export async function repairCopy(directory: string, log: Log | undefined): Promi
   if (rollback !== undefined) rollBack(directory, rollback, log)
 }
 
-/** LevelDB takes its lock before it checks `errorIfExists`. */
-async function assertUnlocked(directory: string): Promise<void> {
+/** Rejects if the database is in use. LevelDB takes its lock before it checks `errorIfExists`. */
+export async function assertUnlocked(directory: string): Promise<void> {
   const probe = new Level(directory, { createIfMissing: false, errorIfExists: true })
   try {
     await probe.open()

@@ -1,23 +1,18 @@
 import { linkSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { Worker } from 'node:worker_threads'
 import type { RetentionPolicy } from '../../fs/copy-grace-period.js'
 import { statPath } from '../../fs/stat-path.js'
 import { setTimeout } from '../../timers.js'
 import { type OpenIterator, openIterator } from '../binding/level-iterator.js'
 import { type FilesOfLevel, tablesIn } from '../frozen/frozen-files.js'
-import { attempt, LINK_SUFFIX, maybeCreateLogPlaceholder } from './log-placeholder.js'
 
 /** Names of the files that LevelDB deletes while it runs. */
 export const LOG_OR_TABLE = /^\d+\.(?:log|ldb)$/
+/** Suffix of the second link to a LevelDB log. */
+export const LINK_SUFFIX = '.link'
 
-/** A log of this size is worth a thread that waits for its deletion. */
-const WATCHED_BYTES_MIN = 4 * 1024 * 1024
-/** Poll interval while flushes and compactions are likely, ms. */
-const BUSY_POLL_MS = 5
-/** They count as likely for BUSY_MS after each BUSY_BYTES that were written. */
-const BUSY_BYTES = 1024 * 1024
-const BUSY_MS = 1000
+/** Poll interval while LevelDB flushes a memtable, after which it deletes a log, ms. */
+const FLUSH_POLL_MS = 2
 /** Poll interval of an otherwise idle database that retains files, ms. */
 const IDLE_POLL_MS = 1000
 /** Iterators that may be open to pin tables. */
@@ -29,14 +24,12 @@ export interface ObsoleteFilesOptions {
   readonly policy: Pick<RetentionPolicy, 'shouldRetain' | 'listingCount'>
   /** A pin also keeps its memtable in memory: this is the limit of pinned memtables. */
   readonly memtablesMax: number
-  /** The program of the thread that watches logs. Without it, their names are absent for longer. */
-  readonly program?: URL | undefined
 }
 
 /**
- * Keeps the names in a LevelDB directory in place while a copy may be in progress. LevelDB has no
- * option for that, so:
+ * Keeps the names in a backend's directory in place while a copy may be in progress:
  *
+ * - A merged segment is removed later.
  * - Tables are pinned with an open iterator; LevelDB deletes no table that an iterator may need.
  * - A log cannot be pinned. It gets a second link, and when LevelDB has deleted it, a directory
  *   takes its name and holds the link: `000003.log/000003.log`. LevelDB would delete a file of that
@@ -66,13 +59,13 @@ export class ObsoleteFiles {
   #releasedTables = new Set<string>()
   /** Logs that have a second link. */
   readonly #linkedLogs = new Set<string>()
-  /** Placeholders of tables. */
+  /** Placeholders of logs and tables. */
   readonly #placeholders = new Set<string>()
-  #watcher: Worker | undefined
+  /** For each retained segment, the function that removes its file. */
+  readonly #segmentRemovals: (() => void)[] = []
+  #segmentBytes = 0
   #placeholderBytes = 0
   #tableBytes = 0
-  #writtenBytes = 0
-  #busyUntilMs = 0
   #suspensions = 0
   #timer: NodeJS.Timeout | undefined
 
@@ -86,21 +79,21 @@ export class ObsoleteFiles {
     this.#collectGarbage = collectGarbage
   }
 
-  /** Call it before a write of this size, which may start a flush. Usual cost: one `stat`. */
-  beforeWrite(bytes: number): void {
-    this.#writtenBytes += bytes
-    if (this.#writtenBytes >= BUSY_BYTES) this.beforeFlush()
-    else this.poll()
-  }
-
-  /** Call it before a forced flush of the memtable. */
-  beforeFlush(): void {
-    this.#writtenBytes = 0
-    this.#busyUntilMs = performance.now() + BUSY_MS
+  /** Calls `remove` for an obsolete segment file of this size, now or when no copy can need it. */
+  removeSegment(bytes: number, remove: () => void): void {
+    if (this.#suspensions > 0) {
+      remove()
+      return
+    }
+    this.#segmentRemovals.push(remove)
+    this.#segmentBytes += bytes
     this.poll()
   }
 
-  /** Retains or releases files, as the policy says. */
+  /**
+   * Retains or releases files, as the policy says. Call it before and after anything that may flush
+   * the memtable. Usual cost: one `stat`.
+   */
   poll(): void {
     if (this.#suspensions > 0) return
     if (this.#database.status !== 'open') {
@@ -108,15 +101,16 @@ export class ObsoleteFiles {
       return
     }
     const { policy } = this.#options
-    const isRetaining = policy.shouldRetain(this.#placeholderBytes + this.#tableBytes)
+    const bytes = this.#segmentBytes + this.#placeholderBytes + this.#tableBytes
+    const isRetaining = policy.shouldRetain(bytes)
     // The oldest pins serve a long copy best. They are released only for a later copy.
     const isSuperseded = this.#isPinLimitReached && policy.listingCount !== this.#firstListing
     if (!isRetaining || isSuperseded) void this.#release()
-    if (isRetaining) this.#retain()
     clearTimeout(this.#timer)
-    const isBusy = performance.now() < this.#busyUntilMs
-    if (!isRetaining && !isBusy) return
-    this.#timer = setTimeout(() => this.poll(), isBusy ? BUSY_POLL_MS : IDLE_POLL_MS).unref()
+    if (!isRetaining) return
+    this.#retain()
+    const isFlushing = [...this.#files].filter(isLog).length > 1
+    this.#timer = setTimeout(() => this.poll(), isFlushing ? FLUSH_POLL_MS : IDLE_POLL_MS).unref()
   }
 
   /** Releases all files, and retains none until `resume`. */
@@ -145,10 +139,9 @@ export class ObsoleteFiles {
       if (!wasLive) this.#createPlaceholder(name)
     }
     this.#files = files
-    const logs = names.filter((name) => name.endsWith('.log'))
+    const logs = names.filter(isLog)
     for (const name of logs) this.#link(name)
     this.#pinTables(logs)
-    this.#maybeStartWatcher(logs)
   }
 
   #list(): readonly string[] | undefined {
@@ -180,48 +173,40 @@ export class ObsoleteFiles {
     if (this.#linkedLogs.has(log)) return
     this.#linkedLogs.add(log)
     attempt(() => linkSync(this.#path(log), this.#path(`${log}${LINK_SUFFIX}`)))
-    this.#watcher?.postMessage(this.#path(log))
-  }
-
-  #maybeStartWatcher(logs: readonly string[]): void {
-    const { program } = this.#options
-    if (this.#watcher !== undefined || program === undefined) return
-    if (logs.every((log) => this.#sizeOf(log) < WATCHED_BYTES_MIN)) return
-    attempt(() => {
-      // When the thread fails, `poll` creates the placeholders.
-      this.#watcher = new Worker(program).on('error', () => undefined)
-      this.#watcher.unref()
-      for (const log of logs) this.#watcher.postMessage(this.#path(log))
-    })
   }
 
   #createPlaceholder(name: string): void {
-    if (this.#linkedLogs.has(name)) maybeCreateLogPlaceholder(this.#path(name))
-    else {
-      attempt(() => mkdirSync(this.#path(name), { mode: 0o700 }))
+    const path = this.#path(name)
+    attempt(() => {
+      mkdirSync(path, { mode: 0o700 })
       this.#placeholders.add(name)
-    }
+      if (!this.#linkedLogs.has(name)) return
+      try {
+        linkSync(`${path}${LINK_SUFFIX}`, join(path, name))
+      } catch {
+        // A copy needs the log's content: it must fail rather than get an empty placeholder.
+        rmSync(path, { recursive: true })
+      }
+    })
     this.#placeholderBytes += PLACEHOLDER_BYTES + this.#sizeOf(`${name}${LINK_SUFFIX}`)
   }
 
   async #release(): Promise<void> {
-    const [pins, watcher, hasObsoleteTables] = [this.#pins, this.#watcher, this.#tableBytes > 0]
+    for (const remove of this.#segmentRemovals.splice(0)) remove()
+    this.#segmentBytes = 0
+    const [pins, hasObsoleteTables] = [this.#pins, this.#tableBytes > 0]
     if (pins.length === 0) return
-    // Links first: without its link the thread leaves no placeholder.
     for (const log of this.#linkedLogs) attempt(() => rmSync(this.#path(`${log}${LINK_SUFFIX}`)))
-    for (const name of [...this.#linkedLogs, ...this.#placeholders]) {
-      const path = this.#path(name)
-      if (statPath(path)?.isDirectory() === true) attempt(() => rmSync(path, { recursive: true }))
-    }
+    for (const name of this.#placeholders)
+      attempt(() => rmSync(this.#path(name), { recursive: true }))
     for (const set of [this.#linkedLogs, this.#placeholders, this.#files, this.#pinnedLogs])
       set.clear()
-    this.#watcher = undefined
     this.#releasedTables = this.#seenTables
     this.#seenTables = new Set()
     this.#pins = []
     this.#placeholderBytes = 0
     this.#tableBytes = 0
-    await Promise.allSettled([...pins.map((pin) => pin.close()), watcher?.terminate()])
+    await Promise.allSettled(pins.map((pin) => pin.close()))
     // A database that fails here fails the next write too, which reports it.
     if (hasObsoleteTables) await this.#collectGarbage().catch(() => undefined)
   }
@@ -232,5 +217,16 @@ export class ObsoleteFiles {
 
   #path(name: string): string {
     return join(this.#database.location, name)
+  }
+}
+
+const isLog = (name: string): boolean => name.endsWith('.log')
+
+/** Runs a step whose failure can only fail a copy: the disk is full, or has no hard links. */
+function attempt(step: () => void): void {
+  try {
+    step()
+  } catch {
+    // The member itself does not depend on it.
   }
 }

@@ -15,14 +15,11 @@ export class BackendCorrupt extends Error {
   }
 }
 
-/** A table as it is on disk. */
-export interface TableFile {
-  readonly path: string
-  readonly bytes: number
-}
-
 export interface CheckedDirectory {
-  readonly tables: readonly TableFile[]
+  /** Paths of the live tables. */
+  readonly tables: readonly string[]
+  /** Paths of the logs that LevelDB will replay, oldest first. */
+  readonly logs: readonly string[]
   /** See splitKeysOf. */
   readonly splitKeys: readonly Uint8Array[]
   /** Whether a corrupt log tail was truncated, by this check or an earlier one. */
@@ -32,8 +29,6 @@ export interface CheckedDirectory {
 const CURRENT = 'CURRENT'
 const LOG = /^(\d+)\.log$/
 const TABLE = /^(\d+)\.(?:ldb|sst)$/
-
-export const isTable = (name: string): boolean => TABLE.test(name)
 
 /**
  * Checks a LevelDB directory before it is opened. LevelDB itself skips unreadable log records,
@@ -48,12 +43,12 @@ export function checkLevelDirectory(disk: Disk, directory: string, log?: Log): C
   const files = names.filter((name) => LOG.test(name) || TABLE.test(name))
   if (!names.includes(CURRENT)) {
     // A database whose creation was interrupted has no logs or tables yet.
-    if (files.length === 0) return { tables: [], splitKeys: [], wasCut: false }
+    if (files.length === 0) return { tables: [], logs: [], splitKeys: [], wasCut: false }
     throw new BackendCorrupt(`${directory}/${CURRENT}`, { offset: 0, why: 'the file is missing' })
   }
   const manifest = manifestOf(disk, directory, names)
   const tables = [...manifest.tables].map(([number, bytes]) =>
-    tableFile(disk, directory, names, { number, bytes }),
+    tablePath(disk, directory, names, { number, bytes }),
   )
   const first = Math.min(manifest.logNumber, manifest.previousLogNumber || manifest.logNumber)
   const logs = names
@@ -62,22 +57,32 @@ export function checkLevelDirectory(disk: Disk, directory: string, log?: Log): C
     .sort((a, b) => a.number - b.number)
   let { lastSequence } = manifest
   let isAfterCorruption = false
+  const kept: string[] = []
   for (const { name } of logs) {
     const path = `${directory}/${name}`
-    const content = disk.read(path)
-    const { records, goodEnd, damage } = scanLog(content)
+    const { records, goodEnd, damage } = scanLog(disk.read(path))
     const written = sequencesOf(records)
     // A power failure can lose the tail of one log and keep the next log.
     isAfterCorruption ||= written !== undefined && written.first > lastSequence + 1
-    if (isAfterCorruption) setAside(disk, path, log)
-    else if (damage !== undefined) {
-      truncateLog(disk, { path, content, goodEnd, damage }, log)
+    if (isAfterCorruption) {
+      setAside(disk, path, log)
+      continue
+    }
+    kept.push(path)
+    if (damage !== undefined) {
+      log?.warn('truncating the corrupt tail of a LevelDB log', {
+        path,
+        offset: damage.offset,
+        error: damage.why,
+        'kept-in': `${path}.broken`,
+      })
+      cutLog(disk, path, goodEnd)
       isAfterCorruption = true
     }
     lastSequence = Math.max(lastSequence, written?.last ?? 0)
   }
   const wasCut = isAfterCorruption || names.some((name) => name.endsWith('.broken'))
-  return { tables, splitKeys: splitKeysOf(manifest), wasCut }
+  return { tables, logs: kept, splitKeys: splitKeysOf(manifest), wasCut }
 }
 
 function manifestOf(disk: Disk, directory: string, names: readonly string[]): Manifest {
@@ -97,12 +102,12 @@ function manifestOf(disk: Disk, directory: string, names: readonly string[]): Ma
   return manifest
 }
 
-function tableFile(
+function tablePath(
   disk: Disk,
   directory: string,
   names: readonly string[],
   table: { readonly number: number; readonly bytes: number },
-): TableFile {
+): string {
   const name = names.find((one) => Number(TABLE.exec(one)?.[1] ?? -1) === table.number)
   if (name === undefined) {
     const path = `${directory}/${String(table.number).padStart(6, '0')}.ldb`
@@ -114,7 +119,7 @@ function tableFile(
     const why = `the file has ${size} bytes instead of ${table.bytes}`
     throw new BackendCorrupt(path, { offset: Math.min(size, table.bytes), why })
   }
-  return { path, bytes: size }
+  return path
 }
 
 /** Verifies the blocks of a table: about 1 s per GB. */
@@ -123,31 +128,14 @@ export function checkTableContent(path: string, content: Uint8Array): BackendCor
   return damage === undefined ? undefined : new BackendCorrupt(path, damage)
 }
 
-interface CorruptLog {
-  readonly path: string
-  readonly content: Uint8Array
-  readonly goodEnd: number
-  readonly damage: Corruption
-}
-
-/** Truncates a log before its first corrupt record. */
-function truncateLog(
-  disk: Disk,
-  { path, content, goodEnd, damage }: CorruptLog,
-  log: Log | undefined,
-): void {
-  log?.warn('truncating the corrupt tail of a LevelDB log', {
-    path,
-    offset: damage.offset,
-    error: damage.why,
-    'kept-in': `${path}.broken`,
-  })
+/** Truncates a log to `bytes`, and keeps the original as `*.broken`. */
+export function cutLog(disk: Disk, path: string, bytes: number): void {
   const copy = disk.open(`${path}.broken`, { create: true, isDurable: false })
-  copy.writeSync(content, 0)
+  copy.writeSync(disk.read(path), 0)
   copy.close()
   const file = disk.open(path, { create: false, isDurable: false })
   try {
-    file.truncate(goodEnd)
+    file.truncate(bytes)
     file.sync()
   } finally {
     file.close()

@@ -90,7 +90,7 @@ test.each(shapes)('LevelDB reads what was built: $name', async ({ tables, entrie
   expect(await engines.build('built', entries)).toBe(entries.length)
   const built = checkLevelDirectory(nodeDisk, join(folder, 'built')).tables
   expect(built).toHaveLength(tables)
-  for (const { path } of built) {
+  for (const path of built) {
     expect(checkTableContent(path, nodeDisk.read(path))).toBeUndefined()
   }
   const engine = await openNamed(engines, 'built')

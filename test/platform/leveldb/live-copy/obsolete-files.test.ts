@@ -97,11 +97,22 @@ test('a second opener changes nothing', async () => {
   expect(extras()).toEqual(before)
 })
 
-test('the rows are read from the files in spite of placeholders', async () => {
-  await listThenWrite()
-  const scan = engine.scan(0x15)
-  expect([...(scan.next()?.value ?? [])]).toEqual([11])
-  scan.close()
+test('a removed segment stays until the copy ends, or until a defragmentation', async () => {
+  const { segmentFiles } = engine
+  const removeWhileCopying = (id: number): void => {
+    isCopying = true
+    segmentFiles.create(id)
+    segmentFiles.remove(id)
+  }
+  removeWhileCopying(1)
+  await put(6)
+  expect([...segmentFiles.list().keys()]).toEqual([1])
+  isCopying = false
+  await put(7)
+  await vi.waitFor(() => expect(readdirSync(live('segments'))).toEqual([]), PATIENT)
+  removeWhileCopying(2)
+  await promisedVoid((done) => engine.compactRange(WHOLE_RANGE, done))
+  await vi.waitFor(() => expect(readdirSync(live('segments'))).toEqual([]), PATIENT)
 })
 
 test('the end of the copy frees the space without another write', async () => {

@@ -23,17 +23,7 @@ import { LevelEngines } from '../../../../src/platform/leveldb/level-engine.js'
 import {
   BackendCorrupt,
   checkLevelDirectory,
-  type TableFile,
 } from '../../../../src/platform/leveldb/verify/level-check.js'
-import {
-  type TableCheckOptions,
-  TableChecks,
-  threadsAhead,
-} from '../../../../src/platform/leveldb/verify/table-checks.js'
-import {
-  createTableQueue,
-  verifyQueued,
-} from '../../../../src/platform/leveldb/verify/table-queue.js'
 import type { EngineEntry, KeyValueEngine } from '../../../../src/ports/key-value-engine.js'
 import {
   type Changes,
@@ -225,139 +215,33 @@ test('zeros at the end of a log or a manifest are a write that was cut off', asy
   }
 })
 
-describe('a large store', () => {
-  const worker = new URL(
-    '../../../../dist/platform/leveldb/verify/level-check-worker.js',
-    import.meta.url,
-  )
-  const program = () => worker
-  const BESIDE = { inlineBytesMax: 0, firstBytesMax: 0 }
-  const FIRST = { inlineBytesMax: 0 }
-  const INLINE = {}
-  const checksOf = (name: string, sizes: Partial<TableCheckOptions>): TableChecks =>
-    new TableChecks({ mark: join(parent, `${name}.mark`), program, ...sizes })
-  const tablesOf = (name: string): readonly TableFile[] =>
-    checkLevelDirectory(nodeDisk, join(parent, name)).tables
-  const flipFirst = (name: string): string => {
-    const path = tablesOf(name)[0]?.path ?? ''
-    const bytes = readFileSync(path)
-    bytes[10] = (bytes[10] as number) ^ 1
-    writeFileSync(path, bytes)
-    return path
-  }
-  const check = async (name: string, sizes: Partial<TableCheckOptions>): Promise<void> => {
-    const checks = checksOf(name, sizes)
-    await checks.begin(join(parent, name), tablesOf(name))
-    await checks.finish()
-  }
-  const DAMAGE = /^store: .*\d+\.ldb at offset 0: block checksum mismatch; replace this member/
+describe('what earlier releases left', () => {
+  const firstTable = (): string => checkLevelDirectory(nodeDisk, pristine).tables[0] ?? ''
 
-  test.each([
-    ['before it is opened', FIRST],
-    ['beside its use when it is very large', BESIDE],
-    [
-      'by the main thread when the threads fail',
-      { ...FIRST, program: () => new URL('file:///none.js') },
-    ],
-  ])('is verified %s', async (_when, sizes) => {
-    const name = damaged(() => undefined)
-    await check(name, sizes)
-    expect(existsSync(join(parent, name, 'unchecked'))).toBe(false)
-    flipFirst(name)
-    await expect(check(name, sizes)).rejects.toThrow(DAMAGE)
-  })
-
-  test('is verified while the log is read, and a table that is not in use does not count', async () => {
-    const name = damaged(() => undefined)
-    const directory = join(parent, name)
-    writeFileSync(join(directory, '999999.ldb'), 'of no use')
-    const checks = checksOf(name, FIRST)
-    checks.ahead(directory)
-    await checks.begin(directory, tablesOf(name))
-    flipFirst(name)
-    const again = checksOf(name, FIRST)
-    again.ahead(directory)
-    await expect(again.begin(directory, tablesOf(name))).rejects.toThrow(DAMAGE)
-    const closed = checksOf(name, FIRST)
-    closed.ahead(directory)
-    await closed.close()
-    await expect(closed.begin(directory, tablesOf(name))).rejects.toThrow('store: closed')
-  })
-
-  test('is verified by threads that began before there was anything else', async () => {
-    const name = damaged(() => undefined)
-    const directory = join(parent, name)
-    const sizes = { program, inlineBytesMax: 0, firstBytesMax: 2 ** 30 }
-    expect(threadsAhead(directory)).toBeUndefined()
-    expect(threadsAhead(directory, { ...sizes, firstBytesMax: 1 })).toBeUndefined()
-    const path = flipFirst(name)
-    const begun = threadsAhead(directory, sizes)
-    const others = tablesOf(name).flatMap((table) => (table.path === path ? [] : [table.path]))
-    expect([...((await begun?.intact) ?? ['none'])].sort()).toEqual(others.sort())
-    const checks = checksOf(name, INLINE)
-    checks.ahead(directory, begun)
-    await expect(checks.begin(directory, tablesOf(name))).rejects.toThrow(DAMAGE)
-  })
-
-  test('has each table verified once by those that share it, whatever was in their buffer', () => {
-    const name = damaged(() => undefined)
-    const sound = tablesOf(name)[0]?.path ?? ''
-    const bytes = readFileSync(sound)
-    const paths = ['a', 'cut', 'missing', 'b', 'c'].map((file) => join(parent, name, file))
-    for (const at of [0, 3, 4]) writeFileSync(paths[at] as string, bytes)
-    writeFileSync(paths[1] as string, bytes.subarray(0, -1))
-    const queue = createTableQueue(paths, false)
-    const [one, other] = [verifyQueued(queue), verifyQueued(queue)]
-    expect([one.next().value, one.next().value, ...other, ...one]).toEqual(
-      [0, 3, 4].map((at) => paths[at]),
-    )
-  })
-
-  test('whose check was cut off is verified as it was before it is opened again', async () => {
-    for (const sizes of [BESIDE, FIRST, INLINE]) {
-      const name = damaged(() => undefined)
-      const directory = join(parent, name)
-      const path = flipFirst(name)
-      const killed = checksOf(name, BESIDE)
-      await killed.begin(directory, tablesOf(name))
-      await killed.close()
-      // LevelDB has written the damaged content anew, with a checksum that is right.
-      rmSync(path)
-      cpSync(join(pristine, basename(path)), path)
-      const next = checksOf(name, sizes)
-      await expect(next.begin(directory, tablesOf(name))).rejects.toThrow(DAMAGE)
+  test('a link to an unverified table is verified, although the table was rewritten', async () => {
+    const withLink = (flip: number) => (folder: string) => {
+      const bytes = readFileSync(firstTable())
+      bytes[10] = (bytes[10] as number) ^ flip
+      mkdirSync(join(folder, 'unchecked'))
+      writeFileSync(join(folder, 'unchecked', basename(firstTable())), bytes)
     }
+    expect(await outcomeOf(withLink(1))).toMatch(/ldb at offset 0: block checksum mismatch/)
+    const name = damaged(withLink(0))
+    expect(await lastBatch(name)).toBe(BATCHES)
+    expect(existsSync(join(parent, name, 'unchecked'))).toBe(false)
   })
 
-  test('is verified first where nothing can be linked', async () => {
-    const name = damaged((folder) => writeFileSync(join(folder, 'unchecked'), 'in the way'))
-    flipFirst(name)
-    const checks = checksOf(name, BESIDE)
-    await expect(checks.begin(join(parent, name), tablesOf(name))).rejects.toThrow(DAMAGE)
-  })
-
-  test('that is removed while it is verified ends its check', async () => {
+  test('the corruption marker of 0.2.0 fails the start until the backend is moved away', async () => {
     const name = damaged(() => undefined)
-    const directory = join(parent, name)
-    const checks = checksOf(name, BESIDE)
-    await checks.begin(directory, tablesOf(name))
-    await checks.cancel(directory)
-    rmSync(directory, { recursive: true })
-    await checks.finish()
-  })
-
-  test('that 0.2.0 found damaged stays refused until it was moved away', async () => {
-    const name = damaged(() => undefined)
-    const mark = join(parent, `${name}.mark`)
-    // A crash may have cut the note off.
+    // A crash may have truncated the marker.
     for (const note of ['', 'store: x.ldb at offset 0: block checksum mismatch\n']) {
-      writeFileSync(mark, note)
-      await expect(check(name, INLINE)).rejects.toThrow(
+      writeFileSync(join(parent, 'leveldb.damaged'), note)
+      await expect(open(name)).rejects.toThrow(
         /^store: .*(is damaged|checksum mismatch); replace this member/,
       )
     }
-    await checksOf(name, INLINE).begin(join(parent, 'nowhere'), [])
-    await check(name, INLINE)
+    expect(await lastBatch('new')).toBe(0)
+    expect(await lastBatch(name)).toBe(BATCHES)
   })
 })
 
