@@ -2,6 +2,7 @@
 package testserver
 
 import (
+	"context"
 	"net"
 	"net/url"
 	"os"
@@ -15,7 +16,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/kubernetes"
 	"go.etcd.io/etcd/server/v3/embed"
-	"google.golang.org/grpc"
 	storagetesting "k8s.io/apiserver/pkg/storage/testing"
 )
 
@@ -95,9 +95,14 @@ func RunEtcd(t testing.TB, config *embed.Config) *kubernetes.Client {
 		TLS:         tls,
 		Endpoints:   []string{config.AdvertiseClientUrls[0].String()},
 		DialTimeout: startTimeout,
-		DialOptions: []grpc.DialOption{grpc.WithBlock()},
 	})
 	if err != nil {
+		t.Fatal(err)
+	}
+	// The tests expect a server that is ready, which a linearizable read waits for.
+	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
+	defer cancel()
+	if _, err := client.KV.Get(ctx, "ready"); err != nil {
 		t.Fatal(err)
 	}
 	recorder := storagetesting.NewKubernetesRecorder(client.Kubernetes)
