@@ -78,6 +78,9 @@ export class BackupScheduler {
     this.#config = config
     this.#dependencies = dependencies
     const { metrics } = dependencies
+    // Prometheus does not count the first event of a series that did not exist before.
+    for (const outcome of ['success', 'failure'])
+      metrics.add('etcd_server_backups_total', 0, { outcome })
     metrics.onScrape(() => {
       metrics.set('etcd_server_backup_last_success_timestamp_seconds', this.#newestMs / 1000)
       metrics.set('etcd_server_backup_last_restore_timestamp_seconds', this.#restoredMs / 1000)
