@@ -1,106 +1,141 @@
-# Three members with a volume each: kubectl apply -f examples/kubernetes.yaml (your nodes must be able to pull the image).
-# Clients connect to http://etcd-client:2379. A member that loses its volume rejoins automatically. To add members, run
-# `kubectl scale statefulset etcd --replicas=5`. For TLS, see kubernetes-tls.yaml.
+# Generated from the Helm chart in examples/helm. To update:
+# UPDATE_GOLDEN=1 npx vitest run --project interop test/interop/operations/helm-chart.test.ts
+#
+# Three members with a volume each. Your nodes must be able to pull the image. See docs/operate/kubernetes.md.
+# Clients connect to http://etcd-client:2379. For TLS, see kubernetes-tls.yaml.
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: "etcd"
+  labels:
+    app: "etcd"
+    app.kubernetes.io/name: etcd-server
+    app.kubernetes.io/instance: "etcd"
+spec:
+  # Node drains evict one member at a time.
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app: "etcd" }
+---
 apiVersion: v1
 kind: Service
 metadata:
-  name: etcd
-  labels: { app: etcd }
+  name: "etcd"
+  labels:
+    app: "etcd"
+    app.kubernetes.io/name: etcd-server
+    app.kubernetes.io/instance: "etcd"
+    app.kubernetes.io/component: members
 spec:
   # Headless service for peers: each pod gets a DNS name, even before it is ready.
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: { app: etcd }
+  selector: { app: "etcd" }
   ports:
     - { name: client, port: 2379 }
     - { name: peer, port: 2380 }
+    - { name: metrics, port: 2381 }
 ---
 apiVersion: v1
 kind: Service
 metadata:
   name: etcd-client
-  labels: { app: etcd }
+  labels:
+    app: "etcd"
+    app.kubernetes.io/name: etcd-server
+    app.kubernetes.io/instance: "etcd"
 spec:
   # Service for clients: routes only to members that are ready.
-  selector: { app: etcd }
+  type: ClusterIP
+  selector: { app: "etcd" }
   ports:
     - { name: client, port: 2379 }
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: etcd
-spec:
-  # Node drains evict one member at a time.
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app: etcd }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: etcd
-  labels: { app: etcd }
+  name: "etcd"
+  labels:
+    app: "etcd"
+    app.kubernetes.io/name: etcd-server
+    app.kubernetes.io/instance: "etcd"
 spec:
-  serviceName: etcd
+  serviceName: "etcd"
   replicas: 3
   # The initial members must start together to bootstrap the cluster.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: { app: etcd }
+    matchLabels: { app: "etcd" }
   template:
     metadata:
-      labels: { app: etcd }
+      labels:
+        app: "etcd"
+        app.kubernetes.io/name: etcd-server
+        app.kubernetes.io/instance: "etcd"
     spec:
       automountServiceAccountToken: false
+      enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+        runAsGroup: 1000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
       affinity:
         podAntiAffinity:
           # Spread the members across nodes, so that a node failure affects only one.
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
+                topologyKey: "kubernetes.io/hostname"
                 labelSelector:
-                  matchLabels: { app: etcd }
+                  matchLabels: { app: "etcd" }
       containers:
         - name: etcd
-          image: etcd-server:0.9.0
+          image: "etcd-server:0.9.0"
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
           args:
             - --name=$(POD)
             - --data-dir=/data/etcd
             - --listen-client-urls=http://0.0.0.0:2379
             - --listen-peer-urls=http://0.0.0.0:2380
             - --listen-metrics-urls=http://0.0.0.0:2381
-            - --advertise-client-urls=http://$(POD).etcd:2379
-            - --initial-advertise-peer-urls=http://$(POD).etcd:2380
-            # These members bootstrap the cluster if there is none. A member without data joins it. Once the cluster runs,
-            # add --initial-cluster-state=existing: then no loss of volumes can lead to a second bootstrap.
-            - --initial-cluster=etcd-0=http://etcd-0.etcd:2380,etcd-1=http://etcd-1.etcd:2380,etcd-2=http://etcd-2.etcd:2380
-            - --join=http://etcd-0.etcd:2380,http://etcd-1.etcd:2380,http://etcd-2.etcd:2380,http://etcd-client:2379
+            - --advertise-client-urls=http://$(POD).etcd.$(NAMESPACE).svc:2379
+            - --initial-advertise-peer-urls=http://$(POD).etcd.$(NAMESPACE).svc:2380
             - --auto-compaction-mode=periodic
             - --auto-compaction-retention=1h
           env:
             - name: POD
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef: { fieldPath: metadata.namespace }
+            # These members bootstrap the cluster if there is none. A member without data joins it. Once the cluster runs,
+            # set the state to `existing`: then no loss of volumes can lead to a second bootstrap.
+            - name: ETCD_INITIAL_CLUSTER
+              value: "etcd-0=http://etcd-0.etcd.$(NAMESPACE).svc:2380,etcd-1=http://etcd-1.etcd.$(NAMESPACE).svc:2380,etcd-2=http://etcd-2.etcd.$(NAMESPACE).svc:2380"
+            - name: ETCD_INITIAL_CLUSTER_STATE
+              value: "new"
+            - name: ETCD_JOIN
+              value: "http://etcd-0.etcd.$(NAMESPACE).svc:2380,http://etcd-1.etcd.$(NAMESPACE).svc:2380,http://etcd-2.etcd.$(NAMESPACE).svc:2380,http://etcd-client:2379"
           ports:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }
             - { name: metrics, containerPort: 2381 }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           resources:
-            requests: { cpu: 200m, memory: 512Mi }
-            limits: { memory: 1Gi }
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 200m
+              memory: 512Mi
           # While it waits for its peers, a member passes /livez on the metrics port. It exits after ten minutes of waiting.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
@@ -125,4 +160,4 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          requests: { storage: 8Gi }
+          requests: { storage: "8Gi" }

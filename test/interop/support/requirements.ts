@@ -42,6 +42,7 @@ const places = {
   xvfb: onPath('Xvfb'),
   h2load: onPath('h2load'),
   promtool: onPath('promtool'),
+  helm: onPath('helm'),
   go: onPath('go'),
   'go-client': onPath('go-client'),
   'jetcd-client': onPath('jetcd-client'),

@@ -1,0 +1,93 @@
+# Alerts for a cluster that Prometheus scrapes as job "etcd". They use the same metrics as etcd's own alerts, so
+# they also work for members that run etcd. The thresholds assume that all members are in one data center.
+groups:
+  - name: etcd
+    rules:
+      - alert: EtcdMemberDown
+        expr: up{job="etcd"} == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: 'Member {{ $labels.instance }} does not answer.' }
+      - alert: EtcdPeerUnreachable
+        expr: sum by (job, instance, To) (rate(etcd_network_peer_sent_failures_total{job="etcd"}[5m])) > 0.05
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: '{{ $labels.instance }} cannot send to member {{ $labels.To }}.' }
+      - alert: EtcdQuorumLost
+        expr: sum by (job) (up{job="etcd"}) <= count by (job) (up{job="etcd"}) / 2
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: 'Half of the members or more are down: no writes.' }
+      - alert: EtcdNoLeader
+        expr: min by (job, instance) (etcd_server_has_leader{job="etcd"}) < 1
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: '{{ $labels.instance }} knows no leader.' }
+      - alert: EtcdManyElections
+        expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job="etcd"}[15m])) > 3
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: 'The leader changes often: disks or network are too slow.' }
+      - alert: EtcdRequestsFail
+        expr: >-
+          sum by (job, instance, grpc_method) (rate(grpc_server_handled_total{job="etcd",
+          grpc_code=~"DataLoss|DeadlineExceeded|FailedPrecondition|Internal|ResourceExhausted|Unavailable|Unknown"}[5m]))
+          > 0.05 * sum by (job, instance, grpc_method) (rate(grpc_server_handled_total{job="etcd"}[5m]))
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: 'More than 5 % of {{ $labels.grpc_method }} fail on {{ $labels.instance }}.' }
+      - alert: EtcdProposalsFail
+        expr: increase(etcd_server_proposals_failed_total{job="etcd"}[15m]) > 100
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: 'Writes time out or are refused on {{ $labels.instance }}.' }
+      - alert: EtcdDiskSlow
+        expr: >-
+          histogram_quantile(0.99, sum by (job, instance, le)
+          (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job="etcd"}[5m]))) > 0.5
+          or histogram_quantile(0.99, sum by (job, instance, le)
+          (rate(etcd_disk_backend_commit_duration_seconds_bucket{job="etcd"}[5m]))) > 0.5
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: 'The disk of {{ $labels.instance }} takes over half a second for a write.' }
+      - alert: EtcdPeersSlow
+        expr: >-
+          histogram_quantile(0.99, sum by (job, instance, To, le)
+          (rate(etcd_network_peer_round_trip_time_seconds_bucket{job="etcd"}[5m]))) > 0.2
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: '{{ $labels.instance }} waits over 0.2 s for member {{ $labels.To }}.' }
+      - alert: EtcdBackupOld
+        expr: >-
+          time() - etcd_server_backup_last_success_timestamp_seconds{job="etcd"} > 2 * 86400
+          and etcd_server_backup_last_success_timestamp_seconds{job="etcd"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: 'The newest good backup of {{ $labels.instance }} is two days old.' }
+      - alert: EtcdBackupFails
+        expr: increase(etcd_server_backups_total{job="etcd",outcome="failure"}[30m]) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: '{{ $labels.instance }} cannot save its store.' }
+      - alert: EtcdBackupLogLate
+        expr: etcd_server_backup_log_lag_seconds{job="etcd"} > 600
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: 'The log behind the backups of {{ $labels.instance }} is ten minutes late.' }
+      - alert: EtcdStoreNearlyFull
+        expr: etcd_mvcc_db_total_size_in_bytes{job="etcd"} > 0.8 * etcd_server_quota_backend_bytes{job="etcd"} > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations: { summary: 'The store of {{ $labels.instance }} uses 80 % of its quota.' }
+      - alert: EtcdStoreFragmented
+        expr: >-
+          etcd_mvcc_db_total_size_in_bytes{job="etcd"} > 2 * etcd_mvcc_db_total_size_in_use_in_bytes{job="etcd"}
+          and etcd_mvcc_db_total_size_in_bytes{job="etcd"} > 200e6
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: 'Defragment {{ $labels.instance }}: over half of its store is free.' }
+      - alert: EtcdCertificateEnds
+        expr: etcd_server_certificate_end_timestamp_seconds{job="etcd"} - time() < 14 * 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: 'The {{ $labels.side }} certificate of {{ $labels.instance }} ends within two weeks.' }

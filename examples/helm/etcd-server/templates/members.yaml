@@ -1,0 +1,12 @@
+{{- if .Values.removeMembersOnScaleDown }}
+{{- $name := include "etcd.name" . -}}
+# The settings that depend on the number of members. They are not in the pod template, so scaling restarts no member.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-members
+  labels: {{- include "etcd.labels" . | nindent 4 }}
+data:
+  REPLICAS: {{ int .Values.replicas | quote }}
+  {{- include "etcd.memberSettings" (list . (printf "%s.%s.svc" $name .Release.Namespace)) | nindent 2 }}
+{{- end }}

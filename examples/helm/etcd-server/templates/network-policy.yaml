@@ -1,0 +1,28 @@
+{{- if .Values.networkPolicy.enabled -}}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "etcd.name" . | quote }}
+  labels: {{- include "etcd.labels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels: { {{ include "etcd.selector" . }} }
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: { {{ include "etcd.selector" . }} }
+      ports: [{ port: 2379 }, { port: 2380 }, { port: 2381 }]
+    - from:
+        - podSelector:
+            matchLabels: { {{ include "etcd.hookLabels" . }} }
+        {{- with .Values.networkPolicy.clients }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      ports: [{ port: 2379 }]
+    {{- /* A rule with an empty `from` would admit everyone. */}}
+    {{- with .Values.networkPolicy.metrics }}
+    - from: {{- toYaml . | nindent 8 }}
+      ports: [{ port: 2381 }]
+    {{- end }}
+{{- end }}

@@ -1,0 +1,67 @@
+{{- /* Checks that the schema cannot express, or would report without a reason. This template renders nothing. */}}
+{{- $name := include "etcd.name" . }}
+{{- $replicas := int .Values.replicas }}
+{{- $tls := .Values.tls }}
+{{- $restore := .Values.restore }}
+{{- $restores := include "etcd.restores" . }}
+
+{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,46}[a-z0-9])?$" $name) }}
+{{- fail (printf "%q cannot name the members: use at most 48 lowercase letters, digits and hyphens, starting with a letter. Choose another release name, or set fullnameOverride." $name) }}
+{{- end }}
+{{- if eq (mod $replicas 2) 0 }}
+{{- fail (printf "replicas must be odd: %d members tolerate no more failures than %d. Use %d or %d." $replicas (sub $replicas 1) (sub $replicas 1) (add1 $replicas)) }}
+{{- end }}
+{{- if and $tls.enabled (not (or $tls.secretName $tls.certManager.enabled)) }}
+{{- fail "tls.enabled needs a certificate: set tls.secretName or tls.certManager.enabled." }}
+{{- end }}
+{{- if and (not $tls.enabled) (or $tls.secretName $tls.peerSecretName $tls.certManager.enabled) }}
+{{- fail "A certificate is configured, but the members would not use it: set tls.enabled=true." }}
+{{- end }}
+{{- if and (eq .Values.autoCompaction.mode "revision") (regexMatch "[hms]" (toString .Values.autoCompaction.retention)) }}
+{{- fail "With autoCompaction.mode=revision, autoCompaction.retention must be a number of revisions." }}
+{{- end }}
+{{- with .Values.backup }}
+{{- if and .s3.bucket .volume.existingClaim }}
+{{- fail "Backups have one destination: set either backup.s3.bucket or backup.volume.existingClaim." }}
+{{- end }}
+{{- if and (not .enabled) (or .s3.bucket .volume.existingClaim) }}
+{{- fail "A backup destination is configured, but no backups would be saved: set backup.enabled=true." }}
+{{- end }}
+{{- end }}
+{{- if and $restore.existingClaim $restore.s3.bucket }}
+{{- fail "A restore has one source: set either restore.existingClaim or restore.s3.bucket." }}
+{{- end }}
+{{- if and (not $restores) (or $restore.path $restore.toTime $restore.toRevision) }}
+{{- fail "The restore has no source: set restore.existingClaim or restore.s3.bucket." }}
+{{- end }}
+{{- if and $restores (not $restore.path) }}
+{{- fail "Set restore.path to the backup directory of a member, such as etcd-0, or to a snapshot file." }}
+{{- end }}
+{{- if and $restore.toTime $restore.toRevision }}
+{{- fail "Set either restore.toTime or restore.toRevision." }}
+{{- end }}
+{{- range $label := list "app" "app.kubernetes.io/name" "app.kubernetes.io/instance" }}
+{{- if hasKey $.Values.podLabels $label }}
+{{- fail (printf "podLabels must not contain %s, which the chart sets." $label) }}
+{{- end }}
+{{- end }}
+
+{{- /* The remaining checks compare with the cluster. `helm template` skips them. */}}
+{{- if and $restores .Release.IsInstall }}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+{{- if regexMatch (printf "^data-%s-[0-9]+$" $name) .metadata.name }}
+{{- fail (printf "A restore needs empty volumes, but the claim %s exists. Choose another release name, or delete the claim if its data is no longer needed." .metadata.name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- with (lookup "apps/v1" "StatefulSet" .Release.Namespace $name).spec }}
+{{- if and $.Release.IsInstall (gt (int .replicas) $replicas) }}
+{{- fail (printf "The existing StatefulSet %s has %d members. Install with at least that many replicas, then scale down with helm upgrade." $name (int .replicas)) }}
+{{- end }}
+{{- if ne (contains "--listen-peer-urls=https" (toJson .template.spec.containers)) $tls.enabled }}
+{{- fail "tls.enabled cannot be changed in a running cluster, because the members would no longer reach each other. Restore a backup into a new release instead." }}
+{{- end }}
+{{- if ne (gt (len .volumeClaimTemplates) 1) (eq (include "etcd.backupTarget" $) "own") }}
+{{- fail (printf "Kubernetes cannot add or remove the backup volumes of a StatefulSet. Run `kubectl delete statefulset %s --namespace %s --cascade=orphan`, which keeps the pods running, and try again." $name $.Release.Namespace) }}
+{{- end }}
+{{- end }}
