@@ -1,0 +1,305 @@
+// Goal: no operation on the chart loses an acknowledged write or needs a manual step. Method: a real cluster, with a client that
+// writes from another namespace throughout. The tests of each group build on each other.
+import { X509Certificate } from 'node:crypto'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { OpensslAuthority } from '../interop/support/openssl-authority.js'
+import { installOperatorSchemas } from './chart/operator-schemas.js'
+import { CHART, certificate, createNamespace, putSecret, Release, TAG } from './chart/release.js'
+import { S3_CREDENTIALS, S3_VALUES as s3, startS3 } from './chart/s3.js'
+import { addVolumes, kubectl, startCluster, stopCluster } from './support/cluster.js'
+import { ROOT, run } from './support/command.js'
+import {
+  buildImage,
+  buildRevisionImage,
+  type Image,
+  REVISION_0_8_1,
+  VERSION,
+} from './support/images.js'
+import { Writer } from './support/writer.js'
+
+const CLIENTS = 'clients'
+/** Small requests, so that five members and a job fit on a small machine. */
+const resources = { requests: { cpu: '10m', memory: '128Mi' } }
+
+const directory = mkdtempSync(join(tmpdir(), 'chart-'))
+let image: Image
+let ca: OpensslAuthority
+
+beforeAll(async () => {
+  image = await buildImage(TAG, ['--build-arg', 'PACKAGES=@aws-sdk/client-s3'])
+  await startCluster({ images: [image, await buildRevisionImage(REVISION_0_8_1, '0.8.1')] })
+  await addVolumes(1, 30)
+  await createNamespace(CLIENTS)
+  ca = new OpensslAuthority(join(directory, 'ca'))
+  await putSecret(CLIENTS, 'tls', certificate(ca, []))
+})
+
+afterAll(async () => {
+  await stopCluster()
+  rmSync(directory, { recursive: true })
+})
+
+/** Runs etcdctl in the pod of a writer, and so from another namespace. */
+function remoteEtcdctl(pod: string, args: readonly string[]): Promise<string> {
+  return kubectl(['exec', '--namespace', CLIENTS, pod, '--', 'etcdctl', ...args])
+}
+const CLIENT_TLS = ['--cacert=/tls/ca.crt', '--cert=/tls/tls.crt', '--key=/tls/tls.key']
+
+/** Waits until the first member has saved a snapshot, and returns the writes acknowledged by then. */
+async function backedUp(release: Release, writer: Writer): Promise<readonly number[]> {
+  const metrics = "fetch('http://127.0.0.1:2381/metrics').then((r) => r.text()).then(console.log)"
+  await expect
+    .poll(() => release.exec(['node', '--eval', metrics]))
+    .toMatch(/^etcd_server_backup_last_success_timestamp_seconds [1-9]/m)
+  const acknowledged = await writer.acknowledged()
+  // After this linearizable read the member has applied them all, and it archives its WAL when it shuts down.
+  await writer.checkStored(release.etcdctl, acknowledged)
+  return acknowledged
+}
+
+describe('a release with TLS, authentication and backups', () => {
+  const release = new Release('secure')
+  const restored = new Release('secure', 'restored')
+  const password = `a "b" $(HOME) 'c':d`
+  const values = {
+    resources,
+    tls: { enabled: true, secretName: 'tls', peerSecretName: 'peer-tls' },
+    auth: { secretName: 'root' },
+    networkPolicy: { enabled: true, clients: [{ namespaceSelector: {} }] },
+  }
+  const dnsNames = [...release.dnsNames, ...restored.dnsNames]
+  let peerCa: OpensslAuthority
+  let writer: Writer
+
+  async function issueCertificates(): Promise<string> {
+    const client = certificate(ca, dnsNames)
+    await putSecret('secure', 'tls', client)
+    await putSecret('secure', 'peer-tls', certificate(peerCa, dnsNames))
+    return client['tls.crt']
+  }
+
+  test('installs under the restricted policy, and logs no warnings', async () => {
+    await createNamespace('secure')
+    peerCa = new OpensslAuthority(join(directory, 'peer-ca'))
+    await issueCertificates()
+    await putSecret('secure', 'root', { password })
+    await release.install({ ...values, backup: { enabled: true } })
+    await release.settled(3)
+    writer = await Writer.start({
+      name: 'secure',
+      namespace: CLIENTS,
+      image,
+      endpoints: [`https://${release.address}`],
+      tlsSecret: 'tls',
+      user: 'root',
+      password,
+    })
+    await writer.check(release.etcdctl)
+    expect.soft(await release.warnings(release.podNames(3))).toEqual([])
+    expect(await release.kubectl(['logs', 'etcd-0'])).not.toContain('$(HOME)')
+  })
+
+  test('passes helm test', async () => {
+    expect(await release.helm('test', ['--logs'])).toContain('revoked')
+  })
+
+  test('serves another namespace under the advertised names, and only with a login', async () => {
+    const flags = [`--endpoints=https://${release.address}`, ...CLIENT_TLS]
+    const login = ['--user=root', `--password=${password}`]
+    await remoteEtcdctl('secure', [...flags, ...login, 'endpoint', 'health', '--cluster'])
+    await expect(remoteEtcdctl('secure', [...flags, 'get', 'a'])).rejects.toThrow('denied')
+  })
+
+  test('scales from 3 to 5 to 3 members, and restarts none of the others', async () => {
+    const before = await release.pods()
+    await release.upgrade({ replicas: 5 })
+    await release.settled(5)
+    await writer.check(release.etcdctl)
+    expect.soft(await release.warnings(['etcd-3', 'etcd-4'])).toEqual([])
+    await release.upgrade({ replicas: 3 })
+    await release.settled(3)
+    await writer.check(release.etcdctl)
+    expect(await release.pods()).toEqual(before)
+  })
+
+  test('rejects upgrades that would break the cluster', async () => {
+    const plain = { enabled: false, secretName: '', peerSecretName: '' }
+    await expect(release.upgrade({ tls: plain })).rejects.toThrow('tls.enabled cannot be changed')
+    await expect(release.upgrade({ backup: { enabled: false } })).rejects.toThrow('cascade=orphan')
+  })
+
+  test('replaces a member that lost its volume', async () => {
+    await release.loseVolume('etcd-1')
+    await release.settled(3)
+    await writer.check(release.etcdctl)
+    await release.helm('test')
+  })
+
+  test('serves rotated certificates without a restart', async () => {
+    const before = await release.pods()
+    await issueCertificates()
+    const expected = [ca, peerCa].map(({ folder }) => {
+      const pem = readFileSync(join(folder, 'test.pem'))
+      return new X509Certificate(pem).fingerprint256
+    })
+    const program = readFileSync(join(import.meta.dirname, 'chart', 'served-certificates.cjs'))
+    for (const pod of release.podNames(3)) {
+      await expect
+        .poll(() => release.kubectl(['exec', pod, '--', 'node', '--eval', String(program)]))
+        .toBe(expected.join('\n'))
+    }
+    await writer.check(release.etcdctl)
+    expect(await release.pods()).toEqual(before)
+  })
+
+  test('is restored from its backup volume into a new release', async () => {
+    const acknowledged = await backedUp(release, writer)
+    await writer.stop()
+    await release.uninstall()
+    const restore = { existingClaim: 'backup-etcd-0', path: 'etcd-0' }
+    await expect(release.install({ ...values, restore })).rejects.toThrow('needs empty volumes')
+    await restored.install({ ...values, restore })
+    await restored.settled(3)
+    await writer.checkStored(restored.etcdctl, acknowledged)
+    await restored.helm('test')
+    await restored.uninstall()
+  })
+})
+
+/** Applies an example manifest of release 0.8.1. */
+async function applyReleased(release: Release, file: string): Promise<void> {
+  await createNamespace(release.namespace)
+  const manifest = await run('git', ['show', `${REVISION_0_8_1}:examples/${file}`])
+  await release.kubectl(['apply', '--filename=-'], manifest.replace('cpu: 200m', 'cpu: 10m'))
+  await release.kubectl(['rollout', 'status', 'statefulset/etcd', '--timeout=10m'])
+}
+const ADOPT = ['--take-ownership', '--force-conflicts']
+
+describe('the TLS manifest of 0.8.1', () => {
+  const release = new Release('adopted')
+  let writer: Writer
+
+  test('is adopted by the chart, which upgrades its members', async () => {
+    await createNamespace('adopted')
+    const oldNames = [...release.podNames(5).map((pod) => `${pod}.etcd`), 'etcd-client']
+    await putSecret('adopted', 'etcd-tls', certificate(ca, [...oldNames, ...release.dnsNames]))
+    await applyReleased(release, 'kubernetes-tls.yaml')
+    const endpoints = [`https://${release.address}`]
+    const name = 'adopted'
+    writer = await Writer.start({
+      name,
+      namespace: CLIENTS,
+      image,
+      endpoints,
+      tlsSecret: 'tls',
+    })
+    const list = [`--endpoints=${endpoints}`, ...CLIENT_TLS, 'member', 'list']
+    const before = await remoteEtcdctl(name, list)
+
+    await release.install({ resources, tls: { enabled: true, secretName: 'etcd-tls' } }, ADOPT)
+    await release.settled(3)
+    await writer.check(release.etcdctl)
+    for (const id of Object.values(await release.memberIds())) expect(before).toContain(id)
+    await remoteEtcdctl(name, [...list.slice(0, -2), 'endpoint', 'health', '--cluster'])
+
+    // The replacement has a long peer URL, while the others keep their short ones.
+    await release.loseVolume('etcd-2')
+    await release.settled(3)
+    await writer.check(release.etcdctl)
+  })
+
+  test('recovers from a lost quorum as the manual describes', async () => {
+    // Later writes may have been acknowledged by the two members that are about to be lost.
+    const acknowledged = await writer.acknowledged()
+    await writer.checkStored(release.etcdctl, acknowledged)
+    await writer.stop()
+    const lost = ['etcd-1', 'etcd-2'].flatMap((pod) => [`pvc/data-${pod}`, `pod/${pod}`])
+    await release.kubectl(['delete', ...lost])
+
+    const useStrategy = (type: string) => {
+      const patch = JSON.stringify({ spec: { updateStrategy: { type, rollingUpdate: null } } })
+      return release.kubectl(['patch', 'statefulset/etcd', `--patch=${patch}`])
+    }
+    const ready = (pods: string) =>
+      expect
+        .poll(() => release.kubectl(['wait', '--for=condition=Ready', 'pod', pods]))
+        .toBeDefined()
+    await useStrategy('OnDelete')
+    await release.kubectl(['set', 'env', 'statefulset/etcd', 'ETCD_FORCE_NEW_CLUSTER=true'])
+    await release.kubectl(['delete', 'pod/etcd-0'])
+    await ready('etcd-0')
+    await release.kubectl(['set', 'env', 'statefulset/etcd', 'ETCD_FORCE_NEW_CLUSTER-'])
+    await ready('--selector=app=etcd')
+    await useStrategy('RollingUpdate')
+    await release.settled(3)
+    await writer.checkStored(release.etcdctl, acknowledged)
+    await release.uninstall()
+  })
+})
+
+describe('the plain manifest of 0.8.1', () => {
+  const release = new Release('plain')
+  let writer: Writer
+
+  test('is upgraded by applying the current one', async () => {
+    await applyReleased(release, 'kubernetes.yaml')
+    const endpoints = [`http://${release.address}`]
+    writer = await Writer.start({ name: 'plain', namespace: CLIENTS, image, endpoints })
+    const before = await release.memberIds()
+    const manifest = readFileSync(join(ROOT, 'examples', 'kubernetes.yaml'), 'utf8')
+      .replace(`etcd-server:${VERSION}`, `etcd-server:${TAG}`)
+      .replace('cpu: 200m', 'cpu: 10m')
+    await release.kubectl(['apply', '--filename=-'], manifest)
+    await release.settled(3)
+    await writer.check(release.etcdctl)
+    expect(await release.memberIds()).toEqual(before)
+    await remoteEtcdctl('plain', [`--endpoints=${endpoints}`, 'endpoint', 'health', '--cluster'])
+  })
+
+  test('is adopted with backups to S3', async () => {
+    await putSecret('plain', 's3', S3_CREDENTIALS)
+    await expect(release.install({ replicas: 1 }, ADOPT)).rejects.toThrow('has 3 members')
+    await startS3(image)
+    await release.install({ resources, backup: { enabled: true, s3 } }, ADOPT)
+    await release.settled(3)
+    await writer.check(release.etcdctl)
+  })
+
+  test('scales to one member, and is rolled back to three on the old volumes', async () => {
+    await release.upgrade({ replicas: 1 })
+    await release.settled(1)
+    await writer.check(release.etcdctl)
+    await release.helm('rollback', ['--wait', '--timeout=10m'])
+    await release.settled(3)
+    await writer.check(release.etcdctl)
+  })
+
+  test('is restored from S3 into a new release', async () => {
+    const acknowledged = await backedUp(release, writer)
+    await writer.stop()
+    await release.uninstall()
+    const restored = new Release('plain', 'restored')
+    await restored.install({ resources, replicas: 1, restore: { s3, path: 'etcd-0' } })
+    await restored.settled(1)
+    await writer.checkStored(restored.etcdctl, acknowledged)
+    await restored.uninstall()
+  })
+})
+
+test('the objects for cert-manager and the Prometheus operator match their schemas', async () => {
+  await installOperatorSchemas()
+  const enabled = { enabled: true }
+  const monitoring = { serviceMonitor: enabled, alerts: enabled, dashboard: enabled }
+  const release = new Release('default')
+  for (const issuerRef of [{}, { name: 'company', kind: 'ClusterIssuer' }]) {
+    const tls = { enabled: true, certManager: { enabled: true, issuerRef } }
+    const values = JSON.stringify({ tls, monitoring })
+    const manifest = await release.helm('template', [CHART, '--values=-'], values)
+    const flags = ['--dry-run=server', '--validate=strict', '--filename=-']
+    const created = await release.kubectl(['create', ...flags], manifest)
+    expect(created).toMatch(/certificate\..*prometheusrule\..*servicemonitor\./s)
+  }
+})
