@@ -31,14 +31,21 @@ const LONG_LIVED: ReadonlySet<MemoryUse> = new Set(['connections', 'streams', 'w
 const SHARE_UNDER_PRESSURE = 1 / 8
 
 // Each thread has a row of counters: the bytes of each use, its rejections, and all bytes.
-const COLUMN_OF = Object.fromEntries(MEMORY_USES.map((use, at) => [use, at])) as Readonly<
-  Record<MemoryUse, number>
->
+const OUTPUT = MEMORY_USES.indexOf('output')
+const PROPOSALS = MEMORY_USES.indexOf('proposals')
+const READS = MEMORY_USES.indexOf('reads')
 const REJECTIONS = MEMORY_USES.length
 const TOTAL = 2 * MEMORY_USES.length
 /** Used in the first row only. */
 const PRESSURE = TOTAL + 1
 const ROW_LENGTH = PRESSURE + 1
+
+/** The uses of every request come first: comparing with a constant is faster than a lookup. */
+function columnOf(use: MemoryUse): number {
+  if (use === 'output') return OUTPUT
+  if (use === 'proposals') return PROPOSALS
+  return use === 'reads' ? READS : MEMORY_USES.indexOf(use)
+}
 
 /** What another thread needs to reserve from the same budget. It can be sent in a message. */
 export interface SharedMemoryBudget {
@@ -80,12 +87,12 @@ export class MemoryBudget {
   }
 
   bytesOf(use: MemoryUse): number {
-    return this.#sum(COLUMN_OF[use])
+    return this.#sum(columnOf(use))
   }
 
   /** How many requests were rejected for lack of memory. */
   rejectionsOf(use: MemoryUse): number {
-    return this.#sum(REJECTIONS + COLUMN_OF[use])
+    return this.#sum(REJECTIONS + columnOf(use))
   }
 
   /** Whether `tryReserve` would succeed. */
@@ -113,20 +120,20 @@ export class MemoryBudget {
 
   /** Accounts for bytes that cannot be rejected, even if they exceed the budget. */
   reserve(use: MemoryUse, bytes: number): void {
-    this.#add(COLUMN_OF[use], bytes)
+    this.#add(columnOf(use), bytes)
     this.#add(TOTAL, bytes)
   }
 
   /** Releases bytes that this thread has reserved. */
   release(use: MemoryUse, bytes: number): void {
-    const reservedBytes = this.#counters[this.#own + COLUMN_OF[use]] ?? 0
+    const reservedBytes = this.#counters[this.#own + columnOf(use)] ?? 0
     invariant(bytes <= reservedBytes, 'released more memory than was reserved')
     this.reserve(use, -bytes)
   }
 
   /** Counts a rejection that was decided with `fits`. */
   recordRejection(use: MemoryUse): void {
-    this.#add(REJECTIONS + COLUMN_OF[use], 1)
+    this.#add(REJECTIONS + columnOf(use), 1)
   }
 
   /** Reports dropped buffers, which occupy memory until the next garbage collection. */

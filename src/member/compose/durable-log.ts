@@ -102,10 +102,24 @@ export class DurableLog implements MemberWal {
         if (failure === undefined) {
           this.#wal.releaseTo(index)
           this.#recordedSnapshotIndex = logIndex(Math.max(this.#recordedSnapshotIndex, index))
+          this.#purgeReleasedSegments()
         }
         finish(failure)
       })
     })
+  }
+
+  /**
+   * Deleting a segment blocks the main thread. Under a heavy load, dozens of them would accumulate
+   * until the next `purge`.
+   */
+  #purgeReleasedSegments(): void {
+    try {
+      this.#wal.purge(this.#walFilesMax)
+    } catch (error) {
+      // The next `purge` retries, and reports a disk error that persists.
+      if (!(error instanceof Error) || error.name !== 'DiskError') throw error
+    }
   }
 
   /** Deletes the files beyond `--max-wals` and `--max-snapshots`. */

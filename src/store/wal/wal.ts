@@ -19,8 +19,11 @@ import type { WalDone, WalOptions, WalWrite } from './wal-options.js'
 
 /** A durable write that takes longer is logged, ms. */
 const EXPECTED_SYNC_MS = 1000
-/** At or above this mean write size, preallocation only makes the disk write everything twice. */
-const BULK_BYTES_MIN = 128 * 1024
+/**
+ * Preallocation writes every byte twice, to save a commit of the file system's journal per write.
+ * From this mean write size on, the zeros are larger than that commit.
+ */
+const BULK_BYTES_MIN = 16 * 1024
 /** Approximate number of recent writes in that moving average. */
 const MEAN_WRITES = 16
 

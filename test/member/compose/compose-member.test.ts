@@ -79,7 +79,8 @@ test('files beyond their number are removed each half minute', async () => {
     ['wal', 'snap'].map((name) => group.seat(0).disk.list(`member/${name}`).length)
   group.nowMs = 29_800
   await group.advance(100)
-  expect(Math.min(...counts())).toBeGreaterThan(2)
+  // WAL segments are also purged after each snapshot.
+  expect(counts()[1]).toBeGreaterThan(2)
   await group.advance(100)
   expect(counts()).toEqual([2, 1])
 })

@@ -7,7 +7,7 @@ import { SnapshotFiles } from '../../../src/store/snapshot/snapshot-files.js'
 import { snapshotName } from '../../../src/store/snapshot/snapshot-name.js'
 import { Snapshot } from '../../../src/wire/raftpb.js'
 import { diskError } from '../../store/wal/memory-disk.js'
-import { createWal, entryAt, stateOf } from '../../store/wal/wal-under-test.js'
+import { createWal, DIRECTORY, entryAt, saved, stateOf } from '../../store/wal/wal-under-test.js'
 
 test('a write that blocks the thread and fails completes with the failure instead of throwing it', () => {
   const { wal, disk } = createWal()
@@ -61,6 +61,27 @@ test('a snapshot stays while the log has no record of the next one', async () =>
   expect(await second).toBeUndefined()
   log.purge()
   expect(snapshots.list()).toEqual([snapshotName(position(2))])
+})
+
+test('a snapshot purges the WAL segments that it releases', async () => {
+  const { wal, disk } = createWal({ segmentBytes: 4096 })
+  const snapshots = new SnapshotFiles({ disk, directory: 'member/snap' })
+  snapshots.prepare()
+  const log = new DurableLog({
+    wal,
+    snapshots,
+    snapshotIndex: ZERO_INDEX,
+    walFilesMax: 3,
+    snapshotFilesMax: 1,
+    clock: { monotonicMs: () => 0, wallMs: () => 0 },
+    beforeSmallWrite: () => undefined,
+  })
+  for (let index = 1; index <= 8; index++)
+    await saved(wal, { entries: [entryAt(index, 'x'.repeat(5000))] })
+  expect(disk.list(DIRECTORY).length).toBeGreaterThan(3)
+  const metadata = { ...Snapshot.create({}).metadata, index: logIndex(8), term: term(1) }
+  await new Promise((resolve) => log.saveSnapshot(Snapshot.create({ metadata }), resolve))
+  expect(disk.list(DIRECTORY)).toHaveLength(3)
 })
 
 test('a disk that takes milliseconds is waited for on the thread only while others are busy', async () => {

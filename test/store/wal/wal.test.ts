@@ -559,9 +559,17 @@ describe('segments', () => {
     expect(await filledLength()).toBe(1024 * 1024)
     await saved(wal, { entries: [entryAt(1)] })
     expect(await filledLength()).toBe(1024 * 1024)
-    await saved(wal, { entries: [entryAt(2, 'x'.repeat(600_000))] })
+    let index = 2
+    const write = async (count: number, bytes: number): Promise<void> => {
+      for (const end = index + count; index < end; index++)
+        await saved(wal, { entries: [entryAt(index, 'x'.repeat(bytes))] })
+    }
+    await write(40, 15_000)
     expect(await filledLength()).toBe(2 * 1024 * 1024)
-    await saved(wal, { entries: [entryAt(3, 'x'.repeat(1_200_000))] })
+    await write(80, 15_000)
+    expect(await filledLength()).toBe(6 * 1024 * 1024)
+    // Large writes get no further step.
+    await write(40, 100_000)
     expect(await filledLength()).toBe(6 * 1024 * 1024)
     await closed(wal)
   })
