@@ -25,7 +25,7 @@ export const ERROR_BODY_BYTES_MAX = 4096
 export interface DecoderSizes {
   /** Initial size of the buffer for incomplete frames. Complete frames do not need that buffer. */
   readonly pendingBytesMin: number
-  /** A buffer up to this size is kept for the next incomplete frame. */
+  /** A larger buffer is released at the next link heartbeat. */
   readonly pendingKeptBytesMax: number
   /**
    * Frames between these sizes share slabs. glibc returns freed slabs to the OS, as it does larger

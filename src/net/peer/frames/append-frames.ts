@@ -36,6 +36,8 @@ import { decodeMessage } from './message-frames.js'
 const LINK_HEARTBEAT = 0
 const APP_ENTRIES = 1
 const WHOLE_APPEND = 2
+/** Reserved after the entries, so that the few bytes that follow do not double the buffer. */
+const TRAILING_BYTES = 256
 const NO_BYTES = new Uint8Array(0)
 
 /** The index of the append's last entry, or of the preceding entry if the append is empty. */
@@ -57,7 +59,11 @@ export class AppendFrameEncoder implements FrameEncoder {
       if (out.position === out.buffer.length) out.reserve(1)
       out.buffer[out.position++] = APP_ENTRIES
       writeU64(out, entries.length)
-      if (entries.length > 0) out.raw(this.#shared.block(entries))
+      if (entries.length > 0) {
+        const block = this.#shared.block(entries)
+        out.reserve(block.length + TRAILING_BYTES)
+        out.raw(block)
+      }
       writeU64(out, commit)
       this.#index = addIndex(this.#index, entries.length)
       return

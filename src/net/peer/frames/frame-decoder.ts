@@ -43,6 +43,8 @@ export abstract class FrameDecoder {
   #slab = new ArrayBuffer(0)
   #slabUsedBytes = 0
   #isStopped = false
+  /** Whether a link heartbeat has arrived since a large `#pending` was last released. */
+  #isReleaseDue = false
 
   constructor(sink: FrameSink, sizes: DecoderSizes = PEER_SIZES) {
     this.#sizes = sizes
@@ -67,6 +69,11 @@ export abstract class FrameDecoder {
 
   /** Consumes the next chunk; the caller may reuse it afterwards. Throws StreamFormatError. */
   feed(input: Uint8Array): void {
+    this.#decodeInput(input)
+    if (this.#isReleaseDue && this.#pendingBytes === 0) this.#releaseLargePending()
+  }
+
+  #decodeInput(input: Uint8Array): void {
     if (this.#pendingBytes === 0) {
       const used = this.#decodeFrames(input, input.length)
       if (used < input.length && !this.#isStopped) this.#appendPending(input.subarray(used))
@@ -77,7 +84,15 @@ export abstract class FrameDecoder {
     if (used === 0 || this.#isStopped) return
     this.#pending.copyWithin(0, used, this.#pendingBytes)
     this.#pendingBytes -= used
-    if (this.#pendingBytes > 0 || this.#pending.length <= this.#sizes.pendingKeptBytesMax) return
+  }
+
+  /**
+   * Growing the buffer again for each large frame would cost more than decoding the frame, so the
+   * buffer is kept until the next link heartbeat.
+   */
+  #releaseLargePending(): void {
+    this.#isReleaseDue = false
+    if (this.#pending.length <= this.#sizes.pendingKeptBytesMax) return
     this.#pending = new Uint8Array(0)
   }
 
@@ -93,6 +108,7 @@ export abstract class FrameDecoder {
       frame.set(bytes.subarray(start, frameEnd))
       const message = this.decode(frame)
       start = frameEnd
+      if (message === undefined) this.#isReleaseDue = true
       this.#sink.onFrame(message, size)
     }
     return start

@@ -1,6 +1,6 @@
 /** Dials peers over TCP, TLS or a Unix socket, with a dial timeout. */
 import { Agent, type ClientRequestArgs } from 'node:http'
-import { connect, isIP, type Socket } from 'node:net'
+import { connect, isIP, type OnReadOpts, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
 import { invariant } from '../../../base/invariant.js'
@@ -8,8 +8,8 @@ import { DIAL_ERROR_MESSAGES } from './dial-errors.js'
 import { NODE_TIMERS, type PeerTimers } from './peer-timers.js'
 
 /**
- * Read buffer shared by all plaintext connections; its content is consumed before the next read. It
- * bypasses Node's streams, which cost 25 function calls per read.
+ * Read buffer shared by all connections; its content is consumed before the next read. It bypasses
+ * Node's streams, which cost 25 function calls and an allocation per read or TLS record.
  */
 const READ_BUFFER = new Uint8Array(64 * 1024)
 /** Interval of TCP keep-alive probes. */
@@ -54,8 +54,7 @@ export function dial(
 ): Socket {
   const target = targetOf(url, options.localAddress)
   const { connectPlain = dialPlain, timers = NODE_TIMERS } = options
-  const socket = isTls(url) ? dialTls(url, target, options) : connectPlain(target, onBytes)
-  if (isTls(url) && onBytes !== undefined) socket.on('data', onBytes)
+  const socket = isTls(url) ? dialTls(url, target, options, onBytes) : connectPlain(target, onBytes)
   // A request listens for errors only until it has its response, but a reset may come later.
   socket.on('error', () => undefined)
   socket.setNoDelay(true)
@@ -69,18 +68,29 @@ export function dial(
 }
 
 function dialPlain(target: DialTarget, onBytes?: (bytes: Uint8Array) => void): Socket {
-  if (onBytes === undefined) return connect(target)
+  return connect({ ...target, ...sharedReads(onBytes) })
+}
+
+/** The socket option that reads into the shared buffer. */
+function sharedReads(onBytes: ((bytes: Uint8Array) => void) | undefined): { onread?: OnReadOpts } {
+  if (onBytes === undefined) return {}
   const callback = (count: number): boolean => {
     onBytes(READ_BUFFER.subarray(0, count))
     return true
   }
-  return connect({ ...target, onread: { buffer: READ_BUFFER, callback } })
+  return { onread: { buffer: READ_BUFFER, callback } }
 }
 
-function dialTls(url: URL, target: DialTarget, options: DialOptions): Socket {
+function dialTls(
+  url: URL,
+  target: DialTarget,
+  options: DialOptions,
+  onBytes?: (bytes: Uint8Array) => void,
+): Socket {
   const name = url.hostname.replace(/^\[|\]$/g, '')
   return (options.connectTls ?? connectTls)({
     ...target,
+    ...sharedReads(onBytes),
     ALPNProtocols: ['http/1.1'],
     ...(isIP(name) === 0 && !isUnix(url) ? { servername: name } : {}),
     // Spread last, because these options may override the server name.

@@ -44,6 +44,8 @@ export class OutgoingStream {
   readonly #onClose = (): void => this.#lose('write', 'EOF')
   readonly #onError = (error: Error): void => this.#lose('write', networkErrorText(error))
   #out: Writer
+  /** The last buffer that the socket did not drain at once. It is free again once it has. */
+  #previousOut: Writer | undefined
   #isFlushQueued = false
   #isOpen = true
   /** Messages in `#out`, then running totals: written to the socket, and accepted by the kernel. */
@@ -136,6 +138,7 @@ export class OutgoingStream {
     this.#writtenBytes += out.position
     this.#queuedMessages = 0
     const written = this.#writtenMessages
+    const spare = this.#socket.writableLength === 0 ? this.#previousOut : undefined
     // Usually the kernel accepts everything at once, so a callback is used only under backpressure.
     if (this.#hasBacklog) {
       this.#socket.write(out.view(), () => {
@@ -148,9 +151,10 @@ export class OutgoingStream {
     this.#hasBacklog = waitingBytes > 0
     const { largeOutputBytes, outputBytes } = this.#context.sizes
     // The socket owns the buffer until it has drained.
-    if (this.#hasBacklog || out.buffer.length > largeOutputBytes) {
+    if (this.#hasBacklog) {
       const isLarge = contentBytes > largeOutputBytes / 4
-      this.#out = new Writer(isLarge ? largeOutputBytes : outputBytes)
+      this.#previousOut = out
+      this.#out = spare ?? new Writer(isLarge ? largeOutputBytes : outputBytes)
     }
     this.#out.position = CHUNK_HEADER_BYTES
     this.#events.onSent(contentBytes)
@@ -180,8 +184,17 @@ export class OutgoingStream {
     }
     // On a stalled connection, heartbeats would only pile up after the queued data.
     if (isStuck) return
+    this.#releaseLargeBuffers()
     this.#encoder.linkHeartbeat(this.#out)
     this.flush()
+  }
+
+  /** Large buffers are reused between link heartbeats, because allocation costs more than a copy. */
+  #releaseLargeBuffers(): void {
+    this.#previousOut = undefined
+    if (this.#out.position > CHUNK_HEADER_BYTES) return
+    this.#out.reset(this.#context.sizes.largeOutputBytes)
+    this.#out.position = CHUNK_HEADER_BYTES
   }
 
   #lose(action: 'write' | 'heartbeat', reason: string): void {
