@@ -177,6 +177,11 @@ export class Member {
     return this.#parts.maintenance.isDefragmenting
   }
 
+  /** Total payload of the entries applied since startup. */
+  get appliedBytes(): number {
+    return this.#parts.loop.appliedBytes
+  }
+
   get appliedIndex(): LogIndex {
     return this.#parts.loop.appliedIndex
   }

@@ -5,6 +5,8 @@ const IDLE_CPU_SHARE = 0.15
  * than that, and allocates tens of megabytes for them.
  */
 const IDLE_ENTRIES_MAX = 100
+/** So do more applied bytes per second: a few large values make V8 collect the whole heap. */
+const IDLE_BYTES_MAX = 1024 * 1024
 /**
  * Consecutive idle samples required, so that a short gap in traffic does not trigger a collection.
  * V8 shrinks the young generation only after five seconds with few allocations.
@@ -20,6 +22,8 @@ export interface Activity {
   readonly usedMs: number
   /** Entries that were applied. */
   readonly entryCount: number
+  /** Their payload. */
+  readonly entryBytes: number
   readonly sinceMs: number
 }
 
@@ -31,9 +35,12 @@ export class IdleDetector {
   isWorking = false
 
   /** Takes a sample. Returns `pause` or `rest` (idle) if that state has just begun. */
-  sample({ usedMs, entryCount, sinceMs }: Activity): 'pause' | 'rest' | undefined {
+  sample({ usedMs, entryCount, entryBytes, sinceMs }: Activity): 'pause' | 'rest' | undefined {
+    const seconds = sinceMs / 1000
     this.isWorking =
-      usedMs > sinceMs * IDLE_CPU_SHARE || entryCount > (sinceMs / 1000) * IDLE_ENTRIES_MAX
+      usedMs > sinceMs * IDLE_CPU_SHARE ||
+      entryCount > seconds * IDLE_ENTRIES_MAX ||
+      entryBytes > seconds * IDLE_BYTES_MAX
     if (this.isWorking) {
       this.#hasWorked = true
       this.#idleSamples = 0

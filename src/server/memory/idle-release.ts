@@ -15,7 +15,11 @@ const SAMPLE_INTERVAL_MS = 1000
 const COMPACTED_BYTES_MAX = 64 * 1024 ** 2
 
 export interface IdleReleaseOptions {
-  readonly member: { readonly appliedIndex: number; dropCaches(): void }
+  readonly member: {
+    readonly appliedBytes: number
+    readonly appliedIndex: number
+    dropCaches(): void
+  }
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly timers: Pick<ServerTimers, 'every'>
   /**
@@ -35,16 +39,19 @@ export function releaseMemoryWhenIdle({
   let lastMs = clock.monotonicMs()
   let lastUsed = process.cpuUsage()
   let lastIndex = member.appliedIndex
+  let lastBytes = member.appliedBytes
   timers.every(SAMPLE_INTERVAL_MS, () => {
     const nowMs = clock.monotonicMs()
     const used = process.cpuUsage()
     const usedMs = (used.user - lastUsed.user + used.system - lastUsed.system) / 1000
     const sinceMs = nowMs - lastMs
     const entryCount = member.appliedIndex - lastIndex
+    const entryBytes = member.appliedBytes - lastBytes
     lastIndex += entryCount
+    lastBytes += entryBytes
     lastMs = nowMs
     lastUsed = used
-    const begun = detector.sample({ usedMs, entryCount, sinceMs })
+    const begun = detector.sample({ usedMs, entryCount, entryBytes, sinceMs })
     heapRoom?.setWorking(detector.isWorking)
     // V8 shrinks the young generation if little was allocated since the last collection.
     if (begun === 'pause') collectGarbage('minor')

@@ -10,7 +10,9 @@ const idle = (seconds: number): number[] => Array.from({ length: seconds }, () =
 function begunIn(begun: 'pause' | 'rest', usedMs: readonly number[]): number[] {
   const rest = new IdleDetector()
   return usedMs.flatMap((used, at) =>
-    rest.sample({ usedMs: used, entryCount: 0, sinceMs: SECOND }) === begun ? [at] : [],
+    rest.sample({ usedMs: used, entryCount: 0, entryBytes: 0, sinceMs: SECOND }) === begun
+      ? [at]
+      : [],
   )
 }
 const restsIn = (usedMs: readonly number[]): number[] => begunIn('rest', usedMs)
@@ -36,7 +38,7 @@ test('a pause comes before each rest, and once where a client goes on', () => {
 test('a look that comes late counts the time that has passed', () => {
   const rest = new IdleDetector()
   const looks = idle(8).map(() =>
-    rest.sample({ usedMs: 200, entryCount: 500, sinceMs: 10 * SECOND }),
+    rest.sample({ usedMs: 200, entryCount: 500, entryBytes: 0, sinceMs: 10 * SECOND }),
   )
   expect(looks.indexOf('rest')).toBe(7)
 })
@@ -45,7 +47,7 @@ test('many entries are a load, however little processor time they take', () => {
   const rest = new IdleDetector()
   const entryCounts = [...Array(10).fill(0), ...Array(20).fill(2000), ...Array(20).fill(50)]
   const looks = entryCounts.map((entryCount) =>
-    rest.sample({ usedMs: 30, entryCount, sinceMs: SECOND }),
+    rest.sample({ usedMs: 30, entryCount, entryBytes: 0, sinceMs: SECOND }),
   )
   expect(looks.flatMap((begun, at) => (begun === 'rest' ? [at] : []))).toEqual([7, 37])
 })
@@ -54,8 +56,17 @@ test('a member works as long as the last look says so, and not at its start', ()
   const rest = new IdleDetector()
   const seen = [rest.isWorking]
   for (const usedMs of [900, 30]) {
-    rest.sample({ usedMs, entryCount: 0, sinceMs: SECOND })
+    rest.sample({ usedMs, entryCount: 0, entryBytes: 0, sinceMs: SECOND })
     seen.push(rest.isWorking)
   }
   expect(seen).toEqual([false, true, false])
+})
+
+test('a few large entries are a load', () => {
+  const detector = new IdleDetector()
+  const areWorking = [2 ** 20, 2 ** 20 + 1].map((entryBytes) => {
+    detector.sample({ usedMs: 30, entryCount: 3, entryBytes, sinceMs: SECOND })
+    return detector.isWorking
+  })
+  expect(areWorking).toEqual([false, true])
 })
