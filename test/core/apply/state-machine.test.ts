@@ -53,6 +53,12 @@ class MapRows implements RowStore {
   deleteRow(main: number, sub: number): void {
     this.rows.delete(`${main}/${sub}`)
   }
+  defer(task: () => void): void {
+    setImmediate(task)
+  }
+  rowHasher(): ReturnType<RowStore['rowHasher']> {
+    return { select: () => undefined, hash: (_, done) => this.defer(() => done(0)) }
+  }
   rowCursor(fromMain: number, toMain: number): ReturnType<RowStore['rowCursor']> {
     const left = [...this.rows.values()].filter(({ main }) => main >= fromMain && main <= toMain)
     return {

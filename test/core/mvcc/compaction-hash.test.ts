@@ -1,7 +1,14 @@
 // Goal: the hash that a compaction leaves behind is etcd's, or its leader accuses a sound member. Method: what etcd 3.5.33
 // logged as `storing new hash` in a cluster that went through the same puts, deletions of everything and compactions.
 import { expect, test } from 'vitest'
-import { compacted, hashKvOf, openFixture, put, remove } from '../../store/backend/store-fixture.js'
+import {
+  compacted,
+  flushed,
+  hashKvOf,
+  openFixture,
+  put,
+  remove,
+} from '../../store/backend/store-fixture.js'
 import { plainHash, rowsOf } from './plain-hash.js'
 
 /** Compacted revision, the one before, and the hash. */
@@ -65,6 +72,7 @@ test('the hash of all rows does not depend on how far a compaction got', async (
   await compacted(store)
   const after = await hashKvOf(store, 0)
   expect([before, amid].map(({ hash }) => hash)).toEqual([after.hash, after.hash])
+  await flushed(backend)
   // Nothing lives any more: what is left is hashed, but the deletions that the compaction was at.
   const left = (await rowsOf({ backend })).filter((row) => row.main > compact || !row.isTombstone)
   expect(after.hash).toBe(plainHash(left))

@@ -94,7 +94,7 @@ test.each([
 ])('of 14 that come %s the last ten hashes are kept, newest first', async (_, waits, scans) => {
   const { store, backend } = await openFixture()
   for (let at = 0; at < 14; at++) put(store, 'a', `${at}`)
-  const walks = vi.spyOn(backend.rows, 'rowCursor')
+  const walks = vi.spyOn(backend.rows, 'rowHasher')
   for (let at = 2; at <= 15; at++) {
     store.compact(at)
     if (waits) await compacted(store)

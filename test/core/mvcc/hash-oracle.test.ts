@@ -91,7 +91,7 @@ async function replay(
   steps: readonly Step[],
   keepsTombstoneAtRevision: boolean,
 ): Promise<Answer[]> {
-  const { store, backend } = await openFixture({ keepsTombstoneAtRevision, recentBytesMax: 500 })
+  const { store, backend } = await openFixture({ keepsTombstoneAtRevision })
   const answers: Answer[] = []
   for (const step of steps) {
     if (step.kind === 'put') put(store, step.key, step.value)

@@ -5,7 +5,7 @@ import { compacted, hashKvOf, openFixture, put } from '../../store/backend/store
 test('callers that ask for the same revision share one walk', async () => {
   const { backend, store } = await openFixture()
   const first = put(store, 'a', '1')
-  const walks = vi.spyOn(backend.rows, 'rowCursor')
+  const walks = vi.spyOn(backend.rows, 'rowHasher')
   const early = [hashKvOf(store, first), hashKvOf(store, 0)]
   const last = put(store, 'b', '2')
   const [one, two, other, same] = await Promise.all([

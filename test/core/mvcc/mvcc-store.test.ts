@@ -7,13 +7,11 @@ import type { EventsOutcome } from '../../../src/core/mvcc/events-since.js'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import type { RangeChunk, RangeCursor } from '../../../src/core/mvcc/range/range-cursor.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
 import {
   applied,
   bytes,
   closed,
   compacted,
-  defer,
   type Fixture,
   flushed,
   hashKvOf,
@@ -191,7 +189,7 @@ test('equals a list of all states through any history', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(steps, { maxLength: 40 }), async (history) => {
       const twin = new Twin()
-      let fixture = await openFixture({ recentBytesMax: 100, cacheBytesMax: 4000 })
+      let fixture = await openFixture({ cacheBytesMax: 4000 })
       const { engines } = fixture
       let at = 0
       for (const step of history) {
@@ -220,7 +218,7 @@ test('equals a list of all states through any history', async () => {
         } else if (step.kind === 'flush') await flushed(fixture.backend)
         else {
           await closed(fixture.backend)
-          fixture = await openFixture({ engines, recentBytesMax: 100, cacheBytesMax: 4000 })
+          fixture = await openFixture({ engines, cacheBytesMax: 4000 })
           expect(fixture.backend.consistentIndex).toBe(at)
         }
       }
@@ -229,7 +227,7 @@ test('equals a list of all states through any history', async () => {
       await compacted(fixture.store)
       await compare(fixture, twin)
       await closed(fixture.backend)
-      fixture = await openFixture({ engines, recentBytesMax: 100 })
+      fixture = await openFixture({ engines })
       await compare(fixture, twin)
       // Without a living key it depends on how far the compaction came, as in etcd.
       if (fixture.store.liveKeyCount > 0) expect(await hashKvOf(fixture.store, 0)).toEqual(before)
@@ -374,17 +372,15 @@ describe('compaction', () => {
   })
 
   test('of which many come at once are hashed one after the other', async () => {
-    const engines = new SimulatedEngines(defer)
-    const { store, backend } = await openFixture({ engines })
+    const { store, backend } = await openFixture()
     const count = 30
     for (let value = 0; value < count; value++) put(store, 'a', String(value))
     await flushed(backend)
-    const idle = engines.openHandles
     for (let at = 2; at <= count; at++) expect(store.compact(at)).toBeUndefined()
-    expect(engines.openHandles - idle).toBe(1)
+    expect(store.openReadCount).toBe(1)
     const newest = await hashKvOf(store, 0)
     await compacted(store)
-    expect(engines.openHandles).toBe(idle)
+    expect(store.openReadCount).toBe(0)
     expect(store.finishedCompactRevision).toBe(count)
     expect(await hashKvOf(store, 0)).toEqual(newest)
   })

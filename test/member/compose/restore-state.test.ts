@@ -1,10 +1,11 @@
 // Goal: what a store holds is untrusted until its files are verified: nonsense in any bucket refuses the start with a
 // text that says what to do, and breaks no invariant. Method: one entry of nonsense each in a store that is sound.
 import { expect, test } from 'vitest'
-import { clusterId, leaseId } from '../../../src/base/ids.js'
+import { clusterId, leaseId, ZERO_INDEX } from '../../../src/base/ids.js'
 import { parseLeaseRow } from '../../../src/core/lease/lease-row.js'
 import { parseVersion } from '../../../src/core/membership/cluster-version.js'
 import { encodeRowKey } from '../../../src/core/mvcc/row-key.js'
+import { openLive } from '../../../src/member/compose/engine-lifecycle.js'
 import { restoreState } from '../../../src/member/compose/restore-state.js'
 import type { ReplicatedState } from '../../../src/member/replicated-state.js'
 import type { EngineEntry } from '../../../src/ports/key-value-engine.js'
@@ -23,7 +24,7 @@ const SUB_TOO_LARGE = 2 ** 40
 
 const restored = async (engines: SimulatedEngines): Promise<ReplicatedState> =>
   restoreState({
-    engine: await openNamed(engines, LIVE),
+    engine: await openLive(engines, ZERO_INDEX),
     clusterId: clusterId(1n),
     v2State: undefined,
     settings: {
@@ -48,8 +49,8 @@ const storeWith = async (
 ): Promise<SimulatedEngines> => {
   const engines = new SimulatedEngines(defer)
   const { store, backend } = await openFixture({ engines })
-  put(store, 'a', '1')
-  put(store, 'b', '2')
+  // A row in the engine itself is one of data format 1, which has no segments.
+  if (bucket !== 'key') put(store, 'a', '1')
   await closed(backend)
   const engine = await openNamed(engines, LIVE)
   const batch = engine.batch()

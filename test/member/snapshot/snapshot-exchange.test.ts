@@ -78,7 +78,7 @@ test('a snapshot goes in the form that its receiver reads', () => {
   const { send, story } = exchangeThat({})
   send(2n)
   const rest = ['sent 5', 'let go', 'timed store-snapshot', 'let go']
-  expect(story).toEqual(['2 gets 5', '2 needs from 5', 'as own', ...rest])
+  expect(story).toEqual(['2 gets 5', '2 needs from 5', 'as segments', ...rest])
   story.length = 0
   send(3n)
   expect(story).toEqual(['3 gets 5', '3 needs from 5', 'as etcd', ...rest])
@@ -94,7 +94,7 @@ test('raft learns of one that cannot be sent', () => {
   // After a restart the store may be ahead of what was applied again.
   const ahead = exchangeThat({ storeIndex: 6 })
   ahead.send(2n)
-  expect(ahead.story).toEqual(['as own', 'let go', '2: failure'])
+  expect(ahead.story).toEqual(['as segments', 'let go', '2: failure'])
 })
 
 test('a received one is durable before it takes the place of the state', () => {

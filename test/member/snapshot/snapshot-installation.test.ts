@@ -6,6 +6,7 @@ import { ClientVersionCounts } from '../../../src/api/v3/client-version-counts.j
 import { kvMethods } from '../../../src/api/v3/kv/kv-service.js'
 import { ResponseMemoryBudget } from '../../../src/api/v3/kv/response-memory-budget.js'
 import type { ServiceContext } from '../../../src/api/v3/method.js'
+import { bucketByte } from '../../../src/store/backend/buckets.js'
 import { LIVE } from '../../../src/store/backend/engine-names.js'
 import { RangeRequest, RangeResponse } from '../../../src/wire/rpc.js'
 import { PlayedCall } from '../../api/v3/played-call.js'
@@ -100,10 +101,14 @@ test('a shutdown ends although the installed backend cannot be read', async () =
   engines.open = (name, done) =>
     open(name, (failure, engine) => {
       if (name === LIVE && engine !== undefined) {
-        engine.iterator = () => ({
-          next: (_max, read) => setImmediate(read, new Error('EIO'), []),
-          close: () => undefined,
-        })
+        const iterator = engine.iterator.bind(engine)
+        engine.iterator = (range) =>
+          range.start[0] !== bucketByte('lease')
+            ? iterator(range)
+            : {
+                next: (_max, read) => setImmediate(read, new Error('EIO'), []),
+                close: () => undefined,
+              }
       }
       done(failure, engine)
     })

@@ -1,5 +1,6 @@
 import { clusterId, logIndex, memberId, term } from '../../../src/base/ids.js'
 import { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
+import { stageSnapshot } from '../../../src/member/compose/engine-lifecycle.js'
 import { promisedVoid } from '../../../src/member/compose/promised.js'
 import { WatchHub } from '../../../src/member/watch/watch-hub.js'
 import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
@@ -7,9 +8,9 @@ import type { KeyValueEngine } from '../../../src/ports/key-value-engine.js'
 import type { SnapshotBody } from '../../../src/ports/peer-network.js'
 import { Backend } from '../../../src/store/backend/backend.js'
 import { installStaged, openEngine } from '../../../src/store/backend/open-engine.js'
-import { SnapshotLoader } from '../../../src/store/backend/snapshot-loader.js'
 import {
   bytes,
+  chunksOf,
   closed,
   defer,
   NO_LEASE,
@@ -17,8 +18,8 @@ import {
 } from '../../store/backend/store-fixture.js'
 import type { WatchReader } from './watch-reader.js'
 
-/** Rows stay in memory for a few batches only, so that all mixtures of engine and memory are read. */
-const RECENT_BYTES_MAX = 1500
+/** Few rows stay in the cache, so that all mixtures of files and memory are read. */
+const CACHE_BYTES_MAX = 1500
 /** Revisions in one answer of the store. */
 const REVISIONS_MAX = 7
 
@@ -68,8 +69,7 @@ export class WatchedStore {
 
   static async open(folder: string): Promise<WatchedStore> {
     const engines = new LevelEngines(folder)
-    const opened = await promised<{ engine: KeyValueEngine }>((done) => openEngine(engines, done))
-    if (opened === undefined) throw new Error('an engine was opened')
+    const opened = await openEngine(engines)
     return new WatchedStore(engines, await WatchedStore.#restored(opened.engine))
   }
 
@@ -77,8 +77,7 @@ export class WatchedStore {
     const backend = new Backend({
       engine,
       defer,
-      recentBytesMax: RECENT_BYTES_MAX,
-      cacheBytesMax: RECENT_BYTES_MAX,
+      cacheBytesMax: CACHE_BYTES_MAX,
       onFailure: (failure) => {
         throw failure
       },
@@ -122,16 +121,7 @@ export class WatchedStore {
       }),
     )
     if (snapshot === undefined) throw new Error('a snapshot was opened')
-    const receiver = await promised<SnapshotLoader>((done) =>
-      SnapshotLoader.open(other.engines, at, done),
-    )
-    for (;;) {
-      const chunk = await snapshot.body.next()
-      if (chunk === undefined) break
-      await promised((done) => receiver?.push(chunk, (failure) => done(failure, undefined)))
-    }
-    snapshot.body.close()
-    await promised((done) => receiver?.finish((failure) => done(failure, undefined)))
+    await stageSnapshot(other.engines, logIndex(at), chunksOf(snapshot.body))
     await other.#install(at)
   }
 
@@ -139,8 +129,7 @@ export class WatchedStore {
     if (at <= this.index) return
     this.isReplacing = true
     await closed(this.backend)
-    const fresh = await promised<KeyValueEngine>((done) => installStaged(this.engines, at, done))
-    if (fresh === undefined) throw new Error('an engine was installed')
+    const fresh = await installStaged(this.engines, at)
     this.#state = await WatchedStore.#restored(fresh)
     this.index = at
     this.isReplacing = false

@@ -35,6 +35,12 @@ class MemoryRows implements RowStore {
   deleteRow(main: number, sub: number): void {
     this.#rows.delete(`${main}/${sub}`)
   }
+  defer(task: () => void): void {
+    this.#pending.push(task)
+  }
+  rowHasher(): ReturnType<RowStore['rowHasher']> {
+    return { select: () => undefined, hash: (_, done) => this.defer(() => done(0)) }
+  }
   rowCursor(fromMain: number, toMain: number): RowCursor {
     const rows = [...this.#rows.values()].filter(({ main }) => main >= fromMain && main <= toMain)
     return {

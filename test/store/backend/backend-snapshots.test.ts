@@ -3,22 +3,26 @@
 import { mkdirSync, mkdtempSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { describe, expect, test } from 'vitest'
 import { crc32c } from '../../../src/base/bytes/crc32c.js'
+import { logIndex } from '../../../src/base/ids.js'
+import { stageSnapshot } from '../../../src/member/compose/engine-lifecycle.js'
 import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
 import type { KeyValueEngine, KeyValueEngines } from '../../../src/ports/key-value-engine.js'
 import type { Backend } from '../../../src/store/backend/backend.js'
+import type { SnapshotForm } from '../../../src/store/backend/backend-snapshots.js'
 import { BUCKETS } from '../../../src/store/backend/buckets.js'
 import { discardStaged, installStaged, openEngine } from '../../../src/store/backend/open-engine.js'
-import { SnapshotLoader } from '../../../src/store/backend/snapshot-loader.js'
 import type { StoreSnapshot } from '../../../src/store/backend/snapshot-stream.js'
-import { completed, given } from '../../contract/key-value-engine.contract.js'
+import { completed, given, openNamed } from '../../contract/key-value-engine.contract.js'
 import { SimulatedEngines } from '../../simulation/world/engine.js'
 import {
   applied,
   bucketOf,
   bytes,
   closed,
+  compacted,
   defer,
   flushed,
   hashKvOf,
@@ -30,9 +34,9 @@ import {
 const hashOf = (backend: Backend): Promise<number> =>
   new Promise((resolve) => backend.whole.hash(resolve))
 
-async function snapshotOf(backend: Backend): Promise<StoreSnapshot> {
+async function snapshotOf(backend: Backend, form?: SnapshotForm): Promise<StoreSnapshot> {
   const snapshot = await given<StoreSnapshot | undefined>((done) =>
-    backend.whole.openSnapshot(done),
+    backend.whole.openSnapshot(done, undefined, form),
   )
   if (snapshot === undefined) throw new Error('no snapshot')
   return snapshot
@@ -55,17 +59,7 @@ async function receive(
   index: number,
   chunks: readonly Uint8Array[],
 ): Promise<void> {
-  const receiver = await given<SnapshotLoader | undefined>((done) =>
-    SnapshotLoader.open(engines, index, done),
-  )
-  if (receiver === undefined) throw new Error('no receiver')
-  try {
-    for (const chunk of chunks) await completed((done) => receiver.push(chunk, done))
-    await completed((done) => receiver.finish(done))
-  } catch (thrown) {
-    await completed((done) => receiver.abort(done))
-    throw thrown
-  }
+  await stageSnapshot(engines, logIndex(index), Readable.from(chunks))
 }
 
 test('buckets are hashed in the order of their names, but for the consistent index', async () => {
@@ -93,23 +87,30 @@ describe('snapshot', () => {
   }
   /** Closes the live engine and puts the staged one in its place. */
   async function install(engines: KeyValueEngines, index: number): Promise<void> {
-    const engine = await given<KeyValueEngine | undefined>((done) =>
-      installStaged(engines, index, done),
-    )
-    await completed((done) => engine?.close(done))
+    const engine = await installStaged(engines, index)
+    await completed((done) => engine.close(done))
   }
 
-  test.each(['LevelDB', 'simulated'])('moves everything to another member (%s)', async (kind) => {
+  test.each([
+    ['LevelDB', 'segments'],
+    ['LevelDB', 'rows'],
+    ['simulated', 'segments'],
+    ['simulated', 'rows'],
+  ] as const)('moves everything to another member (%s, %s)', async (kind, form) => {
     mkdirSync('.tmp', { recursive: true })
     const directory = mkdtempSync(join('.tmp', 'backend-'))
     const create = (name: string): KeyValueEngines =>
       kind === 'LevelDB' ? new LevelEngines(join(directory, name)) : new SimulatedEngines(defer)
     const source = await filled(create('a'))
-    const snapshot = await snapshotOf(source.backend)
+    source.store.compact(300)
+    await compacted(source.store)
+    const snapshot = await snapshotOf(source.backend, form)
     expect(snapshot.index).toBe(701)
     const hash = await hashKvOf(source.store, 0)
     put(source.store, 'later', 'not in it')
-    await flushed(source.backend)
+    source.store.compact(600)
+    await compacted(source.store)
+    await completed((done) => source.backend.defragment(done))
     const chunks = await chunksOf(snapshot)
     const engines = create('b')
     const target = await openFixture({ engines })
@@ -131,9 +132,12 @@ describe('snapshot', () => {
     await rm(directory, { recursive: true, force: true })
   })
 
-  test('is taken however it is cut, and refused when a byte is wrong or missing', async () => {
+  test.each([
+    'segments',
+    'rows',
+  ] as const)('of %s is accepted in any chunks, and rejected if a byte is wrong or missing', async (form) => {
     const source = await filled(new SimulatedEngines(defer))
-    const chunks = await chunksOf(await snapshotOf(source.backend))
+    const chunks = await chunksOf(await snapshotOf(source.backend, form))
     const whole = Uint8Array.from(chunks.flatMap((chunk) => [...chunk]))
     const engines = new SimulatedEngines(defer)
     const cut = (size: number): Uint8Array[] =>
@@ -144,14 +148,16 @@ describe('snapshot', () => {
     for (let at = 0; at < whole.length; at += 997) {
       const broken = whole.slice()
       broken[at] = (broken[at] ?? 0) ^ 0x40
-      await expect(receive(engines, 1, [broken])).rejects.toThrow('invalid backend snapshot')
+      await expect(receive(engines, 1, [broken])).rejects.toThrow(
+        /invalid backend snapshot|a row cannot be read|follows/,
+      )
       await expect(receive(engines, 1, [whole.slice(0, at)])).rejects.toThrow('truncated')
     }
     const longer = [whole, new Uint8Array(1)]
     await expect(receive(engines, 1, longer)).rejects.toThrow()
     const names = await given<readonly string[]>((done) => engines.list(done))
     expect(names.filter((name) => name.includes('receiving') || name.includes('01.st'))).toEqual([])
-    await completed((done) => discardStaged(engines, 1e9, done))
+    await discardStaged(engines, 1e9)
     expect(await given<readonly string[]>((done) => engines.list(done))).toEqual([])
   })
 
@@ -193,7 +199,7 @@ describe('snapshot', () => {
           }
         },
       })
-      installStaged(counted, 701, () => {})
+      void installStaged(counted, 701)
       for (let turns = 0; turns < 20; turns++) await new Promise((resolve) => setImmediate(resolve))
       engines.crash()
       const after = await openFixture({ engines })
@@ -286,14 +292,9 @@ test('a snapshot whose last write failed can be received again', async () => {
 
 test('a start removes what was received in part', async () => {
   const engines = new SimulatedEngines(defer)
-  const receiver = await given<SnapshotLoader | undefined>((done) =>
-    SnapshotLoader.open(engines, 5, done),
-  )
-  expect(receiver).toBeDefined()
+  await openNamed(engines, 'leveldb.receiving')
   engines.crash()
-  const opened = await given<{ engine: KeyValueEngine } | undefined>((done) =>
-    openEngine(engines, done),
-  )
+  const opened = await openEngine(engines)
   expect(await given<readonly string[]>((done) => engines.list(done))).toEqual(['leveldb'])
-  await completed((done) => opened?.engine.close(done))
+  await completed((done) => opened.engine.close(done))
 })

@@ -67,8 +67,7 @@ describe('flush', () => {
     expect(backend.isOverloaded).toBe(true)
     await flushed(backend)
     expect(backend.isOverloaded).toBe(false)
-    // No row: the index that is kept beside them is being written.
-    expect(backend.pendingBytes).toBeLessThan(100)
+    expect(backend.pendingBytes).toBe(0)
   })
 
   test('a power loss takes whole batches from the end, and the log is replayed from the index', async () => {
@@ -134,7 +133,7 @@ describe('size', () => {
 })
 
 test('a store that is closed twice is closed once, and both hear of it', async () => {
-  const { backend, store } = await openFixture({ unindexedRowsMax: 1 })
+  const { backend, store } = await openFixture()
   put(store, 'a', '1')
   applied(backend, 1)
   await Promise.all([closed(backend), closed(backend)])

@@ -80,7 +80,11 @@ describe.each(['is closing', 'has closed'])('when the backend %s', (state) => {
   })
 })
 
-test.each(['own', 'etcd'] as const)('a snapshot in %s form is never cut short', async (form) => {
+test.each([
+  'segments',
+  'rows',
+  'etcd',
+] as const)('a snapshot in %s form is never cut short', async (form) => {
   const { backend } = fixture
   const open = (): Promise<StoreSnapshot> =>
     promised((done) => backend.whole.openSnapshot(done, undefined, form))

@@ -5,14 +5,19 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { encodeRowKey } from '../../../src/core/mvcc/row-key.js'
 import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
-import type { KeyValueEngine, PlannedFile } from '../../../src/ports/key-value-engine.js'
+import type { DatabaseFile } from '../../../src/ports/key-value-engine.js'
+import { BackendView } from '../../../src/store/backend/backend-view.js'
 import { BUCKETS, type Bucket, engineKey } from '../../../src/store/backend/buckets.js'
 import { createDatabaseFile } from '../../../src/store/backend/database-file.js'
+import { promised } from '../../../src/store/backend/promised.js'
 import { checkDatabase } from '../../../src/store/bolt/bolt-check.js'
 import { BoltFile } from '../../../src/store/bolt/bolt-file.js'
-import { MemoryLog } from '../../api/v2/memory-log.js'
 import { completed, openNamed } from '../../contract/key-value-engine.contract.js'
+import { rowsOf } from '../../core/mvcc/plain-hash.js'
+import { SimulatedEngines } from '../../simulation/world/engine.js'
+import { compacted, defer, openFixture, put, remove } from './store-fixture.js'
 
 const TMP = join(import.meta.dirname, '../../../.tmp')
 let folder = ''
@@ -25,8 +30,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }))
 type Row = readonly [bucket: Bucket, key: string | Uint8Array, value: Uint8Array]
 const latin1 = (bytes: Uint8Array) => Buffer.from(bytes).toString('latin1')
 
-async function wholeFile(engine: KeyValueEngine): Promise<Buffer> {
-  const file = await createDatabaseFile(engine).planned
+async function wholeFile(file: DatabaseFile): Promise<Buffer> {
   const parts: Uint8Array[] = []
   for (let part = await file.next(); part !== undefined; part = await file.next()) parts.push(part)
   file.close()
@@ -41,7 +45,7 @@ async function check(rows: readonly Row[]): Promise<void> {
   const batch = engine.batch()
   for (const [bucket, key, value] of rows) batch.put(engineKey(bucket, Buffer.from(key)), value)
   await completed((done) => batch.write({ sync: false }, done))
-  const whole = await wholeFile(engine)
+  const whole = await wholeFile(await createDatabaseFile(await BackendView.open(engine), defer))
   await completed((done) => engine.close(done))
   const file = new BoltFile((offset, bytes) => whole.subarray(offset, offset + bytes), whole.length)
   expect(file.buckets()).toEqual([...BUCKETS])
@@ -88,33 +92,40 @@ test('keys of which no two fit a page, as names of users may be', async () => {
 
 test('an empty store', () => check([]))
 
-test('what the thread of the engine cannot read, the engine reads', async () => {
-  const engines = new LevelEngines(mkdtempSync(join(folder, 'engines-')))
-  const engine = await openNamed(engines, 'store')
-  const whole = await wholeFile(engine)
-  const databaseFile = (): PlannedFile => ({
-    planned: Promise.reject(new Error('a block is compressed')),
-    cancel: () => undefined,
-  })
-  const failing = new Proxy(engine, {
-    get: (target, name) => {
-      const value = name === 'databaseFile' ? databaseFile : Reflect.get(target, name)
-      return typeof value === 'function' ? value.bind(target) : value
-    },
-  })
-  expect((await wholeFile(failing)).equals(whole)).toBe(true)
-  await completed((done) => engine.close(done))
+test.each([1, 5, 3000])('the live rows of segments with %i puts are read back', async (count) => {
+  const fixture = await openFixture()
+  const { backend, store } = fixture
+  for (let at = 0; at < count; at++) put(store, `k${at % 1100}`, 'v'.repeat((at * 37) % 5000))
+  store.compact(store.currentRevision)
+  remove(store, 'k0')
+  await compacted(store)
+  const opened = await promised<DatabaseFile>((done) => void backend.whole.openDatabaseFile(done))
+  const rows = await rowsOf(fixture)
+  put(store, 'later', 'not in the file')
+  await completed((done) => backend.defragment(done))
+  const whole = await wholeFile(opened)
+  const file = new BoltFile((offset, bytes) => whole.subarray(offset, offset + bytes), whole.length)
+  const found = [...file.entries('key')].map(({ key, value }) => latin1(key) + latin1(value))
+  const wanted = rows.map(
+    ({ main, sub, isTombstone, value }) =>
+      latin1(encodeRowKey(main, sub, isTombstone)) + latin1(value),
+  )
+  expect(found).toEqual(wanted)
+  expect(checkDatabase(file)).toEqual([])
 })
 
-test('a file that is given up while it is planned, by the thread and without one', async () => {
-  const log = new MemoryLog()
-  const engines = new LevelEngines(mkdtempSync(join(folder, 'engines-')), log)
-  const engine = await openNamed(engines, 'store')
-  const files = Array.from({ length: 3 }, () => createDatabaseFile(engine))
-  const warned = log.lines.length
-  for (const file of files) file.cancel()
-  const outcomes = await Promise.allSettled(files.map(({ planned }) => planned))
-  expect(outcomes.map(({ status }) => status)).toEqual(['rejected', 'rejected', 'rejected'])
-  expect(log.lines.length).toBe(warned)
-  await completed((done) => engine.close(done))
+test('a file that is cancelled while it is planned leaves nothing open', async () => {
+  const engines = new SimulatedEngines(defer)
+  const { backend, store } = await openFixture({ engines })
+  for (let at = 0; at < 100; at++) put(store, `k${at}`, 'v'.repeat(1000))
+  for (let turns = 0; turns < 30; turns++) {
+    let cancel = (): void => undefined
+    const opened = new Promise<DatabaseFile | undefined>((resolve) => {
+      cancel = backend.whole.openDatabaseFile((_, file) => resolve(file))
+    })
+    for (let turn = 0; turn < turns; turn++) await new Promise<void>(defer)
+    cancel()
+    ;(await opened)?.close()
+    expect(engines.openHandles).toBe(0)
+  }
 })

@@ -7,6 +7,7 @@ import type {
   KeyValueEngine,
   KeyValueEngines,
 } from '../../../src/ports/key-value-engine.js'
+import type { SnapshotBody } from '../../../src/ports/peer-network.js'
 import { Backend } from '../../../src/store/backend/backend.js'
 import type { Bucket } from '../../../src/store/backend/buckets.js'
 import { openEngine } from '../../../src/store/backend/open-engine.js'
@@ -120,3 +121,12 @@ export const hashKvOf = (
     const failure = store.hashKv(at, resolve)
     if (failure !== undefined) reject(new Error(failure.code))
   })
+
+/** The chunks of a snapshot's body, which is closed afterwards. */
+export async function* chunksOf(body: SnapshotBody): AsyncGenerator<Uint8Array> {
+  try {
+    for (let chunk = await body.next(); chunk; chunk = await body.next()) yield chunk
+  } finally {
+    body.close()
+  }
+}

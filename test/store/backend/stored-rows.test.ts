@@ -1,58 +1,55 @@
-// Goal: each row is found wherever it is: in what was written or read lately, or in the engine. A member at rest frees the
-// rows that it kept for reads, and still answers each. Method: rows in each state, with every read of the engine counted.
+// Goal: each row is found wherever it is: in the write buffer, the cache or a segment. Method: rows in each state, with
+// every read of a file counted.
 import { expect, test, vi } from 'vitest'
 import type { Row } from '../../../src/core/mvcc/rows.js'
+import { encodeKeyValue } from '../../../src/core/mvcc/stored-key-value.js'
 import type { Backend } from '../../../src/store/backend/backend.js'
 import { ValueCache } from '../../../src/store/backend/value-cache.js'
-import { bytes, flushed, openFixture, text } from './store-fixture.js'
+import { KeyValue } from '../../../src/wire/mvccpb.js'
+import { SimulatedEngines } from '../../simulation/world/engine.js'
+import { bytes, defer, flushed, openFixture, text } from './store-fixture.js'
+
+const shown = (row: Uint8Array | undefined): string =>
+  row === undefined ? 'none' : text(KeyValue.decode(row).value)
 
 /** Reads a row, and says where it was. */
 async function openCounted() {
   const { backend, engine } = await openFixture()
-  let reads = 0
-  const get = engine.get.bind(engine)
-  engine.get = (key) => {
-    reads++
-    return get(key)
-  }
+  const readSync = vi.spyOn(engine.segmentFiles, 'readSync')
   const read = (main: number): string => {
-    const before = reads
-    const value = text(backend.rows.getRow(main, 0) ?? bytes('none'))
-    return `${value} from ${reads === before ? 'memory' : 'engine'}`
+    readSync.mockClear()
+    const value = shown(backend.rows.getRow(main, 0))
+    return `${value} from ${readSync.mock.calls.length === 0 ? 'memory' : 'file'}`
   }
-  return { backend, read }
+  return { backend, engine, read }
 }
 
-const append = (backend: Backend, main: number, value: string): void =>
-  backend.rows.appendRow(main, 0, false, bytes(value))
+const append = (backend: Backend, main: number, value: string, sub = 0): void =>
+  backend.rows.appendRow(main, sub, false, encodeKeyValue({ key: bytes('k'), value: bytes(value) }))
 
-test('written rows are read from the engine again, and then kept', async () => {
+test('a small row is read from its file once, and again after the cache was dropped', async () => {
   const { backend, read } = await openCounted()
   append(backend, 2, 'old')
   await flushed(backend)
-  expect(read(2)).toBe('old from memory')
+  expect([read(2), read(2)]).toEqual(['old from file', 'old from memory'])
   backend.dropCaches()
-  expect(read(2)).toBe('old from engine')
-  expect(read(2)).toBe('old from memory')
-  backend.dropCaches()
-  expect(read(2)).toBe('old from engine')
+  expect(read(2)).toBe('old from file')
 })
 
-test('the engine empties its buffer at rest when much was written since it last did', async () => {
+test('an idle engine flushes its memtable if much was written since it last did', async () => {
   const { backend, engine } = await openFixture()
   const compactRange = vi.spyOn(engine, 'compactRange')
   const counts: number[] = []
-  for (const [at, length] of [600_000, 600_000, 10].entries()) {
-    append(backend, 2 + at, 'x'.repeat(length))
+  for (const length of [600_000, 600_000, 10]) {
+    backend.put('lease', bytes('id'), new Uint8Array(length))
     await flushed(backend)
     backend.dropCaches()
     counts.push(compactRange.mock.calls.length)
   }
   expect(counts).toEqual([0, 1, 1])
-  expect(backend.rows.getRow(2, 0)).toHaveLength(600_000)
 })
 
-test('rows that the engine does not have yet stay', async () => {
+test('rows that are in no segment yet are read from the write buffer', async () => {
   const { backend, read } = await openCounted()
   append(backend, 2, 'being written')
   const written = flushed(backend)
@@ -60,36 +57,55 @@ test('rows that the engine does not have yet stay', async () => {
   backend.dropCaches()
   expect([read(2), read(3)]).toEqual(['being written from memory', 'waiting from memory'])
   await written
-  backend.dropCaches()
-  expect([read(2), read(3)]).toEqual(['being written from engine', 'waiting from memory'])
+  expect([read(2), read(3)]).toEqual(['being written from file', 'waiting from memory'])
 })
 
-test('rows of many small batches are found, walked and deleted one by one', async () => {
-  const { backend } = await openFixture()
+test('adjacent rows share one read, in whatever order they are wanted', async () => {
+  const { backend, engine } = await openCounted()
+  for (let main = 10; main < 40; main++) append(backend, main, `v${main}`)
+  await flushed(backend)
+  const readMany = vi.spyOn(engine.segmentFiles, 'readMany')
+  const mains = [13, 10, 35, 11, 99, 10]
+  const values = await new Promise<readonly (Uint8Array | undefined)[]>((resolve) =>
+    backend.rows.getRows(mains, [], resolve),
+  )
+  expect(values.map(shown)).toEqual(['v13', 'v10', 'v35', 'v11', 'none', 'v10'])
+  expect(readMany.mock.calls.map(([spans]) => spans.length)).toEqual([2])
+})
+
+test('rows of many segments and of the buffer are found, walked and deleted', async () => {
+  const engines = new SimulatedEngines(defer, undefined, { segmentBytes: 100 })
+  const { backend } = await openFixture({ engines })
   const mains = Array.from({ length: 100 }, (_, at) => 10 + 3 * at)
   for (const main of mains) {
-    backend.rows.appendRow(main, 0, false, bytes(`a${main}`))
-    backend.rows.appendRow(main, 1, true, bytes(`b${main}`))
-    await flushed(backend)
+    if (main % 2 === 0) await flushed(backend)
+    append(backend, main, `a${main}`)
+    append(backend, main, `b${main}`, 1)
   }
   const walked = async (from: number, to: number): Promise<string> => {
     const cursor = backend.rows.rowCursor(from, to)
-    const rows = await new Promise<readonly Row[]>((resolve) => cursor.next(1000, resolve))
+    const values: string[] = []
+    for (;;) {
+      const rows = await new Promise<readonly Row[]>((resolve) => cursor.next(2, resolve))
+      if (rows.length === 0) break
+      values.push(...rows.map(({ value }) => shown(value)))
+    }
     cursor.close()
-    return rows.map(({ value }) => text(value)).join(' ')
+    return values.join(' ')
   }
   for (const main of mains) {
-    expect(text(backend.rows.getRow(main, 0) ?? bytes(''))).toBe(`a${main}`)
-    expect(text(backend.rows.getRow(main, 1) ?? bytes(''))).toBe(`b${main}`)
+    expect(shown(backend.rows.getRow(main, 0))).toBe(`a${main}`)
+    expect(shown(backend.rows.getRow(main, 1))).toBe(`b${main}`)
     expect(backend.rows.getRow(main + 1, 0)).toBeUndefined()
   }
   expect(backend.rows.getRow(1, 0)).toBeUndefined()
   expect(await walked(0, 9)).toBe('')
   expect(await walked(0, 13)).toBe('a10 b10 a13 b13')
   expect(await walked(14, 19)).toBe('a16 b16 a19 b19')
-  expect(await walked(305, 1000)).toBe('a307 b307')
+  expect(await walked(300, 1000)).toBe('a301 b301 a304 b304 a307 b307')
   backend.rows.deleteRow(16, 0, false, 3)
-  backend.rows.deleteRow(19, 1, true, 3)
+  backend.rows.deleteRow(19, 1, false, 3)
+  await flushed(backend)
   expect(await walked(14, 19)).toBe('b16 a19')
 })
 

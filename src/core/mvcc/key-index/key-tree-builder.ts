@@ -42,49 +42,25 @@ export class KeyTreeBuilder {
   #last: string | undefined
   #isTaken = false
 
-  /** How many keys were added. */
-  get count(): number {
-    return this.#leaves.length * BUILT_WIDTH + this.#width
-  }
-
   /** Adds a key, which must be above the last one. */
   append(key: string, slot: number, isLive: boolean): void {
-    const isAdded = this.maybeAppend(key, slot, isLive)
-    invariant(isAdded, 'gathered keys come in order')
-  }
-
-  /** Adds a key; false when it is not above the last one. */
-  maybeAppend(key: string, slot: number, isLive: boolean): boolean {
     invariant(!this.#isTaken, 'no key is added after the tree is built')
-    if (this.#last !== undefined && this.#last >= key) return false
+    invariant(this.#last === undefined || this.#last < key, 'keys are added in order')
     this.#last = key
     this.#keys[this.#width] = key
     this.#slots[this.#width++] = slot
     if (isLive) this.#live++
     if (this.#width === BUILT_WIDTH) this.#endLeaf()
-    return true
   }
 
-  /** Stores each key in `list` at its slot, resizing the list once. Call this before `tree`. */
-  listBySlot(list: string[]): void {
-    list.length = this.count
-    for (const { keys, slots } of [...this.#leaves, this.#openLeaf()]) {
-      for (let at = 0; at < keys.length; at++) list[slots[at] as number] = keys[at] as string
-    }
-  }
-
-  #openLeaf(): Leaf {
-    return {
+  #endLeaf(): void {
+    const leaf: Leaf = {
       kind: 'leaf',
       keys: this.#keys.slice(0, this.#width),
       slots: this.#slots.slice(0, this.#width),
       live: this.#live,
       next: undefined,
     }
-  }
-
-  #endLeaf(): void {
-    const leaf = this.#openLeaf()
     const before = this.#leaves[this.#leaves.length - 1]
     if (before !== undefined) before.next = leaf
     this.#leaves.push(leaf)

@@ -58,10 +58,7 @@ test('a key without a revision is forgotten, and its slot serves the next one', 
   expect([index.put('c', 5, 0), index.put('d', 6, 0), index.slotEnd]).toEqual([gone, 2, 3])
 })
 
-test.each([
-  ['alone', false],
-  ['behind a kept index', true],
-])('rows that are restored %s end, renew and add keys', (_, isKept) => {
+test('restored rows delete, recreate and add keys', () => {
   const index = new KeyIndex()
   for (const [key, version] of [
     ['b', 1],
@@ -69,12 +66,9 @@ test.each([
     ['d', 1],
     ['e', 0],
   ] as const) {
-    if (isKept) {
-      const head = index.chains.push(0, 2, 0, version === 0)
-      index.restoreKey({ key, sharedBytes: 0, head, createRevision: 2 * version, version })
-    } else index.restore(key, row(2, version))
+    index.restore(key, row(2, version))
   }
-  expect([index.restore('b', row(2, 5)), index.firstRewriteMain]).toEqual([false, 0])
+  expect(index.firstRewriteMain).toBe(0)
   const rows = [
     ['z', 1],
     ['a', 0],
@@ -84,30 +78,11 @@ test.each([
     ['e', 0],
   ] as const
   for (const [at, [key, version]] of rows.entries()) {
-    expect(index.restore(key, row(3 + at, version))).toBe(true)
+    index.restore(key, row(3 + at, version))
   }
-  index.endRestore()
   index.endRestore()
   expect(shown(index)).toEqual([['a 0/0', 'b 0/0', 'c 2/1', 'd 2/2', 'e 0/0', 'z 2/1'], 3])
   expect([index.firstRewriteMain, index.chains.rowBytes(index.head(index.slotOf('z')))]).toEqual([
     5, 9,
   ])
-})
-
-test('keys are sorted once: the end of a restore does not look at those of a kept index again', () => {
-  const index = new KeyIndex()
-  const head = index.chains.push(0, 2, 0, false)
-  index.restoreKey({ key: 'a', sharedBytes: 0, head, createRevision: 2, version: 1 })
-  const looks = vi.spyOn(index, 'keyOf')
-  index.endRestore()
-  expect([shown(index), looks.mock.calls]).toEqual([[['a 2/1'], 1], []])
-})
-
-test('the earliest revision at which a compaction removes a restored row counts', () => {
-  const index = new KeyIndex()
-  const noted = [7, 9, 4].map((main) => {
-    index.noteRewrite(main)
-    return index.firstRewriteMain
-  })
-  expect(noted).toEqual([7, 7, 4])
 })

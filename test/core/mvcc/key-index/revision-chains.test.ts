@@ -64,28 +64,6 @@ describe('in a chain of 4,000 revisions', () => {
       }
     }
   })
-
-  test('the next few are listed without a walk over the rest', () => {
-    const { chains, head } = long()
-    const steps = vi.spyOn(chains, 'previous')
-    const links: number[] = []
-    chains.linksAfter(head, 100, 3, links)
-    expect(links.map((link) => chains.main(link))).toEqual([103, 102, 101])
-    expect(steps.mock.calls.length).toBeLessThan(30)
-  })
-})
-
-test.each([
-  [0, 1, '2.0'],
-  [0, 2, '3.2 3.1 3.0 2.0'],
-  [2, 1, '3.2 3.1 3.0'],
-  [3, 1, '5.0'],
-  [3, 9, '6.0 5.0'],
-])('behind revision %i, %i links with the rest of their transaction are %s', (main, max, listed) => {
-  const { chains, head, show } = chainOf('2.0 3.0 3.1 3.2 5.0 6.0')
-  const links = [99]
-  expect(chains.linksAfter(head, main, max, links)).toBe(links[0])
-  expect(links.map(show).join(' ')).toBe(listed)
 })
 
 test.each([

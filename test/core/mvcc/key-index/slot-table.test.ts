@@ -5,9 +5,10 @@ import { type HashSeed, SlotTable } from '../../../../src/core/mvcc/key-index/sl
 
 function filled(keys: readonly string[], count = keys.length, seed?: HashSeed): SlotTable {
   const table = new SlotTable(keys, seed)
-  const hashes = table.gather()
-  for (const key of keys.slice(0, count)) hashes.add(key, 0)
-  table.fill(hashes)
+  for (const [slot, key] of keys.slice(0, count).entries()) {
+    table.get(key)
+    table.addLastLookup(slot)
+  }
   return table
 }
 
@@ -43,14 +44,9 @@ test.each([
   )
 })
 
-test.each([0, 700, 5000])('filled with %i keys, grows to many and shrinks to none', (count) => {
+test('grows to many keys and shrinks to none', () => {
   const keys = Array.from({ length: 5000 }, (_, at) => `some/key/${at * 7919}`)
-  const table = filled(keys, count)
-  for (let slot = count; slot < keys.length; slot++) {
-    expect(table.get(keys[slot] as string)).toBe(-1)
-    table.addLastLookup(slot)
-  }
-  expect(() => table.fill(table.gather())).toThrow('empty')
+  const table = filled(keys)
   expect(keys.every((key, slot) => table.get(key) === slot)).toBe(true)
   expect(table.get('some/key/x')).toBe(-1)
   for (const key of keys.filter((_, at) => at % 2 === 0)) table.delete(key)

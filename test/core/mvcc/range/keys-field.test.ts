@@ -99,7 +99,7 @@ test('numbers of every length, and a page that is too large', () => {
       version: main,
     })
     rows.set(main, value)
-    store.restoreRow({ main, sub: 0, isTombstone: false, value })
+    store.restoreRow({ main, sub: 0, isTombstone: false, value }, value.length)
   }
   store.finishRestore()
   expect(rows.size).toBe(15)

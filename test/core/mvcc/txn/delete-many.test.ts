@@ -93,7 +93,7 @@ test('gives the same events, counts, leases, past and hash, before it is written
   await compare()
 })
 
-test('is written whole, with what was changed while it was prepared', async () => {
+test('is written whole, and later changes go into the next batch', async () => {
   const { backend, engines, store } = await openFilled()
   await flushed(backend)
   const before = store.currentRevision
@@ -108,19 +108,18 @@ test('is written whole, with what was changed while it was prepared', async () =
   applied(backend, 2)
   expect([backend.isFlushDue, backend.writtenIndex, isWritten]).toEqual([false, 0, false])
   await writing
-  expect(backend.writtenIndex).toBe(2)
+  expect(backend.writtenIndex).toBe(1)
   await closed(backend)
   const again = await openFixture({ engines })
   expect(again.store.currentRevision).toBe(before + 2)
   expect(again.store.countNow(keyOf(FIRST), keyOf(END))).toBe(0)
 })
 
-test('is compacted once it is prepared, and no row comes back', async () => {
+test('can be compacted before it is written, and no row comes back', async () => {
   const { backend, engines, store } = await openFilled()
   deleteMany(store)
   put(store, 'behind', 'x')
   store.compact(store.currentRevision)
-  expect(store.compactSome(100)).toBe('waiting')
   await compacted(store)
   const { liveKeyCount } = store
   expect(store.revisionCount).toBe(liveKeyCount)

@@ -18,14 +18,14 @@ import {
 const shown = ({ type, key, modRevision, sub, isCreate }: StoreEvent): string =>
   `${modRevision}.${sub} ${isCreate ? 'CREATE' : type} ${key}`
 
-/** A store that deletes three keys or more in one run, whose rows are written at `write`. */
+/** A store that deletes three keys or more in one run. */
 async function withRuns() {
   const { backend, attachments } = await openFixture()
-  const runs: { keys: readonly string[]; write: () => void }[] = []
+  const runs: { keys: readonly string[] }[] = []
   const rows = new Proxy(backend.rows, {
     get: (all, name) => {
       if (name !== 'tombstones') return Reflect.get(all, name).bind(all)
-      const append = ({ keys }: { keys: string[] }, write: () => void) => runs.push({ keys, write })
+      const append = ({ keys }: { keys: string[] }) => runs.push({ keys })
       return { keysMin: 3, append }
     },
   })
@@ -67,11 +67,6 @@ test('changes in front of, between and behind runs of deletions keep their order
   expect([...events].map(shown)).toEqual(['10.0 CREATE x', ...deleted, '10.9 PUT x'])
   expect([events.length, attachments.leases.size]).toEqual([10, 0])
   expect(runs.map(({ keys }) => keys.join(''))).toEqual(['abc', 'fgh'])
-  // Their rows must be written before a compaction may remove them.
-  store.compact(10)
-  expect(store.compactSome(1)).toBe('waiting')
-  for (const { write } of runs) write()
-  expect(store.compactSome(1)).toBe('more')
 })
 
 test('a transaction that has ended does nothing more', async () => {
