@@ -40,9 +40,7 @@ const nextIteration = () => new Promise((done) => setImmediate(done))
 async function open() {
   const begin = performance.now()
   const cpuBegin = cpu()
-  const { engine } = await new Promise((done, fail) =>
-    openEngine(engines, (failure, opened) => (opened ? done(opened) : fail(failure))),
-  )
+  const { engine } = await openEngine(engines)
   const backend = new Backend({
     engine,
     defer: (task) => setImmediate(task),
@@ -109,7 +107,7 @@ let opened = await open()
 console.log(`keys ${KEYS}, 64 B keys, 256 B values, Node ${process.version}`)
 await puts('new keys', opened, KEYS)
 reads('recent writes', opened, (at) => KEYS - 1 - (at % 1000), 20_000)
-reads('cold, from LevelDB', opened, (at) => (at * 7919) % KEYS, 20_000)
+reads('cold, from the segments', opened, (at) => (at * 7919) % KEYS, 20_000)
 reads('warm, from the cache', opened, (at) => ((at % 5000) * 7919) % KEYS, 5_000)
 reads('warm again', opened, (at) => ((at % 5000) * 7919) % KEYS, 5_000)
 let begin = performance.now()
@@ -175,18 +173,8 @@ async function close() {
 }
 
 await close()
-await restart('restart from the persisted key index')
+await restart('restart')
 const same = await new Promise((done) => opened.store.hashKv(0, done))
 console.log(`HashKV ${same.hash} after the restart`)
-await close()
-// As after a crash: without its header, the persisted key index is ignored.
-const bare = await new Promise((done, fail) =>
-  engines.open('leveldb', (failure, engine) => (engine ? done(engine) : fail(failure))),
-)
-const batch = bare.batch()
-batch.delete(new Uint8Array([0x0f]))
-await new Promise((done) => batch.write({ sync: true }, done))
-await new Promise((done) => bare.close(done))
-await restart('restart from all rows')
 await close()
 rmSync(directory, { recursive: true })

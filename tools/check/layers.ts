@@ -24,7 +24,12 @@ export const LAYERS: readonly Layer[] = [
   layer(2, 'ports', 'yes', 'interfaces to the clock, disk, storage engine, network and logger'),
   layer(3, 'core', 'yes', 'Raft, MVCC, leases, auth, the v2 store, membership, and `apply`'),
   layer(4, 'diagnosis', 'yes', 'the checks of `etcdctl doctor`, which the console also runs'),
-  layer(4, 'store', 'ports only', "the WAL, snapshot files, etcd's bbolt format, the backend"),
+  layer(
+    4,
+    'store',
+    'ports only',
+    "the WAL, snapshot files, etcd's bbolt format, segments, the backend",
+  ),
   layer(4, 'runtime', '', 'V8 flags, forced garbage collection, undocumented Node.js APIs'),
   layer(5, 'platform', '', 'the real ports: file system, LevelDB, logging, TLS, password hashing'),
   layer(5, 'net', '', 'HTTP/1, HTTP/2, gRPC and the peer protocol'),
