@@ -341,8 +341,9 @@ export interface EtcdSettings {
   readonly bootstrapDefragThresholdMegabytes?: number | undefined
   /**
    * Maximum number of learners in the cluster.
-   * Each member checks it when it applies a membership change, so use the same value on all.
-   * A new member replays earlier changes: give it the highest value that the cluster has had.
+   * The value of the member that receives the request to add a learner applies on all members.
+   * etcd and releases before 0.10.0 each apply their own value. In a cluster that has or had
+   * such members, give every member the highest value that the cluster has had.
    * Default `1`.
    */
   readonly maxLearners?: number | undefined

@@ -102,9 +102,15 @@ export const encodeAttributes = (attributes: Attributes): string =>
 export const encodeMembers = (members: readonly ClusterMember[]): string =>
   `[${sortMembers(members).map(encodeMember).join(',')}]`
 
-/** The context of a ConfChange that adds `member` at runtime. */
-export const encodeAddContext = (member: ClusterMember): string =>
-  `{${memberFields(member).join(',')},"isPromote":false}`
+/**
+ * The context of a ConfChange that adds `member` at runtime. For a learner, it records the
+ * proposer's `--max-learners` in a field that etcd and releases before 0.10.0 ignore.
+ */
+export function encodeAddContext(member: ClusterMember, learnersMax?: number): string {
+  const hasLimit = member.isLearner && Number.isSafeInteger(learnersMax)
+  const limit = hasLimit ? `,"maxLearners":${learnersMax}` : ''
+  return `{${memberFields(member).join(',')},"isPromote":false${limit}}`
+}
 
 /** The context of a ConfChange that promotes a learner. Only the id matters. */
 export const encodePromoteContext = (id: MemberId): string =>
@@ -114,6 +120,8 @@ export const encodePromoteContext = (id: MemberId): string =>
 export interface ConfChangeContext {
   readonly member: ClusterMember
   readonly isPromote: boolean
+  /** The proposer's `--max-learners`; undefined if the entry does not record it. */
+  readonly learnersMax: number | undefined
 }
 
 type JsonMap = ReadonlyMap<string, ExactJson>
@@ -177,7 +185,9 @@ export function parseConfChangeContext(text: string): ConfChangeContext | undefi
   const json = parseMap(text)
   const member = json === undefined ? undefined : memberFrom(json)
   if (json === undefined || member === undefined) return undefined
-  return { member, isPromote: json.get('isPromote') === true }
+  const limit = json.get('maxLearners')
+  const learnersMax = typeof limit === 'bigint' ? Number(limit) : undefined
+  return { member, isPromote: json.get('isPromote') === true, learnersMax }
 }
 
 /** Reads the body of another member's `/members`; `undefined` when it is not a list of members. */

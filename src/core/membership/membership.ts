@@ -10,6 +10,7 @@ import type { ConfChange } from '../../wire/raftpb.js'
 import {
   type Attributes,
   type ClusterMember,
+  type ConfChangeContext,
   compareIds,
   computeClusterId,
   computeMemberId,
@@ -272,18 +273,20 @@ export class Membership {
     if (known !== undefined) return refused('ID_EXISTS')
     if (this.#isUsedByOther(id, member.peerUrls)) return refused('PEER_URL_EXISTS')
     const addsLearner = member.isLearner && change.type === 'ConfChangeAddLearnerNode'
-    if (addsLearner && !this.#admitsLearner(id, isReplayed)) return refused('TOO_MANY_LEARNERS')
+    if (addsLearner && !this.#admitsLearner(context, isReplayed))
+      return refused('TOO_MANY_LEARNERS')
     return valid({ kind: 'add', member })
   }
 
   /**
    * A replayed entry must have its original outcome, which the backend records. `--max-learners`
    * may have changed since then, and a member that dropped a learner would also drop its promotion
-   * and compute the quorum without that voter.
+   * and compute the quorum without that voter. For the same reason, the limit in the entry takes
+   * precedence over this member's own.
    */
-  #admitsLearner(id: MemberId, isReplayed: boolean): boolean {
-    if (isReplayed && this.#admittedIds.size > 0) return this.#admittedIds.has(id)
-    return this.learners().length < this.#learnersMax
+  #admitsLearner({ member, learnersMax }: ConfChangeContext, isReplayed: boolean): boolean {
+    if (isReplayed && this.#admittedIds.size > 0) return this.#admittedIds.has(member.id)
+    return this.learners().length < (learnersMax ?? this.#learnersMax)
   }
 
   #validateUpdate(change: ConfChange): Verdict {

@@ -116,7 +116,7 @@ export class MembershipService {
       done({ kind: 'failed', code: refusal })
       return
     }
-    const context = encodeAddContext(member)
+    const context = encodeAddContext(member, this.#options.current.state.membership.learnersMax)
     const refusalNow = (): ErrorCode | undefined => this.#strictRefusal(member)
     const change = { type: additionOf(member), nodeId: member.id, context, refusal: refusalNow }
     this.#propose({ ...change, client }, done)

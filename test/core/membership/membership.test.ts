@@ -122,6 +122,18 @@ describe('a change is refused with the text of etcd', () => {
     expect(errorOf(promote(memberId(99n)))).toBe('membership: ID not found')
   })
 
+  test("when the proposer's limit of learners is reached, whatever this member's is", () => {
+    const { errorOf } = setUp()
+    const learner = member(C, { isLearner: true })
+    const addWith = (limit?: number): string =>
+      errorOf(change('ConfChangeAddLearnerNode', C, encodeAddContext(learner, limit)))
+    const tooMany = 'membership: too many learner members in cluster'
+    expect([addWith(2), addWith(1), addWith()]).toEqual(['valid', tooMany, tooMany])
+    const generous = new Membership({ clusterId: clusterId(9n), learnersMax: 5 })
+    const forbidden = change('ConfChangeAddLearnerNode', C, encodeAddContext(learner, 0))
+    expect(generous.validate(forbidden)).toEqual({ kind: 'refused', error: 'TOO_MANY_LEARNERS' })
+  })
+
   test('when a peer URL belongs to another member', () => {
     const { errorOf } = setUp()
     const { peerUrls } = member(B)
