@@ -3,13 +3,11 @@
  */
 import { type ClusterId, clusterId, idToHex, parseHexId } from '../base/ids.js'
 import type { ClusterMember } from '../core/membership/cluster-member.js'
-import { type CallOptions, fetchMembers } from '../net/peer/calls/cluster-discovery.js'
-import { callPeer } from '../net/peer/http/peer-request.js'
 import type { BootstrapStatus, InitialMemberState } from './bootstrap-agreement.js'
+import type { JoinPorts } from './join-ports.js'
 
 /** The path of the status. A member that has state does not serve it. */
 export const BOOTSTRAP_STATUS_PATH = '/founder'
-const STATUS_BYTES_MAX = 64 * 1024
 /** Timeout of a probe, ms. A waiting member responds immediately. */
 const PROBE_TIMEOUT_MS = 2000
 
@@ -45,18 +43,13 @@ function parseStatus(json: StatusJson): BootstrapStatus | undefined {
   }
 }
 
+type PeerProbes = Pick<JoinPorts, 'fetchMembers' | 'fetchStatus'>
+
 /** The status at a peer URL; undefined if there is none or the request fails. */
-async function fetchStatus(url: string, calls: CallOptions): Promise<StatusJson | undefined> {
+async function statusAt(url: string, ports: PeerProbes): Promise<StatusJson | undefined> {
+  const text = await ports.fetchStatus(url, PROBE_TIMEOUT_MS)
   try {
-    const { status, body } = await callPeer({
-      url: new URL(url),
-      method: 'GET',
-      path: BOOTSTRAP_STATUS_PATH,
-      agent: calls,
-      timeoutMs: PROBE_TIMEOUT_MS,
-      responseBytesMax: STATUS_BYTES_MAX,
-    })
-    const json = status === 200 ? (JSON.parse(body.toString('utf8')) as StatusJson) : undefined
+    const json = text === undefined ? undefined : (JSON.parse(text) as StatusJson | null)
     return typeof json?.isReady === 'boolean' ? json : undefined
   } catch {
     return undefined
@@ -66,12 +59,12 @@ async function fetchStatus(url: string, calls: CallOptions): Promise<StatusJson 
 /** Checks what responds at the peer URLs of an initial member. Any failure counts as `silent`. */
 export async function probeInitialMember(
   { peerUrls }: ClusterMember,
-  options: CallOptions,
+  ports: PeerProbes,
 ): Promise<InitialMemberState> {
-  const running = await fetchMembers(peerUrls, { ...options, timeoutMs: PROBE_TIMEOUT_MS })
+  const running = await ports.fetchMembers(peerUrls, PROBE_TIMEOUT_MS)
   if (running !== undefined) return { kind: 'running', clusterId: running.clusterId }
   for (const url of peerUrls) {
-    const json = await fetchStatus(url, options)
+    const json = await statusAt(url, ports)
     const status = json && parseStatus(json)
     if (status !== undefined) return { kind: 'waiting', ...status }
   }
@@ -81,9 +74,9 @@ export async function probeInitialMember(
 /** Checks whether a member with or without data responds at a URL that may be a peer URL. */
 export async function probePeerUrl(
   url: string,
-  options: CallOptions,
+  ports: PeerProbes,
 ): Promise<'has-data' | 'empty' | 'unknown'> {
-  const running = await fetchMembers([url], { ...options, timeoutMs: PROBE_TIMEOUT_MS })
+  const running = await ports.fetchMembers([url], PROBE_TIMEOUT_MS)
   if (running !== undefined) return 'has-data'
-  return (await fetchStatus(url, options)) === undefined ? 'unknown' : 'empty'
+  return (await statusAt(url, ports)) === undefined ? 'unknown' : 'empty'
 }

@@ -1,17 +1,15 @@
 /** Implements the calls of a joining member over the network, with etcd's standard RPCs. */
 import { errors } from '../base/errors.js'
 import { type ClusterId, idToHex, type MemberId } from '../base/ids.js'
-import { EtcdClient } from '../client/client.js'
 import { ClientError } from '../client/client-error.js'
 import { METHODS } from '../client/methods.js'
 import type { ClientTls } from '../client/transport/tls.js'
 import { type ClusterMember, parseMembers } from '../core/membership/cluster-member.js'
 import type { CalledMethod } from '../net/grpc/client-channel.js'
-import { type CallOptions, fetchMembers } from '../net/peer/calls/cluster-discovery.js'
-import type { Log } from '../ports/log.js'
 import type { Member, ResponseHeader } from '../wire/rpc.js'
 import type { ClusterCalls, MemberSlot, RunningCluster } from './join-cluster.js'
 import { type CredentialKind, failureOfCall, JoinFailure } from './join-failure.js'
+import type { JoinClient, JoinLogin, JoinPorts } from './join-ports.js'
 
 /** Timeout of a query to one member, ms. */
 const QUERY_TIMEOUT_MS = 4000
@@ -28,16 +26,14 @@ export interface NetworkClusterOptions {
   /** The client URLs of this process, on which it does not respond yet. */
   readonly ownClientUrls: readonly string[]
   readonly proof: CredentialKind
-  readonly login: { readonly user: string; readonly password: string } | undefined
+  readonly login: JoinLogin | undefined
   /** An address of `--join`, read as a peer URL. */
   readonly peerUrlOf: (address: string) => string
   /** The TLS options for a client endpoint; undefined = plaintext. */
   readonly tlsOf: (endpoint: string) => ClientTls | undefined
-  /** Options for calls to peer URLs. */
-  readonly calls: CallOptions
+  readonly ports: Pick<JoinPorts, 'connect' | 'fetchMembers'>
   /** Whether the cluster version of these members is compatible with this one. */
   readonly mayJoin: (others: readonly ClusterMember[]) => Promise<boolean>
-  readonly log: Log
 }
 
 const memberOf = ({ ID, name, peerURLs, clientURLs, isLearner }: Member): ClusterMember => ({
@@ -62,7 +58,7 @@ const isWorthFailover = (error: ClientError, proof: CredentialKind): boolean =>
 
 export class NetworkCluster implements ClusterCalls {
   readonly #options: NetworkClusterOptions
-  readonly #clients = new Map<string, EtcdClient>()
+  readonly #clients = new Map<string, JoinClient>()
   /** Endpoints that responded to the last query. */
   #responding: readonly string[] = []
   #clusterId: ClusterId | undefined
@@ -99,8 +95,7 @@ export class NetworkCluster implements ClusterCalls {
   }
 
   async viewOfPeers(peerUrls: readonly string[]): Promise<RunningCluster | undefined> {
-    const calls = { ...this.#options.calls, timeoutMs: ALIVE_TIMEOUT_MS }
-    const remote = await fetchMembers(peerUrls, calls)
+    const remote = await this.#options.ports.fetchMembers(peerUrls, ALIVE_TIMEOUT_MS)
     const members = remote && parseMembers(remote.membersJson)
     return members && { clusterId: remote.clusterId, members, hasQuorum: true }
   }
@@ -118,9 +113,10 @@ export class NetworkCluster implements ClusterCalls {
   async incompatibility(others: readonly ClusterMember[]): Promise<string | undefined> {
     const urls = others.flatMap(({ peerUrls }) => peerUrls)
     const failures: string[] = []
-    const calls = { ...this.#options.calls, timeoutMs: QUERY_TIMEOUT_MS }
-    const found = await fetchMembers(urls, calls, ({ address, error }) =>
-      failures.push(`${address}: ${error}`),
+    const found = await this.#options.ports.fetchMembers(
+      urls,
+      QUERY_TIMEOUT_MS,
+      ({ address, error }) => failures.push(`${address}: ${error}`),
     )
     if (found === undefined) {
       const why = `no member can be reached at its peer URL: ${failures.join('; ')}`
@@ -145,22 +141,21 @@ export class NetworkCluster implements ClusterCalls {
     await this.#change(METHODS.memberRemove, { ID: id })
   }
 
-  #clientOf(endpoint: string): EtcdClient {
+  #clientOf(endpoint: string): JoinClient {
     const known = this.#clients.get(endpoint)
     if (known !== undefined) return known
-    const { login, tlsOf } = this.#options
-    const client = new EtcdClient({ endpoints: [endpoint], tls: tlsOf(endpoint), ...login })
+    const { login, ports, tlsOf } = this.#options
+    const client = ports.connect(endpoint, tlsOf(endpoint), login)
     this.#clients.set(endpoint, client)
     return client
   }
 
   /** Resolves a peer URL to the client URLs of all members. Any other URL is used as it is. */
   async #endpointsOf(url: string): Promise<readonly string[] | JoinFailure> {
-    const { peerUrlOf, knownPeerUrls } = this.#options
+    const { peerUrlOf, knownPeerUrls, ports } = this.#options
     const peerUrl = peerUrlOf(url)
     let reason = 'no member has started yet'
-    const calls = { ...this.#options.calls, timeoutMs: ALIVE_TIMEOUT_MS }
-    const remote = await fetchMembers([peerUrl], calls, ({ error }) => {
+    const remote = await ports.fetchMembers([peerUrl], ALIVE_TIMEOUT_MS, ({ error }) => {
       reason = error
     })
     const members = (remote && parseMembers(remote.membersJson)) ?? []

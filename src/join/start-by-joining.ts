@@ -1,13 +1,10 @@
 /** The first start of a member with `--join`. */
-import { randomBytes } from 'node:crypto'
-import { type ClusterId, clusterId } from '../base/ids.js'
+import type { ClusterId } from '../base/ids.js'
 import type { JoinConfig, ServerConfig } from '../config/server-config.js'
 import { type ServerUrl, urlTexts } from '../config/urls/server-url.js'
 import { inviteOf, isExpired, readInviteToken } from '../core/auth/invite.js'
 import type { ClusterMember } from '../core/membership/cluster-member.js'
 import type { Membership } from '../core/membership/membership.js'
-import type { CallOptions } from '../net/peer/calls/cluster-discovery.js'
-import { sleep } from '../platform/timers.js'
 import type { Disk } from '../ports/disk.js'
 import type { Log } from '../ports/log.js'
 import { awaitBootstrapAgreement, type JoinProbe } from './bootstrap-agreement.js'
@@ -19,6 +16,7 @@ import {
 } from './bootstrap-status.js'
 import { joinAsLearner, type MemberSlot } from './join-cluster.js'
 import { type CredentialKind, JoinFailure } from './join-failure.js'
+import type { JoinPorts } from './join-ports.js'
 import { asPeerUrl, clientTlsFor } from './join-urls.js'
 import {
   readBootstrapMarker,
@@ -33,20 +31,38 @@ export interface JoiningStart {
   readonly config: ServerConfig
   readonly join: JoinConfig
   readonly disk: Disk
-  readonly calls: CallOptions
   readonly log: Log
-  readonly mayJoin: (others: readonly ClusterMember[]) => Promise<boolean>
   /** Publishes the bootstrap status on the peer port until this member has state. */
   readonly publishBootstrapStatus: (status: string) => void
   readonly peerCallers: () => readonly PeerCaller[]
 }
 
-/**
- * Adds this member to the running cluster. Nothing is written under its id yet. Rejects with a
- * message for the operator.
- */
-export async function startByJoining(start: JoiningStart): Promise<MemberSlot> {
-  const { config, join, disk, log } = start
+/** The two steps of a first start. Both reject with a message for the operator. */
+export interface Joining {
+  /** Resolves to the id of the cluster that this member bootstraps; undefined = it joins one. */
+  readonly decideBootstrap: (
+    initial: Membership,
+    own: ClusterMember,
+  ) => Promise<ClusterId | undefined>
+  /** Adds this member to the running cluster. Nothing is written under its id yet. */
+  readonly join: () => Promise<MemberSlot>
+}
+
+interface JoinContext extends JoiningStart {
+  readonly ports: JoinPorts
+}
+
+/** Every decision of `--join`, on real or simulated ports. */
+export function createJoining(start: JoiningStart, ports: JoinPorts): Joining {
+  const context = { ...start, ports }
+  return {
+    decideBootstrap: (initial, own) => decideBootstrap(context, initial, own),
+    join: () => startByJoining(context),
+  }
+}
+
+async function startByJoining(start: JoinContext): Promise<MemberSlot> {
+  const { config, join, disk, log, ports } = start
   const { name, dataDir } = config
   const peerUrls = urlTexts(config.initialAdvertisePeerUrls)
   const { proof } = credentialsOf(join, name)
@@ -58,7 +74,7 @@ export async function startByJoining(start: JoiningStart): Promise<MemberSlot> {
       joiner: { name, peerUrls },
       cluster,
       log,
-      sleep,
+      sleep: ports.sleep,
       savedPeerUrls: readJoinMarker(disk, dataDir)?.clusterPeerUrls,
       savePeerUrls: (clusterPeerUrls) => writeJoinMarker(disk, dataDir, { clusterPeerUrls }),
     })
@@ -70,8 +86,8 @@ export async function startByJoining(start: JoiningStart): Promise<MemberSlot> {
   }
 }
 
-function clusterOf(start: JoiningStart): NetworkCluster {
-  const { config, join } = start
+function clusterOf(start: JoinContext): NetworkCluster {
+  const { config, join, ports } = start
   return new NetworkCluster({
     urls: join.urls,
     knownPeerUrls: urlTexts(
@@ -80,17 +96,21 @@ function clusterOf(start: JoiningStart): NetworkCluster {
     peerUrlOf: (address) => asPeerUrl(address, config),
     tlsOf: (endpoint) => clientTlsFor(endpoint, config),
     ...credentialsOf(join, config.name),
-    ...partsOf(start),
+    ports,
+    ownClientUrls: urlTexts(config.advertiseClientUrls),
+    mayJoin: async (others) => {
+      rejectLoopbackPeerUrls(config.initialAdvertisePeerUrls, others)
+      return ports.mayJoin(others)
+    },
   })
 }
 
-/** Resolves to the id of the cluster that this member bootstraps; undefined = it joins one. */
-export async function decideBootstrap(
-  start: JoiningStart,
+async function decideBootstrap(
+  start: JoinContext,
   initial: Membership,
   own: ClusterMember,
 ): Promise<ClusterId | undefined> {
-  const { config, disk } = start
+  const { config, disk, ports } = start
   const plannedId = initial.clusterId
   const members = initial.members()
   const peerUrls = members.flatMap((member) => member.peerUrls)
@@ -99,16 +119,16 @@ export async function decideBootstrap(
     clientUrls: urlTexts(config.advertiseClientUrls),
     others: members.filter(({ id }) => id !== own.id),
     first: members[0]?.id === own.id ? undefined : members[0],
-    drawId: () => clusterId(randomBytes(8).readBigUInt64BE() | 1n),
+    drawId: ports.drawClusterId,
     wasReadyFor: readBootstrapMarker(disk, config.dataDir, plannedId),
     recordReady: (agreedId) => writeBootstrapMarker(disk, config.dataDir, { plannedId, agreedId }),
     publishStatus: (status) => start.publishBootstrapStatus(encodeBootstrapStatus(status)),
-    probeMember: (member) => probeInitialMember(member, start.calls),
+    probeMember: (member) => probeInitialMember(member, ports),
     probeJoinUrls: (clientUrls) => probeJoinUrls(start, { peerUrls, clientUrls }),
     callers: start.peerCallers,
     log: start.log,
-    sleep,
-    nowMs: () => performance.now(),
+    sleep: ports.sleep,
+    nowMs: ports.monotonicMs,
   })
   return outcome.kind === 'bootstrap' ? outcome.clusterId : undefined
 }
@@ -123,14 +143,14 @@ function without(urls: readonly string[], excluded: readonly string[]): readonly
 
 /** Probes the URLs of `--join`, except the peer URLs of the initial members. */
 async function probeJoinUrls(
-  start: JoiningStart,
+  start: JoinContext,
   initial: Readonly<{ peerUrls: readonly string[]; clientUrls: readonly string[] }>,
 ): Promise<JoinProbe> {
   const urls = without(start.join.urls, initial.peerUrls)
   // A member that restarts without quorum responds on its peer port, but not on its client port.
   const peerUrls = without(urls, initial.clientUrls)
   const found = await Promise.all(
-    peerUrls.map((url) => probePeerUrl(asPeerUrl(url, start.config), start.calls)),
+    peerUrls.map((url) => probePeerUrl(asPeerUrl(url, start.config), start.ports)),
   )
   if (found.includes('has-data')) return { kind: 'cluster' }
   const unreachable = peerUrls.filter((_, at) => found[at] === 'unknown')
@@ -141,7 +161,7 @@ async function probeJoinUrls(
 }
 
 /** Whether the URLs of `--join` lead to a cluster, even one that rejects this member. */
-async function isClusterThere(start: JoiningStart): Promise<boolean> {
+async function isClusterThere(start: JoinContext): Promise<boolean> {
   const cluster = clusterOf(start)
   try {
     await cluster.view()
@@ -151,23 +171,6 @@ async function isClusterThere(start: JoiningStart): Promise<boolean> {
     return error.kind === 'refuse'
   } finally {
     await cluster.close()
-  }
-}
-
-function partsOf({
-  config,
-  calls,
-  log,
-  mayJoin,
-}: JoiningStart): Pick<NetworkClusterOptions, 'calls' | 'log' | 'mayJoin' | 'ownClientUrls'> {
-  return {
-    calls,
-    log,
-    ownClientUrls: urlTexts(config.advertiseClientUrls),
-    mayJoin: async (others) => {
-      rejectLoopbackPeerUrls(config.initialAdvertisePeerUrls, others)
-      return mayJoin(others)
-    },
   }
 }
 

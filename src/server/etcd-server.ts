@@ -286,6 +286,7 @@ export class EtcdServer {
       onEnd: (reason, message, cause) => this.#end(reason, message, cause),
       publishBootstrapStatus: (status) => this.#peerPort.publishBootstrapStatus(status),
       peerCallers: () => this.#peerPort.callers.all,
+      beforeJoining: () => this.#clientPort.serveMetrics(identities),
       memoryBudget: this.#memoryBudget,
       ...this.#watchMemory(),
     }
@@ -337,7 +338,7 @@ export class EtcdServer {
     backups?.run(member)
     if (config.autoDisarmNoSpace) this.#disarmNoSpaceAutomatically(member, calls)
     checker.run(config.corruptionChecks, this.#timers)
-    await this.#clientPort.serveMetrics({ member, identities })
+    await this.#clientPort.serveMetrics(identities, member)
     const publication = {
       member,
       name: nameToPublish(known, config, this.#log),

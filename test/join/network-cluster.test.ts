@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { NetworkCluster } from '../../src/join/network-cluster.js'
-import { KeptLog } from './test-cluster.js'
+import { networkJoinPorts } from '../../src/join/network-join.js'
 
 test.each([
   ['is not tried as a client URL if it is known to be a peer URL', true],
@@ -27,9 +27,8 @@ test.each([
     login: undefined,
     peerUrlOf: (address) => address,
     tlsOf: () => undefined,
-    calls: { timeoutMs: 2000 },
+    ports: networkJoinPorts({ dialTimeoutMs: 2000, timeoutMs: 2000 }, async () => true),
     mayJoin: async () => true,
-    log: new KeptLog(),
   })
   onTestFinished(async () => {
     await cluster.close()

@@ -29,6 +29,7 @@ import { Membership } from '../../core/membership/membership.js'
 import { MemoryStorage } from '../../core/raft/memory-storage.js'
 import { removeMarkers } from '../../join/marker-files.js'
 import type { PeerCaller } from '../../join/peer-callers.js'
+import type { Joining, JoiningStart } from '../../join/start-by-joining.js'
 import { missingWalProblem } from '../../member/compose/backend-wal-check.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import { type CallOptions, fetchMembers } from '../../net/peer/calls/cluster-discovery.js'
@@ -66,6 +67,10 @@ export interface BootstrapOptions extends WalLocation {
   readonly publishBootstrapStatus: (status: string) => void
   /** Members that have sent Raft requests to the peer port so far. */
   readonly peerCallers: () => readonly PeerCaller[]
+  /** Called once, if a member with `--join` has no data. */
+  readonly beginJoining: (start: JoiningStart) => Promise<Joining>
+  /** Replaces the request for a peer's member list. The simulator has no sockets. */
+  readonly fetchMembers?: typeof fetchMembers
 }
 
 /** Timeout for fetching the member list from another member, ms. */
@@ -111,18 +116,15 @@ async function bootstrapOrJoin(
   join: JoinConfig,
   blank: StartPoint | undefined,
 ): Promise<StartPoint> {
-  const { config, disk, calls, log, publishBootstrapStatus, peerCallers } = options
-  const { decideBootstrap, startByJoining } = await import('../../join/start-by-joining.js')
-  const joining = {
+  const { config, disk, log, publishBootstrapStatus, peerCallers } = options
+  const joining = await options.beginJoining({
     config,
     join,
     disk,
-    calls,
     log,
     publishBootstrapStatus,
     peerCallers,
-    mayJoin: (others: readonly ClusterMember[]) => isJoinableVersion(others, calls, log),
-  }
+  })
   if (join.hasFounders && config.initialCluster.members.has(config.name)) {
     const asNew = { ...config, initialClusterState: 'new' } as const
     const checked = await checkInitialCluster(asNew, options.resolveHost)
@@ -131,7 +133,7 @@ async function bootstrapOrJoin(
     const own = ownMember(initial, config.name)
     // An initial member with a blank WAL had already agreed to bootstrap, and has not voted.
     const agreedId =
-      blank?.id === own.id ? blank.clusterId : await decideBootstrap(joining, initial, own)
+      blank?.id === own.id ? blank.clusterId : await joining.decideBootstrap(initial, own)
     if (agreedId !== undefined) {
       const stored = { members: initial.members(), removed: [], version: undefined }
       const agreed = new Membership({ clusterId: agreedId, stored })
@@ -141,7 +143,7 @@ async function bootstrapOrJoin(
     }
   }
   if (blank !== undefined) return blank
-  const slot = await startByJoining(joining)
+  const slot = await joining.join()
   const start = joinCluster(options, slot)
   removeMarkers(disk, config.dataDir)
   return start
@@ -281,7 +283,7 @@ async function assertNotBootstrapped(
     .flatMap(({ peerUrls }) => peerUrls)
   if (urls.length === 0) return
   const timeoutMs = Math.max(1, Math.floor(ALREADY_BOOTSTRAPPED_TIMEOUT_MS / urls.length))
-  const remote = await fetchMembers(urls, { ...options.calls, timeoutMs })
+  const remote = await (options.fetchMembers ?? fetchMembers)(urls, { ...options.calls, timeoutMs })
   if (remote === undefined) return
   const refusal = bootstrapProblem(planned, remote)
   if (refusal !== undefined) throw new BootstrapError(refusal)

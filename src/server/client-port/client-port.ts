@@ -37,7 +37,7 @@ import type { Services } from '../listeners/listener.js'
 import { UrlListeners } from '../listeners/url-listeners.js'
 import { cacheSizes, type MemoryGuard, memoryLimit } from '../memory/memory-limit.js'
 import type { AppendTraffic } from '../metrics/append-traffic.js'
-import { createOpsSource } from '../metrics/ops-source.js'
+import { createEarlyOpsSource, createOpsSource } from '../metrics/ops-source.js'
 import { feedMetrics, RpcCounts } from '../metrics/server-metrics.js'
 import { v2RequestMetrics } from '../metrics/v2-metrics.js'
 import { GRPC_OVERHEAD_BYTES } from '../startup/member-settings.js'
@@ -106,6 +106,9 @@ export class ClientPort {
   /** Undefined if the main thread serves all connections. */
   #threads: ClientThreads | undefined
   #member: Member | undefined
+  /** The member that the metrics ports report on. It exists before clients are served. */
+  #probedMember: Member | undefined
+  #servingMetrics: Promise<void> | undefined
   #grpc: GrpcServer | undefined
   #channel: MemoryChannel | undefined
   #gateway: Gateway | undefined
@@ -340,19 +343,26 @@ export class ClientPort {
 
   /**
    * Starts serving the metrics ports. As in etcd, they respond before the member has a quorum, so
-   * that a liveness probe does not kill a member that is waiting for one.
+   * that a liveness probe does not kill a member that is waiting for one. A process that waits to
+   * join a cluster calls this without a member, and again once it has one.
    */
-  async serveMetrics(service: Pick<ClientService, 'member' | 'identities'>): Promise<void> {
+  serveMetrics(identities: Identities, member?: Member): Promise<void> {
+    this.#probedMember ??= member
+    this.#servingMetrics ??= this.#serveMetrics(identities)
+    return this.#servingMetrics
+  }
+
+  async #serveMetrics(identities: Identities): Promise<void> {
     const { config, log, metrics } = this.#options
     if (config.listenMetricsUrls.length === 0) return
-    const source = createOpsSource(service.member, metrics, log)
+    const source = createEarlyOpsSource(() => this.#probedMember, metrics, log)
     const none = { access: undefined, addRoutes: () => undefined }
     const app = await createHttpApp({ source, log, openAnswers: this.#openAnswers, ...none })
     this.#apps.push(app)
     const http1 = (socket: Socket): void => {
       app.server.emit('connection', socket)
     }
-    this.#metricsOnly.serve(this.#services(service, { http1 }))
+    this.#metricsOnly.serve(this.#services({ identities }, { http1 }))
   }
 
   #createV2({ member, audit }: ClientService): V2Handler {
@@ -408,6 +418,8 @@ export class ClientPort {
   }
 
   async close(): Promise<void> {
+    // Startup has already reported a failure.
+    await this.#servingMetrics?.catch(() => undefined)
     for (const listeners of this.#all) listeners.stopAccepting()
     await Promise.all(this.#apps.map((app) => app.close()))
     for (const listeners of this.#all) listeners.destroyConnections()

@@ -8,16 +8,31 @@ import type { Log } from '../../ports/log.js'
 import { debugVars } from './debug-vars.js'
 
 /** Adapts a member to the operational HTTP endpoints: health, version and metrics. */
-export function createOpsSource(member: Member, metrics: Metrics, log: Log): OpsSource {
+export const createOpsSource = (member: Member, metrics: Metrics, log: Log): OpsSource =>
+  createEarlyOpsSource(() => member, metrics, log)
+
+/**
+ * The same for a process that may not have a member yet. While it waits to join a cluster, it is
+ * live but not ready, like a member without a leader.
+ */
+export function createEarlyOpsSource(
+  currentMember: () => Member | undefined,
+  metrics: Metrics,
+  log: Log,
+): OpsSource {
   return {
     serverVersion: SERVER_VERSION,
     clusterVersion: () => {
-      const { version } = member.membership
+      const version = currentMember()?.membership.version
       return version === undefined ? 'not_decided' : formatVersion(version)
     },
-    storageVersion: () => formatVersion(reportedStorageVersion(member.membership.version)),
+    storageVersion: () =>
+      formatVersion(reportedStorageVersion(currentMember()?.membership.version)),
     metricsText: () => metrics.text(),
-    debugVars: () => debugVars(member),
+    debugVars: () => {
+      const member = currentMember()
+      return member === undefined ? {} : debugVars(member)
+    },
     onHealthChecked: (isHealthy, output) => {
       metrics.add(isHealthy ? 'etcd_server_health_success' : 'etcd_server_health_failures')
       if (!isHealthy) log.warn('/health error', { output, 'status-code': 503 })
@@ -29,11 +44,18 @@ export function createOpsSource(member: Member, metrics: Metrics, log: Log): Ops
       metrics.add('etcd_server_healthchecks_total', 1, { type, name, status })
       if (!isHealthy) log.warn('Health check error', { path: `/${type}`, reason: name })
     },
-    activeAlarms: () => member.alarms.list(0n as never, 'NONE').map(({ kind }) => kind),
-    hasLeader: () => member.leaderId !== 0n,
-    isLearner: () => member.isLearner,
+    activeAlarms: () =>
+      (currentMember()?.alarms.list(0n as never, 'NONE') ?? []).map(({ kind }) => kind),
+    hasLeader: () => (currentMember()?.leaderId ?? 0n) !== 0n,
+    isLearner: () => currentMember()?.isLearner === true,
     probeRead: (kind) =>
       new Promise((resolve, reject) => {
+        const member = currentMember()
+        if (member === undefined) {
+          if (kind === 'serializable') resolve()
+          else reject(new DaemonError('NO_LEADER'))
+          return
+        }
         const finish = (code: Parameters<Parameters<Member['linearize']>[0]>[0]): void => {
           if (code !== undefined) reject(new DaemonError(code))
           else if (!member.isServing) reject(new DaemonError('STOPPED'))

@@ -1,11 +1,12 @@
 /** Opens the WAL and the backend at startup, and repairs them if they do not match. */
 
 import { bytesFromLatin1 } from '../../base/bytes/latin1.js'
-import { ZERO_INDEX } from '../../base/ids.js'
+import { type LogIndex, ZERO_INDEX } from '../../base/ids.js'
 import { metaCounter } from '../../member/compose/backend-position.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
+import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import { engineKey } from '../../store/backend/buckets.js'
 import { readStored } from '../../store/backend/unreadable-store.js'
 import {
@@ -17,7 +18,7 @@ import {
   type StartupContext,
 } from './phases.js'
 import { maybeRebuildRestoreSnapshot } from './rebuild-restore-snapshot.js'
-import { missingSnapshot, rebuildSnapshot } from './rebuild-snapshot.js'
+import { openOrRebuild } from './rebuild-snapshot.js'
 import { maybeAdvanceWal, maybeRollBackendForward } from './reconcile-backend.js'
 import { withSingleMemberHint } from './recovery-hints.js'
 
@@ -34,12 +35,12 @@ export async function openData(
   engines: LevelEngines,
 ): Promise<OpenedData> {
   const { closers, config } = context
-  let start = await openWal(context).catch(async (failure: unknown) => {
-    const record = missingSnapshot(context, failure)
-    if (record === undefined) throw failure
-    await rebuildSnapshot(context, engines, record)
-    return openWal(context)
-  })
+  const openEngine = async (snapshotIndex: LogIndex): Promise<KeyValueEngine> => {
+    await importDatabase(context, engines, { snapshotIndex })
+    return openLiveEngine(context, engines, snapshotIndex)
+  }
+  const directory = { ...context, disk: nodeDisk, openEngine }
+  let start = await openOrRebuild(directory, () => openWal(context))
   if (await maybeRebuildRestoreSnapshot(context, start)) {
     await closeWal(start.wal)
     start = await openWal(context)

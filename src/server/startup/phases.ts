@@ -29,6 +29,7 @@ import type { Wal } from '../../store/wal/wal.js'
 import type { Entry } from '../../wire/raftpb.js'
 import { ClusterHistory } from '../bootstrap/cluster-history.js'
 import { findStart } from '../bootstrap/find-start.js'
+import { isJoinableVersion } from '../bootstrap/join-version-check.js'
 import type { CopyProtection } from '../datadir/copy-protection.js'
 import { adoptReceivedDatabase, importSource } from '../datadir/etcd-database-file.js'
 import { recordStoreFormat } from '../datadir/format-version.js'
@@ -78,6 +79,8 @@ export interface StartupContext {
   readonly publishBootstrapStatus: (status: string) => void
   /** Members that have sent Raft requests to the peer port so far. */
   readonly peerCallers: () => readonly PeerCaller[]
+  /** Runs before a member without data starts to wait for its cluster (`--join`). */
+  readonly beforeJoining: () => Promise<void>
 }
 
 /** Callbacks that the member gets in addition to the startup context. */
@@ -115,10 +118,16 @@ export function openWal(context: StartupContext): Promise<StartPoint> {
   let writtenBytes = 0
   metrics.onScrape(() => metrics.set('etcd_disk_wal_write_bytes_total', writtenBytes))
   let opened: Wal | undefined
+  const calls = callOptions(context)
   return findStart({
     config,
     publishBootstrapStatus: context.publishBootstrapStatus,
     peerCallers: context.peerCallers,
+    beginJoining: async (start) => {
+      await context.beforeJoining()
+      const { networkJoin } = await import('../../join/network-join.js')
+      return networkJoin(start, calls, (others) => isJoinableVersion(others, calls, log))
+    },
     disk: nodeDisk,
     walOptions: {
       disk: context.copyProtection.disk,
@@ -142,7 +151,7 @@ export function openWal(context: StartupContext): Promise<StartPoint> {
       opened = wal
       closers.add('WAL', () => closeWal(wal))
     },
-    calls: callOptions(context),
+    calls,
     resolveHost: dnsResolver(log),
   }).catch(async (error: unknown) => {
     if (opened !== undefined) await closeWal(opened)

@@ -1,6 +1,6 @@
 /** Starts from the backend and the WAL when no snapshot file can be used, as etcd 3.7 does. */
 import { join } from 'node:path'
-import { type MemberId, memberId, NO_MEMBER, term } from '../../base/ids.js'
+import { type LogIndex, type MemberId, memberId, NO_MEMBER, term } from '../../base/ids.js'
 import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 import { storageVersionOf } from '../../core/membership/cluster-version.js'
 import type { StoredMembership } from '../../core/membership/membership-tree.js'
@@ -9,8 +9,8 @@ import {
   confStateOf,
   snapshotOfBackend,
 } from '../../member/compose/backend-position.js'
-import { nodeDisk } from '../../platform/fs/disk.js'
-import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
+import type { Disk } from '../../ports/disk.js'
+import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import { snapshotName } from '../../store/snapshot/snapshot-name.js'
 import { validSnapshots } from '../../store/wal/valid-snapshots.js'
 import { type OpenedWal, Wal } from '../../store/wal/wal.js'
@@ -18,8 +18,30 @@ import { WalError, type WalErrorCode } from '../../store/wal/wal-error.js'
 import { WalMetadata, type WalSnapshot } from '../../wire/disk-messages.js'
 import { rescueHint } from '../bootstrap/rescue-hint.js'
 import { databaseIndex, etcdDatabasePath } from '../datadir/etcd-database-file.js'
-import { closeWal, importDatabase, openLiveEngine, type StartupContext } from './phases.js'
+import { closeWal, type StartupContext } from './phases.js'
 import { positionOf, saveStartSnapshot, syncAndClose } from './repair-steps.js'
+
+/** The data directory of a member whose snapshot files may be missing. */
+export interface RebuildContext extends Pick<StartupContext, 'config' | 'log' | 'snapshots'> {
+  readonly disk: Disk
+  /** Opens the live engine, importing it if needed. Called with the WAL locked. */
+  readonly openEngine: (snapshotIndex: LogIndex) => Promise<KeyValueEngine>
+}
+
+/** Runs `open`. If it fails because a snapshot file is missing, rebuilds that file and retries. */
+export async function openOrRebuild<Opened>(
+  context: RebuildContext,
+  open: () => Promise<Opened>,
+): Promise<Opened> {
+  try {
+    return await open()
+  } catch (failure) {
+    const record = missingSnapshot(context, failure)
+    if (record === undefined) throw failure
+    await rebuildSnapshot(context, record)
+    return open()
+  }
+}
 
 /** The errors of a WAL that is opened at an outdated snapshot, or at its beginning. */
 const SYMPTOMS: readonly WalErrorCode[] = [
@@ -30,12 +52,12 @@ const SYMPTOMS: readonly WalErrorCode[] = [
 ]
 
 /** The WAL's record of the snapshot whose absence caused `failure`; undefined = another cause. */
-export function missingSnapshot(
-  { config, snapshots }: Pick<StartupContext, 'config' | 'snapshots'>,
+function missingSnapshot(
+  { config, disk, snapshots }: RebuildContext,
   failure: unknown,
 ): WalSnapshot | undefined {
   if (!(failure instanceof WalError) || !SYMPTOMS.includes(failure.code)) return undefined
-  const records = validSnapshots({ disk: nodeDisk, directory: config.walDir })
+  const records = validSnapshots({ disk, directory: config.walDir })
   const newest = records.toSorted((a, b) => a.index - b.index).at(-1)
   if (newest === undefined || newest.index === 0) return undefined
   // Corrupt files have been renamed by now.
@@ -46,22 +68,17 @@ export function missingSnapshot(
  * Saves a snapshot of the backend's last entry, with the backend's membership and an empty v2
  * store. Rejects, with the WAL unchanged, where that is unsafe or could drop v2 data unnoticed.
  */
-export async function rebuildSnapshot(
-  context: StartupContext,
-  engines: LevelEngines,
-  record: WalSnapshot,
-): Promise<void> {
-  const { config, log } = context
-  const opened = Wal.open({ disk: nodeDisk, directory: config.walDir, from: record, log })
+async function rebuildSnapshot(context: RebuildContext, record: WalSnapshot): Promise<void> {
+  const { config, disk, log } = context
+  const opened = Wal.open({ disk, directory: config.walDir, from: record, log })
   try {
-    await importDatabase(context, engines, { snapshotIndex: record.index })
-    const engine = await openLiveEngine(context, engines, record.index)
+    const engine = await context.openEngine(record.index)
     const position = await positionOf(engine)
     await syncAndClose(engine)
     const checked = checkedPosition(context, opened, position)
     const fields = { 'missing-snapshot-index': record.index, 'backend-index': position.index }
     const resuming = 'no usable snapshot file; resuming from the backend and the WAL'
-    if (isWithoutV2(config.dataDir, position)) log.warn(resuming, fields)
+    if (isWithoutV2(context, position)) log.warn(resuming, fields)
     else if (config.enableV2) throw v2Refusal(context, record, checked.membership)
     else log.warn(`${resuming}. Any v2 keys and v2 users of this member are lost`, fields)
     const hardState = opened.hardState ?? {
@@ -75,13 +92,13 @@ export async function rebuildSnapshot(
   }
 }
 
-const missingText = ({ config }: StartupContext, { index }: WalSnapshot): string =>
+const missingText = ({ config }: RebuildContext, { index }: WalSnapshot): string =>
   `snap: the snapshot file of entry ${index} in ${join(config.dataDir, 'member', 'snap')} is ` +
   'missing or corrupt'
 
 /** The position with the term and the membership that the WAL confirms; throws otherwise. */
 function checkedPosition(
-  context: StartupContext,
+  context: RebuildContext,
   { entries, hardState, metadata, snapshot: record }: OpenedWal,
   position: BackendPosition,
 ): BackendPosition {
@@ -126,14 +143,17 @@ function confirmedMembership(
 }
 
 /** Whether the backend is exactly what etcd 3.6 or later left, which has no v2 store. */
-function isWithoutV2(dataDir: string, { index, membership }: BackendPosition): boolean {
-  const path = etcdDatabasePath(dataDir)
+function isWithoutV2(
+  { config, disk }: RebuildContext,
+  { index, membership }: BackendPosition,
+): boolean {
+  const path = etcdDatabasePath(config.dataDir)
   if (storageVersionOf(membership.version) === undefined) return false
-  return nodeDisk.stat(path) !== undefined && databaseIndex(path) === index
+  return disk.stat(path) !== undefined && databaseIndex(path) === index
 }
 
 function v2Refusal(
-  context: StartupContext,
+  context: RebuildContext,
   record: WalSnapshot,
   { members }: StoredMembership,
 ): Error {

@@ -8,7 +8,10 @@ import { EtcdServer } from '../../../src/server/etcd-server.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { freePort } from '../../interop/support/ports.js'
 
-test('a member without a quorum is alive', async () => {
+test.each([
+  'a quorum',
+  'the other initial member of --join',
+])('a member that waits for %s is alive', async (awaited) => {
   mkdirSync('.tmp', { recursive: true })
   const folder = mkdtempSync(join('.tmp', 'metrics-port-'))
   const peers = [await freePort(), await freePort()].map((port) => `http://127.0.0.1:${port}`)
@@ -19,6 +22,7 @@ test('a member without a quorum is alive', async () => {
       [
         ...['--name', `m${at}`, '--data-dir', join(folder, `m${at}`)],
         ...['--initial-cluster', peers.map((url, index) => `m${index}=${url}`).join(',')],
+        ...(awaited === 'a quorum' ? [] : ['--join', peers.join(',')]),
         ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
         ...['--listen-client-urls', 'http://127.0.0.1:0'],
         ...['--advertise-client-urls', 'http://127.0.0.1:0', ...more],
@@ -46,6 +50,7 @@ test('a member without a quorum is alive', async () => {
   })
   try {
     await expect.poll(() => statusOf('livez'), { timeout: 20_000 }).toBe(200)
+    expect([await statusOf('health'), await statusOf('metrics')]).toEqual([503, 200])
     expect(isReady).toBe(false)
   } finally {
     const servers = await Promise.all([first, start(1)])
@@ -53,4 +58,4 @@ test('a member without a quorum is alive', async () => {
     await Promise.all(servers.map((server) => server.stop()))
     rmSync(folder, { recursive: true, force: true })
   }
-})
+}, 60_000)
