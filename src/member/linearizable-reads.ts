@@ -1,5 +1,5 @@
 import type { ErrorCode } from '../base/errors.js'
-import { buggify, mark } from '../base/fault-injection/buggify.js'
+import { buggify, mark, threshold } from '../base/fault-injection/buggify.js'
 import { goDuration } from '../base/format/go-duration.js'
 import { type LogIndex, NO_MEMBER } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
@@ -112,7 +112,8 @@ export class LinearizableReads {
   submit(): void {
     if (this.#queued.length === 0) return
     const { clock, leadership, node, requestIds } = this.#options
-    const isFull = this.#answered.length >= ANSWERED_ROUNDS_MAX
+    const isFull =
+      this.#answered.length >= threshold('member/answered-read-rounds', ANSWERED_ROUNDS_MAX)
     if (this.#inFlight !== undefined || leadership.leaderId === NO_MEMBER || isFull) {
       this.#options.loop.noteInput()
       return
@@ -203,7 +204,7 @@ export class LinearizableReads {
   }
 
   #tryReserve(bytes: number): boolean {
-    if (this.#waitingCount >= PENDING_READS_MAX) return false
+    if (this.#waitingCount >= threshold('member/pending-reads', PENDING_READS_MAX)) return false
     const memory = this.#memory
     if (memory.bytesOf('reads') + bytes > GUARANTEED_BYTES) return memory.tryReserve('reads', bytes)
     memory.reserve('reads', bytes)

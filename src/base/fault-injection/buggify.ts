@@ -1,7 +1,7 @@
 /**
- * Hooks for deterministic simulation. `buggify` lets a run choose legal but unusual behaviour, and
- * `mark` counts rare branches. In production each costs one variable check. Only layers 4 and 5
- * call them; the simulator decides which sites are enabled in a run.
+ * Hooks for deterministic simulation. `buggify` lets a run choose legal but unusual behaviour,
+ * `threshold` lets it replace a size limit, and `mark` counts rare branches. In production each
+ * costs one variable check. The simulator decides which sites are enabled in a run.
  */
 
 /** Sites at which a limit becomes tiny, a batch becomes short, or something happens early. */
@@ -68,11 +68,67 @@ export const COVERAGE_MARKS = [
 ] as const
 export type CoverageMark = (typeof COVERAGE_MARKS)[number]
 
+/** Size limits that a simulation run may replace, so that its small data crosses them. */
+export type ThresholdName =
+  | 'admission/apply-lag-entries'
+  | 'admission/batch-quanta'
+  | 'admission/loaded-rounds'
+  | 'admission/proposals'
+  | 'member/answered-read-rounds'
+  | 'member/apply-stride'
+  | 'member/forwarded-bytes'
+  | 'member/pending-reads'
+  | 'member/proposal-buckets'
+  | 'member/unsaved-bytes'
+  | 'raft/chunk-entries'
+  | 'raft/pending-reads'
+  | 'range/at-once-kvs'
+  | 'range/chunk-bytes'
+  | 'range/chunk-kvs'
+  | 'range/chunk-slots'
+  | 'range/chunked-bytes'
+  | 'range/direct-bytes'
+  | 'range/direct-keys'
+  | 'range/direct-limit'
+  | 'range/few-keys'
+  | 'range/first-kvs'
+  | 'range/large-bytes'
+  | 'range/part-bytes'
+  | 'range/referenced-bytes'
+  | 'range/send-slots'
+  | 'range/small-response-bytes'
+  | 'range/sorted-kvs'
+  | 'range/visited-keys'
+  | 'txn/buffer-bytes'
+  | 'txn/immediate-bytes'
+  | 'txn/immediate-keys'
+  | 'txn/step-keys'
+  | 'wal/batch-bytes'
+  | 'wal/bulk-bytes'
+  | 'wal/inline-bytes'
+  | 'wal/inline-entries'
+  | 'wal/large-batch-bytes'
+  | 'wal/large-entry-bytes'
+  | 'wal/lazy-bytes'
+  | 'wal/purge-interval-ms'
+  | 'wal/queue-bytes'
+  | 'wal/read-window-bytes'
+  | 'watch/catch-up-bytes'
+  | 'watch/joined-bytes'
+  | 'watch/reads-per-response'
+  | 'watch/recent-slack'
+  | 'watch/response-revisions'
+  | 'watch/stream-bytes'
+  | 'watch/stream-responses'
+  | 'watch/watchers-per-pass'
+
 /** The simulator's side of the hooks. */
 export interface SimulationSeam {
   /** Whether this call takes the unusual path. */
   buggify(site: BuggifySite): boolean
   mark(name: CoverageMark): void
+  /** The value for the whole run; undefined = the production value. */
+  threshold?(name: ThresholdName): number | undefined
 }
 
 let seam: SimulationSeam | undefined
@@ -87,6 +143,11 @@ export function setSimulationSeam(given: SimulationSeam | undefined): void {
 /** True if the simulation wants the unusual path here. Always false in production. */
 export function buggify(site: BuggifySite): boolean {
   return seam?.buggify(site) ?? false
+}
+
+/** The size limit that the simulation has drawn. Always `value` in production. */
+export function threshold(name: ThresholdName, value: number): number {
+  return seam?.threshold?.(name) ?? value
 }
 
 /** Reports to the simulation that a rare branch was taken. */

@@ -1,4 +1,5 @@
 /** How a leader handles ReadIndex requests (thesis 6.4). */
+import { threshold } from '../../base/fault-injection/buggify.js'
 import { type LogIndex, type MemberId, NO_MEMBER } from '../../base/ids.js'
 import { exhaustive, invariant } from '../../base/invariant.js'
 import type { RaftMessage } from './message.js'
@@ -15,7 +16,8 @@ import { broadcastHeartbeat } from './replication.js'
 export function handleReadIndex(raft: Raft, request: RaftMessage): void {
   if (!raft.hasCommittedInTerm()) {
     // Until then, entries of earlier leaders may be committed without this leader knowing it.
-    if (raft.postponedReads.length < PENDING_READS_MAX) raft.postponedReads.push(request)
+    if (raft.postponedReads.length < threshold('raft/pending-reads', PENDING_READS_MAX))
+      raft.postponedReads.push(request)
     return
   }
   // A leader that removed itself keeps leading, and the only voter may have replaced it by now.

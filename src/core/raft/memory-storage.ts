@@ -1,3 +1,4 @@
+import { threshold } from '../../base/fault-injection/buggify.js'
 import {
   addIndex,
   type LogIndex,
@@ -40,6 +41,7 @@ const COMPACTED_ENTRY: Entry = {
  * are durable. Compaction leaves an unused prefix in the first chunk; the last chunk grows.
  */
 export class MemoryStorage implements RaftStorage {
+  readonly #chunkEntries = threshold('raft/chunk-entries', CHUNK_ENTRIES)
   #hardState: HardState = { term: ZERO_TERM, vote: NO_MEMBER, commit: ZERO_INDEX }
   #snapshot: Snapshot = {
     data: NO_BYTES,
@@ -155,10 +157,10 @@ export class MemoryStorage implements RaftStorage {
     }
     const dropped = index - this.#compactedIndex
     const end = this.#start + dropped
-    const wholeChunks = Math.floor(end / CHUNK_ENTRIES)
+    const wholeChunks = Math.floor(end / this.#chunkEntries)
     const clearFrom = wholeChunks === 0 ? this.#start : 0
     this.#chunks.splice(0, wholeChunks)
-    this.#start = end - wholeChunks * CHUNK_ENTRIES
+    this.#start = end - wholeChunks * this.#chunkEntries
     // Release the compacted entries of the first chunk now, because their payloads may be large.
     this.#chunks[0]?.fill(COMPACTED_ENTRY, clearFrom, this.#start)
     this.#count -= dropped
@@ -209,8 +211,8 @@ export class MemoryStorage implements RaftStorage {
   }
 
   #atPosition(position: number): Entry {
-    const chunk = this.#chunks[Math.floor(position / CHUNK_ENTRIES)]
-    const entry = chunk?.[position % CHUNK_ENTRIES]
+    const chunk = this.#chunks[Math.floor(position / this.#chunkEntries)]
+    const entry = chunk?.[position % this.#chunkEntries]
     invariant(entry !== undefined, 'an entry within the bounds must be there')
     return entry
   }
@@ -221,9 +223,9 @@ export class MemoryStorage implements RaftStorage {
       this.#payloadBytes -= this.#atPosition(this.#start + at).data.length
     }
     const end = this.#start + count
-    const wholeChunks = Math.floor(end / CHUNK_ENTRIES)
+    const wholeChunks = Math.floor(end / this.#chunkEntries)
     const last = this.#chunks[wholeChunks]
-    const rest = end - wholeChunks * CHUNK_ENTRIES
+    const rest = end - wholeChunks * this.#chunkEntries
     this.#chunks.length = wholeChunks
     if (rest > 0 && last !== undefined) {
       last.length = rest
@@ -234,7 +236,7 @@ export class MemoryStorage implements RaftStorage {
 
   #push(entry: Entry): void {
     let chunk = this.#chunks.at(-1)
-    if (chunk === undefined || chunk.length === CHUNK_ENTRIES) {
+    if (chunk === undefined || chunk.length === this.#chunkEntries) {
       chunk = []
       this.#chunks.push(chunk)
     }

@@ -1,3 +1,4 @@
+import { threshold } from '../../base/fault-injection/buggify.js'
 import type { LogIndex, MemberId } from '../../base/ids.js'
 import { NO_BYTES, type RaftMessage } from './message.js'
 
@@ -32,7 +33,7 @@ export class ReadOnlyQueue {
 
   /** Adds a read, already confirmed by `leader`. Does nothing if the queue is full. */
   add(request: RaftMessage, index: LogIndex, leader: MemberId): void {
-    if (this.#pending.size >= PENDING_READS_MAX) return
+    if (this.#pending.size >= threshold('raft/pending-reads', PENDING_READS_MAX)) return
     const acks = new Map<MemberId, boolean>().set(leader, true)
     this.#pending.set(++this.#lastRound, { request, index, acks })
   }

@@ -1,4 +1,5 @@
-import { mark } from '../../base/fault-injection/buggify.js'
+import { mark, threshold } from '../../base/fault-injection/buggify.js'
+import { invariant } from '../../base/invariant.js'
 import type { Clock } from '../../ports/clock.js'
 
 /**
@@ -74,7 +75,8 @@ export class InflightWindow {
   /** The current limit. It is the smallest window while the base latency is being measured. */
   get limitBytes(): number {
     const { bytesMax, bytesMin } = this.#options
-    if (this.#loadedRounds >= LOADED_ROUNDS_MAX) return bytesMin
+    if (this.#loadedRounds >= threshold('admission/loaded-rounds', LOADED_ROUNDS_MAX))
+      return bytesMin
     const wantedBytes = Math.ceil(GAIN * this.#bytesPerMs * this.#baseLatencyMs)
     return Math.min(bytesMax, Math.max(bytesMin, wantedBytes))
   }
@@ -104,6 +106,7 @@ export class InflightWindow {
   /** The proposal at `offset` has ended. `nowMs` is the current time, if the caller knows it. */
   onEnded(offset: number, nowMs?: number): void {
     if (offset <= this.#endedOffset) return
+    invariant(offset <= this.#sentOffset, 'only a submitted proposal leaves the window')
     this.#endedOffset = offset
     if (this.#roundOffset === 0 || offset < this.#roundOffset) return
     const latencyMs = this.#endRound(nowMs ?? this.#options.clock.monotonicMs())

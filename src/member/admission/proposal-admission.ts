@@ -1,7 +1,8 @@
 import { isCallerGone, type WaitingCaller } from '../../base/caller-gone.js'
 import type { ErrorCode } from '../../base/errors.js'
-import { buggify, mark } from '../../base/fault-injection/buggify.js'
+import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { NO_MEMBER, type RequestId } from '../../base/ids.js'
+import { invariant } from '../../base/invariant.js'
 import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { KEYS_NAMESPACE } from '../../base/v2/paths.js'
 import { ANONYMOUS, type Caller } from '../../core/auth/authorise.js'
@@ -206,8 +207,10 @@ export class ProposalAdmission {
     if (isStopped || isDraining) return 'STOPPED'
     const isUrgent = operation === 'leaseRevoke' && settings.hasPriorityRequests === true
     const share = isUrgent ? PRIORITY_LIMIT_FACTOR : 1
-    const isLagging = node.committed > loop.appliedIndex + share * APPLY_LAG_ENTRIES_MAX
-    const isFull = proposals.count >= share * PROPOSALS_MAX
+    const isLagging =
+      node.committed >
+      loop.appliedIndex + share * threshold('admission/apply-lag-entries', APPLY_LAG_ENTRIES_MAX)
+    const isFull = proposals.count >= share * threshold('admission/proposals', PROPOSALS_MAX)
     return isLagging || isFull || buggify('member/refuse-proposal')
       ? 'TOO_MANY_REQUESTS'
       : undefined
@@ -320,6 +323,7 @@ export class ProposalAdmission {
       }
       nowMs ??= clock.monotonicMs()
       for (const proposal of batch) {
+        invariant(proposal.offset === undefined, 'a proposal is submitted to Raft at most once')
         proposal.offset = this.#window.onSent(proposal.data.length)
         this.#queuedMs += nowMs - proposal.startedMs
       }

@@ -1,4 +1,5 @@
-import { buggify, mark } from '../../base/fault-injection/buggify.js'
+import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
+import { invariant } from '../../base/invariant.js'
 import { DeficitRoundRobin, FifoQueue } from '../../base/scheduling/deficit-round-robin.js'
 import type { Proposal } from '../raft/pending-proposals.js'
 
@@ -50,7 +51,7 @@ export class ProposalQueue {
 
   /** `quantumBytes` is what a client or a flow may send per round. */
   constructor(quantumBytes: number) {
-    this.#batchBytesMax = quantumBytes * BATCH_QUANTA_MAX
+    this.#batchBytesMax = quantumBytes * threshold('admission/batch-quanta', BATCH_QUANTA_MAX)
     const keyOf = (proposal: Proposal): number =>
       magnitudeOf(proposal, quantumBytes / FLOW_SIZE_FACTOR)
     this.#clients = new DeficitRoundRobin({
@@ -96,11 +97,13 @@ export class ProposalQueue {
     const batch = this.#nextBatch(capacityBytes)
     this.count -= batch.length
     for (const proposal of batch) this.bytes -= bytesOf(proposal)
+    invariant(this.count > 0 || this.bytes === 0, 'an empty proposal queue counts no bytes')
     return batch
   }
 
   /** Returns the proposals of the last batch, because Raft did not accept them. */
   putBack(batch: readonly Proposal[]): void {
+    invariant(this.#returned.count === 0, 'only the last batch is returned')
     for (const proposal of batch) this.#returned.add(proposal)
     this.count += batch.length
     this.bytes += this.#returned.bytes

@@ -155,7 +155,10 @@ export class EntryApplier {
     const { state } = this.#options.current
     const startedMs = clock.monotonicMs()
     tracer?.applying(opened.id)
+    const revisionBefore = state.store.currentRevision
     const applied = state.machine.apply(opened, startedMs, proposals.has(opened.id))
+    const created = state.store.currentRevision - revisionBefore
+    invariant(created === 0 || created === 1, 'an entry creates at most one revision')
     const { outcome } = applied
     reactions.onV3Applied(opened, applied)
     // Must precede the response, because a client can use its new token at once.
@@ -244,6 +247,8 @@ export class EntryApplier {
     const before = membership.member(changed)
     membership.apply(applied, { tree: v2, rows: isNew ? membershipRows : undefined })
     const member = membership.member(changed) ?? before
+    const isMember = membership.member(changed) !== undefined
+    invariant(isMember !== membership.isRemoved(changed), 'an id is either a member or removed')
     invariant(member !== undefined, 'a change is of a member')
     // Respond first: the next line stops a member that removes itself.
     proposals.settle(id, { kind: 'applied', response: {}, revision: store.currentRevision })

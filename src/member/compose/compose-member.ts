@@ -1,4 +1,5 @@
 import { DaemonError } from '../../base/errors.js'
+import { threshold } from '../../base/fault-injection/buggify.js'
 import { ZERO_INDEX } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import { RawNode } from '../../core/raft/raw-node.js'
@@ -96,7 +97,7 @@ export async function composeMember<Network extends PeerNetwork>(
     // Send first, so that followers write concurrently with the leader.
     beforeSmallWrite: () => network.flush(),
   })
-  ports.every(PURGE_INTERVAL_MS, () => wal.purge())
+  ports.every(threshold('wal/purge-interval-ms', PURGE_INTERVAL_MS), () => wal.purge())
   const unsavedHardState = raiseCommitToProven(start.storage, state.backend.consistentIndex)
   const node = createNode(options)
   member = new Member({

@@ -1,3 +1,4 @@
+import { threshold } from '../../base/fault-injection/buggify.js'
 import { type LogIndex, logIndex } from '../../base/ids.js'
 import { payloadsSize } from '../../core/raft/entry-size.js'
 import type { Clock } from '../../ports/clock.js'
@@ -155,6 +156,7 @@ export class DurableLog implements MemberWal {
 }
 
 function isSmall({ entries }: Write): boolean {
-  if (entries.length === 0 || entries.length > INLINE_ENTRIES_MAX) return false
-  return payloadsSize(entries) <= INLINE_BYTES_MAX
+  if (entries.length === 0 || entries.length > threshold('wal/inline-entries', INLINE_ENTRIES_MAX))
+    return false
+  return payloadsSize(entries) <= threshold('wal/inline-bytes', INLINE_BYTES_MAX)
 }

@@ -1,4 +1,4 @@
-import { mark } from '../../base/fault-injection/buggify.js'
+import { mark, threshold } from '../../base/fault-injection/buggify.js'
 import { NO_MEMBER } from '../../base/ids.js'
 import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { Message } from '../../wire/raftpb.js'
@@ -91,7 +91,12 @@ export class ForwardedProposals {
     let bytes = 0
     const end = this.#waiting.findIndex((waiting, at) => {
       bytes += waiting.bytes
-      return at > 0 && (isAlone || bytes > JOINED_BYTES_MAX || !areNormal(waiting))
+      return (
+        at > 0 &&
+        (isAlone ||
+          bytes > threshold('member/forwarded-bytes', JOINED_BYTES_MAX) ||
+          !areNormal(waiting))
+      )
     })
     return end < 0 ? this.#waiting.length : end
   }

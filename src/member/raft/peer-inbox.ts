@@ -1,3 +1,4 @@
+import { threshold } from '../../base/fault-injection/buggify.js'
 import type { MemberId } from '../../base/ids.js'
 import type { PeerEvents } from '../../ports/peer-network.js'
 import type { Message } from '../../wire/raftpb.js'
@@ -61,7 +62,10 @@ export class PeerInbox implements PeerEvents {
     if (isStopped) return
     // A member that is shutting down declines leadership; the leader then tries another voter.
     if (message.type === 'MsgTimeoutNow' && isDraining) return
-    if (message.type === 'MsgApp' && wal.queuedBytes > WAL_QUEUE_BYTES_MAX) {
+    if (
+      message.type === 'MsgApp' &&
+      wal.queuedBytes > threshold('wal/queue-bytes', WAL_QUEUE_BYTES_MAX)
+    ) {
       // The disk cannot keep up with the leader. Raft resends dropped entries.
       log.warn('dropped entries from the leader: the WAL write queue is full', {
         'queued-bytes': wal.queuedBytes,

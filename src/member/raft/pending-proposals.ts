@@ -1,4 +1,5 @@
 import type { ErrorCode } from '../../base/errors.js'
+import { threshold } from '../../base/fault-injection/buggify.js'
 import type { RequestId } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { ApplyOutcome } from '../../core/apply/outcome.js'
@@ -72,7 +73,9 @@ const hashOf = (id: RequestId): number => Number(BigInt.asUintN(32, id))
  * proposal, with all that it references, would survive two garbage collections instead of none.
  */
 export class PendingProposals {
-  #buckets: (Slot | undefined)[] = new Array<Slot | undefined>(BUCKETS_MIN).fill(undefined)
+  #buckets: (Slot | undefined)[] = new Array<Slot | undefined>(
+    threshold('member/proposal-buckets', BUCKETS_MIN),
+  ).fill(undefined)
   #oldest: Slot | undefined
   #newest: Slot | undefined
   #count = 0

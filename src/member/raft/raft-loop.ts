@@ -1,5 +1,5 @@
 import { AbortedByFailure } from '../../base/aborted-by-failure.js'
-import { buggify, mark } from '../../base/fault-injection/buggify.js'
+import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { failpoint, failpointDefers, failpoints } from '../../base/fault-injection/failpoints.js'
 import type { LogIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
@@ -9,6 +9,7 @@ import type { RaftMessage, RawNode, SoftState } from '../../core/raft/raw-node.j
 import type { Entry, HardState, Snapshot } from '../../wire/raftpb.js'
 import { FailpointQueue } from '../failpoint-queue.js'
 import type { MemberOptions } from '../member-options.js'
+import { AppendInvariants } from './append-invariants.js'
 import type { LateHeartbeats } from './late-heartbeats.js'
 import type { Leadership } from './leadership.js'
 import type { DurableWrite, WalWriter } from './wal-writer.js'
@@ -67,6 +68,7 @@ export class RaftLoop {
   readonly #options: RaftLoopOptions
   readonly #node: RawNode
   readonly #storage: MemoryStorage
+  readonly #invariants: AppendInvariants
   readonly #applying: ApplyWork[] = []
   #isScheduled = false
   #hasInput = false
@@ -106,6 +108,8 @@ export class RaftLoop {
     this.#options = options
     this.#node = options.node
     this.#storage = options.storage
+    const { hardState } = options.storage.initialState()
+    this.#invariants = new AppendInvariants(hardState, options.storage.lastIndex())
     this.#deferredHardState = options.unsavedHardState
     this.appliedIndex = options.snapshotIndex
   }
@@ -216,7 +220,11 @@ export class RaftLoop {
     // As in etcd, a leader passes the send failpoint even when it has no peers.
     if (outgoing.length > 0 || (failpoints.areArmed && leadership.isLeader)) this.#send(outgoing)
     if (voteRequests.length > 0) this.#requestVotesAfterWrite(voteRequests, appends)
-    for (const append of appends) this.#append(append)
+    for (const append of appends) {
+      const hardState = hardStateOf(append)
+      this.#invariants.check(hardState, append.entries, append.snapshot)
+      this.#append(append, hardState)
+    }
     for (const { context, index } of ready.readStates) onReadIndex(context, index)
     failpoint('raftBeforeAdvance')
   }
@@ -232,15 +240,14 @@ export class RaftLoop {
     appends.push({ ...append, responses: [...(append.responses ?? []), ...voteRequests] })
   }
 
-  #append(message: RaftMessage): void {
-    const hardState = hardStateOf(message)
+  #append(message: RaftMessage, hardState: HardState | undefined): void {
     const { entries, snapshot } = message
     const responses = this.#newResponses(message.responses ?? [])
     if (snapshot !== undefined && snapshot.metadata.index > 0) {
       if (this.#isInstallingSnapshot) {
         // A newer snapshot arrived during an installation; install them in order.
         mark('member/behind-snapshot')
-        this.#afterSnapshot.push(() => this.#append(message))
+        this.#afterSnapshot.push(() => this.#append(message, hardState))
         return
       }
       this.#isInstallingSnapshot = true
@@ -388,7 +395,7 @@ export class RaftLoop {
       const work = this.#applying[0]
       if (work === undefined || this.#mustWaitForBackend()) return true
       while (work.next < work.entries.length) {
-        if (++sinceClock >= APPLY_CLOCK_STRIDE) {
+        if (++sinceClock >= threshold('member/apply-stride', APPLY_CLOCK_STRIDE)) {
           sinceClock = 0
           if (clock.monotonicMs() - startedMs >= APPLY_SLICE_MS) return this.#yieldToEventLoop()
         }
@@ -411,6 +418,7 @@ export class RaftLoop {
         if (work.next < work.entries.length && buggify('member/apply-one'))
           return this.#yieldToEventLoop()
       }
+      invariant(this.appliedIndex <= this.#node.committed, 'only committed entries are applied')
       this.#applying.shift()
       onApplied(this.appliedIndex)
       this.#respond(work.responses)

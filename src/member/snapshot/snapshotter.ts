@@ -1,4 +1,4 @@
-import { buggify, mark } from '../../base/fault-injection/buggify.js'
+import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { type LogIndex, logIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { Snapshot } from '../../wire/raftpb.js'
@@ -157,7 +157,10 @@ export class Snapshotter {
   /** How much payload may be applied after a snapshot of this size before the next one is due. */
   #bytesUntilNext(snapshotBytes: number): number {
     const { logBytesMax = Number.POSITIVE_INFINITY } = this.#options.settings
-    const usualBytes = Math.max(UNSAVED_BYTES_MAX, LOG_PER_SNAPSHOT * snapshotBytes)
+    const usualBytes = Math.max(
+      threshold('member/unsaved-bytes', UNSAVED_BYTES_MAX),
+      LOG_PER_SNAPSHOT * snapshotBytes,
+    )
     return Math.min(usualBytes, UNSAVED_SHARE * logBytesMax)
   }
 

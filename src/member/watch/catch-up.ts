@@ -1,4 +1,4 @@
-import { buggify, mark } from '../../base/fault-injection/buggify.js'
+import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { invariant } from '../../base/invariant.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { CatchUpBatch } from './catch-up-batch.js'
@@ -95,7 +95,9 @@ export class CatchUp {
     const near: Watcher[] = []
     const far: Watcher[] = []
     const { compactedRevision } = this.#history
-    const watchersMax = buggify('watch/one-watcher') ? 1 : WATCHERS_PER_PASS_MAX
+    const watchersMax = buggify('watch/one-watcher')
+      ? 1
+      : threshold('watch/watchers-per-pass', WATCHERS_PER_PASS_MAX)
     for (const watcher of this.#watchers.behind) {
       if (near.length + far.length >= watchersMax) break
       if (watcher.stream.isBlocked) this.#watchers.park(watcher)
@@ -135,7 +137,11 @@ export class CatchUp {
   #readFor(watchers: readonly Watcher[]): void {
     mark('watch/from-store')
     this.#isReading = true
-    this.#readFrom(this.#begin(watchers), lowestRevision(watchers), READS_PER_RESPONSE_MAX)
+    this.#readFrom(
+      this.#begin(watchers),
+      lowestRevision(watchers),
+      threshold('watch/reads-per-response', READS_PER_RESPONSE_MAX),
+    )
   }
 
   #readFrom(batch: CatchUpBatch, from: number, readsLeft: number): void {
@@ -145,7 +151,9 @@ export class CatchUp {
         from,
         to: this.#history.currentRevision,
         revisionsMax: buggify('watch/one-revision') ? 1 : this.#revisionsMax,
-        bytesMax: buggify('watch/few-bytes') ? 1 : CATCH_UP_BYTES_MAX,
+        bytesMax: buggify('watch/few-bytes')
+          ? 1
+          : threshold('watch/catch-up-bytes', CATCH_UP_BYTES_MAX),
       },
       (outcome) => {
         if (generation !== this.#generation) return

@@ -1,3 +1,4 @@
+import { threshold } from '../../base/fault-injection/buggify.js'
 import type { StoreEvent } from '../../core/mvcc/store-event.js'
 import type { ResponseEncoder } from './response-encoder.js'
 import { eventParts, REFERENCED_BYTES_MIN, type SharedEvent } from './shared-event.js'
@@ -166,7 +167,12 @@ export function contentOfFields(fields: readonly Uint8Array[]): EventContent {
   let bytes = 0
   for (const field of fields) bytes += field.length
   const isSmall =
-    fields.length > 1 && bytes <= Math.min(JOINED_BYTES_MAX, fields.length * JOINED_MEAN_BYTES_MAX)
+    fields.length > 1 &&
+    bytes <=
+      Math.min(
+        threshold('watch/joined-bytes', JOINED_BYTES_MAX),
+        fields.length * JOINED_MEAN_BYTES_MAX,
+      )
   return { fields, parts: isSmall ? [join(fields, bytes)] : fields, bytes }
 }
 

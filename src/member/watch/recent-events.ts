@@ -1,3 +1,4 @@
+import { threshold } from '../../base/fault-injection/buggify.js'
 import type { SharedEvent } from './shared-event.js'
 import { CATCH_UP_BYTES_MAX } from './watch-limits.js'
 
@@ -72,14 +73,14 @@ export class RecentEvents {
   #isOverLimit(): boolean {
     const count = this.#transactions.length - this.#first
     if (count > this.#revisionsMax) return true
-    return this.#bytes > CATCH_UP_BYTES_MAX && count > 0
+    return this.#bytes > threshold('watch/catch-up-bytes', CATCH_UP_BYTES_MAX) && count > 0
   }
 
   #dropOldest(): void {
     const oldest = this.#transactions[this.#first++] as Transaction
     this.#bytes -= oldest.bytes
     this.#coversFrom = oldest.revision + 1
-    if (this.#first < SLACK_MAX) return
+    if (this.#first < threshold('watch/recent-slack', SLACK_MAX)) return
     this.#transactions.splice(0, this.#first)
     this.#first = 0
   }

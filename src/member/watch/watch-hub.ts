@@ -1,3 +1,4 @@
+import { threshold } from '../../base/fault-injection/buggify.js'
 import { invariant } from '../../base/invariant.js'
 import { MemoryBudget, memoryRejection } from '../../base/scheduling/memory-budget.js'
 import type { StoreEvent, StoreEvents } from '../../core/mvcc/store-event.js'
@@ -105,7 +106,9 @@ export class WatchHub {
     const budget = options.budget ?? new MemoryBudget()
     this.#budget = budget
     this.#revision = history.currentRevision
-    const revisionsMax = options.revisionsPerResponseMax ?? REVISIONS_PER_RESPONSE_MAX
+    const revisionsMax =
+      options.revisionsPerResponseMax ??
+      threshold('watch/response-revisions', REVISIONS_PER_RESPONSE_MAX)
     this.#onWork = options.onWork ?? (() => {})
     this.#times = options.times
     this.#watchers = new WatcherSets({
@@ -141,8 +144,9 @@ export class WatchHub {
     this.#host = {
       encoder,
       budget,
-      streamBytesMax: options.streamBytesMax ?? STREAM_BYTES_MAX,
-      streamResponsesMax: options.streamResponsesMax ?? STREAM_RESPONSES_MAX,
+      streamBytesMax: options.streamBytesMax ?? threshold('watch/stream-bytes', STREAM_BYTES_MAX),
+      streamResponsesMax:
+        options.streamResponsesMax ?? threshold('watch/stream-responses', STREAM_RESPONSES_MAX),
       revision: () => this.#revision,
       nowMs: () => this.#nowMs(),
       answered: (startedMs) => this.#times?.observer.watchAnswered(this.#nowMs() - startedMs),

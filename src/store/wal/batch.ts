@@ -1,3 +1,4 @@
+import { threshold } from '../../base/fault-injection/buggify.js'
 import { Writer } from '../../wire/writer.js'
 import type { SegmentName } from './segment-name.js'
 import type { WalDone } from './wal-options.js'
@@ -28,7 +29,7 @@ export class BatchPool {
   }
 
   take(): Batch {
-    const out = this.#spare.pop() ?? new Writer(INITIAL_BYTES)
+    const out = this.#spare.pop() ?? new Writer(threshold('wal/batch-bytes', INITIAL_BYTES))
     return { out, callbacks: [], startsSegment: undefined, mustWrite: false }
   }
 

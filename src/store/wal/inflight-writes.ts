@@ -1,4 +1,4 @@
-import { buggify } from '../../base/fault-injection/buggify.js'
+import { buggify, threshold } from '../../base/fault-injection/buggify.js'
 import type { DiskFile } from '../../ports/disk.js'
 import type { Batch } from './batch.js'
 
@@ -45,7 +45,9 @@ export class InflightWrites {
     if (last.startsSegment !== undefined || batch.startsSegment !== undefined) return false
     if (this.#writes.length >= WRITES_MAX) return false
     const bytesMin =
-      last.out.position > LARGE_BATCH_BYTES ? 0 : last.out.position * CONCURRENT_FRACTION_MIN
+      last.out.position > threshold('wal/large-batch-bytes', LARGE_BATCH_BYTES)
+        ? 0
+        : last.out.position * CONCURRENT_FRACTION_MIN
     return batch.out.position >= bytesMin || buggify('wal/write-beside')
   }
 

@@ -1,4 +1,4 @@
-import { buggify, mark } from '../../base/fault-injection/buggify.js'
+import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { type LogIndex, nextIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import { entrySize } from '../../core/raft/entry-size.js'
@@ -98,7 +98,10 @@ export class RecordBatches {
 
   /** Whether so many records that need no sync are buffered that they should be written. */
   get isLazyFull(): boolean {
-    return this.#filling.out.position >= LAZY_BYTES_MAX || buggify('wal/write-lazy-at-once')
+    return (
+      this.#filling.out.position >= threshold('wal/lazy-bytes', LAZY_BYTES_MAX) ||
+      buggify('wal/write-lazy-at-once')
+    )
   }
 
   /** Upper bound on the segment's end offset after adding these entries and a hard state. */
@@ -117,7 +120,8 @@ export class RecordBatches {
     this.#maybeStartSegment()
     const { out } = this.#filling
     // Reserve once: a buffer that grows by doubling would copy large entries many times.
-    const isLarge = (entries[0]?.data.length ?? 0) > LARGE_ENTRY_BYTES
+    const isLarge =
+      (entries[0]?.data.length ?? 0) > threshold('wal/large-entry-bytes', LARGE_ENTRY_BYTES)
     if (isLarge) out.reserve(sizeBound(entries))
     for (const entry of entries) {
       invariant(entry.index <= this.#lastIndex + 1, 'entries are saved without a gap')

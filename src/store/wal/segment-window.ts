@@ -1,3 +1,4 @@
+import { threshold } from '../../base/fault-injection/buggify.js'
 import type { Disk } from '../../ports/disk.js'
 import { SECTOR_BYTES } from './record.js'
 
@@ -18,7 +19,7 @@ export class SegmentWindow {
   #start = 0
   #bytes: Uint8Array = this.#buffer
 
-  constructor(disk: Disk, bytesMin = WINDOW_BYTES) {
+  constructor(disk: Disk, bytesMin = threshold('wal/read-window-bytes', WINDOW_BYTES)) {
     this.#disk = disk
     this.#bytesMin = bytesMin
   }

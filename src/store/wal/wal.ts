@@ -1,5 +1,5 @@
 import { failureText } from '../../base/failure-text.js'
-import { buggify, mark } from '../../base/fault-injection/buggify.js'
+import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { goDuration } from '../../base/format/go-duration.js'
 import type { LogIndex } from '../../base/ids.js'
@@ -358,7 +358,7 @@ export class Wal {
 
   #maybePreallocate(): void {
     if (this.#failure !== undefined || this.#closing !== undefined) return
-    if (this.#meanWriteBytes >= BULK_BYTES_MIN) return
+    if (this.#meanWriteBytes >= threshold('wal/bulk-bytes', BULK_BYTES_MIN)) return
     if (this.#inflight.last?.startsSegment === undefined) this.#preallocator.maybeFill(this.#offset)
   }
 

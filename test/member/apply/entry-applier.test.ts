@@ -37,7 +37,7 @@ function applierOver() {
     plainPasswords: { hashed: (opened) => opened },
     reactions: { onV3Applied: nothing },
     times: { applied: nothing },
-    current: { state: { backend, machine } as never },
+    current: { state: { backend, machine, store: { currentRevision: 1 } } as never },
   })
   return { applier: new EntryApplier(options), applied, replayed, reached }
 }

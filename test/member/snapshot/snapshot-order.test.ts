@@ -51,6 +51,7 @@ function setup() {
     hasReady: () => readies.length > 0,
     ready: () => ({ softState: undefined, messages: readies.shift() ?? [], readStates: [] }),
     step: () => undefined,
+    committed: 200,
   } as unknown as RawNode
   const nothing = (): void => undefined
   const options = optionsWith<RaftLoopOptions>({

@@ -1,3 +1,4 @@
+import { threshold } from '../../../base/fault-injection/buggify.js'
 import type { RangeChunk, RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
 import type { RpcFailure } from '../../../ports/rpc.js'
 import { failureOf } from '../method.js'
@@ -21,6 +22,11 @@ export class ChunkReader {
     this.#client = client
   }
 
+  /** Runs a task in a later event-loop iteration. */
+  defer(task: () => void): void {
+    this.#budget.sendSlots.loop.soon(task)
+  }
+
   /** `done` is called once, never synchronously. One call at a time. */
   next(done: (chunk: RangeChunk | RpcFailure) => void, kvsMax = CHUNK_KVS_MAX): void {
     const { cursor } = this
@@ -31,7 +37,8 @@ export class ChunkReader {
         chunkSlots.release()
         done(chunk)
       }
-      if ('kvs' in chunk && chunk.kvs.length <= AT_ONCE_MAX) scheduler.run(task, this.#client)
+      if ('kvs' in chunk && chunk.kvs.length <= threshold('range/at-once-kvs', AT_ONCE_MAX))
+        scheduler.run(task, this.#client)
       else scheduler.add(task, this.#client)
     }
     const onRead: Parameters<RangeCursor['next']>[1] = (chunk) => {
@@ -43,7 +50,12 @@ export class ChunkReader {
     }
     chunkSlots.acquire(this.#client, () => {
       if (cursor.isClosed) deliver(failureOf('CANCELED'))
-      else cursor.next(kvsMax, onRead, CHUNK_BYTES)
+      else
+        cursor.next(
+          Math.min(kvsMax, threshold('range/chunk-kvs', CHUNK_KVS_MAX)),
+          onRead,
+          threshold('range/chunk-bytes', CHUNK_BYTES),
+        )
     })
   }
 }

@@ -70,7 +70,10 @@ export class ChunkedMessage implements ChunkedResponse {
     slots.onProgress()
     onProgress?.()
     if (this.#hasKeyValues) this.#read([], done)
-    else setImmediate(done, this.#segments.splice(0).reverse() as Uint8Array[])
+    else {
+      const rest = this.#segments.splice(0).reverse() as Uint8Array[]
+      slots.loop.soon(() => done(rest))
+    }
   }
 
   close(): void {

@@ -1,5 +1,7 @@
 /** Completes and streams the response of a transaction or deletion whose reads were deferred. */
+
 import { errors } from '../../../base/errors.js'
+import { threshold } from '../../../base/fault-injection/buggify.js'
 import type { MvccStore } from '../../../core/mvcc/mvcc-store.js'
 import { queryOf } from '../../../core/mvcc/range/range-request.js'
 import { revisionToHold } from '../../../core/mvcc/range/read-position.js'
@@ -85,7 +87,7 @@ export function completeResponse(
     }
     const [message, { request, position }] = entry.value
     const cursor = store.openRangeAt(queryOf(request), position, hold)
-    const bufferBytesMax = BUFFER_BYTES_MAX
+    const bufferBytesMax = threshold('txn/buffer-bytes', BUFFER_BYTES_MAX)
     collectRange({ context, call, request, cursor, earlierBytes, bufferBytesMax }, (result) => {
       if ('status' in result) {
         for (const { source } of results.values()) source.close()

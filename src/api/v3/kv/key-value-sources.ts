@@ -1,4 +1,5 @@
 /** The sources of a large response's key-values while it is sent: memory or the MVCC store. */
+import { threshold } from '../../../base/fault-injection/buggify.js'
 import type { RpcFailure } from '../../../ports/rpc.js'
 import { CHUNK_BYTES, type ChunkReader } from './chunk-reader.js'
 import type { TaskScheduler } from './response-scheduler.js'
@@ -33,7 +34,7 @@ export function bufferedKeyValues(
     return taken
   }
   return {
-    next: (done) => scheduler.add(() => done(take(CHUNK_BYTES))),
+    next: (done) => scheduler.add(() => done(take(threshold('range/chunk-bytes', CHUNK_BYTES)))),
     close: () => void take(Number.POSITIVE_INFINITY),
   }
 }
@@ -55,7 +56,7 @@ export function storedKeyValues(
   const next: KeyValueSource['next'] = (done) => {
     if (cursor.isClosed || isEnd || left === 0) {
       close()
-      setImmediate(done, [])
+      reader.defer(() => done([]))
       return
     }
     cursor.hold.onClientProgress()

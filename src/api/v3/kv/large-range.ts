@@ -1,5 +1,7 @@
 /** Encodes large range responses in parts. One big buffer would block other requests. */
+
 import { acquireBuffer } from '../../../base/bytes/buffer-pool.js'
+import { threshold } from '../../../base/fault-injection/buggify.js'
 import type { RpcFailure } from '../../../ports/rpc.js'
 import { type Encodable, preEncodedBytes } from '../../../wire/codec.js'
 import { RangeResponse } from '../../../wire/rpc.js'
@@ -33,7 +35,7 @@ export function rangeInParts(
   const isJoined = kvs instanceof Uint8Array
   const isSmall = isJoined
     ? kvs.length < REFERENCED_BYTES_MIN
-    : preEncodedBytes(kvs) < LARGE_BYTES_MIN
+    : preEncodedBytes(kvs) < threshold('range/large-bytes', LARGE_BYTES_MIN)
   if (isSmall) return undefined
   const parts = isJoined ? [kvs] : keyValueParts(kvs as readonly unknown[] as readonly Uint8Array[])
   return [RangeResponse.encode({ header }), ...parts, RangeResponse.encode({ more, count })]
@@ -48,16 +50,18 @@ export function keyValueParts(
   field = KEY_VALUES_FIELD,
 ): readonly Uint8Array[] {
   const parts: Uint8Array[] = []
+  const partBytes = threshold('range/part-bytes', PART_BYTES)
+  const referencedBytesMin = threshold('range/referenced-bytes', REFERENCED_BYTES_MIN)
   for (let from = 0; from < kvs.length; ) {
     let to = from
     let bytes = 0
     let length = 0
-    for (; to < kvs.length && bytes < PART_BYTES; to++) {
+    for (; to < kvs.length && bytes < partBytes; to++) {
       length = (kvs[to] as Uint8Array).length
-      if (length >= REFERENCED_BYTES_MIN) break
+      if (length >= referencedBytesMin) break
       bytes += length + (length < 0x80 ? 2 : 3)
     }
-    const large = length >= REFERENCED_BYTES_MIN ? kvs[to] : undefined
+    const large = length >= referencedBytesMin ? kvs[to] : undefined
     const part = acquireBuffer(bytes + (large === undefined ? 0 : framedBytes(large) - length))
     let at = 0
     for (; from < to; from++) {

@@ -1,3 +1,4 @@
+import { threshold } from '../../../base/fault-injection/buggify.js'
 import type { RangeChunk, RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
 import { type RangeOptions, RangeOrder } from '../../../core/mvcc/range/range-order.js'
 import { isInKeyOrder } from '../../../core/mvcc/range/range-request.js'
@@ -96,14 +97,19 @@ class RangeCollector {
   #addChunk(kvs: readonly Uint8Array[]): boolean {
     if (this.#order !== undefined) {
       this.#reserve(this.#order.add(kvs))
-      return this.#responseBytes <= SMALL_RESPONSE_BYTES || !this.#budget.isFull
+      return (
+        this.#responseBytes <= threshold('range/small-response-bytes', SMALL_RESPONSE_BYTES) ||
+        !this.#budget.isFull
+      )
     }
     const before = this.#bytes
     this.#add(kvs)
     if (this.#kvs === undefined) return true
     this.#reserve(this.#bytes - before)
     const { bufferBytesMax = Number.POSITIVE_INFINITY } = this.#options
-    const bytesMax = this.#budget.isScarce ? SMALL_RESPONSE_BYTES : bufferBytesMax
+    const bytesMax = this.#budget.isScarce
+      ? threshold('range/small-response-bytes', SMALL_RESPONSE_BYTES)
+      : bufferBytesMax
     if (this.#responseBytes > bytesMax) this.#release()
     return true
   }
@@ -133,9 +139,10 @@ class RangeCollector {
       this.#fail(failureOf('CANCELED'))
       return
     }
-    const next = order.next(SORTED_PER_TASK)
+    const count = threshold('range/sorted-kvs', SORTED_PER_TASK)
+    const next = order.next(count)
     this.#add(next)
-    if (next.length < SORTED_PER_TASK) this.#finish()
+    if (next.length < count) this.#finish()
     else this.#budget.scheduler.add(() => this.#sort(order), this.#client)
   }
 

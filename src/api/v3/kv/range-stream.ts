@@ -1,4 +1,5 @@
 import type { ErrorCode } from '../../../base/errors.js'
+import { threshold } from '../../../base/fault-injection/buggify.js'
 import { revision } from '../../../base/ids.js'
 import type { RangeChunk, RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
 import { checkRangeRequest, queryOf } from '../../../core/mvcc/range/range-request.js'
@@ -148,7 +149,7 @@ function sendInKeyOrder(
   const next = (): void => {
     if (isReading) return
     isReading = true
-    reader.next(onChunk, returned === 0 ? FIRST_KVS : CHUNK_KVS_MAX)
+    reader.next(onChunk, returned === 0 ? threshold('range/first-kvs', FIRST_KVS) : CHUNK_KVS_MAX)
   }
   const onChunk = (chunk: RangeChunk | RpcFailure): void => {
     isReading = false

@@ -2,6 +2,7 @@
  * Serves range requests. Small ranges are read at once. Large ones are read in chunks, with other
  * requests served in between, and sent with backpressure.
  */
+import { threshold } from '../../../base/fault-injection/buggify.js'
 import { revision } from '../../../base/ids.js'
 import type { RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
 import type { KeysPage, RangeOutcome, ReadFailure } from '../../../core/mvcc/range/range-query.js'
@@ -33,7 +34,7 @@ const FEW_KEYS_MAX = 100
 export function serveRange(context: ServiceContext, range: RangeCall): void {
   const { member, responseBudget } = context
   const { request, query, call } = range
-  const isList = request.limit > FEW_KEYS_MAX && query.end !== ''
+  const isList = request.limit > threshold('range/few-keys', FEW_KEYS_MAX) && query.end !== ''
   if (!isList || responseBudget.scheduler.isFree) {
     readRange(context, range)
     return
@@ -63,11 +64,17 @@ function readRange(context: ServiceContext, range: RangeCall): void {
   store.counts.ranges++
   const limit = query.limit ?? 0
   const isLimited =
-    query.end === '' || query.isCountOnly === true || (limit > 0 && limit <= DIRECT_LIMIT_MAX)
+    query.end === '' ||
+    query.isCountOnly === true ||
+    (limit > 0 && limit <= threshold('range/direct-limit', DIRECT_LIMIT_MAX))
   const isPage = isLimited && query.end !== '' && query.isKeysOnly === true && !request.countOnly
   if (isPage && isInKeyOrder(request)) {
     const pageQuery = { ...query, limit: request.limit }
-    const page = store.keysPage(pageQuery, CHUNKED_BYTES_MIN, DIRECT_KEYS_MAX)
+    const page = store.keysPage(
+      pageQuery,
+      threshold('range/chunked-bytes', CHUNKED_BYTES_MIN),
+      threshold('range/direct-keys', DIRECT_KEYS_MAX),
+    )
     if (page !== undefined) {
       replyKeys(context, range, page)
       return
@@ -76,8 +83,11 @@ function readRange(context: ServiceContext, range: RangeCall): void {
   let outcome: RangeOutcome | undefined
   if (query.end === '') outcome = store.range(query)
   else if (isLimited) {
-    const bytes = responseBudget.available(DIRECT_BYTES_MAX)
-    outcome = store.rangeWithin(query, { bytes, keys: DIRECT_KEYS_MAX })
+    const bytes = responseBudget.available(threshold('range/direct-bytes', DIRECT_BYTES_MAX))
+    outcome = store.rangeWithin(query, {
+      bytes,
+      keys: threshold('range/direct-keys', DIRECT_KEYS_MAX),
+    })
   }
   if (outcome !== undefined) {
     const evaluation = evaluationOf(request, outcome)
@@ -109,7 +119,10 @@ function readInChunks(context: ServiceContext, range: RangeCall, cursor: RangeCu
       return
     }
     const header = member.header(revision(cursor.revision))
-    if (buffered !== undefined && framedBytes < CHUNKED_BYTES_MIN) {
+    if (
+      buffered !== undefined &&
+      framedBytes < threshold('range/chunked-bytes', CHUNKED_BYTES_MIN)
+    ) {
       const kvs = asKeyValues(buffered.slice())
       source.close()
       call.reply({ header, kvs, more, count })
@@ -175,7 +188,7 @@ function replyRange(
 ): void {
   const header = context.member.header(revision(at))
   const bytes = preEncodedBytes(reply.kvs)
-  if (bytes < CHUNKED_BYTES_MIN) {
+  if (bytes < threshold('range/chunked-bytes', CHUNKED_BYTES_MIN)) {
     call.reply({ header, kvs: reply.kvs, more: reply.more, count: reply.count })
     return
   }

@@ -1,5 +1,8 @@
+import { threshold } from '../../../base/fault-injection/buggify.js'
 import { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
+import { eventLoopScheduler } from '../../../platform/system.js'
 import { setTimeout } from '../../../platform/timers.js'
+import type { Scheduler } from '../../../ports/clock.js'
 import { ChunkSlots } from './chunk-slots.js'
 import { ResponseScheduler } from './response-scheduler.js'
 import { SendSlots } from './send-slots.js'
@@ -14,13 +17,19 @@ const BYTES_PER_CHUNK_SLOT = 2 * 1024 * 1024
 const BYTES_PER_SEND_SLOT = 512 * 1024
 const SEND_SLOTS_MIN = 32
 
+/** The event loop and the monotonic clock. Default: those of the process. */
+interface ResponseTiming {
+  readonly loop?: Scheduler
+  readonly nowMs?: () => number
+}
+
 /**
  * The share of the member's memory budget in which the large responses of all clients are buffered.
  * A response that exceeds it is not rejected: it is read a second time while it is sent.
  */
 export class ResponseMemoryBudget {
   readonly bytesMax: number
-  readonly scheduler = new ResponseScheduler()
+  readonly scheduler: ResponseScheduler
   readonly chunkSlots: ChunkSlots
   readonly sendSlots: SendSlots
   readonly #memory: MemoryBudget
@@ -39,14 +48,18 @@ export class ResponseMemoryBudget {
     bytesMax = Number.POSITIVE_INFINITY,
     onChurn?: (bytes: number) => void,
     memory = new MemoryBudget(),
+    { loop = eventLoopScheduler, nowMs }: ResponseTiming = {},
   ) {
+    this.scheduler = new ResponseScheduler(nowMs, loop)
     this.bytesMax = bytesMax
     this.#onChurn = onChurn
     this.#memory = memory
     const slots = Math.floor(bytesMax / BYTES_PER_CHUNK_SLOT)
-    this.chunkSlots = new ChunkSlots(Math.min(CHUNK_SLOTS_MAX, Math.max(CHUNK_SLOTS_MIN, slots)))
+    const chunkCount = Math.min(CHUNK_SLOTS_MAX, Math.max(CHUNK_SLOTS_MIN, slots))
+    this.chunkSlots = new ChunkSlots(threshold('range/chunk-slots', chunkCount))
     const sendCount = Math.max(SEND_SLOTS_MIN, Math.floor(memory.bytesMax / BYTES_PER_SEND_SLOT))
-    this.sendSlots = new SendSlots(sendCount, () => memory.recordRejection('output'))
+    const onRejected = (): void => memory.recordRejection('output')
+    this.sendSlots = new SendSlots(threshold('range/send-slots', sendCount), onRejected, loop)
   }
 
   /** Returns false, and counts a rejection, if unread responses have exhausted their share. */
@@ -72,8 +85,9 @@ export class ResponseMemoryBudget {
   /** How many bytes, up to `wanted`, a response may buffer now. */
   available(wanted: number): number {
     const bytes = Math.min(wanted, this.bytesMax / 2 - this.#bytes)
-    const fits = bytes > SMALL_RESPONSE_BYTES && this.#memory.fits('responses', bytes)
-    return fits ? bytes : SMALL_RESPONSE_BYTES
+    const smallBytes = threshold('range/small-response-bytes', SMALL_RESPONSE_BYTES)
+    const fits = bytes > smallBytes && this.#memory.fits('responses', bytes)
+    return fits ? bytes : smallBytes
   }
 
   reserve(bytes: number): void {
@@ -111,11 +125,12 @@ export class ResponseMemoryBudget {
     const timeout = new AbortController()
     const timer = setTimeout(() => timeout.abort(), graceMs)
     // Check again: a response briefly releases its memory between being read and being sent.
-    while (!this.#isIdle && !timeout.signal.aborted) await this.#nextIdle(timeout.signal)
+    while (!this.isIdle && !timeout.signal.aborted) await this.#nextIdle(timeout.signal)
     clearTimeout(timer)
   }
 
-  get #isIdle(): boolean {
+  /** Whether no large response holds memory or reads from the MVCC store. */
+  get isIdle(): boolean {
     return this.#bytes === 0 && this.#reading === 0
   }
 
@@ -127,6 +142,6 @@ export class ResponseMemoryBudget {
   }
 
   #maybeIdle(): void {
-    if (this.#isIdle) this.#onIdle?.()
+    if (this.isIdle) this.#onIdle?.()
   }
 }

@@ -1,4 +1,6 @@
 import { FairQueue, NO_CLIENT } from '../../../base/scheduling/fair-queue.js'
+import { eventLoopScheduler } from '../../../platform/system.js'
+import type { Scheduler } from '../../../ports/clock.js'
 
 /** Time slice per event-loop iteration, ms. A single task takes less than 2 ms. */
 const TIME_SLICE_MS = 1
@@ -24,12 +26,14 @@ export class ResponseScheduler implements TaskScheduler {
   /** The first tasks of responses, by client, oldest first. No list is empty. */
   readonly #notStarted = new Map<string, Task[]>()
   readonly #nowMs: () => number
+  readonly #loop: Pick<Scheduler, 'soon'>
   /** Whether `#run` is scheduled. */
   #isScheduled = false
   /** Start of the current time slice. */
   #sliceStartMs = 0
 
-  constructor(nowMs = () => performance.now()) {
+  constructor(nowMs = () => performance.now(), loop: Pick<Scheduler, 'soon'> = eventLoopScheduler) {
+    this.#loop = loop
     this.#nowMs = nowMs
   }
 
@@ -81,7 +85,7 @@ export class ResponseScheduler implements TaskScheduler {
     if (this.#isScheduled) return
     this.#isScheduled = true
     this.#sliceStartMs = this.#nowMs()
-    setImmediate(this.#run)
+    this.#loop.soon(this.#run)
   }
 
   readonly #run = (): void => {

@@ -1,5 +1,6 @@
 import { outOfMemory } from '../../../net/grpc/call-failures.js'
-import { setTimeout } from '../../../platform/timers.js'
+import { eventLoopScheduler } from '../../../platform/system.js'
+import type { Scheduler } from '../../../ports/clock.js'
 import type { RpcFailure } from '../../../ports/rpc.js'
 
 /** Waiting responses are rejected if no response has made progress for this long, ms. */
@@ -26,10 +27,13 @@ export class SendSlots {
   #freeCount: number
   #waitingCount = 0
   #hasProgressed = false
-  /** Runs while responses wait. */
-  #timer: ReturnType<typeof setTimeout> | undefined
+  /** Cancels the timer that runs while responses wait. */
+  #cancelTimer: (() => void) | undefined
+  /** The event loop on which responses are sent. */
+  readonly loop: Scheduler
 
-  constructor(count: number, onRejected: () => void) {
+  constructor(count: number, onRejected: () => void, loop = eventLoopScheduler) {
+    this.loop = loop
     this.#freeCount = count
     this.#onRejected = onRejected
   }
@@ -44,7 +48,7 @@ export class SendSlots {
     let state: 'waiting' | 'sending' | 'ended' = 'waiting'
     const waiter: Start = (failure) => {
       state = failure === undefined ? 'sending' : 'ended'
-      queueMicrotask(() => {
+      this.loop.next(() => {
         if (state === 'sending' || failure !== undefined) start(failure)
       })
     }
@@ -96,15 +100,15 @@ export class SendSlots {
 
   #watchForStall(): void {
     if (this.#waitingCount === 0) {
-      clearTimeout(this.#timer)
-      this.#timer = undefined
-    } else if (this.#timer === undefined) {
+      this.#cancelTimer?.()
+      this.#cancelTimer = undefined
+    } else if (this.#cancelTimer === undefined) {
       this.#hasProgressed = false
-      this.#timer = setTimeout(() => {
-        this.#timer = undefined
+      this.#cancelTimer = this.loop.later(STALL_MS, () => {
+        this.#cancelTimer = undefined
         if (!this.#hasProgressed) this.#rejectAll()
         this.#watchForStall()
-      }, STALL_MS)
+      })
     }
   }
 

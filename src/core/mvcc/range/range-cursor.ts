@@ -1,3 +1,4 @@
+import { threshold } from '../../../base/fault-injection/buggify.js'
 import { invariant } from '../../../base/invariant.js'
 import { STORE_CLOSED } from '../store-closed.js'
 import type { StoreState } from '../store-state.js'
@@ -140,7 +141,7 @@ export class RangeCursor {
     let isFull = false
     let stoppedAt: string | undefined
     index.walk(this.#nextKey, this.#end, (key, slot) => {
-      if (visited++ >= KEYS_PER_CHUNK) {
+      if (visited++ >= threshold('range/visited-keys', KEYS_PER_CHUNK)) {
         stoppedAt = key
         return false
       }

@@ -1,3 +1,4 @@
+import { threshold } from '../../../base/fault-injection/buggify.js'
 import { invariant } from '../../../base/invariant.js'
 import { ResponseOp, type TxnRequest, type TxnResponse } from '../../../wire/rpc.js'
 import type { MvccStore } from '../mvcc-store.js'
@@ -47,7 +48,10 @@ export class ReadOnlyTxn {
   /** Returns undefined if another step is needed. */
   step(): ReadOnlyOutcome | undefined {
     if (this.#store.isClosed) return STORE_CLOSED
-    const succeeded = this.#comparisons.evaluate({ keys: STEP_KEYS_MAX, bytes: STEP_BYTES_MAX })
+    const succeeded = this.#comparisons.evaluate({
+      keys: threshold('txn/step-keys', STEP_KEYS_MAX),
+      bytes: STEP_BYTES_MAX,
+    })
     if (succeeded !== undefined) return this.#runBranch(succeeded)
     this.#hold ??= this.#store.hold(this.#oldestRevision())
     return undefined

@@ -1,3 +1,4 @@
+import { threshold } from '../../../base/fault-injection/buggify.js'
 import { clusterId, memberId, revision, term } from '../../../base/ids.js'
 import { invariant } from '../../../base/invariant.js'
 import type { KeyValue } from '../../../wire/mvccpb.js'
@@ -56,7 +57,10 @@ export class ResponseReads {
   /** Without `readsAtOnce`, every read is deferred. */
   constructor(view: ReadView, readsAtOnce: boolean) {
     this.#view = view
-    this.#allowance = { bytes: readsAtOnce ? IMMEDIATE_BYTES_MAX : 0, keys: IMMEDIATE_KEYS_MAX }
+    this.#allowance = {
+      bytes: readsAtOnce ? threshold('txn/immediate-bytes', IMMEDIATE_BYTES_MAX) : 0,
+      keys: threshold('txn/immediate-keys', IMMEDIATE_KEYS_MAX),
+    }
   }
 
   /** Undefined if the response is complete. */
