@@ -67,7 +67,7 @@ export class Cluster {
       options.world.linkMessagesMax,
     )
     this.sockets = options.transport && new SocketNetwork(world, this.network, options.transport)
-    this.seam = new SimulatedSeam(world, options.world.buggify)
+    this.seam = new SimulatedSeam(world, options.world.buggify, options.thresholds)
     this.#context = {
       seam: this.seam,
       world,

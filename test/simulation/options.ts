@@ -1,6 +1,7 @@
 import { drawReplication, type ReplicationOptions } from './replication-options.js'
 import { drawTransport, type TransportOptions } from './transport/transport-options.js'
 import { Prng } from './world/prng.js'
+import { drawThresholds, type Thresholds } from './world/thresholds.js'
 import { drawWorld, PLAIN_WORLD, type WorldOptions } from './world-options.js'
 
 /** Chances are per mille, times are what their names say. Drawn from the seed: each run is another world. */
@@ -19,6 +20,10 @@ export interface SimulationOptions {
   readonly v2WatcherCount?: number
   /** Whether clients are users, with rights that come and go; absent = there are none. */
   readonly hasUsers?: boolean
+  /** Clients that read through the real Range, RangeStream and Txn methods; absent = none. */
+  readonly lists?: ListOptions | undefined
+  /** Absent = the production values. */
+  readonly thresholds?: Thresholds
   readonly workload: Readonly<Record<WorkKind, number>>
   /** Mean interval at which a client cancels writes and sends new ones; absent or 0 = never. */
   readonly cancelMeanMs?: number
@@ -52,6 +57,14 @@ export interface SimulationOptions {
   readonly faultMeanMs: number
   /** How often each fault is drawn; 0 = never in this run. */
   readonly faults: Readonly<Record<FaultKind, number>>
+}
+
+export interface ListOptions {
+  readonly thinkMeanMs: number
+  /** How long a client pauses between two chunks of a response, mean. */
+  readonly stallMeanMs: number
+  /** The memory budget of each member's large responses; 0 = unlimited. */
+  readonly responseBytesMax: number
 }
 
 export interface NetworkOptions {
@@ -213,7 +226,8 @@ export function completed(options: SimulationOptions): SimulationOptions {
 
 /** Swarm: which faults happen at all, and how often, differs from run to run, as does the world around them. */
 export function swarm(seed: number): SimulationOptions {
-  const options = { ...drawFirst(seed), ...drawPeerTraffic(new Prng(seed).fork('peer-traffic')) }
+  const peerTraffic = drawPeerTraffic(new Prng(seed).fork('peer-traffic'))
+  const options = withSizes({ ...drawFirst(seed), ...peerTraffic }, seed)
   if (FIRST_FAULTS.every((kind) => options.faults[kind] === 0)) return options
   const later = weights(new Prng(seed).fork('later'), LATER_FAULTS, LATER_PER_MILLE)
   return {
@@ -237,6 +251,21 @@ function drawPeerTraffic(
     cancelMeanMs: prng.pick([0, 1000, 3000]),
     replication: drawReplication(prng.fork('replication')),
     transport: prng.perMille(TRANSPORT_PER_MILLE) ? drawTransport(prng.fork('sockets')) : undefined,
+  }
+}
+
+/** Adds the size limits, and the clients whose responses cross them. */
+function withSizes(options: SimulationOptions, seed: number): SimulationOptions {
+  const prng = new Prng(seed).fork('sizes')
+  const lists = {
+    thinkMeanMs: prng.pick([200, 500, 1500]),
+    stallMeanMs: prng.pick([1, 50, 500]),
+    responseBytesMax: prng.pick([0, 100, 4000]),
+  }
+  return {
+    ...options,
+    lists: prng.perMille(700) ? lists : undefined,
+    thresholds: drawThresholds(prng),
   }
 }
 

@@ -3,6 +3,7 @@ import {
   type CoverageMark,
   type SimulationSeam,
   setSimulationSeam,
+  type ThresholdName,
 } from '../../src/base/fault-injection/buggify.js'
 import {
   armFailpoint,
@@ -13,6 +14,7 @@ import {
 } from '../../src/base/fault-injection/failpoints.js'
 import { InvariantViolation } from '../../src/base/invariant.js'
 import type { Prng } from './world/prng.js'
+import type { Thresholds } from './world/thresholds.js'
 import type { World } from './world/world.js'
 
 /** How often a site that is on fires. */
@@ -33,11 +35,13 @@ export class SimulatedSeam implements SimulationSeam {
   readonly #world: World
   readonly #prng: Prng
   readonly #sites: ReadonlySet<BuggifySite>
+  readonly #thresholds: ReadonlyMap<string, number>
   #isCalm = false
   /** Whether a process is running that can end now. */
   isRunning = false
 
-  constructor(world: World, sites: readonly BuggifySite[]) {
+  constructor(world: World, sites: readonly BuggifySite[], thresholds: Thresholds = {}) {
+    this.#thresholds = new Map(Object.entries(thresholds))
     this.#world = world
     this.#prng = world.prng.fork('seam')
     this.#sites = new Set(sites)
@@ -52,6 +56,10 @@ export class SimulatedSeam implements SimulationSeam {
 
   mark(name: CoverageMark): void {
     this.#world.mark(`mark ${name}`)
+  }
+
+  threshold(name: ThresholdName): number | undefined {
+    return this.#thresholds.get(name)
   }
 
   enter(): void {

@@ -34,6 +34,7 @@ import { COMPACTION_WORK, type SimulationOptions, swarm } from './options.js'
 import { Administrator } from './workload/administrator.js'
 import { CancellingClient } from './workload/cancelling-client.js'
 import { Client } from './workload/client.js'
+import { ListClient } from './workload/list-client.js'
 import { Rests } from './workload/rests.js'
 import { V2Client } from './workload/v2-client.js'
 import { V2WatchClient } from './workload/v2-watch-client.js'
@@ -95,6 +96,7 @@ export class Simulation {
   readonly #watchers: WatchClient[] = []
   readonly #v2Watchers: V2WatchClient[] = []
   readonly #cancellers: CancellingClient[] = []
+  readonly #lister: ListClient | undefined
   readonly #nemesis: Nemesis
   readonly #observer: Observer
 
@@ -147,6 +149,9 @@ export class Simulation {
           ? new Rights(this.#world, this.#commits.model.auth)
           : undefined,
     }
+    const { lists } = this.#options
+    this.#lister =
+      lists && new ListClient({ ...context, model: this.#commits.model, options: lists })
     if (this.#options.hasUsers === true) this.#administrators.push(new Administrator(context))
     for (let id = 1; id <= this.#options.clientCount; id++)
       this.#clients.push(new Client(id, context))
@@ -182,12 +187,14 @@ export class Simulation {
     this.#cluster.start()
     for (const client of this.#workers) client.start()
     for (const watcher of [...this.#watchers, ...this.#v2Watchers]) watcher.start()
+    this.#lister?.start()
     this.#nemesis.start()
     await this.#until(() => false, this.#options.safetySeconds * SECOND_US)
     this.#nemesis.stop()
     for (const client of this.#workers) client.stop()
     if (this.#world.violation === undefined) await this.#core()
     reunite(this.#cluster)
+    this.#lister?.stop()
     if (this.#world.violation === undefined) await this.#peace()
     if (this.#world.violation === undefined) await this.#restartAll()
     if (this.#world.violation === undefined) this.#judge()
@@ -264,6 +271,8 @@ export class Simulation {
       this.#world.fail('liveness', `not equal: ${describeMembers(this.#cluster)}`)
     compareHashes(this.#cluster)
     await this.#until(() => false, SECOND_US)
+    await this.#until(() => this.#lister?.findLeak() === undefined, QUIET_US)
+    this.#expect('leak', this.#lister?.findLeak())
   }
 
   /** Each member takes a write. */

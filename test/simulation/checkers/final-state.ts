@@ -1,6 +1,7 @@
 import type { Model } from '../linearizability/model.js'
 import type { SimulatedNode } from '../node.js'
 import { readAt } from '../report/describe-store.js'
+import { compareHistory } from './restored-history.js'
 
 /** Revisions between the compacted and the newest that are compared. */
 const SAMPLES = 20
@@ -26,6 +27,8 @@ export function compareWithModel(
     const wanted = model.describeRange(at)
     if (found !== wanted) return `member ${place} at ${at} has ${found}, the model ${wanted}`
   }
+  const history = compareHistory(member, model)
+  if (history !== undefined) return `member ${place} ${history}`
   const leases = member.leaseIds().map(String).sort().join(' ')
   const modelLeases = model.leaseIds().map(String).sort().join(' ')
   if (leases !== modelLeases)

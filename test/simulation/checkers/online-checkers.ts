@@ -15,6 +15,7 @@ import { MemberProgress } from './member-progress.js'
 import type { MembershipChanges } from './membership-changes.js'
 import { QueueBounds } from './queue-bounds.js'
 import { ReadIndexes } from './read-index.js'
+import { RestoredHistory } from './restored-history.js'
 import { Revisions } from './revisions.js'
 import { SnapshotBodies } from './snapshot-bodies.js'
 
@@ -38,6 +39,7 @@ export function onlineCheckers(
     new EqualState(world),
     new Revisions(world, commits),
     new Compactions(world, commits),
+    new RestoredHistory(world, commits.model),
     new LeaseEnds(world, commits),
     new SnapshotBodies(world),
     new AtMostOnce(world),

@@ -5,6 +5,7 @@ import { DURABILITY_BUGS } from './durability-bugs.js'
 import type { KnownBug } from './known-bug.js'
 import { LEASE_BUGS } from './lease-bugs.js'
 import { LIVENESS_BUGS } from './liveness-bugs.js'
+import { RANGE_BUGS } from './range-bugs.js'
 import { READ_BUGS } from './read-bugs.js'
 import { SNAPSHOT_BUGS } from './snapshot-bugs.js'
 import { STORE_BUGS } from './store-bugs.js'
@@ -17,6 +18,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   ...DURABILITY_BUGS,
   ...CONSENSUS_BUGS,
   ...READ_BUGS,
+  ...RANGE_BUGS,
   ...STORE_BUGS,
   ...LEASE_BUGS,
   ...WATCH_BUGS,

@@ -119,6 +119,14 @@ export class Model {
     return found
   }
 
+  /** The number of the workload's keys as of a revision. */
+  countAt(at: number): number {
+    let count = 0
+    for (const key of this.#versions.keys())
+      if (key >= WORK_FROM && key < WORK_TO && this.#at(key, at) !== undefined) count++
+    return count
+  }
+
   /** All keys of the workload as of a revision, in words. */
   describeRange(at: number): string {
     return this.range(WORK_FROM, WORK_TO, at).map(describeKeyValue).join(' ')

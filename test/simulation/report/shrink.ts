@@ -85,12 +85,13 @@ function reductions(options: SimulationOptions): Reduction[] {
 }
 
 /** Everything of a run that `without` can leave out. */
-export function namesIn({ faults, workload, world }: SimulationOptions): string[] {
+export function namesIn({ faults, thresholds, workload, world }: SimulationOptions): string[] {
   return [
     ...FAULTS.filter((kind) => faults[kind] > 0),
     ...(world.buggify.length > 0 ? ['buggify'] : []),
     ...world.buggify,
     ...Object.keys(WORLD_PARTS),
+    ...Object.keys(thresholds ?? {}),
     ...WORK.filter((kind) => workload[kind] > 0 && kind !== 'put'),
   ]
 }
@@ -111,6 +112,8 @@ const WORLD_PARTS: Readonly<Record<string, (options: SimulationOptions) => Simul
   drift: (now) => ({ ...now, clocks: { driftPpmMax: 0, creepUs: 0 } }),
   'stray-wall-clocks': (now) => ({ ...now, world: { ...now.world, wall: 'steady' } }),
   'compaction-often': (now) => ({ ...now, world: { ...now.world, compactionMeanMs: 0 } }),
+  thresholds: (now) => ({ ...now, thresholds: {} }),
+  lists: (now) => ({ ...now, lists: undefined }),
   quota: (now) => ({ ...now, world: { ...now.world, quotaBytes: 0 } }),
 }
 
@@ -120,6 +123,12 @@ export function without(options: SimulationOptions, name: string): SimulationOpt
   if (part !== undefined) return part(options)
   const { faults, workload, world } = options
   if (name === 'buggify') return { ...options, world: { ...world, buggify: [] } }
+  const thresholds = Object.entries(options.thresholds ?? {})
+  if (thresholds.some(([known]) => known === name))
+    return {
+      ...options,
+      thresholds: Object.fromEntries(thresholds.filter(([known]) => known !== name)),
+    }
   if (name in faults) return { ...options, faults: { ...faults, [name]: 0 } }
   if (name in workload) return { ...options, workload: { ...workload, [name]: 0 } }
   return {
