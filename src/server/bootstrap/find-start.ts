@@ -131,9 +131,10 @@ async function bootstrapOrJoin(
     if (checked.kind === 'refused') throw new BootstrapError(checked.error)
     const initial = membershipOf(config, checked.members, config.initialClusterToken)
     const own = ownMember(initial, config.name)
+    // A blank WAL with another id is from a join: a bootstrap would reuse that cluster's id.
+    if (blank !== undefined && blank.id !== own.id) return blank
     // An initial member with a blank WAL had already agreed to bootstrap, and has not voted.
-    const agreedId =
-      blank?.id === own.id ? blank.clusterId : await joining.decideBootstrap(initial, own)
+    const agreedId = blank?.clusterId ?? (await joining.decideBootstrap(initial, own))
     if (agreedId !== undefined) {
       const stored = { members: initial.members(), removed: [], version: undefined }
       const agreed = new Membership({ clusterId: agreedId, stored })
