@@ -21,6 +21,7 @@ Ends with 1 when a run failed, or when --nightly leaves something unreached; wit
   --ledger FILE       append the sum of many runs to a file
   --known-bugs        look for the first seed that shows each known bug, of 500
   --bug TEXT          only the known bugs with TEXT in their names
+  --general           look for them with the options that each seed draws, not with those of the bug
   --help              this text
 `
 
@@ -45,6 +46,7 @@ export interface Arguments {
   readonly isNightly: boolean
   readonly isEverything: boolean
   readonly seeksKnownBugs: boolean
+  readonly isGeneral: boolean
   readonly wantsHelp: boolean
 }
 
@@ -63,6 +65,7 @@ export function parseArguments(given: readonly string[]): Arguments {
     throw new UsageError('--options and --everything or --nightly exclude each other')
   if (values.bug !== undefined && !values['known-bugs'])
     throw new UsageError('--bug needs --known-bugs')
+  if (values.general && !values['known-bugs']) throw new UsageError('--general needs --known-bugs')
   return {
     seed: wholeNumber('--seed', values.seed, 0),
     count: wholeNumber('--count', values.count, 1),
@@ -80,6 +83,7 @@ export function parseArguments(given: readonly string[]): Arguments {
     isNightly: values.nightly,
     isEverything: values.everything,
     seeksKnownBugs: values['known-bugs'],
+    isGeneral: values.general,
     wantsHelp: values.help,
   }
 }
@@ -105,6 +109,7 @@ function parsed(given: readonly string[]) {
         nightly: SWITCH,
         everything: SWITCH,
         'known-bugs': SWITCH,
+        general: SWITCH,
         help: { ...SWITCH, short: 'h' },
       },
     })

@@ -75,7 +75,11 @@ async function shrunk(result: RunResult, options: SimulationOptions): Promise<vo
 }
 
 if (given.seeksKnownBugs) {
-  const searches = await searchKnownBugs(given.bug, (search) => console.log(JSON.stringify(search)))
+  const searches = await searchKnownBugs(
+    given.bug,
+    (search) => console.log(JSON.stringify(search)),
+    given.isGeneral,
+  )
   process.exit(searches.every(({ seed }) => seed !== undefined) ? 0 : 1)
 }
 

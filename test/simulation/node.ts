@@ -27,6 +27,7 @@ import { SnapshotError } from '../../src/store/snapshot/snapshot-error.js'
 import { SnapshotFiles } from '../../src/store/snapshot/snapshot-files.js'
 import { WalError } from '../../src/store/wal/wal-error.js'
 import { simulatedLeaderCalls } from './leader-calls.js'
+import type { StartupSteps } from './lifecycle/startup-steps.js'
 import type { SimulationOptions } from './options.js'
 import { SimulatedPanic, type SimulatedSeam } from './simulated-seam.js'
 import { createSimulatedTransport } from './transport/simulated-transport.js'
@@ -59,12 +60,23 @@ export type Beginning =
       readonly remotes: readonly ClusterMember[]
     }
   | { readonly kind: 'restart' }
+  | { readonly kind: 'flags'; readonly startup: Startup }
+
+/** A start in which the production code decides from the flags and the disk what to do. */
+export interface Startup {
+  readonly findStart: (place: WalLocation) => Promise<StartPoint>
+  readonly beforeRunning: (member: Member, start: StartPoint) => Promise<void>
+  readonly onPublished: (member: Member) => void
+  readonly onRemoved: () => void
+}
 
 /** What stands between a member and its parts: checkers look, known bugs meddle. */
 export interface NodeAdapter {
   readonly node?: (place: SimulatedNode, node: RawNode) => RawNode
   readonly log?: (place: SimulatedNode, log: MemberWal) => MemberWal
   readonly member?: (place: SimulatedNode, member: Member) => void
+  /** Only in a lifecycle run. */
+  readonly startup?: (steps: StartupSteps) => StartupSteps
 }
 
 /** How long an unused token is good; short, so that it matters. */
@@ -101,6 +113,8 @@ export class SimulatedNode implements Host {
   incarnation = 0
   upSinceUs = 0
   memberId: MemberId | undefined
+  /** Set only in a lifecycle run, which can have several clusters. */
+  clusterId: ClusterId | undefined
   /** How it began the first time: tried again as long as nothing of it is on the disk. */
   beginning: Beginning | undefined
   member: Member | undefined
@@ -305,6 +319,7 @@ export class SimulatedNode implements Host {
     const start = await this.#startPoint(beginning, place)
     const { member } = await this.#compose(start, place)
     if (incarnation !== this.incarnation) return
+    if (beginning.kind === 'flags') await beginning.startup.beforeRunning(member, start)
     this.member = member
     this.storage = start.storage
     this.memberId = start.id
@@ -330,6 +345,7 @@ export class SimulatedNode implements Host {
     })
     member.publish(attributes, memberAttributesPath(member.id), (outcome) => {
       if (outcome.kind === 'failed') this.defer(PUBLISH_RETRY_US, () => this.#publish(member))
+      else if (this.beginning?.kind === 'flags') this.beginning.startup.onPublished(member)
     })
   }
 
@@ -339,6 +355,8 @@ export class SimulatedNode implements Host {
         return bootstrapCluster(place, beginning.membership, beginning.id)
       case 'join':
         return joinCluster(place, beginning)
+      case 'flags':
+        return beginning.startup.findStart(place)
       case 'restart': {
         const start = restart(place)
         const { beginning: first } = this
@@ -472,6 +490,7 @@ export class SimulatedNode implements Host {
     world.queue.after(DYING_US, () => {
       if (incarnation === this.incarnation) this.kill('crash')
     })
+    if (reason === 'removed' && this.beginning?.kind === 'flags') this.beginning.startup.onRemoved()
     this.#context.onEnded(this, reason, message)
   }
 

@@ -1,3 +1,4 @@
+import { drawLifecycle, type LifecycleOptions } from './lifecycle/lifecycle-options.js'
 import { drawReplication, type ReplicationOptions } from './replication-options.js'
 import { drawTransport, type TransportOptions } from './transport/transport-options.js'
 import { Prng } from './world/prng.js'
@@ -22,6 +23,8 @@ export interface SimulationOptions {
   readonly hasUsers?: boolean
   /** Clients that read through the real Range, RangeStream and Txn methods; absent = none. */
   readonly lists?: ListOptions | undefined
+  /** A run of `--join` and the startup repairs, before the main run; absent = none. */
+  readonly lifecycle?: LifecycleOptions | undefined
   /** Absent = the production values. */
   readonly thresholds?: Thresholds
   readonly workload: Readonly<Record<WorkKind, number>>
@@ -117,6 +120,8 @@ export type FaultKind = (typeof FAULTS)[number]
 
 /** Chance that a run uses the production peer transport. */
 const TRANSPORT_PER_MILLE = 500
+/** Chance that a seed has a lifecycle run. */
+const LIFECYCLE_PER_MILLE = 200
 /** Chance that a run has users. */
 const USERS_PER_MILLE = 200
 /** Chance that one of the later faults happens in a run. */
@@ -254,7 +259,7 @@ function drawPeerTraffic(
   }
 }
 
-/** Adds the size limits, and the clients whose responses cross them. */
+/** Adds the size limits, the clients whose responses cross them, and the lifecycle run. */
 function withSizes(options: SimulationOptions, seed: number): SimulationOptions {
   const prng = new Prng(seed).fork('sizes')
   const lists = {
@@ -265,6 +270,9 @@ function withSizes(options: SimulationOptions, seed: number): SimulationOptions 
   return {
     ...options,
     lists: prng.perMille(700) ? lists : undefined,
+    lifecycle: prng.perMille(LIFECYCLE_PER_MILLE)
+      ? drawLifecycle(prng.fork('lifecycle'))
+      : undefined,
     thresholds: drawThresholds(prng),
   }
 }

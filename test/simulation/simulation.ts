@@ -22,6 +22,7 @@ import {
 } from './core.js'
 import { withoutRealWorld, withRejections } from './guard.js'
 import { History } from './history.js'
+import { LifecycleRun } from './lifecycle/lifecycle-run.js'
 import { asLines } from './linearizability/as-lines.js'
 import type { HistoryLine } from './linearizability/history-file.js'
 import { replayCheck } from './linearizability/replay-check.js'
@@ -412,10 +413,33 @@ export class Simulation {
   }
 }
 
+/** The lifecycle run, if the seed has one, and then the main run. Each has its own world. */
+async function runBoth(given: RunOptions): Promise<RunResult> {
+  const { seed, sink, adapters = [], options = swarm(seed) } = given
+  if (options.lifecycle === undefined) return new Simulation({ ...given, options }).run()
+  const world = new World(seed, sink)
+  await new LifecycleRun(world, options, options.lifecycle, adapters).run()
+  const { violation, marks } = world
+  const main = violation ? undefined : await new Simulation({ ...given, options }).run()
+  for (const [name, count] of main?.marks ?? []) marks.set(name, (marks.get(name) ?? 0) + count)
+  return {
+    operations: 0,
+    revisions: 0,
+    history: () => [],
+    ...main,
+    seed,
+    hash: world.trace.hash + (main?.hash ?? ''),
+    violation: violation ?? main?.violation,
+    virtualSeconds: world.nowUs / SECOND_US + (main?.virtualSeconds ?? 0),
+    events: world.queue.eventCount + (main?.events ?? 0),
+    marks,
+  }
+}
+
 /** Runs one seed, with the real world out of reach. */
 export async function runSimulation(options: RunOptions): Promise<RunResult> {
   const { result, rejections } = await withRejections(() =>
-    withoutRealWorld(() => new Simulation(options).run()),
+    withoutRealWorld(() => runBoth(options)),
   )
   const [first] = rejections
   if (rejections.length === 0 || result.violation !== undefined) return result

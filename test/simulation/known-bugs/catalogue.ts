@@ -4,6 +4,7 @@ import { DAMAGE_BUGS } from './damage-bugs.js'
 import { DURABILITY_BUGS } from './durability-bugs.js'
 import type { KnownBug } from './known-bug.js'
 import { LEASE_BUGS } from './lease-bugs.js'
+import { LIFECYCLE_BUGS } from './lifecycle-bugs.js'
 import { LIVENESS_BUGS } from './liveness-bugs.js'
 import { RANGE_BUGS } from './range-bugs.js'
 import { READ_BUGS } from './read-bugs.js'
@@ -19,6 +20,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   ...CONSENSUS_BUGS,
   ...READ_BUGS,
   ...RANGE_BUGS,
+  ...LIFECYCLE_BUGS,
   ...STORE_BUGS,
   ...LEASE_BUGS,
   ...WATCH_BUGS,

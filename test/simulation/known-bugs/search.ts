@@ -1,3 +1,4 @@
+import { swarm } from '../options.js'
 import { KNOWN_BUGS } from './catalogue.js'
 import { runWithBug } from './find-bug.js'
 
@@ -13,10 +14,11 @@ export interface Search {
   readonly message: string | undefined
 }
 
-/** Searches for every bug whose name contains `part`, from seed 1, and reports each. */
+/** Searches for every bug whose name contains `part`, from seed 1, and reports each. `isGeneral`: with the options that the seeds draw. */
 export async function searchKnownBugs(
   part: string,
   tell: (search: Search) => void,
+  isGeneral = false,
 ): Promise<readonly Search[]> {
   const searches: Search[] = []
   for (const bug of KNOWN_BUGS) {
@@ -28,7 +30,10 @@ export async function searchKnownBugs(
       message: undefined,
     }
     for (let seed = 1; seed <= SEEDS_MAX; seed++) {
-      const { violation } = await runWithBug(bug, seed)
+      const { violation } = await runWithBug(
+        isGeneral ? { ...bug, shape: () => swarm(seed) } : bug,
+        seed,
+      )
       if (violation === undefined) continue
       // Behind the first line there may be a stack, which is of one machine.
       const [message] = violation.message.split('\n')

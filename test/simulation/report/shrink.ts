@@ -114,6 +114,7 @@ const WORLD_PARTS: Readonly<Record<string, (options: SimulationOptions) => Simul
   'compaction-often': (now) => ({ ...now, world: { ...now.world, compactionMeanMs: 0 } }),
   thresholds: (now) => ({ ...now, thresholds: {} }),
   lists: (now) => ({ ...now, lists: undefined }),
+  lifecycle: (now) => ({ ...now, lifecycle: undefined }),
   quota: (now) => ({ ...now, world: { ...now.world, quotaBytes: 0 } }),
 }
 

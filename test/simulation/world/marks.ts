@@ -1,5 +1,6 @@
 import type { BuggifySite, CoverageMark } from '../../../src/base/fault-injection/buggify.js'
 import type { FailpointName } from '../../../src/base/fault-injection/failpoints.js'
+import { LIFECYCLE_EVENTS } from '../lifecycle/lifecycle-options.js'
 import type { FaultKind } from '../options.js'
 
 /** What a run comes across beside the faults that are struck: in the world, and in what checkers look at. */
@@ -53,6 +54,11 @@ export const WORLD_MARKS = [
   'chunked-read-compacted',
   'chunked-read-stopped',
   'history-read',
+  ...LIFECYCLE_EVENTS,
+  'joined',
+  'data-set-aside',
+  'force-refused',
+  'second-cluster',
   'v2-told',
   'v2-store-followed',
   'core',

@@ -17,6 +17,8 @@ export interface Host {
   readonly isUp: boolean
   readonly upSinceUs: number
   readonly memberId: MemberId | undefined
+  /** Members of different clusters reject each other's messages. */
+  readonly clusterId?: bigint | undefined
   readonly peerUrls: readonly string[]
   readonly events: PeerEvents | undefined
   readonly nowMs: () => number
@@ -263,6 +265,7 @@ export class SimulatedNetwork {
     const { events } = to
     const message = Message.decode(bytes)
     if (events === undefined || message.to !== to.memberId) return
+    if (from.clusterId !== to.clusterId) return
     if (events.isRemoved(message.from)) {
       // The message may be one that was passed on: its sender must not take the removal for its own.
       if (message.from !== from.memberId) return
