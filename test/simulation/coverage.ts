@@ -55,6 +55,7 @@ export function everything(seed: number): SimulationOptions {
     keyCount: 5,
     thinkMeanMs: 30,
     restMeanMs: 0,
+    lifecycle: undefined,
     lists: { thinkMeanMs: 150, stallMeanMs: 300, responseBytesMax: seed % 2 ? 100 : 0 },
     faultMeanMs: 500,
     safetySeconds: 30,

@@ -34,7 +34,9 @@ describe('a run', () => {
   test('does the same again for the same seed, and something else for another', async () => {
     const hashes = new Set<string>()
     for (let seed = 1; seed <= REPLAYED_SEEDS; seed++) {
-      const options = { ...swarm(seed), safetySeconds: REPLAYED_SAFETY_SECONDS }
+      const drawn = swarm(seed)
+      const lifecycle = drawn.lifecycle && { ...drawn.lifecycle, seconds: REPLAYED_SAFETY_SECONDS }
+      const options = { ...drawn, lifecycle, safetySeconds: REPLAYED_SAFETY_SECONDS }
       const { hash } = await runSimulation({ seed, options })
       const again = await runSimulation({ seed, options })
       expect(again.hash, `seed ${seed}`).toBe(hash)

@@ -13,6 +13,15 @@ export const LIFECYCLE_EVENTS = [
 ] as const
 export type LifecycleEvent = (typeof LIFECYCLE_EVENTS)[number]
 
+/** What a set of lifecycle runs must come across. */
+export const LIFECYCLE_MARKS = [
+  ...LIFECYCLE_EVENTS,
+  'joined',
+  'data-set-aside',
+  'force-refused',
+  'second-cluster',
+] as const
+
 export interface LifecycleOptions {
   readonly machineCount: number
   /** How many of the machines `--initial-cluster` names. The others join. */

@@ -1,6 +1,6 @@
 import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
 import type { StartPoint } from '../../../src/member/compose/start-point.js'
-import { PutRequest } from '../../../src/wire/rpc.js'
+import { CompactionRequest, PutRequest } from '../../../src/wire/rpc.js'
 import { DurableLog } from '../checkers/durable-log.js'
 import { NOBODY } from '../checkers/membership-changes.js'
 import { Cluster } from '../cluster.js'
@@ -26,6 +26,7 @@ const PATIENCE_US = 20 * SECOND_US
 /** Microtasks that run after an event: the promise chains of a start are long. */
 const STARTUP_HOPS = 96
 const HOPS = 8
+const WRITES_PER_COMPACTION = 25
 /** Fills small WAL segments, so that old ones are purged. */
 const VALUE = new Uint8Array(300)
 
@@ -151,6 +152,10 @@ export class LifecycleRun {
     const { member } = node
     if (member === undefined || !isServingClients || !member.isServing) return
     const key = `k${++this.#writeCount}`
+    if (this.#writeCount % WRITES_PER_COMPACTION === 0) {
+      const compaction = CompactionRequest.encode({ revision: member.currentRevision })
+      node.run(node.incarnation, () => member.propose('compaction', compaction, () => undefined))
+    }
     const encoded = PutRequest.encode({ key: bytesFromLatin1(key), value: VALUE })
     node.run(node.incarnation, () =>
       member.propose('put', encoded, ({ kind }) => {
@@ -273,7 +278,12 @@ export class LifecycleRun {
   #onStarted(machine: Machine, { clusterId, forcedAfter, isNew, storage }: StartPoint): void {
     if (forcedAfter !== undefined) this.#identity.onForced(clusterId)
     else if (isNew && storage.lastIndex() === 0) this.#world.mark('joined')
-    else if (isNew) this.#identity.onBootstrapped(machine, clusterId, this.#machines)
+    else if (isNew) {
+      this.#identity.onBootstrapped(machine, clusterId, this.#machines)
+      const { nodes } = this.#cluster
+      // Only the operator can decide between two clusters.
+      if (nodes.some((node) => (node.clusterId ?? clusterId) !== clusterId)) this.#isIntact = false
+    }
   }
 
   /** Every machine becomes a voter of one cluster, which has every write that it acknowledged. */

@@ -1,10 +1,11 @@
-import { idToHex } from '../../../src/base/ids.js'
+import { idToHex, type LogIndex } from '../../../src/base/ids.js'
 import { parseServerConfig } from '../../../src/config/parse-config.js'
 import type { ServerConfig } from '../../../src/config/server-config.js'
 import type { JoinPorts } from '../../../src/join/join-ports.js'
 import { PeerCallers } from '../../../src/join/peer-callers.js'
 import { promoteWhenCaughtUp } from '../../../src/join/promotion.js'
 import { setAside } from '../../../src/join/removed-member-data.js'
+import { openLive } from '../../../src/member/compose/engine-lifecycle.js'
 import type { StartPoint } from '../../../src/member/compose/start-point.js'
 import type { Member } from '../../../src/member/member.js'
 import type { WalLocation } from '../../../src/server/bootstrap/find-start.js'
@@ -135,12 +136,8 @@ export class Machine implements Listener {
   #findStart(config: ServerConfig, place: WalLocation, ports: JoinPorts): Promise<StartPoint> {
     const { steps } = this.#context
     const { engines } = this.node
-    const directory = {
-      ...place,
-      config,
-      engines: { ...engines.ofProcess(), verified: () => engines.verified() },
-      importDatabase: async () => undefined,
-    }
+    const openEngine = (index: LogIndex) => openLive(engines.ofProcess(), index)
+    const directory = { ...place, config, openEngine }
     return steps.openOrRebuild(directory, () =>
       steps.findStart({
         ...place,

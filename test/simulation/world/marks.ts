@@ -1,6 +1,6 @@
 import type { BuggifySite, CoverageMark } from '../../../src/base/fault-injection/buggify.js'
 import type { FailpointName } from '../../../src/base/fault-injection/failpoints.js'
-import { LIFECYCLE_EVENTS } from '../lifecycle/lifecycle-options.js'
+import type { LIFECYCLE_MARKS } from '../lifecycle/lifecycle-options.js'
 import type { FaultKind } from '../options.js'
 
 /** What a run comes across beside the faults that are struck: in the world, and in what checkers look at. */
@@ -54,11 +54,6 @@ export const WORLD_MARKS = [
   'chunked-read-compacted',
   'chunked-read-stopped',
   'history-read',
-  ...LIFECYCLE_EVENTS,
-  'joined',
-  'data-set-aside',
-  'force-refused',
-  'second-cluster',
   'v2-told',
   'v2-store-followed',
   'core',
@@ -70,9 +65,10 @@ export const WORLD_MARKS = [
   'core-without-slow',
 ] as const
 
-/** Whatever is counted in a run: the list of coverage.ts has all of them, so none can be added that no run reaches. */
+/** Whatever is counted in a run: coverage.ts and lifecycle.test.ts list all of them, so none can be added that no run reaches. */
 export type Mark =
   | (typeof WORLD_MARKS)[number]
+  | (typeof LIFECYCLE_MARKS)[number]
   | FaultKind
   | `site ${BuggifySite}`
   | `mark ${CoverageMark}`
