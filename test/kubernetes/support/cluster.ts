@@ -60,6 +60,15 @@ export async function joinControlPlane(node: number): Promise<void> {
   await script(['join', String(node), 'control-plane'])
 }
 
+const isRunning = () =>
+  onNode(1, ['true']).then(
+    () => true,
+    () => false,
+  )
+
+/** Whether {@link stopCluster} is to stop the cluster. */
+let isOwned = false
+
 /** Starts a cluster whose control plane stores its state in the `kubeadm` image of this checkout. Takes a few minutes. */
 export async function startCluster({ nodes = 1, images = [] }: ClusterOptions = {}): Promise<void> {
   if (!existsSync(SCRIPT)) {
@@ -70,13 +79,12 @@ export async function startCluster({ nodes = 1, images = [] }: ClusterOptions = 
   if (process.getuid?.() !== 0) throw new Error('The Kubernetes scenarios must run as root.')
   // The script gives every etcd-server image the name of the control plane's image, so that image is imported last.
   const archives = [...images, await buildKubeadmImage()].map(({ archive }) => archive)
-  if (
-    KEEP &&
-    (await onNode(1, ['true']).then(
-      () => true,
-      () => false,
-    ))
-  ) {
+  if (await isRunning()) {
+    if (!KEEP) {
+      throw new Error(
+        `A cluster is running. Stop it with \`${SCRIPT} down\`, or set KUBE_KEEP=true.`,
+      )
+    }
     for (let node = 1; node <= nodes; node += 1) {
       for (const archive of archives) {
         await onNode(node, ['ctr', '--namespace', 'k8s.io', 'images', 'import', archive])
@@ -84,10 +92,12 @@ export async function startCluster({ nodes = 1, images = [] }: ClusterOptions = 
     }
     return
   }
+  isOwned = !KEEP
   await script(['up', String(nodes), ...archives])
 }
 
-/** Stops the cluster and deletes its data. */
+/** Stops the cluster that {@link startCluster} started, and deletes its data. */
 export async function stopCluster(): Promise<void> {
-  if (!KEEP && existsSync(SCRIPT)) await script(['down'])
+  if (isOwned) await script(['down'])
+  isOwned = false
 }
