@@ -132,7 +132,7 @@ test('a cluster with autoDisarmNospace accepts writes again', { timeout: 120_000
   const cluster = await TestCluster.start({ size: 2, autoDisarmNospace: true })
   try {
     const etcd = cluster.client({ timeoutMs: 60_000 })
-    const alarm = { action: 'ACTIVATE', memberID: 1n, alarm: 'NOSPACE' } as const
+    const alarm = { action: 'ACTIVATE', memberID: memberId(1n), alarm: 'NOSPACE' } as const
     expect((await etcd.rpc.call(METHODS.alarm, alarm)).alarms).toHaveLength(1)
     await vi.waitFor(() => etcd.put('k', 'v'), { timeout: 100_000, interval: 250 })
     expect((await etcd.rpc.call(METHODS.alarm, { action: 'GET' })).alarms).toEqual([])
