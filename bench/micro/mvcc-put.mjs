@@ -20,6 +20,8 @@ const { LevelEngines } = await load('platform/leveldb/level-engine.js')
 const { useLatin1Decoder } = await load('base/bytes/latin1.js')
 const { latin1Slice } = Buffer.prototype
 useLatin1Decoder((bytes) => latin1Slice.call(bytes, 0, bytes.length))
+const { installNativeCrc32c } = await load('platform/native-crc32c.js')
+installNativeCrc32c()
 
 mkdirSync('.tmp', { recursive: true })
 const directory = mkdtempSync('.tmp/bench-mvcc-')
