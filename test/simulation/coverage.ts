@@ -4,6 +4,7 @@ import { REACHED_FAILPOINTS } from './simulated-seam.js'
 import { drawTransport, type TransportOptions } from './transport/transport-options.js'
 import { type Mark, WORLD_MARKS } from './world/marks.js'
 import { Prng } from './world/prng.js'
+import { SMALL_CHUNKS } from './world/thresholds.js'
 
 /** Everything that a set of runs has to come across. */
 export const COVERAGE: readonly Mark[] = [
@@ -56,6 +57,7 @@ export function everything(seed: number): SimulationOptions {
     thinkMeanMs: 30,
     restMeanMs: 0,
     lifecycle: undefined,
+    thresholds: { ...options.thresholds, ...SMALL_CHUNKS },
     lists: { thinkMeanMs: 150, stallMeanMs: 300, responseBytesMax: seed % 2 ? 100 : 0 },
     faultMeanMs: 500,
     safetySeconds: 30,

@@ -1,5 +1,6 @@
 import { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import type { SimulationOptions } from '../options.js'
+import { SMALL_CHUNKS } from '../world/thresholds.js'
 import type { KnownBug } from './known-bug.js'
 import { PARTITIONS, replaced, shaped } from './tools.js'
 
@@ -11,7 +12,7 @@ const listed =
     keyCount: 12,
     watcherCount: 0,
     lists: { thinkMeanMs: 50, stallMeanMs: 500, responseBytesMax: 100 },
-    thresholds: { 'range/chunk-kvs': 1, 'range/chunked-bytes': 1, 'range/small-response-bytes': 1 },
+    thresholds: SMALL_CHUNKS,
   })
 
 /** Responses that are read in chunks while the MVCC store changes. */

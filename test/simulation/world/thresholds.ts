@@ -6,6 +6,7 @@ export type Thresholds = Readonly<Partial<Record<ThresholdName, number>>>
 
 /** Chance that a run replaces a limit. */
 const DRAWN_PER_MILLE = 500
+const SMALL_CHUNKS_PER_MILLE = 300
 
 /** A run has up to 13 keys, with values of 5 to 3,000 bytes, and few concurrent requests. */
 const KEYS = [1, 2, 3, 7]
@@ -66,14 +67,23 @@ const CHOICES: Readonly<Record<ThresholdName, readonly number[]>> = {
   'watch/watchers-per-pass': [1, 3],
 }
 
-export const THRESHOLD_NAMES = Object.keys(CHOICES) as readonly ThresholdName[]
+/** With these, every response of several keys is read from the MVCC store while it is sent. */
+export const SMALL_CHUNKS: Thresholds = {
+  'range/chunk-kvs': 1,
+  'range/chunked-bytes': 1,
+  'range/small-response-bytes': 1,
+}
+
+const THRESHOLD_NAMES = Object.keys(CHOICES) as readonly ThresholdName[]
 
 /** Each limit has its own fork, so a new one does not change what a seed draws for the others. */
-export function drawThresholds(prng: Prng, perMille = DRAWN_PER_MILLE): Thresholds {
+export function drawThresholds(prng: Prng): Thresholds {
   const drawn: Partial<Record<ThresholdName, number>> = {}
   for (const name of THRESHOLD_NAMES) {
     const own = prng.fork(name)
-    if (own.perMille(perMille)) drawn[name] = own.pick(CHOICES[name])
+    if (own.perMille(DRAWN_PER_MILLE)) drawn[name] = own.pick(CHOICES[name])
   }
-  return drawn
+  return prng.fork('small-chunks').perMille(SMALL_CHUNKS_PER_MILLE)
+    ? { ...drawn, ...SMALL_CHUNKS }
+    : drawn
 }
