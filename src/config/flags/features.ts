@@ -66,7 +66,8 @@ export const featuresFlags = [
     older: ['experimental-max-learners'],
     help:
       'Maximum number of learners in the cluster.\n' +
-      'The value of the member that receives the request to add a learner applies on all members.\n' +
+      'The value of the member that receives the request to add a learner applies on all ' +
+      'members.\n' +
       'etcd and releases before 0.10.0 each apply their own value. In a cluster that has or had\n' +
       'such members, give every member the highest value that the cluster has had.',
   },
