@@ -42,7 +42,7 @@ import { ClientPort } from './client-port/client-port.js'
 import { createCopyProtection } from './datadir/copy-protection.js'
 import { touchDataDirectory } from './datadir/data-directory.js'
 import { hasBackend, retireDatabase } from './datadir/etcd-database-file.js'
-import { checkStoreFormat } from './datadir/format-version.js'
+import { ensureStoreFormat } from './datadir/format-version.js'
 import { incompleteRestoreProblem } from './datadir/incomplete-restore.js'
 import { checkForMisplacedData } from './datadir/misplaced-data.js'
 import { platformProblem } from './datadir/platform-check.js'
@@ -446,7 +446,7 @@ export class EtcdServer {
     touchDataDirectory(dataDir, this.#log)
     makeDurableDirectory(nodeDisk, join(dataDir, 'member'))
     // Write the format file first: it tells this directory from an interrupted restore.
-    checkStoreFormat(nodeDisk, join(dataDir, 'member'))
+    ensureStoreFormat(nodeDisk, join(dataDir, 'member'))
     makeDurableDirectory(nodeDisk, directory)
     makeDurableDirectory(nodeDisk, dirname(walDir))
     const spare = new SpareSnapshot(disk, join(dataDir, 'member'))

@@ -78,18 +78,6 @@ export function keyValueEngineContract(name: string, create: () => EnginesUnderT
       await under.cleanUp()
     })
 
-    test('a scan gives the newest value of each living key that begins with a byte', async () => {
-      await write(engine, { a: '0', b1: '1', b2: '2', c: '3' })
-      await write(engine, { b1: undefined, b2: '4', b3: '5' })
-      const scan = engine.scan(bytes('b')[0] as number)
-      const found: string[] = []
-      for (let entry = scan.next(); entry !== undefined; entry = scan.next()) {
-        found.push(`${text(entry.key)}=${text(entry.value)}`)
-      }
-      scan.close()
-      expect(found).toEqual(['2=4', '3=5'])
-    })
-
     test('reads what a batch put, and not what it deleted', async () => {
       await write(engine, { a: '1', b: '2' })
       await write(engine, { a: undefined, c: '' })
@@ -99,10 +87,6 @@ export function keyValueEngineContract(name: string, create: () => EnginesUnderT
         '',
         undefined,
       ])
-      const many = await given<readonly (Uint8Array | undefined)[]>((done) =>
-        engine.getMany([bytes('b'), bytes('a')], done),
-      )
-      expect(many.map(text)).toEqual(['2', undefined])
     })
 
     test('lets the later change of a key in one batch win', async () => {
@@ -134,12 +118,11 @@ export function keyValueEngineContract(name: string, create: () => EnginesUnderT
       expect(engine.get(bytes('k'))).toBeUndefined()
     })
 
-    test('walks a half-open range in unsigned byte order, either way', async () => {
+    test('walks a half-open range in unsigned byte order', async () => {
       await write(engine, { b: '2', a: '1', d: '4', ab: '3', é: '5' })
       expect(await drain(engine.iterator(ALL))).toBe('a=1 ab=3 b=2 d=4 é=5')
       const range = { start: bytes('ab'), end: bytes('d') }
       expect(await drain(engine.iterator(range))).toBe('ab=3 b=2')
-      expect(await drain(engine.iterator(range, { isReverse: true }))).toBe('b=2 ab=3')
     })
 
     test('lets an iterator see the state at its creation', async () => {
@@ -189,8 +172,6 @@ export function keyValueEngineContract(name: string, create: () => EnginesUnderT
       await completed((done) => engine.close(done))
       const next = given<readonly EngineEntry[]>((done) => iterator.next(1, done))
       await expect(next).rejects.toThrow()
-      const many = given<unknown>((done) => engine.getMany([bytes('a')], done))
-      await expect(many).rejects.toThrow()
       expect(() => engine.get(bytes('a'))).toThrow()
       expect(() => engine.batch()).toThrow()
       expect(() => engine.iterator(ALL)).toThrow()

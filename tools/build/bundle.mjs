@@ -36,7 +36,6 @@ const IMPORT = /^(?:import|export) (?:.* from )?'(\.[^']+\.js)'/gm
 const WORKERS = [
   'platform/passwords/password-worker.js',
   'platform/failpoint-worker.js',
-  'platform/leveldb/import/import-worker.js',
   'server/workers/client-thread.js',
 ]
 

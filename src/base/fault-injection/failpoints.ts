@@ -40,6 +40,7 @@ export const FAILPOINT_NAMES = [
   'defragOpenFileError',
   'defragdbFail',
   'diskNoSpace',
+  'migrateBeforeInstall',
   'migrateBeforeSwitch',
   'raftAfterApplySnap',
   'raftAfterSave',

@@ -162,6 +162,17 @@ const exportCommand: Command<Run> = {
   run: async (read, tools) => (await import('./datadir/run.js')).exportTo(read, tools),
 }
 
+const downgradeFormat: Command<Run> = {
+  use: 'downgrade-format',
+  isExtension: true,
+  short: 'Converts a data directory to the format of releases before 0.10.0',
+  long:
+    'Converts the backend of a stopped member to data format 1, in place, so that a release\n' +
+    'before 0.10.0 can start on it. Needs free disk space for a second copy of the backend.\n',
+  flags: [requiredDir('Required. A data directory not in use by etcd.')],
+  run: async (read, tools) => (await import('./datadir/run.js')).downgrade(read, tools),
+}
+
 const migrate: Command<Run> = {
   use: 'migrate',
   short:
@@ -277,6 +288,7 @@ export const etcdutl: Command<Run> = {
     },
     check,
     ...completionCommands(() => etcdutl),
+    downgradeFormat,
     exportCommand,
     inspect,
     migrate,

@@ -19,6 +19,7 @@ import { failpoint } from '../../base/fault-injection/failpoints.js'
 import type { FileSpan, SegmentFiles } from '../../ports/segment-files.js'
 import { CorruptSegment } from '../../store/segments/corrupt-segment.js'
 import { DescriptorCache } from './descriptor-cache.js'
+import { writeFormatMarker } from './format-marker.js'
 import { statPath } from './stat-path.js'
 
 type Done = (failure: Error | undefined) => void
@@ -83,6 +84,7 @@ export class SegmentDirectory implements SegmentFiles {
 
   create(id: number): void {
     this.#attempt('create', id, () => {
+      writeFormatMarker(dirname(this.#directory))
       mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
       closeSync(openSync(this.pathOf(id), 'w', 0o600))
       this.#unnamed.add(id)

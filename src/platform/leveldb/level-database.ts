@@ -10,9 +10,9 @@ import type {
 import { UNUSED_RANGE } from '../../store/backend/buckets.js'
 import type { SegmentDirectory } from '../fs/segment-directory.js'
 import { complete, completeVoid } from './binding/completions.js'
+import { FrozenLevel } from './binding/frozen-level.js'
 import { type Database, LevelIterator } from './binding/level-iterator.js'
-import type { FilesOfLevel } from './frozen/frozen-files.js'
-import { FrozenLevel } from './frozen/frozen-level.js'
+import type { FilesOfLevel } from './binding/table-list.js'
 import { ObsoleteFiles, type ObsoleteFilesOptions } from './live-copy/obsolete-files.js'
 import { syncOlderLogs } from './older-logs.js'
 

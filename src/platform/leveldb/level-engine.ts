@@ -1,4 +1,4 @@
-import { statfsSync } from 'node:fs'
+import { existsSync, statfsSync } from 'node:fs'
 import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
@@ -7,18 +7,15 @@ import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 import type {
   Completion,
   CompletionWith,
-  EngineEntry,
   KeyValueEngine,
   KeyValueEngines,
 } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
-import { LIVE } from '../../store/backend/engine-names.js'
+import { LIVE, RECEIVING } from '../../store/backend/engine-names.js'
 import type { RetentionPolicy } from '../fs/copy-grace-period.js'
 import { nodeDisk } from '../fs/disk.js'
 import { SegmentDirectory, type SegmentDirectoryOptions } from '../fs/segment-directory.js'
 import { complete, completeVoid } from './binding/completions.js'
-import { type ImportSource, ImportThread } from './import/import-thread.js'
-import { buildLevel } from './import/level-builder.js'
 import { LevelEngine, type OnWritten } from './level-database.js'
 import { overheadOf } from './level-overhead.js'
 import { repairCopy } from './live-copy/copy-repair.js'
@@ -39,9 +36,6 @@ const OPEN_OPTIONS = {
   maxFileSize: 8 * 1024 * 1024,
   maxOpenFiles: 256,
 } as const
-
-/** Importing a smaller file takes less time than starting a thread. */
-const THREAD_BYTES_MIN = 16 * 1024 * 1024
 
 /** Limit of memtables pinned for a live copy: the default, and the limit with little memory. */
 const PINNED_MEMTABLES_MAX = 8
@@ -65,8 +59,6 @@ export class LevelEngines implements KeyValueEngines {
   /** Settles when the last queued directory change has finished. */
   #changed: Promise<unknown> = Promise.resolve()
   readonly #opened = new Map<Database, SegmentDirectory>()
-  /** The current or most recent import thread. */
-  #thread: ImportThread | undefined
   #isClosed = false
 
   /**
@@ -92,7 +84,6 @@ export class LevelEngines implements KeyValueEngines {
   /** Closes the engines that are still open, as they are, and opens no more. */
   async close(): Promise<void> {
     this.#isClosed = true
-    await this.#thread?.end()
     const closing = [...this.#opened].map(([database, files]) =>
       files.close().then(() => database.close()),
     )
@@ -107,47 +98,6 @@ export class LevelEngines implements KeyValueEngines {
   open(name: string, done: CompletionWith<KeyValueEngine | undefined>): void {
     const opened = this.#change(name, () => this.#open(name))
     complete<KeyValueEngine | undefined>(opened, done, undefined)
-  }
-
-  /**
-   * Creates the named engine from entries in key order, without opening it: see `buildLevel`. The
-   * engine must not exist.
-   */
-  build(name: string, entries: Iterable<EngineEntry>): Promise<number> {
-    return this.#change(name, async () => {
-      const directory = join(this.#parent, name)
-      await mkdir(directory, { recursive: true, mode: 0o700 })
-      return buildLevel(directory, this.#whileOpen(entries))
-    })
-  }
-
-  /**
-   * Imports an etcd database file as the named engine, on a worker thread, without opening it. The
-   * engine must not exist. Returns undefined if a thread is not worthwhile. Rejects on any failure;
-   * falling back to `build` then gives the precise error.
-   */
-  buildInThread(name: string, file: ImportSource): Promise<number> | undefined {
-    // A thread needs as much memory as a small database.
-    if (this.#memory !== undefined || file.bytes < THREAD_BYTES_MIN) return undefined
-    return this.#change(name, async () => {
-      const directory = join(this.#parent, name)
-      await mkdir(directory, { recursive: true, mode: 0o700 })
-      if (this.#isClosed) throw new Error('store: closed')
-      const thread = new ImportThread(directory, file)
-      this.#thread = thread
-      const count = await thread.built
-        .finally(() => thread.end())
-        .catch((error) => {
-          if (!this.#isClosed) {
-            this.#log?.warn('database import thread failed; using the slower main thread', {
-              path: file.path,
-              error: failureText(error),
-            })
-          }
-          throw error
-        })
-      return count
-    })
   }
 
   list(done: CompletionWith<readonly string[]>): void {
@@ -171,6 +121,7 @@ export class LevelEngines implements KeyValueEngines {
 
   destroy(name: string, done: Completion): void {
     const removed = this.#change(name, async () => {
+      if (name === RECEIVING) await assertNotBeingBuilt(join(this.#parent, name))
       await rm(join(this.#parent, name), { recursive: true, force: true })
       await this.#sync()
     })
@@ -238,14 +189,6 @@ export class LevelEngines implements KeyValueEngines {
     })
   }
 
-  /** Yields the entries, and throws once the engines are closed. */
-  *#whileOpen(entries: Iterable<EngineEntry>): Generator<EngineEntry> {
-    for (const entry of entries) {
-      if (this.#isClosed) throw new Error('store: closed')
-      yield entry
-    }
-  }
-
   #assertNotClosed(): void {
     if (this.#isClosed) throw new Error('store: closed')
   }
@@ -261,5 +204,20 @@ export class LevelEngines implements KeyValueEngines {
     } finally {
       await directory?.close()
     }
+  }
+}
+
+/**
+ * Rejects if another process has the database open. A server and `etcdutl` both remove an
+ * unfinished engine before they lock the live one. If they removed the other's files, the other
+ * would install an incomplete backend.
+ */
+async function assertNotBeingBuilt(directory: string): Promise<void> {
+  if (!existsSync(join(directory, 'LOCK'))) return
+  // LevelDB takes its lock before it checks these options, one of which always fails.
+  const probe = new Level(directory, { createIfMissing: false, errorIfExists: true })
+  const why = await probe.open().catch((error: Error) => failureText(error.cause ?? error))
+  if (why?.includes('LOCK: Resource temporarily unavailable')) {
+    throw new Error(`store: another process is writing ${directory}: ${why}`)
   }
 }

@@ -1,45 +1,41 @@
 import { closeSync, fstatSync, openSync } from 'node:fs'
+import { setImmediate } from 'node:timers/promises'
 import type { LogIndex } from '../../base/ids.js'
-import { promised, promisedVoid } from '../../member/compose/promised.js'
 import { readAhead } from '../../platform/fs/read-ahead.js'
-import { KeysNotInOrder } from '../../platform/leveldb/format/table-writer.js'
-import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
-import type {
-  EngineBatch,
-  EngineEntry,
-  KeyValueEngine,
-  KeyValueEngines,
-} from '../../ports/key-value-engine.js'
+import type { EngineEntry, KeyValueEngine, KeyValueEngines } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
+import { BackendBuilder, RowsNotInOrder } from '../../store/backend/backend-builder.js'
 import { databaseEntries, indexOfDatabase } from '../../store/backend/database-entries.js'
-import { RECEIVING } from '../../store/backend/engine-names.js'
+import { buildEngine } from '../../store/backend/open-engine.js'
 import { BoltFile } from '../../store/bolt/bolt-file.js'
 import { assertRevisionFits, markedRevision } from './revision-limit.js'
+import { withRowsSorted } from './sort-rows.js'
 
-/** Size at which a batch is written to the engine, bytes. */
-const BATCH_BYTES = 1024 * 1024
+/** Limits of what is read in one event-loop iteration, which then takes a few milliseconds. */
+const CHUNK_BYTES_MAX = 1024 * 1024
+const CHUNK_ENTRIES_MAX = 2000
+
+type Chunks = AsyncIterable<readonly EngineEntry[]>
 
 export interface DatabaseCopy {
-  readonly engines: LevelEngines
+  readonly engines: KeyValueEngines
   /** The name that the engine gets once it is complete and synced. It must not exist yet. */
   readonly to: string
   /** Maps the consistent index in the file to that of the new backend. */
   readonly indexOf: (found: LogIndex) => LogIndex
   /** Receives a warning if the keys in the file are out of order. */
   readonly log?: Log
+  /** Called once the engine is complete, before it gets its name. */
+  readonly beforeSwitch?: (() => void) | undefined
 }
 
-export const engineNames = (engines: KeyValueEngines): Promise<readonly string[]> =>
-  promised((done) => engines.list(done))
-
 /**
- * Copies etcd's database file into a new engine, leaving the file unchanged. A crash during the
- * copy leaves nothing that could be mistaken for a complete backend. Throws a BoltFileError if the
- * file cannot be read.
+ * Copies etcd's database file into a new engine, leaving the file unchanged, and resolves to the
+ * number of entries. A crash during the copy leaves nothing that could be mistaken for a complete
+ * backend. Throws a BoltFileError if the file cannot be read, or UnreadableStore for an invalid
+ * row.
  */
 export async function copyDatabase(path: string, copy: DatabaseCopy): Promise<number> {
-  const { engines, to, indexOf } = copy
-  await promisedVoid((done) => engines.destroy(RECEIVING, done))
   const file = openSync(path, 'r')
   try {
     const { size: bytes } = fstatSync(file)
@@ -47,64 +43,44 @@ export async function copyDatabase(path: string, copy: DatabaseCopy): Promise<nu
     for (const row of from.entries('meta'))
       assertRevisionFits(markedRevision(row), { source: path })
     const found = indexOfDatabase(from)
-    const index = found === undefined ? undefined : indexOf(found)
-    const built = engines.buildInThread(RECEIVING, { path, bytes, index })
-    const inThread = await built?.catch(() => undefined)
-    const entries = inThread ?? (await buildInline(copy, path, () => databaseEntries(from, index)))
-    await promisedVoid((done) => engines.rename(RECEIVING, to, done))
-    return entries
-  } catch (error) {
-    // Remove the partial copy: the disk may be full.
-    await promisedVoid((done) => engines.destroy(RECEIVING, done))
-    throw error
+    const index = found === undefined ? undefined : copy.indexOf(found)
+    const chunks = (): Chunks => inChunks(databaseEntries(from, index))
+    return await build(copy, chunks).catch((error: unknown) => {
+      if (!(error instanceof RowsNotInOrder)) throw error
+      // etcd runs on such a file.
+      const warning = 'the keys in the database file are out of order; sorting them during the copy'
+      copy.log?.warn(warning, { path })
+      return build(copy, (engine) => withRowsSorted(engine, chunks()))
+    })
   } finally {
     closeSync(file)
   }
 }
 
-/** Builds the engine on the current thread. Resolves to the number of entries. */
-async function buildInline(
-  { engines, log }: DatabaseCopy,
-  path: string,
-  entries: () => Iterable<EngineEntry>,
+async function build(
+  { engines, to, beforeSwitch }: DatabaseCopy,
+  chunksFor: (engine: KeyValueEngine) => Chunks,
 ): Promise<number> {
-  await promisedVoid((done) => engines.destroy(RECEIVING, done))
-  return engines.build(RECEIVING, entries()).catch((error) => {
-    if (!(error instanceof KeysNotInOrder)) throw error
-    log?.warn('the keys in the database file are out of order; sorting them during the copy', {
-      path,
-    })
-    return sortInto(engines, entries())
+  let count = 0
+  await buildEngine(engines, to, async (engine) => {
+    count = await new BackendBuilder(engine).fill(chunksFor(engine))
+    beforeSwitch?.()
   })
+  return count
 }
 
-/**
- * The slow path, which accepts keys in any order, as etcd does. Resolves to the number of entries
- * once all are durable.
- */
-async function sortInto(engines: LevelEngines, entries: Iterable<EngineEntry>): Promise<number> {
-  await promisedVoid((done) => engines.destroy(RECEIVING, done))
-  const engine = await promised<KeyValueEngine>((done) => engines.open(RECEIVING, done))
-  let count = 0
+/** Reading the file is synchronous, so this yields to the event loop after each chunk. */
+async function* inChunks(entries: Iterable<EngineEntry>): AsyncGenerator<readonly EngineEntry[]> {
+  let chunk: EngineEntry[] = []
   let bytes = 0
-  let batch: EngineBatch = engine.batch()
-  const write = async (): Promise<void> => {
-    const full = batch
-    batch = engine.batch()
+  for (const entry of entries) {
+    chunk.push(entry)
+    bytes += entry.key.length + entry.value.length
+    if (bytes < CHUNK_BYTES_MAX && chunk.length < CHUNK_ENTRIES_MAX) continue
+    yield chunk
+    chunk = []
     bytes = 0
-    await promisedVoid((done) => full.write({ sync: true }, done))
+    await setImmediate()
   }
-  try {
-    for (const { key, value } of entries) {
-      batch.put(key, value)
-      count += 1
-      bytes += key.length + value.length
-      if (bytes >= BATCH_BYTES) await write()
-    }
-    await write()
-  } finally {
-    batch.discard()
-    await promisedVoid((done) => engine.close(done))
-  }
-  return count
+  yield chunk
 }

@@ -1,14 +1,16 @@
 import type { LogIndex } from '../../base/ids.js'
-import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
 import type { Disk } from '../../ports/disk.js'
+import type { KeyValueEngines } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
 import { INSTALLING, LIVE } from '../../store/backend/engine-names.js'
+import { engineNames } from '../../store/backend/open-engine.js'
+import { UnreadableStore } from '../../store/backend/unreadable-store.js'
 import { BoltFileError } from '../../store/bolt/bolt-page.js'
-import { copyDatabase, engineNames } from './copy-database.js'
+import { copyDatabase } from './copy-database.js'
 
 export interface ImportOptions {
   readonly disk: Disk
-  readonly engines: LevelEngines
+  readonly engines: KeyValueEngines
   /** etcd's database file, `member/snap/db`. */
   readonly path: string
   readonly log: Log
@@ -17,17 +19,17 @@ export interface ImportOptions {
    * renumbers the rest, but leaves the database's consistent index unchanged.
    */
   readonly indexMax?: LogIndex | undefined
+  /** Called once the backend is complete, before it gets a name that a start would open. */
+  readonly beforeSwitch?: () => void
 }
 
 /**
  * Imports etcd's database file, from an etcd member or from `etcdctl backup`, if there is no
- * backend yet. The WAL must be locked, which ensures that no etcd is running. Returns the rows if
- * they could be read during the import. Throws a BoltFileError if the file cannot be read.
+ * backend yet. The WAL must be locked, which ensures that no etcd is running. Throws a
+ * BoltFileError if the file cannot be read.
  */
-export async function importEtcdDatabase(
-  options: ImportOptions,
-): Promise<void> {
-  const { disk, engines, path, log, indexMax } = options
+export async function importEtcdDatabase(options: ImportOptions): Promise<void> {
+  const { disk, engines, path, log, indexMax, beforeSwitch } = options
   const stat = disk.stat(path)
   const existing = await engineNames(engines)
   if (existing.includes(LIVE) || existing.includes(INSTALLING) || stat === undefined) {
@@ -38,9 +40,10 @@ export async function importEtcdDatabase(
     engines,
     to: INSTALLING,
     log,
+    beforeSwitch,
     indexOf: (found) => (indexMax !== undefined && found > indexMax ? indexMax : found),
   }).catch((error) => {
-    if (!(error instanceof BoltFileError)) throw error
+    if (!(error instanceof BoltFileError || error instanceof UnreadableStore)) throw error
     throw new BoltFileError(`cannot import ${path}: ${error.message}`, { cause: error })
   })
   log.info('imported the etcd database', { path, entries })

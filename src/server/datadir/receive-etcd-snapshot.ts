@@ -1,15 +1,16 @@
 import { open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { StageDatabase } from '../../member/compose/engine-lifecycle.js'
-import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
+import type { KeyValueEngines } from '../../ports/key-value-engine.js'
 import { stagedName } from '../../store/backend/engine-names.js'
-import { copyDatabase, engineNames } from './copy-database.js'
+import { engineNames } from '../../store/backend/open-engine.js'
+import { copyDatabase } from './copy-database.js'
 
 /**
  * Receives snapshots from members that run etcd. The database file is saved in the snapshot
  * directory, copied into an engine that waits to be installed, and then removed.
  */
-export function databaseStage(engines: LevelEngines, directory: string): StageDatabase {
+export function databaseStage(engines: KeyValueEngines, directory: string): StageDatabase {
   let count = 0
   /** Serializes the copies, which all use the same temporary engine. */
   let copied: Promise<unknown> = Promise.resolve()

@@ -205,7 +205,8 @@ export function importDatabase(
   const disk = nodeDisk
   adoptReceivedDatabase({ disk, dataDir }, snapshotIndex, log)
   const path = importSource({ disk, dataDir })
-  return importEtcdDatabase({ disk, engines, path, log, indexMax })
+  const beforeSwitch = (): void => recordStoreFormat(disk, join(dataDir, 'member'))
+  return importEtcdDatabase({ disk, engines, path, log, indexMax, beforeSwitch })
 }
 
 /** Opens the live engine, and migrates the data directory to the current format. */

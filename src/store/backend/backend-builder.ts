@@ -1,11 +1,11 @@
 import { type Steps, wait } from '../../base/scheduling/steps.js'
-import { encodeRowKey, readMain, readSub, ROW_KEY_BYTES } from '../../core/mvcc/row-key.js'
+import { encodeRowKey, ROW_KEY_BYTES, readMain, readSub } from '../../core/mvcc/row-key.js'
 import type { Row } from '../../core/mvcc/rows.js'
 import { readStoredMetadata } from '../../core/mvcc/stored-key-value.js'
 import type { EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
 import { SegmentSet } from '../segments/segment-set.js'
-import { settled } from './promised.js'
 import { KEY_BUCKET_BYTE, UNUSED_RANGE } from './buckets.js'
+import { settled } from './promised.js'
 import { readStored } from './unreadable-store.js'
 
 /** Limits of the entries that are held in memory. */
@@ -59,6 +59,18 @@ export class BackendBuilder {
     }
     this.#last = row
     this.#rows.push(row)
+  }
+
+  /** Adds all entries and makes them durable. Resolves to their number. */
+  async fill(chunks: AsyncIterable<readonly EngineEntry[]>): Promise<number> {
+    let count = 0
+    for await (const entries of chunks) {
+      for (const entry of entries) this.add(entry)
+      count += entries.length
+      if (this.isFull) await this.flush()
+    }
+    await this.finish()
+    return count
   }
 
   /** Writes the entries so far. */

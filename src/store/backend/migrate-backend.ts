@@ -50,28 +50,33 @@ export async function migratedEngine(
   assertSpace(totalBytes, engines.freeBytes())
   log?.info('migrating the backend to data format 2', { size: humanSize(totalBytes) })
   await buildEngine(engines, INSTALLING, async (engine) => {
-    const builder = new BackendBuilder(engine)
-    const progressBytes = Math.max(PROGRESS_BYTES_MIN, totalBytes / 10)
-    let [copiedBytes, loggedBytes] = [0, 0]
-    for await (const entries of engineEntries(old, WHOLE_RANGE)) {
-      for (const entry of entries) {
-        builder.add(entry)
-        copiedBytes += entry.key.length + entry.value.length
-      }
-      if (builder.isFull) await builder.flush()
-      if (copiedBytes < loggedBytes + progressBytes) continue
-      loggedBytes = copiedBytes
-      const sizes = { copied: humanSize(copiedBytes), size: humanSize(totalBytes) }
-      log?.info('backend migration in progress', sizes)
-    }
-    await builder.finish()
+    const entries = withProgress(engineEntries(old, WHOLE_RANGE), totalBytes, log)
+    await new BackendBuilder(engine).fill(entries)
     failpoint('migrateBeforeSwitch')
     beforeSwitch?.()
   })
+  failpoint('migrateBeforeInstall')
   await promisedVoid((done) => old.close(done))
   const migrated = await installPending(engines)
   log?.info('migrated the backend to data format 2')
   return migrated
+}
+
+async function* withProgress(
+  chunks: AsyncIterable<readonly EngineEntry[]>,
+  totalBytes: number,
+  log: MigrationOptions['log'],
+): AsyncGenerator<readonly EngineEntry[]> {
+  const progressBytes = Math.max(PROGRESS_BYTES_MIN, totalBytes / 10)
+  let [copiedBytes, loggedBytes] = [0, 0]
+  for await (const entries of chunks) {
+    yield entries
+    for (const { key, value } of entries) copiedBytes += key.length + value.length
+    if (copiedBytes < loggedBytes + progressBytes) continue
+    loggedBytes = copiedBytes
+    const sizes = { copied: humanSize(copiedBytes), size: humanSize(totalBytes) }
+    log?.info('backend migration in progress', sizes)
+  }
 }
 
 function assertSpace(totalBytes: number, freeBytes: number): void {

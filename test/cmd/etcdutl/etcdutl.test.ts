@@ -237,7 +237,9 @@ test('changes go among the rows in order, and take the place of equal keys', asy
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
   const found: string[] = []
   for (const { name, rows: all } of changed) {
-    for await (const { key, value } of all()) found.push(`${name}/${text(key)}=${text(value)}`)
+    for await (const rows of all()) {
+      for (const { key, value } of [rows].flat()) found.push(`${name}/${text(key)}=${text(value)}`)
+    }
   }
   expect(found).toEqual(['x/a=new', 'x/b=old', 'x/d=new', 'x/f=old', 'x/g=new'])
 })

@@ -19,7 +19,7 @@ async function snapshotBytes(): Promise<Buffer> {
     backend.whole.openSnapshot(
       (_, content) => resolve(content?.body),
       () => undefined,
-      'own',
+      'segments',
     ),
   )
   const chunks: Uint8Array[] = []
@@ -40,7 +40,7 @@ async function* inChunks(bytes: Uint8Array, onEnd = () => {}): AsyncGenerator<Ui
 /** The keys that a member has when it starts at a snapshot, and what its log says. */
 async function startAt(engines: SimulatedEngines, index: number) {
   const log = new MemoryLog()
-  const engine = await openLive(engines, logIndex(index), log)
+  const engine = await openLive(engines, logIndex(index), { log })
   await promisedVoid((done) => engine.close(done))
   const { backend, store, staged } = await openFixture({ engines })
   await closed(backend)

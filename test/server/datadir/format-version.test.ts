@@ -3,7 +3,12 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { nodeDisk } from '../../../src/platform/fs/disk.js'
-import { checkStoreFormat, STORE_FORMAT } from '../../../src/server/datadir/format-version.js'
+import {
+  checkStoreFormat,
+  ensureStoreFormat,
+  recordStoreFormat,
+  STORE_FORMAT,
+} from '../../../src/server/datadir/format-version.js'
 
 const base = join(import.meta.dirname, '../../../.tmp')
 let folder = ''
@@ -13,10 +18,13 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
-test('a folder without a note gets one, and is opened again', () => {
-  checkStoreFormat(nodeDisk, folder)
-  expect(readFileSync(join(folder, 'format'), 'utf8')).toBe(`${STORE_FORMAT}\n`)
-  checkStoreFormat(nodeDisk, folder)
+test('a directory without a format file has format 1 until the current one is recorded', () => {
+  expect(checkStoreFormat(nodeDisk, folder)).toBe(1)
+  ensureStoreFormat(nodeDisk, folder)
+  expect(readFileSync(join(folder, 'format'), 'utf8')).toBe('1\n')
+  recordStoreFormat(nodeDisk, folder)
+  ensureStoreFormat(nodeDisk, folder)
+  expect(checkStoreFormat(nodeDisk, folder)).toBe(STORE_FORMAT)
 })
 
 test.each([
@@ -32,7 +40,7 @@ test.each([
 ])('%j is refused, with the file, what it holds, and a cure that works', (text, why) => {
   const path = join(folder, 'format')
   writeFileSync(path, text)
-  const check = (): void => checkStoreFormat(nodeDisk, folder)
+  const check = (): void => ensureStoreFormat(nodeDisk, folder)
   expect(check).toThrow(why)
   expect(check).toThrow(path)
   expect(check).toThrow('remove the file')

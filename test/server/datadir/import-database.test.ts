@@ -1,141 +1,117 @@
-// Goal: the database of an etcd becomes our store once, whole or not at all. Method: a built database file and real LevelDB
-// directories; a file that is damaged behind its first bucket stands for every end in the middle.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+// Goal: etcd's database file becomes a backend in data format 2 once, completely or not at all. Method: generated database
+// files and real directories.
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { type LogIndex, logIndex, ZERO_INDEX } from '../../../src/base/ids.js'
+import { logIndex, ZERO_INDEX } from '../../../src/base/ids.js'
+import { counterBytes, textRow } from '../../../src/cmd/etcdutl/backend/stored-rows.js'
 import { openLive } from '../../../src/member/compose/engine-lifecycle.js'
 import { nodeDisk } from '../../../src/platform/fs/disk.js'
 import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
-import type { Log } from '../../../src/ports/log.js'
-import { importEtcdDatabase } from '../../../src/server/datadir/import-database.js'
-import { engineKey } from '../../../src/store/backend/buckets.js'
-import type { PreloadedRows } from '../../../src/store/backend/preloaded-rows.js'
-import { boltImage } from '../../store/bolt/bolt-image.js'
+import {
+  type ImportOptions,
+  importEtcdDatabase,
+} from '../../../src/server/datadir/import-database.js'
+import { engineEntries, flattened } from '../../../src/store/backend/backend-view.js'
+import { type Bucket, KEY_BUCKET_BYTE, UNUSED_RANGE } from '../../../src/store/backend/buckets.js'
+import { INSTALLING, RECEIVING } from '../../../src/store/backend/engine-names.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
+import { openNamed } from '../../contract/key-value-engine.contract.js'
+import { databaseOf, digests, putRow, readAndClose } from './database-fixture.js'
 
 const base = new URL('../../../.tmp/', import.meta.url).pathname
-const log: Log = {
-  isDebugEnabled: false,
-  debug: () => undefined,
-  info: () => undefined,
-  warn: () => undefined,
-  error: () => undefined,
-}
-const image = boltImage({
-  small: ['alarm', [['none', 'x']]],
-  large: [
-    'key',
-    [
-      [
-        ['a', 'one'],
-        ['b', 'v'.repeat(3_000_000)],
-      ],
-      [['c', 'three']],
-    ],
-  ],
-})
 const PAGE_BYTES = 4096
-let folder = ''
+const alarm = [textRow('none', 'x')]
+const rows = [putRow(2), putRow(3, 3_000_000), putRow(4), putRow(5, 2_000_000), putRow(6)]
+const image = await databaseOf({ alarm, key: rows })
+let [path, member] = ['', '']
 
 beforeEach(() => {
   mkdirSync(base, { recursive: true })
-  folder = mkdtempSync(join(base, 'take-over-'))
+  const directory = mkdtempSync(join(base, 'import-'))
+  path = join(directory, 'db')
+  member = join(directory, 'member')
 })
-afterEach(() => rmSync(folder, { recursive: true, force: true }))
+afterEach(() => rmSync(join(path, '..'), { recursive: true, force: true }))
 
-const takeOver = (indexMax?: LogIndex): Promise<PreloadedRows | undefined> => {
-  const engines = new LevelEngines(join(folder, 'member'))
-  const hashSeed = { low: 1, high: 2 }
-  return importEtcdDatabase({
-    disk: nodeDisk,
-    engines,
-    path: join(folder, 'db'),
-    log,
-    indexMax,
-    hashSeed,
-  })
+function importFile(file?: Uint8Array, options: Partial<ImportOptions> = {}): Promise<void> {
+  if (file !== undefined) writeFileSync(path, file)
+  const engines = new LevelEngines(member)
+  return importEtcdDatabase({ disk: nodeDisk, engines, path, log: new MemoryLog(), ...options })
 }
 
-/** The value of a row in the store that a start would open. */
-async function rowValue(
-  bucket: 'key' | 'alarm' | 'auth' | 'authUsers' | 'meta',
-  key: string,
-): Promise<string | undefined> {
-  const engine = await openLive(new LevelEngines(join(folder, 'member')), ZERO_INDEX)
-  const value = engine.get(engineKey(bucket, new TextEncoder().encode(key)))
-  await new Promise<void>((resolve) => {
-    engine.close(() => resolve())
-  })
-  return value === undefined ? undefined : new TextDecoder().decode(value)
-}
+/** A bucket of the backend that a start would open. */
+const started = async (bucket?: Bucket): Promise<readonly string[]> =>
+  readAndClose(await openLive(new LevelEngines(member), ZERO_INDEX), bucket)
 
-test('every bucket is copied, values of many pages included', async () => {
-  writeFileSync(join(folder, 'db'), image)
-  await takeOver()
-  expect(await rowValue('key', 'a')).toBe('one')
-  expect((await rowValue('key', 'b'))?.length).toBe(3_000_000)
-  expect(await rowValue('key', 'c')).toBe('three')
-  expect(await rowValue('alarm', 'none')).toBe('x')
+test('every bucket is copied, including values of many pages', async () => {
+  await importFile(image)
+  expect(await started()).toEqual(digests(rows))
+  expect(await started('alarm')).toEqual(digests(alarm))
 })
 
-test('a store that is there already is left alone', async () => {
-  expect(await rowValue('key', 'a')).toBeUndefined()
-  writeFileSync(join(folder, 'db'), image)
-  await takeOver()
-  expect(await rowValue('key', 'a')).toBeUndefined()
+test('the format is recorded before the backend has a name that a start would open', async () => {
+  const seen: unknown[] = []
+  await importFile(image, { beforeSwitch: () => void seen.push(readdirSync(member)) })
+  expect(seen).toEqual([[RECEIVING]])
+  expect(readdirSync(member)).toEqual([INSTALLING])
 })
 
-test('without a database nothing happens', async () => {
-  await takeOver()
-  expect(await rowValue('key', 'a')).toBeUndefined()
+test('an existing backend is left alone', async () => {
+  expect(await started()).toEqual([])
+  await importFile(image)
+  expect(await started()).toEqual([])
 })
 
-test('a damaged file is refused again and again, and a whole one taken after that', async () => {
-  const damaged = image.slice()
-  const lastLeaf = image.length - 2 * PAGE_BYTES
-  damaged[lastLeaf + 8] = 0x10
-  writeFileSync(join(folder, 'db'), damaged)
-  await expect(takeOver()).rejects.toThrow(`cannot import ${join(folder, 'db')}: page `)
-  await expect(takeOver()).rejects.toThrow('(freelist): expected a branch or leaf page')
-  writeFileSync(join(folder, 'db'), image)
-  await takeOver()
-  expect(await rowValue('key', 'c')).toBe('three')
+test('without a database file nothing happens', async () => {
+  await importFile()
+  expect(await started()).toEqual([])
 })
 
-test('keys that are not in order are taken too, as etcd runs with them', async () => {
-  const rows = [[['b', 'two']], [['a', 'one']]] as const
-  writeFileSync(join(folder, 'db'), boltImage({ small: ['alarm', []], large: ['key', rows] }))
-  await takeOver()
-  expect(await rowValue('key', 'a')).toBe('one')
-  expect(await rowValue('key', 'b')).toBe('two')
+test('a corrupt file is rejected every time, and an intact one is imported afterwards', async () => {
+  const corrupt = Buffer.from(image)
+  const leaf = Math.floor(corrupt.indexOf('key/6') / PAGE_BYTES) * PAGE_BYTES
+  corrupt.fill(0xff, leaf, leaf + 8)
+  await expect(importFile(corrupt)).rejects.toThrow(`cannot import ${path}: page `)
+  await expect(importFile()).rejects.toThrow(`cannot import ${path}: page `)
+  expect(readdirSync(member)).toEqual([])
+  await importFile(image)
+  expect(await started()).toEqual(digests(rows))
 })
 
-test('users and roles come along, with authentication on', async () => {
-  const image = boltImage({
-    small: ['auth', [['authEnabled', '\u0001']]],
-    large: ['authUsers', [[['ann', 'one']], [['root', 'two']]]],
-  })
-  writeFileSync(join(folder, 'db'), image)
-  await takeOver()
-  expect(await rowValue('auth', 'authEnabled')).toBe('\u0001')
-  expect(await rowValue('authUsers', 'root')).toBe('two')
+test('a row whose key is not a revision is rejected with the name of the file', async () => {
+  const file = await databaseOf({ key: [textRow('a', 'one')] })
+  await expect(importFile(file)).rejects.toThrow(`cannot import ${path}: store: a row`)
 })
 
-test('the index of a backup is brought down to the end of its log, never up', async () => {
-  const index = (text: string): string => text.padStart(8, '\0')
-  const withIndex = (text: string): Uint8Array =>
-    boltImage({
-      small: ['meta', [['consistent_index', index(text)]]],
-      large: ['key', [[['a', 'one']], [['b', 'two']]]],
-    })
-  writeFileSync(join(folder, 'db'), withIndex('\u0009'))
-  await takeOver(logIndex(7))
-  expect(await rowValue('meta', 'consistent_index')).toBe(index('\u0007'))
-  rmSync(join(folder, 'member'), { recursive: true })
-  writeFileSync(join(folder, 'db'), withIndex('\u0005'))
-  await takeOver(logIndex(7))
-  expect(await rowValue('meta', 'consistent_index')).toBe(index('\u0005'))
-  rmSync(join(folder, 'member'), { recursive: true })
-  await takeOver()
-  expect(await rowValue('meta', 'consistent_index')).toBe(index('\u0005'))
+test('rows that are out of order are sorted, and nothing of the sorting remains', async () => {
+  const log = new MemoryLog()
+  await importFile(await databaseOf({ alarm, key: rows.toReversed() }), { log })
+  expect(log.lines.map(({ message }) => message)).toContainEqual(expect.stringContaining('order'))
+  const engine = await openNamed(new LevelEngines(member), INSTALLING)
+  const range = { start: Uint8Array.of(KEY_BUCKET_BYTE), end: UNUSED_RANGE.end }
+  expect((await flattened(engineEntries(engine, range)).next()).done).toBe(true)
+  expect(await readAndClose(engine)).toEqual(digests(rows))
+  expect(await started('alarm')).toEqual(digests(alarm))
+})
+
+test('a shutdown ends the import, and leaves nothing behind', async () => {
+  const engines = new LevelEngines(member)
+  const imported = importFile(image, { engines })
+  imported.catch(() => undefined)
+  while (!existsSync(join(member, RECEIVING, 'segments'))) await new Promise(setImmediate)
+  await engines.close()
+  await expect(imported).rejects.toThrow()
+  expect(readdirSync(member)).toEqual([])
+})
+
+test.each([
+  [9, 7, 7],
+  [5, 7, 5],
+  [5, undefined, 5],
+])('the index %i of a backup whose WAL ends at %s becomes %i', async (found, last, expected) => {
+  const meta = (index: number) => [textRow('consistent_index', counterBytes(index))]
+  const indexMax = last === undefined ? undefined : logIndex(last)
+  await importFile(await databaseOf({ meta: meta(found) }), { indexMax })
+  expect(await started('meta')).toEqual(digests(meta(expected)))
 })

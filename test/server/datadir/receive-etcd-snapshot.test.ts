@@ -7,17 +7,14 @@ import { logIndex } from '../../../src/base/ids.js'
 import { openLive } from '../../../src/member/compose/engine-lifecycle.js'
 import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
 import { databaseStage } from '../../../src/server/datadir/receive-etcd-snapshot.js'
-import { engineKey } from '../../../src/store/backend/buckets.js'
 import { stagedName } from '../../../src/store/backend/engine-names.js'
-import { completed, openNamed } from '../../contract/key-value-engine.contract.js'
-import { boltImage } from '../../store/bolt/bolt-image.js'
+import { openNamed } from '../../contract/key-value-engine.contract.js'
+import { databaseOf, digests, putRow, readAndClose } from './database-fixture.js'
 
 const TMP = join(import.meta.dirname, '../../../.tmp')
 const INDEX = logIndex(7)
-const image = boltImage({
-  small: ['alarm', [['none', 'x']]],
-  large: ['key', [[['a', 'v'.repeat(3_000_000)]], [['b', 'two']]]],
-})
+const rows = [putRow(2, 3_000_000), putRow(3)]
+const image = await databaseOf({ key: rows })
 let folder = ''
 beforeEach(() => {
   mkdirSync(TMP, { recursive: true })
@@ -37,9 +34,7 @@ test('two of one entry at once leave one that is whole', async () => {
   expect(outcomes.some(({ status }) => status === 'fulfilled')).toBe(true)
   expect(readdirSync(join(folder, 'snap'))).toEqual([])
   const engine = await openNamed(engines, stagedName(INDEX))
-  expect(engine.get(engineKey('key', Buffer.from('a')))?.length).toBe(3_000_000)
-  expect(Buffer.from(engine.get(engineKey('key', Buffer.from('b'))) ?? []).toString()).toBe('two')
-  await completed((done) => engine.close(done))
+  expect(await readAndClose(engine)).toEqual(digests(rows))
 })
 
 test('those of two leaders at once are both staged', async () => {
@@ -53,7 +48,7 @@ test('those of two leaders at once are both staged', async () => {
 test('one that was cut off leaves nothing', async () => {
   const engines = new LevelEngines(join(folder, 'member'))
   const stage = databaseStage(engines, join(folder, 'snap'))
-  await expect(stage(INDEX, sent(image.subarray(0, image.length - 4096)))).rejects.toThrow()
+  await expect(stage(INDEX, sent(image.subarray(0, image.length - 100_000)))).rejects.toThrow()
   expect(readdirSync(join(folder, 'snap'))).toEqual([])
   expect(readdirSync(join(folder, 'member'))).toEqual([])
 })
@@ -63,9 +58,8 @@ test('a member that starts at a staged snapshot takes its content, and says so',
   await databaseStage(engines, join(folder, 'snap'))(INDEX, sent(image))
   const lines: string[] = []
   const log = { info: (line: string) => lines.push(line) }
-  const engine = await openLive(engines, INDEX, log)
-  expect(Buffer.from(engine.get(engineKey('key', Buffer.from('b'))) ?? []).toString()).toBe('two')
-  await completed((done) => engine.close(done))
-  await completed((done) => openLive(engines, INDEX, log).then((again) => again.close(done), done))
+  for (let starts = 0; starts < 2; starts++) {
+    expect(await readAndClose(await openLive(engines, INDEX, { log }))).toEqual(digests(rows))
+  }
   expect(lines).toEqual(['Recovering from snapshot backend'])
 })

@@ -1,18 +1,25 @@
-import { chownSync, closeSync, fstatSync, openSync, readdirSync, statSync } from 'node:fs'
+import { closeSync, fstatSync, openSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { failureText } from '../../../base/failure-text.js'
 import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
-import { promisedVoid } from '../../../member/compose/promised.js'
+import { nodeDisk } from '../../../platform/fs/disk.js'
 import { readAhead } from '../../../platform/fs/read-ahead.js'
 import { statPath } from '../../../platform/fs/stat-path.js'
 import { LevelEngines } from '../../../platform/leveldb/level-engine.js'
-import type { KeyValueEngine } from '../../../ports/key-value-engine.js'
+import type { KeyValueEngine, KeyValueEngines } from '../../../ports/key-value-engine.js'
 import type { Log } from '../../../ports/log.js'
+import {
+  CorruptFormatFile,
+  checkStoreFormat,
+  STORE_FORMAT_NAME,
+} from '../../../server/datadir/format-version.js'
 import { BackendView, flattened } from '../../../store/backend/backend-view.js'
 import { BUCKETS, type Bucket } from '../../../store/backend/buckets.js'
 import { INSTALLING, LIVE } from '../../../store/backend/engine-names.js'
 import { openEngine } from '../../../store/backend/open-engine.js'
+import { promisedVoid } from '../../../store/backend/promised.js'
 import { BoltFile } from '../../../store/bolt/bolt-file.js'
+import { directoryBytes, restoreOwnership } from './backend-files.js'
 import { lockDatabase, type StoreAccess } from './file-lock.js'
 import type { StoredRows } from './stored-rows.js'
 
@@ -68,8 +75,22 @@ function openFile(path: string): number {
   }
 }
 
-/** Whether a data directory has a LevelDB backend. etcd's bbolt file may still exist next to it. */
+/** Throws if a later version wrote the data. A corrupt format file does not prevent a rescue. */
+function assertKnownFormat(member: string): void {
+  if (statPath(join(member, STORE_FORMAT_NAME))?.isFile() !== true) return
+  try {
+    checkStoreFormat(nodeDisk, member)
+  } catch (error) {
+    if (!(error instanceof CorruptFormatFile)) throw new CommandFailure(failureText(error))
+  }
+}
+
+/**
+ * Whether a data directory has a backend of this server. etcd's bbolt file may still exist next to
+ * it. Throws if the directory has a data format that this version does not know.
+ */
 export function hasLevelDbBackend(dataDir: string): boolean {
+  assertKnownFormat(join(dataDir, 'member'))
   return [LIVE, INSTALLING].some(
     (name) => statPath(join(dataDir, 'member', name))?.isDirectory() === true,
   )
@@ -81,9 +102,12 @@ const HELD = /LOCK: Resource temporarily unavailable|LOCK: already held/
 /** A LevelDB backend, opened exclusively. */
 export interface OpenedEngine extends StoredRows {
   readonly engine: KeyValueEngine
+  readonly engines: KeyValueEngines
+  /** The Raft indexes of the snapshots that were received but not installed. */
+  readonly staged: readonly number[]
 }
 
-/** Opens the LevelDB backend of a stopped member. */
+/** Opens the backend of a stopped member, in either data format. Does not migrate it. */
 export async function openLevelDbBackend(dataDir: string, log: Log): Promise<OpenedEngine> {
   const directory = join(dataDir, 'member')
   const engines = new LevelEngines(directory, log)
@@ -92,34 +116,31 @@ export async function openLevelDbBackend(dataDir: string, log: Log): Promise<Ope
     if (!HELD.test(failureText(error))) throw error
     throw new CommandFailure(`${dataDir} is in use: stop the member that runs on it first`)
   })
-  const { engine } = opened
-  const view = await BackendView.open(engine)
-  return {
-    engine,
-    bytes: directoryBytes(join(directory, LIVE)),
-    buckets: BUCKETS,
-    rows: (bucket) => flattened(view.entries(bucket as Bucket)),
-    close: async () => {
-      view.close()
-      await promisedVoid((done) => engine.close(done))
-      await engines.close()
-      restoreOwnership(join(directory, LIVE))
-    },
+  const { engine, staged } = opened
+  const close = async (): Promise<void> => {
+    await promisedVoid((done) => engine.close(done))
+    await engines.close()
+    restoreOwnership(join(directory, LIVE))
+  }
+  try {
+    const view = await BackendView.open(engine)
+    return {
+      engine,
+      engines,
+      staged,
+      bytes: directoryBytes(join(directory, LIVE)),
+      buckets: BUCKETS,
+      rows: (bucket) => flattened(view.entries(bucket as Bucket)),
+      close: () => {
+        view.close()
+        return close()
+      },
+    }
+  } catch (error) {
+    await close()
+    throw error
   }
 }
-
-/**
- * Changes the owner of the backend's files to that of its directory. LevelDB creates files even for
- * reading; if root owned them, the member's user could no longer open the backend.
- */
-function restoreOwnership(directory: string): void {
-  if (process.getuid?.() !== 0) return
-  const { uid, gid } = statSync(directory)
-  for (const name of readdirSync(directory)) chownSync(join(directory, name), uid, gid)
-}
-
-const directoryBytes = (directory: string): number =>
-  readdirSync(directory).reduce((sum, name) => sum + statSync(join(directory, name)).size, 0)
 
 /** Opens the backend of a data directory, in either format. */
 export function openBackendOf(

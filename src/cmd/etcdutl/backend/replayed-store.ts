@@ -11,6 +11,7 @@ import type { KeyValueEngine } from '../../../ports/key-value-engine.js'
 import type { Log } from '../../../ports/log.js'
 import { copyDatabase } from '../../../server/datadir/copy-database.js'
 import { LIVE } from '../../../store/backend/engine-names.js'
+import { migratedEngine } from '../../../store/backend/migrate-backend.js'
 import { ConfState, type Entry, type Snapshot } from '../../../wire/raftpb.js'
 
 /** Number of changes per backend commit, as in a member. */
@@ -54,14 +55,15 @@ export class ReplayedStore {
   }
 
   /**
-   * Opens the backend in `directory`. With `base.path`, imports that file; the directory must be
-   * empty.
+   * Opens the backend in `directory`, and migrates it if it has data format 1. With `base.path`,
+   * imports that file; the directory must be empty.
    */
   static async open(directory: string, base: ReplayBase, log: Log): Promise<ReplayedStore> {
     const engines = new LevelEngines(directory, log)
     if (base.path !== undefined)
       await copyDatabase(base.path, { engines, to: LIVE, indexOf: (found) => found })
-    const engine = await promised<KeyValueEngine>((done) => engines.open(LIVE, done))
+    const opened = await promised<KeyValueEngine>((done) => engines.open(LIVE, done))
+    const engine = await migratedEngine(engines, opened, {})
     let replayed: ReplayedStore | undefined
     const state = await restoreState({
       engine,

@@ -1,20 +1,14 @@
-import {
-  chownSync,
-  closeSync,
-  fstatSync,
-  openSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-  statSync,
-} from 'node:fs'
+import { chownSync, closeSync, fstatSync, openSync, renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { humanSize } from '../../../base/format/human-size.js'
 import { promisedVoid } from '../../../member/compose/promised.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
+import type { KeyValueEngine } from '../../../ports/key-value-engine.js'
 import type { Log } from '../../../ports/log.js'
+import { Backend } from '../../../store/backend/backend.js'
 import { WHOLE_RANGE } from '../../../store/backend/buckets.js'
 import { LIVE } from '../../../store/backend/engine-names.js'
+import { directoryBytes } from '../backend/backend-files.js'
 import { lockDatabase, type StoreAccess } from '../backend/file-lock.js'
 import {
   databasePath,
@@ -39,19 +33,27 @@ export async function defragment(dataDir: string, access: StoreAccess): Promise<
 
 function sizeOf(path: string): Readonly<Record<string, unknown>> {
   const found = statSync(path)
-  const bytes = found.isDirectory()
-    ? readdirSync(path).reduce((sum, name) => sum + statSync(join(path, name)).size, 0)
-    : found.size
+  const bytes = found.isDirectory() ? directoryBytes(path) : found.size
   return { 'current-db-size-bytes': bytes, 'current-db-size': humanSize(bytes) }
 }
 
 async function compactOwn(dataDir: string, log: Log): Promise<void> {
   const store = await openLevelDbBackend(dataDir, log)
   try {
-    await promisedVoid((done) => store.engine.compactRange(WHOLE_RANGE, done))
+    const { engine } = store
+    if (engine.segmentFiles.list().size > 0) await mergeSegments(engine)
+    else await promisedVoid((done) => engine.compactRange(WHOLE_RANGE, done))
   } finally {
     await store.close()
   }
+}
+
+/** Defragments as a running member does. */
+async function mergeSegments(engine: KeyValueEngine): Promise<void> {
+  // A failure also reaches the callbacks.
+  const backend = new Backend({ engine, defer: setImmediate, onFailure: () => undefined })
+  await promisedVoid((done) => backend.restoreRows({ restoreRow: () => undefined }, done))
+  await promisedVoid((done) => backend.defragment(done))
 }
 
 /**

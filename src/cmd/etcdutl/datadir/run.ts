@@ -13,6 +13,7 @@ import type { CommandContext } from '../context/command-context.js'
 import { backUp, backupOptionsOf } from './backup.js'
 import { checkV2Content } from './check-v2store.js'
 import { defragment } from './defragment.js'
+import { downgradeFormat } from './downgrade-format.js'
 import { exportDirectory } from './export.js'
 import { migrate } from './migrate.js'
 import { parseTarget } from './migration-plan.js'
@@ -80,6 +81,16 @@ export async function exportTo(
     `Exported member ${done.memberId} of cluster ${done.clusterId} at revision ${done.revision} ` +
       `to ${to}\nStart etcd ${version} on it with the flags of this member, ` +
       'and do not start the old directory again.\n',
+  )
+}
+
+export async function downgrade({ values }: ParsedArgs, tools: CommandContext): Promise<void> {
+  const dataDir = values.text('data-dir')
+  assertStore(dataDir)
+  await downgradeFormat(dataDir, tools.log)
+  tools.terminal.out(
+    `${dataDir} has data format 1. Start the earlier release on it: this version would migrate ` +
+      'it again.\n',
   )
 }
 

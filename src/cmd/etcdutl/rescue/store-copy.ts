@@ -9,6 +9,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
 } from 'node:fs'
@@ -16,12 +17,15 @@ import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { CommandFailure } from '../../../cli/command-failure.js'
 import { statPath } from '../../../platform/fs/stat-path.js'
+import type { Log } from '../../../ports/log.js'
+import { BackendView } from '../../../store/backend/backend-view.js'
 import { INSTALLING, LIVE } from '../../../store/backend/engine-names.js'
+import { openLevelDbBackend } from '../backend/open-backend.js'
 
 /** Files that LevelDB recreates on each open. */
 const PER_PROCESS_FILES = new Set(['LOCK', 'LOG', 'LOG.old'])
-/** Table files are immutable. */
-const TABLE = /\.(?:ldb|sst)$/
+/** Tables never change, and segments only when rows are appended: see `unlinkOpenSegment`. */
+const LINKED = /\.(?:ldb|sst|seg)$/
 
 /**
  * Throws if a process has the backend open. Taking LevelDB's lock would create files, so this reads
@@ -38,9 +42,9 @@ function assertUnused(dataDir: string, store: string): void {
     throw new CommandFailure(`${dataDir} is in use: stop the member that runs on it first`)
 }
 
-/** Hard-links table files where possible, which needs no extra space. */
+/** Hard-links tables and segments where possible, which needs no extra space. */
 function copyFile(from: string, to: string): void {
-  if (TABLE.test(from)) {
+  if (LINKED.test(from)) {
     try {
       linkSync(from, to)
       return
@@ -51,7 +55,7 @@ function copyFile(from: string, to: string): void {
   copyFileSync(from, to, constants.COPYFILE_FICLONE)
 }
 
-/** Copies the LevelDB backend of `dataDir` into the directory `member`. */
+/** Copies the backend of `dataDir` into the directory `member`, for reading. */
 export function copyLevelDbBackend(dataDir: string, member: string): void {
   const installing = join(dataDir, 'member', INSTALLING)
   // If a snapshot install was interrupted, the next start would use that snapshot.
@@ -67,7 +71,26 @@ export function copyLevelDbBackend(dataDir: string, member: string): void {
   copyFiles(from, to)
 }
 
-/** Subdirectories have unverified tables, or logs that were retained for a copy. */
+/**
+ * Makes a copy of a backend writable: its open segment, the only file that writes change, gets
+ * contents of its own.
+ */
+export async function unlinkOpenSegment(copyDir: string, log: Log): Promise<void> {
+  const store = await openLevelDbBackend(copyDir, log)
+  try {
+    const view = await BackendView.open(store.engine)
+    view.close()
+    const last = view.segments.at(-1)?.segment
+    if (last === undefined || last.index !== undefined) return
+    const path = store.engine.segmentFiles.pathOf(last.id)
+    copyFileSync(path, `${path}.tmp`, constants.COPYFILE_FICLONE)
+    renameSync(`${path}.tmp`, path)
+  } finally {
+    await store.close()
+  }
+}
+
+/** Subdirectories have segments, unverified tables, or logs that were retained for a copy. */
 function copyFiles(from: string, to: string): void {
   for (const entry of readdirSync(from, { withFileTypes: true })) {
     const [source, target] = [join(from, entry.name), join(to, entry.name)]

@@ -9,7 +9,7 @@ import { hasLevelDbBackend, openLevelDbBackend } from '../backend/open-backend.j
 import { type ReplayBase, ReplayedStore } from '../backend/replayed-store.js'
 import { afterClose } from '../backend/stored-rows.js'
 import type { RestoredContent, RestoreOptions } from '../snapshot/restore.js'
-import { copyLevelDbBackend } from './store-copy.js'
+import { copyLevelDbBackend, unlinkOpenSegment } from './store-copy.js'
 import type { Replayable, Survivor } from './survivor.js'
 
 /**
@@ -26,7 +26,10 @@ export const openWholeState =
       const member = join(directory, 'member')
       mkdirSync(member, { recursive: true, mode: 0o700 })
       const isOwn = hasLevelDbBackend(dataDir)
-      if (isOwn) copyLevelDbBackend(dataDir, member)
+      if (isOwn) {
+        copyLevelDbBackend(dataDir, member)
+        await unlinkOpenSegment(directory, log)
+      }
       const path = isOwn ? undefined : importSource({ disk: nodeDisk, dataDir })
       if (catchUp !== undefined) await replay(member, { ...catchUp, path }, log)
       const rest = { entries, snapshot, path: catchUp === undefined ? path : undefined }

@@ -6,15 +6,15 @@ import { crc32c } from '../../../base/bytes/crc32c.js'
 import { Cursor } from './level-cursor.js'
 
 /** Block size of a log. A record fragment never crosses a block boundary. */
-export const LOG_BLOCK_BYTES = 32_768
-export const RECORD_HEADER_BYTES = 7
+const LOG_BLOCK_BYTES = 32_768
+const RECORD_HEADER_BYTES = 7
 const RECORD_FULL = 1
 const RECORD_LAST = 4
 /** Header of a batch in a log: its first sequence number and its number of changes. */
 const BATCH_HEADER_BYTES = 12
 const FOOTER_BYTES = 48
 const TRAILER_BYTES = 5
-export const TABLE_MAGIC = 0xdb4775248b80fb57n
+const TABLE_MAGIC = 0xdb4775248b80fb57n
 const MASK_DELTA = 0xa282ead8
 
 /** Where a file is corrupt, and why. */
@@ -118,58 +118,13 @@ export function sequencesOf(
 }
 
 /** The location of a table block. Its compression type and checksum follow it. */
-export interface Handle {
+interface Handle {
   readonly offset: number
   readonly bytes: number
 }
 
 function readHandle(cursor: Cursor): Handle {
   return { offset: cursor.varint(), bytes: cursor.varint() }
-}
-
-/** Size of a table's footer, which locates the index. */
-export const TABLE_TAIL_BYTES = FOOTER_BYTES
-
-/** The location of a table's index, from its footer. */
-export function readFooter(footer: Uint8Array): Handle {
-  if (viewOf(footer).getBigUint64(FOOTER_BYTES - 8, true) !== TABLE_MAGIC) {
-    throw new RangeError('not a table: bad magic number')
-  }
-  const cursor = new Cursor(footer)
-  readHandle(cursor)
-  return readHandle(cursor)
-}
-
-/** The blocks in an index, except those whose keys all begin with a byte below `firstByte`. */
-export function tableIndex(index: Uint8Array, firstByte: number): readonly Handle[] {
-  const blocks: Handle[] = []
-  const end = entriesEnd(index, 0, index.length)
-  const cursor = new Cursor(index)
-  let first = 0
-  while (cursor.at < end) {
-    const shared = cursor.varint()
-    const keyBytes = cursor.varint()
-    cursor.varint()
-    // An index key is at least the last key of its block.
-    if (shared === 0) first = index[cursor.at] ?? 0
-    cursor.skip(keyBytes)
-    const block = readHandle(cursor)
-    if (first >= firstByte) blocks.push(block)
-  }
-  return blocks
-}
-
-/** Offset after the entries of the block at `start`. The compression type follows the block. */
-export function blockEnd(bytes: Uint8Array, start: number, length: number): number {
-  if (bytes[start + length] !== 0) throw new RangeError('a block is compressed')
-  return entriesEnd(bytes, start, length)
-}
-
-function entriesEnd(bytes: Uint8Array, start: number, length: number): number {
-  const at = start + length - 4
-  // Creating a DataView for each 4 KiB block would cost as much as reading its entries.
-  const [a = 0, b = 0, c = 0] = [bytes[at], bytes[at + 1], bytes[at + 2]]
-  return at - 4 * (a + b * 256 + c * 65_536)
 }
 
 /** A change in a log. No value means a deletion. */

@@ -4,7 +4,7 @@ import type { RetentionPolicy } from '../../fs/copy-grace-period.js'
 import { statPath } from '../../fs/stat-path.js'
 import { setTimeout } from '../../timers.js'
 import { type OpenIterator, openIterator } from '../binding/level-iterator.js'
-import { type FilesOfLevel, tablesIn } from '../frozen/frozen-files.js'
+import { type FilesOfLevel, tablesIn } from '../binding/table-list.js'
 
 /** Names of the files that LevelDB deletes while it runs. */
 export const LOG_OR_TABLE = /^\d+\.(?:log|ldb)$/
@@ -163,7 +163,7 @@ export class ObsoleteFiles {
       this.#pins.push(openIterator(this.#database))
       for (const name of logs) this.#pinnedLogs.add(name)
     }
-    const live = new Set(tablesIn(version).flat())
+    const live = new Set(tablesIn(version))
     const obsolete = [...this.#seenTables].filter((name) => !live.has(name))
     for (const name of live) this.#seenTables.add(name)
     this.#tableBytes = obsolete.reduce((sum, name) => sum + this.#sizeOf(name), 0)

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { REPLACE_MEMBER_HINT } from '../../../base/replace-member-hint.js'
+import { FORMAT_MARKER } from '../../fs/format-marker.js'
 import { statPath } from '../../fs/stat-path.js'
 import { checkTableContent } from './level-check.js'
 
@@ -25,13 +26,16 @@ export async function verifyTables(
   if (tables.length === 0) rmSync(marker, { force: true })
   else if (existsSync(marker)) throw new Error(markerMessage(marker))
   const unchecked = join(directory, UNCHECKED_DIRECTORY)
-  const links = statPath(unchecked)?.isDirectory() === true ? readdirSync(unchecked) : []
-  for (const path of [...links.map((name) => join(unchecked, name)), ...tables]) {
+  const names = statPath(unchecked)?.isDirectory() === true ? readdirSync(unchecked) : []
+  const links = names
+    .map((name) => join(unchecked, name))
+    .filter((path) => path !== join(directory, FORMAT_MARKER))
+  for (const path of [...links, ...tables]) {
     const corruption = checkTableContent(path, await readFile(path))
     if (corruption !== undefined) throw corruption
     check()
   }
-  rmSync(unchecked, { recursive: true, force: true })
+  if (links.length === names.length) rmSync(unchecked, { recursive: true, force: true })
 }
 
 /** The marker's message, which a crash may have truncated. */

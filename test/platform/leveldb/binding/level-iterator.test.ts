@@ -4,12 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { Level } from 'level'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { FrozenLevel } from '../../../../src/platform/leveldb/binding/frozen-level.js'
 import { LevelIterator } from '../../../../src/platform/leveldb/binding/level-iterator.js'
-import {
-  type FilesOfLevel,
-  freezeFiles,
-} from '../../../../src/platform/leveldb/frozen/frozen-files.js'
-import { FrozenLevel } from '../../../../src/platform/leveldb/frozen/frozen-level.js'
+import type { FilesOfLevel } from '../../../../src/platform/leveldb/binding/table-list.js'
 import { LevelEngines } from '../../../../src/platform/leveldb/level-engine.js'
 import type { EngineEntry, EngineIterator } from '../../../../src/ports/key-value-engine.js'
 import { completed, given, openNamed } from '../../../contract/key-value-engine.contract.js'
@@ -126,13 +123,11 @@ test('a row that an earlier version left beside its deletion does not come back'
 test('a row that was deleted beside iterators of the engine stays deleted', async () => {
   const seen: string[] = []
   await deleteBeside(() => {
-    const range = new LevelIterator(database, WHOLE, false)
+    const range = new LevelIterator(database, WHOLE)
     const frozen = new FrozenLevel(database)
-    const files = freezeFiles(database)
     return async () => {
       seen.push(await keysOf(range), await keysOf(frozen.iterator(WHOLE)))
       frozen.close()
-      files.close()
     }
   })
   expect(await valueAfterCompaction()).toBeUndefined()

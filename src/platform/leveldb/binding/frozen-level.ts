@@ -4,13 +4,13 @@ import type {
   EngineRange,
   EngineSnapshot,
 } from '../../../ports/key-value-engine.js'
-import { complete } from '../binding/completions.js'
+import { complete } from './completions.js'
 import {
   type Database,
   entriesOf,
   type OpenIterator,
   openIterator,
-} from '../binding/level-iterator.js'
+} from './level-iterator.js'
 
 /** A reader's position in its range. */
 interface Position {
