@@ -326,8 +326,12 @@ function isSet(field: Field<unknown>, at: number, value: string): string {
   }
 }
 
+/** 'UNKNOWN' is encoded as this number, which no table names, so that it can be forwarded. */
+const UNKNOWN_ENUM_NUMBER = 127
+
 function numberOfName(names: readonly string[], name: string): number {
   const number = names.indexOf(name)
+  if (number < 0 && name === 'UNKNOWN') return UNKNOWN_ENUM_NUMBER
   invariant(number >= 0, 'an enum name must be one of its table', () => name)
   return number
 }

@@ -84,9 +84,11 @@ describe('strictness', () => {
     expect(ConfState.decode(hex('08 01 08 ac 02')).voters).toEqual([1n, 300n])
   })
 
-  test('gives UNKNOWN for an enum value without a name, and does not write it', () => {
+  test('gives UNKNOWN for an enum value without a name, and writes a value without a name', () => {
     expect(RangeRequest.decode(hex('28 63')).sortOrder).toBe('UNKNOWN')
-    expect(() => RangeRequest.encode({ sortOrder: 'UNKNOWN' })).toThrow('an enum name must be one')
+    const encoded = RangeRequest.encode({ sortOrder: 'UNKNOWN' })
+    expect(RangeRequest.decode(encoded).sortOrder).toBe('UNKNOWN')
+    expect(() => RangeRequest.encode({ sortOrder: 'UP' as never })).toThrow('an enum name must be')
   })
 })
 
