@@ -10,6 +10,8 @@ import {
   encodeLogHeader,
 } from '../../src/backup/wal-archive-format.js'
 import { clusterId } from '../../src/base/ids.js'
+import { methodOf, parseCall } from '../../src/cmd/etcdctl/commands/capture/file-format.js'
+import { messageFrom } from '../../src/cmd/etcdctl/commands/capture/message-json.js'
 import { formKind, parseFormBody } from '../../src/net/http1/request/form-body.js'
 import { cleanMuxPath, parseTarget } from '../../src/net/http1/request/go-path.js'
 import { HpackDecoder } from '../../src/net/http2/hpack/decoder.js'
@@ -53,7 +55,8 @@ function written(write: (out: Writer) => void): Uint8Array {
 
 const protobuf = (codec: AnyCodec) => (): Parser => ({
   samples: fc.sample(messageArbitrary(codec), 8).map((message) => codec.encode(message)),
-  parse: (input) => codec.decode(input),
+  // The gRPC proxy and request capture encode what they have decoded.
+  parse: (input) => codec.encode(codec.decode(input)),
   errors: [WireError],
 })
 
@@ -81,6 +84,19 @@ function readSegment(input: Buffer): void {
   const reader = new RecordReader(['segment'], new SegmentWindow(disk, 512))
   while (reader.next() !== undefined);
   reader.end()
+}
+
+/** Converts the fields of a line as `etcdctl replay` does, up to the bytes of the request. */
+function readCapturedCall(input: Buffer): void {
+  const { call, request = {}, lease = '0', atMs, tookMs = 0, revision = 0 } = parseCall(`${input}`)
+  const codec = methodOf(call)?.request
+  try {
+    BigInt(lease)
+    if (!Number.isFinite(atMs + tookMs + revision)) throw new RangeError('not a finite number')
+  } catch (cause) {
+    throw new TypeError('accepted a line that cannot be replayed', { cause })
+  }
+  codec?.encode(messageFrom(codec, request))
 }
 
 const PARSERS: Readonly<Record<string, () => Parser>> = {
@@ -169,6 +185,16 @@ const PARSERS: Readonly<Record<string, () => Parser>> = {
     samples: [encodeSnapshotFile(Snapshot.create({ data: utf8('{"Root":{}}') }))],
     parse: decodeSnapshotFile,
     errors: [SnapshotError],
+  }),
+  'capture file': () => ({
+    samples: latin1(
+      '{"atMs":1.5,"call":"KV/Range","client":1,"request":{"key":"a\\udc80","limit":1001,"revision":9007199254740991,"sortOrder":"ASCEND"},"tookMs":101,"revision":101}',
+      '{"atMs":101,"call":"KV/Txn","client":2,"request":{"compare":[{"target":"MOD","modRevision":101}],"success":[{"requestTxn":{"failure":[{"requestPut":{"value":"9","lease":"-9223372036854775807"}}]}}]},"succeeded":true}',
+      '{"atMs":101,"call":"Lease/LeaseGrant","client":3,"request":{"TTL":101},"lease":"7587","status":"Unavailable"}',
+      '{"atMs":101,"call":"Watch/Watch","client":4,"stream":1,"request":{"createRequest":{"filters":["NOPUT"]}}}',
+    ),
+    parse: readCapturedCall,
+    errors: [SyntaxError, Error],
   }),
   'PEM file': () => ({
     samples: latin1(

@@ -4,7 +4,7 @@ import { METHODS } from '../../../../client/methods.js'
 import type { CapturedCall } from '../../../../wire/capturepb.js'
 import type { Codec } from '../../../../wire/codec.js'
 import type { KeyAnonymizer } from './key-anonymizer.js'
-import { type PlainMessage, plainOf } from './message-json.js'
+import { invalidField, isId, type PlainMessage, plainOf } from './message-json.js'
 
 /** The first line. */
 export interface CaptureHeader {
@@ -47,6 +47,31 @@ export function methodOf(
   call: string,
 ): (Called & { readonly request: Codec<unknown, unknown> }) | undefined {
   return methodsByName.get(call) as ReturnType<typeof methodOf>
+}
+
+const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null
+
+/** The fields that a replay computes with. */
+const CHECKED_FIELDS = [
+  ['atMs', 'a number', Number.isFinite],
+  ['tookMs', 'a number', Number.isFinite],
+  ['client', 'a whole number', Number.isSafeInteger],
+  ['revision', 'a whole number', Number.isSafeInteger],
+  ['lease', 'a whole number in a string', isId],
+  ['request', 'an object', isObject],
+] as const
+
+/** Parses a line after the header. Throws a SyntaxError if it is not JSON, or else an Error. */
+export function parseCall(text: string): CapturedLine {
+  const line = JSON.parse(text) as Partial<CapturedLine> | null
+  if (typeof line?.call !== 'string' || typeof line.atMs !== 'number') {
+    throw new Error('not a captured call: the line needs the fields "call" and "atMs"')
+  }
+  for (const [name, expected, isValid] of CHECKED_FIELDS) {
+    const value = line[name]
+    if (value !== undefined && !isValid(value)) throw invalidField(name, expected, value)
+  }
+  return line as CapturedLine
 }
 
 const KEYS = new Set(['key', 'name'])

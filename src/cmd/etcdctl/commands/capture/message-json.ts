@@ -54,15 +54,32 @@ function expectedOf({ scalar }: Field<unknown>): 'string' | 'boolean' | 'number'
   }
 }
 
+/** Whether `plain` is an id, which JSON holds as a decimal string. */
+export const isId = (plain: unknown): boolean =>
+  typeof plain === 'string' && /^-?\d{1,20}$/.test(plain)
+
+/** The error for a field whose value is not `expected`, such as "a list". */
+export function invalidField(name: string, expected: string, plain: unknown): Error {
+  // JSON.stringify prints Infinity as null.
+  const shown = typeof plain === 'number' ? String(plain) : JSON.stringify(plain)
+  return new Error(`expected "${name}" to be ${expected}, got ${shown}`)
+}
+
 function valueFrom(name: string, field: Field<unknown>, plain: unknown): unknown {
   const expected = expectedOf(field)
   if (plain === null || typeof plain !== expected) {
-    throw new Error(`expected "${name}" to be a ${expected}, got ${JSON.stringify(plain)}`)
+    throw invalidField(name, `${expected === 'object' ? 'an' : 'a'} ${expected}`, plain)
+  }
+  if (expected === 'number' && !Number.isSafeInteger(plain)) {
+    throw invalidField(name, 'a whole number', plain)
+  }
+  if (plain !== 'UNKNOWN' && field.names?.includes(plain as string) === false) {
+    throw invalidField(name, `one of ${field.names.join(', ')}`, plain)
   }
   if (field.scalar === 'bytes') return bytesFromText(plain as string)
   if (field.scalar === 'id' || field.scalar === 'signedId') {
-    if (/^-?\d{1,20}$/.test(plain as string)) return BigInt(plain as string)
-    throw new Error(`expected "${name}" to be a whole number, got ${JSON.stringify(plain)}`)
+    if (isId(plain)) return BigInt(plain as string)
+    throw invalidField(name, 'a whole number', plain)
   }
   const table = field.message?.()
   return table === undefined ? plain : messageFrom(table, plain as PlainMessage)
@@ -74,12 +91,10 @@ export function messageFrom(
   plain: PlainMessage,
 ): unknown {
   const read = Object.entries(plain).map(([name, value]) => {
-    const field = table.fields[name]
+    const field = Object.hasOwn(table.fields, name) ? table.fields[name] : undefined
     if (field === undefined) throw new Error(`unknown field "${name}"`)
     if (field.presence !== 'repeated') return [name, valueFrom(name, field, value)]
-    if (!Array.isArray(value)) {
-      throw new Error(`expected "${name}" to be a list, got ${JSON.stringify(value)}`)
-    }
+    if (!Array.isArray(value)) throw invalidField(name, 'a list', value)
     return [name, value.map((one) => valueFrom(name, field, one))]
   })
   return table.create(Object.fromEntries(read))

@@ -10,7 +10,7 @@ import { readLines, type TextLine } from '../../../../platform/fs/text-file.js'
 import { sleep } from '../../../../platform/timers.js'
 import type { ResponseHeader } from '../../../../wire/rpc.js'
 import type { Session } from '../../session/session.js'
-import { type CapturedLine, type CaptureHeader, methodOf } from './file-format.js'
+import { type CapturedLine, type CaptureHeader, methodOf, parseCall } from './file-format.js'
 import { LatencyComparison } from './latency-comparison.js'
 import { messageFrom } from './message-json.js'
 import { type ReplayTarget, replayedRequest } from './replayed-request.js'
@@ -153,12 +153,6 @@ async function* textsOf(path: string): AsyncGenerator<TextLine, undefined> {
   } catch (error) {
     throw goFailure('open', path, error)
   }
-}
-
-function parseCall(text: string): CapturedLine {
-  const line = JSON.parse(text) as Partial<CapturedLine> | null
-  if (typeof line?.call === 'string' && typeof line.atMs === 'number') return line as CapturedLine
-  throw new Error('not a captured call: the line needs the fields "call" and "atMs"')
 }
 
 /** The calls in a file. A killed capture leaves an incomplete last line, which is reported. */

@@ -37,7 +37,8 @@ const shiftFrom =
   (line: CapturedLine, target: ReplayTarget): Shift =>
   (asked) => {
     if (asked <= 0) return toRevision(0)
-    return toRevision(Math.max(1, target.revision - ((line.revision ?? 0) - asked)))
+    const shifted = target.revision - ((line.revision ?? 0) - asked)
+    return toRevision(Math.min(Math.max(1, shifted), Number.MAX_SAFE_INTEGER))
   }
 
 const rangeOf = (range: rpc.RangeRequest, shift: Shift): rpc.RangeRequest => ({

@@ -33,6 +33,13 @@ test('a message is the same after JSON', () => {
 test('says what is wrong', () => {
   const read = (plain: object) => () => messageFrom(PutRequest as never, plain as never)
   expect(read({ keys: 'k' })).toThrow('unknown field "keys"')
+  expect(read({ constructor: 'k' })).toThrow('unknown field "constructor"')
+  expect(() => messageFrom(TxnRequest as never, { compare: [{ target: 'mod' }] })).toThrow(
+    'expected "target" to be one of VERSION, CREATE, MOD, VALUE, LEASE, got "mod"',
+  )
+  expect(() => messageFrom(TxnRequest as never, { compare: [{ version: 1.5 }] })).toThrow(
+    'expected "version" to be a whole number, got 1.5',
+  )
   expect(read({ key: 5 })).toThrow('expected "key" to be a string, got 5')
   expect(read({ lease: '5x' })).toThrow('expected "lease" to be a whole number, got "5x"')
   expect(() => messageFrom(TxnRequest as never, { compare: {} })).toThrow(
