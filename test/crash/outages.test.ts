@@ -13,7 +13,6 @@ import { type MemberProcess, onPath, ROOT } from '../interop/support/member-proc
 import { describeWith } from '../interop/support/requirements.js'
 import { pause, until } from '../interop/support/until.js'
 import { Arena } from './arena.js'
-import { fillUp } from './faults.js'
 
 const MINUTES = Number(process.env.OUTAGE_MINUTES ?? (IS_LONG ? 10 : 1))
 const NOTES = join(ROOT, '.tmp', 'outages.txt')
@@ -52,10 +51,9 @@ async function cut({ cluster, proxy }: Arena, { name }: MemberProcess): Promise<
 }
 
 /** The member with a file system of its own, leader or follower. */
-async function fill({ cluster, smallDiskMember }: Arena): Promise<void> {
-  const member = cluster.members.find(({ name }) => name === smallDiskMember)
-  if (member === undefined) return
-  const free = fillUp(member)
+async function fill({ members: [member], smallDisk }: Arena): Promise<void> {
+  if (member === undefined || smallDisk === undefined) return
+  const free = smallDisk.fill()
   await Promise.race([member.ended(), pause(CUT_MS)])
   free()
   if (!member.isRunning) member.start()
@@ -83,7 +81,10 @@ const memoryOf = ({ name, pid }: MemberProcess): string => {
 describeWith(['daemon', 'etcdctl', 'go-client'], 'clientv3 during outages', () => {
   let arena: Arena
   beforeAll(async () => {
-    arena = await Arena.start('outages', FLAGS)
+    const programs = ['ours', 'ours', 'ours']
+    arena = new Arena({ name: 'outages', programs, flags: FLAGS, hasSmallDisk: true })
+    await arena.start()
+    await arena.cluster.versioned()
   }, 120_000)
   afterAll(() => arena?.destroy(), 60_000)
 

@@ -8,6 +8,11 @@ export type Flow =
   | { readonly kind: 'hold' }
   /** Connections between the two are closed, and refused. */
   | { readonly kind: 'cut' }
+  /**
+   * A connection is reset instead of carrying a chunk, whenever `isDue` says so. The chunk can be the response to a
+   * request that has arrived. Without streams, which the proxy sees only without TLS, each message is a request.
+   */
+  | { readonly kind: 'reset'; readonly isDue: () => boolean; readonly allowsStreams: boolean }
   | { readonly kind: 'delay'; readonly ms: number }
   | { readonly kind: 'slow'; readonly bytesPerSecond: number }
 
@@ -31,11 +36,20 @@ export class PeerProxy {
   /** Ids of members by their names; a member that was added again has a new one. */
   readonly #ids = new Map<string, string>()
 
-  /** Opens a port that leads to a member's own. */
-  async open(name: string, ports: Readonly<{ listen: number; target: number }>): Promise<void> {
+  /**
+   * Opens a port that leads to a member's own. TLS hides the header, so then `ownerOf` must name the member that a
+   * local port belongs to. It is called only during faults.
+   */
+  async open(
+    name: string,
+    ports: Readonly<{ listen: number; target: number }>,
+    ownerOf?: (port: number) => string,
+  ): Promise<void> {
     const server = createServer((socket) => {
       const connection = new Connection(socket, {
         target: ports.target,
+        ownerOf,
+        isDisturbed: () => this.#flows.size > 0,
         flow: (from, to) => this.#flowBetween(from, to),
         targetName: name,
         onEnd: () => this.#connections.delete(connection),
@@ -57,7 +71,7 @@ export class PeerProxy {
   /** Disturbs what `from` sends to `to`, by their names. */
   set(from: string, to: string, flow: Flow): void {
     this.#flows.set(`${from}>${to}`, flow)
-    if (flow.kind === 'cut') for (const connection of this.#connections) connection.maybeCut()
+    for (const connection of this.#connections) connection.maybeCut()
   }
 
   /** Everything passes again. */
@@ -80,6 +94,8 @@ export class PeerProxy {
 interface ConnectionOptions {
   readonly target: number
   readonly targetName: string
+  readonly ownerOf: ((port: number) => string) | undefined
+  readonly isDisturbed: () => boolean
   readonly flow: (from: string, to: string) => Flow
   readonly onEnd: () => void
 }
@@ -88,7 +104,7 @@ class Connection {
   readonly #options: ConnectionOptions
   readonly #inside: Socket
   #outside: Socket | undefined
-  #sender = ''
+  #sender: string | undefined
   #head: Buffer = Buffer.alloc(0)
   #isOver = false
 
@@ -97,6 +113,10 @@ class Connection {
     this.#options = options
     inside.setNoDelay(true)
     this.#watch(inside)
+    if (options.ownerOf !== undefined) {
+      this.#connect()
+      return
+    }
     const onHead = (bytes: Buffer): void => {
       this.#head = Buffer.concat([this.#head, bytes])
       const text = this.#head.toString('latin1')
@@ -120,16 +140,24 @@ class Connection {
     outside.setNoDelay(true)
     this.#outside = outside
     this.#watch(outside)
-    const { targetName } = this.#options
-    void this.#carry(this.#inside, outside, () => this.#options.flow(this.#sender, targetName))
-    void this.#carry(outside, this.#inside, () => this.#options.flow(targetName, this.#sender))
+    void this.#carry(this.#inside, outside, () => this.#flow('request'))
+    void this.#carry(outside, this.#inside, () => this.#flow('response'))
+  }
+
+  #flow(direction: 'request' | 'response'): Flow {
+    const { targetName, ownerOf, isDisturbed, flow } = this.#options
+    if (!isDisturbed()) return PASS
+    this.#sender ??= ownerOf?.(this.#inside.remotePort ?? 0)
+    const sender = this.#sender ?? ''
+    return direction === 'request' ? flow(sender, targetName) : flow(targetName, sender)
   }
 
   /** Closes the connection when either direction is cut; says whether it did. */
   maybeCut(): boolean {
-    const { targetName, flow } = this.#options
-    const flows = [flow(this.#sender, targetName), flow(targetName, this.#sender)]
-    if (!flows.some(({ kind }) => kind === 'cut')) return false
+    const isStream = this.#head.includes('GET /raft/stream')
+    const isCut = (flow: Flow): boolean =>
+      flow.kind === 'cut' || (flow.kind === 'reset' && isStream && !flow.allowsStreams)
+    if (!isCut(this.#flow('request')) && !isCut(this.#flow('response'))) return false
     this.destroy()
     return true
   }
@@ -156,6 +184,7 @@ class Connection {
         await pause(LOOK_MS)
         continue
       }
+      if (now.kind === 'reset' && now.isDue()) return this.destroy()
       if (now.kind === 'delay') await pause(now.ms)
       const portion =
         now.kind === 'slow'

@@ -97,6 +97,10 @@ export interface MemberOptions {
   readonly listenPeerUrl?: string
   /** Everything on the command line besides name, data-dir and the four URL flags. */
   readonly flags: readonly string[]
+  /** Flags of every start, even if `start` replaces the others. */
+  readonly constantFlags?: readonly string[]
+  /** The path of a program to run instead of the one that `kind` names. */
+  readonly program?: string
   /** Beside PATH and HOME. */
   readonly environment?: Readonly<Record<string, string>>
   /** A command that runs the program in other surroundings, such as `env NAME=value`. */
@@ -195,10 +199,11 @@ export class MemberProcess {
     const { kind, name, clientUrl, peerUrl, listenPeerUrl = peerUrl } = this.options
     return [
       ...(this.options.within ?? []),
-      ...programOf(kind),
+      ...(this.options.program === undefined ? programOf(kind) : [this.options.program]),
       ...['--name', name, '--data-dir', this.dataDir],
       ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],
       ...['--listen-peer-urls', listenPeerUrl, '--initial-advertise-peer-urls', peerUrl],
+      ...(this.options.constantFlags ?? []),
       ...this.#flags,
     ]
   }

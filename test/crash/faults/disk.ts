@@ -1,0 +1,158 @@
+/** Faults of a member's data directory: it fills up, is lost, or is copied while in use. */
+import { execFile } from 'node:child_process'
+import { mkdirSync, renameSync, rmSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { promisify } from 'node:util'
+import { METHODS } from '../../../src/client/methods.js'
+import { MemberProcess, programOf } from '../../interop/support/member-process.js'
+import { freePort } from '../../interop/support/ports.js'
+import { pause } from '../../interop/support/until.js'
+import { EXIT_BUG } from '../arena.js'
+import { Violation } from '../checks/history.js'
+import { pick } from '../random.js'
+import { attempt } from '../workload/connection.js'
+import { PREFIX } from '../workload/requests.js'
+import {
+  committedTerm,
+  FAULT_MS,
+  type Fault,
+  type FaultContext,
+  othersThan,
+  ownMember,
+  within,
+} from './fault.js'
+
+const run = promisify(execFile)
+const NO_SPACE = /no space left|ENOSPC/
+/** The manual says to repeat a copy that fails because the member deleted a file. */
+const COPY_ATTEMPTS = 10
+
+export const fillDisk: Fault = async (context) => {
+  const { arena } = context
+  const { smallDisk } = arena
+  const member = (smallDisk && arena.members[0]) ?? ownMember(context)
+  arena.allowExit(member, NO_SPACE)
+  const release = smallDisk?.fill()
+  if (release === undefined) await arena.failpoint(member, 'diskNoSpace', 'return')
+  const hasExited = await within(2 * FAULT_MS, () => !member.isRunning)
+  if (release === undefined) await arena.failpoint(member, 'diskNoSpace')
+  else if (hasExited) {
+    // A start on the full disk must do no harm either.
+    await arena.supervise()
+    arena.allowExit(member, NO_SPACE)
+    await within(FAULT_MS, () => !member.isRunning)
+  }
+  release?.()
+  return `${member.name}${hasExited ? ', exited' : ''}`
+}
+
+/** A member loses its disk, and is replaced by one with a new id. */
+export const wipe: Fault = async (context) => {
+  const { arena, random } = context
+  const member = pick(random, arena.members.slice(arena.smallDisk === undefined ? 0 : 1))
+  const others = othersThan(context, member)
+  const [ID, { peerUrl }] = [arena.idOf(member), member.options]
+  await member.kill()
+  member.wipe()
+  // A change that timed out may have been applied, so the member lists decide.
+  const listsOfAll = () =>
+    Promise.all(
+      others.map((one) => arena.admin(one).call(METHODS.memberList, { linearizable: true })),
+    )
+  await arena.until(`${member.name} is removed`, async () => {
+    await attempt(arena.admin(pick(random, others)).call(METHODS.memberRemove, { ID }))
+    return (await listsOfAll()).every(({ members }) => members.length === others.length)
+  })
+  await arena.until(`${member.name} is added`, async () => {
+    const request = { peerURLs: [peerUrl] }
+    await attempt(arena.admin(pick(random, others)).call(METHODS.memberAdd, request))
+    return (await listsOfAll()).every(({ members }) => members.length > others.length)
+  })
+  arena.restart(member)
+  return member.name
+}
+
+/** Returns the number of attempts. */
+async function copyDirectory(from: string, to: string): Promise<number> {
+  for (let attempts = 1; ; attempts += 1) {
+    rmSync(to, { recursive: true, force: true })
+    try {
+      await run('cp', ['-r', from, to], { env: { PATH: process.env.PATH } })
+      return attempts
+    } catch (error) {
+      if (attempts === COPY_ATTEMPTS || !String(error).includes('No such file')) throw error
+      await pause(100)
+    }
+  }
+}
+
+/** Returns whether the copy serves, as opposed to exiting with an error message. */
+async function startCopy({ arena }: FaultContext, copy: MemberProcess): Promise<boolean> {
+  const connection = arena.connect(copy, 'root')
+  copy.start()
+  await arena.until('the copy serves or exits', async () => {
+    return !copy.isRunning || (await connection.call(METHODS.memberList, { linearizable: true }))
+  })
+  connection.reset()
+  if (copy.isRunning) return true
+  const { code } = await copy.ended()
+  if (code !== null && code !== EXIT_BUG) return false
+  throw new Violation(`the copy crashed:\n${copy.log(3000)}`)
+}
+
+/** Runs `cp -r` on a running member, starts a new cluster from the copy, and reads all its keys. */
+export const copyWhileRunning: Fault = async (context) => {
+  const { arena, workload } = context
+  const original = ownMember(context)
+  const folder = join(arena.cluster.folder, 'copy')
+  mkdirSync(folder)
+  const { protocol } = new URL(original.clientUrl)
+  const url = async (): Promise<string> => `${protocol}//127.0.0.1:${await freePort()}`
+  const [clientUrl, peerUrl] = [await url(), await url()]
+  const identity = ['--initial-cluster', `${original.name}=${peerUrl}`]
+  const copy = new MemberProcess({
+    ...original.options,
+    folder,
+    clientUrl,
+    peerUrl,
+    listenPeerUrl: peerUrl,
+    flags: [...identity, '--force-new-cluster'],
+    environment: {},
+  })
+  const term = await committedTerm(context, original)
+  const attempts = await copyDirectory(original.dataDir, copy.dataDir)
+  // The copy commits all entries in its WAL. After an election, the cluster may have dropped some.
+  const isComparable = term === (await committedTerm(context, original))
+  const client = workload.connect(copy)
+  try {
+    const hasStarted = await startCopy(context, copy)
+    const rejection = /"error":"([^"]*)[^\n]*\n?$/.exec(copy.log(3000))?.[1]
+    if (!hasStarted) {
+      const { program = programOf(original.options.kind).at(-1) ?? '' } = original.options
+      const source = join(folder, 'rejected')
+      renameSync(copy.dataDir, source)
+      await run(join(dirname(program), 'etcdutl'), [
+        ...['rescue', source, '--data-dir', copy.dataDir, '--name', original.name],
+        ...[...identity, '--initial-advertise-peer-urls', peerUrl],
+      ])
+      if (!(await startCopy(context, copy))) {
+        throw new Violation(`the rescued copy does not start:\n${copy.log(3000)}`)
+      }
+    }
+    if (isComparable) {
+      const { revision } = await arena.until('a read of the copy', async () => {
+        if (!copy.isRunning) throw new Violation(`the copy exited:\n${copy.log(3000)}`)
+        return (await client.send({ kind: 'read', key: PREFIX, serializable: true })).outcome
+      })
+      if (revision < workload.history.oldest) {
+        throw new Violation(`the copy is at revision ${revision}, long before it was made`)
+      }
+    }
+    await copy.kill()
+    rmSync(folder, { recursive: true })
+    return `${original.name}, ${attempts} attempts${hasStarted ? '' : `, rescued after: ${rejection}`}`
+  } finally {
+    client.connection.reset()
+    await copy.kill()
+  }
+}

@@ -1,0 +1,70 @@
+/** A file system in a file, which a test can fill up. */
+import { execFileSync } from 'node:child_process'
+import {
+  closeSync,
+  mkdirSync,
+  openSync,
+  rmSync,
+  statfsSync,
+  truncateSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs'
+import { join } from 'node:path'
+
+const DISK_BYTES = 1024 ** 3
+/** The last bytes are written instead of allocated, because metadata takes an unknown share. */
+const WRITTEN_BYTES = 4 * 1024 ** 2
+
+export class SmallDisk {
+  readonly #directory: string
+  #isMounted = true
+
+  private constructor(directory: string) {
+    this.#directory = directory
+    process.once('exit', () => this.unmount())
+  }
+
+  /** Mounts it at a new directory. Returns undefined without root or loop devices. */
+  static mount(directory: string): SmallDisk | undefined {
+    const image = `${directory}.image`
+    try {
+      writeFileSync(image, '')
+      truncateSync(image, DISK_BYTES)
+      mkdirSync(directory, { mode: 0o700 })
+      execFileSync('mkfs.ext4', ['-q', '-F', '-m', '0', image], { stdio: 'ignore' })
+      execFileSync('mount', ['-o', 'loop', image, directory], { stdio: 'ignore' })
+      return new SmallDisk(directory)
+    } catch {
+      return undefined
+    }
+  }
+
+  /** Takes all free space. Returns a function that releases it. */
+  fill(): () => void {
+    const path = join(this.#directory, 'ballast')
+    const file = openSync(path, 'a')
+    const { bavail, bsize } = statfsSync(this.#directory)
+    try {
+      execFileSync('fallocate', ['-l', `${bavail * bsize - WRITTEN_BYTES}`, path], {
+        stdio: 'ignore',
+      })
+    } catch {
+      // The member took some of the space meanwhile.
+    }
+    for (let bytes = WRITTEN_BYTES; bytes >= 1; ) {
+      try {
+        writeSync(file, new Uint8Array(bytes))
+      } catch {
+        bytes >>= 1
+      }
+    }
+    closeSync(file)
+    return () => rmSync(path)
+  }
+
+  unmount(): void {
+    if (this.#isMounted) execFileSync('umount', ['--lazy', this.#directory], { stdio: 'ignore' })
+    this.#isMounted = false
+  }
+}
