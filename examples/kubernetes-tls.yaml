@@ -131,11 +131,9 @@ spec:
               valueFrom:
                 fieldRef: { fieldPath: metadata.namespace }
             # These members bootstrap the cluster if there is none. A member without data joins it. Once the cluster runs,
-            # set the state to `existing`: then no loss of volumes can lead to a second bootstrap.
+            # add --initial-cluster-state=existing: then no loss of volumes can lead to a second bootstrap.
             - name: ETCD_INITIAL_CLUSTER
               value: "etcd-0=https://etcd-0.etcd.$(NAMESPACE).svc:2380,etcd-1=https://etcd-1.etcd.$(NAMESPACE).svc:2380,etcd-2=https://etcd-2.etcd.$(NAMESPACE).svc:2380"
-            - name: ETCD_INITIAL_CLUSTER_STATE
-              value: "new"
             - name: ETCD_JOIN
               value: "https://etcd-0.etcd.$(NAMESPACE).svc:2380,https://etcd-1.etcd.$(NAMESPACE).svc:2380,https://etcd-2.etcd.$(NAMESPACE).svc:2380,https://etcd-client:2379"
             # For `kubectl exec POD -- etcdctl`.

@@ -119,11 +119,9 @@ spec:
               valueFrom:
                 fieldRef: { fieldPath: metadata.namespace }
             # These members bootstrap the cluster if there is none. A member without data joins it. Once the cluster runs,
-            # set the state to `existing`: then no loss of volumes can lead to a second bootstrap.
+            # add --initial-cluster-state=existing: then no loss of volumes can lead to a second bootstrap.
             - name: ETCD_INITIAL_CLUSTER
               value: "etcd-0=http://etcd-0.etcd.$(NAMESPACE).svc:2380,etcd-1=http://etcd-1.etcd.$(NAMESPACE).svc:2380,etcd-2=http://etcd-2.etcd.$(NAMESPACE).svc:2380"
-            - name: ETCD_INITIAL_CLUSTER_STATE
-              value: "new"
             - name: ETCD_JOIN
               value: "http://etcd-0.etcd.$(NAMESPACE).svc:2380,http://etcd-1.etcd.$(NAMESPACE).svc:2380,http://etcd-2.etcd.$(NAMESPACE).svc:2380,http://etcd-client:2379"
           ports:

@@ -34,7 +34,6 @@ beforeAll(async () => {
   await addVolumes(1, 30)
   await createNamespace(CLIENTS)
   ca = new OpensslAuthority(join(directory, 'ca'))
-  await putSecret(CLIENTS, 'tls', certificate(ca, []))
 })
 
 afterAll(async () => {
@@ -85,6 +84,7 @@ describe('a release with TLS, authentication and backups', () => {
     await createNamespace('secure')
     peerCa = new OpensslAuthority(join(directory, 'peer-ca'))
     await issueCertificates()
+    await putSecret(CLIENTS, 'secure', certificate(ca, []))
     await putSecret('secure', 'root', { password })
     await release.install({ ...values, backup: { enabled: true } })
     await release.settled(3)
@@ -93,7 +93,7 @@ describe('a release with TLS, authentication and backups', () => {
       namespace: CLIENTS,
       image,
       endpoints: [`https://${release.address}`],
-      tlsSecret: 'tls',
+      tlsSecret: 'secure',
       user: 'root',
       password,
     })
@@ -189,12 +189,13 @@ describe('the TLS manifest of 0.8.1', () => {
     await applyReleased(release, 'kubernetes-tls.yaml')
     const endpoints = [`https://${release.address}`]
     const name = 'adopted'
+    await putSecret(CLIENTS, name, certificate(ca, []))
     writer = await Writer.start({
       name,
       namespace: CLIENTS,
       image,
       endpoints,
-      tlsSecret: 'tls',
+      tlsSecret: name,
     })
     const list = [`--endpoints=${endpoints}`, ...CLIENT_TLS, 'member', 'list']
     const before = await remoteEtcdctl(name, list)

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { given } from '../../config/given.js'
 import { golden } from '../../config/golden.js'
 import { CHART, helm, render } from '../support/helm.js'
 import { ROOT } from '../support/member-process.js'
@@ -59,8 +60,13 @@ const MANIFESTS = {
 `,
 }
 
-const containerOf = (workload: unknown): unknown =>
-  (workload as { spec: { template: { spec: { containers: unknown[] } } } }).spec.template.spec
+interface Container {
+  readonly args: readonly string[]
+  readonly env: readonly { readonly name: string; readonly value?: string }[]
+}
+
+const containerOf = (workload: unknown): Container =>
+  (workload as { spec: { template: { spec: { containers: [Container] } } } }).spec.template.spec
     .containers[0]
 
 describeWith(['helm'], 'the Helm chart', () => {
@@ -118,6 +124,22 @@ describeWith(['helm'], 'the Helm chart', () => {
     expect(JSON.stringify(objects.get('PrometheusRule/db'))).toMatch(
       /> 2 \* 5400 .*twice the interval of 1h30m|twice the interval of 1h30m.*> 2 \* 5400 /,
     )
+  })
+
+  test.each<[string, object]>([
+    ['by default', {}],
+    ['without hooks', { ...TLS, removeMembersOnScaleDown: false }],
+    ['with all features', { ...EVERYTHING, extraArgs: [] }],
+  ])('gives a member settings that it accepts without a warning: %s', async (_, values) => {
+    const objects = await render(values)
+    const { args, env } = containerOf(objects.get('StatefulSet/db'))
+    const { data } = (objects.get('ConfigMap/db-members') ?? {}) as { data?: object }
+    const expand = (text: string): string =>
+      text.replaceAll('$(POD)', 'db-0').replaceAll('$(NAMESPACE)', 'apps')
+    const variables = env.map(({ name, value = 'from a reference' }) => [name, expand(value)])
+    const outcome = given(args.map(expand), { ...data, ...Object.fromEntries(variables) })
+    const notices = outcome.kind === 'run' ? outcome.notices : [{ level: 'refused', outcome }]
+    expect(notices.filter(({ level }) => level !== 'info')).toEqual([])
   })
 
   test('scales without changing the pods or the certificate', async () => {

@@ -158,6 +158,9 @@ volumes:
 {{- $members = append $members (printf "%s-%d=%s" $name $ordinal $url) }}
 {{- end -}}
 ETCD_INITIAL_CLUSTER: {{ join "," $members | quote }}
-ETCD_INITIAL_CLUSTER_STATE: {{ include "etcd.restores" $root | empty | ternary $root.Values.initialClusterState "existing" }}
+{{- /* --join rejects an explicit `new`. */}}
+{{- if or (include "etcd.restores" $root) (eq $root.Values.initialClusterState "existing") }}
+ETCD_INITIAL_CLUSTER_STATE: existing
+{{- end }}
 ETCD_JOIN: {{ concat $urls $root.Values.extraJoinUrls | join "," | quote }}
 {{- end }}

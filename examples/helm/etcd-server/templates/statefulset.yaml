@@ -125,7 +125,7 @@ spec:
             {{- include "etcd.namespaceEnv" . | nindent 12 }}
             {{- if not .Values.removeMembersOnScaleDown }}
             # These members bootstrap the cluster if there is none. A member without data joins it. Once the cluster runs,
-            # set the state to `existing`: then no loss of volumes can lead to a second bootstrap.
+            # add --initial-cluster-state=existing: then no loss of volumes can lead to a second bootstrap.
             {{- range $variable, $value := include "etcd.memberSettings" (list . $domain) | fromYaml }}
             - name: {{ $variable }}
               value: {{ quote $value }}
