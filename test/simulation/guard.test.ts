@@ -10,6 +10,18 @@ test('a run that sets a timer of the machine fails, and afterwards timers are th
   await new Promise((resolve) => setTimeout(resolve, 0))
 })
 
+test('ticks run in order within a run, which yields only to microtasks', async () => {
+  const { nextTick } = process
+  const seen: string[] = []
+  await withoutRealWorld(async () => {
+    process.nextTick(() => process.nextTick((name: string) => seen.push(name), 'nested'))
+    process.nextTick(() => seen.push('second'))
+    await undefined
+    expect(seen).toEqual(['second', 'nested'])
+  })
+  expect(process.nextTick).toBe(nextTick)
+})
+
 test('a rejection is reported only when no one handles it', async () => {
   const looked = await withRejections(async () => {
     await Promise.reject(new Error('seen')).catch(() => undefined)

@@ -9,7 +9,7 @@ import { type SocketOwner, systemError, VirtualSocket } from './virtual-socket.j
 export interface Listener extends SocketOwner {
   readonly isListening: boolean
   accept(socket: VirtualSocket): void
-  /** Closes all sockets without notifying their other ends. */
+  /** Closes all sockets. With `isSilent`, their other ends are not notified. */
   exit(isSilent: boolean): void
 }
 

@@ -156,6 +156,8 @@ class StreamAttempt implements FrameSink, ResponseSink {
       failure = networkErrorText(error)
     })
     socket.on('close', () => {
+      // A rejection that ended the attempt has been logged already.
+      if (this.#hasEnded) return
       this.#fail(this.#rejection === undefined ? failure : this.#rejectionText())
     })
     socket.write(this.#requestText())
