@@ -11,6 +11,8 @@ import type { Member } from '../../../src/member/member.js'
 import type { WalLocation } from '../../../src/server/bootstrap/find-start.js'
 import { persistForcedCluster } from '../../../src/server/bootstrap/force-new-cluster.js'
 import { BootstrapError } from '../../../src/server/lifecycle/bootstrap-error.js'
+import { closeWal } from '../../../src/server/startup/phases.js'
+import type { Wal } from '../../../src/store/wal/wal.js'
 import type { Cluster } from '../cluster.js'
 import { DATA_DIRECTORY, type SimulatedNode } from '../node.js'
 import { type Listener, simulatedJoinPorts } from './join-ports.js'
@@ -138,20 +140,29 @@ export class Machine implements Listener {
     const { engines } = this.node
     const openEngine = (index: LogIndex) => openLive(engines.ofProcess(), index)
     const directory = { ...place, config, openEngine }
-    return steps.openOrRebuild(directory, () =>
-      steps.findStart({
-        ...place,
-        config,
-        calls: { dialTimeoutMs: 1000, timeoutMs: 5000 },
-        resolveHost: async (host) => host,
-        publishBootstrapStatus: (status) => {
-          this.bootstrapStatus = status
-        },
-        peerCallers: () => this.#callers.all,
-        beginJoining: async (start) => steps.createJoining(start, ports),
-        fetchMembers: (urls, { timeoutMs }) => ports.fetchMembers(urls, timeoutMs),
-      }),
-    )
+    let opened: Wal | undefined
+    const open = (): Promise<StartPoint> =>
+      steps
+        .findStart({
+          ...place,
+          config,
+          onOpened: (wal) => {
+            opened = wal
+          },
+          calls: { dialTimeoutMs: 1000, timeoutMs: 5000 },
+          resolveHost: async (host) => host,
+          publishBootstrapStatus: (status) => {
+            this.bootstrapStatus = status
+          },
+          peerCallers: () => this.#callers.all,
+          beginJoining: async (start) => steps.createJoining(start, ports),
+          fetchMembers: (urls, { timeoutMs }) => ports.fetchMembers(urls, timeoutMs),
+        })
+        .catch(async (error: unknown) => {
+          if (opened !== undefined) await closeWal(opened)
+          throw error
+        })
+    return steps.openOrRebuild(directory, open)
   }
 
   async #beforeRunning(config: ServerConfig, member: Member, start: StartPoint): Promise<void> {

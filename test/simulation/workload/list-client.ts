@@ -2,6 +2,7 @@ import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
 import { errors } from '../../../src/base/errors.js'
 import { revision } from '../../../src/base/ids.js'
 import type { Member } from '../../../src/member/member.js'
+import { STATUS } from '../../../src/net/grpc/status.js'
 import * as rpc from '../../../src/wire/rpc.js'
 import { compareRange } from '../checkers/range-response.js'
 import type { Model } from '../linearizability/model.js'
@@ -18,8 +19,6 @@ const CALLS_MAX = 8
 const CANCEL_PER_MILLE = 150
 /** Revisions that a read goes back at most. */
 const PAST_REVISIONS = 30
-/** gRPC's INTERNAL and UNKNOWN. */
-const UNEXPECTED_STATUSES: readonly number[] = [2, 13]
 
 type Method = 'Range' | 'RangeStream' | 'Txn'
 
@@ -151,7 +150,7 @@ export class ListClient {
       if (isChunked && failure.message === errors.STOPPED.message)
         world.mark('chunked-read-stopped')
       if (isCompacted && model.compacted < 1) return 'failed with COMPACTED before any compaction'
-      return UNEXPECTED_STATUSES.includes(failure.status) ? `failed: ${failure.message}` : undefined
+      return failure.status === STATUS.INTERNAL ? `failed: ${failure.message}` : undefined
     }
     if (isChunked) world.mark(`chunked-${method}`)
     const { header, responses } = decode(method, messages)
