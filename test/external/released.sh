@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds each release in test/release/releases.txt for the upgrade and rollback tests, as etcd-released-VERSION and
-# etcdctl-released-VERSION in DIRECTORY.
+# Builds each release in test/release/releases.txt for the upgrade and rollback tests, as etcd-released-VERSION,
+# etcdctl-released-VERSION and etcdutl-released-VERSION in DIRECTORY.
 # The first build of a release takes about a minute. The clone must have the commits of the releases.
 # Usage: test/external/released.sh DIRECTORY
 set -euo pipefail
@@ -13,7 +13,7 @@ for release in "${releases[@]}"; do
   read -r version commit _ <<<"$release"
   program="$DIRECTORY/etcd-released-$version"
   source="$DIRECTORY/released-$commit"
-  if [ -x "$program" ] && grep -q "$commit" "$program"; then continue; fi
+  if [ -x "$program" ] && [ -x "$DIRECTORY/etcdutl-released-$version" ] && grep -q "$commit" "$program"; then continue; fi
   if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
     echo "cannot build $version: commit $commit is not in this clone; run git fetch --unshallow" >&2
     exit 1
@@ -23,7 +23,7 @@ for release in "${releases[@]}"; do
   git archive "$commit" | tar -x -C "$source"
   (cd "$source" && npm ci --ignore-scripts --no-audit --no-fund && npm run build)
   # etcd comes last: its presence marks a complete build.
-  for name in etcdctl etcd; do
+  for name in etcdutl etcdctl etcd; do
     printf '#!/bin/sh\nexec node %s "$@"\n' "'$source/bin/$name'" >"$DIRECTORY/$name-released-$version"
     chmod +x "$DIRECTORY/$name-released-$version"
   done

@@ -1,6 +1,6 @@
 // Goal: a cluster of each earlier release can be upgraded one member at a time while clients write, and rolled back the same
-// way, without losing data. Method: three members of the release store every kind of data. Each member is stopped and
-// restarted with the other version on the same data directory, the leader last.
+// way, without losing data. Method: three members store every kind of data; releases that implement the same etcd version
+// share a cluster. Each member is stopped and restarted with the other version on the same data directory, the leader last.
 import { afterEach, expect, test } from 'vitest'
 import { API_VERSION } from '../../src/base/version.js'
 import { RELEASES } from '../../tools/check/releases.mjs'
@@ -11,14 +11,25 @@ import { describeWith } from '../interop/support/requirements.js'
 import { LightWriter } from '../interop/support/scenarios/light-writer.js'
 import { until } from '../interop/support/until.js'
 import { CONTENT_FLAGS, StoredContent } from './support/stored-content.js'
-import { apiVersionOf, downgradeTo, restartAs, untilClusterVersion } from './support/versions.js'
+import {
+  apiVersionOf,
+  downgradeTo,
+  isAtLeast,
+  restartAs,
+  untilClusterVersion,
+} from './support/versions.js'
 
 /** Writes between two restarts, so that each member has entries to catch up with. */
 const WRITES_BETWEEN = 60
 /** Long enough for a stall of a busy machine. */
 const WRITE_TIMEOUT_MS = 15_000
 
-async function replaceAll(cluster: Cluster, writer: LightWriter, kind: MemberKind): Promise<void> {
+/** `kinds` are those that the members get, in the order of the cluster. */
+async function replaceAll(
+  cluster: Cluster,
+  writer: LightWriter,
+  kinds: readonly MemberKind[],
+): Promise<void> {
   const leader = await cluster.leader()
   for (const member of [...cluster.members.filter((one) => one !== leader), leader]) {
     const count = writer.acknowledgedCount
@@ -29,7 +40,7 @@ async function replaceAll(cluster: Cluster, writer: LightWriter, kind: MemberKin
     steady.start()
     try {
       expect(await member.stop()).toEqual({ code: null, signal: 'SIGTERM' })
-      await restartAs(cluster, member, kind)
+      await restartAs(cluster, member, kinds[cluster.members.indexOf(member)] ?? 'ours')
     } finally {
       await steady.stop()
     }
@@ -39,10 +50,17 @@ async function replaceAll(cluster: Cluster, writer: LightWriter, kind: MemberKin
   }
 }
 
-for (const { version } of RELEASES) {
-  const released = `released-${version}` as const
+const versions = RELEASES.map(({ version }) => version)
+/** The releases that implement etcd 3.5, and those that implement 3.7. At most three fit into a cluster. */
+const groups = [false, true].map((isLater) =>
+  versions.filter((version) => isAtLeast(version, '0.4.0') === isLater).slice(-3),
+)
 
-  describeWith(['daemon', 'etcdctl', `etcd-${released}`], `a cluster of ${version}`, () => {
+for (const group of groups) {
+  const kinds = [0, 1, 2].map((at) => `released-${group[at % group.length]}` as const)
+  const needs = kinds.map((kind) => `etcd-${kind}` as const)
+
+  describeWith(['daemon', 'etcdctl', ...needs], `a cluster of ${group.join(' and ')}`, () => {
     let cluster: Cluster | undefined
     let writer: LightWriter | undefined
     afterEach(async () => {
@@ -52,21 +70,20 @@ for (const { version } of RELEASES) {
     logsOnFailure(() => cluster)
 
     test('is upgraded and rolled back under load, and loses nothing', async () => {
-      const kinds = [released, released, released]
       cluster = await Cluster.start({ name: 'upgrade', kinds, flags: CONTENT_FLAGS })
       const releasedApi = await apiVersionOf(cluster)
-      const content = new StoredContent(cluster, version)
+      const content = new StoredContent(cluster, group[0] ?? '')
       await content.create({ withAuth: false })
       writer = new LightWriter(cluster.endpoints)
       writer.start()
 
-      await replaceAll(cluster, writer, 'ours')
+      await replaceAll(cluster, writer, ['ours', 'ours', 'ours'])
       await untilClusterVersion(cluster, API_VERSION)
       await content.verify()
       await content.change()
 
       await downgradeTo(cluster, releasedApi)
-      await replaceAll(cluster, writer, released)
+      await replaceAll(cluster, writer, kinds)
       await writer.stop()
       await content.verify()
       for (const endpoint of cluster.endpoints) expect(await writer.lostAt(endpoint)).toEqual([])

@@ -11,7 +11,7 @@ import {
 import { until } from '../../interop/support/until.js'
 import { etcdctlOf, isAtLeast } from './versions.js'
 
-/** A member persists its key index once 10,000 rows are missing from it. Each round writes more than that. */
+/** Releases up to 0.9.0 persist their key index once 10,000 rows are missing from it. Each round writes more than that. */
 const KEYS_PER_ROUND = 12_000
 const KEYS_PER_TXN = 120
 const PREFIX = 'bulk/'

@@ -1,5 +1,7 @@
 /** Switches the members of a test cluster between the working tree and an earlier release. */
+import { execFile } from 'node:child_process'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { API_VERSION } from '../../../src/base/version.js'
 import type { Cluster } from '../../interop/support/cluster.js'
 import {
@@ -14,16 +16,27 @@ import { ofClusterVersion } from '../../interop/support/scenarios/v2-content.js'
 export const etcdctlOf = (kind: MemberKind): string =>
   kind === 'ours' ? join(ROOT, 'bin/etcdctl') : onPath(`etcdctl-${kind}`)
 
+/** Runs the etcdutl of the working tree or of a release. Resolves to its output, and rejects with its error. */
+export async function etcdutl(kind: MemberKind, ...args: readonly string[]): Promise<string> {
+  const program = kind === 'ours' ? join(ROOT, 'bin/etcdutl') : onPath(`etcdutl-${kind}`)
+  return (await promisify(execFile)(program, args)).stdout
+}
+
 /** Whether `version` is `first` or a later one. */
 export const isAtLeast = (version: string, first: string): boolean =>
   version.localeCompare(first, 'en', { numeric: true }) >= 0
 
-/** Starts `kind` on the data directory of a stopped member, and waits until the cluster is healthy. */
+/**
+ * Starts `kind` on the data directory of a stopped member, and waits until the cluster is healthy. For a rollback, it first
+ * converts the directory to data format 1.
+ */
 export async function restartAs(
   cluster: Cluster,
   stopped: MemberProcess,
   kind: MemberKind,
 ): Promise<MemberProcess> {
+  if (stopped.options.kind === 'ours' && kind !== 'ours')
+    await etcdutl('ours', 'downgrade-format', '--data-dir', stopped.dataDir)
   const member = new MemberProcess({ ...stopped.options, kind })
   cluster.members[cluster.members.indexOf(stopped)] = member
   member.start(cluster.joinFlags())
