@@ -75,7 +75,9 @@ groups:
         labels: { severity: warning }
         annotations: { summary: 'The log behind the backups of {{ $labels.instance }} is ten minutes late.' }
       - alert: EtcdStoreNearlyFull
-        expr: etcd_mvcc_db_total_size_in_bytes{job="etcd"} > 0.8 * etcd_server_quota_backend_bytes{job="etcd"} > 0
+        expr: >-
+          (etcd_server_quota_backend_used_bytes{job="etcd"} or etcd_mvcc_db_total_size_in_bytes{job="etcd"})
+          > 0.8 * etcd_server_quota_backend_bytes{job="etcd"} > 0
         for: 5m
         labels: { severity: critical }
         annotations: { summary: 'The store of {{ $labels.instance }} uses 80 % of its quota.' }

@@ -22,6 +22,7 @@ export interface ClusterState {
 const WANTED: ReadonlySet<string> = new Set([
   ...['etcd_debugging_mvcc_keys_total', 'etcd_debugging_mvcc_watcher_total'],
   ...['etcd_mvcc_put_total', 'etcd_mvcc_range_total', 'etcd_server_quota_backend_bytes'],
+  'etcd_server_quota_backend_used_bytes',
   'etcd_disk_wal_fsync_duration_seconds_bucket',
   'etcd_disk_backend_commit_duration_seconds_bucket',
   'etcd_network_active_peers',

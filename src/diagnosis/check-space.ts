@@ -24,6 +24,8 @@ const HISTORY_SHARE_MIN = 0.2
 
 interface Space {
   readonly observation: Observation
+  readonly sizeBytes: number
+  /** What counts toward the quota. */
   readonly usedBytes: number
   readonly inUseBytes: number
   /** Infinite without a quota. */
@@ -31,6 +33,10 @@ interface Space {
   /** False if the member does not reveal its quota, and the default is assumed. */
   readonly isQuotaKnown: boolean
 }
+
+/** Undefined for etcd and for releases before 0.10.0, whose quota also counts reclaimable space. */
+const quotaUsageOf = ({ metrics }: Observation): number | undefined =>
+  metrics?.value('etcd_server_quota_backend_used_bytes')
 
 const spacesOf = (observations: readonly Observation[]): readonly Space[] =>
   observations.flatMap((observation) => {
@@ -42,7 +48,8 @@ const spacesOf = (observations: readonly Observation[]): readonly Space[] =>
       Number(flags.get('quota-backend-bytes') ?? 0)
     return {
       observation,
-      usedBytes: status.dbSize,
+      sizeBytes: status.dbSize,
+      usedBytes: quotaUsageOf(observation) ?? status.dbSize,
       inUseBytes: status.dbSizeInUse || status.dbSize,
       quotaBytes: shown < 0 ? Number.POSITIVE_INFINITY : shown || QUOTA_BYTES,
       isQuotaKnown: Boolean(shown),
@@ -70,11 +77,15 @@ function defragment(examination: Examination, members: readonly Observation[]): 
   return at.length === 0 ? [] : [etcdctl(examination, ['defrag'], { at, isSlow: true })]
 }
 
+/** The members that get quota back only by a defragmentation. */
+const needingDefragmentation = (members: readonly Observation[]): readonly Observation[] =>
+  members.filter((member) => quotaUsageOf(member) === undefined)
+
 function defragmentPlan(examination: Examination, fullest: Space, full: readonly Space[]): Plan {
-  const members = full.map(({ observation }) => observation)
+  const members = needingDefragmentation(full.map(({ observation }) => observation))
   return {
     cause: `Only ${humanSize(fullest.inUseBytes)} are in use.`,
-    remedy: 'defragment the backend',
+    remedy: members.length === 0 ? 'disarm the alarm' : 'defragment the backend',
     commands: defragment(examination, members),
     isComplete: true,
   }
@@ -94,7 +105,7 @@ function compactionPlan(examination: Examination, { inUseBytes }: Space, revisio
       'prevent a recurrence, set --auto-compaction-retention',
     commands: [
       etcdctl(examination, compact, { isSlow: true }),
-      ...defragment(examination, observations),
+      ...defragment(examination, needingDefragmentation(observations)),
     ],
     isComplete: true,
   }
@@ -128,7 +139,8 @@ function planFor(
   targetShare: number,
 ): Plan {
   const { liveBytes } = examination
-  const { inUseBytes, quotaBytes, observation } = fullest
+  const { quotaBytes, observation } = fullest
+  const inUseBytes = quotaUsageOf(observation) ?? fullest.inUseBytes
   const defragmentOnly = defragmentPlan(examination, fullest, [fullest, ...others])
   if (inUseBytes < FILLED * quotaBytes) return defragmentOnly
   const revision = observation.status?.header?.revision ?? 0
@@ -173,10 +185,10 @@ function checkQuota(examination: Examination): readonly Finding[] {
 
 function checkFragments(examination: Examination): readonly Finding[] {
   return spacesOf(examination.observations).flatMap((space): readonly Finding[] => {
-    const { observation, usedBytes, inUseBytes } = space
-    const freeBytes = usedBytes - inUseBytes
-    if (shareOf(space) >= FILLED || freeBytes < Math.max(FREE_BYTES_MIN, usedBytes / 2)) return []
-    const free = `${humanSize(freeBytes)} of ${humanSize(usedBytes)}`
+    const { observation, sizeBytes, inUseBytes } = space
+    const freeBytes = sizeBytes - inUseBytes
+    if (shareOf(space) >= FILLED || freeBytes < Math.max(FREE_BYTES_MIN, sizeBytes / 2)) return []
+    const free = `${humanSize(freeBytes)} of ${humanSize(sizeBytes)}`
     const what = `Its backend is fragmented: ${free} are unused.`
     const commands = defragment(examination, [observation])
     return [

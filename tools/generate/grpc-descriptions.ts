@@ -215,13 +215,15 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   'DowngradeRequest.version': 'Target version, such as `3.6`.',
   'DowngradeResponse.version': 'The current cluster version.',
   'StatusResponse.version': 'The etcd version that the member reports.',
-  'StatusResponse.dbSize': 'Size of the backend on disk, in bytes.',
+  'StatusResponse.dbSize':
+    '`dbSizeInUse` plus the compacted revisions that are still on disk, in bytes. See [Backend size](../operate/maintenance.md#backend-size).',
   'StatusResponse.leader': 'ID of the leader. 0: the member knows no leader.',
   'StatusResponse.raftIndex': "The member's commit index.",
   'StatusResponse.raftTerm': "The member's current Raft term.",
   'StatusResponse.raftAppliedIndex': 'Index of the last entry that the member has applied.',
   'StatusResponse.errors': 'Active alarms, and `etcdserver: no leader` if there is no leader.',
-  'StatusResponse.dbSizeInUse': 'The part of `dbSize` that holds live data.',
+  'StatusResponse.dbSizeInUse':
+    'Size of the data that no compaction has discarded. The quota applies to it.',
   'StatusResponse.storageVersion':
     'The [storage version](etcdutl.md#storage-version) of the backend.',
   'StatusResponse.dbSizeQuota': 'The backend quota in bytes.',

@@ -81,7 +81,7 @@ function summaryCard(state: ClusterState): HTMLElement {
     members.find(({ ID }) => ID === id)?.name || (id === undefined ? 'none' : idName(id))
   const own = status.header.member_id
   const quota = scrape?.sum('etcd_server_quota_backend_bytes') ?? 0
-  const size = Number(status.dbSize ?? 0)
+  const size = scrape?.sum('etcd_server_quota_backend_used_bytes') || Number(status.dbSize ?? 0)
   const keys = scrape?.sum('etcd_debugging_mvcc_keys_total')
   const leader = status.leader
   return h(

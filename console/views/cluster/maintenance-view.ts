@@ -69,11 +69,7 @@ function alarmsCard({ page, state, reload }: CardOptions): HTMLElement | undefin
   })
   return card(
     'Alarms',
-    h(
-      'p',
-      {},
-      'NOSPACE: compact, defragment every member, then disarm. CORRUPT: replace the member first.',
-    ),
+    h('p', {}, 'NOSPACE: delete keys and compact, then disarm. CORRUPT: replace the member first.'),
     ...rows,
   )
 }
@@ -171,7 +167,7 @@ function defragmentCard({ page, state, reload }: CardOptions): HTMLElement {
     h(
       'p',
       {},
-      `Gives free space back to the disk: ${sizeText(Number(dbSizeInUse))} of ${sizeText(Number(dbSize))} are in use.`,
+      `Frees the disk space of all compacted revisions now: ${sizeText(Number(dbSizeInUse))} of ${sizeText(Number(dbSize))} are in use.`,
     ),
     button('Defragment this member…', defragment),
   )

@@ -158,6 +158,7 @@ export const FAMILIES = {
   ),
   etcd_server_read_indexes_failed_total: counter('The total number of failed read indexes seen.'),
   etcd_server_quota_backend_bytes: gauge('Current backend storage quota size in bytes.'),
+  etcd_server_quota_backend_used_bytes: gauge('Size of the backend that counts toward its quota.'),
   etcd_server_learner_promote_successes: counter(
     'The total number of successful learner promotions while this member is leader.',
   ),

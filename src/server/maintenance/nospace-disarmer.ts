@@ -24,7 +24,7 @@ export const backendUsageOf = ({
   settings,
   appliedIndex,
 }: Pick<Member, 'appliedIndex' | 'backend' | 'settings'>): BackendUsage => ({
-  sizeBytes: backend.sizeBytes,
+  sizeBytes: backend.inUseBytes,
   quotaBytes: Number.isFinite(settings.quotaBytes) ? settings.quotaBytes : -1,
   appliedIndex,
 })
@@ -162,5 +162,5 @@ function obstacleOf(usage: BackendUsageOutcome, index: number): string | undefin
   if (usage.appliedIndex < index) return 'the member has not caught up with the leader'
   if (usage.quotaBytes < 0 || usage.sizeBytes <= usage.quotaBytes * QUOTA_SHARE_MAX)
     return undefined
-  return `the backend is above ${QUOTA_SHARE_MAX * 100}% of its quota; compact and defragment it`
+  return `the backend is above ${QUOTA_SHARE_MAX * 100}% of its quota; delete keys and compact`
 }

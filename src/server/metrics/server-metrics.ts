@@ -260,6 +260,7 @@ export function feedMetrics(
     metrics.set('etcd_debugging_mvcc_total_put_size_in_bytes', store.counts.putBytes)
     metrics.set('etcd_mvcc_db_total_size_in_bytes', backend.sizeBytes)
     metrics.set('etcd_mvcc_db_total_size_in_use_in_bytes', backend.inUseBytes)
+    metrics.set('etcd_server_quota_backend_used_bytes', backend.inUseBytes)
     metrics.set('etcd_mvcc_db_open_read_transactions', store.openReadCount)
     const { successes, failures } = member.members.promotions
     metrics.set('etcd_server_learner_promote_successes', successes)

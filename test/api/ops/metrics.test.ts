@@ -57,6 +57,7 @@ const NOT_IN_RECORD: Readonly<Record<string, string>> = {
   etcd_server_authentications_total: 'counter',
   etcd_server_authentications_delayed_total: 'counter',
   etcd_server_memory_budget_bytes: 'gauge',
+  etcd_server_quota_backend_used_bytes: 'gauge',
   etcd_server_memory_reserved_bytes: 'gauge',
   etcd_server_memory_rejections_total: 'counter',
   etcd_server_audit_lines_lost_total: 'counter',

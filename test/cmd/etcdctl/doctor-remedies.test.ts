@@ -30,7 +30,8 @@ describe('a full backend', () => {
     await client.put('/innocent/config/a', 'small')
     for (const key of keys(6, () => '/hot/x')) await client.put(key, VALUE)
     await client.put('/hot/x', 'small')
-    const { what } = await operator.fix(/of its quota/)
+    const { what, commands } = await operator.fix(/of its quota/)
+    expect(commands).toEqual([expect.stringMatching(/ compaction /)])
     expect(what).toContain('Old revisions take about 3.')
     expect(what).not.toContain('/innocent')
   })
@@ -47,7 +48,7 @@ describe('a full backend', () => {
     await client.put('k', VALUE)
   })
 
-  test('with live keys names their prefix, and is defragmented after they are gone', async () => {
+  test('with live keys names their prefix, and needs no defragmentation after they are gone', async () => {
     const { client, operator } = await started(QUOTA)
     const prefix = "-it's \x1b[8m/big/"
     for (const key of keys(6, (at) => `${prefix}${at}`)) await client.put(key, VALUE)
@@ -56,8 +57,7 @@ describe('a full backend', () => {
     expect(await operator.paste(list)).toContain(`${prefix}5\n`)
     await operator.ctl('del', '--prefix', '--', prefix)
     await operator.ctl('compaction', '8', '--physical')
-    const { commands } = await operator.fix(/of its quota/)
-    expect(commands).toEqual([expect.stringMatching(/ defrag$/)])
+    expect(await operator.finding(/of its quota/)).toBeUndefined()
   })
 })
 

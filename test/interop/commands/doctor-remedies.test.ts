@@ -251,13 +251,6 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.6', 'etcd-3.7'], 'remedies of
       await Promise.all(Array.from({ length: inFlight }, writer)).finally(() => client.close())
     }
 
-    test('a fragmented backend is defragmented', async () => {
-      const [member] = await start(['ours'])
-      await load(member, 300, 1, 'x'.repeat(1_000_000))
-      await operator.ctl('compaction', '301', '--physical', '--command-timeout', '1m')
-      await fix(/is fragmented/)
-    })
-
     test('a million old revisions are compacted', { timeout: 600_000 }, async () => {
       const [member] = await start(['ours'])
       await load(member, 1_000_000, 500, '')

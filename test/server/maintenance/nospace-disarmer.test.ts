@@ -28,7 +28,7 @@ class Leader {
     isServing: true,
     appliedIndex: 10,
     alarms: this.alarms,
-    backend: { sizeBytes: 100 },
+    backend: { inUseBytes: 100 },
     settings: { quotaBytes: 1000 },
     membership: { members: () => [{ id: 1n }, { id: 2n }] },
     propose: (_operation: string, encoded: Uint8Array, done: (outcome: object) => void): void => {
@@ -87,9 +87,9 @@ describe('the NOSPACE disarmer', () => {
   test('starts the delay again when the leader itself is briefly too full', async () => {
     const leader = new Leader().raise()
     await leader.secondsUntilDisarmed(4)
-    leader.member.backend.sizeBytes = 900
+    leader.member.backend.inUseBytes = 900
     await leader.secondsUntilDisarmed(1)
-    leader.member.backend.sizeBytes = 100
+    leader.member.backend.inUseBytes = 100
     expect(await leader.secondsUntilDisarmed()).toBe(5)
   })
 

@@ -7,6 +7,7 @@ const COUNTERS = [
   'etcd_mvcc_range_total',
   'etcd_debugging_mvcc_watcher_total',
   'etcd_server_quota_backend_bytes',
+  'etcd_server_quota_backend_used_bytes',
   'grpc_server_handled_total',
 ] as const
 const HISTOGRAMS = ['etcd_disk_wal_fsync_duration_seconds', 'grpc_server_handling_seconds'] as const

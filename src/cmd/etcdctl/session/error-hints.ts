@@ -26,8 +26,8 @@ const TERMINAL_HINTS: Hints = [
   [/permission denied/, "`etcdctl user get NAME --detail` shows a user's permissions."],
   [
     /database space exceeded/,
-    'Free space with `etcdctl compaction REVISION` and `etcdctl defrag`, then run `etcdctl ' +
-      'alarm disarm`.',
+    'Free space with `etcdctl compaction REVISION`, then run `etcdctl alarm disarm`. Members ' +
+      'of etcd also need `etcdctl defrag` before that.',
   ],
   [/revision has been compacted/, 'Request a later revision, or omit --rev.'],
   [/future revision/, '`etcdctl endpoint status -w json` shows the current revision.'],

@@ -9,6 +9,7 @@ const RESPONSE_BYTES_MAX = 4096
 
 /** The JSON body of the response. */
 export interface BackendUsage {
+  /** The size that counts toward the quota. */
   readonly sizeBytes: number
   /** Negative if the member has no quota. */
   readonly quotaBytes: number

@@ -50,12 +50,14 @@ export function rowOf(
   ) => earlier && quantileBetween(earlier.histograms[name], metrics?.histograms[name], PERCENTILE)
   const inMs = (s: number) => spanText(s * 1000)
   const quota = status?.dbSizeQuota || counters.etcd_server_quota_backend_bytes
+  // The quota of etcd, and of releases without this metric, applies to the whole size.
+  const used = counters.etcd_server_quota_backend_used_bytes ?? status?.dbSize ?? 0
   const role = status?.isLearner ? 'learner' : status?.leader === id ? 'leader' : 'follower'
   return [
     names.get(id) || (id === 0n ? UNKNOWN : idToHex(id)),
     status === undefined ? 'down' : status.leader === 0n ? 'no leader' : role,
     shown(status, ({ dbSize }) => humanSize(dbSize)),
-    shown(quota && status && (100 * status.dbSize) / quota, (percent) => `${Math.ceil(percent)}%`),
+    shown(quota && status && (100 * used) / quota, (percent) => `${Math.ceil(percent)}%`),
     shown(rate('grpc_server_handled_total'), rateText),
     shown(rate('etcd_mvcc_put_total', 'etcd_mvcc_delete_total'), rateText),
     shown(rate('etcd_mvcc_range_total'), rateText),
