@@ -59,8 +59,8 @@ export interface EtcdSettings {
    */
   readonly quotaBackendBytes?: number | undefined
   /**
-   * While this member is the leader, disarm the NOSPACE alarm once the backend of every member
-   * is at most 75% of its quota.
+   * While this member is the leader, disarm the NOSPACE alarm once the backend of every
+   * member is at most 75% of its quota.
    * Default `false`.
    */
   readonly autoDisarmNospace?: boolean | undefined

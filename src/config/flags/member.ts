@@ -142,8 +142,8 @@ export const memberFlags = [
     kind: 'boolean',
     own: '0.10.0',
     help:
-      'While this member is the leader, disarm the NOSPACE alarm once the backend of every member\n' +
-      'is at most 75% of its quota.',
+      'While this member is the leader, disarm the NOSPACE alarm once the backend of every\n' +
+      'member is at most 75% of its quota.',
   },
   {
     name: 'backend-bbolt-freelist-type',

@@ -189,7 +189,7 @@ export class OutgoingStream {
     this.flush()
   }
 
-  /** Large buffers are reused between link heartbeats, because allocation costs more than a copy. */
+  /** Large buffers are reused between link heartbeats, as allocation costs more than a copy. */
   #releaseLargeBuffers(): void {
     this.#previousOut = undefined
     if (this.#out.position > CHUNK_HEADER_BYTES) return
