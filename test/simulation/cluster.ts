@@ -10,6 +10,7 @@ import { SocketNetwork } from './transport/socket-network.js'
 import { type Damage, damage } from './world/damage.js'
 import { SimulatedNetwork } from './world/network.js'
 import type { Prng } from './world/prng.js'
+import { SEGMENT_DAMAGES } from './world/segment-damage.js'
 import { STORE_DAMAGES } from './world/stored-engine.js'
 import type { World } from './world/world.js'
 
@@ -231,6 +232,16 @@ export class Cluster {
     }
     this.crash(node, this.#storePrng.pick(['crash', 'power-loss']))
     return strike()
+  }
+
+  /** The same with one of its segment files. */
+  damageSegment(node: SimulatedNode): boolean {
+    if (!this.#mayBeLost(node)) return false
+    const kind = this.#storePrng.pick(SEGMENT_DAMAGES)
+    this.crash(node, this.#storePrng.pick(['crash', 'power-loss']))
+    node.isStoreDamaged = node.engines.damageSegment(kind, this.#storePrng)
+    if (node.isStoreDamaged) this.world.mark(kind)
+    return node.isStoreDamaged
   }
 
   #mayBeLost(node: SimulatedNode): boolean {

@@ -9,6 +9,9 @@ import { REACHED_FAILPOINTS } from './simulated-seam.js'
 import type { Prng } from './world/prng.js'
 import type { World } from './world/world.js'
 
+/** A start with a migration takes about as long as this many disk operations. */
+const MIGRATION_OPERATIONS = 25
+
 /** Brings the faults of the run's options over the cluster, at random times. */
 export class Nemesis {
   readonly #cluster: Cluster
@@ -113,6 +116,10 @@ export class Nemesis {
         return cluster.damage(node, kind)
       case 'damaged-store':
         return cluster.damageStore(node)
+      case 'damaged-segment':
+        return cluster.damageSegment(node)
+      case 'migration':
+        return this.#migrate(node)
       case 'restore-backup':
         return this.#backups.save(node)
       case 'disarm-alarm':
@@ -154,6 +161,23 @@ export class Nemesis {
       case 'check-hashes':
         return compareHashes(cluster)
     }
+  }
+
+  /** Restarts a member on a backend in data format 1, and mostly interrupts the migration. */
+  #migrate(node: SimulatedNode): boolean {
+    const cluster = this.#cluster
+    if (!node.isUp || node.isStoreDamaged) return false
+    cluster.crash(node, 'crash')
+    if (!node.engines.rewriteInFormatOne()) return false
+    cluster.restart(node)
+    const { incarnation } = node
+    const delayUs = this.#prng.below(MIGRATION_OPERATIONS * cluster.options.disk.latencyMeanUs)
+    cluster.world.queue.after(delayUs, () => {
+      if (node.incarnation !== incarnation || !node.isBooting) return
+      cluster.world.mark('migration-interrupted')
+      cluster.crash(node, this.#prng.pick(['crash', 'power-loss']))
+    })
+    return true
   }
 
   /** Somebody stops the process in order. */

@@ -23,6 +23,7 @@ import {
   type WalLocation,
 } from '../../src/server/bootstrap/find-start.js'
 import type { OnEnd } from '../../src/server/startup/phases.js'
+import { CorruptSegment } from '../../src/store/segments/corrupt-segment.js'
 import { SnapshotError } from '../../src/store/snapshot/snapshot-error.js'
 import { SnapshotFiles } from '../../src/store/snapshot/snapshot-files.js'
 import { WalError } from '../../src/store/wal/wal-error.js'
@@ -46,6 +47,10 @@ export const DATA_DIRECTORY = '/data/member'
 const TURN_US = 10
 /** How long a failed process goes on before it is gone, microseconds. */
 const DYING_US = 5000
+
+/** Every third process scrubs at this interval, because the first real scrub is rarely reached. */
+const SCRUB_INTERVAL_MS = 300
+const SCRUB_POLL_US = 1000
 
 /** Between two attempts of a member to tell its name, microseconds. */
 const PUBLISH_RETRY_US = 100_000
@@ -214,8 +219,7 @@ export class SimulatedNode implements Host {
     try {
       task()
     } catch (error) {
-      if (error instanceof SimulatedPanic) this.#panicked(error)
-      else this.#failed(error)
+      this.#failed(error)
       return
     } finally {
       seam.isRunning = false
@@ -318,6 +322,7 @@ export class SimulatedNode implements Host {
     place.snapshots.prepare()
     const start = await this.#startPoint(beginning, place)
     const { member } = await this.#compose(start, place)
+    if (this.engines.revertSegmentDamage !== undefined) await this.#scrubAll(member)
     if (incarnation !== this.incarnation) return
     if (beginning.kind === 'flags') await beginning.startup.beforeRunning(member, start)
     this.member = member
@@ -332,9 +337,24 @@ export class SimulatedNode implements Host {
     this.run(incarnation, () => {
       this.#every(member.settings.tickMs, () => member.life.tick())
       member.life.start()
+      if (incarnation % 3 === 0) {
+        this.#every(SCRUB_INTERVAL_MS, () => member.isServing && member.backend.scrubSome())
+      }
       if (start.isAlone) this.defer(TURN_US, () => member.life.campaignWhenAlone())
       this.#publish(member)
     })
+  }
+
+  /**
+   * Checkers read rows at any time, so a member with a corrupt segment must pass a scrub before it runs. If it does, the
+   * corrupt byte is not in use.
+   */
+  async #scrubAll({ backend }: Member): Promise<void> {
+    while (!backend.scrubSome()) {
+      await new Promise<void>((resolve) => this.defer(SCRUB_POLL_US, resolve))
+    }
+    this.engines.revertSegmentDamage?.()
+    this.engines.revertSegmentDamage = undefined
   }
 
   /** Members without a published name do not count as started. */
@@ -469,6 +489,10 @@ export class SimulatedNode implements Host {
       if (!this.isDying) this.#panicked(panic)
       return
     }
+    if (this.isBooting && cause instanceof CorruptSegment) {
+      this.#failed(cause)
+      return
+    }
     const detail = cause instanceof Error ? `: ${describeError(cause)}` : ''
     this.#end(reason, message + detail)
   }
@@ -504,6 +528,11 @@ export class SimulatedNode implements Host {
   }
 
   #failed(error: unknown): void {
+    const panic = panicIn(error)
+    if (panic !== undefined) {
+      this.#panicked(panic)
+      return
+    }
     const mayRefuse = this.isDamaged || this.isStoreDamaged
     if (mayRefuse && this.isBooting && error instanceof Error && isRefusal(error)) {
       this.#context.world.trace.note(this.place, () => `refuses to start: ${error.message}`)
@@ -540,7 +569,7 @@ export class SimulatedNode implements Host {
 
 /** Whether a disk error is at the bottom. */
 function isDiskFailure(error: Error): boolean {
-  if (error.name === 'DiskError') return true
+  if (error.name === 'DiskError' || error.message.includes('free disk space')) return true
   return error.cause instanceof Error && isDiskFailure(error.cause)
 }
 

@@ -114,6 +114,8 @@ export const LATER_FAULTS = [
   'failed-engine-write',
   'restore-backup',
   'damaged-store',
+  'damaged-segment',
+  'migration',
 ] as const
 export const FAULTS = [...FIRST_FAULTS, ...LATER_FAULTS] as const
 export type FaultKind = (typeof FAULTS)[number]

@@ -125,6 +125,8 @@ export const REACHED_FAILPOINTS = [
   'raftBeforeLeaderSend',
   'raftBeforeSave',
   'raftBeforeSaveSnap',
+  'segmentAfterMerge',
+  'segmentBeforeSync',
   'walAfterSync',
   'walBeforeSync',
 ] as const satisfies readonly FailpointName[]

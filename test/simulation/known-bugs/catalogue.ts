@@ -8,6 +8,7 @@ import { LIFECYCLE_BUGS } from './lifecycle-bugs.js'
 import { LIVENESS_BUGS } from './liveness-bugs.js'
 import { RANGE_BUGS } from './range-bugs.js'
 import { READ_BUGS } from './read-bugs.js'
+import { SEGMENT_BUGS } from './segment-bugs.js'
 import { SNAPSHOT_BUGS } from './snapshot-bugs.js'
 import { STORE_BUGS } from './store-bugs.js'
 import { TRANSPORT_BUGS } from './transport-bugs.js'
@@ -30,4 +31,5 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   ...LIVENESS_BUGS,
   ...AUTH_BUGS,
   ...DAMAGE_BUGS,
+  ...SEGMENT_BUGS,
 ]

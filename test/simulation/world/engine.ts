@@ -15,9 +15,11 @@ import type {
 import type { Log } from '../../../src/ports/log.js'
 import { LIVE } from '../../../src/store/backend/engine-names.js'
 import { diskError, SimulatedDisk } from './disk.js'
+import { changesToFormatOne } from './format-one.js'
 import type { Change } from './level-files.js'
 import { Prng } from './prng.js'
-import { SimulatedSegmentFiles } from './segment-files.js'
+import { damageSegment, type SegmentDamage } from './segment-damage.js'
+import { SimulatedSegmentFiles, segmentPath } from './segment-files.js'
 import { apply, type StoreDamage, StoredEngine } from './stored-engine.js'
 
 /** Runs a task later: the simulator's event queue, or setImmediate in plain tests. */
@@ -64,6 +66,8 @@ export class SimulatedEngines implements KeyValueEngines {
   failsNextWrite = false
   /** Snapshots and iterators that were not closed; zero when everything is quiet. */
   openHandles = 0
+  /** Set while a segment file is corrupt: see `damageSegment`. */
+  revertSegmentDamage: (() => void) | undefined
   /** Where a start says what it found wrong with an engine's files. */
   log: Log | undefined
 
@@ -131,11 +135,6 @@ export class SimulatedEngines implements KeyValueEngines {
     return new StoredEngine(directory)
   }
 
-  /** The directory with the segment files of the live engine. */
-  get liveDirectory(): string | undefined {
-    return this.#stored.get(LIVE)?.directory
-  }
-
   freeBytes(): number {
     return this.disk.isFull ? 0 : FREE_BYTES
   }
@@ -198,6 +197,7 @@ export class SimulatedEngines implements KeyValueEngines {
   wipe(): void {
     this.crash()
     this.#stored.clear()
+    this.revertSegmentDamage = undefined
     if (this.#ownsDisk) this.disk.wipe()
   }
 
@@ -208,14 +208,37 @@ export class SimulatedEngines implements KeyValueEngines {
     for (const stored of this.#stored.values()) stored.powerLoss(lose)
   }
 
-  /** Changes values of that engine behind the back of all checksums; for machines that are off. */
+  /** Rewrites the live backend of a stopped member in data format 1. False if it has no segments. */
+  rewriteInFormatOne(): boolean {
+    const stored = this.#stored.get(LIVE)
+    if (stored === undefined) return false
+    const { directory } = stored
+    const read = (id: number): Uint8Array => this.disk.read(segmentPath(directory, id))
+    const changes = changesToFormatOne(stored.open(undefined), read)
+    if (changes.length === 0) return false
+    stored.write(changes, true)
+    for (const name of this.disk.list(directory)) this.disk.remove(`${directory}/${name}`)
+    return true
+  }
+
+  /** Changes values of a stopped member. The next start migrates them, which gives them valid checksums. */
   alter(change: (value: Uint8Array) => Uint8Array | undefined): void {
+    this.rewriteInFormatOne()
     this.#stored.get(LIVE)?.alter(change)
   }
 
   /** Damages a file of the engine that the next start begins with; for machines that are off. */
   damage(kind: StoreDamage, prng: Prng): boolean {
     return this.#stored.get(LIVE)?.damage(kind, prng) === true
+  }
+
+  /** The same for a segment file. */
+  damageSegment(kind: SegmentDamage, prng: Prng): boolean {
+    const stored = this.#stored.get(LIVE)
+    // No power loss may bring back a deleted row after a scrub has skipped it.
+    stored?.write([], true)
+    this.revertSegmentDamage = stored && damageSegment(this.disk, stored.directory, kind, prng)
+    return this.revertSegmentDamage !== undefined
   }
 }
 

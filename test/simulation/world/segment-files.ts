@@ -5,6 +5,8 @@ import type { SimulatedDisk } from './disk.js'
 type Done = (failure: Error | undefined) => void
 type ReadDone = (failure: Error | undefined, bytes: Uint8Array) => void
 
+export const segmentPath = (directory: string, id: number): string => `${directory}/${id}.seg`
+
 function concatenated(chunks: readonly Uint8Array[]): Uint8Array {
   const bytes = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0))
   let at = 0
@@ -21,6 +23,8 @@ export class SimulatedSegmentFiles implements SegmentFiles {
   readonly #disk: SimulatedDisk
   readonly #directory: string
   readonly #defer: (task: () => void) => void
+  /** Files whose names are not durable yet. */
+  readonly #unnamed = new Set<number>()
   isClosed = false
 
   constructor(options: {
@@ -36,7 +40,7 @@ export class SimulatedSegmentFiles implements SegmentFiles {
   }
 
   pathOf(id: number): string {
-    return `${this.#directory}/${id}.seg`
+    return segmentPath(this.#directory, id)
   }
 
   list(): ReadonlyMap<number, number> {
@@ -46,6 +50,7 @@ export class SimulatedSegmentFiles implements SegmentFiles {
 
   create(id: number): void {
     this.#open(id, true)
+    this.#unnamed.add(id)
   }
 
   truncate(id: number, bytes: number): void {
@@ -78,7 +83,7 @@ export class SimulatedSegmentFiles implements SegmentFiles {
   sync(id: number, done: Done): void {
     const sync = (): void => {
       this.#open(id).sync()
-      this.#disk.syncDirectory(this.#directory)
+      if (this.#unnamed.delete(id)) this.#disk.syncDirectory(this.#directory)
     }
     this.#later(sync, done)
   }
