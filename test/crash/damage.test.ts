@@ -254,7 +254,7 @@ describeWith(['daemon', 'etcdctl'], 'a member with damaged files', () => {
 
     test('a table with a flipped bit is refused', () =>
       expectRefused(
-        () => flip(newest(store(), /\.ldb$/), 5000),
+        () => flip(newest(store(), /\.ldb$/), 20),
         /^store: .*\.ldb at offset \d+: block checksum mismatch/,
       ))
 
@@ -270,8 +270,8 @@ describeWith(['daemon', 'etcdctl'], 'a member with damaged files', () => {
 
     test('a table that is too short is replaced, or refused', () =>
       expectReplacedOrRefused(
-        () => truncateSync(newest(store(), /\.ldb$/), 6000),
-        /^store: .*\.ldb at offset 6000: the file has 6000 bytes instead of \d+/,
+        () => truncateSync(newest(store(), /\.ldb$/), 60),
+        /^store: .*\.ldb at offset 60: the file has 60 bytes instead of \d+/,
       ))
 
     test('a table that is missing is replaced, or refused', () =>
@@ -296,10 +296,10 @@ describeWith(['daemon', 'etcdctl'], 'a member with damaged files', () => {
     const BEHIND = /^database file \(leveldb index \d+\) does not match with snapshot \(index \d+\)/
 
     test('a log cut short is repaired from the write-ahead log, or refused', () =>
-      expectMendedOrRefused((path) => truncateSync(path, statSync(path).size - 3000)))
+      expectMendedOrRefused((path) => truncateSync(path, statSync(path).size - 30)))
 
     test('a log with a flipped bit near its end is repaired, or refused', () =>
-      expectMendedOrRefused((path) => flip(path, statSync(path).size - 3000)))
+      expectMendedOrRefused((path) => flip(path, statSync(path).size - 30)))
 
     test('a log with a flipped bit at its beginning is repaired, or refused', () =>
       expectMendedOrRefused((path) => flip(path, 20)))
@@ -312,6 +312,20 @@ describeWith(['daemon', 'etcdctl'], 'a member with damaged files', () => {
         rmSync(store(), { recursive: true })
         cpSync(earlierStore, store(), { recursive: true })
       }))
+
+    const segment = (): string => newest(join(store(), 'segments'), /\.seg$/)
+
+    test('a segment cut short is completed from the WAL, or refused', () =>
+      expectMendedOrRefused(() => truncateSync(segment(), statSync(segment()).size - 3000)))
+
+    test('a flipped bit in the open segment is refused', () =>
+      expectRefused(
+        () => flip(segment(), 1000),
+        /^store: .*\.seg at offset 16: a row has a wrong checksum; replace this member/,
+      ))
+
+    test('a missing segment is refused', () =>
+      expectRefused(() => rmSync(segment()), /^store: .*\.seg at offset 0: the file is missing/))
 
     async function expectMendedOrRefused(damage: (path: string) => void): Promise<void> {
       const outcome = await startWith(() => damage(newest(store(), /\.log$/)))

@@ -1,5 +1,6 @@
 /** Failures that the server generates itself, without a handler. Most messages are grpc-go's. */
 
+import { AbortedByFailure } from '../../base/aborted-by-failure.js'
 import { InvariantViolation } from '../../base/invariant.js'
 import { type MemoryUse, memoryRejection } from '../../base/scheduling/memory-budget.js'
 import type { RpcFailure } from '../../ports/rpc.js'
@@ -71,6 +72,6 @@ export function failureOfHandler(error: unknown, onError: (error: unknown) => vo
     setImmediate(() => {
       throw error
     })
-  } else onError(error)
+  } else if (!(error instanceof AbortedByFailure)) onError(error)
   return { status: STATUS.INTERNAL, message: 'internal error' }
 }

@@ -1,6 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Level } from 'level'
+import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
+import { BackendBuilder } from '../../../src/store/backend/backend-builder.js'
+import { BackendView, flattened } from '../../../src/store/backend/backend-view.js'
+import { BUCKETS, engineKey } from '../../../src/store/backend/buckets.js'
+import { INSTALLING } from '../../../src/store/backend/engine-names.js'
+import { buildEngine, openEngine } from '../../../src/store/backend/open-engine.js'
 import type { MemberProcess } from './member-process.js'
 
 /**
@@ -22,17 +27,24 @@ export async function damageStore(
     writeFileSync(file, changed(before))
     return
   }
-  const encoding = { keyEncoding: 'view', valueEncoding: 'view' } as const
-  const store = new Level<Uint8Array, Uint8Array>(join(member.dataDir, 'member/leveldb'), encoding)
+  const engines = new LevelEngines(join(member.dataDir, 'member'))
+  const view = await BackendView.open((await openEngine(engines)).engine)
   try {
-    let count = 0
-    for await (const [key, value] of store.iterator()) {
-      if (!Buffer.from(value).includes(from)) continue
-      await store.put(key, changed(value), { sync: true })
-      count++
-    }
-    if (count === 0) throw new Error(`${member.name} has no ${from}`)
+    // The next start installs this copy, whose checksums are valid.
+    await buildEngine(engines, INSTALLING, async (engine) => {
+      const builder = new BackendBuilder(engine)
+      let count = 0
+      for (const bucket of BUCKETS) {
+        for await (const { key, value } of flattened(view.entries(bucket))) {
+          if (Buffer.from(value).includes(from)) count++
+          builder.add({ key: engineKey(bucket, key), value: changed(value) })
+        }
+      }
+      if (count === 0) throw new Error(`${member.name} has no ${from}`)
+      await builder.finish()
+    })
   } finally {
-    await store.close()
+    view.close()
+    await engines.close()
   }
 }

@@ -1,16 +1,16 @@
-// Goal: a member that is killed while it writes the index beside its rows comes back with everything. Method: rounds
-// (KEPT_INDEX_ROUNDS, default 6) on one member: each changes so many rows that the index is written anew, and kills
-// the member at a random moment of that, or of the changes. A second member gets the same changes and is never killed:
-// after each start both list the same keys with the same revisions, which come from the index, and have the same HashKV.
+// Goal: a member that is killed while it compacts, seals and merges segments comes back with everything. Method: rounds
+// (KILLED_COMPACTION_ROUNDS, default 6) on one member with small segments: each compacts, changes thousands of rows, and
+// kills the member at a random moment. A second member gets the same changes and is never killed: after each start both
+// list the same keys with the same revisions, which come from the segments' indexes, and have the same HashKV.
 import { describe, expect, test } from 'vitest'
 import { freePlace, loneMembers, type Place, serves } from '../interop/support/lone-members.js'
 import { pause } from '../interop/support/until.js'
 import { testSeed } from '../support/test-seed.mjs'
 import { createRandom } from './random.js'
 
-const ROUNDS = Number(process.env.KEPT_INDEX_ROUNDS ?? 6)
+const ROUNDS = Number(process.env.KILLED_COMPACTION_ROUNDS ?? 6)
 const SEED = testSeed()
-/** An index is written once 10,000 rows are not in it. */
+const SMALL_SEGMENTS = { ETCD_TEST_SEGMENT_BYTES: '100000' }
 const KEYS = 3000
 const CHANGES_PER_ROUND = 4
 
@@ -49,8 +49,8 @@ const listOf = (place: Place): Promise<Answer> =>
 const revisionOf = async (place: Place): Promise<number> =>
   Number((await ask(place, 'kv/range', { key: base64('none') })).header.revision)
 
-describe(`an index that is being written (TEST_SEED=${SEED})`, () => {
-  const members = loneMembers('kept-index', ['--max-txn-ops', String(KEYS)])
+describe(`a member that merges segments (TEST_SEED=${SEED})`, () => {
+  const members = loneMembers('killed-compaction', ['--max-txn-ops', String(KEYS)])
 
   test(`${ROUNDS} kills`, async () => {
     const random = createRandom(SEED)
@@ -79,7 +79,7 @@ describe(`an index that is being written (TEST_SEED=${SEED})`, () => {
       if (isChanging) ask(place, 'kv/txn', changeOf(++count)).catch(() => undefined)
       await pause((random(1000) / 1000) * 2 * changeMs)
       await member.kill()
-      member.start()
+      member.start(undefined, SMALL_SEGMENTS)
       await serves(place)
       const found = await revisionOf(place)
       expect(found - revision, `round ${round}`).toBeOneOf(isChanging ? [0, 1] : [0])
@@ -92,6 +92,6 @@ describe(`an index that is being written (TEST_SEED=${SEED})`, () => {
       const [hash, hashTwin] = await Promise.all(hashes)
       expect(hash?.hash, `round ${round}`).toBe(hashTwin?.hash)
     }
-    expect(member.log()).not.toMatch(/damaged|kept-index\W+corrupt/)
+    expect(member.log()).not.toMatch(/is corrupt|rolling back|failed to merge/)
   })
 })
