@@ -30,7 +30,7 @@ const withoutNested = ({ compare, success, failure }: TxnRequest): TxnRequest =>
 export const AUTH_BUGS: readonly KnownBug[] = [
   {
     name: 'a right is checked before the entry, and not when it is applied',
-    foundBy: ['revisions', 'replay-check', 'model', 'compaction', 'watch'],
+    foundBy: ['revisions', 'replay-check', 'model', 'restored-history', 'compaction', 'watch'],
     shape: withUsers(shaped({ pause: 3 }, { put: 60 })),
     create: () => ({
       member: (_place, member) => {
@@ -43,7 +43,7 @@ export const AUTH_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'the branches of a transaction within another are not checked',
-    foundBy: ['revisions', 'replay-check', 'model', 'compaction', 'watch'],
+    foundBy: ['revisions', 'replay-check', 'model', 'restored-history', 'compaction', 'watch'],
     shape: withUsers(shaped({}, { 'nested-txn': 60 })),
     create: () => ({
       member: (_place, member) => {
@@ -84,7 +84,16 @@ export const AUTH_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a right outlives a change of its role',
-    foundBy: ['rights', 'revisions', 'replay-check', 'model', 'compaction', 'watch', 'equal-state'],
+    foundBy: [
+      'rights',
+      'revisions',
+      'replay-check',
+      'model',
+      'restored-history',
+      'compaction',
+      'watch',
+      'equal-state',
+    ],
     shape: withUsers(shaped({}, { put: 60, get: 30 })),
     install: () => {
       let known = new WeakMap<V3AuthState, Map<string, boolean>>()

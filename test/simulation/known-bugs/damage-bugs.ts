@@ -10,7 +10,15 @@ const onBadDisks = shaped({ 'damaged-store': 10, 'check-hashes': 5 }, { put: 30,
 export const DAMAGE_BUGS: readonly KnownBug[] = [
   {
     name: 'the tables of a store are trusted without a look at their checksums',
-    foundBy: ['equal-state', 'equal-hash', 'replay-check', 'no-crash', 'watch', 'model'],
+    foundBy: [
+      'equal-state',
+      'equal-hash',
+      'replay-check',
+      'no-crash',
+      'watch',
+      'model',
+      'restored-history',
+    ],
     shape: onBadDisks,
     install: () =>
       replaced(StoredEngine.prototype, 'verify', () => (files, directory, log) => {
@@ -20,7 +28,15 @@ export const DAMAGE_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a log of the store is read although the one before lacks its end',
-    foundBy: ['equal-state', 'equal-hash', 'replay-check', 'no-crash', 'watch', 'model'],
+    foundBy: [
+      'equal-state',
+      'equal-hash',
+      'replay-check',
+      'no-crash',
+      'watch',
+      'model',
+      'restored-history',
+    ],
     shape: onBadDisks,
     install: () =>
       replaced(

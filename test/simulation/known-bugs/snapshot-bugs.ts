@@ -25,7 +25,15 @@ const onSlowDisks = (options: SimulationOptions): SimulationOptions => ({
 export const SNAPSHOT_BUGS: readonly KnownBug[] = [
   {
     name: 'a snapshot is taken over before it is durable in the log',
-    foundBy: ['durable-first', 'no-crash', 'equal-state', 'durability', 'liveness', 'model'],
+    foundBy: [
+      'durable-first',
+      'no-crash',
+      'equal-state',
+      'durability',
+      'liveness',
+      'model',
+      'restored-history',
+    ],
     shape: shaped(
       { ...POWER, 'isolate-leader': 3 },
       { put: 30 },
@@ -66,7 +74,15 @@ export const SNAPSHOT_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a second snapshot does not wait for the first',
-    foundBy: ['no-crash', 'equal-state', 'monotonic', 'model', 'durable-first', 'liveness'],
+    foundBy: [
+      'no-crash',
+      'equal-state',
+      'monotonic',
+      'model',
+      'restored-history',
+      'durable-first',
+      'liveness',
+    ],
     shape: onSlowDisks,
     install: () =>
       replaced(SnapshotExchange.prototype, 'install', (install) => {

@@ -15,6 +15,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
     foundBy: [
       'equal-state',
       'model',
+      'restored-history',
       'equal-hash',
       'no-crash',
       'replay-check',
@@ -44,7 +45,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'an entry is applied on one member only in part',
-    foundBy: ['equal-state', 'model', 'equal-hash', 'replay-check', 'watch'],
+    foundBy: ['equal-state', 'model', 'restored-history', 'equal-hash', 'replay-check', 'watch'],
     create: (prng) => ({
       member: (place, member) => {
         if (place.place !== 0) return
@@ -71,6 +72,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
       'revisions',
       'compaction',
       'model',
+      'restored-history',
       'equal-state',
       'watch',
       'replay-check',
@@ -123,6 +125,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
     foundBy: [
       'equal-state',
       'model',
+      'restored-history',
       'equal-hash',
       'no-crash',
       'replay-check',
@@ -145,7 +148,15 @@ export const STORE_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'the index of an entry is durable before what the entry did',
-    foundBy: ['equal-state', 'model', 'equal-hash', 'no-crash', 'revisions', 'durability'],
+    foundBy: [
+      'equal-state',
+      'model',
+      'restored-history',
+      'equal-hash',
+      'no-crash',
+      'revisions',
+      'durability',
+    ],
     shape: shaped({ crash: 8, 'power-loss': 4 }, { put: 20 }, { backendBatchIntervalMs: 1000 }),
     create: (prng) => ({
       member: (_place, member) => {
@@ -160,7 +171,15 @@ export const STORE_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'what is written during a defragmentation is lost',
-    foundBy: ['equal-hash', 'model', 'equal-state', 'no-crash', 'replay-check', 'compaction'],
+    foundBy: [
+      'equal-hash',
+      'model',
+      'restored-history',
+      'equal-state',
+      'no-crash',
+      'replay-check',
+      'compaction',
+    ],
     shape: shaped({ defragment: 10, crash: 2 }, { put: 30 }),
     create: () => ({
       member: (_place, member) => {
@@ -184,7 +203,15 @@ export const STORE_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a transaction reads what is compacted on some members and not on others',
-    foundBy: ['equal-state', 'model', 'revisions', 'replay-check', 'equal-hash', 'compaction'],
+    foundBy: [
+      'equal-state',
+      'model',
+      'restored-history',
+      'revisions',
+      'replay-check',
+      'equal-hash',
+      'compaction',
+    ],
     shape: shaped(
       { pause: 2 },
       { compact: 10, put: 20, 'txn-old': 20 },
@@ -235,7 +262,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'the end of a lease leaves a key',
-    foundBy: ['lease-end', 'equal-state', 'revisions', 'replay-check', 'model'],
+    foundBy: ['lease-end', 'equal-state', 'revisions', 'replay-check', 'model', 'restored-history'],
     shape: shaped({}, { grant: 20, 'put-lease': 30, revoke: 10 }),
     create: () => ({
       member: (_place, member) => {
