@@ -107,7 +107,10 @@ export function groupedCommands<Run>({
 
 function commandLines(command: Command<unknown>): string {
   const groups = groupedCommands(command)
-  const names = groups.flatMap(([, commands]) => commands.map((one) => nameOf(one).length))
+  // An extension must not change the lines of etcd's commands.
+  const names = groups
+    .flatMap(([, commands]) => commands.filter((one) => one.isExtension !== true))
+    .map((one) => nameOf(one).length)
   const width = Math.max(NAME_WIDTH_MIN, ...names)
   return groups
     .map(([heading, commands]) => {

@@ -24,7 +24,7 @@ const OURS = join(ROOT, 'bin/etcdutl')
 const PAGE = 4096
 /** What only ours lists: its own commands and those of other versions of etcd. */
 const OWN =
-  /^ {2}(backup|check|completion|export|hashkv|inspect|migrate|rescue|verify) .*\n|^ {6}--(timeout|to-revision|to-time) .*\n/gm
+  /^ {2}(backup|check|completion|downgrade-format|export|hashkv|inspect|migrate|rescue|verify) .*\n|^ {6}--(timeout|to-revision|to-time) .*\n/gm
 /** With the stack that Go shows behind an error. */
 const LOG_LINE = /^\d{4}-\d\d-\d\dT[^\t]*\t.*\n(?:[\w.]+\/?[^ \n]*\n\t\/.*\n)*/gm
 
