@@ -128,7 +128,7 @@ describeWith(['daemon', 'etcdctl', `etcd-${RELEASE}`], 'the migration to data fo
   test('works within a memory limit of 128 MiB', async () => {
     const isLimited = whyNoMemoryGroup() === undefined
     const group = isLimited ? new MemoryGroup('migration', 128 * 1024 ** 2) : undefined
-    const environment = { ETCD_MEMORY_LIMIT: '128MiB', MALLOC_MMAP_THRESHOLD_: '131072' }
+    const environment = { ETCD_MEMORY_LIMIT: '134217728', MALLOC_MMAP_THRESHOLD_: '131072' }
     const member = start({ within: group?.within ?? [], environment })
     try {
       await expectMigrated()
