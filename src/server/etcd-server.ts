@@ -363,6 +363,7 @@ export class EtcdServer {
         channel,
         password,
         isEnabled: () => member.auth.isEnabled,
+        isLeader: () => member.isLeader,
         log: this.#log,
       })
     }

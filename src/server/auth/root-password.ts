@@ -11,11 +11,11 @@ const NO_AUTH_VARIABLE = 'ALLOW_NONE_AUTHENTICATION'
 const YES = /^(?:yes|true|1)$/i
 
 const ROOT = 'root'
-/**
- * Retries are needed: all members of a new cluster do this at once, and there may be no leader yet.
- */
+/** Retries are needed: several members may do this at once, and there may be no leader yet. */
 const ATTEMPTS_MAX = 60
 const PAUSE_MS = 500
+/** Pauses for which a follower leaves the work to the leader, which usually has the password too. */
+const FOLLOWER_PAUSES_MAX = 12
 
 /**
  * Reads the root password from ETCD_ROOT_PASSWORD or from the file named by
@@ -42,6 +42,7 @@ export interface RootAuthOptions {
   readonly channel: ClientChannel
   readonly password: string
   readonly isEnabled: () => boolean
+  readonly isLeader: () => boolean
   readonly log: Log
 }
 
@@ -50,7 +51,10 @@ export interface RootAuthOptions {
  * if that fails, so that the member never serves clients unprotected.
  */
 export async function bootstrapRootAuth(options: RootAuthOptions): Promise<void> {
-  const { isEnabled, log, password } = options
+  const { isEnabled, isLeader, log, password } = options
+  // If all members of a new cluster added the user, each would log the others' attempts as failed.
+  for (let pause = 0; pause < FOLLOWER_PAUSES_MAX && !isEnabled() && !isLeader(); pause += 1)
+    await sleep(PAUSE_MS)
   for (let attempt = 1; !isEnabled(); attempt += 1) {
     try {
       await enableAuthentication(options)

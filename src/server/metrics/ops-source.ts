@@ -9,17 +9,23 @@ import { debugVars } from './debug-vars.js'
 
 /** Adapts a member to the operational HTTP endpoints: health, version and metrics. */
 export const createOpsSource = (member: Member, metrics: Metrics, log: Log): OpsSource =>
-  createEarlyOpsSource(() => member, metrics, log)
+  createEarlyOpsSource(() => member, metrics, log, [])
+
+/** The readiness checks that fail during every normal start or join. */
+const STARTUP_CHECKS = ['linearizable_read', 'non_learner']
 
 /**
  * The same for a process that may not have a member yet. While it waits to join a cluster, it is
- * live but not ready, like a member without a leader.
+ * live but not ready, like a member without a leader. Failures of `startupChecks` are not warnings
+ * until the check has passed once.
  */
 export function createEarlyOpsSource(
   currentMember: () => Member | undefined,
   metrics: Metrics,
   log: Log,
+  startupChecks: readonly string[] = STARTUP_CHECKS,
 ): OpsSource {
+  const neverPassed = new Set(startupChecks)
   return {
     serverVersion: SERVER_VERSION,
     clusterVersion: () => {
@@ -42,7 +48,9 @@ export function createEarlyOpsSource(
       const status = isHealthy ? 'success' : 'error'
       metrics.set('etcd_server_healthcheck', isHealthy ? 1 : 0, { type, name })
       metrics.add('etcd_server_healthchecks_total', 1, { type, name, status })
-      if (!isHealthy) log.warn('Health check error', { path: `/${type}`, reason: name })
+      const level = neverPassed.has(name) ? 'info' : 'warn'
+      if (isHealthy) neverPassed.delete(name)
+      else log[level]('Health check error', { path: `/${type}`, reason: name })
     },
     activeAlarms: () =>
       (currentMember()?.alarms.list(0n as never, 'NONE') ?? []).map(({ kind }) => kind),

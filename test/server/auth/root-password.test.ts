@@ -2,12 +2,14 @@
 // loopback, asked by a client that calls from the first moment on; the variables as an image gets them.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { connect } from '../../../src/client/index.js'
 import { withHealthSocket } from '../../../src/cmd/etcd/health-socket.js'
 import { parseServerConfig } from '../../../src/config/parse-config.js'
-import { takeRootPassword } from '../../../src/server/auth/root-password.js'
+import type { ClientChannel } from '../../../src/net/grpc/client-channel.js'
+import { bootstrapRootAuth, takeRootPassword } from '../../../src/server/auth/root-password.js'
 import type * as Server from '../../../src/server/etcd-server.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
 
 /** As built: passwords are hashed in a thread, whose program must be there. */
 const BUILT = '../../../dist/server/etcd-server.js'
@@ -78,4 +80,27 @@ test('an empty password opens the store only where that is asked for', () => {
   expect(() => takeRootPassword({ ETCD_ROOT_PASSWORD: '' })).toThrow('ETCD_ROOT_PASSWORD is empty')
   const open = { ETCD_ROOT_PASSWORD: '', ALLOW_NONE_AUTHENTICATION: 'yes' }
   expect(takeRootPassword(open)).toBeUndefined()
+})
+
+test.each([
+  ['leaves the work to a leader that does it', true],
+  ['does the work itself if the leader does not', false],
+])('a follower %s', async (_, doesLeaderEnable) => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  let isEnabled = false
+  const unary = vi.fn(async () => ({ users: [], roles: [] }))
+  const done = bootstrapRootAuth({
+    channel: { unary } as unknown as ClientChannel,
+    password: PASSWORD,
+    isEnabled: () => isEnabled,
+    isLeader: () => false,
+    log: new MemoryLog(),
+  })
+  await vi.advanceTimersByTimeAsync(2000)
+  expect(unary).not.toHaveBeenCalled()
+  isEnabled = doesLeaderEnable
+  await vi.advanceTimersByTimeAsync(10_000)
+  await done
+  expect(unary.mock.calls.length > 0).toBe(!doesLeaderEnable)
 })
