@@ -118,7 +118,10 @@ describe('a release with TLS, authentication and backups', () => {
     await release.upgrade({ replicas: 5 })
     await release.settled(5)
     await writer.check(release.etcdctl)
-    expect.soft(await release.warnings(['etcd-3', 'etcd-4'])).toEqual([])
+    // Two pods compete for one learner slot, and the winner is a member before it serves its peers.
+    const expected = /too many learner members|"error":"not probed yet"/
+    const warnings = await release.warnings(release.podNames(5))
+    expect.soft(warnings.filter((line) => !expected.test(line))).toEqual([])
     await release.upgrade({ replicas: 3 })
     await release.settled(3)
     await writer.check(release.etcdctl)
@@ -176,7 +179,9 @@ async function applyReleased(release: Release, file: string): Promise<void> {
   await release.kubectl(['apply', '--filename=-'], manifest.replace('cpu: 200m', 'cpu: 10m'))
   await release.kubectl(['rollout', 'status', 'statefulset/etcd', '--timeout=10m'])
 }
+
 const ADOPT = ['--take-ownership', '--force-conflicts']
+const ORPHAN = ['delete', 'statefulset/etcd', '--cascade=orphan']
 
 describe('the TLS manifest of 0.8.1', () => {
   const release = new Release('adopted')
@@ -200,6 +205,7 @@ describe('the TLS manifest of 0.8.1', () => {
     const list = [`--endpoints=${endpoints}`, ...CLIENT_TLS, 'member', 'list']
     const before = await remoteEtcdctl(name, list)
 
+    await release.kubectl(ORPHAN)
     await release.install({ resources, tls: { enabled: true, secretName: 'etcd-tls' } }, ADOPT)
     await release.settled(3)
     await writer.check(release.etcdctl)
@@ -237,6 +243,17 @@ describe('the TLS manifest of 0.8.1', () => {
     await useStrategy('RollingUpdate')
     await release.settled(3)
     await writer.checkStored(release.etcdctl, acknowledged)
+  })
+
+  test('gets backup volumes as the manual describes', async () => {
+    await release.kubectl(ORPHAN)
+    await release.helm('upgrade', [CHART, '--reuse-values', '--set=backup.enabled=true'])
+    for (const pod of release.podNames(3)) {
+      await release.kubectl(['delete', `pod/${pod}`])
+      await expect.poll(() => release.kubectl(['exec', pod, '--', 'ls', '/backup'])).toBeDefined()
+      await release.kubectl(['wait', '--for=condition=Ready', `pod/${pod}`, '--timeout=5m'])
+    }
+    await release.settled(3)
     await release.uninstall()
   })
 })
@@ -262,7 +279,9 @@ describe('the plain manifest of 0.8.1', () => {
 
   test('is adopted with backups to S3', async () => {
     await putSecret('plain', 's3', S3_CREDENTIALS)
-    await expect(release.install({ replicas: 1 }, ADOPT)).rejects.toThrow('has 3 members')
+    await expect(release.install({}, ADOPT)).rejects.toThrow('cascade=orphan')
+    await release.kubectl(ORPHAN)
+    await expect(release.install({ replicas: 1 }, ADOPT)).rejects.toThrow('has more members')
     await startS3(image)
     await release.install({ resources, backup: { enabled: true, s3 } }, ADOPT)
     await release.settled(3)

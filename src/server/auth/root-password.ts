@@ -14,7 +14,7 @@ const ROOT = 'root'
 /** Retries are needed: several members may do this at once, and there may be no leader yet. */
 const ATTEMPTS_MAX = 60
 const PAUSE_MS = 500
-/** Pauses for which a follower leaves the work to the leader, which usually has the password too. */
+/** Pauses for which a follower waits for the leader, which usually has the password too. */
 const FOLLOWER_PAUSES_MAX = 12
 
 /**

@@ -54,14 +54,21 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- $orphan := printf "Run `kubectl delete statefulset %s --namespace %s --cascade=orphan`, which keeps the pods running" $name .Release.Namespace }}
 {{- with (lookup "apps/v1" "StatefulSet" .Release.Namespace $name).spec }}
-{{- if and $.Release.IsInstall (gt (int .replicas) $replicas) }}
-{{- fail (printf "The existing StatefulSet %s has %d members. Install with at least that many replicas, then scale down with helm upgrade." $name (int .replicas)) }}
-{{- end }}
-{{- if ne (contains "--listen-peer-urls=https" (toJson .template.spec.containers)) $tls.enabled }}
-{{- fail "tls.enabled cannot be changed in a running cluster, because the members would no longer reach each other. Restore a backup into a new release instead." }}
+{{- if $.Release.IsInstall }}
+{{- /* An adopted StatefulSet would keep fields that the chart does not set, and Helm could not change those that kubectl set. */}}
+{{- fail (printf "The StatefulSet %s exists. %s, and try again to adopt its members." $name $orphan) }}
 {{- end }}
 {{- if ne (gt (len .volumeClaimTemplates) 1) (eq (include "etcd.backupTarget" $) "own") }}
-{{- fail (printf "Kubernetes cannot add or remove the backup volumes of a StatefulSet. Run `kubectl delete statefulset %s --namespace %s --cascade=orphan`, which keeps the pods running, and try again." $name $.Release.Namespace) }}
+{{- fail (printf "Kubernetes cannot add or remove the backup volumes of a StatefulSet. %s, and try again. Then delete the pods one at a time." $orphan) }}
+{{- end }}
+{{- end }}
+{{- if and .Release.IsInstall (lookup "v1" "Pod" .Release.Namespace (printf "%s-%d" $name $replicas)) }}
+{{- fail (printf "The running cluster has more members than replicas=%d. Install with its current number, then scale down with helm upgrade." $replicas) }}
+{{- end }}
+{{- with (lookup "v1" "Pod" .Release.Namespace (printf "%s-0" $name)).spec }}
+{{- if ne (contains "--listen-peer-urls=https" (toJson .containers)) $tls.enabled }}
+{{- fail "tls.enabled cannot be changed in a running cluster, because the members would no longer reach each other. Restore a backup into a new release instead." }}
 {{- end }}
 {{- end }}
