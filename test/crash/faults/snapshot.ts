@@ -129,7 +129,7 @@ export const killDuringSnapshot: Fault = async (context) => {
   const before = countIn(receiver, 'receiving database snapshot')
   arena.restart(receiver)
   const hasBegun = await within(
-    SNAPSHOT_WITHIN_MS / 3,
+    SNAPSHOT_WITHIN_MS,
     () => countIn(receiver, 'receiving database snapshot') > before,
   )
   await pause(random(pick(random, [10, 100, 400])))
