@@ -20,7 +20,10 @@ describe('a corrupt row', () => {
     await member.stop()
     member.start(undefined, SMALL_SEGMENTS)
     await serves(place)
-    expect((await post('kv/put', { key: base64('a'), value: base64(VALUE) })).ok).toBe(true)
+    // The health check reads the first key, which stays intact.
+    for (const key of ['b', 'a']) {
+      expect((await post('kv/put', { key: base64(key), value: base64(VALUE) })).ok).toBe(true)
+    }
     await member.stop()
     const segment = join(member.dataDir, 'member/leveldb/segments/00000001.seg')
     const bytes = readFileSync(segment)
@@ -39,7 +42,7 @@ describe('a corrupt row', () => {
 
     await expectExit(undefined, async () => {
       await serves(place)
-      await expect(post('kv/range', { key: base64('a') })).rejects.toThrow()
+      await expect(post('kv/range', { key: base64('b') })).rejects.toThrow()
     })
     const backups = join(members.folder, 'backups')
     await expectExit(['--backup-dir', backups], async () => undefined)

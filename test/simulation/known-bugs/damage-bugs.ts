@@ -1,24 +1,36 @@
 import { checkLevelDirectory } from '../../../src/platform/leveldb/verify/level-check.js'
+import type { SimulationOptions } from '../options.js'
 import { StoredEngine } from '../world/stored-engine.js'
 import type { KnownBug } from './known-bug.js'
 import { replaced, shaped } from './tools.js'
 
-/** Files of the store are damaged again and again, with much in them. */
-const onBadDisks = shaped({ 'damaged-store': 10, 'check-hashes': 5 }, { put: 30, list: 10 })
+/** LevelDB's files are corrupted again and again. Leases fill them, and no merge keeps a start from rolling back. */
+const onBadDisks = (options: SimulationOptions): SimulationOptions => ({
+  ...shaped(
+    { 'damaged-store': 10 },
+    { grant: 60, revoke: 10, put: 10, compact: 0 },
+    { backendBatchIntervalMs: 10, snapshotCount: 10_000 },
+  )(options),
+  faultMeanMs: 300,
+})
+
+const STATE_CHECKERS = [
+  'equal-state',
+  'equal-hash',
+  'restored-history',
+  'replay-check',
+  'no-crash',
+  'watch',
+  'model',
+  'lease-end',
+  'revisions',
+]
 
 /** What a start makes of damage in the store's files. */
 export const DAMAGE_BUGS: readonly KnownBug[] = [
   {
     name: 'the tables of a store are trusted without a look at their checksums',
-    foundBy: [
-      'equal-state',
-      'equal-hash',
-      'replay-check',
-      'no-crash',
-      'watch',
-      'model',
-      'restored-history',
-    ],
+    foundBy: STATE_CHECKERS,
     shape: onBadDisks,
     install: () =>
       replaced(StoredEngine.prototype, 'verify', () => (files, directory, log) => {
@@ -28,15 +40,7 @@ export const DAMAGE_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a log of the store is read although the one before lacks its end',
-    foundBy: [
-      'equal-state',
-      'equal-hash',
-      'replay-check',
-      'no-crash',
-      'watch',
-      'model',
-      'restored-history',
-    ],
+    foundBy: STATE_CHECKERS,
     shape: onBadDisks,
     install: () =>
       replaced(
@@ -44,6 +48,10 @@ export const DAMAGE_BUGS: readonly KnownBug[] = [
         'verify',
         (verify) =>
           function (this: StoredEngine, files, directory, log): Error | undefined {
+            // Random corruption rarely hits the older log, so it always loses its second half.
+            const older = files.list(directory).find((name) => name.endsWith('.log'))
+            const file = files.open(`${directory}/${older}`, { create: false, isDurable: false })
+            file.truncate(file.bytes >> 1)
             // What is to be set aside stays where it is.
             files.rename = () => undefined
             return verify.call(this, files, directory, log)
