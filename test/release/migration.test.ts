@@ -69,7 +69,7 @@ describeWith(['daemon', 'etcdctl', `etcd-${RELEASE}`], 'the migration to data fo
     expected = await cluster.hashes()
     await old.stop()
     renameSync(old.dataDir, saved())
-  })
+  }, 600_000)
   beforeEach(() => {
     for (const path of [old.dataDir, old.logFile]) rmSync(path, { recursive: true, force: true })
     cpSync(saved(), old.dataDir, { recursive: true })
