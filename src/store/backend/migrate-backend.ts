@@ -1,14 +1,21 @@
 /** Migrates a backend from data format 1, where the engine holds the rows, to segments. */
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { humanSize } from '../../base/format/human-size.js'
-import type { EngineEntry, KeyValueEngine, KeyValueEngines } from '../../ports/key-value-engine.js'
+import type {
+  EngineEntry,
+  EngineRange,
+  KeyValueEngine,
+  KeyValueEngines,
+} from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
+import { SEGMENT_LIST_RANGE } from '../segments/segment-list.js'
 import { BackendBuilder } from './backend-builder.js'
 import { engineEntries } from './backend-view.js'
 import { bucketRange, WHOLE_RANGE } from './buckets.js'
 import { INSTALLING } from './engine-names.js'
 import { buildEngine, installPending } from './open-engine.js'
 import { promised, promisedVoid } from './promised.js'
+import { UnreadableStore } from './unreadable-store.js'
 
 /** The copy may need this multiple of the old size: segments also have their key indexes. */
 const SPACE_FACTOR = 1.25
@@ -26,8 +33,8 @@ export interface MigrationOptions {
   readonly beforeSwitch?: (() => void) | undefined
 }
 
-async function hasRows(engine: KeyValueEngine): Promise<boolean> {
-  const iterator = engine.iterator(bucketRange('key'))
+async function hasEntries(engine: KeyValueEngine, range: EngineRange): Promise<boolean> {
+  const iterator = engine.iterator(range)
   try {
     return (await promised<readonly EngineEntry[]>((done) => iterator.next(1, done))).length > 0
   } finally {
@@ -45,7 +52,11 @@ export async function migratedEngine(
   old: KeyValueEngine,
   { log, beforeSwitch }: MigrationOptions,
 ): Promise<KeyValueEngine> {
-  if (!(await hasRows(old))) return old
+  if (!(await hasEntries(old, bucketRange('key')))) return old
+  if (await hasEntries(old, SEGMENT_LIST_RANGE)) {
+    const reason = 'a release before 0.10.0 has written to this backend of data format 2'
+    throw new UnreadableStore('a row', reason)
+  }
   const totalBytes = await promised<number>((done) => old.approximateSize(WHOLE_RANGE, done))
   assertSpace(totalBytes, engines.freeBytes())
   log?.info('migrating the backend to data format 2', { size: humanSize(totalBytes) })

@@ -79,6 +79,17 @@ test.each<readonly [what: string, bucket: Bucket, key: Uint8Array, value: Uint8A
   await expect(start).rejects.toThrow('; replace this member (')
 })
 
+test('a backend with rows in both data formats is rejected, not migrated without its segments', async () => {
+  const engines = new SimulatedEngines(defer)
+  const { store, backend, engine } = await openFixture({ engines })
+  put(store, 'a', '1')
+  const batch = engine.batch()
+  batch.put(engineKey('key', encodeRowKey(2, 0, false)), bytes(''))
+  await completed((done) => batch.write({ sync: true }, done))
+  await closed(backend)
+  await expect(restored(engines)).rejects.toThrow('a release before 0.10.0 has written')
+})
+
 test.each([
   ['3.5.0', undefined],
   ['3.7.0', '3.7.0'],
