@@ -84,9 +84,9 @@ test('a snapshot purges the WAL segments that it releases', async () => {
   expect(disk.list(DIRECTORY)).toHaveLength(3)
 })
 
-test('a disk that takes milliseconds is waited for on the thread only while others are busy', async () => {
+test('a disk that takes milliseconds is not waited for on the main thread', async () => {
   const { wal, disk } = createWal()
-  let [nowMs, areThreadsBusy, index] = [0, false, 0]
+  let [nowMs, index] = [0, 0]
   const log = new DurableLog({
     wal,
     snapshots: new SnapshotFiles({ disk, directory: 'member/snap' }),
@@ -96,7 +96,6 @@ test('a disk that takes milliseconds is waited for on the thread only while othe
     walFilesMax: 5,
     snapshotFilesMax: 5,
     beforeSmallWrite: () => undefined,
-    areThreadsBusy: () => areThreadsBusy,
   })
   /** How many of so many writes are done when the call returns. */
   const waitedFor = async (writes: number): Promise<number> => {
@@ -115,10 +114,6 @@ test('a disk that takes milliseconds is waited for on the thread only while othe
     return count
   }
   expect(await waitedFor(20)).toBeLessThan(10)
-  expect(await waitedFor(20)).toBe(0)
-  areThreadsBusy = true
-  expect(await waitedFor(20)).toBe(20)
-  areThreadsBusy = false
   expect(await waitedFor(20)).toBe(0)
 })
 
