@@ -45,7 +45,7 @@ describe('a corrupt row', () => {
       await expect(post('kv/range', { key: base64('b') })).rejects.toThrow()
     })
     const backups = join(members.folder, 'backups')
-    await expectExit(['--backup-dir', backups], async () => undefined)
+    await expectExit(['--backup-dir', backups, '--backup-interval', '1s'], async () => undefined)
     const names = existsSync(backups) ? readdirSync(backups, { recursive: true }) : []
     expect(names.filter((name) => String(name).endsWith('.db'))).toEqual([])
   })
