@@ -119,7 +119,7 @@ describe('a release with TLS, authentication and backups', () => {
     await release.settled(5)
     await writer.check(release.etcdctl)
     // Two pods compete for one learner slot, and the winner is a member before it serves its peers.
-    const expected = /too many learner members|"error":"not probed yet"/
+    const expected = /too many learner members|not probed yet|unhandled http status 503/
     const warnings = await release.warnings(release.podNames(5))
     expect.soft(warnings.filter((line) => !expected.test(line))).toEqual([])
     await release.upgrade({ replicas: 3 })

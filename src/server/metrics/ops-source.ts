@@ -11,8 +11,9 @@ import { debugVars } from './debug-vars.js'
 export const createOpsSource = (member: Member, metrics: Metrics, log: Log): OpsSource =>
   createEarlyOpsSource(() => member, metrics, log, [])
 
+const READ_CHECK = 'linearizable_read'
 /** The readiness checks that fail during every normal start or join. */
-const STARTUP_CHECKS = ['linearizable_read', 'non_learner']
+const STARTUP_CHECKS = [READ_CHECK, 'non_learner']
 
 /**
  * The same for a process that may not have a member yet. While it waits to join a cluster, it is
@@ -49,8 +50,9 @@ export function createEarlyOpsSource(
       metrics.set('etcd_server_healthcheck', isHealthy ? 1 : 0, { type, name })
       metrics.add('etcd_server_healthchecks_total', 1, { type, name, status })
       const level = neverPassed.has(name) ? 'info' : 'warn'
-      if (isHealthy) neverPassed.delete(name)
-      else log[level]('Health check error', { path: `/${type}`, reason: name })
+      if (!isHealthy) log[level]('Health check error', { path: `/${type}`, reason: name })
+      // Until it has caught up, a joining member may not know that it is a learner.
+      else if (name === READ_CHECK || !neverPassed.has(READ_CHECK)) neverPassed.delete(name)
     },
     activeAlarms: () =>
       (currentMember()?.alarms.list(0n as never, 'NONE') ?? []).map(({ kind }) => kind),

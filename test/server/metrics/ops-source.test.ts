@@ -13,7 +13,15 @@ test('a failed readiness check is a warning unless every start fails it', () => 
   })
   const source = createEarlyOpsSource(() => undefined, new Metrics(), log)
   source.onChecked('readyz', 'data_corruption', false)
-  for (const isHealthy of [false, true, false])
-    source.onChecked('readyz', 'linearizable_read', isHealthy)
-  expect(levels).toEqual(['warn', 'info', 'warn'])
+  // A join: no member yet, a learner that has caught up, a voter, and later a lost quorum.
+  for (const [canRead, isVoter] of [
+    [false, true],
+    [true, false],
+    [true, true],
+    [false, true],
+  ] as const) {
+    source.onChecked('readyz', 'linearizable_read', canRead)
+    source.onChecked('readyz', 'non_learner', isVoter)
+  }
+  expect(levels).toEqual(['warn', 'info', 'info', 'warn'])
 })
