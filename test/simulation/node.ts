@@ -40,6 +40,7 @@ import { SimulatedMemoryBudget } from './world/memory.js'
 import type { Host, SimulatedNetwork } from './world/network.js'
 import { SimulatedPasswords } from './world/passwords.js'
 import type { Prng } from './world/prng.js'
+import { stageDatabase } from './world/stage-database.js'
 import type { World } from './world/world.js'
 
 export const DATA_DIRECTORY = '/data/member'
@@ -437,6 +438,7 @@ export class SimulatedNode implements Host {
     })
     this.tokens = tokens
     this.memoryBudget = new SimulatedMemoryBudget(options.world.proposalBytesMax || undefined)
+    const engines = this.engines.ofProcess()
     const onEnd: OnEnd = (...end) => this.#onEnd(incarnation, ...end)
     return composeMember({
       start,
@@ -444,7 +446,14 @@ export class SimulatedNode implements Host {
       ports: {
         authObserver: tokens,
         memoryBudget: this.memoryBudget,
-        engines: this.engines.ofProcess(),
+        engines,
+        stageDatabase: (snapshot, body) =>
+          stageDatabase(engines, snapshot, body).catch((error: unknown) => {
+            if (panicIn(error) === undefined) throw error
+            // A process that has panicked reports nothing.
+            if (incarnation === this.incarnation) this.#failed(error)
+            return new Promise<never>(() => undefined)
+          }),
         snapshotFiles: place.snapshots,
         clock: this.clock,
         scheduler,
