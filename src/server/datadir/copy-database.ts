@@ -1,5 +1,4 @@
 import { closeSync, fstatSync, openSync } from 'node:fs'
-import { setImmediate } from 'node:timers/promises'
 import type { LogIndex } from '../../base/ids.js'
 import { readAhead } from '../../platform/fs/read-ahead.js'
 import type { EngineEntry, KeyValueEngine, KeyValueEngines } from '../../ports/key-value-engine.js'
@@ -80,7 +79,7 @@ async function* inChunks(entries: Iterable<EngineEntry>): AsyncGenerator<readonl
     yield chunk
     chunk = []
     bytes = 0
-    await setImmediate()
+    await new Promise((resolve) => setImmediate(resolve))
   }
   yield chunk
 }

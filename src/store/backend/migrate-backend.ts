@@ -95,7 +95,7 @@ function assertSpace(totalBytes: number, freeBytes: number): void {
   if (freeBytes >= neededBytes) return
   throw new Error(
     `store: migrating the backend to data format 2 needs ${humanSize(neededBytes)} of free disk ` +
-      `space, but only ${humanSize(freeBytes)} is available. Nothing was changed: free some space ` +
-      'in the file system of --data-dir and start again, or start the previous version',
+      `space, but only ${humanSize(freeBytes)} is available. Nothing was changed: free some ` +
+      'space in the file system of --data-dir and start again, or start the previous version',
   )
 }
