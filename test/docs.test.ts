@@ -68,8 +68,13 @@ const OF_OTHER_PROGRAMS = new Set([
     'options',
     'everything',
   ],
+  // npm run sim, npm run bench:store
+  ...['general', 'members', 'gigabytes', 'no-etcd', 'shared-disk'],
+  // helm
+  ...['create-namespace', 'wait', 'set', 'set-string', 'values', 'reuse-values', 'no-hooks'],
+  ...['reset-then-reuse-values', 'force-conflicts', 'take-ownership'],
   // kubectl
-  ...['replicas', 'for'],
+  ...['replicas', 'for', 'from-file', 'from-literal', 'cascade'],
   ...['endpoints', 'lease', 'peer-urls', 'prefix', 'learner', 'backup-dir', 'with-v3'],
   ...[
     'cacert',

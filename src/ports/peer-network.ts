@@ -48,7 +48,9 @@ export interface PeerNetwork {
   isOfEtcd(id: MemberId): boolean
   /** Whether the peer is known to run this program; false until it was reached. */
   isOfThisProgram(id: MemberId): boolean
-  /** Whether the peer is known to accept segment files in a snapshot; false until it was reached. */
+  /**
+   * Whether the peer is known to accept segment files in a snapshot; false until it was reached.
+   */
   acceptsSegments(id: MemberId): boolean
 }
 

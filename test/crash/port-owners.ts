@@ -25,7 +25,9 @@ function scan(members: readonly MemberProcess[]): Map<number, string> {
     }
   }
   const owners = new Map<number, string>()
-  for (const [, port = '', inode] of readFileSync('/proc/net/tcp', 'latin1').matchAll(ESTABLISHED)) {
+  for (const [, port = '', inode] of readFileSync('/proc/net/tcp', 'latin1').matchAll(
+    ESTABLISHED,
+  )) {
     const name = byLink.get(`socket:[${inode}]`)
     if (name !== undefined) owners.set(Number.parseInt(port, 16), name)
   }

@@ -30,7 +30,9 @@ export class StoreState {
   compactedRevision = NEVER_COMPACTED
   /** Revision of the last finished physical compaction. */
   finishedCompactRevision = NEVER_COMPACTED
-  /** Whether some rows refer to leases that were missing at startup. Only the rows have those ids. */
+  /**
+   * Whether some rows refer to leases that were missing at startup. Only the rows have those ids.
+   */
   hasLostLeases = false
   readonly #pins = new Set<Pin>()
 

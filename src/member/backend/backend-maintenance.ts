@@ -66,7 +66,9 @@ export class BackendMaintenance {
     const nowMs = this.#options.clock.monotonicMs()
     if (nowMs < this.#scrubDueMs) return
     const isFinished = this.#options.current.state.backend.scrubSome()
-    this.#scrubDueMs = isFinished ? nowMs + SCRUB_PAUSE_MS : this.#scrubDueMs + SCRUB_CHUNK_INTERVAL_MS
+    this.#scrubDueMs = isFinished
+      ? nowMs + SCRUB_PAUSE_MS
+      : this.#scrubDueMs + SCRUB_CHUNK_INTERVAL_MS
   }
 
   /** Flushes if the applied entries have filled a batch. */

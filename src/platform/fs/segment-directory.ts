@@ -29,7 +29,9 @@ type ReadDone = (failure: Error | undefined, bytes: Uint8Array) => void
 export const SEGMENTS_DIRECTORY = 'segments'
 const SEGMENT_BYTES = 64 * 1024 * 1024
 const NAME = /^(\d{8,10})\.seg$/
-/** `readMany` yields to the event loop after this long, which matters if the files are not cached. */
+/**
+ * `readMany` yields to the event loop after this long, which matters if the files are not cached.
+ */
 const READ_QUANTUM_MS = 1
 const SMALL_READ_BYTES = 4096
 const NOTHING = new Uint8Array(0)

@@ -1,10 +1,6 @@
 import type { DaemonError } from '../../base/errors.js'
 import { SingleFlight } from '../../base/scheduling/single-flight.js'
-import type {
-  CompletionWith,
-  DatabaseFile,
-  KeyValueEngine,
-} from '../../ports/key-value-engine.js'
+import type { CompletionWith, DatabaseFile, KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { SegmentSet } from '../segments/segment-set.js'
 import { hashBackend } from './backend-hash.js'
 import { BackendView } from './backend-view.js'
@@ -141,7 +137,8 @@ export class BackendSnapshots {
     const { engine, segments, writer } = this.#options
     const onFlushed = (failure: Error | undefined): void => {
       if (failure !== undefined) done(failure, undefined)
-      else done(undefined, new BackendView(engine, segments.segments, (error) => writer.fail(error)))
+      else
+        done(undefined, new BackendView(engine, segments.segments, (error) => writer.fail(error)))
     }
     writer.flush(false, onFlushed, onCut)
   }

@@ -22,7 +22,10 @@ export interface BackendOptions {
   readonly engine: KeyValueEngine
   /** Runs a task in a later event-loop iteration. */
   readonly defer: (task: () => void) => void
-  /** Called once if a write fails, or a read fails or finds corrupt data. The process must then exit. */
+  /**
+   * Called once if a write fails, or a read fails or finds corrupt data. The process must then
+   * exit.
+   */
   readonly onFailure: (failure: Error) => void
   /** Changes after which a flush is due (etcd's backend-batch-limit). Default 10,000. */
   readonly batchChangesMax?: number
@@ -215,7 +218,9 @@ export class Backend {
     this.#maintenance.reclaim('mostly-garbage', done)
   }
 
-  /** Verifies the next chunk of the segments in the background. Returns true at the end of a pass. */
+  /**
+   * Verifies the next chunk of the segments in the background. Returns true at the end of a pass.
+   */
   scrubSome(): boolean {
     return this.#maintenance.scrubSome()
   }

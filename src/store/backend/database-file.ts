@@ -7,8 +7,8 @@ import { BUCKETS } from './buckets.js'
 
 /**
  * Plans an etcd database file with the contents of a view, which the file then owns. Planning reads
- * no segment. Memory: about 10 bytes per 4 KiB page, plus the current part. Closing the view cancels
- * the work.
+ * no segment. Memory: about 10 bytes per 4 KiB page, plus the current part. Closing the view
+ * cancels the work.
  */
 export async function createDatabaseFile(
   view: BackendView,

@@ -1,7 +1,8 @@
 /** The lifecycle of the backend's directories. Every step survives a crash. */
-import { promised, promisedVoid } from './promised.js'
+
 import type { KeyValueEngine, KeyValueEngines } from '../../ports/key-value-engine.js'
 import { INSTALLING, LIVE, RECEIVING, REPLACED, stagedIndex, stagedName } from './engine-names.js'
+import { promised, promisedVoid } from './promised.js'
 
 /** The live engine, and the Raft indexes of the staged snapshots in ascending order. */
 export interface OpenedEngine {

@@ -1,5 +1,5 @@
-import { promisedVoid } from './promised.js'
 import type { SegmentFiles } from '../../ports/segment-files.js'
+import { promisedVoid } from './promised.js'
 import { invalidSnapshot } from './snapshot-format.js'
 
 /** A file is synced at this interval, so that a WAL write never waits for much of it. */

@@ -38,8 +38,8 @@ const runOfBuffer = (rows: RowBuffer): Run => ({
 })
 
 /**
- * Hashes rows by combining the checksums that the segments' tables hold in memory. It reads no file,
- * so its cost depends on the number of rows and not on their size.
+ * Hashes rows by combining the checksums that the segments' tables hold in memory. It reads no
+ * file, so its cost depends on the number of rows and not on their size.
  */
 export class StoredRowHasher implements RowHasher {
   readonly #runs: readonly Run[]

@@ -9,8 +9,9 @@ const VALUE_BYTES_MAX = 4000
 const ENTRY_BYTES = 160
 
 /**
- * Cache of small values read from the segments, bounded in bytes. It has two generations. When the young
- * one reaches half of the limit, it replaces the old one, which evicts the values not read since.
+ * Cache of small values read from the segments, bounded in bytes. It has two generations. When the
+ * young one reaches half of the limit, it replaces the old one, which evicts the values not read
+ * since.
  */
 export class ValueCache {
   readonly #bytesMax: number

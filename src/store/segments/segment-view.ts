@@ -5,7 +5,9 @@ import { readIndex } from './load-segments.js'
 import type { RowRange, SealedIndex, Segment } from './segment.js'
 import { headerProblem, SEGMENT_HEADER_BYTES } from './segment-format.js'
 
-/** A segment as it is now, unaffected by later batches. The file must be pinned while it is read. */
+/**
+ * A segment as it is now, unaffected by later batches. The file must be pinned while it is read.
+ */
 export class SegmentView {
   readonly segment: Segment
   readonly rowCount: number

@@ -3,7 +3,7 @@ import { putWord } from '../../base/bytes/words.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { type Steps, wait } from '../../base/scheduling/steps.js'
 import type { Row } from '../../core/mvcc/rows.js'
-import type { Segment, SealedIndex } from './segment.js'
+import type { SealedIndex, Segment } from './segment.js'
 import {
   RECORD_PREFIX_BYTES,
   segmentHeader,

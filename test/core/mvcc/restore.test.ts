@@ -6,10 +6,10 @@ import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
 import { SimulatedEngines } from '../../simulation/world/engine.js'
 import {
-  defer,
   bytes,
   closed,
   compacted,
+  defer,
   hashKvOf,
   NO_LEASE,
   openFixture,

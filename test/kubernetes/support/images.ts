@@ -1,6 +1,15 @@
 // Builds images as archives that the cluster's nodes can import. PLACES_IMAGES names the directory of podman's storage, which is
 // shared with `npm run places`. KUBE_REUSE_IMAGES=true uses the archives of the previous run, whatever has changed since.
-import { copyFileSync, writeFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { onPath } from '../../interop/support/member-process.js'
 import { ROOT, run } from './command.js'
@@ -81,7 +90,9 @@ export function buildEtcdImage(name: string, version: string): Promise<Image> {
     for (const program of ['etcd', 'etcdctl']) {
       const path = onPath(`${program}-${version}`)
       if (path === '') {
-        throw new Error(`${program}-${version} is not on the PATH. Build it with test/external/etcd.sh.`)
+        throw new Error(
+          `${program}-${version} is not on the PATH. Build it with test/external/etcd.sh.`,
+        )
       }
       copyFileSync(path, join(directory, program))
     }

@@ -5,12 +5,7 @@ import type {
   EngineSnapshot,
 } from '../../../ports/key-value-engine.js'
 import { complete } from './completions.js'
-import {
-  type Database,
-  entriesOf,
-  type OpenIterator,
-  openIterator,
-} from './level-iterator.js'
+import { type Database, entriesOf, type OpenIterator, openIterator } from './level-iterator.js'
 
 /** A reader's position in its range. */
 interface Position {
