@@ -47,15 +47,21 @@ function remoteEtcdctl(pod: string, args: readonly string[]): Promise<string> {
 }
 const CLIENT_TLS = ['--cacert=/tls/ca.crt', '--cert=/tls/tls.crt', '--key=/tls/tls.key']
 
-/** Waits until the first member has saved a snapshot, and returns the writes acknowledged by then. */
+/** Waits until the backups of the first member contain the writes that have been acknowledged so far, and returns those. */
 async function backedUp(release: Release, writer: Writer): Promise<readonly number[]> {
-  const metrics = "fetch('http://127.0.0.1:2381/metrics').then((r) => r.text()).then(console.log)"
-  await expect
-    .poll(() => release.exec(['node', '--eval', metrics]))
-    .toMatch(/^etcd_server_backup_last_success_timestamp_seconds [1-9]/m)
+  const metric = async (name: string): Promise<number> => {
+    const program = "fetch('http://127.0.0.1:2381/metrics').then((r) => r.text()).then(console.log)"
+    const text = await release.exec(['node', '--eval', program])
+    return Number(new RegExp(`^etcd_server_backup_${name} (.*)`, 'm').exec(text)?.[1])
+  }
+  await expect.poll(() => metric('last_success_timestamp_seconds')).toBeGreaterThan(0)
   const acknowledged = await writer.acknowledged()
-  // After this linearizable read the member has applied them all, and it archives its WAL when it shuts down.
+  // After this linearizable read, the member has applied them all.
   await writer.checkStored(release.etcdctl, acknowledged)
+  const appliedMs = Date.now()
+  await expect
+    .poll(async () => (Date.now() - appliedMs) / 1000 - (await metric('log_lag_seconds')))
+    .toBeGreaterThan(0)
   return acknowledged
 }
 
@@ -119,7 +125,7 @@ describe('a release with TLS, authentication and backups', () => {
     await release.settled(5)
     await writer.check(release.etcdctl)
     // Two pods compete for one learner slot, and the winner is a member before it serves its peers.
-    const expected = /too many learner members|not probed yet|unhandled http status 503/
+    const expected = /too many learner members|not probed yet/
     const warnings = await release.warnings(release.podNames(5))
     expect.soft(warnings.filter((line) => !expected.test(line))).toEqual([])
     await release.upgrade({ replicas: 3 })

@@ -72,9 +72,10 @@ export function createLeaderCalls(
         let last = ''
         const versions = await fetchVersion(peerUrls, options(), ({ address, error }) => {
           last = error
-          log.warn('failed to reach the peer URL', { address, ...remote, error })
+          log[levelOf(error)]('failed to reach the peer URL', { address, ...remote, error })
         })
-        if (versions === undefined) log.warn('failed to get version', { ...remote, error: last })
+        if (versions === undefined)
+          log[levelOf(last)]('failed to get version', { ...remote, error: last })
         return versions?.etcdserver
       })
       void Promise.all(requests).then(done)
@@ -84,4 +85,9 @@ export function createLeaderCalls(
       void Promise.all(requests).then(done)
     },
   }
+}
+
+/** A member responds with status 503 while it starts, which is no reason for a warning. */
+function levelOf(error: string): 'info' | 'warn' {
+  return error.endsWith('http status 503') ? 'info' : 'warn'
 }

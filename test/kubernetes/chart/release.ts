@@ -139,6 +139,7 @@ export class Release {
 
   /** Uninstalls the release, which keeps its volumes, and waits until its pods have stopped. */
   async uninstall(): Promise<void> {
-    await this.helm('uninstall', ['--cascade=foreground', ...WAIT])
+    await this.helm('uninstall', WAIT)
+    await expect.poll(() => this.pods()).toEqual([''])
   }
 }
