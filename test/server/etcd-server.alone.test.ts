@@ -148,7 +148,7 @@ test('a bad certificate', async () => {
 test.each([
   ['before the log exists', 'return', 'no space left'],
   ['once the log exists', '1*off->return', 'no space left'],
-  ['once the member runs', '3*off->return', 'failed to save'],
+  ['once the member runs', '4*off->return', 'failed to save'],
 ])('a disk that is full %s', async (_when, terms, message) => {
   const before = await settled()
   fillDisk(terms)

@@ -1,4 +1,3 @@
-import { mark } from '../../base/fault-injection/buggify.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { InvariantViolation } from '../../base/invariant.js'
 import { runSteps, type Steps, wait } from '../../base/scheduling/steps.js'
@@ -90,7 +89,6 @@ export class SegmentMaintenance {
       this.#checkOpen()
       writer.changes.merges.push(merge)
       yield* this.#flush(true)
-      mark(merge.output === undefined ? 'segments/dropped' : 'segments/merged')
     }
     if (set.hasUnlistedFiles) yield* this.#flush(true)
   }

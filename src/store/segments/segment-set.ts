@@ -169,6 +169,7 @@ export class SegmentSet {
     const first = this.segments.indexOf(inputs[0] as Segment)
     const areAdjacent = inputs.every((input, at) => this.segments[first + at] === input)
     invariant(areAdjacent, 'a merge replaces adjacent segments')
+    mark(output === undefined ? 'segments/dropped' : 'segments/merged')
     if (output !== undefined) {
       this.#copyDeletions(inputs, output)
       putSegment(batch, output)

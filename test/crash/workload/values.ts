@@ -1,12 +1,12 @@
 /** Values that name their write and carry a checksum, so that a history needs only their names. */
-import { randomBytes } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 
 /** The largest padding. With it, a request is just below the default limit of 1.5 MiB. */
 export const PADDING_BYTES_MAX = Math.floor(1.4 * 1024 ** 2)
 const CHECKSUM_BYTES = 4
 const SEPARATOR = ' '
-const noise = randomBytes(2 * PADDING_BYTES_MAX)
+const noise = createHash('shake128', { outputLength: 2 * PADDING_BYTES_MAX }).digest()
 
 /** The checksum, the name, and incompressible padding that depends on the name. */
 export function encodeValue(name: string, paddingBytes: number): Buffer {

@@ -7,13 +7,22 @@ import { optionsWith } from '../options-with.js'
 let story: string[]
 let world: { isStopped: boolean; isReplacing: boolean }
 let store: { isDirty: boolean; isFlushDue: boolean; isOverloaded: boolean }
+let nowMs: number
+let mvcc: { finishedCompactRevision: number }
+let background: string[]
 let maintenance: BackendMaintenance
 let endInterval: () => void
 beforeEach(() => {
   story = []
   world = { isStopped: false, isReplacing: false }
   store = { isDirty: true, isFlushDue: false, isOverloaded: false }
+  nowMs = 0
+  mvcc = { finishedCompactRevision: -1 }
+  background = []
   const backend = Object.assign(store, {
+    reclaim: () => background.push('merge'),
+    // A pass ends with its second chunk.
+    scrubSome: () => background.push('scrub') % 2 === 1,
     flush: (isForced: boolean, done?: (failure: undefined) => void) => {
       story.push(isForced ? 'all of the store' : 'store')
       done?.(undefined)
@@ -29,7 +38,8 @@ beforeEach(() => {
         endInterval = work as () => void
       },
       loop: { writeDeferred: () => story.push('log') },
-      current: { state: { backend } },
+      clock: { monotonicMs: () => nowMs },
+      current: { state: { backend, store: mvcc } },
     }),
   )
   maintenance.start()
@@ -66,4 +76,21 @@ test('and nothing more is taken while there is too much', () => {
   store.isOverloaded = true
   expect(maintenance.keepsUp(resume)).toBe(false)
   expect(story).toEqual(['log', 'store', 'go on'])
+})
+
+test('segments are merged after a start and after each compaction', () => {
+  for (const revision of [-1, -1, 5, 5, 9]) {
+    mvcc.finishedCompactRevision = revision
+    endInterval()
+  }
+  expect(background).toEqual(['merge', 'merge', 'merge'])
+})
+
+test('a scrub begins a minute after the start, and again a day after its end', () => {
+  const counts = [59_000, 60_000, 60_100, 70_000, 86_500_000].map((atMs) => {
+    nowMs = atMs
+    endInterval()
+    return background.length - 1
+  })
+  expect(counts).toEqual([0, 1, 2, 2, 3])
 })

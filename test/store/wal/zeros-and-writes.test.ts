@@ -41,27 +41,30 @@ function setup(options: Partial<WalOptions> = {}) {
     ends,
     save: (bytes: number) => wal.save(writeOf(bytes), (error) => ends.push(error?.code ?? 'saved')),
     saveSync: (bytes: number) => wal.maybeSaveSync(writeOf(bytes)),
+    /** Fills 600 KiB with writes that are small enough for preallocation. */
+    saveSmall: () =>
+      Array.from({ length: 60 }, () => wal.maybeSaveSync(writeOf(10 * KIB))).every(Boolean),
     close: () => wal.close((error) => ends.push(`closed ${error?.code ?? 'well'}`)),
     endFill: () => fills.shift()?.(),
   }
 }
 
 test('a write that would reach zeros under way waits for them; one in front of them does not', () => {
-  const { disk, wal, fills, ends, save, saveSync, endFill } = setup()
-  expect([saveSync(600 * KIB), fills.length]).toEqual([true, 1])
+  const { disk, wal, fills, ends, save, saveSmall, saveSync, endFill } = setup()
+  expect([saveSmall(), fills.length]).toEqual([true, 1])
   expect([saveSync(KIB), saveSync(500 * KIB)]).toEqual([true, false])
   save(500 * KIB)
   expect(disk.held).toHaveLength(0)
   endFill()
   disk.release()
   while (fills.length > 0) endFill()
-  expect([ends, wal.writeCount, wal.queuedBytes]).toEqual([['saved'], 3, 0])
-  expect(readWal({ disk, directory: DIRECTORY, from: BEGINNING }).entries).toHaveLength(3)
+  expect([ends, wal.writeCount, wal.queuedBytes]).toEqual([['saved'], 62, 0])
+  expect(readWal({ disk, directory: DIRECTORY, from: BEGINNING }).entries).toHaveLength(62)
 })
 
 test('a close waits for zeros under way, and no more of them follow', () => {
-  const { wal, fills, ends, saveSync, close, endFill } = setup()
-  saveSync(600 * KIB)
+  const { wal, fills, ends, saveSmall, close, endFill } = setup()
+  saveSmall()
   expect(wal.isClosing).toBe(false)
   close()
   expect([ends, wal.isClosing]).toEqual([[], true])
@@ -70,8 +73,8 @@ test('a close waits for zeros under way, and no more of them follow', () => {
 })
 
 test('no zeros follow a write that failed', () => {
-  const { disk, fills, ends, save, saveSync, endFill } = setup()
-  saveSync(600 * KIB)
+  const { disk, fills, ends, save, saveSmall, endFill } = setup()
+  saveSmall()
   save(1)
   disk.failure = diskError('IO', DIRECTORY)
   disk.release()
@@ -156,7 +159,7 @@ test('no zeros are written ahead of a stream of large writes, and again ahead of
     }
     return count
   }
-  expect(fillsBy(8, 400 * KIB)).toBeGreaterThan(0)
+  expect(fillsBy(80, 10 * KIB)).toBeGreaterThan(0)
   expect(fillsBy(20, 400 * KIB)).toBe(0)
-  expect(fillsBy(40, KIB)).toBeGreaterThan(0)
+  expect(fillsBy(80, KIB)).toBeGreaterThan(0)
 })
