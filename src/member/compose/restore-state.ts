@@ -28,11 +28,11 @@ import { MvccStore } from '../../core/mvcc/mvcc-store.js'
 import { V2Store } from '../../core/v2store/store.js'
 import type { EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
 import { Backend } from '../../store/backend/backend.js'
+import { promisedVoid } from '../../store/backend/promised.js'
 import { readStored } from '../../store/backend/unreadable-store.js'
 import { fitsQuota } from '../admission/quota.js'
 import type { ReplicatedState } from '../replicated-state.js'
 import type { CompositionSettings } from './member-composition.js'
-import { promisedVoid } from './promised.js'
 
 export interface RestoreOptions {
   readonly engine: KeyValueEngine

@@ -1,7 +1,8 @@
 import type { DeferredBytes } from '../../base/bytes/deferred-bytes.js'
 import { failpointText, passFailpoint } from '../../base/fault-injection/failpoints.js'
 import type { LogIndex, Term } from '../../base/ids.js'
-import { runSteps } from '../../base/scheduling/steps.js'
+import { invariant } from '../../base/invariant.js'
+import { runSteps, type Steps } from '../../base/scheduling/steps.js'
 import type { RestoreTarget } from '../../core/mvcc/rows.js'
 import type { Completion, EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
 import { CorruptSegment } from '../segments/corrupt-segment.js'
@@ -11,7 +12,8 @@ import { SEGMENT_LIST_RANGE } from '../segments/segment-list.js'
 import { SegmentSet } from '../segments/segment-set.js'
 import { BackendSnapshots } from './backend-snapshots.js'
 import { BatchWriter } from './batch-writer.js'
-import { type Bucket, WHOLE_RANGE } from './buckets.js'
+import { type Bucket, bucketRange, WHOLE_RANGE } from './buckets.js'
+import { hasEntries } from './has-entries.js'
 import { ReadGate } from './read-gate.js'
 import { SegmentMaintenance } from './segment-maintenance.js'
 import { SmallBuckets } from './small-buckets.js'
@@ -188,15 +190,21 @@ export class Backend {
    * this at startup, before the first change. Fails if the rows cannot be read.
    */
   restoreRows(target: RestoreTarget, done: Completion): void {
-    const loading = loadSegments(this.#engine, (row, valueBytes) => {
-      this.rows.countRows(row.main, recordBytes(row.isTombstone, valueBytes))
-      target.restoreRow(row, valueBytes)
-    })
-    runSteps(loading, (failure, loaded) => {
-      if (loaded !== undefined) this.#segments.restore(loaded)
+    runSteps(this.#restore(target), (failure) => {
       const isExplained = failure === undefined || failure instanceof CorruptSegment
       done(isExplained ? failure : new UnreadableStore('a row', failure))
     })
+  }
+
+  *#restore(target: RestoreTarget): Steps {
+    // Rows in the engine would be ignored, and the backend would seem to have no keys.
+    const isFormat1 = yield* hasEntries(this.#engine, bucketRange('key'))
+    invariant(!isFormat1, 'a backend in data format 1 is migrated before it is used')
+    const loaded = yield* loadSegments(this.#engine, (row, valueBytes) => {
+      this.rows.countRows(row.main, recordBytes(row.isTombstone, valueBytes))
+      target.restoreRow(row, valueBytes)
+    })
+    this.#segments.restore(loaded)
   }
 
   /**

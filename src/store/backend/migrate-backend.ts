@@ -1,20 +1,16 @@
 /** Migrates a backend from data format 1, where the engine holds the rows, to segments. */
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { humanSize } from '../../base/format/human-size.js'
-import type {
-  EngineEntry,
-  EngineRange,
-  KeyValueEngine,
-  KeyValueEngines,
-} from '../../ports/key-value-engine.js'
+import type { EngineEntry, KeyValueEngine, KeyValueEngines } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
 import { SEGMENT_LIST_RANGE } from '../segments/segment-list.js'
 import { BackendBuilder } from './backend-builder.js'
 import { engineEntries } from './backend-view.js'
 import { bucketRange, WHOLE_RANGE } from './buckets.js'
 import { INSTALLING } from './engine-names.js'
+import { hasEntries } from './has-entries.js'
 import { buildEngine, installPending } from './open-engine.js'
-import { promised, promisedVoid } from './promised.js'
+import { promised, promisedVoid, settled } from './promised.js'
 import { UnreadableStore } from './unreadable-store.js'
 
 /** The copy may need this multiple of the old size: segments also have their key indexes. */
@@ -33,15 +29,6 @@ export interface MigrationOptions {
   readonly beforeSwitch?: (() => void) | undefined
 }
 
-async function hasEntries(engine: KeyValueEngine, range: EngineRange): Promise<boolean> {
-  const iterator = engine.iterator(range)
-  try {
-    return (await promised<readonly EngineEntry[]>((done) => iterator.next(1, done))).length > 0
-  } finally {
-    iterator.close()
-  }
-}
-
 /**
  * Returns the live engine in data format 2. If it has format 1, its contents are copied to a new
  * engine, which is then installed like a snapshot. A crash or a failure before that leaves the old
@@ -52,8 +39,8 @@ export async function migratedEngine(
   old: KeyValueEngine,
   { log, beforeSwitch }: MigrationOptions,
 ): Promise<KeyValueEngine> {
-  if (!(await hasEntries(old, bucketRange('key')))) return old
-  if (await hasEntries(old, SEGMENT_LIST_RANGE)) {
+  if (!(await settled(hasEntries(old, bucketRange('key'))))) return old
+  if (await settled(hasEntries(old, SEGMENT_LIST_RANGE))) {
     const reason = 'a release before 0.10.0 has written to this backend of data format 2'
     throw new UnreadableStore('a row', reason)
   }

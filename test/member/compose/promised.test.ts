@@ -1,6 +1,6 @@
 // Goal: a completion becomes a promise with its result or its failure. Method: both.
 import { expect, test } from 'vitest'
-import { promised, promisedVoid } from '../../../src/member/compose/promised.js'
+import { promised, promisedVoid } from '../../../src/store/backend/promised.js'
 
 test('a result resolves, and a failure rejects with itself', async () => {
   const failure = new Error('failed')

@@ -1,13 +1,13 @@
 import { clusterId, logIndex, memberId, term } from '../../../src/base/ids.js'
 import { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import { stageSnapshot } from '../../../src/member/compose/engine-lifecycle.js'
-import { promisedVoid } from '../../../src/member/compose/promised.js'
 import { WatchHub } from '../../../src/member/watch/watch-hub.js'
 import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
 import type { KeyValueEngine } from '../../../src/ports/key-value-engine.js'
 import type { SnapshotBody } from '../../../src/ports/peer-network.js'
 import { Backend } from '../../../src/store/backend/backend.js'
 import { installStaged, openEngine } from '../../../src/store/backend/open-engine.js'
+import { promisedVoid } from '../../../src/store/backend/promised.js'
 import {
   bytes,
   chunksOf,

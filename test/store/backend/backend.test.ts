@@ -2,6 +2,8 @@
 // crashes and power losses at every point.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { encodeRowKey } from '../../../src/core/mvcc/row-key.js'
+import { engineKey } from '../../../src/store/backend/buckets.js'
 import { completed } from '../../contract/key-value-engine.contract.js'
 import { SimulatedEngines } from '../../simulation/world/engine.js'
 import {
@@ -104,6 +106,15 @@ describe('flush', () => {
       { numRuns: 50 },
     )
   })
+})
+
+test('a backend in data format 1 is rejected instead of seeming empty', async () => {
+  const { backend, engine, engines } = await openFixture()
+  const batch = engine.batch()
+  batch.put(engineKey('key', encodeRowKey(2, 0, false)), bytes(''))
+  await completed((done) => batch.write({ sync: true }, done))
+  await closed(backend)
+  await expect(openFixture({ engines })).rejects.toThrow('data format 1')
 })
 
 describe('size', () => {

@@ -1,7 +1,6 @@
 import { type LeaseId, leaseId, logIndex, type Revision, term } from '../../../src/base/ids.js'
 import type { LeaseAttachments } from '../../../src/core/mvcc/lease-attachments.js'
 import { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
-import { promisedVoid } from '../../../src/member/compose/promised.js'
 import type {
   EngineEntry,
   KeyValueEngine,
@@ -11,6 +10,7 @@ import type { SnapshotBody } from '../../../src/ports/peer-network.js'
 import { Backend } from '../../../src/store/backend/backend.js'
 import type { Bucket } from '../../../src/store/backend/buckets.js'
 import { openEngine } from '../../../src/store/backend/open-engine.js'
+import { promisedVoid } from '../../../src/store/backend/promised.js'
 import { SimulatedEngines } from '../../simulation/world/engine.js'
 
 export const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'latin1'))

@@ -1,7 +1,6 @@
 import { randomInt } from 'node:crypto'
 import type { ClusterId, Revision } from '../../../base/ids.js'
 import { EntryReplay } from '../../../member/apply/entry-replay.js'
-import { promised, promisedVoid } from '../../../member/compose/promised.js'
 import { restoreState } from '../../../member/compose/restore-state.js'
 import type { ReplicatedState } from '../../../member/replicated-state.js'
 import { LevelEngines } from '../../../platform/leveldb/level-engine.js'
@@ -12,6 +11,7 @@ import type { Log } from '../../../ports/log.js'
 import { copyDatabase } from '../../../server/datadir/copy-database.js'
 import { LIVE } from '../../../store/backend/engine-names.js'
 import { migratedEngine } from '../../../store/backend/migrate-backend.js'
+import { promised, promisedVoid } from '../../../store/backend/promised.js'
 import { ConfState, type Entry, type Snapshot } from '../../../wire/raftpb.js'
 
 /** Number of changes per backend commit, as in a member. */

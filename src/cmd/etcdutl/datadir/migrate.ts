@@ -8,9 +8,9 @@ import {
   STORAGE_VERSION_KEY,
   storageVersionText,
 } from '../../../core/membership/membership-rows.js'
-import { promisedVoid } from '../../../member/compose/promised.js'
 import type { Log } from '../../../ports/log.js'
 import { engineKey } from '../../../store/backend/buckets.js'
+import { promisedVoid } from '../../../store/backend/promised.js'
 import type { StoreAccess } from '../backend/file-lock.js'
 import {
   type OpenedDatabase,

@@ -4,11 +4,11 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } fr
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { promised, promisedVoid } from '../../../../src/member/compose/promised.js'
 import { RetentionPolicy } from '../../../../src/platform/fs/copy-grace-period.js'
 import { LevelEngines } from '../../../../src/platform/leveldb/level-engine.js'
 import type { KeyValueEngine } from '../../../../src/ports/key-value-engine.js'
 import { UNUSED_RANGE, WHOLE_RANGE } from '../../../../src/store/backend/buckets.js'
+import { promised, promisedVoid } from '../../../../src/store/backend/promised.js'
 
 const KEY = Uint8Array.of(0x15, 1)
 const PATIENT = { timeout: 30_000 }

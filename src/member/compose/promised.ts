@@ -1,1 +1,0 @@
-export { promised, promisedVoid } from '../../store/backend/promised.js'
