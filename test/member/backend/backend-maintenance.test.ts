@@ -1,6 +1,7 @@
 // Goal: changes reach the store's files in time, and never before the log. Method: a store that is as the test says, and a clock
 // whose intervals the test ends.
 import { beforeEach, expect, test } from 'vitest'
+import { type Revision, revision } from '../../../src/base/ids.js'
 import { BackendMaintenance } from '../../../src/member/backend/backend-maintenance.js'
 import { optionsWith } from '../options-with.js'
 
@@ -8,7 +9,7 @@ let story: string[]
 let world: { isStopped: boolean; isReplacing: boolean }
 let store: { isDirty: boolean; isFlushDue: boolean; isOverloaded: boolean }
 let nowMs: number
-let mvcc: { finishedCompactRevision: number }
+let mvcc: { finishedCompactRevision: Revision }
 let background: string[]
 let maintenance: BackendMaintenance
 let endInterval: () => void
@@ -17,7 +18,7 @@ beforeEach(() => {
   world = { isStopped: false, isReplacing: false }
   store = { isDirty: true, isFlushDue: false, isOverloaded: false }
   nowMs = 0
-  mvcc = { finishedCompactRevision: -1 }
+  mvcc = { finishedCompactRevision: revision(-1) }
   background = []
   const backend = Object.assign(store, {
     reclaim: () => background.push('merge'),
@@ -79,8 +80,8 @@ test('and nothing more is taken while there is too much', () => {
 })
 
 test('segments are merged after a start and after each compaction', () => {
-  for (const revision of [-1, -1, 5, 5, 9]) {
-    mvcc.finishedCompactRevision = revision
+  for (const main of [-1, -1, 5, 5, 9]) {
+    mvcc.finishedCompactRevision = revision(main)
     endInterval()
   }
   expect(background).toEqual(['merge', 'merge', 'merge'])
