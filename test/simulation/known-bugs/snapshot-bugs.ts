@@ -1,4 +1,5 @@
 import { SnapshotExchange } from '../../../src/member/snapshot/snapshot-exchange.js'
+import { BatchWriter } from '../../../src/store/backend/batch-writer.js'
 import type { SimulationOptions } from '../options.js'
 import type { KnownBug } from './known-bug.js'
 import { POWER, replaced, shaped } from './tools.js'
@@ -109,15 +110,25 @@ export const SNAPSHOT_BUGS: readonly KnownBug[] = [
     }),
     create: () => ({
       member: (place, { backend }) => {
-        const flush = backend.flush.bind(backend)
+        const { prototype } = BatchWriter
+        const { flush } = prototype
         // Nothing is to be written, so no batch is held back until the caller has its completion.
-        backend.flush = (sync, done, onCut) => {
+        const hasty: BatchWriter['flush'] = function (this: BatchWriter, sync, done, onCut) {
           if (sync || backend.isDirty || done === undefined) {
-            flush(sync, done, onCut)
+            flush.call(this, sync, done, onCut)
             return
           }
           onCut?.()
           place.defer(TOLD_LATE_US, () => done(undefined))
+        }
+        const openSnapshot = backend.whole.openSnapshot.bind(backend.whole)
+        backend.whole.openSnapshot = (...parameters) => {
+          prototype.flush = hasty
+          try {
+            openSnapshot(...parameters)
+          } finally {
+            prototype.flush = flush
+          }
         }
       },
     }),

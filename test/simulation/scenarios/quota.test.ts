@@ -4,8 +4,8 @@ import { CompactionRequest, PutRequest } from '../../../src/wire/rpc.js'
 import { PLAIN_WORLD } from '../world-options.js'
 import { Scenario } from './scenario.js'
 
-// Goal: a member whose own quota is used up raises the alarm, also as a follower. Method: one follower is not
-// defragmented, so the next write fits everywhere but there.
+// Goal: a member whose own quota is used up raises the alarm, also as a follower. Method: one follower's backend
+// is made to count as nearly full, so the next write fits everywhere but there.
 const QUOTA_BYTES = 60_000
 const VALUE_BYTES = 3000
 const WRITES = 19
@@ -28,9 +28,9 @@ test('a follower that runs out of space raises the alarm for all', async () => {
   )
   await scenario.settled()
   const [full] = nodes.filter((node) => node !== leader)
-  let left = nodes.length - 1
-  for (const node of nodes) if (node !== full) node.member?.defragment(() => left--)
-  await scenario.until('all but one are defragmented', () => left === 0)
+  const rows = full?.member?.backend.rows
+  if (rows === undefined) throw new Error('the follower is up')
+  rows.inUseBytes = QUOTA_BYTES - VALUE_BYTES
   expect(nodes.map(({ member }) => member?.hasCapacityFor(VALUE_BYTES))).toEqual(
     nodes.map((node) => node !== full),
   )
