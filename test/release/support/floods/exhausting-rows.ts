@@ -118,10 +118,14 @@ export const EXHAUSTING_ROWS: readonly ExhaustingRow[] = [
     use: 'output',
     error: /NGHTTP2_ENHANCE_YOUR_CALM/,
     step: async (client, round) => {
-      // Watchers of the same range would share one response.
-      const range = { key: btoa(`large-${round}`), range_end: btoa('large/9') }
-      const create = request(WATCH, { create_request: { ...range, start_revision: 2 } })
-      await written(client.open(WATCH, 'stalled'), create)
+      // Watchers that catch up in the same pass share their events, so it takes many passes.
+      for (let at = 0; at < 3; at++) {
+        // Watchers of the same range would share one response.
+        const range = { key: btoa(`large-${round}-${at}`), range_end: btoa('large/9') }
+        const create = request(WATCH, { create_request: { ...range, start_revision: 2 } })
+        await written(client.open(WATCH, 'stalled'), create)
+        await client.sync()
+      }
     },
   },
   waiters('/v3lockpb.Lock/Lock'),
