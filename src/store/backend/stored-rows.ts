@@ -113,8 +113,14 @@ export class StoredRows implements RowStore {
     const end = this.#options.reads.begin()
     runSteps(readValues(wanted, values), (failure) => {
       end()
-      if (failure === undefined) runAbortable(() => done(values))
-      else this.#writer.fail(failure)
+      if (failure !== undefined) {
+        this.#writer.fail(failure)
+        return
+      }
+      for (const { target } of wanted) {
+        this.#cache.setCopy(mains[target] ?? 0, subs[target] ?? 0, values[target] as Uint8Array)
+      }
+      runAbortable(() => done(values))
     })
   }
 

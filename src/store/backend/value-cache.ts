@@ -8,6 +8,9 @@ const VALUE_BYTES_MAX = 4000
 /** Memory overhead of a map entry and a typed array. */
 const ENTRY_BYTES = 160
 
+const isCacheable = (main: number, sub: number, value: Uint8Array): boolean =>
+  sub < SUBS && main < MAIN_MAX && value.length <= VALUE_BYTES_MAX
+
 /**
  * Cache of small values read from the segments, bounded in bytes. It has two generations. When the
  * young one reaches half of the limit, it replaces the old one, which evicts the values not read
@@ -35,8 +38,12 @@ export class ValueCache {
   }
 
   set(main: number, sub: number, value: Uint8Array): void {
-    if (sub >= SUBS || main >= MAIN_MAX || value.length > VALUE_BYTES_MAX) return
-    this.#add(main * SUBS + sub, value)
+    if (isCacheable(main, sub, value)) this.#add(main * SUBS + sub, value)
+  }
+
+  /** Like `set`, for a view that would keep a much larger array alive. */
+  setCopy(main: number, sub: number, value: Uint8Array): void {
+    if (isCacheable(main, sub, value)) this.#add(main * SUBS + sub, copyToSlab(value))
   }
 
   clear(): void {

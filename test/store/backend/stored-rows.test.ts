@@ -60,7 +60,7 @@ test('rows that are in no segment yet are read from the write buffer', async () 
   expect([read(2), read(3)]).toEqual(['being written from file', 'waiting from memory'])
 })
 
-test('adjacent rows share one read, in whatever order they are wanted', async () => {
+test('adjacent rows share one read, in whatever order they are wanted, and are cached', async () => {
   const { backend, engine } = await openCounted()
   for (let main = 10; main < 40; main++) append(backend, main, `v${main}`)
   await flushed(backend)
@@ -70,6 +70,7 @@ test('adjacent rows share one read, in whatever order they are wanted', async ()
     backend.rows.getRows(mains, [], resolve),
   )
   expect(values.map(shown)).toEqual(['v13', 'v10', 'v35', 'v11', 'none', 'v10'])
+  await new Promise((resolve) => backend.rows.getRows(mains, [], resolve))
   expect(readMany.mock.calls.map(([spans]) => spans.length)).toEqual([2])
 })
 
