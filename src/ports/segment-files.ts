@@ -30,8 +30,8 @@ export interface SegmentFiles {
   truncate(id: number, bytes: number): void
   /** Reads on the calling thread. Throws if it cannot. */
   readSync(span: FileSpan): Uint8Array
-  /** Reads off the main thread. */
-  read(span: FileSpan, done: ReadDone): void
+  /** Reads off the main thread; into `buffer`, if there is one and it is large enough. */
+  read(span: FileSpan, done: ReadDone, buffer?: Uint8Array): void
   /** Reads many spans into one array, in order, without blocking the event loop for long. */
   readMany(spans: readonly FileSpan[], done: ReadDone): void
   /** Writes the chunks one after the other. They must not change until `done`. */

@@ -117,8 +117,8 @@ export class SegmentDirectory implements SegmentFiles {
     }
   }
 
-  read({ id, offset, length }: FileSpan, done: ReadDone): void {
-    const bytes = unzeroed(length)
+  read({ id, offset, length }: FileSpan, done: ReadDone, buffer?: Uint8Array): void {
+    const bytes = buffer !== undefined && buffer.length >= length ? buffer : unzeroed(length)
     let at = 0
     const readRest = (descriptor: number, end: Done): void =>
       read(descriptor, bytes, at, length - at, offset + at, (error, count) => {

@@ -14,7 +14,7 @@ export async function hashBackend(view: BackendView): Promise<number> {
   }
   for (const bucket of BUCKETS) {
     add(bytesFromLatin1(bucket))
-    for await (const entries of view.entries(bucket)) {
+    for await (const entries of view.entries(bucket, { isTransient: true })) {
       for (const { key, value } of entries) {
         if (bucket === 'meta' && UNHASHED_META.has(latin1FromBytes(key))) continue
         add(key)

@@ -50,15 +50,21 @@ export class BackendView {
     for (const segment of segments) segment.pin()
   }
 
-  /** The entries of a bucket with etcd's keys, in key order. */
-  async *entries(bucket: Bucket): AsyncGenerator<readonly EngineEntry[], undefined> {
+  /**
+   * The entries of a bucket with etcd's keys, in key order. With `isTransient`, which is cheaper, a
+   * batch is valid only until the next one is requested.
+   */
+  async *entries(
+    bucket: Bucket,
+    { isTransient = false } = {},
+  ): AsyncGenerator<readonly EngineEntry[], undefined> {
     // In data format 1, the engine itself has the rows.
     for await (const entries of this.engineEntries(bucketRange(bucket))) {
       yield entries.map(({ key, value }) => ({ key: key.subarray(1), value }))
     }
     if (bucket !== 'key') return undefined
     for (const segment of this.segments) {
-      for await (const rows of this.#readAhead(segment.liveRows())) {
+      for await (const rows of this.#readAhead(segment.liveRows(isTransient))) {
         yield rows.map(({ main, sub, isTombstone, value }) => ({
           key: encodeRowKey(main, sub, isTombstone),
           value,

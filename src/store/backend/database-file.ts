@@ -24,7 +24,7 @@ export async function createDatabaseFile(
   // The plan needs the values of a bucket that is small enough to be inline.
   const canPlanBySizes = liveBytes > INLINE_BYTES_MAX
   const sources = BUCKETS.map((name): BucketSource => {
-    const source = { name, rows: () => view.entries(name) }
+    const source = { name, rows: () => view.entries(name, { isTransient: true }) }
     return name === 'key' && canPlanBySizes ? { ...source, sizes } : source
   })
   try {

@@ -58,7 +58,7 @@ async function* rowStream(view: BackendView): AsyncGenerator<Uint8Array> {
   yield Uint8Array.of(...SNAPSHOT_MAGIC, 1)
   for (const bucket of BUCKETS) {
     const prefix = Uint8Array.of(bucketByte(bucket))
-    for await (const entries of view.entries(bucket)) {
+    for await (const entries of view.entries(bucket, { isTransient: true })) {
       if (!buggify('backend/one-row-chunk')) yield encodeRecords(entries, prefix)
       else for (const entry of entries) yield encodeRecords([entry], prefix)
     }

@@ -37,9 +37,10 @@ export function* mergeSegments(
 
 function* copyRows(input: Segment, writer: SegmentWriter, check: () => void): Steps {
   const until = input.rowCount
+  const buffer = input.blockBuffer()
   let block = input.firstLiveBlock({ from: 0, until })
   while (block !== undefined) {
-    const { rows } = yield* input.readBlock(block)
+    const { rows } = yield* input.readBlock(block, input.deleted, buffer)
     for (const row of rows) writer.add(row)
     yield* writer.unsyncedBytes >= SYNC_BYTES ? writer.sync() : writer.write()
     check()

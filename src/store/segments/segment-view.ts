@@ -21,12 +21,16 @@ export class SegmentView {
     this.#index = segment.index
   }
 
-  /** For each block with live rows, the steps that read those rows. */
-  *liveRows(): Generator<Steps<readonly Row[]>> {
+  /**
+   * For each block with live rows, the steps that read those rows. With `isTransient`, the rows of
+   * a block are valid only until the read of the block after the next begins.
+   */
+  *liveRows(isTransient: boolean): Generator<Steps<readonly Row[]>> {
     const { segment, rowCount: until, deleted } = this
+    const buffers = isTransient ? [segment.blockBuffer(), segment.blockBuffer()] : []
     let block = segment.firstLiveBlock({ from: 0, until }, deleted)
     while (block !== undefined) {
-      yield this.#readRows(block)
+      yield this.#readRows(block, buffers.reverse()[0])
       block = segment.firstLiveBlock({ from: block.until, until }, deleted)
     }
   }
@@ -43,8 +47,8 @@ export class SegmentView {
     if (this.#index !== undefined) yield readIndex(segment, segment.recordsEnd, this.#index)
   }
 
-  *#readRows(block: RowRange): Steps<readonly Row[]> {
-    return (yield* this.segment.readBlock(block, this.deleted)).rows
+  *#readRows(block: RowRange, buffer: Uint8Array | undefined): Steps<readonly Row[]> {
+    return (yield* this.segment.readBlock(block, this.deleted, buffer)).rows
   }
 
   *#readBytes(block: RowRange): Steps<Uint8Array> {

@@ -130,14 +130,23 @@ export class Segment {
     return { from, until }
   }
 
-  /** Reads a block off the main thread, and verifies its live rows. Throws CorruptSegment. */
+  /** A buffer for one block after another, which saves garbage collections. */
+  blockBuffer(): Uint8Array {
+    return new Uint8Array(Math.min(BLOCK_BYTES, this.storedBytes))
+  }
+
+  /**
+   * Reads a block off the main thread, and verifies its live rows. The result may refer to
+   * `buffer`. Throws CorruptSegment.
+   */
   *readBlock(
     block: RowRange,
     deleted = this.deleted,
+    buffer?: Uint8Array,
   ): Steps<{ readonly bytes: Uint8Array; readonly rows: Row[] }> {
     const { table } = this
     const span = this.spanOf(block)
-    const bytes = yield* this.read(span)
+    const bytes = yield* this.read(span, buffer)
     const rows: Row[] = []
     for (let position = block.from; position < block.until; position++) {
       if (deleted.has(position)) continue
@@ -152,10 +161,10 @@ export class Segment {
   }
 
   /** Reads a span of this file off the main thread. Throws CorruptSegment if the file is short. */
-  *read(span: FileSpan): Steps<Uint8Array> {
+  *read(span: FileSpan, buffer?: Uint8Array): Steps<Uint8Array> {
     this.pin()
     try {
-      const bytes = yield* wait<Uint8Array>((done) => this.files.read(span, done))
+      const bytes = yield* wait<Uint8Array>((done) => this.files.read(span, done, buffer))
       if (bytes.length === span.length) return bytes
       throw this.corrupt(span.offset + bytes.length, 'the file is truncated')
     } finally {

@@ -63,8 +63,14 @@ export class SimulatedSegmentFiles implements SegmentFiles {
     return bytes.subarray(0, this.#disk.readInto(this.pathOf(id), offset, bytes))
   }
 
-  read(span: FileSpan, done: ReadDone): void {
-    this.readMany([span], done)
+  read(span: FileSpan, done: ReadDone, buffer?: Uint8Array): void {
+    const fits = buffer !== undefined && buffer.length >= span.length
+    // A caller that still uses the buffer's previous contents finds nonsense.
+    if (fits) buffer.fill(0xaa, 0, span.length)
+    this.readMany([span], (failure, bytes) => {
+      if (fits) buffer.set(bytes)
+      done(failure, fits ? buffer.subarray(0, bytes.length) : bytes)
+    })
   }
 
   /** Reads at the latest moment, so that a file that is removed too early fails the read. */

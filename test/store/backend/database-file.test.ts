@@ -93,7 +93,9 @@ test('keys of which no two fit a page, as names of users may be', async () => {
 test('an empty store', () => check([]))
 
 test.each([1, 5, 3000])('the live rows of segments with %i puts are read back', async (count) => {
-  const fixture = await openFixture()
+  // Segments of several blocks.
+  const engines = new SimulatedEngines(defer, undefined, { segmentBytes: 4_000_000 })
+  const fixture = await openFixture({ engines })
   const { backend, store } = fixture
   for (let at = 0; at < count; at++) put(store, `k${at % 1100}`, 'v'.repeat((at * 37) % 5000))
   store.compact(store.currentRevision)
