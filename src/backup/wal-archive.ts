@@ -202,6 +202,14 @@ export class WalArchive {
     if (this.#queue.length > 0) await this.flush()
     clearTimeout(timer)
     this.#shutdown.abort()
+    const [unwritten] = this.#queue
+    if (unwritten === undefined) return
+    this.#options.log.error('the WAL archive lacks the last entries at shutdown', {
+      directory: this.#options.target.displayName,
+      'first-entry': unwritten.first,
+      'last-entry': this.#last,
+      advice: 'keep the data directory: the next start archives these entries',
+    })
   }
 
   #beginChain(afterIndex: number): void {

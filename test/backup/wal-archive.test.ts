@@ -146,3 +146,25 @@ test('what waits for a slow target becomes one file', async () => {
     [2, 9],
   ])
 })
+
+test('a shutdown that cannot write the last entries names them', async () => {
+  const target = new DirectoryTarget(join(folder, 'failing'), 'ab1')
+  target.write = () => Promise.reject(new Error('unreachable'))
+  const log = new MemoryLog()
+  const archive = new WalArchive({
+    target,
+    memberId: 'ab1',
+    clusterId: 1n as ClusterId,
+    positionPath: `${positionPath}.failing`,
+    logEnd: logIndex(0),
+    clock,
+    log,
+    metrics: new Metrics(),
+  })
+  for (const index of [4, 5, 6]) archive.append(Entry.create({ index: logIndex(index) }))
+  await archive.stop()
+  expect(log.lines.at(-1)).toMatchObject({
+    message: 'the WAL archive lacks the last entries at shutdown',
+    fields: { 'first-entry': 4, 'last-entry': 6 },
+  })
+})
