@@ -37,7 +37,7 @@ export interface JoiningStart {
   readonly peerCallers: () => readonly PeerCaller[]
 }
 
-/** The two steps of a first start. Both reject with a message for the operator. */
+/** The steps of a first start. They reject with a message for the operator. */
 export interface Joining {
   /** Resolves to the id of the cluster that this member bootstraps; undefined = it joins one. */
   readonly decideBootstrap: (
@@ -46,6 +46,8 @@ export interface Joining {
   ) => Promise<ClusterId | undefined>
   /** Adds this member to the running cluster. Nothing is written under its id yet. */
   readonly join: () => Promise<MemberSlot>
+  /** The members of this cluster; empty if the URLs of `--join` do not lead to it now. */
+  readonly findMembers: (clusterId: ClusterId) => Promise<readonly ClusterMember[]>
 }
 
 interface JoinContext extends JoiningStart {
@@ -58,6 +60,22 @@ export function createJoining(start: JoiningStart, ports: JoinPorts): Joining {
   return {
     decideBootstrap: (initial, own) => decideBootstrap(context, initial, own),
     join: () => startByJoining(context),
+    findMembers: (clusterId) => findMembers(context, clusterId),
+  }
+}
+
+async function findMembers(start: JoinContext, id: ClusterId): Promise<readonly ClusterMember[]> {
+  // The invite may have been used or have expired, and peer URLs need no credentials.
+  const cluster = clusterOf({ ...start, join: { ...start.join, token: '' } })
+  try {
+    const peerUrls = start.join.urls.map((url) => asPeerUrl(url, start.config))
+    const view = (await cluster.viewOfPeers(peerUrls)) ?? (await cluster.view())
+    return view.clusterId === id ? view.members : []
+  } catch (error) {
+    if (!(error instanceof JoinFailure)) throw error
+    return []
+  } finally {
+    await cluster.close()
   }
 }
 

@@ -67,7 +67,7 @@ export interface BootstrapOptions extends WalLocation {
   readonly publishBootstrapStatus: (status: string) => void
   /** Members that have sent Raft requests to the peer port so far. */
   readonly peerCallers: () => readonly PeerCaller[]
-  /** Called once, if a member with `--join` has no data. */
+  /** Called once, if a member with `--join` has no entries. */
   readonly beginJoining: (start: JoiningStart) => Promise<Joining>
   /** Replaces the request for a peer's member list. The simulator has no sockets. */
   readonly fetchMembers?: typeof fetchMembers
@@ -92,7 +92,9 @@ export async function findStart(options: BootstrapOptions): Promise<StartPoint> 
   const mayBootstrap = config.initialClusterState === 'new' || config.join?.hasFounders === true
   const hasState = known !== undefined && !(isBlank(known) && mayBootstrap)
   if (hasState) {
-    return config.forceNewCluster ? forceNewCluster(known, options) : known
+    if (config.forceNewCluster) return forceNewCluster(known, options)
+    if (config.join === undefined || known.storage.lastIndex() > 0) return known
+    return resumeJoin(await beginJoining(options, config.join), known)
   }
   const location = { dataDir: config.dataDir, walDir: walOptions.directory }
   const problem = reservedPathProblem(location) ?? missingWalProblem(disk, location)
@@ -116,15 +118,8 @@ async function bootstrapOrJoin(
   join: JoinConfig,
   blank: StartPoint | undefined,
 ): Promise<StartPoint> {
-  const { config, disk, log, publishBootstrapStatus, peerCallers } = options
-  const joining = await options.beginJoining({
-    config,
-    join,
-    disk,
-    log,
-    publishBootstrapStatus,
-    peerCallers,
-  })
+  const { config, disk } = options
+  const joining = await beginJoining(options, join)
   if (join.hasFounders && config.initialCluster.members.has(config.name)) {
     const asNew = { ...config, initialClusterState: 'new' } as const
     const checked = await checkInitialCluster(asNew, options.resolveHost)
@@ -132,7 +127,7 @@ async function bootstrapOrJoin(
     const initial = membershipOf(config, checked.members, config.initialClusterToken)
     const own = ownMember(initial, config.name)
     // A blank WAL with another id is from a join: a bootstrap would reuse that cluster's id.
-    if (blank !== undefined && blank.id !== own.id) return blank
+    if (blank !== undefined && blank.id !== own.id) return resumeJoin(joining, blank)
     // An initial member with a blank WAL had already agreed to bootstrap, and has not voted.
     const agreedId = blank?.clusterId ?? (await joining.decideBootstrap(initial, own))
     if (agreedId !== undefined) {
@@ -143,11 +138,25 @@ async function bootstrapOrJoin(
       return start
     }
   }
-  if (blank !== undefined) return blank
+  if (blank !== undefined) return resumeJoin(joining, blank)
   const slot = await joining.join()
   const start = joinCluster(options, slot)
   removeMarkers(disk, config.dataDir)
   return start
+}
+
+function beginJoining(options: BootstrapOptions, join: JoinConfig): Promise<Joining> {
+  const { config, disk, log, publishBootstrapStatus, peerCallers } = options
+  return options.beginJoining({ config, join, disk, log, publishBootstrapStatus, peerCallers })
+}
+
+/**
+ * A member without entries knows no peers. It must contact them to learn whether it was removed
+ * while it was down.
+ */
+async function resumeJoin(joining: Joining, start: StartPoint): Promise<StartPoint> {
+  const members = await joining.findMembers(start.clusterId)
+  return { ...start, remotes: members.filter(({ id }) => id !== start.id) }
 }
 
 /** Sets the server name that peer certificates are verified against. */

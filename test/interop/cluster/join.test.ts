@@ -184,6 +184,18 @@ describeWith(
       await vote(cluster, all)
       expect(existsSync(join(leader.dataDir, 'member-removed-1/wal'))).toBe(true)
     })
+
+    test('a member that was removed before it saved its first entry joins again', async () => {
+      const { endpoints } = cluster
+      const late = await joining(cluster, 'late', ['--join', endpoints.join()])
+      late.start(undefined, { GOFAIL_FAILPOINTS: 'raftBeforeSave=panic' })
+      expect(await late.ended()).toMatchObject({ code: 2 })
+      const list = await mustEtcdctl({ endpoints, args: ['member', 'list'] })
+      const [, id = ''] = /^(\w+), unstarted/m.exec(list) ?? []
+      await mustEtcdctl({ endpoints, args: ['member', 'remove', id] })
+      late.start()
+      expect(await vote({ endpoints }, [...all, 'late'])).not.toContain(id)
+    })
   },
 )
 
