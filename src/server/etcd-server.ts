@@ -1,4 +1,3 @@
-import { dirname, join } from 'node:path'
 import { Metrics } from '../api/ops/metrics.js'
 import { startProfiling } from '../api/ops/pprof-routes.js'
 import { LeaderGuard } from '../api/v3/leader-guard.js'
@@ -8,7 +7,6 @@ import { MemoryBudget } from '../base/scheduling/memory-budget.js'
 import type { ServerConfig } from '../config/server-config.js'
 import { urlTexts } from '../config/urls/server-url.js'
 import { promoteWhenCaughtUp } from '../join/promotion.js'
-import { makeDurableDirectory } from '../member/compose/durable-directory.js'
 import type { StartPoint } from '../member/compose/start-point.js'
 import type { Member } from '../member/member.js'
 import type { ClientChannel } from '../net/grpc/client-channel.js'
@@ -20,11 +18,8 @@ import { nodeDisk } from '../platform/fs/disk.js'
 import { eventLoopScheduler, systemClock, systemEntropy } from '../platform/system.js'
 import { sleep } from '../platform/timers.js'
 import type { Clock, Entropy } from '../ports/clock.js'
-import type { Disk } from '../ports/disk.js'
 import type { Log } from '../ports/log.js'
 import { tuneHeapGrowth } from '../runtime/heap-growth.js'
-import { SnapshotFiles } from '../store/snapshot/snapshot-files.js'
-import { SpareSnapshot } from '../store/snapshot/spare-snapshot.js'
 import { openAuditLog } from './auth/audit-log.js'
 import { bootstrapRootAuth } from './auth/root-password.js'
 import { createTokens } from './auth/token-provider.js'
@@ -40,12 +35,7 @@ import {
 import { publishMember } from './bootstrap/publish-member.js'
 import { ClientPort } from './client-port/client-port.js'
 import { createCopyProtection } from './datadir/copy-protection.js'
-import { touchDataDirectory } from './datadir/data-directory.js'
-import { hasBackend, retireDatabase } from './datadir/etcd-database-file.js'
-import { ensureStoreFormat } from './datadir/format-version.js'
-import { incompleteRestoreProblem } from './datadir/incomplete-restore.js'
-import { checkForMisplacedData } from './datadir/misplaced-data.js'
-import { platformProblem } from './datadir/platform-check.js'
+import { retireDatabase } from './datadir/etcd-database-file.js'
 import { Closers } from './lifecycle/closers.js'
 import { ServerTimers } from './lifecycle/server-timers.js'
 import { withBoundPorts } from './listeners/bound-urls.js'
@@ -57,7 +47,6 @@ import { feedBudgetMetrics, warnOfRejections } from './memory/budget-metrics.js'
 import { releaseMemoryWhenIdle } from './memory/idle-release.js'
 import { budgetBytes, cacheSizes, MemoryGuard, memoryLimit } from './memory/memory-limit.js'
 import { AppendTraffic } from './metrics/append-traffic.js'
-import { snapshotFileObserver } from './metrics/member-metrics.js'
 import { MemberOverview } from './overview/member-overview.js'
 import { PeerPort } from './peer-port/peer-port.js'
 import {
@@ -68,6 +57,7 @@ import {
 import { memberFields, startingFields } from './startup/log-fields.js'
 import { openData } from './startup/open-data.js'
 import { prepareBackend, restoreMember, type StartupContext } from './startup/phases.js'
+import { prepareDirectories } from './startup/prepare-directories.js'
 import { withSingleMemberHint } from './startup/recovery-hints.js'
 import { openMemberBackups } from './startup/start-backups.js'
 import { assertStateCanRun } from './startup/state-checks.js'
@@ -263,14 +253,12 @@ export class EtcdServer {
     this.#log.info('starting an etcd server', startingFields(config))
     const services = { clock: this.#clock, timers: this.#timers, closers: this.#closers }
     const copyProtection = createCopyProtection(config, services)
-    const snapshots = this.#prepareDirectories(copyProtection.disk)
+    const shared = { config, log: this.#log, metrics: this.#metrics, clock: this.#clock }
+    const snapshots = prepareDirectories({ ...shared, disk: copyProtection.disk })
     const identities = await createIdentities(config, this.#log)
     this.#peerPort.open(identities.peer)
     const context: StartupContext = {
-      config,
-      log: this.#log,
-      metrics: this.#metrics,
-      clock: this.#clock,
+      ...shared,
       entropy: this.#entropy,
       traffic: this.#traffic,
       timers: this.#timers,
@@ -436,32 +424,6 @@ export class EtcdServer {
       await this.#clientPort.close()
     })
     await this.#clientPort.bind(limits)
-  }
-
-  #prepareDirectories(disk: Disk): SnapshotFiles {
-    const { dataDir, walDir } = this.#config
-    const directory = join(dataDir, 'member', 'snap')
-    const problem = platformProblem(process.platform) ?? incompleteRestoreProblem(nodeDisk, dataDir)
-    if (problem !== undefined) throw new Error(problem)
-    checkForMisplacedData(nodeDisk, this.#config, this.#log)
-    touchDataDirectory(dataDir, this.#log)
-    makeDurableDirectory(nodeDisk, join(dataDir, 'member'))
-    // Write the format file first: it tells this directory from an interrupted restore.
-    ensureStoreFormat(nodeDisk, join(dataDir, 'member'))
-    makeDurableDirectory(nodeDisk, directory)
-    makeDurableDirectory(nodeDisk, dirname(walDir))
-    const spare = new SpareSnapshot(disk, join(dataDir, 'member'))
-    // An operator who moves the backend and the snapshots away wants the whole WAL replayed.
-    if (!hasBackend({ disk, dataDir })) spare.remove()
-    const snapshots = new SnapshotFiles({
-      disk,
-      directory,
-      log: this.#log,
-      spare,
-      observer: snapshotFileObserver(this.#metrics, this.#clock),
-    })
-    snapshots.prepare()
-    return snapshots
   }
 
   /** Starts the member's Raft loop and timers. */

@@ -29,6 +29,7 @@ import type { RunState } from '../run-state.js'
 import { InflightWindow } from './inflight-window.js'
 import { LeaderSuspicion } from './leader-suspicion.js'
 import { ProposalQueue } from './proposal-queue.js'
+import { timeoutCause } from './timeout-cause.js'
 import { WriteFences } from './write-fences.js'
 
 /** Whether the operation's strings survive UTF-8 encoding and decoding unchanged. */
@@ -433,31 +434,6 @@ export class ProposalAdmission {
   #timeOut({ offset, startedMs }: Proposal): ErrorCode {
     this.failedCount++
     if (offset !== undefined) this.#window.onTimedOut(offset)
-    return this.#timeoutCode(startedMs)
-  }
-
-  /** Guesses the cause of a timeout, as etcd does. */
-  #timeoutCode(startedMs: number): ErrorCode {
-    const { leadership, network, settings } = this.#options
-    const { electedMs, leaderId } = leadership
-    const lostMs = electedMs - 2 * settings.electionTimeoutMs
-    if (startedMs > lostMs && startedMs < electedMs) return 'TIMEOUT_LEADER_FAILURE'
-    if (leaderId === NO_MEMBER) return 'TIMEOUT'
-    if (leadership.isLeader) {
-      return this.#isConnectedToQuorumSince(startedMs) ? 'TIMEOUT' : 'TIMEOUT_CONNECTION_LOST'
-    }
-    const since = network.activeSinceMs(leaderId)
-    return since !== undefined && since <= startedMs ? 'TIMEOUT' : 'TIMEOUT_CONNECTION_LOST'
-  }
-
-  #isConnectedToQuorumSince(startedMs: number): boolean {
-    const { id: self, network } = this.#options
-    const { state } = this.#options.current
-    const voters = state.membership.votingMembers()
-    const connected = voters.filter(({ id }) => {
-      const since = id === self ? 0 : network.activeSinceMs(id)
-      return since !== undefined && since <= startedMs
-    })
-    return connected.length > voters.length / 2
+    return timeoutCause(this.#options, startedMs)
   }
 }
