@@ -58,6 +58,8 @@ export class SegmentDirectory implements SegmentFiles {
   readonly #dirty = new Set<number>()
   /** Files whose names are not durable yet. */
   readonly #unnamed = new Set<number>()
+  /** Files are removed one at a time, because freeing their blocks delays WAL writes. */
+  #removals: Promise<void> = Promise.resolve()
   #inFlightCount = 0
   #onIdle: (() => void) | undefined
   #closed: Promise<void> | undefined
@@ -201,7 +203,7 @@ export class SegmentDirectory implements SegmentFiles {
     this.#inFlightCount++
     // A file that cannot be removed is found again at the next start.
     const end = (): void => this.#endOperation()
-    rm(this.pathOf(id), { force: true }).then(end, end)
+    this.#removals = this.#removals.then(() => rm(this.pathOf(id), { force: true })).then(end, end)
   }
 
   /** Waits for the operations in flight, and closes the files. */
