@@ -81,10 +81,18 @@ func waitUntilIdle() {
 // measure reports the duration of work. CPU time and disk writes also include the background work
 // that follows, until the members are idle.
 func measure(name string, work func()) {
-	cpuBefore, writtenBefore, start := cpuSeconds(), bytesWritten(), time.Now()
+	measureAlongside(name, work, func() func() { return func() {} })
+}
+
+// measureAlongside runs another load from the start of work until the members are idle. That
+// excludes the system-wide syncs of bytesWritten, which would stall it.
+func measureAlongside(name string, work func(), startLoad func() (stop func())) {
+	cpuBefore, writtenBefore := cpuSeconds(), bytesWritten()
+	stopLoad, start := startLoad(), time.Now()
 	work()
 	duration := time.Since(start)
 	waitUntilIdle()
+	stopLoad()
 	cpu, written := cpuSeconds()-cpuBefore, (bytesWritten()-writtenBefore)/1e6
 	report(result{name, milliseconds(duration), "ms", &cpu, &written})
 }
@@ -94,19 +102,22 @@ func measureWithSmallPuts(name string, work func()) {
 	client := connect()
 	defer client.Close()
 	var slowest time.Duration
-	var done atomic.Bool
-	var group sync.WaitGroup
-	group.Go(func() {
-		for !done.Load() {
-			start := time.Now()
-			// A put that times out counts with its latency.
-			_, _ = client.Put(ctx, "/leader", "me")
-			slowest = max(slowest, time.Since(start))
-			time.Sleep(10 * time.Millisecond)
+	measureAlongside(name, work, func() func() {
+		var done atomic.Bool
+		var group sync.WaitGroup
+		group.Go(func() {
+			for !done.Load() {
+				start := time.Now()
+				// A put that times out counts with its latency.
+				_, _ = client.Put(ctx, "/leader", "me")
+				slowest = max(slowest, time.Since(start))
+				time.Sleep(10 * time.Millisecond)
+			}
+		})
+		return func() {
+			done.Store(true)
+			group.Wait()
 		}
 	})
-	measure(name, work)
-	done.Store(true)
-	group.Wait()
 	report(result{Name: name + ": slowest small put", Value: milliseconds(slowest), Unit: "ms"})
 }
