@@ -25,8 +25,8 @@ export interface MemberWal {
     done: Done,
   ): void
   /**
-   * Makes a snapshot durable: first its file, then its WAL record. Then releases the WAL segments
-   * that it covers.
+   * Makes a snapshot durable: first its file, then its WAL record. The WAL segments that it covers
+   * are released once a commit index at or above it is durable too.
    */
   saveSnapshot(snapshot: Snapshot, done: Done): void
   close(done: Done): void

@@ -91,6 +91,7 @@ export async function composeMember<Network extends PeerNetwork>(
     wal: start.wal,
     snapshots: ports.snapshotFiles,
     snapshotIndex,
+    commit: start.storage.initialState().hardState.commit,
     clock,
     walFilesMax: settings.walFilesMax,
     snapshotFilesMax: settings.snapshotFilesMax,

@@ -37,8 +37,12 @@ export class DurableLog implements MemberWal {
   readonly #beforeSmallWrite: () => void
   readonly #latency = new DiskLatency(FAST_MS_MAX, FAST_MS_MAX_SPACED)
   readonly #saves: { readonly snapshot: Snapshot; readonly done: Done }[] = []
+  /** Index of the newest snapshot that a restart would use. Older files may be purged. */
+  #releasedIndex: LogIndex
   /** Index of the newest snapshot that is recorded in the WAL. */
-  #recordedSnapshotIndex: LogIndex
+  #recordedIndex: LogIndex
+  /** The commit index that was last handed to the WAL. */
+  #commit: LogIndex
   /** When the last inline write ended, monotonic ms. */
   #unblockedMs = Number.NEGATIVE_INFINITY
 
@@ -47,6 +51,8 @@ export class DurableLog implements MemberWal {
     readonly snapshots: SnapshotFiles
     /** Index of the snapshot that the WAL continues from; 0 if there is none. */
     readonly snapshotIndex: LogIndex
+    /** The commit index in the WAL. */
+    readonly commit: LogIndex
     readonly clock: Clock
     readonly walFilesMax: number
     readonly snapshotFilesMax: number
@@ -58,7 +64,9 @@ export class DurableLog implements MemberWal {
   }) {
     this.#wal = options.wal
     this.#snapshots = options.snapshots
-    this.#recordedSnapshotIndex = options.snapshotIndex
+    this.#releasedIndex = options.snapshotIndex
+    this.#recordedIndex = options.snapshotIndex
+    this.#commit = options.commit
     this.#clock = options.clock
     this.#walFilesMax = options.walFilesMax
     this.#snapshotFilesMax = options.snapshotFilesMax
@@ -74,6 +82,20 @@ export class DurableLog implements MemberWal {
   }
 
   save(write: Write, done: Done): void {
+    if (write.hardState !== undefined) this.#commit = write.hardState.commit
+    const index = this.#recordedIndex
+    const commitsSnapshot = index > this.#releasedIndex && write.mustSync && this.#commit >= index
+    if (!commitsSnapshot) {
+      this.#write(write, done)
+      return
+    }
+    this.#write(write, (failure) => {
+      if (failure === undefined) this.#release(index)
+      done(failure)
+    })
+  }
+
+  #write(write: Write, done: Done): void {
     const inline = isSmall(write) ? this.#saveInline(write) : 'refused'
     if (inline === 'refused') this.#wal.save(write, done)
     else done(inline === 'saved' ? undefined : inline)
@@ -99,11 +121,13 @@ export class DurableLog implements MemberWal {
         return
       }
       const { index, term, confState } = save.snapshot.metadata
+      // A restart ignores a snapshot above the commit index in the WAL. The commit index of a
+      // received snapshot follows its record, and the older files are needed until then.
+      const isCommitted = this.#commit >= index
       this.#wal.saveSnapshot({ index, term, confState }, (failure) => {
         if (failure === undefined) {
-          this.#wal.releaseTo(index)
-          this.#recordedSnapshotIndex = logIndex(Math.max(this.#recordedSnapshotIndex, index))
-          this.#purgeReleasedSegments()
+          this.#recordedIndex = logIndex(Math.max(this.#recordedIndex, index))
+          if (isCommitted) this.#release(index)
         }
         finish(failure)
       })
@@ -111,10 +135,13 @@ export class DurableLog implements MemberWal {
   }
 
   /**
-   * Deleting a segment blocks the main thread. Under a heavy load, dozens of them would accumulate
-   * until the next `purge`.
+   * Releases the files that a durable, committed snapshot covers, and purges the WAL at once.
+   * Deleting a segment blocks the main thread, and under a heavy load dozens of them would
+   * accumulate until the next `purge`.
    */
-  #purgeReleasedSegments(): void {
+  #release(index: LogIndex): void {
+    this.#releasedIndex = logIndex(Math.max(this.#releasedIndex, index))
+    this.#wal.releaseTo(index)
     try {
       this.#wal.purge(this.#walFilesMax)
     } catch (error) {
@@ -126,7 +153,7 @@ export class DurableLog implements MemberWal {
   /** Deletes the files beyond `--max-wals` and `--max-snapshots`. */
   purge(): void {
     this.#wal.purge(this.#walFilesMax)
-    this.#snapshots.purge(this.#snapshotFilesMax, this.#recordedSnapshotIndex)
+    this.#snapshots.purge(this.#snapshotFilesMax, this.#releasedIndex)
   }
 
   close(done: Done): void {

@@ -120,11 +120,11 @@ export class SnapshotExchange {
         return
       }
       failpoint('raftAfterSaveSnap')
-      // Saving the snapshot's record has released the WAL segments before it.
-      failpoint('raftAfterWALRelease')
-      logWriter.write(write, () =>
-        passFailpoint('applyBeforeOpenSnapshot', () => this.#replace(snapshot, done)),
-      )
+      logWriter.write(write, () => {
+        // This write has committed the snapshot, which released the WAL segments before it.
+        failpoint('raftAfterWALRelease')
+        passFailpoint('applyBeforeOpenSnapshot', () => this.#replace(snapshot, done))
+      })
     })
   }
 

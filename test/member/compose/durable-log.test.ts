@@ -15,6 +15,7 @@ test('a write that blocks the thread and fails completes with the failure instea
     wal,
     snapshots: new SnapshotFiles({ disk, directory: 'member/snap' }),
     snapshotIndex: ZERO_INDEX,
+    commit: logIndex(8),
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
     walFilesMax: 5,
     snapshotFilesMax: 5,
@@ -38,6 +39,7 @@ test('a snapshot stays while the log has no record of the next one', async () =>
     wal,
     snapshots,
     snapshotIndex: ZERO_INDEX,
+    commit: logIndex(8),
     walFilesMax: 1,
     snapshotFilesMax: 1,
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
@@ -71,6 +73,7 @@ test('a snapshot purges the WAL segments that it releases', async () => {
     wal,
     snapshots,
     snapshotIndex: ZERO_INDEX,
+    commit: logIndex(8),
     walFilesMax: 3,
     snapshotFilesMax: 1,
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
@@ -84,6 +87,40 @@ test('a snapshot purges the WAL segments that it releases', async () => {
   expect(disk.list(DIRECTORY)).toHaveLength(3)
 })
 
+test('a received snapshot releases no file until its commit index is durable', async () => {
+  const { wal, disk } = createWal({ segmentBytes: 4096 })
+  const snapshots = new SnapshotFiles({ disk, directory: 'member/snap' })
+  snapshots.prepare()
+  const log = new DurableLog({
+    wal,
+    snapshots,
+    snapshotIndex: ZERO_INDEX,
+    commit: logIndex(1),
+    walFilesMax: 1,
+    snapshotFilesMax: 1,
+    clock: { monotonicMs: () => 0, wallMs: () => 0 },
+    beforeSmallWrite: () => undefined,
+  })
+  const saveSnapshot = (index: number) => {
+    const metadata = { ...Snapshot.create({}).metadata, index: logIndex(index), term: term(1) }
+    return new Promise((resolve) => log.saveSnapshot(Snapshot.create({ metadata }), resolve))
+  }
+  const fileCounts = () => {
+    log.purge()
+    return { wal: disk.list(DIRECTORY).length, snapshots: snapshots.list().length }
+  }
+  for (let index = 1; index <= 4; index++)
+    await saved(wal, { entries: [entryAt(index, 'x'.repeat(5000))] })
+  await saveSnapshot(1)
+  const before = fileCounts()
+  await saveSnapshot(20)
+  expect(fileCounts()).toEqual({ wal: before.wal, snapshots: 2 })
+  const write = { hardState: stateOf(20), entries: [], mustSync: true }
+  await new Promise((resolve) => log.save(write, resolve))
+  expect(fileCounts().wal).toBeLessThan(before.wal)
+  expect(fileCounts().snapshots).toBe(1)
+})
+
 test('a disk that takes milliseconds is not waited for on the main thread', async () => {
   const { wal, disk } = createWal()
   let [nowMs, index] = [0, 0]
@@ -91,6 +128,7 @@ test('a disk that takes milliseconds is not waited for on the main thread', asyn
     wal,
     snapshots: new SnapshotFiles({ disk, directory: 'member/snap' }),
     snapshotIndex: ZERO_INDEX,
+    commit: logIndex(8),
     // Two milliseconds pass between two looks at it.
     clock: { monotonicMs: () => (nowMs += 2), wallMs: () => 0 },
     walFilesMax: 5,
@@ -126,6 +164,7 @@ test.each([
   const log = new DurableLog({
     wal,
     snapshotIndex: ZERO_INDEX,
+    commit: logIndex(8),
     walFilesMax: 5,
     snapshotFilesMax: 5,
     snapshots: new SnapshotFiles({ disk, directory: 'member/snap' }),
@@ -144,6 +183,7 @@ test('what was sent leaves before a small write to a slow disk too', () => {
   const log = new DurableLog({
     wal,
     snapshotIndex: ZERO_INDEX,
+    commit: logIndex(8),
     walFilesMax: 5,
     snapshotFilesMax: 5,
     snapshots: new SnapshotFiles({ disk, directory: 'member/snap' }),
@@ -164,6 +204,7 @@ function heldLog() {
   const log = new DurableLog({
     wal,
     snapshotIndex: ZERO_INDEX,
+    commit: logIndex(8),
     walFilesMax: 5,
     snapshotFilesMax: 5,
     snapshots: new SnapshotFiles({ disk, directory: 'member/snap' }),
