@@ -75,7 +75,7 @@ export class Peer {
     context.log.info('starting remote peer', fields)
     this.#context = context
     this.#options = options
-    this.#status = new PeerStatus(context, id)
+    this.#status = new PeerStatus(context, id, () => this.#isStreaming)
     this.#picker = new UrlPicker(urls)
     const common = { context, peerId: id, status: this.#status, picker: this.#picker }
     this.#pipeline = new Pipeline({ ...common, agent })
@@ -119,6 +119,12 @@ export class Peer {
 
   get isActive(): boolean {
     return this.#status.isActive
+  }
+
+  get #isStreaming(): boolean {
+    const { append, message } = this.#writers
+    const isWriting = append.stream !== undefined && message.stream !== undefined
+    return isWriting && this.#readers.every(({ isReading }) => isReading)
   }
 
   /** Smoothed round-trip time; undefined = unknown. */
@@ -220,7 +226,7 @@ export class Remote {
 
   constructor({ context, agent, id, urls }: Omit<PeerOptions, 'shared'>) {
     this.#context = context
-    this.#status = new PeerStatus(context, id)
+    this.#status = new PeerStatus(context, id, () => false)
     const picker = new UrlPicker(urls)
     this.#pipeline = new Pipeline({ context, agent, peerId: id, status: this.#status, picker })
   }

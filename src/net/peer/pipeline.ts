@@ -113,7 +113,7 @@ export class Pipeline {
   #onFailed(message: Message, url: URL, reason: string): void {
     const { context, peerId, status, picker } = this.#options
     picker.unreachable(url)
-    status.deactivate({ source: 'pipeline', action: 'write', reason })
+    status.onRequestFailed({ source: 'pipeline', action: 'write', reason })
     context.events.unreachable(peerId)
     if (message.type === 'MsgSnap') context.events.snapshotSent(peerId, 'failure')
     context.observer?.sendFailed(peerId)

@@ -10,11 +10,12 @@ export interface PeerFailure {
 
 /**
  * Whether a peer is reachable, and since when. A success on any channel activates the peer, and a
- * failure on any channel deactivates it.
+ * failure on any channel deactivates it, except that of a request while the streams are up.
  */
 export class PeerStatus {
   readonly #context: PeerContext
   readonly #id: MemberId
+  readonly #isStreaming: () => boolean
   #activeSinceMs: number | undefined
   /** The server implementation that the peer's last stream came from. */
   program: 'unknown' | 'etcd' | 'this' = 'unknown'
@@ -28,7 +29,9 @@ export class PeerStatus {
   /** Whether the peer reported a cluster id mismatch. */
   isForeign = false
 
-  constructor(context: PeerContext, id: MemberId) {
+  /** `isStreaming` tells whether streams are established in both directions. */
+  constructor(context: PeerContext, id: MemberId, isStreaming: () => boolean) {
+    this.#isStreaming = isStreaming
     this.#context = context
     this.#id = id
   }
@@ -63,6 +66,14 @@ export class PeerStatus {
       error: `failed to ${action} ${peer} on ${source} (${reason})`,
     })
     observer?.activeChanged(this.#id, false)
+  }
+
+  /**
+   * A request can time out long after the streams have reconnected. They would not activate the
+   * peer again, and no further request may follow.
+   */
+  onRequestFailed(failure: PeerFailure): void {
+    if (!this.#isStreaming()) this.deactivate(failure)
   }
 
   /** The peer was removed: stops counting it as active. */

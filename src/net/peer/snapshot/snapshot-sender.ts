@@ -165,7 +165,7 @@ export class SnapshotSender {
       context.log.warn('failed to send database snapshot', { ...fields, error: failure })
       context.observer?.sendFailed(peerId)
       picker.unreachable(sent.url)
-      status.deactivate({ source: 'sendMsgSnap', action: 'post', reason: failure })
+      status.onRequestFailed({ source: 'sendMsgSnap', action: 'post', reason: failure })
     }
     if (this.#isStopped) return
     if (failure !== undefined) context.events.unreachable(peerId)

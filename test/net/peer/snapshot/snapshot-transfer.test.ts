@@ -45,6 +45,19 @@ class CountedBody implements SnapshotBody {
 const toTwo = snapshotMessage({ from: 1, to: 2, index: 7 })
 
 describe('a snapshot', () => {
+  test('that fails leaves the peer active while its streams are up', async () => {
+    const [one, two] = await pair()
+    await until(
+      () => one.log.lines.filter(({ fields }) => 'stream-reader-type' in fields).length >= 4,
+    )
+    const sinceMs = one.transport.activeSinceMs(two.id)
+    one.transport.sendSnapshot(toTwo, new CountedBody(1))
+    await until(() => one.events.snapshots.length === 1)
+    expect(one.events.snapshots).toEqual([['failure', 2n]])
+    expect(sinceMs).toBeGreaterThan(0)
+    expect(one.transport.activeSinceMs(two.id)).toBe(sinceMs)
+  })
+
   test('of 50 MB arrives whole, is delivered after its body, and is reported as finished', async () => {
     const outcomes: string[] = []
     const [one, two] = await pair({
