@@ -12,7 +12,8 @@ const POSITIONS = 2 ** 28
  * recurses where those are equal. It reads each key about five times instead of twenty.
  */
 export function sortedSlots(keys: readonly string[]): Uint32Array {
-  const slots = Uint32Array.from(keys, (_, slot) => slot)
+  const slots = new Uint32Array(keys.length)
+  for (let slot = 0; slot < slots.length; slot++) slots[slot] = slot
   /** Ranges still to be sorted, each with the length of its shared prefix. */
   const open = [{ from: 0, until: slots.length, shared: 0 }]
   for (let range = open.pop(); range !== undefined; range = open.pop()) {
@@ -57,15 +58,19 @@ function sortByDigit(keys: readonly string[], part: Uint32Array, shared: number)
   return digits
 }
 
-/** Length of the prefix shared by all keys of the range, which is at least `shared`. */
+/**
+ * Length of the prefix shared by all keys of the range, which is at least `shared`. It is that of
+ * the lowest and the highest key, and native comparisons find those faster than a loop would.
+ */
 function sharedBy(keys: readonly string[], part: Uint32Array, shared: number): number {
-  const first = keys[part[0] as number] as string
-  let most = first.length
-  for (let at = 1; at < part.length && most > shared; at++) {
+  let lowest = keys[part[0] as number] as string
+  let highest = lowest
+  for (let at = 1; at < part.length; at++) {
     const key = keys[part[at] as number] as string
-    let same = shared
-    while (same < most && key.charCodeAt(same) === first.charCodeAt(same)) same++
-    most = same
+    if (key > highest) highest = key
+    else if (key < lowest) lowest = key
   }
-  return most
+  let length = shared
+  while (length < lowest.length && lowest[length] === highest[length]) length++
+  return length
 }
