@@ -26,6 +26,24 @@ function createNextTick(): typeof process.nextTick {
   }
 }
 
+const realNextTick = process.nextTick
+
+/**
+ * Wraps a function that prints during a run. Node's streams schedule ticks, which would change the
+ * order of the run's own microtasks, so that a traced run would differ from an untraced one.
+ */
+export function withRealTicks(print: (line: string) => void): (line: string) => void {
+  return (line) => {
+    const { nextTick } = process
+    process.nextTick = realNextTick
+    try {
+      print(line)
+    } finally {
+      process.nextTick = nextTick
+    }
+  }
+}
+
 /**
  * Runs something with the clocks, timers and dice of Node out of reach: a call of them throws. A run only ever
  * yields to microtasks, so no other code of the process runs meanwhile and needs them.

@@ -38,7 +38,8 @@ describe('a run', () => {
       const lifecycle = drawn.lifecycle && { ...drawn.lifecycle, seconds: REPLAYED_SAFETY_SECONDS }
       const options = { ...drawn, lifecycle, safetySeconds: REPLAYED_SAFETY_SECONDS }
       const { hash } = await runSimulation({ seed, options })
-      const again = await runSimulation({ seed, options })
+      // A trace must not change the run, although printing schedules ticks.
+      const again = await runSimulation({ seed, options, sink: () => process.nextTick(() => 0) })
       expect(again.hash, `seed ${seed}`).toBe(hash)
       hashes.add(hash)
     }

@@ -20,7 +20,7 @@ import {
   reunite,
   separate,
 } from './core.js'
-import { withoutRealWorld, withRejections } from './guard.js'
+import { withoutRealWorld, withRealTicks, withRejections } from './guard.js'
 import { History } from './history.js'
 import { LifecycleRun } from './lifecycle/lifecycle-run.js'
 import { asLines } from './linearizability/as-lines.js'
@@ -438,8 +438,9 @@ async function runBoth(given: RunOptions): Promise<RunResult> {
 
 /** Runs one seed, with the real world out of reach. */
 export async function runSimulation(options: RunOptions): Promise<RunResult> {
+  const sink = options.sink && { sink: withRealTicks(options.sink) }
   const { result, rejections } = await withRejections(() =>
-    withoutRealWorld(() => runBoth(options)),
+    withoutRealWorld(() => runBoth({ ...options, ...sink })),
   )
   const [first] = rejections
   if (rejections.length === 0 || result.violation !== undefined) return result

@@ -5,8 +5,9 @@ import type { World } from '../world/world.js'
 import type { Checker, Commit } from './checker.js'
 
 /**
- * A request is applied at most once. No two committed entries carry the same request, whether it is
- * of v3, of v2 or a membership change, and no state machine applies a request id twice.
+ * A request is applied at most once. No two committed entries carry the same v3 or v2 request, and
+ * no state machine applies a request id twice. Members retry membership changes, so those may be
+ * committed twice; `MembershipChanges` checks that only one of the entries takes effect.
  */
 export class AtMostOnce implements Checker {
   readonly #world: World
@@ -20,7 +21,7 @@ export class AtMostOnce implements Checker {
   }
 
   onCommitted({ crc, entry }: Commit): void {
-    if (entry.data.length === 0) return
+    if (entry.data.length === 0 || entry.type === 'EntryConfChange') return
     const first = this.#committed.get(crc)
     if (first !== undefined && Buffer.compare(first.data, entry.data) === 0)
       this.#world.fail('applied-twice', `entries ${first.index} and ${entry.index} are one request`)

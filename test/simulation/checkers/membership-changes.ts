@@ -29,6 +29,8 @@ export class MembershipChanges implements Checker {
 
   /** Which changes make sense at all. */
   readonly #rules = new Membership({ clusterId: clusterId(0n), learnersMax: LEARNERS_MAX })
+  /** The entry in which each request took effect, by request id. */
+  readonly #appliedAt = new Map<bigint, number>()
 
   constructor(world: World) {
     this.#world = world
@@ -53,8 +55,14 @@ export class MembershipChanges implements Checker {
 
   onCommitted({ entry }: Commit): void {
     if (entry.type !== 'EntryConfChange') return
-    const verdict = this.#rules.validate(ConfChange.decode(entry.data))
+    const change = ConfChange.decode(entry.data)
+    const verdict = this.#rules.validate(change)
     if (verdict.kind !== 'valid') return
+    const first = this.#appliedAt.get(change.id)
+    if (first !== undefined)
+      this.#world.fail('applied-twice', `entries ${first} and ${entry.index} are one change`)
+    // The changes that bootstrap a cluster have no request id.
+    if (change.id !== 0n) this.#appliedAt.set(change.id, entry.index)
     this.#rules.apply(verdict.change, { tree: undefined, rows: undefined })
     const { last } = this
     const voters = new Set<bigint>(this.#rules.votingMembers().map(({ id }) => id))

@@ -48,6 +48,9 @@ export class LifecycleRun {
   /** Whether a quorum has survived everything, so that the cluster must recover without help. */
   #isIntact = true
   #isForcing = false
+  /** Whether the Raft log has a memory limit, under which a follower may never catch up. */
+  readonly #isLogLimited: boolean
+  #isWriting = true
 
   constructor(
     world: World,
@@ -58,6 +61,7 @@ export class LifecycleRun {
     this.#world = world
     this.#options = options
     this.#prng = world.prng.fork('lifecycle')
+    this.#isLogLimited = base.replication?.logBytesMax !== undefined
     this.#identity = new ClusterIdentity(world)
     const ofCluster: SimulationOptions = {
       ...base,
@@ -135,7 +139,7 @@ export class LifecycleRun {
     )
     if (!this.#isForcing) starting?.start()
     for (const from of this.#machines) this.#dialPeers(from)
-    this.#write(this.#prng.pick(this.#machines))
+    if (this.#isWriting) this.#write(this.#prng.pick(this.#machines))
     if (this.#isComplete) this.#completeIndex ??= this.#cluster.foremost?.appliedIndex
     else this.#completeIndex = undefined
   }
@@ -294,6 +298,10 @@ export class LifecycleRun {
     if (!this.#isIntact && !(await this.#until(isSettled, PATIENCE_US))) {
       for (const machine of this.#machines) if (!this.#isIntact) await this.#force(machine)
       if (!this.#isIntact) this.#startOver(this.#machines)
+    }
+    if (this.#isLogLimited && !(await this.#until(isSettled, PATIENCE_US))) {
+      // This is what the leader's warning about the limit advises.
+      this.#isWriting = false
     }
     if (!(await this.#until(isSettled, RECOVERY_US))) {
       if (!this.#hasFailed)

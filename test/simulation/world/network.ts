@@ -398,6 +398,8 @@ class SnapshotStream {
   readonly #chunks: (Uint8Array | 'end' | 'torn')[] = []
   #wake: (() => void) | undefined
   #isOver = false
+  /** Time since the last chunk arrived. */
+  #idleUs = 0
 
   constructor(network: SimulatedNetwork, from: Host, message: Message, body: SnapshotBody) {
     this.#network = network
@@ -446,17 +448,16 @@ class SnapshotStream {
 
   /** A connection that a machine or a cut has ended is noticed, sooner or later. */
   #watch(to: Host, incarnation: number, sender: number, finish: (o: 'failure') => void): void {
-    let quietUs = 0
     const look = (): void => {
       if (this.#isOver) return
-      quietUs += 500_000
+      this.#idleUs += 500_000
       const isAlive =
         to.isUp &&
         to.incarnation === incarnation &&
         this.#from.isUp &&
         this.#from.incarnation === sender &&
         this.#isOpen(to)
-      if (!isAlive || quietUs > 4 * SNAPSHOT_STALL_US) {
+      if (!isAlive || this.#idleUs > 4 * SNAPSHOT_STALL_US) {
         this.#give('torn')
         finish('failure')
         return
@@ -493,6 +494,7 @@ class SnapshotStream {
 
   #give(chunk: Uint8Array | 'end' | 'torn'): void {
     this.#chunks.push(chunk)
+    this.#idleUs = 0
     const wake = this.#wake
     this.#wake = undefined
     wake?.()
