@@ -95,7 +95,7 @@ spec:
                   matchLabels: { app: "etcd" }
       containers:
         - name: etcd
-          image: "etcd-server:0.10.1"
+          image: "etcd-server:0.10.2"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
