@@ -31,5 +31,6 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   'kill-during-snapshot': snapshots.killDuringSnapshot,
   'disk-full': disk.fillDisk,
   wipe: disk.wipe,
+  reimport: disk.reimport,
   copy: disk.copyWhileRunning,
 }

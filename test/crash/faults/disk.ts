@@ -1,7 +1,7 @@
-/** Faults of a member's data directory: it fills up, is lost, or is copied while in use. */
+/** Faults of a member's data directory: it fills up, is lost, is converted, or is copied while in use. */
 import { execFile } from 'node:child_process'
-import { mkdirSync, renameSync, rmSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { METHODS } from '../../../src/client/methods.js'
 import { MemberProcess, programOf } from '../../interop/support/member-process.js'
@@ -19,6 +19,7 @@ import {
   type FaultContext,
   othersThan,
   ownMember,
+  ownMembers,
   within,
 } from './fault.js'
 
@@ -26,6 +27,13 @@ const run = promisify(execFile)
 const NO_SPACE = /no space left|ENOSPC/
 /** The manual says to repeat a copy that fails because the member deleted a file. */
 const COPY_ATTEMPTS = 10
+
+/** Runs the `etcdutl` of the member's own release, and returns its output. */
+async function etcdutl({ options }: MemberProcess, args: readonly string[]): Promise<string> {
+  const program = options.program ?? programOf(options.kind).at(-1) ?? ''
+  const name = basename(program).replace('etcd', 'etcdutl')
+  return (await run(join(dirname(program), name), args)).stdout
+}
 
 export const fillDisk: Fault = async (context) => {
   const { arena } = context
@@ -70,6 +78,45 @@ export const wipe: Fault = async (context) => {
   })
   arena.restart(member)
   return member.name
+}
+
+/**
+ * Converts a killed member's data to etcd's format, and lets the member import it again. Restore
+ * guides use `member/snap/db`, so that file must not outlive the import with its old contents.
+ */
+export const reimport: Fault = async (context) => {
+  const { arena, workload, random } = context
+  const onSmallDisk = arena.smallDisk && arena.members[0]
+  const member = pick(
+    random,
+    ownMembers(context).filter((one) => one !== onSmallDisk),
+  )
+  const exported = `${member.dataDir}-exported`
+  await member.kill()
+  await etcdutl(member, ['export', member.dataDir, '--to', exported])
+  member.wipe()
+  renameSync(exported, member.dataDir)
+  arena.restart(member)
+  const isInterrupted = random(2) === 0
+  if (isInterrupted) {
+    await pause(300 + random(700))
+    await arena.supervise()
+    await member.kill()
+    arena.restart(member)
+  }
+  const { acknowledged } = workload.history
+  await arena.until(`${member.name} serves`, () => arena.serves(member))
+  const database = join(member.dataDir, 'member/snap/db')
+  if (existsSync(database)) {
+    await pause(FAULT_MS)
+    const { revision } = JSON.parse(
+      await etcdutl(member, ['snapshot', 'status', database, '-wjson']),
+    )
+    if (revision < acknowledged) {
+      throw new Violation(`${database} has revision ${revision}, but ${acknowledged} was applied`)
+    }
+  }
+  return `${member.name}${isInterrupted ? ', killed again' : ''}`
 }
 
 /** Returns the number of attempts. */
@@ -128,10 +175,9 @@ export const copyWhileRunning: Fault = async (context) => {
     const hasStarted = await startCopy(context, copy)
     const rejection = /"error":"([^"]*)[^\n]*\n?$/.exec(copy.log(3000))?.[1]
     if (!hasStarted) {
-      const { program = programOf(original.options.kind).at(-1) ?? '' } = original.options
       const source = join(folder, 'rejected')
       renameSync(copy.dataDir, source)
-      await run(join(dirname(program), 'etcdutl'), [
+      await etcdutl(original, [
         ...['rescue', source, '--data-dir', copy.dataDir, '--name', original.name],
         ...[...identity, '--initial-advertise-peer-urls', peerUrl],
       ])
