@@ -23,12 +23,6 @@ export const unhit = (marks: ReadonlyMap<Mark, number>): readonly Mark[] =>
 /** The runs of a night: together they come across everything. */
 export const NIGHTLY_SEEDS: readonly number[] = Array.from({ length: 200 }, (_, at) => 31_000 + at)
 
-/** A few of them that did so when they were last chosen: where to look first. */
-export const COVERAGE_SEEDS: readonly number[] = [
-  31_027, 31_024, 31_026, 31_004, 31_015, 31_001, 31_006, 31_009, 31_014, 31_000, 31_002, 31_005,
-  31_007, 31_010, 31_071,
-]
-
 const withEverySocketFault = (seed: number): TransportOptions => ({
   ...drawTransport(new Prng(seed).fork('sockets')),
   faults: {

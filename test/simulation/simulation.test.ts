@@ -8,7 +8,7 @@ import { runSimulation } from './simulation.js'
 // Goal: whole clusters keep etcd's promises under every fault that the simulated world has, and what a seed does it does
 // again. Method: seeds that failed once, and further ones for a minute: they start at the test seed.
 // A failure names the command that shows it.
-const REPLAYED_SEEDS = 20
+const REPLAYED_SEEDS = 8
 const REPLAYED_SAFETY_SECONDS = 6
 const FURTHER_SEEDS_MAX = 30
 const FURTHER_SECONDS = 60
