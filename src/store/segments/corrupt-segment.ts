@@ -1,7 +1,8 @@
 import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 
 /** The advice for a cluster in which no member can be replaced. */
-export const ONLY_MEMBER_HINT = 'if it is the only member, restore a backup'
+export const ONLY_MEMBER_HINT =
+  'if it is the only member, see "Corrupt data files" in the manual before you restore a backup'
 
 /** A segment file does not hold what was written. The message says where, and how to recover. */
 export class CorruptSegment extends Error {

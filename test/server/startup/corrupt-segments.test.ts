@@ -104,7 +104,7 @@ test.each(Object.entries(READS))('%s stops the member', async (_, read) => {
   expect(errors[0]).toBe(
     `the backend is corrupt: store: ${segment} at offset 16: the row of revision 2.0 has a wrong ` +
       'checksum; replace this member (member remove, then member add with an empty data ' +
-      'directory); if it is the only member, restore a backup',
+      'directory); if it is the only member, see "Corrupt data files" in the manual before you restore a backup',
   )
   expect(errors.slice(1)).toEqual([])
 })
