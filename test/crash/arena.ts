@@ -277,8 +277,8 @@ export class Arena {
     const position = this.members.length
     const peerUrl = new URL(planned.peerUrl)
     const target = await freePort()
-    const ports = { listen: Number(peerUrl.port), target }
-    await this.proxy.open(planned.name, ports, this.isSecure ? this.#ownerOf : undefined)
+    const ports = { listen: Number(peerUrl.port), target, isTls: this.isSecure }
+    await this.proxy.open(planned.name, ports, this.#ownerOf)
     const options = {
       ...planned,
       listenPeerUrl: `${peerUrl.protocol}//127.0.0.1:${target}`,

@@ -16,7 +16,7 @@ export type Flow =
   | { readonly kind: 'delay'; readonly ms: number }
   | { readonly kind: 'slow'; readonly bytesPerSecond: number }
 
-/** A header that every request between members has; in hexadecimal. */
+/** A header that every Raft request between members has; in hexadecimal. */
 const SENDER = /^x-server-from: *([0-9a-f]+)\r$/im
 /** Who dials is known after so many bytes, or not at all. */
 const HEAD_BYTES_MAX = 8192
@@ -37,17 +37,19 @@ export class PeerProxy {
   readonly #ids = new Map<string, string>()
 
   /**
-   * Opens a port that leads to a member's own. TLS hides the header, so then `ownerOf` must name the member that a
-   * local port belongs to. It is called only during faults.
+   * Opens a port that leads to a member's own. TLS hides the header, and a connection that starts with a probe has none
+   * but may carry Raft messages later. For those, `ownerOf` names the member that a local port belongs to. It is called
+   * only during faults.
    */
   async open(
     name: string,
-    ports: Readonly<{ listen: number; target: number }>,
-    ownerOf?: (port: number) => string,
+    ports: Readonly<{ listen: number; target: number; isTls: boolean }>,
+    ownerOf: (port: number) => string,
   ): Promise<void> {
     const server = createServer((socket) => {
       const connection = new Connection(socket, {
         target: ports.target,
+        isTls: ports.isTls,
         ownerOf,
         isDisturbed: () => this.#flows.size > 0,
         flow: (from, to) => this.#flowBetween(from, to),
@@ -94,7 +96,8 @@ export class PeerProxy {
 interface ConnectionOptions {
   readonly target: number
   readonly targetName: string
-  readonly ownerOf: ((port: number) => string) | undefined
+  readonly isTls: boolean
+  readonly ownerOf: (port: number) => string
   readonly isDisturbed: () => boolean
   readonly flow: (from: string, to: string) => Flow
   readonly onEnd: () => void
@@ -113,7 +116,7 @@ class Connection {
     this.#options = options
     inside.setNoDelay(true)
     this.#watch(inside)
-    if (options.ownerOf !== undefined) {
+    if (options.isTls) {
       this.#connect()
       return
     }
@@ -123,7 +126,7 @@ class Connection {
       if (!text.includes('\r\n\r\n') && this.#head.length < HEAD_BYTES_MAX) return
       inside.off('data', onHead)
       inside.pause()
-      this.#sender = SENDER.exec(text)?.[1] ?? ''
+      this.#sender = SENDER.exec(text)?.[1]
       this.#connect()
     }
     inside.on('data', onHead)
@@ -147,8 +150,8 @@ class Connection {
   #flow(direction: 'request' | 'response'): Flow {
     const { targetName, ownerOf, isDisturbed, flow } = this.#options
     if (!isDisturbed()) return PASS
-    this.#sender ??= ownerOf?.(this.#inside.remotePort ?? 0)
-    const sender = this.#sender ?? ''
+    this.#sender ??= ownerOf(this.#inside.remotePort ?? 0)
+    const sender = this.#sender
     return direction === 'request' ? flow(sender, targetName) : flow(targetName, sender)
   }
 
