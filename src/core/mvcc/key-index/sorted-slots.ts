@@ -58,19 +58,16 @@ function sortByDigit(keys: readonly string[], part: Uint32Array, shared: number)
   return digits
 }
 
-/**
- * Length of the prefix shared by all keys of the range, which is at least `shared`. It is that of
- * the lowest and the highest key, and native comparisons find those faster than a loop would.
- */
+/** Length of the prefix shared by all keys of the range, which is at least `shared`. */
 function sharedBy(keys: readonly string[], part: Uint32Array, shared: number): number {
-  let lowest = keys[part[0] as number] as string
-  let highest = lowest
-  for (let at = 1; at < part.length; at++) {
+  let common = (keys[part[0] as number] as string).slice(shared)
+  for (let at = 1; at < part.length && common !== ''; at++) {
     const key = keys[part[at] as number] as string
-    if (key > highest) highest = key
-    else if (key < lowest) lowest = key
+    // Most keys match, and a native comparison is several times as fast as the loop.
+    if (key.slice(shared, shared + common.length) === common) continue
+    let same = 0
+    while (key.charCodeAt(shared + same) === common.charCodeAt(same)) same++
+    common = common.slice(0, same)
   }
-  let length = shared
-  while (length < lowest.length && lowest[length] === highest[length]) length++
-  return length
+  return shared + common.length
 }
