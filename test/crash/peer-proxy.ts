@@ -54,9 +54,10 @@ export class PeerProxy {
         isDisturbed: () => this.#flows.size > 0,
         flow: (from, to) => this.#flowBetween(from, to),
         targetName: name,
-        onEnd: () => this.#connections.delete(connection),
+        onEnd: (ended) => this.#connections.delete(ended),
       })
-      this.#connections.add(connection)
+      // A connection between members that are cut off ends in its constructor.
+      if (!socket.destroyed) this.#connections.add(connection)
     })
     this.#servers.push(server)
     await new Promise<void>((resolve, reject) => {
@@ -100,7 +101,7 @@ interface ConnectionOptions {
   readonly ownerOf: (port: number) => string
   readonly isDisturbed: () => boolean
   readonly flow: (from: string, to: string) => Flow
-  readonly onEnd: () => void
+  readonly onEnd: (connection: Connection) => void
 }
 
 class Connection {
@@ -217,6 +218,6 @@ class Connection {
     this.#isOver = true
     this.#inside.destroy()
     this.#outside?.destroy()
-    this.#options.onEnd()
+    this.#options.onEnd(this)
   }
 }

@@ -97,7 +97,8 @@ export const snapshotDuringReads: Fault = async (context) => {
   }
   await alongside({ count: 8, step }, () => within(SNAPSHOT_WITHIN_MS, () => arena.serves(member)))
   client.connection.reset()
-  return `${member.name}, ${snapshotsApplied(member) - before} applied`
+  const applied = snapshotsApplied(member) - before
+  return `${(await arena.leader()).name} to ${member.name}, ${applied} applied`
 }
 
 const SNAPSHOT_FAILPOINTS = [
