@@ -1,4 +1,5 @@
 /** One row for each kind of memory that clients can make a member hold. */
+import { setTimeout as pause } from 'node:timers/promises'
 import type { MemoryUse } from '../../../../src/base/scheduling/memory-budget.js'
 import { type FloodClient, framed, times, written } from './flood-client.js'
 import { encoded, LARGE_LEASE } from './surface-rows.js'
@@ -125,6 +126,8 @@ export const EXHAUSTING_ROWS: readonly ExhaustingRow[] = [
         const create = request(WATCH, { create_request: { ...range, start_revision: 2 } })
         await written(client.open(WATCH, 'stalled'), create)
         await client.sync()
+        // A pass reads off the main thread, so `sync` can return before the pass has ended.
+        await pause(50)
       }
     },
   },
