@@ -1,6 +1,6 @@
 /** Faults of a member's data directory: it fills up, is lost, is converted, or is copied while in use. */
 import { execFile } from 'node:child_process'
-import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { METHODS } from '../../../src/client/methods.js'
@@ -9,7 +9,7 @@ import { freePort } from '../../interop/support/ports.js'
 import { pause } from '../../interop/support/until.js'
 import { EXIT_BUG } from '../arena.js'
 import { Violation } from '../checks/history.js'
-import { pick } from '../random.js'
+import { pick, type Random, shuffled } from '../random.js'
 import { attempt } from '../workload/connection.js'
 import { PREFIX } from '../workload/requests.js'
 import {
@@ -119,12 +119,26 @@ export const reimport: Fault = async (context) => {
   return `${member.name}${isInterrupted ? ', killed again' : ''}`
 }
 
+/**
+ * `cp -r` visits directories in no particular order, and takes a while if they are large. The test's
+ * directories are small, so it pauses after each one.
+ */
+async function copySlowly(from: string, to: string, random: Random): Promise<void> {
+  const pauseMs = pick(random, [0, 100, FAULT_MS])
+  const target = join(to, 'member')
+  mkdirSync(target, { recursive: true })
+  for (const name of shuffled(random, readdirSync(join(from, 'member')))) {
+    await run('cp', ['-r', join(from, 'member', name), target], { env: { PATH: process.env.PATH } })
+    await pause(random(pauseMs + 1))
+  }
+}
+
 /** Returns the number of attempts. */
-async function copyDirectory(from: string, to: string): Promise<number> {
+async function copyDirectory(from: string, to: string, random: Random): Promise<number> {
   for (let attempts = 1; ; attempts += 1) {
     rmSync(to, { recursive: true, force: true })
     try {
-      await run('cp', ['-r', from, to], { env: { PATH: process.env.PATH } })
+      await copySlowly(from, to, random)
       return attempts
     } catch (error) {
       if (attempts === COPY_ATTEMPTS || !String(error).includes('No such file')) throw error
@@ -167,7 +181,7 @@ export const copyWhileRunning: Fault = async (context) => {
     environment: {},
   })
   const term = await committedTerm(context, original)
-  const attempts = await copyDirectory(original.dataDir, copy.dataDir)
+  const attempts = await copyDirectory(original.dataDir, copy.dataDir, context.random)
   // The copy commits all entries in its WAL. After an election, the cluster may have dropped some.
   const isComparable = term === (await committedTerm(context, original))
   const client = workload.connect(copy)
