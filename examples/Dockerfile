@@ -1,4 +1,4 @@
-# docker build -f examples/Dockerfile -t etcd-server:0.10.2 -t etcd-server .
+# docker build -f examples/Dockerfile -t etcd-server:0.10.3 -t etcd-server .
 # For the control plane of a kubeadm cluster, add --target kubeadm (docs/operate/kubeadm.md).
 FROM node:22-slim AS build
 WORKDIR /opt/etcd-server
@@ -17,7 +17,7 @@ RUN npm run build && tools/package/name-node.sh . /usr/local/bin/node \
 FROM node:22-slim AS programs
 LABEL org.opencontainers.image.title="etcd-server" \
   org.opencontainers.image.description="An etcd-compatible key-value daemon on Node.js" \
-  org.opencontainers.image.version="0.10.2" \
+  org.opencontainers.image.version="0.10.3" \
   org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=build /opt/etcd-server/image /opt/etcd-server
 RUN ln -s /opt/etcd-server/bin/etcd /opt/etcd-server/bin/etcdctl /opt/etcd-server/bin/etcdutl /usr/local/bin/

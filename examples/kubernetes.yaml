@@ -95,7 +95,7 @@ spec:
                   matchLabels: { app: "etcd" }
       containers:
         - name: etcd
-          image: "etcd-server:0.10.2"
+          image: "etcd-server:0.10.3"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

@@ -1,5 +1,5 @@
 /** Version of this project, as in package.json. */
-export const PROJECT_VERSION = '0.10.2'
+export const PROJECT_VERSION = '0.10.3'
 
 /**
  * The etcd version that this server reports in `/version`, `--version` and peer headers. It is also

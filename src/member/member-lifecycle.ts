@@ -38,7 +38,7 @@ export interface MemberLifecycleOptions
     RaftLoop,
     'appliedIndex' | 'follow' | 'hasInput' | 'poke' | 'run' | 'stop' | 'writeDeferred'
   >
-  readonly inbox: Pick<PeerInbox, 'expire'>
+  readonly inbox: Pick<PeerInbox, 'expire' | 'isRemoved'>
   readonly exchange: Pick<SnapshotExchange, 'afterReplacement'>
   readonly compactor: Pick<Compactor, 'poke' | 'stop'>
   readonly maintenance: Pick<BackendMaintenance, 'start'>
@@ -76,10 +76,10 @@ export class MemberLifecycle {
    * restart.
    */
   start(): void {
-    const { compactor, id: self, loop, network, tenants, maintenance } = this.#options
+    const { compactor, id: self, inbox, loop, network, tenants, maintenance } = this.#options
     const { state } = this.#options.current
     for (const { id, peerUrls } of state.membership.members()) {
-      if (id !== self) network.addPeer(id, peerUrls)
+      if (id !== self && !inbox.isRemoved(id)) network.addPeer(id, peerUrls)
     }
     tenants.reload()
     compactor.poke()

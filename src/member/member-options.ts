@@ -25,6 +25,8 @@ export interface MemberOptions {
   readonly storage: MemoryStorage
   /** The hard state of `storage`, if the WAL still has a lower commit index. */
   readonly unsavedHardState?: HardState | undefined
+  /** Members that the entries committed before the start remove. They never become peers. */
+  readonly removedAtStart: ReadonlySet<MemberId>
   /** Index of the snapshot that the state was restored from. */
   readonly snapshotIndex: LogIndex
   /** The state at startup; `CurrentState` tracks its replacements. */

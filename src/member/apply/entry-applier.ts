@@ -28,7 +28,7 @@ import type { PlaintextPasswords } from './plaintext-passwords.js'
 import { changesNothing, unknownEntryText } from './unknown-entries.js'
 
 export interface EntryApplierOptions
-  extends Pick<MemberOptions, 'clock' | 'clusterId' | 'id' | 'log' | 'tracer'> {
+  extends Pick<MemberOptions, 'clock' | 'clusterId' | 'id' | 'log' | 'removedAtStart' | 'tracer'> {
   readonly current: Pick<CurrentState, 'setConfState' | 'state'>
   readonly proposals: Pick<PendingProposals, 'has' | 'ofPayload' | 'settle'>
   readonly plainPasswords: Pick<PlaintextPasswords, 'hashed' | 'isReady'>
@@ -257,10 +257,11 @@ export class EntryApplier {
 
   /** Logs a membership change and updates the network's peers. */
   #updatePeers(member: ClusterMember, kind: 'add' | 'promote' | 'remove' | 'update'): void {
-    const { id: self, inbox, log, network } = this.#options
+    const { id: self, inbox, log, network, removedAtStart } = this.#options
     const fields = this.#idFields()
     const { id, isLearner, peerUrls: urls } = member
     const isSelf = id === self
+    const isPeer = !isSelf && !removedAtStart.has(id)
     const shown = id.toString(16)
     switch (kind) {
       case 'add':
@@ -270,7 +271,7 @@ export class EntryApplier {
           'added-peer-peer-urls': urls,
           'added-peer-is-learner': isLearner,
         })
-        if (!isSelf) network.addPeer(id, urls)
+        if (isPeer) network.addPeer(id, urls)
         return
       case 'update':
         log.info('updated member', {
@@ -278,7 +279,7 @@ export class EntryApplier {
           'updated-remote-peer-id': shown,
           'updated-remote-peer-urls': urls,
         })
-        if (!isSelf) network.updatePeer(id, urls)
+        if (isPeer) network.updatePeer(id, urls)
         return
       case 'promote':
         log.info('promote member', { ...fields, 'promoted-member-id': shown })
@@ -291,7 +292,7 @@ export class EntryApplier {
           'removed-remote-peer-is-learner': isLearner,
         })
         if (isSelf) inbox.removedFromCluster()
-        else network.removePeer(id)
+        if (isPeer) network.removePeer(id)
         return
       default:
         exhaustive(kind)

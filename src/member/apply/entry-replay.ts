@@ -48,6 +48,7 @@ export class EntryReplay {
       clusterId: NO_CLUSTER,
       clock,
       log: quiet,
+      removedAtStart: new Set(),
       tracer: undefined,
       current: new CurrentState(state, confState),
       proposals: new PendingProposals(),

@@ -19,6 +19,7 @@ import { openLive, replaceEngine, stageSnapshot } from './engine-lifecycle.js'
 import type { MemberComposition } from './member-composition.js'
 import { raiseCommitToProven } from './proven-commit.js'
 import { logRecovery } from './recovery-messages.js'
+import { removedAtStart } from './removed-at-start.js'
 import { restoreState } from './restore-state.js'
 
 /** Interval between purges of old WAL segments and snapshot files, ms. */
@@ -108,6 +109,7 @@ export async function composeMember<Network extends PeerNetwork>(
     node: adapt?.node?.(node) ?? node,
     storage: start.storage,
     unsavedHardState,
+    removedAtStart: removedAtStart(start, state),
     snapshotIndex,
     state,
     hub,

@@ -14,7 +14,15 @@ import type { RaftLoop } from './raft-loop.js'
 export interface PeerInboxOptions
   extends Pick<
     MemberOptions,
-    'clock' | 'log' | 'memoryBudget' | 'node' | 'onRemoved' | 'settings' | 'stageSnapshot' | 'wal'
+    | 'clock'
+    | 'log'
+    | 'memoryBudget'
+    | 'node'
+    | 'onRemoved'
+    | 'removedAtStart'
+    | 'settings'
+    | 'stageSnapshot'
+    | 'wal'
   > {
   readonly current: Pick<CurrentState, 'state'>
   readonly runState: Pick<RunState, 'isDraining' | 'isStopped'>
@@ -122,7 +130,8 @@ export class PeerInbox implements PeerEvents {
   }
 
   isRemoved(id: MemberId): boolean {
-    return this.#options.current.state.membership.isRemoved(id)
+    const { current, removedAtStart } = this.#options
+    return current.state.membership.isRemoved(id) || removedAtStart.has(id)
   }
 
   isMember(id: MemberId): boolean {

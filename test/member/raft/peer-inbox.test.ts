@@ -39,6 +39,7 @@ beforeEach(() => {
     },
     loop: { follow: () => story.push('follow'), poke: () => story.push('poke') },
     onRemoved: () => story.push('removed'),
+    removedAtStart: new Set([memberId(8n)]),
     current: { state: { membership: new Membership({ clusterId: clusterId(1n), stored }) } },
   })
   world = parts as unknown as typeof world
@@ -102,12 +103,7 @@ test('the core learns what became of messages, until the member has stopped', ()
 })
 
 test('it knows who is a member, and who was', () => {
-  const ids = [OTHER, memberId(9n), memberId(5n)]
-  expect(ids.map((id) => [inbox.isMember(id), inbox.isRemoved(id)])).toEqual([
-    ...[
-      [true, false],
-      [false, true],
-    ],
-    [false, false],
-  ])
+  const ids = [OTHER, memberId(9n), memberId(8n), memberId(5n)]
+  expect(ids.filter((id) => inbox.isMember(id))).toEqual([OTHER])
+  expect(ids.filter((id) => inbox.isRemoved(id))).toEqual([9n, 8n])
 })

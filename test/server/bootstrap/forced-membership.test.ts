@@ -1,5 +1,5 @@
-// Goal: --force-new-cluster never writes or applies a change that leaves no voter. Method: WALs written entry by entry, on
-// which a member starts in this process.
+// Goal: --force-new-cluster never leaves a cluster without a voter, and cuts all ties to the old one. Method: members start
+// in this process, mostly on WALs written entry by entry.
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -13,7 +13,7 @@ import { WalMetadata } from '../../../src/wire/disk-messages.js'
 import { ConfChange, ConfState, Entry, type Snapshot } from '../../../src/wire/raftpb.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { run } from '../../cmd/etcdutl/offline.js'
-import { createFolder, startWith } from '../../config/every-flag/running.js'
+import { createFolder, startPair, startWith } from '../../config/every-flag/running.js'
 
 const [OWN, OTHER] = [memberId(1n), memberId(2n)]
 const FORCE = '--force-new-cluster'
@@ -90,4 +90,20 @@ test('a member that is not in its WAL takes over a peer URL that another member 
   const { dataDir } = await directoryWith([add(OTHER, url), update])
   const { server } = await startWith([FORCE], dataDir)
   expect(server.member.membership.members()).toMatchObject([{ id: OWN, peerUrls: [url] }])
+})
+
+test.each([
+  ['WAL', 1000],
+  ['snapshot', 2],
+])('a former member in the %s never becomes a peer', async (place, snapshotCount) => {
+  const [one] = await startPair('http', [`--snapshot-count=${snapshotCount}`])
+  if (place === 'snapshot') await one.line('saved snapshot')
+  await one.server.stop()
+  // Each start replays the membership changes after the last snapshot.
+  for (const flags of [[FORCE], []]) {
+    const { server, line, lines } = await startWith(flags, one.dataDir)
+    await line('removed member')
+    expect(lines.filter(({ message }) => message.endsWith(' peer'))).toEqual([])
+    await server.stop()
+  }
 })

@@ -1,0 +1,29 @@
+import { type MemberId, nextIndex } from '../../base/ids.js'
+import { invariant } from '../../base/invariant.js'
+import { dryRunChanges } from '../../core/membership/dry-run.js'
+import type { ReplicatedState } from '../replicated-state.js'
+import type { StartPoint } from './start-point.js'
+
+/**
+ * The other members that the committed Raft log removes. Linear in the number of its entries.
+ *
+ * A start replays the membership from the last snapshot, so it passes through states that still
+ * list them. After `--force-new-cluster` they may be running in the old cluster, under the same
+ * cluster id. A connection would take over the streams of this member's original, receive its
+ * forwarded writes, and acknowledge entries in its name.
+ */
+export function removedAtStart(
+  { id, snapshot, storage }: Pick<StartPoint, 'id' | 'snapshot' | 'storage'>,
+  { backend, membership }: Pick<ReplicatedState, 'backend' | 'membership'>,
+): ReadonlySet<MemberId> {
+  const [first, end] = [storage.firstIndex(), nextIndex(storage.initialState().hardState.commit)]
+  const entries = first < end ? storage.entries(first, end, Number.POSITIVE_INFINITY) : []
+  invariant(typeof entries !== 'string', 'the log of a start is in memory')
+  const replayed = dryRunChanges({
+    membership,
+    voters: snapshot?.metadata.confState.voters ?? [],
+    entries,
+    appliedIndex: backend.consistentIndex,
+  })
+  return new Set(replayed.membership.removedIds().filter((removed) => removed !== id))
+}
