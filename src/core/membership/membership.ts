@@ -279,13 +279,15 @@ export class Membership {
   }
 
   /**
-   * A replayed entry must have its original outcome, which the backend records. `--max-learners`
-   * may have changed since then, and a member that dropped a learner would also drop its promotion
-   * and compute the quorum without that voter. For the same reason, the limit in the entry takes
-   * precedence over this member's own.
+   * A replayed entry must have its original outcome. `--max-learners` may have changed since then,
+   * and a member that dropped a learner would also drop its promotion and compute the quorum without
+   * that voter. The backend records whether an id was ever admitted, but not by which entry: a join
+   * retries a rejected addition with the same id. So the limit in the entry applies on replay too.
    */
   #admitsLearner({ member, learnersMax }: ConfChangeContext, isReplayed: boolean): boolean {
-    if (isReplayed && this.#admittedIds.size > 0) return this.#admittedIds.has(member.id)
+    const isRecorded = isReplayed && this.#admittedIds.size > 0
+    if (isRecorded && !this.#admittedIds.has(member.id)) return false
+    if (isRecorded && learnersMax === undefined) return true
     return this.learners().length < (learnersMax ?? this.#learnersMax)
   }
 

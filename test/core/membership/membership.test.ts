@@ -134,6 +134,16 @@ describe('a change is refused with the text of etcd', () => {
     expect(generous.validate(forbidden)).toEqual({ kind: 'refused', error: 'TOO_MANY_LEARNERS' })
   })
 
+  test('on replay too, even if a later entry admitted the same id', () => {
+    const members = [member(A), member(B, { isLearner: true })]
+    const stored = { members, removed: [], version: undefined }
+    const replaying = new Membership({ clusterId: clusterId(9n), stored, rowIds: [A, C] })
+    const context = encodeAddContext(member(C, { isLearner: true }), 1)
+    expect(
+      replaying.validate(change('ConfChangeAddLearnerNode', C, context), { isReplayed: true }),
+    ).toEqual({ kind: 'refused', error: 'TOO_MANY_LEARNERS' })
+  })
+
   test('when a peer URL belongs to another member', () => {
     const { errorOf } = setUp()
     const { peerUrls } = member(B)
