@@ -11,6 +11,7 @@ Ends with 1 when a run failed, or when --nightly leaves something unreached; wit
   --keep-going        go on after a seed that failed
   --nightly           the seeds in which everything has to happen; each is run with all faults on in its own way
   --everything        the same options for other seeds
+  --lifecycle         give every seed a lifecycle run, and skip its main run
   --options FILE      the options of the run as JSON, instead of those drawn from the seed
   --seconds S         let faults happen for S virtual seconds, whatever the seed says
   --without NAME      leave out a fault, a kind of work, a site or a part of the world; may be given again
@@ -45,6 +46,7 @@ export interface Arguments {
   readonly showsOptions: boolean
   readonly isNightly: boolean
   readonly isEverything: boolean
+  readonly isLifecycleOnly: boolean
   readonly seeksKnownBugs: boolean
   readonly isGeneral: boolean
   readonly wantsHelp: boolean
@@ -82,6 +84,7 @@ export function parseArguments(given: readonly string[]): Arguments {
     showsOptions: values['show-options'],
     isNightly: values.nightly,
     isEverything: values.everything,
+    isLifecycleOnly: values.lifecycle,
     seeksKnownBugs: values['known-bugs'],
     isGeneral: values.general,
     wantsHelp: values.help,
@@ -108,6 +111,7 @@ function parsed(given: readonly string[]) {
         'show-options': SWITCH,
         nightly: SWITCH,
         everything: SWITCH,
+        lifecycle: SWITCH,
         'known-bugs': SWITCH,
         general: SWITCH,
         help: { ...SWITCH, short: 'h' },

@@ -3,11 +3,13 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { type Arguments, parseArguments, USAGE, UsageError } from './arguments.js'
 import { everything, NIGHTLY_SEEDS, unhit } from './coverage.js'
 import { searchKnownBugs } from './known-bugs/search.js'
+import { drawLifecycle } from './lifecycle/lifecycle-options.js'
 import { completed, type SimulationOptions, swarm } from './options.js'
 import { reportFailure } from './report/failure-report.js'
 import { namesIn, shrink, without } from './report/shrink.js'
 import { type RunResult, runSimulation } from './simulation.js'
 import type { Mark } from './world/marks.js'
+import { Prng } from './world/prng.js'
 
 function argumentsOrExit(): Arguments {
   try {
@@ -58,7 +60,10 @@ function optionsOf(seed: number): SimulationOptions {
     if (!namesIn(drawn).includes(name)) console.log(`nothing called ${name} is on in this run`)
   }
   const safetySeconds = given.seconds ?? drawn.safetySeconds
-  return given.without.reduce(without, { ...drawn, safetySeconds })
+  const lifecycle =
+    drawn.lifecycle ??
+    (given.isLifecycleOnly ? drawLifecycle(new Prng(seed).fork('lifecycle')) : undefined)
+  return given.without.reduce(without, { ...drawn, lifecycle, safetySeconds })
 }
 
 async function shrunk(result: RunResult, options: SimulationOptions): Promise<void> {
@@ -100,7 +105,12 @@ for (let at = 0; at < count && !isLate(); at++) {
   const options = optionsOf(seed)
   if (given.showsOptions) console.log(JSON.stringify(options, undefined, 1))
   const sink = given.isTraced ? { sink: (line: string) => console.log(line) } : {}
-  const result = await runSimulation({ seed, options, ...sink })
+  const result = await runSimulation({
+    seed,
+    options,
+    isLifecycleOnly: given.isLifecycleOnly,
+    ...sink,
+  })
   const cpu = process.cpuUsage(cpuBefore)
   if (given.history !== undefined)
     writeFileSync(

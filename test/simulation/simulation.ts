@@ -76,6 +76,8 @@ export interface RunResult {
 }
 
 export interface RunOptions {
+  /** Ends after the lifecycle run, if the options have one. */
+  readonly isLifecycleOnly?: boolean
   readonly seed: number
   readonly options?: SimulationOptions
   readonly sink?: TraceSink
@@ -420,7 +422,8 @@ async function runBoth(given: RunOptions): Promise<RunResult> {
   const world = new World(seed, sink)
   await new LifecycleRun(world, options, options.lifecycle, adapters).run()
   const { violation, marks } = world
-  const main = violation ? undefined : await new Simulation({ ...given, options }).run()
+  const isOver = violation !== undefined || given.isLifecycleOnly
+  const main = isOver ? undefined : await new Simulation({ ...given, options }).run()
   for (const [name, count] of main?.marks ?? []) marks.set(name, (marks.get(name) ?? 0) + count)
   return {
     operations: 0,
