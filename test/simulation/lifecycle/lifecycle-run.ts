@@ -61,7 +61,8 @@ export class LifecycleRun {
     this.#world = world
     this.#options = options
     this.#prng = world.prng.fork('lifecycle')
-    this.#isLogLimited = base.replication?.logBytesMax !== undefined
+    this.#isLogLimited =
+      (base.replication?.logBytesMax ?? base.replication?.retention) !== undefined
     this.#identity = new ClusterIdentity(world)
     const ofCluster: SimulationOptions = {
       ...base,
