@@ -137,7 +137,6 @@ export default defineConfig({
           ...node,
           ...retryOnTimeout,
           name: 'release',
-          env: {},
           include: ['test/release/**/*.test.ts'],
           testTimeout: 600_000,
         },

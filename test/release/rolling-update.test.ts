@@ -10,6 +10,7 @@ import type { MemberKind } from '../interop/support/member-process.js'
 import { describeWith } from '../interop/support/requirements.js'
 import { LightWriter } from '../interop/support/scenarios/light-writer.js'
 import { until } from '../interop/support/until.js'
+import { sampled } from '../support/sampled.js'
 import { CONTENT_FLAGS, StoredContent } from './support/stored-content.js'
 import {
   apiVersionOf,
@@ -56,7 +57,8 @@ const groups = [false, true].map((isLater) =>
   versions.filter((version) => isAtLeast(version, '0.4.0') === isLater).slice(-3),
 )
 
-for (const group of groups) {
+// A sample has only the latest releases. The others take three times as long.
+for (const group of [...sampled(groups.slice(0, -1), 0), ...groups.slice(-1)]) {
   const kinds = [0, 1, 2].map((at) => `released-${group[at % group.length]}` as const)
   const needs = kinds.map((kind) => `etcd-${kind}` as const)
 

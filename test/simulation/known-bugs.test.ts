@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { sampled } from '../support/sampled.js'
 import { KNOWN_BUGS } from './known-bugs/catalogue.js'
 import { findBug } from './known-bugs/find-bug.js'
 
@@ -6,6 +7,7 @@ import { findBug } from './known-bugs/find-bug.js'
 // outside, and each must be seen within the first seeds by a checker that can see it. `npm run sim -- --known-bugs` goes
 // on to 500; known-bugs.jsonl has what it found last.
 const SEEDS = 20
+const SAMPLED_BUGS = 25
 
 describe('a known bug is found', () => {
   test('and there are enough of them, each with a name of its own', () => {
@@ -13,7 +15,8 @@ describe('a known bug is found', () => {
     expect(new Set(KNOWN_BUGS.map(({ name }) => name)).size).toBe(KNOWN_BUGS.length)
   })
 
-  test.each(KNOWN_BUGS.map((bug) => ({ name: bug.name, bug })))('$name', async ({ bug }) => {
+  const cases = KNOWN_BUGS.map((bug) => ({ name: bug.name, bug }))
+  test.each(sampled(cases, SAMPLED_BUGS))('$name', async ({ bug }) => {
     const found = await findBug(bug, { firstSeed: 1, seedsMax: SEEDS })
     expect(found?.violation?.message).toBeDefined()
     expect(bug.foundBy).toContain(found?.violation?.checker)

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
+import { sampled } from '../support/sampled.js'
 import { testSeed } from '../support/test-seed.mjs'
 import { completed, type SimulationOptions, swarm } from './options.js'
 import { reportFailure } from './report/failure-report.js'
@@ -10,6 +11,7 @@ import { runSimulation } from './simulation.js'
 // A failure names the command that shows it.
 const REPLAYED_SEEDS = 8
 const REPLAYED_SAFETY_SECONDS = 6
+const SAMPLED_REGRESSIONS = 10
 const FURTHER_SEEDS_MAX = 30
 const FURTHER_SECONDS = 60
 
@@ -46,7 +48,10 @@ describe('a run', () => {
     expect(hashes.size).toBe(REPLAYED_SEEDS)
   })
 
-  test.each(regressions)('of seed $seed is sound: $title', async ({ seed, options }) => {
+  test.each(sampled(regressions, SAMPLED_REGRESSIONS))('of seed $seed is sound: $title', async ({
+    seed,
+    options,
+  }) => {
     await expectSound(seed, completed(options))
   })
 

@@ -3,6 +3,7 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { sampled } from '../../support/sampled.js'
 import { Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { ROOT } from '../support/member-process.js'
@@ -28,7 +29,7 @@ describeWith(['daemon', 'etcdctl', 'python3-etcd3'], 'python3-etcd3', () => {
   })
   afterAll(() => cluster?.destroy())
 
-  for (const role of ['leader', 'follower'] as const) {
+  for (const role of sampled(['leader', 'follower'])) {
     test(`a realistic session through the ${role}`, async () => {
       const leader = await cluster.leader()
       const follower = cluster.members.find((member) => member !== leader)

@@ -2,6 +2,7 @@
 // Method: a member is stopped, one value in its store changed below all checksums, and started again; then the checks of
 // etcd 3.4 and 3.5 run with short intervals.
 import { afterEach, expect, test } from 'vitest'
+import { sampled } from '../../support/sampled.js'
 import { Cluster } from '../support/cluster.js'
 import { damageStore } from '../support/damage-store.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
@@ -48,10 +49,15 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'corruption', () => {
     { kinds: ['ours', 'ours', 'ours'], leader: 0, damaged: 1 },
     // The one that compares is the one that is wrong.
     { kinds: ['ours', 'ours', 'ours'], leader: 0, damaged: 0 },
-    { kinds: ['ours', 'etcd', 'etcd'], leader: 0, damaged: 1 },
-    { kinds: ['etcd', 'ours', 'ours'], leader: 0, damaged: 1 },
-    { kinds: ['ours', 'etcd-3.5', 'etcd-3.5'], leader: 0, damaged: 1 },
-    { kinds: ['etcd-3.5', 'ours', 'ours'], leader: 0, damaged: 1 },
+    ...sampled(
+      [
+        { kinds: ['ours', 'etcd', 'etcd'], leader: 0, damaged: 1 },
+        { kinds: ['etcd', 'ours', 'ours'], leader: 0, damaged: 1 },
+        { kinds: ['ours', 'etcd-3.5', 'etcd-3.5'], leader: 0, damaged: 1 },
+        { kinds: ['etcd-3.5', 'ours', 'ours'], leader: 0, damaged: 1 },
+      ],
+      2,
+    ),
   ])('the leader finds the damaged member: %o', async ({ kinds, leader, damaged }) => {
     const of = await started(kinds, PERIODIC)
     const [leading, bad] = [of.members[leader], of.members[damaged]]
@@ -74,9 +80,11 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'corruption', () => {
 
   test.each<{ kinds: readonly MemberKind[] }>([
     { kinds: ['ours', 'ours', 'ours'] },
-    { kinds: ['ours', 'etcd', 'etcd'] },
-    { kinds: ['etcd', 'ours', 'ours'] },
-    { kinds: ['ours', 'etcd-3.5', 'etcd-3.5'] },
+    ...sampled([
+      { kinds: ['ours', 'etcd', 'etcd'] },
+      { kinds: ['etcd', 'ours', 'ours'] },
+      { kinds: ['ours', 'etcd-3.5', 'etcd-3.5'] },
+    ]),
   ])('no sound member is accused while keys come, go and are compacted: %o', async ({ kinds }) => {
     // Where no key is left, the hashes of all rows depend in etcd on how far a compaction got: a leader accuses itself,
     // also when it is alone. Those of compactions do not; Debian's 3.4 cannot compare them.

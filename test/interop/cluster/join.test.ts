@@ -4,6 +4,7 @@
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { sampled } from '../../support/sampled.js'
 import { Authority } from '../support/certificates.js'
 import { Cluster } from '../support/cluster.js'
 import { etcdctl, mustEtcdctl } from '../support/etcdctl.js'
@@ -62,8 +63,10 @@ function vote(
 
 const kinds: readonly (readonly [MemberKind, readonly Requirement[]])[] = [
   ['ours', []],
-  ['etcd', ['etcd']],
-  ['etcd-3.7', ['etcd-3.7']],
+  ...sampled([
+    ['etcd', ['etcd']],
+    ['etcd-3.7', ['etcd-3.7']],
+  ]),
   ...onlyLong(['etcd-3.5', ['etcd-3.5']] as const),
 ]
 

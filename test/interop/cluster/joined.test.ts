@@ -2,6 +2,7 @@
 // other kind join it as voter and as learner while its first entries are still in the log; then the founder is removed.
 import { expect, test } from 'vitest'
 import { API_VERSION } from '../../../src/base/version.js'
+import { sampled } from '../../support/sampled.js'
 import { Cluster } from '../support/cluster.js'
 import { describeWith } from '../support/requirements.js'
 import { writeAllKinds } from '../support/scenarios/write-all-kinds.js'
@@ -9,11 +10,11 @@ import { writeAllKinds } from '../support/scenarios/write-all-kinds.js'
 const NEEDS = ['etcd', 'etcd-3.7', 'etcdctl', 'daemon'] as const
 
 /* A cluster of ours alone is of version 3.5, which a member of 3.4 may not join: one of etcd keeps it at 3.4. */
-for (const [founders, second] of [
+for (const [founders, second] of sampled([
   [['etcd'], 'ours'],
   [['ours', 'etcd'], 'etcd'],
   [['etcd-3.7'], 'ours'],
-] as const) {
+])) {
   describeWith(NEEDS, `a cluster founded by ${founders.join(' and ')}`, () => {
     test(`takes in members of ${second} as voter and as learner, and is carried on by them`, async () => {
       const cluster = await Cluster.start({ name: 'joined', kinds: founders })

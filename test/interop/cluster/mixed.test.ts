@@ -2,6 +2,7 @@
 // flags; leadership on either side; writes, leases and watches through each member; each member killed and restarted;
 // a member of the rarer kind added and removed.
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { sampled } from '../../support/sampled.js'
 import { prefixEnd, V3Client } from '../support/clients/v3-client.js'
 import { Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
@@ -86,8 +87,10 @@ async function checkKills(cluster: Cluster): Promise<void> {
 type Mixed = Exclude<MemberKind, ReleasedKind>
 type Mix = readonly [title: string, kinds: readonly Mixed[], added: Mixed, version: string]
 const mixes: readonly Mix[] = [
-  ['two of etcd and one of ours', ['etcd', 'etcd', 'ours'], 'ours', '3.4.0'],
-  ['two of ours and one of etcd', ['ours', 'ours', 'etcd'], 'etcd', '3.4.0'],
+  ...sampled<Mix>([
+    ['two of etcd and one of ours', ['etcd', 'etcd', 'ours'], 'ours', '3.4.0'],
+    ['two of ours and one of etcd', ['ours', 'ours', 'etcd'], 'etcd', '3.4.0'],
+  ]),
   ['one of ours and two of etcd 3.7', ['ours', 'etcd-3.7', 'etcd-3.7'], 'ours', '3.7.0'],
   ['one each of ours, etcd 3.5 and 3.6', ['ours', 'etcd-3.5', 'etcd-3.6'], 'ours', '3.5.0'],
   ...onlyLong<Mix>(

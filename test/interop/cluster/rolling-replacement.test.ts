@@ -6,6 +6,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, expect, test } from 'vitest'
 import { API_VERSION } from '../../../src/base/version.js'
+import { sampled } from '../../support/sampled.js'
 import { temporaryFolder } from '../support/cluster.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import { onlyLong } from '../support/long-run.js'
@@ -61,8 +62,10 @@ describeWith(
       })
 
     test.each<readonly [from: MemberKind, version: string, back: MemberKind, to: string]>([
-      ['etcd', '3.4', 'etcd', '3.4'],
-      ['etcd-3.7', '3.7', 'etcd-3.7', '3.7'],
+      ...sampled([
+        ['etcd', '3.4', 'etcd', '3.4'],
+        ['etcd-3.7', '3.7', 'etcd-3.7', '3.7'],
+      ]),
       ...onlyLong<[MemberKind, string, MemberKind, string]>(
         ['etcd-3.5', '3.5', 'etcd-3.7', '3.7'],
         ['etcd-3.6', '3.6', 'etcd-3.7', '3.7'],

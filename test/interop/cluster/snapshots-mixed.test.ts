@@ -2,6 +2,7 @@
 // kinds; one member is down while the leader writes so much that its log no longer has what the other lacks, and cuts it;
 // then it comes back, and has the same store, users and v2 tree. etcd keeps 5,000 entries; ours keeps what its flag says.
 import { afterEach, expect, test } from 'vitest'
+import { sampled } from '../../support/sampled.js'
 import { V3Client } from '../support/clients/v3-client.js'
 import { Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
@@ -82,13 +83,11 @@ describeWith(
     }
 
     test.each<MemberKind>([
-      'etcd',
-      'etcd-3.7',
+      ...sampled(['etcd', 'etcd-3.7']),
       ...onlyLong<MemberKind>('etcd-3.5', 'etcd-3.6'),
     ])('ours catches up %s', (kind) => catchUp('ours', kind, 1500))
     test.each<MemberKind>([
-      'etcd-3.5',
-      'etcd-3.6',
+      ...sampled(['etcd-3.5', 'etcd-3.6']),
       ...onlyLong<MemberKind>('etcd', 'etcd-3.7'),
     ])('%s catches up ours', (kind) => catchUp(kind, 'ours', 6000))
   },

@@ -3,6 +3,7 @@
 // and what the clients saw is compared with the history that the cluster has kept.
 import { afterEach, expect, test } from 'vitest'
 import { connect, type SimpleClient } from '../../../src/client/simple-client.js'
+import { sampled } from '../../support/sampled.js'
 import { Cluster } from '../support/cluster.js'
 import { freePort } from '../support/ports.js'
 import { ProxyProcess } from '../support/proxy-process.js'
@@ -29,7 +30,7 @@ async function historyOf(client: SimpleClient, fromRevision: number): Promise<re
   return seen
 }
 
-for (const kind of ['ours', 'etcd-3.7'] as const) {
+for (const kind of sampled(['ours', 'etcd-3.7'])) {
   describeWith(['daemon', 'etcdctl', kind === 'ours' ? 'daemon' : kind], `before ${kind}`, () => {
     test('watches and leases of many clients survive the loss of each member', async () => {
       const cluster = await Cluster.start({ name: 'proxy-outages', kinds: [kind, kind, kind] })

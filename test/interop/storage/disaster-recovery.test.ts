@@ -5,6 +5,7 @@
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
+import { sampled } from '../../support/sampled.js'
 import { temporaryFolder } from '../support/cluster.js'
 import { etcdctl, mustEtcdctl, V2_PATIENCE } from '../support/etcdctl.js'
 import { type MemberKind, MemberProcess } from '../support/member-process.js'
@@ -134,7 +135,9 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
     { kind: 'ours', while: 'running', by: 'http' },
     { kind: 'etcd', while: 'stopped', by: 'etcdctl' },
   ] as const
-  test.each(cases)('a backup of a $while member ($kind) becomes a cluster', async (given) => {
+  test.each(
+    sampled(cases),
+  )('a backup of a $while member ($kind) becomes a cluster', async (given) => {
     const first = await begun(given.kind)
     const wanted = await v2Files(first)
     expect(Object.keys(wanted)).toHaveLength(KEYS)
