@@ -65,6 +65,19 @@ async function compareHashes({ arena }: FaultContext, revision: number): Promise
   throw new Violation(`HashKV differs for revisions ${range}: ${shown}`)
 }
 
+async function untilWatched({ arena, workload }: FaultContext): Promise<void> {
+  const { history, watchers } = workload
+  const lagging = () => watchers.filter(({ next }) => next <= history.acknowledged)
+  try {
+    await arena.until(`all watchers reach revision ${history.acknowledged}`, () => {
+      history.throwIfViolated()
+      return history.watched >= history.acknowledged && lagging().length === 0
+    })
+  } catch (cause) {
+    throw new Error([cause, ...lagging()].join('\n'), { cause })
+  }
+}
+
 /** Checks that all members serve the model's data, and then the history. Returns its number of responses. */
 export async function checkConverged(context: FaultContext): Promise<number> {
   const { arena, workload, random } = context
@@ -76,11 +89,7 @@ export async function checkConverged(context: FaultContext): Promise<number> {
   })
   await Promise.all(arena.members.map((member) => readEverything(context, member)))
   if (arena.isSecure) await checkPermissions(context, pick(random, arena.members))
-  await arena.until(`all watchers reach revision ${history.acknowledged}`, () => {
-    history.throwIfViolated()
-    const reached = Math.min(history.watched, ...workload.watchers.map(({ next }) => next - 1))
-    return reached >= history.acknowledged
-  })
+  await untilWatched(context)
   const responses = history.check()
   await compareHashes(context, revision)
   return responses

@@ -130,6 +130,13 @@ export class Connection {
     this.#link?.socket.destroy()
   }
 
+  toString(): string {
+    if (this.#link === undefined) return 'never connected'
+    const { socket, session, open } = this.#link
+    const bytes = `${socket.bytesWritten} bytes sent, ${socket.bytesRead} received`
+    return `socket ${socket.readyState}, ${bytes}, ${open.size} streams, ${JSON.stringify(session.state)}`
+  }
+
   #connected(): Link {
     const known = this.#link
     if (known && !known.socket.destroyed && !known.session.closed && !known.session.destroyed) {

@@ -18,6 +18,8 @@ export class Watcher {
   #cancel: () => void = () => undefined
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
+  /** The last thing that happened to the current stream. */
+  #state = ''
 
   constructor(client: RecordingClient, history: History, startRevision: number) {
     this.#client = client
@@ -32,7 +34,13 @@ export class Watcher {
     this.#cancel()
   }
 
+  toString(): string {
+    const { member, connection } = this.#client
+    return `the watcher at ${member} waits for revision ${this.next}: ${this.#state}, ${connection}`
+  }
+
   #open(): void {
+    this.#state = `requested from ${this.next}`
     const name = `the watch from revision ${this.next} at ${this.#client.member}`
     const createRequest = WatchCreateRequest.create({
       ...rangeOf(PREFIX),
@@ -52,6 +60,7 @@ export class Watcher {
 
   #onResponse(name: string, { events, canceled, compactRevision }: WatchResponse): void {
     const history = this.#history
+    this.#state = `${name} ${canceled ? 'was cancelled' : `got ${events.length} events`}`
     const revisions: Row[][] = []
     for (const row of events.flatMap(({ kv }) => (kv === undefined ? [] : rowOf(kv)))) {
       const last = revisions.at(-1)
