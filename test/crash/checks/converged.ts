@@ -2,12 +2,16 @@
 import { revision as toRevision } from '../../../src/base/ids.js'
 import { METHODS } from '../../../src/client/methods.js'
 import type { MemberProcess } from '../../interop/support/member-process.js'
+import { pause } from '../../interop/support/until.js'
 import type { FaultContext } from '../faults/fault.js'
 import { pick } from '../random.js'
 import { rangeOf } from '../workload/recording-client.js'
 import { PREFIX } from '../workload/requests.js'
+import { Watcher } from '../workload/watcher.js'
 import { Violation } from './history.js'
 import type { Read } from './model.js'
+
+const PROBE_MS = 5000
 
 /** Reads all keys at the newest revision, at the compacted revision, and at one in between. */
 async function readEverything(context: FaultContext, member: MemberProcess): Promise<void> {
@@ -65,7 +69,24 @@ async function compareHashes({ arena }: FaultContext, revision: number): Promise
   throw new Violation(`HashKV differs for revisions ${range}: ${shown}`)
 }
 
-async function untilWatched({ arena, workload }: FaultContext): Promise<void> {
+/** Tells a stalled stream from a stalled connection, and both from a member that serves no watcher. */
+async function diagnose({ arena, workload }: FaultContext, stalled: Watcher): Promise<string> {
+  const lines = [`stalled: ${stalled}`]
+  const { client } = stalled
+  const { error } = await client.send({ kind: 'read', key: `${PREFIX}last` })
+  const member = arena.members.find(({ name }) => name === client.member) as MemberProcess
+  const other = workload.connect(member)
+  const fresh = new Watcher(other, workload.history, stalled.next)
+  await pause(PROBE_MS)
+  lines.push(`after a read on its connection (${error ?? 'succeeded'}): ${stalled}`)
+  lines.push(`on a new connection: ${fresh}`)
+  fresh.close()
+  other.connection.reset()
+  return lines.join('\n')
+}
+
+async function untilWatched(context: FaultContext): Promise<void> {
+  const { arena, workload } = context
   const { history, watchers } = workload
   const lagging = () => watchers.filter(({ next }) => next <= history.acknowledged)
   try {
@@ -74,7 +95,9 @@ async function untilWatched({ arena, workload }: FaultContext): Promise<void> {
       return history.watched >= history.acknowledged && lagging().length === 0
     })
   } catch (cause) {
-    throw new Error([cause, ...lagging()].join('\n'), { cause })
+    if (cause instanceof Violation) throw cause
+    const reports = await Promise.all(lagging().map((watcher) => diagnose(context, watcher)))
+    throw new Error([cause, ...reports].join('\n'), { cause })
   }
 }
 

@@ -13,7 +13,7 @@ const RESUME_AFTER_MS = 100
 export class Watcher {
   /** The revision that must come next. */
   next: number
-  readonly #client: RecordingClient
+  readonly client: RecordingClient
   readonly #history: History
   #cancel: () => void = () => undefined
   #timer: NodeJS.Timeout | undefined
@@ -22,7 +22,7 @@ export class Watcher {
   #state = ''
 
   constructor(client: RecordingClient, history: History, startRevision: number) {
-    this.#client = client
+    this.client = client
     this.#history = history
     this.next = startRevision
     this.#open()
@@ -35,18 +35,18 @@ export class Watcher {
   }
 
   toString(): string {
-    const { member, connection } = this.#client
+    const { member, connection } = this.client
     return `the watcher at ${member} waits for revision ${this.next}: ${this.#state}, ${connection}`
   }
 
   #open(): void {
     this.#state = `requested from ${this.next}`
-    const name = `the watch from revision ${this.next} at ${this.#client.member}`
+    const name = `the watch from revision ${this.next} at ${this.client.member}`
     const createRequest = WatchCreateRequest.create({
       ...rangeOf(PREFIX),
       startRevision: toRevision(this.next),
     })
-    this.#cancel = this.#client.connection.stream(
+    this.#cancel = this.client.connection.stream(
       METHODS.watch,
       { createRequest },
       {
