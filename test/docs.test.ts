@@ -69,7 +69,7 @@ const OF_OTHER_PROGRAMS = new Set([
     'everything',
   ],
   // npm run sim, npm run bench:store
-  ...['general', 'members', 'gigabytes', 'no-etcd', 'shared-disk'],
+  ...['general', 'lifecycle', 'members', 'gigabytes', 'no-etcd', 'shared-disk'],
   // helm
   ...['create-namespace', 'wait', 'set', 'set-string', 'values', 'reuse-values', 'no-hooks'],
   ...['reset-then-reuse-values', 'force-conflicts', 'take-ownership'],

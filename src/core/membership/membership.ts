@@ -280,9 +280,9 @@ export class Membership {
 
   /**
    * A replayed entry must have its original outcome. `--max-learners` may have changed since then,
-   * and a member that dropped a learner would also drop its promotion and compute the quorum without
-   * that voter. The backend records whether an id was ever admitted, but not by which entry: a join
-   * retries a rejected addition with the same id. So the limit in the entry applies on replay too.
+   * and a member that dropped a learner would also drop its promotion and miscount the quorum. The
+   * backend records whether an id was ever admitted, but not by which entry: a join retries a
+   * rejected addition with the same id. So the limit in the entry applies on replay too.
    */
   #admitsLearner({ member, learnersMax }: ConfChangeContext, isReplayed: boolean): boolean {
     const isRecorded = isReplayed && this.#admittedIds.size > 0
