@@ -1,6 +1,6 @@
 /**
- * Runs `npm run build` unless the bundle is newer than all of its sources. `npm start` runs this
- * first.
+ * Runs `npm run build` unless the bundle is newer than all of its sources. `npm start` and
+ * `npm test` run this first.
  */
 import './needed-node.mjs'
 import { spawnSync } from 'node:child_process'
@@ -12,6 +12,7 @@ const SOURCES = [
   'src',
   'console',
   'tools/build',
+  'package.json',
   'package-lock.json',
   'tsconfig.json',
   'tsconfig.build.json',
