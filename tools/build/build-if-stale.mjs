@@ -11,6 +11,7 @@ const root = resolve(import.meta.dirname, '../..')
 const SOURCES = [
   'src',
   'console',
+  'proto',
   'tools/build',
   'package.json',
   'package-lock.json',
