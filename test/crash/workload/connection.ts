@@ -1,6 +1,7 @@
 /** A gRPC connection to one member that never retries, so each call is at most one request on the wire. */
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2'
 import { connect as connectTcp, type Socket } from 'node:net'
+import { Duplex } from 'node:stream'
 import { connect as connectTls, type SecureContext } from 'node:tls'
 import { METHODS } from '../../../src/client/methods.js'
 
@@ -50,6 +51,14 @@ function messageSplitter(onMessage: (bytes: Buffer) => void): (chunk: Buffer) =>
     chunks = [bytes]
     buffered = bytes.length
   }
+}
+
+/**
+ * Hides the native handle of a TLS socket from `node:http2`. On Node.js 20, a session that owns the
+ * handle stops reading after a failed write, and never learns that the connection is gone.
+ */
+function asPlainStream(socket: Socket): Duplex {
+  return Duplex.from({ readable: socket, writable: socket }).on('error', ignore)
 }
 
 interface Link {
@@ -149,7 +158,7 @@ export class Connection {
       ? connectTls({ ...address, secureContext, ALPNProtocols: ['h2'] })
       : connectTcp(address)
     const session = connect(this.#url, {
-      createConnection: () => socket,
+      createConnection: () => (secureContext ? asPlainStream(socket) : socket),
       maxSessionMemory: 1000,
       settings: { initialWindowSize: WINDOW_BYTES },
     })
