@@ -13,6 +13,8 @@ import { describeWith, placeOf } from '../support/requirements.js'
 
 const isLong = process.env.INTEROP_LONG === 'true'
 const TIMEOUT_MS = 1_200_000
+/** TestWatchResumeAfterDisconnect skips itself if the events arrive before it has dropped the connection. */
+const LOST_RACE = /drop not fast enough\n--- SKIP: (\S+)/g
 
 /** Names of tests to run by their package, from lines like `concurrency TestMutexLockContextCanceled quick`. */
 function readList(): ReadonlyMap<string, readonly string[]> {
@@ -42,7 +44,8 @@ describeWith(['daemon', 'clientv3-tests'], "clientv3's own integration tests", (
   test.each([...readList()])('%s', { timeout: TIMEOUT_MS }, async (folder, names) => {
     const printed = await run(folder, names)
     const passed = [...printed.matchAll(/^--- PASS: (\S+)/gm)].map(([, name]) => name)
-    const failed = names.filter((name) => !passed.includes(name))
-    expect(failed, printed.slice(-4000)).toEqual([])
+    const skipped = [...printed.matchAll(LOST_RACE)].map(([, name]) => name)
+    const failed = names.filter((name) => !passed.includes(name) && !skipped.includes(name))
+    expect(failed, `${failed.join(', ')} did not pass:\n${printed.slice(-4000)}`).toEqual([])
   })
 })
