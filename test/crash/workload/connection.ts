@@ -1,7 +1,7 @@
 /** A gRPC connection to one member that never retries, so each call is at most one request on the wire. */
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2'
 import { connect as connectTcp, type Socket } from 'node:net'
-import { Duplex } from 'node:stream'
+import { Duplex, PassThrough } from 'node:stream'
 import { connect as connectTls, type SecureContext } from 'node:tls'
 import { METHODS } from '../../../src/client/methods.js'
 
@@ -58,7 +58,9 @@ function messageSplitter(onMessage: (bytes: Buffer) => void): (chunk: Buffer) =>
  * handle stops reading after a failed write, and never learns that the connection is gone.
  */
 function asPlainStream(socket: Socket): Duplex {
-  return Duplex.from({ readable: socket, writable: socket }).on('error', ignore)
+  // The stream never ends: Node.js fails an assertion if the session writes after the end.
+  const readable = socket.pipe(new PassThrough(), { end: false })
+  return Duplex.from({ readable, writable: socket }).on('error', ignore)
 }
 
 interface Link {
