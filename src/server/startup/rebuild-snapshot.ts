@@ -112,9 +112,13 @@ function checkedPosition(
   const applied = entries.filter(({ index }) => index <= position.index)
   const isChanged = applied.some(({ type }) => type !== 'EntryNormal')
   const confState = (isChanged ? undefined : record.confState) ?? position.confState
-  const membership = confirmedMembership({ ...position, confState }, id)
-  if (membership === undefined) throw refusal('the backend does not prove the membership')
+  const membership = confirmedMembership({ ...position, confState })
   const last = applied.at(-1) ?? record
+  const isOwnBackend =
+    membership?.members.some((member) => member.id === id) ||
+    (last.index === position.index && precedesAddition(id, record, position.membership))
+  if (membership === undefined || !isOwnBackend)
+    throw refusal('the backend does not prove the membership')
   if (last.index === position.index) return { ...position, membership, term: last.term }
   // See `maybeAdvanceWal`.
   if (membership.members.length > 1 || position.membership.members.length > 1)
@@ -128,18 +132,32 @@ function checkedPosition(
  * removed members and miss the promotion of a learner. Without a configuration (etcd 3.4), only a
  * single-member cluster can be confirmed.
  */
-function confirmedMembership(
-  { confState, membership }: BackendPosition,
-  own: MemberId,
-): StoredMembership | undefined {
+function confirmedMembership({
+  confState,
+  membership,
+}: BackendPosition): StoredMembership | undefined {
   if (confState === undefined && membership.members.length > 1) return undefined
   const { learners, voters } = confState ?? confStateOf(membership)
   const ids = [...voters, ...learners]
   const members = membership.members
     .filter(({ id }) => ids.includes(id))
     .map((member) => ({ ...member, isLearner: learners.includes(member.id) }))
-  const isComplete = members.length === ids.length && ids.includes(own)
-  return isComplete ? { ...membership, members } : undefined
+  return members.length === ids.length ? { ...membership, members } : undefined
+}
+
+/**
+ * Whether a new member has yet to apply the entry that adds it. Its backend cannot list it, so the
+ * other members in the WAL's snapshot record must show that both belong to the same cluster.
+ */
+function precedesAddition(
+  own: MemberId,
+  { confState }: WalSnapshot,
+  { members, removed }: StoredMembership,
+): boolean {
+  if (confState === undefined || confState.voters.length === 0) return false
+  const known = [...members.map(({ id }) => id), ...removed]
+  const recorded = [...confState.voters, ...confState.learners]
+  return !known.includes(own) && recorded.every((id) => known.includes(id))
 }
 
 /** Whether the backend is exactly what etcd 3.6 or later left, which has no v2 store. */
