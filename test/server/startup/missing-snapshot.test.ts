@@ -1,6 +1,6 @@
 // Goal: a member starts without its snapshot files, and never loses v2 data in silence. Method: an export, whose WAL
 // begins at a snapshot as a purged one does; members in this process; files removed or emptied while none runs.
-import { rmSync, writeFileSync } from 'node:fs'
+import { cpSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { run } from '../../cmd/etcdutl/offline.js'
@@ -54,6 +54,19 @@ test('where v2 data may be lost, the start needs the v2 API off once, and warns'
   expect(await data.run(valuesOf('a'), { enableV2: false })).toEqual(['12'])
   expect(data.warnings.join()).toContain('v2 keys and v2 users of this member are lost')
   expect(await data.run(valuesOf('a'))).toEqual(['12'])
+})
+
+test('the backend of another cluster is rejected, also after a membership change', async () => {
+  const data = await exported('3.5', putV2)
+  await data.run((member) => addLearner(member).then(() => countUp(member, 'a', 30)))
+  const other = new DirectoryUnderTest()
+  await other.run((member) => countUp(member, 'b', 30), { initialClusterToken: 'other' })
+  for (const name of ['leveldb', 'snap', 'snapshot.spare'])
+    rmSync(data.path(name), { recursive: true, force: true })
+  cpSync(other.path('leveldb'), data.path('leveldb'), { recursive: true })
+  await expect(data.run(valuesOf('a'), { enableV2: false })).rejects.toThrow(
+    'the backend does not prove the membership',
+  )
 })
 
 test('a rescue does without snapshot files', async () => {
