@@ -60,6 +60,7 @@ import { prepareBackend, restoreMember, type StartupContext } from './startup/ph
 import { prepareDirectories } from './startup/prepare-directories.js'
 import { withSingleMemberHint } from './startup/recovery-hints.js'
 import { openMemberBackups } from './startup/start-backups.js'
+import { StartupAbort } from './startup/startup-abort.js'
 import { assertStateCanRun } from './startup/state-checks.js'
 import { watchCertificateExpiry } from './tls/certificate-expiry.js'
 import { createIdentities } from './tls/identities.js'
@@ -165,11 +166,14 @@ export class EtcdServer {
    */
   static async start(options: ServerOptions): Promise<EtcdServer> {
     const server = new EtcdServer(options)
-    const aborted = new Promise<never>((_resolve, reject) => {
-      server.#abort = reject
-    })
+    const startup = new StartupAbort()
+    server.#abort = (reason) => {
+      server.#isShuttingDown = true
+      startup.abort(reason)
+    }
     try {
-      await Promise.race([server.#start(), aborted])
+      await server.#start(startup)
+      startup.throwIfAborted()
     } catch (error) {
       server.#isShuttingDown = true
       await server.#closers.close()
@@ -229,7 +233,7 @@ export class EtcdServer {
     this.#log.info('closed etcd server', fields)
   }
 
-  async #start(): Promise<void> {
+  async #start(startup: StartupAbort): Promise<void> {
     // Start before the keys are loaded, so that the heap profile includes them.
     if (this.#config.enablePprof) startProfiling()
     // Invalid options fail startup before anything is modified.
@@ -282,15 +286,17 @@ export class EtcdServer {
     const { start, store } = await openData(context, engines)
     const backups = await openMemberBackups(context, start)
     const slowRequests = new SlowestRequests(() => this.#clock.monotonicMs())
-    const { member, transport, calls } = await restoreMember(context, start, store, {
-      onEntryApplied: backups?.onEntryApplied,
-      slowest: slowRequests,
-    }).catch((error: unknown) => {
-      throw withSingleMemberHint(error, start, { disk: nodeDisk, ...config })
-    })
+    const hooks = { onEntryApplied: backups?.onEntryApplied, slowest: slowRequests }
+    const { member, transport, calls } = await startup.run(() =>
+      restoreMember(context, start, store, hooks).catch((error: unknown) => {
+        throw withSingleMemberHint(error, start, { disk: nodeDisk, ...config })
+      }),
+    )
     assertStateCanRun(member, start, config)
-    const known = await readStoredIdentity(member, config)
-    const refusal = start.isNew ? undefined : await directoryOwnerProblem(known, config, calls)
+    const known = await startup.run(() => readStoredIdentity(member, config))
+    const refusal = start.isNew
+      ? undefined
+      : await startup.run(() => directoryOwnerProblem(known, config, calls))
     if (refusal !== undefined) throw new Error(refusal)
     watchCertificateExpiry(identities, {
       metrics: this.#metrics,
@@ -298,10 +304,12 @@ export class EtcdServer {
       wallMs: () => this.#clock.wallMs(),
       every: (intervalMs, work) => this.#timers.every(intervalMs, work),
     })
-    await maybeDefragment(member, config, this.#log)
+    await startup.run(() => maybeDefragment(member, config, this.#log))
     const checker = new CorruptionChecker({ member, calls, log: this.#log })
-    if (config.corruptionChecks.atStart && !start.isNew) await checker.checkAtStart()
-    if (start.forcedAfter !== undefined) await this.#leaveOldCluster(member, start)
+    if (config.corruptionChecks.atStart && !start.isNew)
+      await startup.run(() => checker.checkAtStart())
+    if (start.forcedAfter !== undefined)
+      await startup.run(() => this.#leaveOldCluster(member, start))
     // Only after all checks: until this point, etcd can still run on the directory.
     const lastIndex = start.forcedAfter ?? start.storage.lastIndex()
     retireDatabase({ disk: nodeDisk, ...config }, lastIndex, this.#log)
@@ -334,7 +342,7 @@ export class EtcdServer {
       log: this.#log,
       isEnding: () => this.#isShuttingDown,
     }
-    await publishMember(publication)
+    await startup.run(() => publishMember(publication))
     if (config.join !== undefined && !config.permanentLearners.includes(publication.name)) {
       void promoteWhenCaughtUp({
         member,
@@ -347,16 +355,19 @@ export class EtcdServer {
     const password = this.#rootPassword
     const beforeServing = async (channel: ClientChannel): Promise<void> => {
       if (password === undefined) return
-      await bootstrapRootAuth({
-        channel,
-        password,
-        isEnabled: () => member.auth.isEnabled,
-        isLeader: () => member.isLeader,
-        log: this.#log,
-      })
+      await startup.run(() =>
+        bootstrapRootAuth({
+          channel,
+          password,
+          isEnabled: () => member.auth.isEnabled,
+          isLeader: () => member.isLeader,
+          log: this.#log,
+        }),
+      )
     }
     const parts = { member, guard, identities, tokens, audit, tracing, overview, beforeServing }
     await this.#clientPort.serve({ ...parts, memory: this.#memory })
+    startup.throwIfAborted()
     if (member.auth.isEnabled) this.#maybeWarnOfV2()
     if (this.#isAlone) {
       const heapRoom = this.#memory?.isSmall === true ? undefined : tuneHeapGrowth()

@@ -1,0 +1,33 @@
+/**
+ * Ends startup when the member fails or learns that it was removed. Startup must not reach its next
+ * phase after that, because the WAL and the backend are about to be closed.
+ */
+export class StartupAbort {
+  #reason: Error | undefined
+  #reject: (reason: Error) => void = () => undefined
+  readonly #aborted = new Promise<never>((_resolve, reject) => {
+    this.#reject = reject
+  })
+
+  constructor() {
+    // No phase may be waiting when the abort comes.
+    this.#aborted.catch(() => undefined)
+  }
+
+  abort(reason: Error): void {
+    this.#reason ??= reason
+    this.#reject(reason)
+  }
+
+  throwIfAborted(): void {
+    if (this.#reason !== undefined) throw this.#reason
+  }
+
+  /** Runs a phase that waits for the member, and so may never finish after an abort. */
+  async run<Result>(phase: () => Promise<Result>): Promise<Result> {
+    this.throwIfAborted()
+    const result = await Promise.race([this.#aborted, phase()])
+    this.throwIfAborted()
+    return result
+  }
+}
