@@ -178,6 +178,8 @@ export class WatchClient {
     this.#closeOpen = leave
     world.queue.after(50, () =>
       node.run(incarnation, () => {
+        // The client may have left while its request was in flight.
+        if (isGone) return
         const { member } = node
         if (member === undefined || !member.isServing) {
           leave()
