@@ -255,7 +255,12 @@ export class EtcdServer {
     })
     this.#config = config
     this.#log.info('starting an etcd server', startingFields(config))
-    const services = { clock: this.#clock, timers: this.#timers, closers: this.#closers }
+    const services = {
+      clock: this.#clock,
+      timers: this.#timers,
+      closers: this.#closers,
+      log: this.#log,
+    }
     const copyProtection = createCopyProtection(config, services)
     const shared = { config, log: this.#log, metrics: this.#metrics, clock: this.#clock }
     const snapshots = prepareDirectories({ ...shared, disk: copyProtection.disk })

@@ -6,6 +6,7 @@ import { RawNode } from '../../core/raft/raw-node.js'
 import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { PeerEvents, PeerNetwork } from '../../ports/peer-network.js'
 import { CorruptSegment } from '../../store/segments/corrupt-segment.js'
+import { tryPurge } from '../../store/try-purge.js'
 import type { Snapshot } from '../../wire/raftpb.js'
 import { FailpointQueue } from '../failpoint-queue.js'
 import { Member } from '../member.js'
@@ -99,7 +100,9 @@ export async function composeMember<Network extends PeerNetwork>(
     // Send first, so that followers write concurrently with the leader.
     beforeSmallWrite: () => network.flush(),
   })
-  ports.every(threshold('wal/purge-interval-ms', PURGE_INTERVAL_MS), () => wal.purge())
+  ports.every(threshold('wal/purge-interval-ms', PURGE_INTERVAL_MS), () =>
+    tryPurge(log, () => wal.purge()),
+  )
   const unsavedHardState = raiseCommitToProven(start.storage, state.backend.consistentIndex)
   const node = createNode(options)
   member = new Member({

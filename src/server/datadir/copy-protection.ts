@@ -6,6 +6,8 @@ import { nodeDisk } from '../../platform/fs/disk.js'
 import { RetainingDisk } from '../../platform/fs/retaining-disk.js'
 import type { Clock } from '../../ports/clock.js'
 import type { Disk } from '../../ports/disk.js'
+import type { Log } from '../../ports/log.js'
+import { tryPurge } from '../../store/try-purge.js'
 import type { Closers } from '../lifecycle/closers.js'
 import type { ServerTimers } from '../lifecycle/server-timers.js'
 
@@ -23,9 +25,14 @@ export interface CopyProtection {
 
 export function createCopyProtection(
   { dataDir, walDir }: Pick<ServerConfig, 'dataDir' | 'walDir'>,
-  parts: { readonly clock: Clock; readonly timers: ServerTimers; readonly closers: Closers },
+  parts: {
+    readonly clock: Clock
+    readonly timers: ServerTimers
+    readonly closers: Closers
+    readonly log: Pick<Log, 'warn'>
+  },
 ): CopyProtection {
-  const { clock, closers, timers } = parts
+  const { clock, closers, log, timers } = parts
   const member = join(dataDir, 'member')
   const nowMs = (): number => clock.monotonicMs()
   const detector = new CopyDetector(member, nowMs)
@@ -39,7 +46,7 @@ export function createCopyProtection(
       timers.every(RELEASE_INTERVAL_MS, () => {
         // Poll on an idle member too: a listing is timed from the poll that detects it.
         detector.poll()
-        disk.maybeRelease()
+        tryPurge(log, () => disk.maybeRelease())
       })
     },
   }

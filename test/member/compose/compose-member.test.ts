@@ -1,9 +1,10 @@
 // Goal: the parts of a member work together: snapshots that it saves, sends and takes over, its files, and its watchers.
 // Method: whole members in memory, with a clock that the test moves.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { MembershipOutcome } from '../../../src/member/cluster/membership-service.js'
 import type { StartPoint } from '../../../src/member/compose/start-point.js'
 import { restart } from '../../../src/server/bootstrap/find-start.js'
+import { diskError } from '../../store/wal/memory-disk.js'
 import { linesOf, MemberGroup, observedOf } from '../member-group.js'
 import { TestClient } from '../watch/test-client.js'
 
@@ -83,6 +84,27 @@ test('files beyond their number are removed each half minute', async () => {
   expect(counts()[1]).toBeGreaterThan(2)
   await group.advance(100)
   expect(counts()).toEqual([2, 1])
+})
+
+test('a purge that finds no free descriptor is retried, and any other failure is thrown', async () => {
+  const settings = { snapshotCount: 2, snapshotFilesMax: 1 }
+  const group = await MemberGroup.start(1, { settings })
+  for (const key of 'abcdefgh') await group.put(0, key)
+  const seat = group.seat(0)
+  const purgeWith = (code: string | undefined) => {
+    if (code !== undefined)
+      vi.spyOn(seat.disk, 'list').mockImplementationOnce((path) => {
+        throw Object.assign(diskError('IO', path), { cause: { code } })
+      })
+    group.nowMs = (Math.floor(group.nowMs / 30_000) + 1) * 30_000 - 100
+    return group.advance(100)
+  }
+  await purgeWith('EMFILE')
+  expect(linesOf(seat, 'failed to purge old files; retrying later')).toHaveLength(1)
+  expect(seat.disk.list('member/snap').length).toBeGreaterThan(1)
+  await purgeWith(undefined)
+  expect(seat.disk.list('member/snap')).toHaveLength(1)
+  await expect(purgeWith('EIO')).rejects.toThrow('IO member/wal')
 })
 
 test('watchers catch up at once, get previous values, and progress when it is due', async () => {
