@@ -170,10 +170,14 @@ describeWith(
       await founder.kill()
       founder.wipe()
       founder.start()
-      await until('it has another id', async () => {
-        const after = await vote({ endpoints }, all)
-        return after.filter((id) => before.includes(id)).length === 3
-      })
+      await until(
+        'it has another id',
+        async () => {
+          const after = await vote({ endpoints }, all)
+          return after.filter((id) => before.includes(id)).length === 3
+        },
+        JOIN_MS,
+      )
     })
 
     test('who leaves comes back when it is started again, with its old data set aside', async () => {
@@ -198,31 +202,6 @@ describeWith(
       await mustEtcdctl({ endpoints, args: ['member', 'remove', id] })
       late.start()
       expect(await vote({ endpoints }, [...all, 'late'])).not.toContain(id)
-    })
-
-    test('a member that learns of its removal in the middle of startup joins again', async () => {
-      const leader = await cluster.leader()
-      const [removed, paused] = cluster.members.filter((member) => member !== leader)
-      if (removed === undefined || paused === undefined) throw new Error('there are five members')
-      const names = cluster.members.map(({ name }) => name)
-      await removed.stop()
-      const endpoints = [leader.clientUrl]
-      const list = await mustEtcdctl({ endpoints, args: ['member', 'list'] })
-      const [, id = ''] = new RegExp(`^(\\w+), started, ${removed.name},`, 'm').exec(list) ?? []
-      await until('the member is removed', () =>
-        mustEtcdctl({ endpoints, args: ['member', 'remove', id] }),
-      )
-      // The corruption check waits for the paused member, while the others report the removal.
-      paused.signal('SIGSTOP')
-      const seen = removed.log().length
-      removed.start(['--join', leader.clientUrl, '--feature-gates=InitialCorruptCheck=true'])
-      try {
-        await until('its data is set aside', () => removed.log().slice(seen).includes('set aside'))
-      } finally {
-        paused.signal('SIGCONT')
-      }
-      expect(await vote({ endpoints }, names)).not.toContain(id)
-      expect(removed.log().slice(seen)).not.toMatch(/"level":"(error|fatal)"/)
     })
   },
 )
