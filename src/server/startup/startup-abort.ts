@@ -10,7 +10,7 @@ export class StartupAbort {
   })
 
   constructor() {
-    // No phase may be waiting when the abort comes.
+    // An abort between two phases has no listener, and must not be an unhandled rejection.
     this.#aborted.catch(() => undefined)
   }
 
