@@ -1,6 +1,6 @@
 // Goal: strings stand for bytes without loss and in the same order. Method: Buffer as the twin.
 import fc from 'fast-check'
-import { afterEach, describe, expect, test } from 'vitest'
+import { afterAll, describe, expect, test } from 'vitest'
 import {
   bytesFromLatin1,
   latin1FromBytes,
@@ -9,10 +9,9 @@ import {
 } from '../../../src/base/bytes/latin1.js'
 import { installNativeLatin1 } from '../../../src/platform/native-latin1.js'
 
-const portable = (bytes: Uint8Array): string => String.fromCharCode(...bytes)
-
 describe('latin1 strings', () => {
-  afterEach(() => useLatin1Decoder(portable))
+  // Later test files in this worker share the codec, so leave one that handles any length.
+  afterAll(installNativeLatin1)
 
   test('hold every byte, also of long input, before a native decoder is set', () => {
     for (const length of [0, 1, 4096, 4097, 10_000]) {
