@@ -230,6 +230,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
   // Leases.
   const forwarder = new LeaseForwarder({ leaderCalls, current, leadership })
   const leases = new LeaseKeeper({
+    id: options.id,
     clock,
     node,
     settings,

@@ -22,6 +22,8 @@ interface Read {
   readonly deadlineMs: number
   /** What it has reserved in the memory budget. */
   readonly bytes: number
+  /** False if it only needs the response of a quorum. */
+  readonly waitsForApply: boolean
 }
 
 interface Round {
@@ -88,13 +90,21 @@ export class LinearizableReads {
    * if the caller has already read it. `retainedBytes` is what `done` keeps of the request.
    */
   linearize(done: ReadDone, nowMs?: number, retainedBytes = 0): void {
+    this.#enqueue(done, nowMs, READ_BYTES + retainedBytes, true)
+  }
+
+  /** Like `linearize`, but `done` is called without waiting for entries to be applied. */
+  confirmQuorum(done: ReadDone): void {
+    this.#enqueue(done, undefined, READ_BYTES, false)
+  }
+
+  #enqueue(done: ReadDone, nowMs: number | undefined, bytes: number, waitsForApply: boolean): void {
     const { clock, loop, settings, tracer } = this.#options
     const { isStopped } = this.#options.runState
     if (isStopped) {
       done('STOPPED')
       return
     }
-    const bytes = READ_BYTES + retainedBytes
     if (!this.#tryReserve(bytes)) {
       done('TOO_MANY_REQUESTS')
       return
@@ -102,7 +112,7 @@ export class LinearizableReads {
     this.#waitingCount++
     const deadlineMs = (nowMs ?? clock.monotonicMs()) + requestTimeoutMs(settings)
     const traced = tracer === undefined ? done : tracer.reading(done)
-    this.#queued.push({ done: traced, deadlineMs, bytes })
+    this.#queued.push({ done: traced, deadlineMs, bytes, waitsForApply })
     this.areWaiting = true
     loop.noteInput()
     loop.poke()
@@ -131,7 +141,10 @@ export class LinearizableReads {
     if (round === undefined || !round.contexts.some((asked) => equal(asked, context))) return
     round.index = index
     this.#inFlight = undefined
-    this.#answered.push(round)
+    const confirmed = round.reads.filter((read) => !read.waitsForApply)
+    if (confirmed.length > 0) round.reads = round.reads.filter((read) => read.waitsForApply)
+    if (round.reads.length > 0) this.#answered.push(round)
+    for (const read of confirmed) this.#end(read, undefined)
     const { exchange, loop } = this.#options
     // The state cannot be read while a snapshot is being installed.
     if (!exchange.isReplacing) this.onApplied(loop.appliedIndex)

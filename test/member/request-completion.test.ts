@@ -234,6 +234,17 @@ describe('Reads', () => {
     expect(reads.waitingCount).toBe(1)
   })
 
+  test('confirm a quorum without waiting for entries to be applied', () => {
+    const { reads, ended, add, submit } = setup()
+    add('read')
+    reads.confirmQuorum((code) => ended.push(`quorum ${code ?? 'ok'}`))
+    submit()
+    reads.onAnswer(context(1), logIndex(5))
+    expect(ended).toEqual(['quorum ok'])
+    reads.onApplied(logIndex(5))
+    expect([ended, reads.waitingCount]).toEqual([['quorum ok', 'read ok'], 0])
+  })
+
   test('ask nothing when no one reads, and ignore answers that no one waits for', () => {
     const { reads, asked, ended, add, submit } = setup()
     submit()
@@ -398,7 +409,7 @@ describe('LeaseKeeper', () => {
     const clock = { nowMs: 0 }
     const options = optionsWith<LeaseKeeperOptions>({
       clock: { monotonicMs: () => clock.nowMs },
-      settings: { tickMs: 100 },
+      settings: { tickMs: 100, electionTimeoutMs: 1000 },
       leadership: { isLeader: true },
       loop: { appliedIndex: ZERO_INDEX },
       node: { committed: ZERO_INDEX },
@@ -413,9 +424,11 @@ describe('LeaseKeeper', () => {
           proposed.push(`${operation} ${shown}`)
         },
       },
-      reads: { linearize: (done) => done(undefined) },
+      reads: { linearize: (done) => done(undefined), confirmQuorum: (done) => done(undefined) },
       forwarder: { keepAlive: (_id, done) => forwarded.push(done) },
-      current: { state: { lessor, auth: { isEnabled: false } } },
+      current: {
+        state: { lessor, auth: { isEnabled: false }, membership: { votingMemberIds: () => [] } },
+      },
     })
     const keeper = new LeaseKeeper(options)
     const renew = (): void =>

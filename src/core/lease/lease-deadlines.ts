@@ -27,6 +27,8 @@ export class LeaseDeadlines {
   readonly #checkpointIntervalMs: number
   readonly #expiries = new LeaseHeap<Lease>(byExpiry)
   readonly #checkpointTimes = new LeaseHeap<Lease>(byCheckpoint)
+  /** Until this time, the previous leader may still confirm renewals. */
+  #overlapEndMs = Number.NEGATIVE_INFINITY
 
   constructor(options: Readonly<{ checkpoints: boolean; checkpointIntervalMs: number }>) {
     this.#checkpoints = options.checkpoints
@@ -36,6 +38,7 @@ export class LeaseDeadlines {
   /** Resets all deadlines: each lease gets its remaining TTL plus `extendMs`. */
   begin(leases: readonly Lease[], options: Readonly<{ extendMs: number; nowMs: number }>): void {
     const { extendMs, nowMs } = options
+    this.#overlapEndMs = nowMs + extendMs
     this.#expiries.clear()
     this.#checkpointTimes.clear()
     for (const lease of leases) {
@@ -62,9 +65,24 @@ export class LeaseDeadlines {
     }
   }
 
-  /** Restarts the lease's full TTL. Cost: O(1) if that postpones its expiry, otherwise O(log n). */
-  refresh(lease: Lease, nowMs: number): void {
-    lease.expiryMs = nowMs + lease.ttl * 1_000
+  /** Starts the TTL of a new lease. */
+  start(lease: Lease, nowMs: number): void {
+    this.#setExpiry(lease, nowMs + lease.ttl * 1_000)
+  }
+
+  /**
+   * Restarts the lease's full TTL. The lease keeps the extension from `begin`, which covers a later
+   * renewal by the previous leader, but not the delay from `spread`.
+   */
+  renew(lease: Lease, nowMs: number): void {
+    const ttlMs = lease.ttl * 1_000
+    const extendedMs = Math.min(lease.expiryMs, this.#overlapEndMs + ttlMs)
+    this.#setExpiry(lease, Math.max(nowMs + ttlMs, extendedMs))
+  }
+
+  /** Cost: O(1) if this postpones the expiry, otherwise O(log n). */
+  #setExpiry(lease: Lease, expiryMs: number): void {
+    lease.expiryMs = expiryMs
     // Update the heap only if its due time is too late. `expired` detects postponed expiries.
     if (lease.expiryHeapIndex >= 0 && lease.expiryDueMs <= lease.expiryMs) return
     lease.expiryDueMs = lease.expiryMs

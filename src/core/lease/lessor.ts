@@ -131,7 +131,7 @@ export class Lessor {
     this.#leases.set(id, lease)
     this.#grantedCount++
     if (this.#isPrimary) {
-      this.#deadlines.refresh(lease, nowMs)
+      this.#deadlines.start(lease, nowMs)
       this.#deadlines.scheduleCheckpoint(lease, nowMs)
     }
     return { kind: 'granted', ttl: lease.ttl }
@@ -162,7 +162,7 @@ export class Lessor {
     const lease = this.#leases.get(id)
     if (lease === undefined) return 'not-found'
     if (lease.expiryMs <= nowMs) return 'awaiting-revoke'
-    this.#deadlines.refresh(lease, nowMs)
+    this.#deadlines.renew(lease, nowMs)
     this.#renewedCount++
     return lease.remainingTtl > 0 || lease.isCheckpointInFlight ? 'renewed-uncheckpoint' : 'renewed'
   }

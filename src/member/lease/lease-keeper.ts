@@ -19,6 +19,7 @@ import type { KeepAliveResult } from '../ports.js'
 import type { Leadership } from '../raft/leadership.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { LeaseForwarder } from './lease-forwarder.js'
+import { RecentQuorum } from './recent-quorum.js'
 
 /** A leader that missed this many ticks may have been replaced without knowing it. */
 const STALLED_TICKS = 3
@@ -38,18 +39,20 @@ type Renewed = (
   outcome: KeepAliveResult | { readonly kind: 'failed'; readonly code: ErrorCode },
 ) => void
 
-export interface LeaseKeeperOptions extends Pick<MemberOptions, 'clock' | 'node' | 'settings'> {
+export interface LeaseKeeperOptions
+  extends Pick<MemberOptions, 'clock' | 'id' | 'node' | 'settings'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
   readonly admission: Pick<ProposalAdmission, 'proposeAsLeader'>
-  readonly reads: Pick<LinearizableReads, 'linearize'>
+  readonly reads: Pick<LinearizableReads, 'confirmQuorum' | 'linearize'>
   readonly forwarder: Pick<LeaseForwarder, 'keepAlive'>
 }
 
 /** The leader's lease work: revoking expired leases, writing checkpoints, and renewals. */
 export class LeaseKeeper {
   readonly #options: LeaseKeeperOptions
+  readonly #quorum: RecentQuorum
   /** Keep-alives that wait for the revoke of their expired lease, oldest first. */
   readonly #awaiting = new Map<LeaseId, Awaiting>()
   #nextPassMs = 0
@@ -69,6 +72,7 @@ export class LeaseKeeper {
 
   constructor(options: LeaseKeeperOptions) {
     this.#options = options
+    this.#quorum = new RecentQuorum(options)
   }
 
   tick(nowMs = this.#options.clock.monotonicMs()): void {
@@ -214,9 +218,15 @@ export class LeaseKeeper {
     const { lessor } = state
     const outcome = lessor.renew(id, clock.monotonicMs())
     switch (outcome) {
-      case 'renewed':
-        done({ kind: 'renewed', ttlSeconds: lessor.ttlOf(id) ?? 0 })
+      case 'renewed': {
+        const ttlSeconds = lessor.ttlOf(id) ?? 0
+        this.#quorum.ensure((failure) => {
+          if (failure === undefined) done({ kind: 'renewed', ttlSeconds })
+          else if (failure === 'NOT_LEADER') forwarder.keepAlive(id, done)
+          else done({ kind: 'failed', code: failure })
+        })
         return
+      }
       case 'renewed-uncheckpoint':
         this.#uncheckpoint(id, done)
         return

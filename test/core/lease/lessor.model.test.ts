@@ -42,6 +42,7 @@ function play(steps: readonly Step[]): string[] {
   const answers: string[] = []
   let isPrimary = false
   let nowMs = 0
+  let overlapEndMs = 0
   const ownerOf = (name: string): number =>
     [...twins].find(([, twin]) => twin.keys.has(name))?.[0] ?? 0
   const run = (one: Step): unknown => {
@@ -51,6 +52,7 @@ function play(steps: readonly Step[]): string[] {
         return undefined
       case 'promote':
         isPrimary = true
+        overlapEndMs = nowMs + one.extendMs
         for (const twin of twins.values()) {
           twin.expiryMs = nowMs + one.extendMs + (twin.remainingTtl || twin.ttl) * 1_000
           twin.retryMs = 0
@@ -107,7 +109,8 @@ function play(steps: readonly Step[]): string[] {
         else if (twin.expiryMs <= nowMs) expect(outcome).toBe('awaiting-revoke')
         else {
           expect(outcome).toBe(twin.remainingTtl > 0 ? 'renewed-uncheckpoint' : 'renewed')
-          twin.expiryMs = nowMs + twin.ttl * 1_000
+          const keptMs = Math.min(twin.expiryMs, overlapEndMs + twin.ttl * 1_000)
+          twin.expiryMs = Math.max(keptMs, nowMs + twin.ttl * 1_000)
         }
         return outcome
       }

@@ -120,16 +120,26 @@ describe('keep-alive', () => {
     expect(lessor.renew(id(1), 20_000)).toBe('not-primary')
   })
 
-  test('right after a promotion may end the lease sooner than the promotion said', () => {
+  test('right after a promotion keeps the extension, unless the lease is new', () => {
     const lessor = new Lessor({ minimumTtl: 2 })
     lessor.grant(id(1), 10, 0)
+    lessor.promote(1_000, 0)
     lessor.grant(id(2), 10, 0)
-    lessor.promote(60_000, 0)
-    lessor.renew(id(2), 1_000)
-    expect(lessor.list()).toEqual([2n, 1n])
-    expect(lessor.expired(11_000)).toEqual([2n])
-    expect(lessor.expired(69_999)).toEqual([2n])
-    expect(lessor.expired(70_000)).toEqual([1n])
+    for (const lease of [1, 2]) lessor.renew(id(lease), 200)
+    expect(lessor.expired(10_200)).toEqual([2n])
+    expect(lessor.expired(10_999)).toEqual([])
+    expect(lessor.expired(11_000)).toEqual([1n])
+  })
+
+  test('drops the delay that spreads the expiries of many leases', () => {
+    const lessor = new Lessor({ minimumTtl: 2 })
+    const last = 5 * SPREAD_LEASES_PER_SECOND
+    for (let lease = 1; lease <= last; lease++) lessor.grant(id(lease), 10, 0)
+    lessor.promote(1_000, 0)
+    expect(lessor.timeToLive(id(last), 0)?.remaining).toBe(15)
+    lessor.renew(id(last), 0)
+    expect(lessor.timeToLive(id(last), 0)?.remaining).toBe(11)
+    expect(lessor.expired(11_000, last)).toContain(id(last))
   })
 })
 

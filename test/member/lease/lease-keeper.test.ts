@@ -18,7 +18,7 @@ function setup(isRenewalPatient = false) {
   const questions: ((failure: ErrorCode | undefined) => void)[] = []
   const options = optionsWith<LeaseKeeperOptions>({
     clock: { monotonicMs: () => clock.nowMs },
-    settings: { renewsAfterApply: isRenewalPatient, tickMs: 100 },
+    settings: { renewsAfterApply: isRenewalPatient, tickMs: 100, electionTimeoutMs: 1000 },
     leadership,
     // Behind what is committed: a renewal that has to wait for it does.
     loop: { appliedIndex: logIndex(1) },
@@ -29,7 +29,7 @@ function setup(isRenewalPatient = false) {
         dones.push(done)
       },
     },
-    reads: { linearize: (done) => questions.push(done) },
+    reads: { linearize: (done) => questions.push(done), confirmQuorum: (done) => done(undefined) },
     forwarder: { keepAlive: (id) => forwarded.push(id) },
     current: { state: { lessor, auth: { isEnabled: false } } },
   })
