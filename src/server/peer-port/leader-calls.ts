@@ -2,9 +2,10 @@ import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { DaemonError, type ErrorCode } from '../../base/errors.js'
 import { idToHex, leaseId, type MemberId } from '../../base/ids.js'
 import type { LeaderCalls } from '../../member/ports.js'
-import { type CallOptions, fetchVersion } from '../../net/peer/calls/cluster-discovery.js'
+import { fetchVersion } from '../../net/peer/calls/cluster-discovery.js'
 import {
   getSilences,
+  type LeaseCallOptions,
   postLeaseKeepAlive,
   postLeaseTimeToLive,
   postPromote,
@@ -35,7 +36,7 @@ const PROMOTE_CODES = [
  * version request to a member whose Raft streams have already reported it.
  */
 export function createLeaderCalls(
-  options: () => CallOptions,
+  options: () => LeaseCallOptions,
   log: Log,
   knownVersion: (id: MemberId) => string | undefined,
 ): LeaderCalls {

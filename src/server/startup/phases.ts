@@ -16,6 +16,7 @@ import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Member } from '../../member/member.js'
 import type { MemberObserver } from '../../member/observe/metrics-observer.js'
 import type { CallOptions } from '../../net/peer/calls/cluster-discovery.js'
+import { PeerAgent } from '../../net/peer/http/dial.js'
 import { PeerTransport } from '../../net/peer/peer-transport.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { LevelEngines } from '../../platform/leveldb/level-engine.js'
@@ -233,6 +234,8 @@ export async function restoreMember(
   closers.add('timers', () => timers.close())
   const passwords = new PasswordThreads({ cost: config.bcryptCost })
   closers.add('password threads', () => passwords.close())
+  const leasePool = new PeerAgent(calls)
+  closers.add('connections for lease requests', () => leasePool.destroy())
   const history = new ClusterHistory({ disk: nodeDisk, dataDir: config.dataDir, start, clock, log })
   exportHistoryMismatches(metrics, history.mismatches, clock)
   const onEntryApplied = (entry: Entry): void => {
@@ -256,7 +259,7 @@ export async function restoreMember(
         hashSeed: hashSeedOf(entropy),
         log,
         leaderCalls: createLeaderCalls(
-          () => calls,
+          () => ({ ...calls, pool: leasePool }),
           log,
           (id) => connected?.versionOf(id),
         ),

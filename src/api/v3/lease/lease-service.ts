@@ -1,20 +1,16 @@
 import { bytesFromLatin1 } from '../../../base/bytes/latin1.js'
 import { passFailpoint } from '../../../base/fault-injection/failpoints.js'
-import { type LeaseId, leaseId } from '../../../base/ids.js'
+import type { LeaseId } from '../../../base/ids.js'
 import { outOfMemory } from '../../../net/grpc/call-failures.js'
-import type { RequestListener, RpcMethod, StreamCall, UnaryCall } from '../../../ports/rpc.js'
+import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import { ATTACHED_KEY, LISTED_LEASE } from '../../../wire/lease-lists.js'
 import * as rpc from '../../../wire/rpc.js'
-import {
-  checkKeysReadable,
-  checkPermission,
-  permissionSnapshot,
-  proposeAllowed,
-} from '../auth/permission-checks.js'
+import { checkKeysReadable, permissionSnapshot, proposeAllowed } from '../auth/permission-checks.js'
 import { bidiStream, failureOf, replyWithOutcome, type ServiceContext, unary } from '../method.js'
 import type { TimeToLiveOutcome } from '../served-member.js'
 import { asChunkedList, ChunkedList } from './chunked-list.js'
+import { KeepAliveStream } from './keep-alive-stream.js'
 
 /** A list with more items, or with more bytes of keys, is encoded as the client reads it. */
 const WHOLE_ITEMS_MAX = 1000
@@ -22,9 +18,6 @@ const WHOLE_KEY_BYTES_MAX = 64 * 1024
 /** A reference to an item, and the header of a string that a follower has received, bytes. */
 const REFERENCE_BYTES = 8
 const STRING_BYTES = 24
-/** Renewals that one stream may have in flight without a reservation, and the size of each more. */
-const UNCOUNTED_RENEWALS = 4
-const RENEWAL_BYTES = 1024
 
 /** The Lease service. */
 export function leaseMethods(context: ServiceContext): RpcMethod[] {
@@ -59,7 +52,7 @@ export function leaseMethods(context: ServiceContext): RpcMethod[] {
       context,
       '/etcdserverpb.Lease/LeaseKeepAlive',
       { request: rpc.LeaseKeepAliveRequest, response: rpc.LeaseKeepAliveResponse },
-      (call) => renewals(context, call),
+      (call) => new KeepAliveStream(context, call),
     ),
     unary(
       context,
@@ -127,52 +120,6 @@ function replyWithKeys(
     call,
     ChunkedList.maybeCreate(memoryBudget, { start, items, heldBytes }, ATTACHED_KEY),
   )
-}
-
-/** Serves one keep-alive stream. After a half-close, it ends once all renewals have a response. */
-function renewals(
-  context: ServiceContext,
-  call: StreamCall<Encodable<typeof rpc.LeaseKeepAliveResponse>>,
-): RequestListener<rpc.LeaseKeepAliveRequest> {
-  const { member } = context
-  let waiting = 0
-  let isHalfClosed = false
-  const endWhenIdle = (): void => {
-    if (isHalfClosed && waiting === 0) call.end()
-  }
-  return {
-    onRequest: (request) => {
-      const requested = { operation: 'leaseKeepAlive', request } as const
-      const refusal = checkPermission(context, call, requested)
-      if (refusal !== undefined) {
-        call.fail(failureOf(refusal))
-        return
-      }
-      const ID = leaseId(request.ID)
-      const header = member.header(member.currentRevision)
-      const budget = waiting < UNCOUNTED_RENEWALS ? undefined : context.memoryBudget
-      if (budget?.tryReserve('requests', RENEWAL_BYTES) === false) {
-        call.fail(outOfMemory('requests'))
-        return
-      }
-      waiting++
-      member.renewLease(ID, (outcome) => {
-        waiting--
-        budget?.release('requests', RENEWAL_BYTES)
-        if (outcome.kind === 'failed' && outcome.code !== 'LEASE_NOT_FOUND') {
-          call.fail(failureOf(outcome.code))
-          return
-        }
-        // A missing lease is not an error here: its TTL is 0.
-        call.send({ header, ID, TTL: outcome.kind === 'failed' ? 0 : outcome.ttlSeconds })
-        endWhenIdle()
-      })
-    },
-    onRequestsEnd: () => {
-      isHalfClosed = true
-      endWhenIdle()
-    },
-  }
 }
 
 /** Reports a lease's remaining TTL, and its keys if the caller may read all of them. */

@@ -10,6 +10,7 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from '../../../wire/rpc.js'
+import type { PeerAgent } from '../http/dial.js'
 import { callPeer, type PeerResponse } from '../http/peer-request.js'
 import type { CallOptions } from './cluster-discovery.js'
 
@@ -34,12 +35,19 @@ export interface RemoteHash {
   readonly hashRevision: number
 }
 
+export interface LeaseCallOptions extends CallOptions {
+  /** A pool of keep-alive connections. Without it, each call opens its own connection. */
+  readonly pool?: PeerAgent | undefined
+}
+
 interface LeaderRequest {
   readonly method: 'GET' | 'POST'
   readonly path: string
   readonly contentType?: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: Uint8Array
+  /** Only for idempotent requests, which are retried if the leader closed an idle connection. */
+  readonly pool?: PeerAgent | undefined
 }
 
 /** Maps a response other than 200 to an error code; undefined = unrecognized error. */
@@ -69,7 +77,8 @@ async function requestFromAny(
           ...request.headers,
         },
         body: request.body,
-        agent: options,
+        agent: request.pool ?? options,
+        isIdempotent: request.method === 'GET' || request.pool !== undefined,
         timeoutMs: options.timeoutMs,
         responseBytesMax: RESPONSE_BYTES_MAX,
       })
@@ -110,11 +119,17 @@ const leaseError: ErrorOf = (status) => (status === 404 ? 'LEASE_NOT_FOUND' : un
 export async function postLeaseKeepAlive(
   urls: readonly string[],
   id: LeaseId,
-  options: CallOptions,
+  options: LeaseCallOptions,
 ): Promise<number> {
   const contentType = 'application/protobuf'
   const body = LeaseKeepAliveRequest.encode({ ID: id })
-  const request = { method: 'POST', path: '/leases', contentType, body } as const
+  const request = {
+    method: 'POST',
+    path: '/leases',
+    contentType,
+    body,
+    pool: options.pool,
+  } as const
   const reply = decodeResponse(
     LeaseKeepAliveResponse,
     await requestFromAny(urls, request, options, leaseError),
@@ -127,11 +142,12 @@ export async function postLeaseKeepAlive(
 export async function postLeaseTimeToLive(
   urls: readonly string[],
   timeToLive: LeaseTimeToLiveRequest,
-  options: CallOptions,
+  options: LeaseCallOptions,
 ): Promise<LeaseTimeToLiveResponse> {
   const contentType = 'application/protobuf'
   const body = LeaseInternalRequest.encode({ request: timeToLive })
-  const request = { method: 'POST', path: '/leases/internal', contentType, body } as const
+  const { pool } = options
+  const request = { method: 'POST', path: '/leases/internal', contentType, body, pool } as const
   const bytes = await requestFromAny(urls, request, options, leaseError)
   const { response } = decodeResponse(LeaseInternalResponse, bytes)
   if (response !== undefined && response.ID === timeToLive.ID) return response

@@ -128,7 +128,7 @@ interface PeerRequestArgs extends ClientRequestArgs {
   readonly peerUrl?: URL
 }
 
-/** Keep-alive connection pool for pipelined messages and probes. */
+/** Keep-alive connection pool for pipelined messages, probes and lease requests. */
 export class PeerAgent extends Agent {
   readonly #options: DialOptions
 

@@ -1,7 +1,7 @@
 /** Goal: calls to other members read etcd's answers and name its errors. Method: a server with fixed answers. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { leaseId, memberId } from '../../../../src/base/ids.js'
 import {
   fetchDowngradeEnabled,
@@ -17,6 +17,7 @@ import {
   postLeaseTimeToLive,
   postPromote,
 } from '../../../../src/net/peer/calls/leader-calls.js'
+import { PeerAgent } from '../../../../src/net/peer/http/dial.js'
 import {
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
@@ -135,6 +136,20 @@ describe('a lease kept alive at the leader', () => {
     respond = answer
     const patience = code === 'TIMEOUT' ? impatient : options
     await expect(postLeaseKeepAlive([url], lease, patience)).rejects.toMatchObject({ code })
+  })
+
+  test('reuses a pooled connection, and retries if the leader has closed it', async () => {
+    const pool = new PeerAgent(options)
+    onTestFinished(() => pool.destroy())
+    const renew = text(200, LeaseKeepAliveResponse.encode({ ID: lease, TTL: 60 }))
+    const sockets: unknown[] = []
+    respond = (response, body) => {
+      if (sockets.push(response.socket) === 2) response.socket?.resetAndDestroy()
+      else renew(response, body)
+    }
+    expect(await postLeaseKeepAlive([url], lease, { ...options, pool })).toBe(60)
+    expect(await postLeaseKeepAlive([url], lease, { ...options, pool })).toBe(60)
+    expect(sockets.map((socket) => socket === sockets[0])).toEqual([true, true, false])
   })
 
   test('fails with NO_LEADER when there is no member to ask', async () => {
