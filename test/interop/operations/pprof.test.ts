@@ -3,9 +3,12 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
+import { onPath } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 
 const run = promisify(execFile)
+/** `go tool` compiles pprof on first use, so CI builds it along with the other Go programs. */
+const PPROF = onPath('pprof') === '' ? ['go', 'tool', 'pprof'] : ['pprof']
 
 describeWith(['daemon', 'etcdctl', 'go'], 'profiles', () => {
   let cluster: Cluster
@@ -18,7 +21,7 @@ describeWith(['daemon', 'etcdctl', 'go'], 'profiles', () => {
 
   const top = async (path: string): Promise<string> => {
     const env = { ...process.env, PPROF_TMPDIR: cluster.folder }
-    return (await run('go', ['tool', 'pprof', '-top', `${url}/${path}`], { env })).stdout
+    return (await run(PPROF[0], [...PPROF.slice(1), '-top', `${url}/${path}`], { env })).stdout
   }
 
   test('of the processor', async () => {
