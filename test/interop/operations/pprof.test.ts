@@ -8,7 +8,8 @@ import { describeWith } from '../support/requirements.js'
 
 const run = promisify(execFile)
 /** `go tool` compiles pprof on first use, so CI builds it along with the other Go programs. */
-const PPROF = onPath('pprof') === '' ? ['go', 'tool', 'pprof'] : ['pprof']
+const PPROF: readonly [string, ...string[]] =
+  onPath('pprof') === '' ? ['go', 'tool', 'pprof'] : ['pprof']
 
 describeWith(['daemon', 'etcdctl', 'go'], 'profiles', () => {
   let cluster: Cluster
