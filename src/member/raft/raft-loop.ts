@@ -10,6 +10,7 @@ import type { Entry, HardState, Snapshot } from '../../wire/raftpb.js'
 import { FailpointQueue } from '../failpoint-queue.js'
 import type { MemberOptions } from '../member-options.js'
 import { AppendInvariants } from './append-invariants.js'
+import { CommitBarrier } from './commit-barrier.js'
 import type { LateHeartbeats } from './late-heartbeats.js'
 import type { Leadership } from './leadership.js'
 import type { DurableWrite, WalWriter } from './wal-writer.js'
@@ -69,6 +70,7 @@ export class RaftLoop {
   readonly #node: RawNode
   readonly #storage: MemoryStorage
   readonly #invariants: AppendInvariants
+  readonly #commitBarrier: CommitBarrier
   readonly #applying: ApplyWork[] = []
   #isScheduled = false
   #hasInput = false
@@ -77,7 +79,7 @@ export class RaftLoop {
   /** A hard state that changes only the commit index is deferred until the next WAL write. */
   #deferredHardState: HardState | undefined
   #isInstallingSnapshot = false
-  /** Applying is paused: for a backend flush, a password hash or a failpoint. */
+  /** Applying is paused: for a backend flush, a WAL write, a password hash or a failpoint. */
   #isApplyPaused = false
   readonly #runScheduled = (): void => {
     this.#isScheduled = false
@@ -111,6 +113,11 @@ export class RaftLoop {
     const { hardState } = options.storage.initialState()
     this.#invariants = new AppendInvariants(hardState, options.storage.lastIndex())
     this.#deferredHardState = options.unsavedHardState
+    this.#commitBarrier = new CommitBarrier({
+      hardState,
+      isDurable: options.unsavedHardState === undefined,
+      write: (write, done) => this.#write(write, [], done),
+    })
     this.appliedIndex = options.snapshotIndex
   }
 
@@ -223,6 +230,7 @@ export class RaftLoop {
     for (const append of appends) {
       const hardState = hardStateOf(append)
       this.#invariants.check(hardState, append.entries, append.snapshot)
+      if (hardState !== undefined) this.#commitBarrier.onHardState(hardState)
       this.#append(append, hardState)
     }
     for (const { context, index } of ready.readStates) onReadIndex(context, index)
@@ -292,11 +300,11 @@ export class RaftLoop {
     return isRepeated ? responses.slice(0, -1) : responses
   }
 
-  #write(write: DurableWrite, responses: readonly RaftMessage[]): void {
+  #write(write: DurableWrite, responses: readonly RaftMessage[], done?: () => void): void {
     if (this.#isInstallingSnapshot) {
       // Entries that follow a snapshot can be appended only after the snapshot is installed.
       mark('member/behind-snapshot')
-      this.#afterSnapshot.push(() => this.#write(write, responses))
+      this.#afterSnapshot.push(() => this.#write(write, responses, done))
       return
     }
     this.#deferredHardState = undefined
@@ -306,6 +314,7 @@ export class RaftLoop {
       if (this.#lastResponses === following) this.#lastResponses = undefined
       if (this.#isStopped) return
       this.#onDurable(write, following)
+      done?.()
       // Continue in this event-loop iteration. Does nothing if the write completed inside `run`.
       this.run()
     })
@@ -345,6 +354,7 @@ export class RaftLoop {
   #onDurable(write: DurableWrite, responses: readonly RaftMessage[]): void {
     if (write.entries.length > 0) this.#storage.append(write.entries)
     if (write.hardState !== undefined) this.#storage.setHardState(write.hardState)
+    this.#commitBarrier.onWritten(write)
     this.#respond(responses)
   }
 
@@ -433,6 +443,8 @@ export class RaftLoop {
 
   /** Whether this entry, and therefore every later one, has to wait. */
   #mustWaitFor(entry: Entry): boolean {
+    this.#isApplyPaused = !this.#commitBarrier.allows(entry, this.#resume)
+    if (this.#isApplyPaused) return true
     const isNormal = entry.type === 'EntryNormal'
     const name = isNormal ? 'beforeApplyOneEntryNormal' : 'beforeApplyOneConfChange'
     this.#isApplyPaused = !this.#hasSlept && failpointDefers(name, this.#wake)
