@@ -97,7 +97,7 @@ export class Cluster {
     this.#supervise()
   }
 
-  /** Whether promises may be under way: only then microtasks are waited for. */
+  /** Whether long promise chains may be pending: a transport, a snapshot or a member's startup. */
   get isAsync(): boolean {
     if (this.sockets !== undefined || this.network.streamCount > 0) return true
     for (const node of this.nodes) if (node.isBooting || node.isReplacingState) return true

@@ -211,7 +211,6 @@ export class Simulation {
     while (this.#world.violation === undefined) {
       if (isDone()) return true
       if (!queue.step(untilUs)) return false
-      if (!this.#cluster.isAsync) continue
       for (let hop = 0; hop < MICROTASK_HOPS; hop++) await undefined
     }
     return false
