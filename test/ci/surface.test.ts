@@ -19,6 +19,11 @@ function check(surface: string): Readonly<{ stdout: string; status: number | nul
   return spawnSync(process.execPath, [tool, file], { encoding: 'utf8' })
 }
 
+test('the list of releases ends with the newest release in the changelog', () => {
+  const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8')
+  expect(RELEASES.at(-1)?.version).toBe(/^## (\d\S*)/m.exec(changelog)?.[1])
+})
+
 test('the newest release keeps the surface of all releases', () => {
   const stdout = RELEASES.map(({ version }) => `0 lines of the surface of ${version} are lost\n`)
   expect(check(newest)).toMatchObject({ stdout: stdout.join(''), status: 0 })

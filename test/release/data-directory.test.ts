@@ -17,6 +17,7 @@ import {
   downgradeTo,
   etcdutl,
   isAtLeast,
+  needsFormatOne,
   restartAs,
   untilClusterVersion,
 } from './support/versions.js'
@@ -84,7 +85,7 @@ for (const { version } of RELEASES) {
       const backup = join(cluster.folder, 'backup.db')
       await cluster.ctl([...content.rootFlags, 'snapshot', 'save', backup])
       await member.stop()
-      expect(await hasPersistedIndex(member)).toBe(true)
+      expect(await hasPersistedIndex(member)).toBe(needsFormatOne(released))
       member = await restartAs(cluster, member, 'ours')
       await content.verify()
 
@@ -94,7 +95,7 @@ for (const { version } of RELEASES) {
       expect(await etcdutl('ours', 'hashkv', restored)).toBe(savedHash)
 
       await member.stop()
-      await expectRejectedBy(version, member)
+      if (needsFormatOne(released)) await expectRejectedBy(version, member)
     })
   })
 }

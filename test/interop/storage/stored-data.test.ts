@@ -20,13 +20,15 @@ const golden = join(ROOT, 'test/golden/stored-data')
 const LEASE = '1234abcd'
 /** The revision that is compacted; reads below it are refused. */
 const COMPACTED = 20
+/** Small segments, so that a directory has sealed ones with deleted rows. */
+const environment = { ETCD_TEST_SEGMENT_BYTES: '500' }
 
 async function startMember(folder: string, flags: readonly string[] = []): Promise<MemberProcess> {
   const url = async () => `http://127.0.0.1:${await freePort()}`
   const [clientUrl, peerUrl] = [await url(), await url()]
   const options = { kind: 'ours', name: 'keeper', folder, clientUrl, peerUrl } as const
   const first = [...flags, '--initial-cluster', `keeper=${peerUrl}`]
-  const member = new MemberProcess({ ...options, flags: first })
+  const member = new MemberProcess({ ...options, flags: first, environment })
   member.start()
   await untilReady('the member serves', async () => {
     if (!member.isRunning) throw new Error(`it ended: ${member.log(3000)}`)

@@ -26,16 +26,20 @@ export async function etcdutl(kind: MemberKind, ...args: readonly string[]): Pro
 export const isAtLeast = (version: string, first: string): boolean =>
   version.localeCompare(first, 'en', { numeric: true }) >= 0
 
+/** Whether `kind` is a release that reads only data format 1. */
+export const needsFormatOne = (kind: MemberKind): boolean =>
+  kind.startsWith('released-') && !isAtLeast(kind.slice('released-'.length), '0.10.0')
+
 /**
- * Starts `kind` on the data directory of a stopped member, and waits until the cluster is healthy. For a rollback, it first
- * converts the directory to data format 1.
+ * Starts `kind` on the data directory of a stopped member, and waits until the cluster is healthy. It first converts the
+ * directory to data format 1 if `kind` needs that.
  */
 export async function restartAs(
   cluster: Cluster,
   stopped: MemberProcess,
   kind: MemberKind,
 ): Promise<MemberProcess> {
-  if (stopped.options.kind === 'ours' && kind !== 'ours')
+  if (stopped.options.kind === 'ours' && needsFormatOne(kind))
     await etcdutl('ours', 'downgrade-format', '--data-dir', stopped.dataDir)
   const member = new MemberProcess({ ...stopped.options, kind })
   cluster.members[cluster.members.indexOf(stopped)] = member
