@@ -32,6 +32,7 @@ export const PACKAGE_BY_PATH: ReadonlyMap<string, string> = new Map([
   ['server/client-port/client-port.ts', 'embed'],
   ['server/listeners/connection-limit.ts', 'embed'],
   ['server/etcd-server.ts', 'embed'],
+  ['server/run', 'embed'],
   ['server/client-port/http-app.ts', 'embed'],
   ['server/listeners/limit-warning.ts', 'embed'],
   ['server/peer-port/peer-port.ts', 'embed'],

@@ -1,0 +1,71 @@
+import { LeaderGuard } from '../../api/v3/leader-guard.js'
+import type { StartPoint } from '../../member/compose/start-point.js'
+import type { Member } from '../../member/member.js'
+import { fetchBackendUsage } from '../../net/peer/calls/backend-usage.js'
+import type { CallOptions } from '../../net/peer/calls/cluster-discovery.js'
+import type { PeerTransport } from '../../net/peer/peer-transport.js'
+import { AutoCompactor } from '../maintenance/auto-compactor.js'
+import { NOSPACE_CHECK_MS, NoSpaceDisarmer } from '../maintenance/nospace-disarmer.js'
+import { memberFields } from '../startup/log-fields.js'
+import type { ServerParts } from './server-parts.js'
+
+/**
+ * How long a member that has just started waits for a peer connection, and the poll interval, ms.
+ */
+const PEER_WAIT_MS = 5000
+const PEER_POLL_MS = 50
+
+/** Starts the member's Raft loop and timers. */
+export function runMember(
+  server: ServerParts,
+  member: Member,
+  transport: PeerTransport,
+  start: StartPoint,
+): LeaderGuard {
+  const { settings } = member
+  const { autoCompaction, initialElectionTickAdvance } = server.config
+  server.member = member
+  // The member needs its timers and peer connections until it has transferred leadership.
+  server.closers.add('member', async () => {
+    await server.clientPort.stopAcceptingCalls()
+    await new Promise<void>((resolve) => member.life.stop(resolve))
+  })
+  server.timers.every(settings.tickMs, () => member.life.tick())
+  const guard = new LeaderGuard(member)
+  server.timers.every(settings.electionTimeoutMs, () => guard.check())
+  server.log.info('starting etcd server', memberFields(member))
+  member.life.start()
+  server.timers.later(0, () => member.life.campaignWhenAlone())
+  if (!start.isAlone && initialElectionTickAdvance) advanceWhenConnected(server, member, transport)
+  if (autoCompaction.kind !== 'off') {
+    const compactor = new AutoCompactor(member, autoCompaction, server.log)
+    server.closers.add('compaction', () => compactor.stop())
+  }
+  return guard
+}
+
+/** Clears the NOSPACE alarm once every member is below its quota again. */
+export function disarmNoSpaceAutomatically(
+  server: ServerParts,
+  member: Member,
+  calls: CallOptions,
+): void {
+  const disarmer = new NoSpaceDisarmer({
+    member,
+    clock: server.clock,
+    log: server.log,
+    fetchUsage: (peer) => fetchBackendUsage(peer, calls),
+  })
+  server.timers.every(NOSPACE_CHECK_MS, () => void disarmer.check())
+}
+
+/** Once a restarted member reaches a peer, it waits only one heartbeat before it may campaign. */
+function advanceWhenConnected(server: ServerParts, member: Member, transport: PeerTransport): void {
+  const untilMs = server.clock.monotonicMs() + PEER_WAIT_MS
+  const check = (): void => {
+    if (server.isShuttingDown || server.clock.monotonicMs() > untilMs) return
+    if (transport.activePeers > 0) member.life.advanceTicks(member.settings.electionTicks - 2)
+    else server.timers.later(PEER_POLL_MS, check)
+  }
+  check()
+}

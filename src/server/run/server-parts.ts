@@ -1,0 +1,86 @@
+import { Metrics } from '../../api/ops/metrics.js'
+import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
+import type { ServerConfig } from '../../config/server-config.js'
+import type { Member } from '../../member/member.js'
+import { HealthService } from '../../net/grpc/health.js'
+import { eventLoopScheduler, systemClock, systemEntropy } from '../../platform/system.js'
+import type { Clock, Entropy } from '../../ports/clock.js'
+import type { Log } from '../../ports/log.js'
+import { ClientPort } from '../client-port/client-port.js'
+import { Closers } from '../lifecycle/closers.js'
+import { ServerTimers } from '../lifecycle/server-timers.js'
+import { feedBudgetMetrics } from '../memory/budget-metrics.js'
+import { budgetBytes, type MemoryGuard, memoryLimit } from '../memory/memory-limit.js'
+import { AppendTraffic } from '../metrics/append-traffic.js'
+import { PeerPort } from '../peer-port/peer-port.js'
+import type { OnEnd } from '../startup/phases.js'
+
+export interface ServerOptions {
+  readonly config: ServerConfig
+  readonly log: Log
+  /**
+   * Called once, before the server stops itself, if the member cannot continue: its disk failed,
+   * its state is unreliable, or it was removed.
+   */
+  readonly onEnd: (reason: 'failed' | 'removed', message: string) => void
+  /**
+   * If authentication is disabled, it is enabled with this root password before clients are served.
+   */
+  readonly rootPassword?: string | undefined
+  /** Whether the server has the process to itself, and may therefore tune and trim the heap. */
+  readonly isAlone?: boolean | undefined
+  /** Default: a new instance. */
+  readonly metrics?: Metrics | undefined
+  /** Default: the system clock and entropy. */
+  readonly clock?: Clock | undefined
+  readonly entropy?: Entropy | undefined
+}
+
+/** The parts of a server that exist before it starts, and the state that startup fills in. */
+export interface ServerParts {
+  /** Has the actual ports once they are bound. */
+  config: ServerConfig
+  readonly onEnd: OnEnd
+  readonly log: Log
+  readonly rootPassword: string | undefined
+  readonly isAlone: boolean
+  readonly metrics: Metrics
+  readonly clock: Clock
+  readonly entropy: Entropy
+  readonly health: HealthService
+  readonly traffic: AppendTraffic
+  readonly timers: ServerTimers
+  readonly closers: Closers
+  readonly clientPort: ClientPort
+  readonly peerPort: PeerPort
+  readonly memoryBudget: MemoryBudget
+  member: Member | undefined
+  /** Undefined if there is no memory limit. */
+  memory: MemoryGuard | undefined
+  isShuttingDown: boolean
+}
+
+/** Creates the parts without opening a port or a file. */
+export function createServerParts(options: ServerOptions, onEnd: OnEnd): ServerParts {
+  const { config, log, metrics = new Metrics(), clock = systemClock } = options
+  const memoryBudget = new MemoryBudget(budgetBytes(memoryLimit(config.memoryLimitBytes)))
+  feedBudgetMetrics(metrics, memoryBudget)
+  const health = new HealthService()
+  const traffic = new AppendTraffic(clock)
+  const shared = { config, log, metrics, health, traffic, clock, memoryBudget }
+  const clientPort = new ClientPort(shared)
+  return {
+    ...shared,
+    onEnd,
+    rootPassword: options.rootPassword,
+    isAlone: options.isAlone ?? false,
+    entropy: options.entropy ?? systemEntropy,
+    timers: new ServerTimers(eventLoopScheduler),
+    closers: new Closers(log),
+    clientPort,
+    peerPort: new PeerPort({ config, log, grpc: () => clientPort.grpc }),
+    member: undefined,
+    memory: undefined,
+    isShuttingDown: false,
+  }
+}

@@ -1,0 +1,250 @@
+/** The startup sequence of a server. */
+
+import { startProfiling } from '../../api/ops/pprof-routes.js'
+import { SlowestRequests } from '../../api/v3/overview/slowest-requests.js'
+import { urlTexts } from '../../config/urls/server-url.js'
+import { promoteWhenCaughtUp } from '../../join/promotion.js'
+import type { StartPoint } from '../../member/compose/start-point.js'
+import type { Member } from '../../member/member.js'
+import type { ClientChannel } from '../../net/grpc/client-channel.js'
+import { nodeDisk } from '../../platform/fs/disk.js'
+import { sleep } from '../../platform/timers.js'
+import { tuneHeapGrowth } from '../../runtime/heap-growth.js'
+import { openAuditLog } from '../auth/audit-log.js'
+import { bootstrapRootAuth } from '../auth/root-password.js'
+import { createTokens } from '../auth/token-provider.js'
+import { warnOfUnprotectedV2Keys, withEnabledCallback } from '../auth/v2-auth-warning.js'
+import { entriesFrom, persistForcedCluster } from '../bootstrap/force-new-cluster.js'
+import { warnOfForeignDirectory } from '../bootstrap/foreign-directory.js'
+import {
+  directoryOwnerProblem,
+  nameToPublish,
+  readStoredIdentity,
+  warnOfPlainUrls,
+} from '../bootstrap/member-identity.js'
+import { publishMember } from '../bootstrap/publish-member.js'
+import { createCopyProtection } from '../datadir/copy-protection.js'
+import { retireDatabase } from '../datadir/etcd-database-file.js'
+import { withBoundPorts } from '../listeners/bound-urls.js'
+import { allocateDescriptors } from '../listeners/descriptor-budget.js'
+import { CorruptionChecker } from '../maintenance/corruption-checker.js'
+import { releaseMemoryWhenIdle } from '../memory/idle-release.js'
+import { MemberOverview } from '../overview/member-overview.js'
+import {
+  checkV2Content,
+  checkV2ContentBeforeApply,
+  maybeDefragment,
+} from '../startup/before-serving.js'
+import { startingFields } from '../startup/log-fields.js'
+import { openData } from '../startup/open-data.js'
+import { prepareBackend, restoreMember, type StartupContext } from '../startup/phases.js'
+import { prepareDirectories } from '../startup/prepare-directories.js'
+import { withSingleMemberHint } from '../startup/recovery-hints.js'
+import { openMemberBackups } from '../startup/start-backups.js'
+import type { StartupAbort } from '../startup/startup-abort.js'
+import { assertStateCanRun } from '../startup/state-checks.js'
+import { watchCertificateExpiry } from '../tls/certificate-expiry.js'
+import { createIdentities } from '../tls/identities.js'
+import type { Tracing } from '../tracing/start-tracing.js'
+import { disarmNoSpaceAutomatically, runMember } from './run-member.js'
+import type { ServerParts } from './server-parts.js'
+import { watchMemory } from './watch-memory.js'
+
+/** How long calls in flight may take to finish at shutdown, ms. */
+const DRAIN_GRACE_MS = 1000
+
+/**
+ * Runs the phases of a start, and resolves once the member serves clients. Each phase registers how
+ * to close what it opened in `server.closers`.
+ */
+export async function startServer(server: ServerParts, startup: StartupAbort): Promise<void> {
+  // Start before the keys are loaded, so that the heap profile includes them.
+  if (server.config.enablePprof) startProfiling()
+  // Invalid options fail startup before anything is modified.
+  const tokens = createTokens({
+    config: server.config,
+    log: server.log,
+    clock: server.clock,
+    entropy: server.entropy,
+    appliedIndex: () => server.member?.appliedIndex ?? 0,
+  })
+  const audit = openAuditLog(server.config.audit, { log: server.log, metrics: server.metrics })
+  server.closers.add('audit log', async () => audit?.flush())
+  const tracing = await startTracing(server)
+  // Bind first, so that a port in use fails startup before anything is written or published.
+  await bindPorts(server)
+  const config = withBoundPorts(server.config, {
+    clients: server.clientPort.boundUrls,
+    peers: server.peerPort.boundUrls,
+  })
+  server.config = config
+  server.log.info('starting an etcd server', startingFields(config))
+  const services = {
+    clock: server.clock,
+    timers: server.timers,
+    closers: server.closers,
+    log: server.log,
+  }
+  const copyProtection = createCopyProtection(config, services)
+  const shared = { config, log: server.log, metrics: server.metrics, clock: server.clock }
+  const snapshots = prepareDirectories({ ...shared, disk: copyProtection.disk })
+  const identities = await createIdentities(config, server.log)
+  server.peerPort.open(identities.peer)
+  const context: StartupContext = {
+    ...shared,
+    entropy: server.entropy,
+    traffic: server.traffic,
+    timers: server.timers,
+    closers: server.closers,
+    identities,
+    snapshots,
+    copyProtection,
+    tracer: tracing?.tracer,
+    authObserver: withEnabledCallback(tokens, () => {
+      server.clientPort.preparePasswords()
+      maybeWarnOfV2(server)
+    }),
+    onEnd: server.onEnd,
+    publishBootstrapStatus: (status) => server.peerPort.publishBootstrapStatus(status),
+    peerCallers: () => server.peerPort.callers.all,
+    beforeJoining: () => server.clientPort.serveMetrics(identities),
+    memoryBudget: server.memoryBudget,
+    ...watchMemory(server),
+  }
+  const engines = prepareBackend(context)
+  const { start, store } = await openData(context, engines)
+  const backups = await openMemberBackups(context, start)
+  const slowRequests = new SlowestRequests(() => server.clock.monotonicMs())
+  const hooks = { onEntryApplied: backups?.onEntryApplied, slowest: slowRequests }
+  const { member, transport, calls } = await startup.run(() =>
+    restoreMember(context, start, store, hooks).catch((error: unknown) => {
+      throw withSingleMemberHint(error, start, { disk: nodeDisk, ...config })
+    }),
+  )
+  assertStateCanRun(member, start, config)
+  const known = await startup.run(() => readStoredIdentity(member, config))
+  const refusal = start.isNew
+    ? undefined
+    : await startup.run(() => directoryOwnerProblem(known, config, calls))
+  if (refusal !== undefined) throw new Error(refusal)
+  watchCertificateExpiry(identities, {
+    metrics: server.metrics,
+    log: server.log,
+    wallMs: () => server.clock.wallMs(),
+    every: (intervalMs, work) => server.timers.every(intervalMs, work),
+  })
+  await startup.run(() => maybeDefragment(member, config, server.log))
+  const checker = new CorruptionChecker({ member, calls, log: server.log })
+  if (config.corruptionChecks.atStart && !start.isNew)
+    await startup.run(() => checker.checkAtStart())
+  if (start.forcedAfter !== undefined)
+    await startup.run(() => leaveOldCluster(server, member, start))
+  // Only after all checks: until this point, etcd can still run on the directory.
+  const lastIndex = start.forcedAfter ?? start.storage.lastIndex()
+  retireDatabase({ disk: nodeDisk, ...config }, lastIndex, server.log)
+  copyProtection.start()
+  const overview = new MemberOverview({
+    member,
+    transport,
+    calls,
+    slowRequests,
+    metrics: server.metrics,
+    clock: server.clock,
+    timers: server.timers,
+  })
+  server.peerPort.serve(member, transport, server.metrics, overview)
+  const guard = runMember(server, member, transport, start)
+  // Checked after a delay: the Raft log may add members that the backend does not have yet.
+  const check = (): void => {
+    warnOfForeignDirectory(member, config, server.log)
+    warnOfPlainUrls(member, config, server.log)
+  }
+  if (!start.isNew) server.timers.later(member.settings.electionTimeoutMs, check)
+  backups?.run(member)
+  if (config.autoDisarmNoSpace) disarmNoSpaceAutomatically(server, member, calls)
+  checker.run(config.corruptionChecks, server.timers)
+  await server.clientPort.serveMetrics(identities, member)
+  const publication = {
+    member,
+    name: nameToPublish(known, config, server.log),
+    clientUrls: urlTexts(config.advertiseClientUrls),
+    log: server.log,
+    isEnding: () => server.isShuttingDown,
+  }
+  await startup.run(() => publishMember(publication))
+  if (config.join !== undefined && !config.permanentLearners.includes(publication.name)) {
+    void promoteWhenCaughtUp({
+      member,
+      log: server.log,
+      isEnding: () => server.isShuttingDown,
+      sleep,
+    })
+  }
+  checkV2Content(member, config, server.log, start.snapshot !== undefined)
+  const password = server.rootPassword
+  const beforeServing = async (channel: ClientChannel): Promise<void> => {
+    if (password === undefined) return
+    await startup.run(() =>
+      bootstrapRootAuth({
+        channel,
+        password,
+        isEnabled: () => member.auth.isEnabled,
+        isLeader: () => member.isLeader,
+        log: server.log,
+      }),
+    )
+  }
+  const parts = { member, guard, identities, tokens, audit, tracing, overview, beforeServing }
+  await server.clientPort.serve({ ...parts, memory: server.memory })
+  startup.throwIfAborted()
+  if (member.auth.isEnabled) maybeWarnOfV2(server)
+  if (server.isAlone) {
+    const heapRoom = server.memory?.isSmall === true ? undefined : tuneHeapGrowth()
+    releaseMemoryWhenIdle({ member, clock: server.clock, timers: server.timers, heapRoom })
+  }
+  server.health.setStatus('', 'SERVING')
+  server.log.info('ready to serve client requests')
+}
+
+/** The last step of `--force-new-cluster`. Every check that can fail startup comes before it. */
+async function leaveOldCluster(
+  server: ServerParts,
+  { state }: Member,
+  start: StartPoint,
+): Promise<void> {
+  const entries = entriesFrom(start.storage, start.storage.firstIndex())
+  checkV2ContentBeforeApply(
+    { state, entries },
+    server.config,
+    server.log,
+    start.snapshot !== undefined,
+  )
+  await persistForcedCluster(start, server.log)
+}
+
+/** Loads the tracing code only if tracing is enabled. */
+async function startTracing(server: ServerParts): Promise<Tracing | undefined> {
+  const { tracing } = server.config
+  if (tracing === undefined) return undefined
+  const { startTracing } = await import('../tracing/start-tracing.js')
+  const parts = { clock: server.clock, log: server.log, metrics: server.metrics }
+  const started = startTracing(tracing, parts)
+  server.closers.add('traces', started.close)
+  return started
+}
+
+/** Does not warn during WAL replay, when the v2 API is not served yet. */
+function maybeWarnOfV2(server: ServerParts): void {
+  if (server.clientPort.isV2Open) warnOfUnprotectedV2Keys(server.log)
+}
+
+async function bindPorts(server: ServerParts): Promise<void> {
+  const limits = allocateDescriptors(server.log)
+  server.closers.add('peer port', () => server.peerPort.close())
+  await server.peerPort.bind(limits)
+  server.closers.add('client port', async () => {
+    await server.clientPort.drain(DRAIN_GRACE_MS)
+    await server.clientPort.close()
+  })
+  await server.clientPort.bind(limits)
+}

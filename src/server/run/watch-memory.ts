@@ -1,0 +1,31 @@
+import { warnOfRejections } from '../memory/budget-metrics.js'
+import { cacheSizes, MemoryGuard, memoryLimit } from '../memory/memory-limit.js'
+import type { StartupContext } from '../startup/phases.js'
+import type { ServerParts } from './server-parts.js'
+
+/** Interval at which memory use is sampled, ms. */
+const MEMORY_SAMPLE_MS = 250
+
+/** Starts to sample memory use, and returns the member's settings for the memory limit. */
+export function watchMemory(
+  server: ServerParts,
+): Pick<StartupContext, 'memory' | 'isShortOfMemory' | 'collectBeforeAllocating'> {
+  const budget = server.memoryBudget
+  // Startup can fail before a later phase stops the timers.
+  server.closers.add('memory checks', () => server.timers.close())
+  warnOfRejections(budget, server.log, server.timers)
+  const limitBytes = memoryLimit(server.config.memoryLimitBytes)
+  if (limitBytes === undefined) return { memory: undefined, isShortOfMemory: () => false }
+  const guard = new MemoryGuard(limitBytes, server.log)
+  server.memory = guard
+  if (guard.isSmall) budget.onGarbage = (bytes) => guard.recordTraffic(bytes)
+  server.timers.every(MEMORY_SAMPLE_MS, () => {
+    guard.sample()
+    budget.setPressure(guard.isUnderPressure)
+  })
+  return {
+    memory: cacheSizes(limitBytes),
+    isShortOfMemory: (bytes) => guard.shouldReject(bytes),
+    collectBeforeAllocating: (bytes) => guard.collectBeforeAllocating(bytes),
+  }
+}
