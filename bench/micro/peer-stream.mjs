@@ -40,6 +40,7 @@ async function start(number) {
     events: {
       deliver: (message) => side.onMessage(message),
       unreachable: () => undefined,
+      connectionRefused: () => undefined,
       snapshotSent: () => undefined,
       removedFromCluster: () => undefined,
       isRemoved: () => false,

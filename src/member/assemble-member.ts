@@ -21,6 +21,7 @@ import type { MemberOptions } from './member-options.js'
 import { LatencyRecorder } from './observe/latency-recorder.js'
 import { LogMessages } from './observe/log-messages.js'
 import type { OnFatal } from './ports.js'
+import { FastFailover } from './raft/fast-failover.js'
 import { LateHeartbeats } from './raft/late-heartbeats.js'
 import { Leadership } from './raft/leadership.js'
 import { PeerInbox } from './raft/peer-inbox.js'
@@ -123,7 +124,19 @@ export function assembleMember(options: MemberOptions): MemberParts {
     apply: (entry) => applier.apply(entry),
     onApplied: (index) => reactions.onApplied(index),
   })
+  const failover = new FastFailover({
+    id,
+    log,
+    network,
+    node,
+    scheduler,
+    settings,
+    current,
+    runState,
+    loop,
+  })
   const inbox = new PeerInbox({
+    failover,
     clock,
     log,
     memoryBudget: options.memoryBudget,

@@ -60,6 +60,11 @@ export interface PeerEvents {
   deliver(message: Message): void
   /** A message to this peer was lost (queue full, connection failed). */
   unreachable(id: MemberId): void
+  /**
+   * The streams from this peer were closed and a new connection was refused, so its process has
+   * probably exited. Not reported again until another stream has been established.
+   */
+  connectionRefused(id: MemberId): void
   snapshotSent(id: MemberId, outcome: 'finish' | 'failure'): void
   /**
    * A peer responded that this member was removed from the cluster (403 on the pipeline, 410 on a

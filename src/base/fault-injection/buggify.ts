@@ -42,6 +42,7 @@ export const COVERAGE_MARKS = [
   'member/change-again',
   'member/clients-take-turns',
   'member/commit-proven',
+  'member/fast-failover',
   'member/forwarded-waits',
   'member/lease-awaits-revoke',
   'member/revokes-follow',

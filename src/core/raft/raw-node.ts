@@ -218,6 +218,11 @@ export class RawNode {
     return this.#raft.log.committed
   }
 
+  /** Whether `campaign` starts with a pre-vote, and therefore cannot disrupt a working leader. */
+  get usesPreVote(): boolean {
+    return this.#raft.config.preVote
+  }
+
   basicStatus(): BasicStatus {
     return basicStatusOf(this.#raft)
   }

@@ -176,6 +176,7 @@ function peerEventsOf(current: () => Member): PeerEvents {
       inbox.deliver(message)
     },
     unreachable: (id) => current().inbox.unreachable(id),
+    connectionRefused: (id) => current().inbox.connectionRefused(id),
     snapshotSent: (id, outcome) => current().inbox.snapshotSent(id, outcome),
     removedFromCluster: () => current().inbox.removedFromCluster(),
     isRemoved: (id) => current().inbox.isRemoved(id),

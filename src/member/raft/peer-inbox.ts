@@ -7,6 +7,7 @@ import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import { WAL_QUEUE_BYTES_MAX } from '../member-settings.js'
 import type { RunState } from '../run-state.js'
+import type { FastFailover } from './fast-failover.js'
 import { ForwardedProposals } from './forwarded-proposals.js'
 import type { Leadership } from './leadership.js'
 import type { RaftLoop } from './raft-loop.js'
@@ -27,6 +28,7 @@ export interface PeerInboxOptions
   readonly current: Pick<CurrentState, 'state'>
   readonly runState: Pick<RunState, 'isDraining' | 'isStopped'>
   readonly leadership: Pick<Leadership, 'leaderId'>
+  readonly failover: Pick<FastFailover, 'onRefused'>
   readonly loop: Pick<RaftLoop, 'follow' | 'noteInput' | 'poke'>
 }
 
@@ -111,6 +113,10 @@ export class PeerInbox implements PeerEvents {
     if (isStopped) return
     node.reportUnreachable(id)
     loop.poke()
+  }
+
+  connectionRefused(id: MemberId): void {
+    this.#options.failover.onRefused(id)
   }
 
   snapshotSent(id: MemberId, outcome: 'finish' | 'failure'): void {

@@ -46,6 +46,7 @@ export class MemoryLog implements Log {
 export class MemoryEvents implements PeerEvents {
   readonly delivered: Message[] = []
   readonly unreachables: MemberId[] = []
+  readonly refusals: MemberId[] = []
   readonly snapshots: ['finish' | 'failure', MemberId][] = []
   readonly removed = new Set<MemberId>()
   removals = 0
@@ -59,6 +60,9 @@ export class MemoryEvents implements PeerEvents {
   }
   unreachable(id: MemberId): void {
     this.unreachables.push(id)
+  }
+  connectionRefused(id: MemberId): void {
+    this.refusals.push(id)
   }
   snapshotSent(id: MemberId, outcome: 'finish' | 'failure'): void {
     this.snapshots.push([outcome, id])

@@ -70,6 +70,19 @@ describe('streams', () => {
     expect(two.events.delivered.map(said).sort()).toEqual(sent.map(said).sort())
   })
 
+  test('report a stopped peer once, and never a peer that was not reached', async () => {
+    const [one, two] = await pair()
+    one.transport.addPeer(id(9), [`http://127.0.0.1:${await freePort()}`])
+    await until(() => one.transport.isOfThisProgram(two.id))
+    await two.stop()
+    await until(() => one.events.refusals.length > 0)
+    const dials = (): number =>
+      one.log.lines.filter((line) => line.message === 'dial stream reader').length
+    const before = dials()
+    await until(() => dials() > before + 12)
+    expect(one.events.refusals).toEqual([two.id])
+  })
+
   test('keep the order of messages, also across many turns', async () => {
     const [one, two] = await pair()
     for (let turn = 0; turn < 50; turn++) {

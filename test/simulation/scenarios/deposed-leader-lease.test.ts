@@ -29,11 +29,7 @@ async function withLease(seed: number, memberCount: number) {
     queue.after(RENEWAL_INTERVAL_US, keepRenewing)
   }
   keepRenewing()
-  const wait = (us: number): Promise<void> => {
-    const endUs = queue.nowUs + us
-    return scenario.until('time passes', () => queue.nowUs >= endUs)
-  }
-  return { scenario, queue, leader, renewed, renew, wait }
+  return { scenario, queue, leader, renewed, renew }
 }
 
 // A leadership transfer elects the successor at once, so the two leaders overlap for as long as they can.
@@ -41,13 +37,13 @@ for (const renewsOnSuccessor of [false, true]) {
   test.each([
     100, 350, 600, 850,
   ])(`a lease outlives renewals on a leader cut off after %d ms (also renewed on its successor: ${renewsOnSuccessor})`, async (delayMs) => {
-    const { scenario, queue, leader, renewed, renew, wait } = await withLease(1, 3)
+    const { scenario, queue, leader, renewed, renew } = await withLease(1, 3)
     const { cluster } = scenario
     const others = cluster.nodes.filter((node) => node !== leader)
     const [successor] = others
     const target = successor?.memberId
     if (successor === undefined || target === undefined) throw new Error('no follower')
-    await wait(delayMs * 1000)
+    await scenario.wait(delayMs * 1000)
     for (const other of others) cluster.network.cut(other.place, leader.place)
     leader.run(leader.incarnation, () => leader.member?.moveLeader(target, () => undefined))
     await scenario.until('a successor', () => successor.member?.state.lessor.isPrimary === true)
@@ -59,13 +55,13 @@ for (const renewsOnSuccessor of [false, true]) {
 }
 
 test('a leader that waits for its second member keeps renewing leases', async () => {
-  const { scenario, queue, leader, renewed, wait } = await withLease(1, 1)
+  const { scenario, queue, leader, renewed } = await withLease(1, 1)
   const { peerUrls } = scenario.cluster.addNode()
   leader.run(leader.incarnation, () => {
     const members = leader.member?.members
     members?.add(members.newMember(peerUrls, false), () => undefined)
   })
-  await wait(3 * TTL * 1_000_000)
+  await scenario.wait(3 * TTL * 1_000_000)
   expect(leader.member?.membership.votingMemberIds()).toHaveLength(2)
   expect(queue.nowUs - renewed.sentUs).toBeLessThanOrEqual(2 * RENEWAL_INTERVAL_US)
 })

@@ -41,6 +41,12 @@ export class Scenario {
     }
   }
 
+  /** Lets at least this much virtual time pass. */
+  wait(us: number): Promise<void> {
+    const endUs = this.world.nowUs + us
+    return this.until('time passes', () => this.world.nowUs >= endUs)
+  }
+
   /** Waits until there is a leader that everybody follows, with everything applied everywhere. */
   async settled(): Promise<SimulatedNode> {
     await this.until('all members equal', () => {

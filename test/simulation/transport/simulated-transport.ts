@@ -165,6 +165,9 @@ class PeerProcess implements Listener {
       unreachable: (id) => {
         if (!this.#hasExited) events.unreachable(id)
       },
+      connectionRefused: (id) => {
+        if (!this.#hasExited) events.connectionRefused(id)
+      },
       snapshotSent: (id, outcome) => {
         if (this.#hasExited) return
         world.mark(outcome === 'finish' ? 'snapshot-posted' : 'snapshot-post-failed')

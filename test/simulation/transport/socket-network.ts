@@ -26,6 +26,8 @@ export class SocketNetwork implements Wire {
   readonly options: TransportOptions
   readonly prng: Prng
   faults: SocketFaults
+  /** Chance that a machine fails together with its process, so that no connection is reset. */
+  silentExitPerMille = 500
   /** By the machine's place. */
   readonly #listeners = new Map<number, Listener>()
   /** Machines that failed together with their process, until the next process starts. */
@@ -53,9 +55,9 @@ export class SocketNetwork implements Wire {
     this.#silent.delete(listener.place)
   }
 
-  /** The process has exited. In half of the cases, its machine has failed too. */
+  /** The process has exited. Its machine may have failed too. */
   onExit(place: number): void {
-    const isSilent = this.prng.perMille(500)
+    const isSilent = this.prng.perMille(this.silentExitPerMille)
     if (isSilent) this.#silent.add(place)
     this.#listeners.get(place)?.exit(isSilent)
     this.#listeners.delete(place)
@@ -69,6 +71,10 @@ export class SocketNetwork implements Wire {
     const { links, world } = this
     const onSyn = (): void => {
       if (client.isClosed) return
+      if (links.isRejecting(owner.place, place)) {
+        client.fail(REFUSED)
+        return
+      }
       const isOpen = links.isFlowing(owner.place, place) && links.isFlowing(place, owner.place)
       if (!isOpen || this.isSilent(place)) {
         world.queue.after(SYN_RETRY_US, onSyn)
@@ -88,6 +94,22 @@ export class SocketNetwork implements Wire {
     }
     world.queue.after(links.transitUs(owner.place, place), onSyn)
     return client
+  }
+
+  /**
+   * A firewall between two machines resets their connections and refuses new ones until the link is
+   * healed. To each of them, the other's process seems to have exited.
+   */
+  reject(a: number, b: number): void {
+    for (const [from, to] of [
+      [a, b],
+      [b, a],
+    ] as const) {
+      this.links.reject(from, to)
+      for (const socket of [...(this.#listeners.get(from)?.sockets ?? [])]) {
+        if (socket.remotePlace === to) socket.onReset()
+      }
+    }
   }
 
   /** Ends all faults of connections. */

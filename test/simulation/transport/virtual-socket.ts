@@ -32,6 +32,8 @@ const OVERWRITTEN = 0xdb
 export class VirtualSocket extends Duplex implements Endpoint {
   readonly #options: VirtualSocketOptions
   readonly remoteAddress = '192.0.2.1'
+  /** The machine at the other end, once connected. */
+  remotePlace: number | undefined
   connecting = true
   isClosed = false
   #out: Pipe | undefined
@@ -63,6 +65,8 @@ export class VirtualSocket extends Duplex implements Endpoint {
     client.#in = server.#out
     server.#in = client.#out
     server.connecting = false
+    client.remotePlace = server.place
+    server.remotePlace = client.place
   }
 
   get place(): number {

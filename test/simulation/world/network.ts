@@ -35,6 +35,7 @@ interface Link {
   underWay: number
   lastArrivalUs: number
   isCut: boolean
+  isRejecting?: boolean
   healedUs: number
   /** What is sent before arrives afterwards. */
   cloggedUntilUs: number
@@ -100,6 +101,16 @@ export class SimulatedNetwork {
     this.#link(from, to).isCut = true
   }
 
+  /** Cuts a link so that connections are refused instead of timing out. */
+  reject(from: number, to: number): void {
+    this.cut(from, to)
+    this.#link(from, to).isRejecting = true
+  }
+
+  isRejecting(from: number, to: number): boolean {
+    return this.#link(from, to).isRejecting === true
+  }
+
   /** Everything on a link stands still for so long. */
   clog(from: number, to: number, forUs: number): void {
     const link = this.#link(from, to)
@@ -148,6 +159,7 @@ export class SimulatedNetwork {
     for (const link of this.#links.flat()) {
       if (link === undefined || !link.isCut) continue
       link.isCut = false
+      link.isRejecting = false
       link.healedUs = this.#queue.nowUs
     }
   }

@@ -17,6 +17,10 @@ export class PeerStatus {
   readonly #id: MemberId
   readonly #isStreaming: () => boolean
   #activeSinceMs: number | undefined
+  /** Number of established streams from the peer. */
+  #streamCount = 0
+  /** A stream has closed since a refused connection was last reported. */
+  #hasLostStream = false
   /** The server implementation that the peer's last stream came from. */
   program: 'unknown' | 'etcd' | 'this' = 'unknown'
   /** Whether its last stream said that it can receive a snapshot as segment files. */
@@ -74,6 +78,26 @@ export class PeerStatus {
    */
   onRequestFailed(failure: PeerFailure): void {
     if (!this.#isStreaming()) this.deactivate(failure)
+  }
+
+  /** A stream from the peer was established. */
+  onStreamOpened(): void {
+    this.#streamCount++
+    this.activate()
+  }
+
+  onStreamClosed(): void {
+    this.#streamCount--
+    this.#hasLostStream = true
+    // The next server at this address may run another version.
+    this.version = undefined
+  }
+
+  /** The peer's port refused the connection for a stream. */
+  onDialRefused(): void {
+    if (this.#streamCount > 0 || !this.#hasLostStream) return
+    this.#hasLostStream = false
+    this.#context.events.connectionRefused(this.#id)
   }
 
   /** The peer was removed: stops counting it as active. */

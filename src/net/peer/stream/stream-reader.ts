@@ -129,9 +129,9 @@ class StreamAttempt implements FrameSink, ResponseSink {
   abort(): void {
     this.#hasEnded = true
     this.#stopIdleChecks?.()
-    // The next server at this address may run another version.
-    if (this.#decoder !== undefined) this.#options.status.version = undefined
+    if (this.#decoder !== undefined) this.#options.status.onStreamClosed()
     this.#decoder?.stop()
+    this.#decoder = undefined
     this.#socket?.destroy()
   }
 
@@ -152,8 +152,9 @@ class StreamAttempt implements FrameSink, ResponseSink {
     this.#socket = socket
     this.#stopIdleChecks = context.idleChecks.add(() => this.#checkIdle(socket))
     let failure = 'EOF'
-    socket.on('error', (error) => {
+    socket.on('error', (error: NodeJS.ErrnoException) => {
       failure = networkErrorText(error)
+      if (error.code === 'ECONNREFUSED' && !this.#hasEnded) this.#options.status.onDialRefused()
     })
     socket.on('close', () => {
       // A rejection that ended the attempt has been logged already.
@@ -212,7 +213,7 @@ class StreamAttempt implements FrameSink, ResponseSink {
     peerStatus.program = isOfEtcd(headers) ? 'etcd' : 'this'
     peerStatus.acceptsSegments = headers.get('x-server-accepts') === 'segments'
     peerStatus.version = headers.get('x-server-version')
-    peerStatus.activate()
+    peerStatus.onStreamOpened()
     context.log.info('established TCP streaming connection with remote peer', this.#fields())
   }
 

@@ -1,0 +1,79 @@
+import { mark } from '../../base/fault-injection/buggify.js'
+import { idToHex, type MemberId, NO_MEMBER } from '../../base/ids.js'
+import type { CurrentState } from '../current-state.js'
+import type { MemberOptions } from '../member-options.js'
+import type { RunState } from '../run-state.js'
+import type { RaftLoop } from './raft-loop.js'
+
+/**
+ * The interval between the campaigns of two voters, in heartbeat intervals. A vote can split only
+ * if a message takes longer than this, and the heartbeat interval should be at least a round trip.
+ */
+const STAGGER_TICKS = 0.5
+
+export interface FastFailoverOptions
+  extends Pick<MemberOptions, 'id' | 'log' | 'network' | 'node' | 'scheduler' | 'settings'> {
+  readonly current: Pick<CurrentState, 'confState'>
+  readonly runState: Pick<RunState, 'isDraining' | 'isStopped'>
+  readonly loop: Pick<RaftLoop, 'poke'>
+}
+
+/**
+ * Elects a new leader without waiting for the election timeout when the leader's process has
+ * exited. A firewall can make a live leader look the same, so safety does not depend on the exit:
+ *
+ * - The campaign starts with a pre-vote, which members that still follow the leader ignore. It
+ *   changes the term only if a quorum has lost the leader.
+ * - `RecentQuorum` makes a deposed leader's lease renewals safe however early its successor is
+ *   elected. etcd has no such rule, so a cluster with an etcd voter waits for the timeout.
+ */
+export class FastFailover {
+  readonly #options: FastFailoverOptions
+  #cancelCampaign: (() => void) | undefined
+
+  constructor(options: FastFailoverOptions) {
+    this.#options = options
+  }
+
+  /** The peer's streams were closed, and its port refuses connections. */
+  onRefused(peer: MemberId): void {
+    const { current, id, log, loop, network, node, runState, settings } = this.#options
+    if (runState.isStopped || !node.usesPreVote || this.#leaderId !== peer) return
+    const { voters } = current.confState
+    if ([peer, ...voters].some((voter) => network.isOfEtcd(voter))) return
+    mark('member/fast-failover')
+    log.info('the leader refuses connections; not waiting for the election timeout', {
+      'leader-id': idToHex(peer),
+    })
+    node.forgetLeader()
+    loop.poke()
+    const candidates = voters.filter((voter) => voter !== peer)
+    if (!candidates.includes(id)) return
+    const rank = candidates.filter((voter) => voter < id).length
+    const staggerMs = STAGGER_TICKS * settings.tickMs
+    const roundMs = candidates.length * staggerMs
+    this.#campaignAfter(rank * staggerMs, roundMs, Math.ceil(settings.electionTimeoutMs / roundMs))
+  }
+
+  /** From Raft itself, because `Leadership` lags until the next run of the Raft loop. */
+  get #leaderId(): MemberId {
+    return this.#options.node.basicStatus().softState.lead
+  }
+
+  /**
+   * The voters campaign round-robin until one passes the pre-vote. An attempt fails if the voter's
+   * Raft log is too short, or if the others have not noticed the failure yet.
+   */
+  #campaignAfter(delayMs: number, roundMs: number, rounds: number): void {
+    const { loop, node, runState, scheduler } = this.#options
+    const { term } = node
+    this.#cancelCampaign?.()
+    this.#cancelCampaign = scheduler.later(delayMs, () => {
+      if (runState.isStopped || runState.isDraining) return
+      if (node.term !== term || this.#leaderId !== NO_MEMBER) return
+      node.campaign()
+      loop.poke()
+      if (rounds > 1) this.#campaignAfter(roundMs, roundMs, rounds - 1)
+    })
+  }
+}
