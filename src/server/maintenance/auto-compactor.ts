@@ -20,7 +20,7 @@ export class AutoCompactor {
   readonly #log: Log
   readonly #timer: NodeJS.Timeout
   /** Revisions at the last ticks, oldest first. */
-  #samples: number[] = []
+  readonly #samples: number[]
   #lastCompacted = 0
   #nextAtTick = 0
   #ticks = 0
@@ -29,6 +29,7 @@ export class AutoCompactor {
     this.#member = member
     this.#rule = rule
     this.#log = log
+    this.#samples = [member.currentRevision]
     this.#timer = setInterval(() => this.#tick(), this.#tickMs)
   }
 
@@ -38,7 +39,7 @@ export class AutoCompactor {
 
   get #tickMs(): number {
     if (this.#rule.kind === 'revision') return REVISION_INTERVAL_MS
-    return Math.min(this.#rule.retentionMs, HOUR_MS) / SAMPLES_PER_INTERVAL
+    return Math.ceil(Math.min(this.#rule.retentionMs, HOUR_MS) / SAMPLES_PER_INTERVAL)
   }
 
   #tick(): void {
@@ -46,12 +47,12 @@ export class AutoCompactor {
       this.#compact(this.#member.currentRevision - this.#rule.retentionRevisions, 'revision')
       return
     }
-    const ticksPerRetention = Math.ceil(this.#rule.retentionMs / this.#tickMs)
+    // The oldest of n + 1 samples is n ticks old.
+    const samplesMax = Math.ceil(this.#rule.retentionMs / this.#tickMs) + 1
     this.#samples.push(this.#member.currentRevision)
-    if (this.#samples.length > ticksPerRetention)
-      this.#samples = this.#samples.slice(-ticksPerRetention)
+    if (this.#samples.length > samplesMax) this.#samples.shift()
     this.#ticks++
-    if (this.#samples.length < ticksPerRetention || this.#ticks < this.#nextAtTick) return
+    if (this.#samples.length < samplesMax || this.#ticks < this.#nextAtTick) return
     this.#nextAtTick = this.#ticks + SAMPLES_PER_INTERVAL
     this.#compact(this.#samples[0] ?? 0, 'periodic')
   }
