@@ -5,7 +5,13 @@ import { NodeList } from './node-list.js'
 /** The page size of most systems. Readers take the actual size from the file. */
 export const PAGE_BYTES = 4096
 
-/** Packs elements of known sizes into nodes of one page, or more for elements that need them. */
+/** The share of a node's pages that may stay unused. A node of eight pages always meets this. */
+const UNUSED_SHARE_MAX = 1 / 8
+
+/**
+ * Packs elements of known sizes into nodes. A node grows into overflow pages until it is dense:
+ * with one page per node, values of 2,100 bytes would double the size of the file.
+ */
 class Packer {
   readonly #nodes = new NodeList()
   readonly #elementsMin: number
@@ -20,7 +26,10 @@ class Packer {
 
   add(key: Uint8Array, valueBytes: number): void {
     const bytes = ELEMENT_BYTES + key.length + valueBytes
-    if (this.#count >= this.#elementsMin && this.#bytes + bytes > PAGE_BYTES) this.#close()
+    const capacityBytes = Math.ceil(this.#bytes / PAGE_BYTES) * PAGE_BYTES
+    const unusedBytes = capacityBytes - this.#bytes
+    const isFull = bytes > unusedBytes && unusedBytes <= capacityBytes * UNUSED_SHARE_MAX
+    if (isFull && this.#count >= this.#elementsMin) this.#close()
     if (this.#count === 0) this.#firstKey = key.slice()
     this.#count += 1
     this.#bytes += bytes
