@@ -3,19 +3,22 @@ import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { humanSize } from '../../base/format/human-size.js'
 import type { EngineEntry, KeyValueEngine, KeyValueEngines } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
+import { KeyValue } from '../../wire/mvccpb.js'
 import { SEGMENT_LIST_RANGE } from '../segments/segment-list.js'
 import { BackendBuilder } from './backend-builder.js'
 import { engineEntries } from './backend-view.js'
-import { bucketRange, WHOLE_RANGE } from './buckets.js'
+import { bucketRange, KEY_BUCKET_BYTE, WHOLE_RANGE } from './buckets.js'
 import { INSTALLING } from './engine-names.js'
 import { hasEntries } from './has-entries.js'
 import { buildEngine, installPending } from './open-engine.js'
 import { promised, promisedVoid, settled } from './promised.js'
-import { UnreadableStore } from './unreadable-store.js'
+import { readStored, UnreadableStore } from './unreadable-store.js'
 
-/** The copy may need this multiple of the old size: segments also have their key indexes. */
-const SPACE_FACTOR = 1.25
-/** And this much more, for the rows that the engine has not written to its tables yet. */
+/** No copy needs this multiple of the old size. With less free space, the rows are measured. */
+const AMPLE_SPACE_FACTOR = 3
+/** A record's prefix, and the numbers of its entry in the key index. */
+const ROW_OVERHEAD_BYTES = 48
+/** For the engine's own files, and for rows that its reported size does not include yet. */
 const SPACE_MARGIN_BYTES = 16 * 1024 * 1024
 /** Progress is logged after each tenth of the data, but not for less than this. */
 const PROGRESS_BYTES_MIN = 64 * 1024 * 1024
@@ -45,7 +48,8 @@ export async function migratedEngine(
     throw new UnreadableStore('a row', reason)
   }
   const totalBytes = await promised<number>((done) => old.approximateSize(WHOLE_RANGE, done))
-  assertSpace(totalBytes, engines.freeBytes())
+  if (engines.freeBytes() < totalBytes * AMPLE_SPACE_FACTOR + SPACE_MARGIN_BYTES)
+    assertSpace((await migratedBytes(old)) + SPACE_MARGIN_BYTES, engines.freeBytes())
   log?.info('migrating the backend to data format 2', { size: humanSize(totalBytes) })
   await buildEngine(engines, INSTALLING, async (engine) => {
     const entries = withProgress(engineEntries(old, WHOLE_RANGE), totalBytes, log)
@@ -77,8 +81,20 @@ async function* withProgress(
   }
 }
 
-function assertSpace(totalBytes: number, freeBytes: number): void {
-  const neededBytes = Math.ceil(totalBytes * SPACE_FACTOR) + SPACE_MARGIN_BYTES
+/** The size of the copy, in which the key index repeats every key. Reads the whole engine. */
+async function migratedBytes(old: KeyValueEngine): Promise<number> {
+  let bytes = 0
+  for await (const entries of engineEntries(old, WHOLE_RANGE)) {
+    for (const { key, value } of entries) {
+      bytes += key.length + value.length + ROW_OVERHEAD_BYTES
+      if (key[0] === KEY_BUCKET_BYTE)
+        bytes += readStored('a row', () => KeyValue.decode(value)).key.length
+    }
+  }
+  return bytes
+}
+
+function assertSpace(neededBytes: number, freeBytes: number): void {
   if (freeBytes >= neededBytes) return
   throw new Error(
     `store: migrating the backend to data format 2 needs ${humanSize(neededBytes)} of free disk ` +

@@ -6,6 +6,7 @@ import { openLive } from '../../../src/member/compose/engine-lifecycle.js'
 import { engineKey } from '../../../src/store/backend/buckets.js'
 import { LIVE, stagedName } from '../../../src/store/backend/engine-names.js'
 import { engineNames } from '../../../src/store/backend/open-engine.js'
+import { KeyValue } from '../../../src/wire/mvccpb.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { completed, openNamed } from '../../contract/key-value-engine.contract.js'
 import { digests, putRow, readAndClose } from '../../server/datadir/database-fixture.js'
@@ -14,11 +15,11 @@ import { defer } from './store-fixture.js'
 
 const rows = [putRow(2), putRow(3), putRow(4)]
 
-async function withFormat1(name: string): Promise<SimulatedEngines> {
+async function withFormat1(name: string, stored = rows): Promise<SimulatedEngines> {
   const engines = new SimulatedEngines(defer)
   const engine = await openNamed(engines, name)
   const batch = engine.batch()
-  for (const { key, value } of rows) batch.put(engineKey('key', key), value)
+  for (const { key, value } of stored) batch.put(engineKey('key', key), value)
   await completed((done) => batch.write({ sync: true }, done))
   await completed((done) => engine.close(done))
   return engines
@@ -49,4 +50,12 @@ test('without enough free space, nothing is written', async () => {
   )
   expect(await engineNames(engines)).toEqual([LIVE])
   expect(beforeSwitch).not.toHaveBeenCalled()
+})
+
+test('the space check counts keys twice, because the key index repeats them', async () => {
+  const row = putRow(2)
+  const value = KeyValue.encode({ ...KeyValue.decode(row.value), key: Buffer.alloc(2_000_000) })
+  const engines = await withFormat1(LIVE, [{ ...row, value }])
+  vi.spyOn(engines, 'freeBytes').mockReturnValue(20_000_000)
+  await expect(openLive(engines, ZERO_INDEX, {})).rejects.toThrow('needs 21 MB of free disk space')
 })
