@@ -14,7 +14,8 @@ import { logOutputs } from './verify-settings.js'
 
 const MEBIBYTE = 1024 ** 2
 const SNAPSHOT_COUNT_DEFAULT = 100_000
-const QUOTA_BYTES_DEFAULT = 2 * 1024 ** 3
+/** The backend quota without --quota-backend-bytes, as in etcd. */
+export const QUOTA_BYTES_DEFAULT = 2 * 1024 ** 3
 const PEER_TIMEOUT_MS_MIN = 5000
 /** X.509 has no date after the year 9999. */
 const CERTIFICATE_YEARS_MAX = 7000

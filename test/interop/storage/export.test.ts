@@ -1,10 +1,13 @@
 // Goal: an operator can go back. Method: a member goes from etcd 3.5 to ours and back, to 3.5 and to 3.4, and each time
 // everything that can be asked for is as it was: keys at old revisions, hashes, leases, members, v2 keys.
 // rolling-replacement.test.ts has clusters.
+
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, expect, test } from 'vitest'
+import { flagsRejectedBy } from '../../../src/cmd/etcdutl/datadir/etcd-flags.js'
+import { flagTable } from '../../../src/config/flags/flag-table.js'
 import { temporaryFolder } from '../support/cluster.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import { ETCDCTL_35, type MemberKind, MemberProcess, ROOT } from '../support/member-process.js'
@@ -96,5 +99,17 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl-3.5'], 'etcdutl export', ()
     expect(await everything(after)).toEqual(expected)
     await write(after, 200)
     await after.stop()
+  })
+})
+
+describeWith(['etcd-3.5', 'etcd-3.7'], 'the flags that an export says to remove', () => {
+  test.each(['3.5', '3.7'] as const)('are those that etcd %s rejects', (version) => {
+    // The last flag keeps etcd from starting.
+    const isRejected = (flag: string) =>
+      spawnSync(`etcd-${version}`, [`${flag}=1`, '--unknown']).stderr.includes(
+        `not defined: ${flag.slice(1)}\n`,
+      )
+    const flags = flagTable.map(({ name }) => `--${name}`).sort()
+    expect(flagsRejectedBy(version)).toEqual(flags.filter(isRejected))
   })
 })

@@ -1,4 +1,5 @@
 /** Handlers for the commands that work on the data directory of a stopped member. */
+import { statSync } from 'node:fs'
 import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
 import type { ParsedArgs } from '../../../cli/parse-args.js'
 import { ETCD_VERSIONS } from '../backend/etcd-versions.js'
@@ -14,6 +15,7 @@ import { backUp, backupOptionsOf } from './backup.js'
 import { checkV2Content } from './check-v2store.js'
 import { defragment } from './defragment.js'
 import { downgradeFormat } from './downgrade-format.js'
+import { etcdFlagAdvice } from './etcd-flags.js'
 import { exportDirectory } from './export.js'
 import { migrate } from './migrate.js'
 import { parseTarget } from './migration-plan.js'
@@ -80,7 +82,13 @@ export async function exportTo(
   terminal.out(
     `Exported member ${done.memberId} of cluster ${done.clusterId} at revision ${done.revision} ` +
       `to ${to}\nStart etcd ${version} on it with the flags of this member, ` +
-      'and do not start the old directory again.\n',
+      'and do not start the old directory again.\n\n' +
+      etcdFlagAdvice({
+        version,
+        dataDir: to,
+        walDir: values.text('to-wal-dir'),
+        databaseBytes: statSync(databasePath(to)).size,
+      }),
   )
 }
 
