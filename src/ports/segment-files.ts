@@ -16,7 +16,10 @@ export interface FileSpan {
   readonly length: number
 }
 
-/** Reads return fewer bytes than requested only if a file ends early. The caller owns the bytes. */
+/**
+ * Reads return fewer bytes than requested only if a file ends early, and fail with
+ * UnreadableSegment at an unreadable sector. The caller owns the bytes.
+ */
 export interface SegmentFiles {
   /** The size at which a segment is sealed. */
   readonly segmentBytes: number

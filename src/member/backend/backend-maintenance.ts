@@ -48,10 +48,22 @@ export class BackendMaintenance {
     })
   }
 
-  /** Merges segments after each compaction, and once for what a restart or a snapshot has left. */
+  /**
+   * Merges segments after each compaction, once for what a restart or a snapshot has left, and when
+   * redundant data is corrupt.
+   */
   #maybeReclaim(): void {
     const { backend, store } = this.#options.current.state
     const revision = store.finishedCompactRevision
+    for (let damage = backend.takeDamage(); damage !== undefined; damage = backend.takeDamage()) {
+      const { path, offset, reason: error } = damage
+      this.#options.log.warn('rewriting a segment with corrupt redundant data; check the disk', {
+        path,
+        offset,
+        error,
+      })
+      this.#reclaimed = undefined
+    }
     if (this.#reclaimed?.backend === backend && this.#reclaimed.revision === revision) return
     this.#reclaimed = { backend, revision }
     backend.reclaim((failure) => {

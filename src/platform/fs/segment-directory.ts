@@ -17,7 +17,7 @@ import { allocate } from '../../base/bytes/slab.js'
 import { failureText } from '../../base/failure-text.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import type { FileSpan, SegmentFiles } from '../../ports/segment-files.js'
-import { CorruptSegment } from '../../store/segments/corrupt-segment.js'
+import { CorruptSegment, UnreadableSegment } from '../../store/segments/corrupt-segment.js'
 import { DescriptorCache } from './descriptor-cache.js'
 import { writeFormatMarker } from './format-marker.js'
 import { statPath } from './stat-path.js'
@@ -115,7 +115,7 @@ export class SegmentDirectory implements SegmentFiles {
       }
       return at
     } catch (error) {
-      throw this.#failure('read', id, error)
+      throw this.#readFailure(id, offset, error)
     }
   }
 
@@ -128,7 +128,9 @@ export class SegmentDirectory implements SegmentFiles {
         if (error !== null || count === 0 || at === length) end(error ?? undefined)
         else readRest(descriptor, end)
       })
-    this.#run('read', id, readRest, (failure) => done(failure, bytes.subarray(0, at)))
+    this.#run('read', id, readRest, (failure) =>
+      done(failure && this.#readFailure(id, offset, failure.cause), bytes.subarray(0, at)),
+    )
   }
 
   readMany(spans: readonly FileSpan[], done: ReadDone): void {
@@ -256,10 +258,15 @@ export class SegmentDirectory implements SegmentFiles {
     if (this.#closed !== undefined) throw new Error('the backend is closed')
   }
 
+  #readFailure(id: number, offset: number, cause: unknown): Error {
+    const { code, syscall } = cause as NodeJS.ErrnoException
+    const path = this.pathOf(id)
+    if (code === 'ENOENT') return new CorruptSegment(path, 0, 'the file is missing')
+    if (syscall === 'read') return new UnreadableSegment(path, offset, failureText(cause))
+    return this.#failure('read', id, cause)
+  }
+
   #failure(operation: string, id: number, cause: unknown): Error {
-    if (operation === 'read' && (cause as NodeJS.ErrnoException).code === 'ENOENT') {
-      return new CorruptSegment(this.pathOf(id), 0, 'the file is missing')
-    }
     return new Error(`store: cannot ${operation} ${this.pathOf(id)}: ${failureText(cause)}`, {
       cause,
     })

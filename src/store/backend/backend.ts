@@ -226,6 +226,11 @@ export class Backend {
     this.#maintenance.reclaim('mostly-garbage', done)
   }
 
+  /** Corruption of redundant data, once for each segment. `reclaim` replaces such segments. */
+  takeDamage(): CorruptSegment | undefined {
+    return this.#maintenance.takeDamage()
+  }
+
   /**
    * Verifies the next chunk of the segments in the background. Returns true at the end of a pass.
    */

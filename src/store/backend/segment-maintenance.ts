@@ -31,6 +31,7 @@ export class SegmentMaintenance {
   #isMerging = false
   #scrub: Generator<Steps<unknown>> | undefined
   #isScrubReading = false
+  readonly #reported = new WeakSet<Segment>()
 
   constructor(options: SegmentMaintenanceOptions) {
     this.#options = options
@@ -45,6 +46,15 @@ export class SegmentMaintenance {
     if (this.#isMerging) return
     this.#isMerging = true
     this.#options.defer(() => this.#runRound())
+  }
+
+  /** See `Backend.takeDamage`. */
+  takeDamage(): CorruptSegment | undefined {
+    const found = this.#options.segments.segments.find(
+      (segment) => segment.damage !== undefined && !this.#reported.has(segment),
+    )
+    if (found !== undefined) this.#reported.add(found)
+    return found?.damage
   }
 
   #runRound(): void {
@@ -71,7 +81,7 @@ export class SegmentMaintenance {
     const open = set.segments.at(-1)
     if (open !== undefined && open.index === undefined) {
       const isSealed = isThorough ? open.garbageBytes > 0 : isWorthSealing(open, segmentBytes)
-      if (isSealed) {
+      if (isSealed || open.damage !== undefined) {
         writer.changes.seals = true
         yield* this.#flush(false)
       }
@@ -79,7 +89,9 @@ export class SegmentMaintenance {
     // Each segment is rewritten once for any garbage, so that the round ends under constant load.
     const unvisited = new Set(isThorough ? set.segments : [])
     const isWasteful = (segment: Segment): boolean =>
-      isMostlyGarbage(segment) || (segment.garbageBytes > 0 && unvisited.has(segment))
+      segment.damage !== undefined ||
+      isMostlyGarbage(segment) ||
+      (segment.garbageBytes > 0 && unvisited.has(segment))
     for (;;) {
       const inputs = planMerge(set.segments, segmentBytes, isWasteful)
       if (inputs.length === 0) break
@@ -105,7 +117,8 @@ export class SegmentMaintenance {
 
   /**
    * Verifies the next chunk of the segment files, unless the previous one is still being read.
-   * Returns true at the end of a pass; the next call starts another. Corruption fails the backend.
+   * Returns true at the end of a pass; the next call starts another. A corrupt live row fails the
+   * backend.
    */
   scrubSome(): boolean {
     const { reads, segments, writer } = this.#options

@@ -4,7 +4,7 @@ import { buggify } from '../../base/fault-injection/buggify.js'
 import type { LogIndex } from '../../base/ids.js'
 import type { EngineEntry } from '../../ports/key-value-engine.js'
 import type { SnapshotBody } from '../../ports/peer-network.js'
-import { SEGMENT_LIST_RANGE } from '../segments/segment-list.js'
+import { listedId, SEGMENT_LIST_RANGE, withIndex } from '../segments/segment-list.js'
 import type { BackendView } from './backend-view.js'
 import { BUCKETS, bucketByte, WHOLE_RANGE } from './buckets.js'
 import {
@@ -78,9 +78,15 @@ async function* segmentStream(view: BackendView): AsyncGenerator<Uint8Array> {
       yield chunk
     }
   }
-  for (const range of [SEGMENT_LIST_RANGE, WHOLE_RANGE]) {
-    for await (const entries of view.engineEntries(range)) yield encodeRecords(entries)
+  // A key index that had to be rebuilt may differ from the listed one.
+  const indexes = new Map(view.segments.map(({ segment, index }) => [segment.id, index]))
+  const asSent = (entry: EngineEntry): EngineEntry => {
+    const index = indexes.get(listedId(entry.key) ?? -1)
+    return index === undefined ? entry : withIndex(entry, index)
   }
+  for await (const list of view.engineEntries(SEGMENT_LIST_RANGE))
+    yield encodeRecords(list.map(asSent))
+  for await (const entries of view.engineEntries(WHOLE_RANGE)) yield encodeRecords(entries)
 }
 
 function encodeRecords(entries: readonly EngineEntry[], prefix = new Uint8Array(0)): Uint8Array {

@@ -3,10 +3,14 @@ import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 /** The backend's files hold invalid data. The message says which data, and how to recover. */
 export class UnreadableStore extends Error {
   override readonly name = 'UnreadableStore'
+  /** The message without advice. */
+  readonly problem: string
 
   constructor(what: string, cause: unknown) {
     const reason = cause instanceof Error ? cause.message : String(cause)
-    super(`store: ${what} cannot be read: ${reason}; ${REPLACE_MEMBER_HINT}`, { cause })
+    const problem = `store: ${what} cannot be read: ${reason}`
+    super(`${problem}; ${REPLACE_MEMBER_HINT}`, { cause })
+    this.problem = problem
   }
 }
 

@@ -6,10 +6,24 @@ export const ONLY_MEMBER_HINT =
 
 /** A segment file does not hold what was written. The message says where, and how to recover. */
 export class CorruptSegment extends Error {
-  override readonly name = 'CorruptSegment'
+  override readonly name: string = 'CorruptSegment'
+  readonly path: string
+  readonly offset: number
+  readonly reason: string
+  /** The message without advice. */
+  readonly problem: string
 
   constructor(path: string, offset: number, reason: string) {
-    const hint = `${REPLACE_MEMBER_HINT}; ${ONLY_MEMBER_HINT}`
-    super(`store: ${path} at offset ${offset}: ${reason}; ${hint}`)
+    const problem = `store: ${path} at offset ${offset}: ${reason}`
+    super(`${problem}; ${REPLACE_MEMBER_HINT}; ${ONLY_MEMBER_HINT}`)
+    this.problem = problem
+    this.path = path
+    this.offset = offset
+    this.reason = reason
   }
+}
+
+/** The disk failed to read a part of a segment file. */
+export class UnreadableSegment extends CorruptSegment {
+  override readonly name = 'UnreadableSegment'
 }

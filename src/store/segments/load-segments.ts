@@ -1,22 +1,20 @@
 /** Reads the segments at startup: the index of each sealed one, and all of the open one. */
-import { crc32c } from '../../base/bytes/crc32c.js'
 import { getWord } from '../../base/bytes/words.js'
 import { type Steps, wait } from '../../base/scheduling/steps.js'
-import { readMain, readSub } from '../../core/mvcc/row-key.js'
 import type { EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { SegmentFiles } from '../../ports/segment-files.js'
 import { CorruptSegment } from './corrupt-segment.js'
 import { CHUNK_ROWS } from './deleted-rows.js'
-import { BLOCK_BYTES, type SealedIndex, Segment } from './segment.js'
+import { fillCorruptRecords } from './filler-records.js'
+import { faultIn } from './read-around-errors.js'
+import { BLOCK_BYTES, Segment } from './segment.js'
 import {
   claimedRecordBytes,
-  headerProblem,
   isRecordIntact,
-  isTombstoneRecord,
   RECORD_PREFIX_BYTES,
   recordBytes,
+  rowOfRecord,
   SEGMENT_HEADER_BYTES,
-  valueOffset,
 } from './segment-format.js'
 import { type OnIndexedRow, readSegmentIndex, SegmentIndexWriter } from './segment-index.js'
 import {
@@ -44,7 +42,7 @@ export interface LoadedSegments {
 
 /**
  * Loads the listed segments, and passes their live rows to `onRow` in revision order. Changes no
- * file. Throws CorruptSegment.
+ * file. Throws CorruptSegment, unless only redundant data is corrupt: see `Segment.damage`.
  */
 export function* loadSegments(engine: KeyValueEngine, onRow: OnIndexedRow): Steps<LoadedSegments> {
   const files = engine.segmentFiles
@@ -97,19 +95,19 @@ function* readList(engine: KeyValueEngine): Steps<readonly EngineEntry[]> {
   }
 }
 
-/** Checks the length and the header of a listed segment's file. */
+/** Checks the length of a listed segment's file. */
 function inspect(files: SegmentFiles, listed: ListedSegment, size?: number): Segment {
   const { id } = listed
   const corrupt = (offset: number, reason: string): Error =>
     new CorruptSegment(files.pathOf(id), offset, reason)
   if (size === undefined) throw corrupt(0, 'the file is missing')
-  if (size < validBytes(listed)) {
+  if (size < listed.recordsEnd) {
     throw corrupt(size, `the file is truncated; it must have ${validBytes(listed)} bytes`)
   }
   const rowsMax = listed.recordsEnd / recordBytes(false, 0)
   if (listed.rowCount === 0 || listed.rowCount > rowsMax) throw invalidList()
-  const problem = headerProblem(files.readSync({ id, offset: 0, length: SEGMENT_HEADER_BYTES }))
-  if (problem !== undefined) throw corrupt(0, problem)
+  // An index entry is less than twice as long as its record.
+  if ((listed.index?.bytes ?? 0) > 2 * listed.recordsEnd) throw invalidList()
   return new Segment(files, id, listed.rowCount)
 }
 
@@ -124,53 +122,73 @@ function* loadSegment(
     if (deleted.has(table.count - 1)) segment.countGarbage(table.count - 1)
     else onRow(row, valueBytes)
   }
-  let writer: SegmentWriter | undefined
-  if (listed.index === undefined) writer = yield* scanRecords(segment, listed.recordsEnd, onEach)
-  else readSegmentIndex(yield* readIndex(segment, listed.recordsEnd, listed.index), table, onEach)
+  yield* segment.checkHeader()
+  const stored = listed.index && (yield* segment.readIndex(listed.recordsEnd, listed.index))
+  if (stored === undefined) segment.memoryIndex = yield* scanRecords(segment, listed, onEach)
+  else readSegmentIndex(stored, table, onEach)
   segment.rowCount = table.count
   segment.index = listed.index
   if (segment.rowCount !== listed.rowCount || segment.recordsEnd !== listed.recordsEnd) {
     throw segment.corrupt(segment.recordsEnd, 'the rows do not match the segment list')
   }
-  return writer
+  if (listed.index !== undefined || segment.memoryIndex === undefined) return undefined
+  return new SegmentWriter(segment, segment.memoryIndex, listed.recordsEnd)
 }
 
-/** Reads and verifies the index of a sealed segment. */
-export function* readIndex(
+/** Reads and verifies all records of a segment, and builds its key index from them. */
+function* scanRecords(
   segment: Segment,
-  offset: number,
-  index: SealedIndex,
-): Steps<Uint8Array> {
-  const bytes = yield* segment.read({ id: segment.id, offset, length: index.bytes })
-  if (crc32c(bytes) === index.checksum) return bytes
-  throw segment.corrupt(offset, 'the key index has a wrong checksum')
+  listed: ListedSegment,
+  onRow: OnIndexedRow,
+): Steps<SegmentIndexWriter> {
+  const index = new SegmentIndexWriter()
+  const end = listed.recordsEnd
+  let offset = SEGMENT_HEADER_BYTES
+  /** Returns the size of the first incomplete record; infinity at a corrupt one. */
+  const addRecords = (bytes: Uint8Array): number => {
+    for (let at = 0; at + RECORD_PREFIX_BYTES <= bytes.length; ) {
+      const length = claimedRecordBytes(bytes, at)
+      if (at + length > bytes.length) return length
+      const checksum = getWord(bytes, at)
+      if (!isRecordIntact(bytes, at, at + length, checksum)) return Number.POSITIVE_INFINITY
+      const row = rowOfRecord(bytes, at)
+      segment.table.push(row.main, row.sub, row.isTombstone, row.value.length, checksum)
+      index.add(row, checksum)
+      onRow(row, row.value.length)
+      at += length
+      offset += length
+    }
+    return RECORD_PREFIX_BYTES
+  }
+  for (let neededBytes = RECORD_PREFIX_BYTES; offset + neededBytes <= end; ) {
+    const length = Math.min(end - offset, Math.max(neededBytes, BLOCK_BYTES))
+    neededBytes = addRecords((yield* segment.read({ id: segment.id, offset, length })).bytes)
+  }
+  if (offset < end) addRecords(yield* readWithFillers(segment, listed))
+  return index
 }
 
-/** Reads and verifies all records of a segment that has no index yet. */
-function* scanRecords(segment: Segment, end: number, onRow: OnIndexedRow): Steps<SegmentWriter> {
-  const index = new SegmentIndexWriter()
-  let offset = SEGMENT_HEADER_BYTES
-  for (let neededBytes = RECORD_PREFIX_BYTES; offset < end; ) {
-    if (offset + neededBytes > end) throw segment.corrupt(offset, 'a row has a wrong length')
-    const length = Math.min(end - offset, Math.max(neededBytes, BLOCK_BYTES))
-    const bytes = yield* segment.read({ id: segment.id, offset, length })
-    for (let at = 0; ; at += neededBytes, offset += neededBytes) {
-      const hasPrefix = at + RECORD_PREFIX_BYTES <= length
-      neededBytes = hasPrefix ? claimedRecordBytes(bytes, at) : RECORD_PREFIX_BYTES
-      if (at + neededBytes > length) break
-      const checksum = getWord(bytes, at)
-      if (!isRecordIntact(bytes, at, at + neededBytes, checksum)) {
-        throw segment.corrupt(offset, 'a row has a wrong checksum')
-      }
-      const isTombstone = isTombstoneRecord(bytes, at)
-      const main = readMain(bytes, at + RECORD_PREFIX_BYTES)
-      const sub = readSub(bytes, at + RECORD_PREFIX_BYTES)
-      const value = bytes.subarray(at + valueOffset(isTombstone), at + neededBytes)
-      const row = { main, sub, isTombstone, value }
-      segment.table.push(main, sub, isTombstone, value.length, checksum)
-      index.add(row, checksum)
-      onRow(row, value.length)
-    }
+/**
+ * Reads the records that the table lacks, the first of which is corrupt. Throws CorruptSegment
+ * unless all corrupt records are of deleted rows.
+ */
+function* readWithFillers(segment: Segment, listed: ListedSegment): Steps<Uint8Array> {
+  const { id, table, deleted } = segment
+  const from = table.count
+  const offset = table.offset(from)
+  const { bytes, faults } = yield* segment.read({ id, offset, length: listed.recordsEnd - offset })
+  const live = fillCorruptRecords(bytes, {
+    count: listed.rowCount - from,
+    after:
+      from === 0
+        ? { main: listed.firstMain, sub: listed.firstSub - 1 }
+        : { main: table.main(from - 1), sub: table.sub(from - 1) },
+    isDeleted: (position) => deleted.has(from + position),
+  })
+  if (live !== undefined) {
+    const fault = faultIn(faults, offset + live.at, offset + live.end)
+    throw fault ?? segment.corrupt(offset + live.at, 'a row has a wrong checksum')
   }
-  return new SegmentWriter(segment, index, end)
+  segment.damage ??= faults[0]?.error ?? segment.corrupt(offset, 'a deleted row is corrupt')
+  return bytes
 }

@@ -1,4 +1,5 @@
 import { type Steps, wait } from '../../base/scheduling/steps.js'
+import { UnreadableSegment } from './corrupt-segment.js'
 import { BLOCK_BYTES, type Segment } from './segment.js'
 import type { RowLocation } from './segment-set.js'
 
@@ -33,6 +34,15 @@ export function* readValues(wanted: WantedRow[], values: (Uint8Array | undefined
         values[target] = segment.valueIn(bytes, base + segment.table.offset(position), position)
       }
       start = base + segment.table.offset(until)
+    }
+  } catch (error) {
+    if (!(error instanceof UnreadableSegment)) throw error
+    // The unreadable sector may lie between the wanted rows.
+    for (const { segment, position, target } of wanted) {
+      const { bytes, faults } = yield* segment.read(
+        segment.spanOf({ from: position, until: position + 1 }),
+      )
+      values[target] = segment.valueIn(bytes, 0, position, faults)
     }
   } finally {
     for (const { segment } of runs) segment.unpin()

@@ -5,7 +5,8 @@
  */
 import { crc32c } from '../../base/bytes/crc32c.js'
 import { getWord, putWord } from '../../base/bytes/words.js'
-import { ROW_KEY_BYTES, writeRevision } from '../../core/mvcc/row-key.js'
+import { ROW_KEY_BYTES, readMain, readSub, writeRevision } from '../../core/mvcc/row-key.js'
+import type { Row } from '../../core/mvcc/rows.js'
 
 const MAGIC = [0x65, 0x74, 0x63, 0x64, 0x73, 0x65, 0x67, 0x01]
 const CODEC_AT = 8
@@ -16,6 +17,8 @@ const PLAIN_CODEC = 0
 
 /** The checksum (u32) and the value length (u32), whose top bit marks a tombstone. */
 export const RECORD_PREFIX_BYTES = 8
+/** The size of a record with an empty value. */
+export const RECORD_BYTES_MIN = RECORD_PREFIX_BYTES + ROW_KEY_BYTES
 const TOMBSTONE_BIT = 0x8000_0000
 const TOMBSTONE_MARK = 0x74
 
@@ -28,13 +31,12 @@ export function segmentHeader(): Uint8Array {
   return header
 }
 
-/** Why this version cannot read a segment with this header; undefined if it can. */
-export function headerProblem(header: Uint8Array): string | undefined {
-  const isIntact =
-    header.length === SEGMENT_HEADER_BYTES &&
-    MAGIC.every((byte, at) => header[at] === byte) &&
-    getWord(header, HEADER_SUM_AT) === crc32c(header, 0, HEADER_SUM_AT)
-  if (!isIntact) return 'the segment header is corrupt'
+export const isHeaderIntact = (header: Uint8Array): boolean =>
+  MAGIC.every((byte, at) => header[at] === byte) &&
+  getWord(header, HEADER_SUM_AT) === crc32c(header, 0, HEADER_SUM_AT)
+
+/** Why this version cannot read a segment with this intact header; undefined if it can. */
+export function codecProblem(header: Uint8Array): string | undefined {
   const codec = getWord(header, CODEC_AT)
   return codec === PLAIN_CODEC ? undefined : `codec ${codec} needs a later version of this program`
 }
@@ -65,6 +67,17 @@ export const isTombstoneRecord = (bytes: Uint8Array, at: number): boolean =>
 /** The size that the record at `at` claims to have. Needs its first `RECORD_PREFIX_BYTES`. */
 export const claimedRecordBytes = (bytes: Uint8Array, at: number): number =>
   recordBytes(isTombstoneRecord(bytes, at), getWord(bytes, at + 4) % TOMBSTONE_BIT)
+
+/** The row in the intact record at `at`. Its value is a view of `bytes`. */
+export function rowOfRecord(bytes: Uint8Array, at: number): Row {
+  const isTombstone = isTombstoneRecord(bytes, at)
+  return {
+    main: readMain(bytes, at + RECORD_PREFIX_BYTES),
+    sub: readSub(bytes, at + RECORD_PREFIX_BYTES),
+    isTombstone,
+    value: bytes.subarray(at + valueOffset(isTombstone), at + claimedRecordBytes(bytes, at)),
+  }
+}
 
 /** Whether `bytes[at, end)` is one whole record with this checksum. */
 export function isRecordIntact(

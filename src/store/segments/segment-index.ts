@@ -4,14 +4,16 @@
  */
 import { getWord, putWord } from '../../base/bytes/words.js'
 import type { Row } from '../../core/mvcc/rows.js'
+import { KeyValue } from '../../wire/mvccpb.js'
 import { Reader } from '../../wire/reader.js'
 import { Writer } from '../../wire/writer.js'
-import type { RowTable } from './row-table.js'
+import { RowTable } from './row-table.js'
 
 /** A segment is sealed when its index has this size, which bounds the work of a start on it. */
 export const INDEX_BYTES_MAX = 2 * 1024 * 1024
 
-const VALUE_TAG = (5 << 3) | 2
+/** The tag of `KeyValue.value`. */
+export const VALUE_TAG = (5 << 3) | 2
 /** Four varints and a checksum. */
 const NUMBERS_BYTES_MAX = 32
 
@@ -85,4 +87,14 @@ export function readSegmentIndex(index: Uint8Array, table: RowTable, onRow: OnIn
     const value = new Uint8Array(index.buffer, index.byteOffset + at, keptBytes)
     onRow({ main, sub, isTombstone, value }, valueBytes)
   }
+}
+
+/** The key of the row at a position. Cost: decodes the whole index. */
+export function keyInIndex(index: Uint8Array, position: number): Uint8Array | undefined {
+  const table = new RowTable()
+  let key: Uint8Array | undefined
+  readSegmentIndex(index, table, ({ value }) => {
+    if (table.count === position + 1) key = KeyValue.decode(value).key
+  })
+  return key
 }

@@ -46,10 +46,21 @@ export function putSegment(batch: EngineBatch, segment: Segment): void {
   const value = new Uint8Array(SEGMENT_VALUE_BYTES)
   putWord(value, 0, segment.rowCount)
   putWord(value, 4, segment.recordsEnd)
-  putWord(value, 8, segment.index?.bytes ?? 0)
-  putWord(value, 12, segment.index?.checksum ?? 0)
+  putIndex(value, segment.index)
   writeRevision(value, FIRST_REVISION_AT, segment.table.main(0), segment.table.sub(0))
   batch.put(keyOf(SEGMENT_BYTE, segment.id), value)
+}
+
+function putIndex(value: Uint8Array, index: SealedIndex | undefined): void {
+  putWord(value, 8, index?.bytes ?? 0)
+  putWord(value, 12, index?.checksum ?? 0)
+}
+
+/** A copy of the entry that lists a segment, for a file with this key index. */
+export function withIndex(entry: EngineEntry, index: SealedIndex): EngineEntry {
+  const value = new Uint8Array(entry.value)
+  putIndex(value, index)
+  return { key: entry.key, value }
 }
 
 export function putDeletedChunk(batch: EngineBatch, segment: Segment, number: number): void {

@@ -1,9 +1,12 @@
+import { crc32c } from '../../base/bytes/crc32c.js'
+import { getWord } from '../../base/bytes/words.js'
 import type { Steps } from '../../base/scheduling/steps.js'
 import type { Row } from '../../core/mvcc/rows.js'
-import { DeletedRows } from './deleted-rows.js'
-import { readIndex } from './load-segments.js'
+import type { DeletedRows } from './deleted-rows.js'
+import { writeFiller } from './filler-records.js'
 import type { RowRange, SealedIndex, Segment } from './segment.js'
-import { headerProblem, SEGMENT_HEADER_BYTES } from './segment-format.js'
+import { claimedRecordBytes, isRecordIntact, rowOfRecord, segmentHeader } from './segment-format.js'
+import { SegmentIndexWriter } from './segment-index.js'
 
 /**
  * A segment as it is now, unaffected by later batches. The file must be pinned while it is read.
@@ -12,13 +15,14 @@ export class SegmentView {
   readonly segment: Segment
   readonly rowCount: number
   readonly deleted: DeletedRows
-  readonly #index: SealedIndex | undefined
+  /** Describes the key index that `fileChunks` has returned. Read-only outside this class. */
+  index: SealedIndex | undefined
 
   constructor(segment: Segment) {
     this.segment = segment
     this.rowCount = segment.rowCount
     this.deleted = segment.deleted.copy()
-    this.#index = segment.index
+    this.index = segment.index
   }
 
   /**
@@ -35,16 +39,23 @@ export class SegmentView {
     }
   }
 
-  /** For each chunk of the file up to its valid end, the steps that read and verify that chunk. */
+  /**
+   * For each chunk of the file up to its valid end, the steps that read and verify that chunk.
+   * Redundant data that is corrupt is replaced, so the chunks always form an intact file.
+   */
   *fileChunks(): Generator<Steps<Uint8Array>> {
-    const { segment, rowCount: until } = this
     yield this.#readHeader()
+    yield* this.#recordChunks()
+    if (this.index !== undefined) yield this.#readIndex(this.index)
+  }
+
+  *#recordChunks(): Generator<Steps<Uint8Array>> {
+    const { segment, rowCount: until } = this
     for (let from = 0; from < until; ) {
       const block = segment.firstBlock({ from, until })
       yield this.#readBytes(block)
       from = block.until
     }
-    if (this.#index !== undefined) yield readIndex(segment, segment.recordsEnd, this.#index)
   }
 
   *#readRows(block: RowRange, buffer: Uint8Array | undefined): Steps<readonly Row[]> {
@@ -52,16 +63,45 @@ export class SegmentView {
   }
 
   *#readBytes(block: RowRange): Steps<Uint8Array> {
-    // A start reads every record of an open segment, so the deleted ones must be intact too.
-    const skipped = this.#index === undefined ? new DeletedRows() : this.deleted
-    return (yield* this.segment.readBlock(block, skipped)).bytes
+    const { segment, deleted } = this
+    const { table } = segment
+    const { bytes } = yield* segment.readBlock(block, deleted)
+    for (let position = block.from; position < block.until; position++) {
+      if (!deleted.has(position)) continue
+      const at = table.offset(position) - table.offset(block.from)
+      const end = at + table.recordBytes(position)
+      if (isRecordIntact(bytes, at, end, getWord(bytes, at))) continue
+      segment.damage ??= segment.corrupt(table.offset(position), 'a deleted row is corrupt')
+      writeFiller(bytes.subarray(at, end), { main: table.main(position), sub: table.sub(position) })
+    }
+    return bytes
   }
 
   *#readHeader(): Steps<Uint8Array> {
+    yield* this.segment.checkHeader()
+    return segmentHeader()
+  }
+
+  *#readIndex(index: SealedIndex): Steps<Uint8Array> {
     const { segment } = this
-    const header = yield* segment.read({ id: segment.id, offset: 0, length: SEGMENT_HEADER_BYTES })
-    const problem = headerProblem(header)
-    if (problem !== undefined) throw segment.corrupt(0, problem)
-    return header
+    segment.pin()
+    try {
+      return (yield* segment.readIndex(segment.recordsEnd, index)) ?? (yield* this.#rebuildIndex())
+    } finally {
+      segment.unpin()
+    }
+  }
+
+  *#rebuildIndex(): Steps<Uint8Array> {
+    const writer = new SegmentIndexWriter()
+    for (const chunk of this.#recordChunks()) {
+      const bytes = yield* chunk
+      for (let at = 0; at < bytes.length; at += claimedRecordBytes(bytes, at)) {
+        writer.add(rowOfRecord(bytes, at), getWord(bytes, at))
+      }
+    }
+    // With fillers, the index differs from the original.
+    this.index = { bytes: writer.bytes, checksum: crc32c(writer.view()) }
+    return writer.view()
   }
 }

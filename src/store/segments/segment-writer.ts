@@ -48,6 +48,7 @@ export class SegmentWriter {
   constructor(segment: Segment, index: SegmentIndexWriter, fileBytes: number) {
     this.segment = segment
     this.#index = index
+    segment.memoryIndex = index
     this.#writtenBytes = fileBytes
     this.#syncedBytes = fileBytes
     this.#writtenRows = segment.table.count
@@ -122,6 +123,7 @@ export class SegmentWriter {
     this.#chunks.push(index)
     yield* this.sync()
     this.segment.table.trim()
+    this.segment.memoryIndex = undefined
     return { bytes: index.length, checksum: crc32c(index) }
   }
 

@@ -1,14 +1,31 @@
+import { crc32c } from '../../base/bytes/crc32c.js'
+import { keyText } from '../../base/format/key-text.js'
 import { invariant } from '../../base/invariant.js'
-import { type Steps, wait } from '../../base/scheduling/steps.js'
+import type { Steps } from '../../base/scheduling/steps.js'
 import type { Row } from '../../core/mvcc/rows.js'
 import type { FileSpan, SegmentFiles } from '../../ports/segment-files.js'
-import { CorruptSegment } from './corrupt-segment.js'
+import { CorruptSegment, UnreadableSegment } from './corrupt-segment.js'
 import { DeletedRows } from './deleted-rows.js'
+import {
+  faultIn,
+  type PartialRead,
+  type ReadFault,
+  readAroundErrors,
+} from './read-around-errors.js'
 import { RowTable } from './row-table.js'
-import { isRecordIntact, SEGMENT_HEADER_BYTES, valueOffset } from './segment-format.js'
+import {
+  codecProblem,
+  isHeaderIntact,
+  isRecordIntact,
+  SEGMENT_HEADER_BYTES,
+  valueOffset,
+} from './segment-format.js'
+import { keyInIndex, type SegmentIndexWriter } from './segment-index.js'
 
 /** Consecutive records are read in blocks of up to this size, or of one record. */
 export const BLOCK_BYTES = 512 * 1024
+/** A longer key is truncated in an error message. */
+const KEY_LENGTH_MAX = 512
 
 /** The size and checksum of the index that follows the records of a sealed segment. */
 export interface SealedIndex {
@@ -33,6 +50,10 @@ export class Segment {
   rowCount = 0
   /** Undefined while rows are still being appended. */
   index: SealedIndex | undefined
+  /** The key index, if the file has none that is intact. */
+  memoryIndex: SegmentIndexWriter | undefined
+  /** The first corruption found in redundant data. The next merge replaces such a file. */
+  damage: CorruptSegment | undefined
   /** Size and number of the deleted records. Read-only outside this class. */
   garbageBytes = 0
   garbageCount = 0
@@ -95,21 +116,62 @@ export class Segment {
 
   /** Reads the value of one row on the calling thread. Throws CorruptSegment. */
   readValue(position: number): Uint8Array {
-    const record = this.files.readSync(this.spanOf({ from: position, until: position + 1 }))
+    let record: Uint8Array
+    try {
+      record = this.files.readSync(this.spanOf({ from: position, until: position + 1 }))
+    } catch (error) {
+      throw error instanceof CorruptSegment ? this.#rowError(position, error) : error
+    }
     return this.valueIn(record, 0, position)
   }
 
   /** Verifies the record at `bytes[at]` against the table, and returns its value. */
-  valueIn(bytes: Uint8Array, at: number, position: number): Uint8Array {
+  valueIn(
+    bytes: Uint8Array,
+    at: number,
+    position: number,
+    faults?: readonly ReadFault[],
+  ): Uint8Array {
     const { table } = this
     const end = at + table.recordBytes(position)
     if (!isRecordIntact(bytes, at, end, table.checksum(position))) {
-      const revision = `${table.main(position)}.${table.sub(position)}`
-      const problem = end > bytes.length ? 'is cut off' : 'has a wrong checksum'
-      throw this.corrupt(table.offset(position), `the row of revision ${revision} ${problem}`)
+      const offset = table.offset(position)
+      const fault =
+        end > bytes.length
+          ? this.corrupt(offset, 'the file is truncated')
+          : faultIn(faults ?? [], offset, table.offset(position + 1))
+      throw this.#rowError(position, fault)
     }
     const start = at + valueOffset(table.isTombstone(position))
     return new Uint8Array(bytes.buffer, bytes.byteOffset + start, end - start)
+  }
+
+  /** The error for a row whose read failed with `fault`, or else has a wrong checksum. */
+  #rowError(position: number, fault: CorruptSegment | undefined): CorruptSegment {
+    const { table } = this
+    const key = this.#keyAt(position)
+    const row = `the row of revision ${table.main(position)}.${table.sub(position)}`
+    const problem = fault === undefined ? 'has a wrong checksum' : `cannot be read: ${fault.reason}`
+    const suffix = key === undefined ? '' : ` (key ${keyText(key, KEY_LENGTH_MAX)})`
+    const Failure = fault instanceof UnreadableSegment ? UnreadableSegment : CorruptSegment
+    return new Failure(
+      this.files.pathOf(this.id),
+      table.offset(position),
+      `${row} ${problem}${suffix}`,
+    )
+  }
+
+  /** Undefined if the key index is corrupt too. */
+  #keyAt(position: number): Uint8Array | undefined {
+    const { id, index, memoryIndex } = this
+    if (memoryIndex !== undefined) return keyInIndex(memoryIndex.view(), position)
+    if (index === undefined) return undefined
+    try {
+      const bytes = this.files.readSync({ id, offset: this.recordsEnd, length: index.bytes })
+      return crc32c(bytes) === index.checksum ? keyInIndex(bytes, position) : undefined
+    } catch {
+      return undefined
+    }
   }
 
   /** The first block of a range, which is empty only if the range is. */
@@ -146,7 +208,7 @@ export class Segment {
   ): Steps<{ readonly bytes: Uint8Array; readonly rows: Row[] }> {
     const { table } = this
     const span = this.spanOf(block)
-    const bytes = yield* this.read(span, buffer)
+    const { bytes, faults } = yield* this.read(span, buffer)
     const rows: Row[] = []
     for (let position = block.from; position < block.until; position++) {
       if (deleted.has(position)) continue
@@ -154,19 +216,41 @@ export class Segment {
         main: table.main(position),
         sub: table.sub(position),
         isTombstone: table.isTombstone(position),
-        value: this.valueIn(bytes, table.offset(position) - span.offset, position),
+        value: this.valueIn(bytes, table.offset(position) - span.offset, position, faults),
       })
     }
+    this.damage ??= faults[0]?.error
     return { bytes, rows }
   }
 
-  /** Reads a span of this file off the main thread. Throws CorruptSegment if the file is short. */
-  *read(span: FileSpan, buffer?: Uint8Array): Steps<Uint8Array> {
+  /** Throws CorruptSegment for an unknown codec. The records do not depend on an intact header. */
+  *checkHeader(): Steps {
+    const { bytes, faults } = yield* this.read({
+      id: this.id,
+      offset: 0,
+      length: SEGMENT_HEADER_BYTES,
+    })
+    if (!isHeaderIntact(bytes)) {
+      this.damage ??= faults[0]?.error ?? this.corrupt(0, 'the segment header is corrupt')
+      return
+    }
+    const problem = codecProblem(bytes)
+    if (problem !== undefined) throw this.corrupt(0, problem)
+  }
+
+  /** Reads the key index of a sealed segment; undefined if it is corrupt. */
+  *readIndex(offset: number, index: SealedIndex): Steps<Uint8Array | undefined> {
+    const { bytes, faults } = yield* this.read({ id: this.id, offset, length: index.bytes })
+    if (crc32c(bytes) === index.checksum) return bytes
+    this.damage ??= faults[0]?.error ?? this.corrupt(offset, 'the key index has a wrong checksum')
+    return undefined
+  }
+
+  /** Reads a span of this file off the main thread. The caller must verify the bytes. */
+  *read(span: FileSpan, buffer?: Uint8Array): Steps<PartialRead> {
     this.pin()
     try {
-      const bytes = yield* wait<Uint8Array>((done) => this.files.read(span, done, buffer))
-      if (bytes.length === span.length) return bytes
-      throw this.corrupt(span.offset + bytes.length, 'the file is truncated')
+      return yield* readAroundErrors(this.files, span, buffer)
     } finally {
       this.unpin()
     }

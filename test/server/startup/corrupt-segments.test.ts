@@ -103,15 +103,13 @@ test.each(Object.entries(READS))('%s stops the member', async (_, read) => {
   expect(await response).not.toMatch(/"(kvs|prev_kv|events|succeeded|hash)"/)
   expect(errors[0]).toBe(
     `the backend is corrupt: store: ${segment} at offset 16: the row of revision 2.0 has a wrong ` +
-      'checksum; replace this member (member remove, then member add with an empty data ' +
+      'checksum (key a); replace this member (member remove, then member add with an empty data ' +
       'directory); if it is the only member, see "Corrupt data files" in the manual before you restore a backup',
   )
   expect(errors.slice(1)).toEqual([])
 })
 
 test.each<[string, (path: string) => void]>([
-  ['the segment header is corrupt', (path) => flipAt(path, () => 3)],
-  ['the key index has a wrong checksum', (path) => flipAt(path, ({ length }) => length - 1)],
   ['the file is truncated', (path) => truncateSync(path, 100)],
   ['the file is missing', (path) => rmSync(path)],
 ])('the start fails if %s, and its advice recovers all keys', async (reason, corrupt) => {
