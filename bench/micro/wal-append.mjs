@@ -89,10 +89,6 @@ const savedWrite = (write) =>
   })
 const saved = (count) => savedWrite(saveOf(count))
 await measure('save, one entry in turn', COUNT, 1, () => saved(1))
-await measure('maybeSaveSync, one entry in turn', COUNT, 1, async () => {
-  const write = saveOf(1)
-  if (!wal.maybeSaveSync(write)) await savedWrite(write)
-})
 await measure('100 saves at once, coalesced', COUNT, 100, () => {
   const all = []
   for (let at = 0; at < 100; at++) all.push(saved(1))

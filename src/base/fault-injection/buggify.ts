@@ -23,7 +23,6 @@ export const BUGGIFY_SITES = [
   'member/revoke-one',
   'member/small-backlog',
   'member/snapshot-early',
-  'wal/refuse-inline',
   'wal/small-segment',
   'wal/write-beside',
   'wal/write-lazy-at-once',
@@ -106,8 +105,6 @@ export type ThresholdName =
   | 'txn/step-keys'
   | 'wal/batch-bytes'
   | 'wal/bulk-bytes'
-  | 'wal/inline-bytes'
-  | 'wal/inline-entries'
   | 'wal/large-batch-bytes'
   | 'wal/large-entry-bytes'
   | 'wal/lazy-bytes'

@@ -10,12 +10,12 @@ import { tryPurge } from '../../store/try-purge.js'
 import type { Snapshot } from '../../wire/raftpb.js'
 import { FailpointQueue } from '../failpoint-queue.js'
 import { Member } from '../member.js'
+import { DurableLog } from '../raft/durable-log.js'
 import type { ReplicatedState } from '../replicated-state.js'
 import { RequestIds } from '../request-ids.js'
 import { WatchHub } from '../watch/watch-hub.js'
 import { passMs } from '../watch/watch-limits.js'
 import { assertBackendMatchesWal, raiseBackendToSnapshot } from './backend-wal-check.js'
-import { DurableLog } from './durable-log.js'
 import { openLive, replaceEngine, stageSnapshot } from './engine-lifecycle.js'
 import type { MemberComposition } from './member-composition.js'
 import { raiseCommitToProven } from './proven-commit.js'
@@ -94,7 +94,6 @@ export async function composeMember<Network extends PeerNetwork>(
     snapshots: ports.snapshotFiles,
     snapshotIndex,
     commit: start.storage.initialState().hardState.commit,
-    clock,
     walFilesMax: settings.walFilesMax,
     snapshotFilesMax: settings.snapshotFilesMax,
     // Send first, so that followers write concurrently with the leader.

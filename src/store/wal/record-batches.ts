@@ -12,8 +12,6 @@ import { LAZY_BYTES_MAX } from './wal-options.js'
 
 /** Upper bound on the bytes that a record adds to the encoded entry. */
 const RECORD_OVERHEAD_BYTES = 32
-/** Generous upper bound on a hard state record plus the initial records of a segment. */
-const STATE_ALLOWANCE_BYTES = 1024
 /** If the first entry of a save is larger, buffer space for the whole save is reserved at once. */
 const LARGE_ENTRY_BYTES = 16 * 1024
 /**
@@ -91,27 +89,12 @@ export class RecordBatches {
     return this.#sealed[0] ?? (this.#filling.mustWrite ? this.#filling : undefined)
   }
 
-  /** Whether the next record starts a new segment. */
-  get isSegmentFull(): boolean {
-    return this.#position >= this.#segmentLimit
-  }
-
   /** Whether so many records that need no sync are buffered that they should be written. */
   get isLazyFull(): boolean {
     return (
       this.#filling.out.position >= threshold('wal/lazy-bytes', LAZY_BYTES_MAX) ||
       buggify('wal/write-lazy-at-once')
     )
-  }
-
-  /** Upper bound on the segment's end offset after adding these entries and a hard state. */
-  endWith(entries: readonly Entry[]): number {
-    return this.#position + sizeBound(entries) + STATE_ALLOWANCE_BYTES
-  }
-
-  /** Whether a segment that ends at offset `end` is full. */
-  isFullAt(end: number): boolean {
-    return end >= this.#segmentLimit
   }
 
   add(entries: readonly Entry[], hardState: HardState | undefined): void {
@@ -174,7 +157,7 @@ export class RecordBatches {
   }
 
   #maybeStartSegment(): void {
-    if (!this.isSegmentFull) return
+    if (this.#position < this.#segmentLimit) return
     mark('wal/segment-begun')
     this.#segmentLimit = buggify('wal/small-segment')
       ? Math.ceil(this.#segmentBytes / SMALL_SEGMENT_DIVISOR)

@@ -1,5 +1,5 @@
 import { failureText } from '../../base/failure-text.js'
-import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
+import { mark, threshold } from '../../base/fault-injection/buggify.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { goDuration } from '../../base/format/go-duration.js'
 import type { LogIndex } from '../../base/ids.js'
@@ -140,31 +140,6 @@ export class Wal {
     }
     this.#batches.add(entries, hardState)
     this.#enqueue(mustSync, done)
-  }
-
-  /**
-   * Like `save`, but blocks the thread, which avoids a round trip through the thread pool. Does
-   * nothing and returns false if other writes are pending. Throws WalError.
-   */
-  maybeSaveSync(write: WalWrite): boolean {
-    const { entries, hardState } = write
-    const batches = this.#batches
-    const isIdle =
-      this.#inflight.isEmpty && this.#completing === undefined && batches.next === undefined
-    if (!isIdle || this.#closing !== undefined || buggify('wal/refuse-inline')) return false
-    // Buffered records have filled the segment. They must be written before the next one starts.
-    if (batches.isSegmentFull && batches.filling.out.position > 0) return false
-    const rejection = this.#rejection()
-    if (rejection !== undefined) throw rejection
-    const end = batches.endWith(entries)
-    if (!this.#preallocator.isFree(end)) return false
-    if (this.#preallocator.isFilling && batches.isFullAt(end)) return false
-    batches.add(entries, hardState)
-    const batch = batches.filling
-    if (batch.out.position === 0 || (!write.mustSync && !batches.isLazyFull)) return true
-    batches.take(batch)
-    this.#writeNow(batch)
-    return true
   }
 
   /**
@@ -368,23 +343,6 @@ export class Wal {
       this.#maybeStartWrite()
       this.#maybePreallocate()
     })
-  }
-
-  #writeNow(batch: Batch): void {
-    const startedMs = this.#nowMs()
-    try {
-      const file = this.#fileFor(batch)
-      failpoint('walBeforeSync')
-      file.writeSync(batch.out.view(), this.#offset)
-      failpoint('walAfterSync')
-      this.#offset += batch.out.position
-      this.#finish(batch, file, this.#nowMs() - startedMs)
-    } catch (error) {
-      this.#fail(error)
-      throw this.#failure
-    }
-    this.#maybePreallocate()
-    this.#batches.release(batch)
   }
 
   #nowMs(): number {

@@ -26,7 +26,7 @@ describe('the seam for simulations', () => {
       mark: (name) => marks.push(name),
     })
     expect(buggify('wal/small-segment')).toBe(true)
-    expect(buggify('wal/refuse-inline')).toBe(false)
+    expect(buggify('wal/write-beside')).toBe(false)
     mark('wal/torn-tail-cut')
     expect(marks).toEqual(['wal/torn-tail-cut'])
     setSimulationSeam(undefined)

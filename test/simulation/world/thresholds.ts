@@ -49,8 +49,6 @@ const CHOICES: Readonly<Record<ThresholdName, readonly number[]>> = {
   'txn/step-keys': KEYS,
   'wal/batch-bytes': [16, 256],
   'wal/bulk-bytes': [100, 1000],
-  'wal/inline-bytes': BYTES,
-  'wal/inline-entries': [1, 2],
   'wal/large-batch-bytes': BYTES,
   'wal/large-entry-bytes': BYTES,
   'wal/lazy-bytes': [1, 60, 300],

@@ -75,13 +75,13 @@ test('a log that cannot be created leaves no file open', () => {
   expect(disk.stat(DIRECTORY)).toBeUndefined()
 })
 
-test('a log that is closing takes nothing more, at once neither', async () => {
+test('a WAL that is closing rejects saves', async () => {
   const { wal } = createWal()
   expect(wal.isClosing).toBe(false)
   const closing = closed(wal)
   expect(wal.isClosing).toBe(true)
   const write = { hardState: undefined, entries: [entryAt(1)], mustSync: true }
-  expect(wal.maybeSaveSync(write)).toBe(false)
+  await expect(saved(wal, write)).rejects.toMatchObject({ code: 'CLOSED' })
   await closing
 })
 

@@ -11,7 +11,7 @@ import {
   stateOf,
 } from './wal-under-test.js'
 
-// Goal: records that wait in memory may be what fills a segment. What is saved next, on the thread, begins a new one
+// Goal: records that wait in memory may be what fills a segment. What is saved next begins a new one
 // and must not come to lie in front of them. Found by the simulator (seed 2). Method: every size of a segment around
 // the place where the waiting record ends.
 test('a record that waits in memory and fills the segment comes before the next segment', async () => {
@@ -20,8 +20,7 @@ test('a record that waits in memory and fills the segment comes before the next 
     let index = 0
     for (let round = 0; round < 12; round++) {
       const entries = [entryAt(++index)]
-      const isSaved = wal.maybeSaveSync({ hardState: undefined, entries, mustSync: true })
-      if (!isSaved) await saved(wal, { entries })
+      await saved(wal, { entries })
       await saved(wal, { hardState: stateOf(index), mustSync: false })
     }
     await closed(wal)

@@ -20,7 +20,7 @@ import {
 } from './wal-under-test.js'
 
 type Step =
-  | { readonly kind: 'append'; readonly sizes: readonly number[]; readonly isBlocking: boolean }
+  | { readonly kind: 'append'; readonly sizes: readonly number[] }
   | { readonly kind: 'overwrite'; readonly back: number; readonly size: number }
   | { readonly kind: 'snapshot' }
   | { readonly kind: 'purge'; readonly filesMax: number }
@@ -32,7 +32,6 @@ const step: fc.Arbitrary<Step> = fc.oneof(
     arbitrary: fc.record({
       kind: fc.constant('append' as const),
       sizes: fc.array(fc.nat(300), { maxLength: 6 }),
-      isBlocking: fc.boolean(),
     }),
   },
   {
@@ -76,14 +75,13 @@ class Model {
           one.sizes.map((size, at) =>
             entryAt(this.#entries.length + 1 + at, 'a'.repeat(size), this.#term),
           ),
-          one.isBlocking,
         )
         break
       case 'overwrite': {
         this.#term++
         const from = Math.max(this.#commit, this.#entries.length - one.back)
         this.#entries.length = from
-        this.#save([entryAt(from + 1, 'b'.repeat(one.size), this.#term)], false)
+        this.#save([entryAt(from + 1, 'b'.repeat(one.size), this.#term)])
         break
       }
       case 'snapshot': {
@@ -105,12 +103,11 @@ class Model {
     }
   }
 
-  #save(entries: readonly Entry[], isBlocking: boolean): void {
+  #save(entries: readonly Entry[]): void {
     for (const entry of entries) this.#entries.push(entry)
     this.#commit = Math.max(this.#commit, this.#entries.length - 2)
     this.#state = stateOf(this.#commit, this.#term)
     const write = { entries, hardState: this.#state, mustSync: true }
-    if (isBlocking && this.#wal.maybeSaveSync(write)) return
     this.#pending.push(saved(this.#wal, write))
   }
 

@@ -34,10 +34,9 @@ test('a segment is full at exactly its size, and only a record begins the next o
     batches.add([], undefined)
     return batches
   })
-  expect([full?.isSegmentFull, roomy?.isSegmentFull]).toEqual([true, false])
   expect(full?.lastSealed).toBeUndefined()
-  const { batches, offset } = batchesWith(100)
-  expect([99, 100].map((more) => batches.isFullAt(offset + more))).toEqual([false, true])
+  for (const batches of [full, roomy]) batches?.add([entryAt(2)], undefined)
+  expect([full, roomy].map((batches) => batches?.lastSealed !== undefined)).toEqual([true, false])
 })
 
 test('full batches go first, oldest first; the last one waits until a save needs it', () => {
@@ -76,18 +75,6 @@ test('a snapshot raises the last index and never lowers it', () => {
     return batches.lastIndex
   }
   expect([7, 3].map(after)).toEqual([7, 7])
-})
-
-test('the end that is foreseen for a save is not before its real end, nor far behind it', () => {
-  const { batches, offset } = batchesWith()
-  const entries = Array.from({ length: 200 }, (_, at) => entryAt(at + 1, 'x'.repeat(at)))
-  for (const some of [[], entries]) {
-    const foreseen = batches.endWith(some)
-    batches.add(some, stateOf(0))
-    const spareBytes = foreseen - (offset + batches.queuedBytes)
-    expect(spareBytes).toBeGreaterThanOrEqual(0)
-    expect(spareBytes).toBeLessThan(4096)
-  }
 })
 
 test('records that need no sync wait until they are 64 KiB', () => {

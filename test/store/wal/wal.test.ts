@@ -240,9 +240,8 @@ describe('saving', () => {
       })
     save(1)
     save(2, () => {
-      // Nothing is under way now, but entry 3 has not been reported yet: neither may overtake it.
+      // No write is in flight, but entry 3 is not reported yet, and this save must not overtake it.
       const write = { hardState: undefined, entries: [entryAt(4)], mustSync: true }
-      expect(wal.maybeSaveSync(write)).toBe(false)
       wal.save({ ...write, entries: [], hardState: stateOf(2), mustSync: false }, () => {
         order.push('commit 2')
       })
@@ -310,42 +309,6 @@ describe('saving', () => {
     expect(disk.writes.length).toBe(before)
   })
 
-  test('the blocking save writes at once when idle, and refuses to overtake', async () => {
-    const { wal, disk } = createWal({ segmentBytes: 2000 })
-    for (let index = 1; index <= 40; index++) {
-      const write = { hardState: stateOf(index), entries: [entryAt(index)], mustSync: true }
-      if (!wal.maybeSaveSync(write)) await saved(wal, write)
-      await Promise.resolve()
-    }
-    disk.isHolding = true
-    wal.save({ hardState: undefined, entries: [entryAt(41)], mustSync: true }, () => undefined)
-    const write = { hardState: undefined, entries: [entryAt(42)], mustSync: true }
-    expect(wal.maybeSaveSync(write)).toBe(false)
-    disk.isHolding = false
-    disk.release()
-    expect(wal.maybeSaveSync(write)).toBe(true)
-    expect(wal.maybeSaveSync({ ...write, entries: [] })).toBe(true)
-    await closed(wal)
-    const again = open(disk)
-    expect(again.entries.map(({ index }) => index)).toEqual(
-      Array.from({ length: 42 }, (_, at) => at + 1),
-    )
-    expect(disk.list(DIRECTORY).length).toBeGreaterThan(1)
-    await closed(again.wal)
-  })
-
-  test('the blocking save keeps a commit index for the next write too', async () => {
-    const { wal, disk } = createWal()
-    const before = disk.writes.length
-    const commit = { hardState: stateOf(1), entries: [], mustSync: false }
-    expect(wal.maybeSaveSync(commit)).toBe(true)
-    expect(disk.writes.length).toBe(before)
-    expect(wal.maybeSaveSync({ ...commit, entries: [entryAt(1)], mustSync: true })).toBe(true)
-    expect(disk.writes.length).toBe(before + 1)
-    expect(readWal({ disk, directory: DIRECTORY, from: BEGINNING }).hardState).toEqual(stateOf(1))
-    await closed(wal)
-  })
-
   test('each durable write is reported with its length and its time', async () => {
     let nowMs = 0
     const onSync = vi.fn()
@@ -355,7 +318,7 @@ describe('saving', () => {
     expect(onSync.mock.calls).toEqual([[2, wal.bytesWritten]])
     expect(wal.bytesWritten).toBeGreaterThan(0)
     const before = wal.bytesWritten
-    wal.maybeSaveSync({ hardState: undefined, entries: [entryAt(2)], mustSync: true })
+    await saved(wal, { entries: [entryAt(2)] })
     expect(onSync.mock.calls.slice(1)).toEqual([[2, wal.bytesWritten - before]])
     await closed(wal)
   })
@@ -389,20 +352,8 @@ describe('failures', () => {
       cause: { code: 'NO_SPACE' },
     })
     await expect(savedSnapshot(wal, snapshotAt(1))).rejects.toMatchObject({ code: 'WRITE_FAILED' })
-    expect(() =>
-      wal.maybeSaveSync({ hardState: undefined, entries: [entryAt(4)], mustSync: true }),
-    ).toThrow('wal: write failed')
     expect(disk.writes.length).toBe(before)
     expect((await closed(wal))?.code).toBe('WRITE_FAILED')
-  })
-
-  test('a failed blocking write is thrown, and ends the log too', async () => {
-    const { wal, disk } = createWal()
-    disk.failure = diskError('IO', FIRST)
-    const write = { hardState: undefined, entries: [entryAt(1)], mustSync: true }
-    expect(() => wal.maybeSaveSync(write)).toThrow('wal: write failed')
-    disk.failure = undefined
-    await expect(saved(wal, write)).rejects.toMatchObject({ code: 'WRITE_FAILED' })
   })
 
   test('a segment that cannot be created fails the save that needed it', async () => {

@@ -33,6 +33,16 @@ function setup(options: Partial<WalOptions> = {}) {
     const entry = { ...entryAt(wal.lastIndex + 1), data: new Uint8Array(bytes).fill(1) }
     return { hardState: undefined, entries: [entry], mustSync: true }
   }
+  /** Saves and completes the disk write. Returns false if the save is still waiting. */
+  const saveSync = (bytes: number): boolean => {
+    let isSaved = false
+    wal.save(writeOf(bytes), (error) => {
+      if (error !== undefined) throw error
+      isSaved = true
+    })
+    disk.release()
+    return isSaved
+  }
   return {
     disk,
     wal,
@@ -40,10 +50,9 @@ function setup(options: Partial<WalOptions> = {}) {
     steps,
     ends,
     save: (bytes: number) => wal.save(writeOf(bytes), (error) => ends.push(error?.code ?? 'saved')),
-    saveSync: (bytes: number) => wal.maybeSaveSync(writeOf(bytes)),
+    saveSync,
     /** Fills 600 KiB with writes that are small enough for preallocation. */
-    saveSmall: () =>
-      Array.from({ length: 60 }, () => wal.maybeSaveSync(writeOf(10 * KIB))).every(Boolean),
+    saveSmall: () => Array.from({ length: 60 }, () => saveSync(10 * KIB)).every(Boolean),
     close: () => wal.close((error) => ends.push(`closed ${error?.code ?? 'well'}`)),
     endFill: () => fills.shift()?.(),
   }
@@ -52,7 +61,7 @@ function setup(options: Partial<WalOptions> = {}) {
 test('a write that would reach zeros under way waits for them; one in front of them does not', () => {
   const { disk, wal, fills, ends, save, saveSmall, saveSync, endFill } = setup()
   expect([saveSmall(), fills.length]).toEqual([true, 1])
-  expect([saveSync(KIB), saveSync(500 * KIB)]).toEqual([true, false])
+  expect(saveSync(KIB)).toBe(true)
   save(500 * KIB)
   expect(disk.held).toHaveLength(0)
   endFill()

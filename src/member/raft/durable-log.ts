@@ -1,41 +1,23 @@
-import { threshold } from '../../base/fault-injection/buggify.js'
 import { type LogIndex, logIndex } from '../../base/ids.js'
 import { payloadsSize } from '../../core/raft/entry-size.js'
-import type { Clock } from '../../ports/clock.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import type { Wal } from '../../store/wal/wal.js'
-import { WalError } from '../../store/wal/wal-error.js'
 import type { Snapshot } from '../../wire/raftpb.js'
 import type { Done, MemberWal } from '../ports.js'
-import { DiskLatency } from './disk-latency.js'
 
-/**
- * Maximum entries of an inline write. A small write is faster inline than through the thread pool.
- */
-const INLINE_ENTRIES_MAX = 8
-/**
- * Maximum payload of an inline write; a large write gains nothing from blocking the main thread.
- */
-const INLINE_BYTES_MAX = 128 * 1024
-/** If writes take longer than this, they go to the thread pool, ms. */
-const FAST_MS_MAX = 0.5
-/** The same limit for writes with pauses between them, as a single sequential client makes them. */
-const FAST_MS_MAX_SPACED = 1
+/** Limits of a small write, whose latency matters more than batching the messages to peers. */
+const SMALL_ENTRIES_MAX = 8
+const SMALL_BYTES_MAX = 128 * 1024
 
 type Write = Parameters<MemberWal['save']>[0]
 
-/**
- * The WAL and the snapshot files. A small write is done inline, on the main thread, as long as the
- * disk is fast enough; that saves the round trip through the thread pool.
- */
+/** The WAL and the snapshot files. Purges both once a newer snapshot has made them obsolete. */
 export class DurableLog implements MemberWal {
   readonly #wal: Wal
   readonly #snapshots: SnapshotFiles
-  readonly #clock: Clock
   readonly #walFilesMax: number
   readonly #snapshotFilesMax: number
   readonly #beforeSmallWrite: () => void
-  readonly #latency = new DiskLatency(FAST_MS_MAX, FAST_MS_MAX_SPACED)
   readonly #saves: { readonly snapshot: Snapshot; readonly done: Done }[] = []
   /** Index of the newest snapshot that a restart would use. Older files may be purged. */
   #releasedIndex: LogIndex
@@ -43,8 +25,6 @@ export class DurableLog implements MemberWal {
   #recordedIndex: LogIndex
   /** The commit index that was last handed to the WAL. */
   #commit: LogIndex
-  /** When the last inline write ended, monotonic ms. */
-  #unblockedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: {
     readonly wal: Wal
@@ -53,13 +33,9 @@ export class DurableLog implements MemberWal {
     readonly snapshotIndex: LogIndex
     /** The commit index in the WAL. */
     readonly commit: LogIndex
-    readonly clock: Clock
     readonly walFilesMax: number
     readonly snapshotFilesMax: number
-    /**
-     * Called before a small write, which blocks this thread or wakes one that may take its CPU
-     * core.
-     */
+    /** Called before a small write, which wakes a thread that may take this thread's CPU core. */
     readonly beforeSmallWrite: () => void
   }) {
     this.#wal = options.wal
@@ -67,7 +43,6 @@ export class DurableLog implements MemberWal {
     this.#releasedIndex = options.snapshotIndex
     this.#recordedIndex = options.snapshotIndex
     this.#commit = options.commit
-    this.#clock = options.clock
     this.#walFilesMax = options.walFilesMax
     this.#snapshotFilesMax = options.snapshotFilesMax
     this.#beforeSmallWrite = options.beforeSmallWrite
@@ -82,23 +57,18 @@ export class DurableLog implements MemberWal {
   }
 
   save(write: Write, done: Done): void {
+    if (isSmall(write)) this.#beforeSmallWrite()
     if (write.hardState !== undefined) this.#commit = write.hardState.commit
     const index = this.#recordedIndex
     const commitsSnapshot = index > this.#releasedIndex && write.mustSync && this.#commit >= index
     if (!commitsSnapshot) {
-      this.#write(write, done)
+      this.#wal.save(write, done)
       return
     }
-    this.#write(write, (failure) => {
+    this.#wal.save(write, (failure) => {
       if (failure === undefined) this.#release(index)
       done(failure)
     })
-  }
-
-  #write(write: Write, done: Done): void {
-    const inline = isSmall(write) ? this.#saveInline(write) : 'refused'
-    if (inline === 'refused') this.#wal.save(write, done)
-    else done(inline === 'saved' ? undefined : inline)
   }
 
   /** Saves are serialized: a received snapshot can arrive while a local one is being saved. */
@@ -159,31 +129,9 @@ export class DurableLog implements MemberWal {
   close(done: Done): void {
     this.#wal.close(done)
   }
-
-  /**
-   * Blocks the main thread. A disk error is returned, to be reported like that of an asynchronous
-   * write.
-   */
-  #saveInline(write: Write): 'saved' | 'refused' | WalError {
-    this.#beforeSmallWrite()
-    const latency = this.#latency
-    if (!latency.isFast()) return 'refused'
-    const startedMs = this.#clock.monotonicMs()
-    try {
-      if (!this.#wal.maybeSaveSync(write)) return 'refused'
-    } catch (error) {
-      if (error instanceof WalError) return error
-      throw error
-    }
-    const pauseMs = startedMs - this.#unblockedMs
-    this.#unblockedMs = this.#clock.monotonicMs()
-    latency.onWritten(this.#unblockedMs - startedMs, pauseMs)
-    return 'saved'
-  }
 }
 
 function isSmall({ entries }: Write): boolean {
-  if (entries.length === 0 || entries.length > threshold('wal/inline-entries', INLINE_ENTRIES_MAX))
-    return false
-  return payloadsSize(entries) <= threshold('wal/inline-bytes', INLINE_BYTES_MAX)
+  if (entries.length === 0 || entries.length > SMALL_ENTRIES_MAX) return false
+  return payloadsSize(entries) <= SMALL_BYTES_MAX
 }
