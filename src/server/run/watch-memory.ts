@@ -18,7 +18,7 @@ export function watchMemory(
   if (limitBytes === undefined) return { memory: undefined, isShortOfMemory: () => false }
   const guard = new MemoryGuard(limitBytes, server.log)
   server.memory = guard
-  if (guard.isSmall) budget.onGarbage = (bytes) => guard.recordTraffic(bytes)
+  budget.onGarbage = (bytes) => guard.recordTraffic(bytes)
   server.timers.every(MEMORY_SAMPLE_MS, () => {
     guard.sample()
     budget.setPressure(guard.isUnderPressure)
