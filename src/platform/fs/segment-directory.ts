@@ -44,6 +44,8 @@ export interface SegmentDirectoryOptions {
   readonly segmentBytes?: number | undefined
   /** `sync` does nothing (--unsafe-no-fsync). */
   readonly unsafeNoFsync?: boolean | undefined
+  /** Opens the files for reading only, which also works on a read-only file system. */
+  readonly isReadOnly?: boolean | undefined
 }
 
 /** The segment files of one backend, in a directory that is created with the first of them. */
@@ -53,7 +55,7 @@ export class SegmentDirectory implements SegmentFiles {
   retention: { removeSegment(bytes: number, remove: () => void): void } | undefined
   readonly #directory: string
   readonly #isSyncDisabled: boolean
-  readonly #descriptors = new DescriptorCache((id) => openSync(this.pathOf(id), constants.O_RDWR))
+  readonly #descriptors: DescriptorCache
   /** Files with unsynced writes. They stay open, so that `sync` sees a failed writeback. */
   readonly #dirty = new Set<number>()
   /** Files whose names are not durable yet. */
@@ -69,6 +71,8 @@ export class SegmentDirectory implements SegmentFiles {
     this.segmentBytes =
       options.segmentBytes ?? (Number(process.env.ETCD_TEST_SEGMENT_BYTES) || SEGMENT_BYTES)
     this.#isSyncDisabled = options.unsafeNoFsync === true
+    const flags = options.isReadOnly === true ? constants.O_RDONLY : constants.O_RDWR
+    this.#descriptors = new DescriptorCache((id) => openSync(this.pathOf(id), flags))
   }
 
   pathOf(id: number): string {

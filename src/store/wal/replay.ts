@@ -48,6 +48,8 @@ export interface Replay {
   readonly tailHasMetadata: boolean
   /** The WAL's record of the snapshot at which reading started, if it has one. */
   readonly snapshot: WalSnapshot | undefined
+  /** All snapshot records that were read, including uncommitted ones. */
+  readonly records: readonly WalSnapshot[]
 }
 
 export interface ReplayOptions {
@@ -56,14 +58,17 @@ export interface ReplayOptions {
   readonly from: WalPosition
   /** Bytes of a segment to read at once, unless a record is longer. Default 1 MiB. */
   readonly windowBytes?: number
+  /** Verifies the data of each entry but returns it empty, to save memory. Default false. */
+  readonly omitsData?: boolean
 }
 
 /** Reads a WAL without locking or changing it. A torn last record is skipped and reported. */
 export function readWal(options: ReplayOptions): WalContents {
-  return replay(options).contents
+  return replayWal(options).contents
 }
 
-function replay(options: ReplayOptions): Replay {
+/** Like `readWal`, with the position at which writing continues. */
+export function replayWal(options: ReplayOptions): Replay {
   const segments = segmentsFrom(listSegments(options.disk, options.directory), options.from.index)
   if (segments === undefined) throw notFound(options.directory, options.from.index)
   return replaySegments(options, segments)
@@ -74,7 +79,7 @@ export function replaySegments(options: ReplayOptions, segments: readonly Segmen
   const { disk, directory, from } = options
   const paths = segments.map(({ name }) => `${directory}/${name}`)
   const reader = new RecordReader(paths, new SegmentWindow(disk, options.windowBytes))
-  const state = new ReplayState(from)
+  const state = new ReplayState(from, options.omitsData === true)
   try {
     for (let record = reader.next(); record !== undefined; record = reader.next()) {
       state.take(record.type, record.data ?? NOTHING, reader.segment)
@@ -90,6 +95,7 @@ export function replaySegments(options: ReplayOptions, segments: readonly Segmen
     end,
     tailHasMetadata: state.metadataSegment === end.segment,
     snapshot: state.snapshot,
+    records: state.records,
   }
 }
 
@@ -130,6 +136,7 @@ const isSame = (a: Uint8Array, b: Uint8Array): boolean =>
 /** Accumulates the contents of a WAL record by record. */
 class ReplayState {
   readonly #from: WalPosition
+  readonly #omitsData: boolean
   #metadata: Uint8Array | undefined
   #hardState: HardState | undefined
   readonly #entries: Entry[] = []
@@ -140,8 +147,10 @@ class ReplayState {
   metadataSegment = -1
   /** The first record of the snapshot after which reading starts. */
   snapshot: WalSnapshot | undefined
+  readonly records: WalSnapshot[] = []
 
-  constructor(from: WalPosition) {
+  constructor(from: WalPosition, omitsData: boolean) {
+    this.#omitsData = omitsData
     this.#from = from
     this.#lastIndex = from.index
   }
@@ -201,10 +210,11 @@ class ReplayState {
     if (at < 0) return
     if (at > entries.length) throw new WalError('ENTRY_GAP')
     // Copy, because the next read overwrites `data`.
-    entries.push({ type, term, index, data: copyToSlab(data) })
+    entries.push({ type, term, index, data: this.#omitsData ? NOTHING : copyToSlab(data) })
   }
 
   #snapshot(snapshot: WalSnapshot): void {
+    this.records.push(snapshot)
     if (snapshot.index > this.#lastIndex) this.#lastIndex = snapshot.index
     if (snapshot.index !== this.#from.index) return
     if (snapshot.term !== this.#from.term) throw new WalError('SNAPSHOT_MISMATCH')

@@ -12,7 +12,8 @@ const RECORD_FULL = 1
 const RECORD_LAST = 4
 /** Header of a batch in a log: its first sequence number and its number of changes. */
 const BATCH_HEADER_BYTES = 12
-const FOOTER_BYTES = 48
+/** The end of a table: the locations of its indexes, and a magic number. */
+export const FOOTER_BYTES = 48
 const TRAILER_BYTES = 5
 const TABLE_MAGIC = 0xdb4775248b80fb57n
 const MASK_DELTA = 0xa282ead8
@@ -42,7 +43,7 @@ function unmasked(stored: number): number {
   return ((rotated >>> 17) | (rotated << 15)) >>> 0
 }
 
-const viewOf = (bytes: Uint8Array): DataView =>
+export const viewOf = (bytes: Uint8Array): DataView =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
 /** Reads the records of a log or a manifest. */
@@ -118,12 +119,12 @@ export function sequencesOf(
 }
 
 /** The location of a table block. Its compression type and checksum follow it. */
-interface Handle {
+export interface Handle {
   readonly offset: number
   readonly bytes: number
 }
 
-function readHandle(cursor: Cursor): Handle {
+export function readHandle(cursor: Cursor): Handle {
   return { offset: cursor.varint(), bytes: cursor.varint() }
 }
 

@@ -2,16 +2,26 @@ import { latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { REPLACE_MEMBER_HINT } from '../../../base/replace-member-hint.js'
 import type { Disk } from '../../../ports/disk.js'
 import type { Log } from '../../../ports/log.js'
-import { type Corruption, checkTable, scanLog, sequencesOf } from '../format/level-format.js'
+import {
+  type Corruption,
+  checkTable,
+  type LogScan,
+  scanLog,
+  sequencesOf,
+} from '../format/level-format.js'
 import { type Manifest, readManifest } from '../format/manifest-reader.js'
 import { splitKeysOf } from './split-keys.js'
 
 /** The backend cannot be opened without data loss. The message says where, why and what to do. */
 export class BackendCorrupt extends Error {
   override readonly name = 'BackendCorrupt'
+  /** The message without advice. */
+  readonly problem: string
 
   constructor(path: string, { offset, why }: Corruption) {
-    super(`store: ${path} at offset ${offset}: ${why}; ${REPLACE_MEMBER_HINT}`)
+    const problem = `store: ${path} at offset ${offset}: ${why}`
+    super(`${problem}; ${REPLACE_MEMBER_HINT}`)
+    this.problem = problem
   }
 }
 
@@ -46,7 +56,7 @@ export function checkLevelDirectory(disk: Disk, directory: string, log?: Log): C
     if (files.length === 0) return { tables: [], logs: [], splitKeys: [], wasCut: false }
     throw new BackendCorrupt(`${directory}/${CURRENT}`, { offset: 0, why: 'the file is missing' })
   }
-  const manifest = manifestOf(disk, directory, names)
+  const { manifest } = currentManifest(disk, directory)
   const tables = [...manifest.tables].map(([number, bytes]) =>
     tablePath(disk, directory, names, { number, bytes }),
   )
@@ -85,21 +95,24 @@ export function checkLevelDirectory(disk: Disk, directory: string, log?: Log): C
   return { tables, logs: kept, splitKeys: splitKeysOf(manifest), wasCut }
 }
 
-function manifestOf(disk: Disk, directory: string, names: readonly string[]): Manifest {
-  const current = `${directory}/${CURRENT}`
-  const text = latin1FromBytes(disk.read(current))
-  const name = /^(MANIFEST-\d+)\n$/.exec(text)?.[1]
+/** Reads the manifest that `CURRENT` names. Throws BackendCorrupt or DiskError. */
+export function currentManifest(
+  disk: Disk,
+  directory: string,
+): Readonly<{ path: string; scan: LogScan; manifest: Manifest }> {
+  const read = (path: string): Uint8Array => {
+    if (disk.stat(path) !== undefined) return disk.read(path)
+    throw new BackendCorrupt(path, { offset: 0, why: 'the file is missing' })
+  }
+  const current = `${directory}/CURRENT`
+  const name = /^(MANIFEST-\d+)\n$/.exec(latin1FromBytes(read(current)))?.[1]
   if (name === undefined) throw new BackendCorrupt(current, { offset: 0, why: 'names no manifest' })
   const path = `${directory}/${name}`
-  if (!names.includes(name))
-    throw new BackendCorrupt(path, { offset: 0, why: 'the file is missing' })
-  const { records, goodEnd, damage } = scanLog(disk.read(path))
-  if (damage !== undefined) throw new BackendCorrupt(path, damage)
-  const manifest = records.length === 0 ? undefined : readManifest(records)
-  if (manifest === undefined) {
-    throw new BackendCorrupt(path, { offset: goodEnd, why: 'the list of files cannot be read' })
-  }
-  return manifest
+  const scan = scanLog(read(path))
+  if (scan.damage !== undefined) throw new BackendCorrupt(path, scan.damage)
+  const manifest = readManifest(scan.records)
+  if (manifest !== undefined) return { path, scan, manifest }
+  throw new BackendCorrupt(path, { offset: scan.goodEnd, why: 'the list of files cannot be read' })
 }
 
 function tablePath(

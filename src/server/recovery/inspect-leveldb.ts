@@ -1,0 +1,108 @@
+import { bytesFromLatin1 } from '../../base/bytes/latin1.js'
+import { compareBytes } from '../../core/mvcc/compare-bytes.js'
+import type { LogChange } from '../../platform/leveldb/format/level-format.js'
+import { LOG_OR_TABLE } from '../../platform/leveldb/live-copy/obsolete-files.js'
+import { type LevelTable, ReadOnlyLevel } from '../../platform/leveldb/read-only-level.js'
+import type { Disk } from '../../ports/disk.js'
+import type { SegmentFiles } from '../../ports/segment-files.js'
+import { engineKey } from '../../store/backend/buckets.js'
+import { listedId, listedSegment, SEGMENT_LIST_RANGE } from '../../store/segments/segment-list.js'
+import { namesIn } from './data-location.js'
+import type { FileRepair } from './file-repairs.js'
+import { cutLogs, findLogs, type LoggedBatch, readLogs } from './leveldb-logs.js'
+import { inspectTables, setAsideOtherTables } from './leveldb-tables.js'
+
+/** The engine key of the last Raft entry that a backend has applied. */
+export const CONSISTENT_INDEX = engineKey('meta', bytesFromLatin1('consistent_index'))
+
+/** The files of one backend. */
+export interface BackendFiles {
+  readonly disk: Disk
+  readonly directory: string
+  readonly segmentFiles: SegmentFiles
+}
+
+export interface InspectedLevelDb {
+  /** The contents after `repairs`: the last intact batch whose segments are complete, if any is. */
+  readonly engine: ReadOnlyLevel
+  /** The contents after the last intact batch, whatever its segments lack. */
+  readonly newest: ReadOnlyLevel
+  /** What must be done before LevelDB opens the directory. */
+  readonly repairs: readonly FileRepair[]
+  /** Why `engine` may lack batches that were written; undefined if nothing shows that. */
+  readonly damage: string | undefined
+}
+
+/** Throws BackendCorrupt if no earlier state is intact either, or DiskError. */
+export function inspectLevelDb({ disk, directory, segmentFiles }: BackendFiles): InspectedLevelDb {
+  const view = (tables: readonly LevelTable[], batches: readonly LoggedBatch[]): ReadOnlyLevel =>
+    new ReadOnlyLevel({
+      disk,
+      segmentFiles,
+      tables,
+      changes: batches.flatMap((one) => one.changes),
+    })
+  // A database whose creation was interrupted has none of these files yet.
+  if (!namesIn(disk, directory).some((name) => name === 'CURRENT' || LOG_OR_TABLE.test(name))) {
+    return { engine: view([], []), newest: view([], []), repairs: [], damage: undefined }
+  }
+  const { logs, repairs } = findLogs(disk, directory)
+  const { manifest, tables, ...rollback } = inspectTables(
+    disk,
+    directory,
+    logs.map(({ number }) => number),
+  )
+  const { batches, cut } = readLogs(disk, logs, manifest)
+  const incomplete = findIncompleteBatches(view(tables, []), batches)
+  const end = incomplete === undefined ? cut : batches[incomplete.from]
+  const damage = rollback.damage ?? cut?.damage ?? incomplete?.damage
+  const newest = view(tables, batches)
+  return {
+    engine: incomplete === undefined ? newest : view(tables, batches.slice(0, incomplete.from)),
+    newest,
+    damage,
+    repairs: [
+      ...repairs,
+      ...(damage === undefined ? [] : setAsideOtherTables(disk, directory, manifest)),
+      ...rollback.repairs,
+      ...(end === undefined ? [] : cutLogs(logs, end)),
+    ],
+  }
+}
+
+/**
+ * Finds the newest batches if they list segment data that the directory lacks, as in a copy whose
+ * logs were copied after its segments. Undefined if the last state is complete, or if none is.
+ */
+function findIncompleteBatches(
+  tables: ReadOnlyLevel,
+  batches: readonly LoggedBatch[],
+): { readonly from: number; readonly damage: string } | undefined {
+  const sizes = tables.segmentFiles.list()
+  const incompleteIds = new Set<number>()
+  // A backend that is being built has no consistent index, and belongs to no Raft entry.
+  let hasIndex = tables.get(CONSISTENT_INDEX) !== undefined
+  const apply = (changes: Iterable<LogChange>): void => {
+    for (const { key, value } of changes) {
+      hasIndex ||= compareBytes(key, CONSISTENT_INDEX) === 0
+      const id = listedId(key)
+      if (id === undefined) continue
+      const listed = value && listedSegment({ key, value })
+      if (listed && (sizes.get(id) ?? 0) < listed.recordsEnd) incompleteIds.add(id)
+      else incompleteIds.delete(id)
+    }
+  }
+  apply(tables.entries(SEGMENT_LIST_RANGE))
+  let from: number | undefined
+  for (const [at, { changes }] of batches.entries()) {
+    if (hasIndex && incompleteIds.size === 0) from = at
+    apply(changes)
+  }
+  const [id] = incompleteIds
+  if (id === undefined || from === undefined) return undefined
+  const location = `${tables.segmentFiles.pathOf(id)} at offset ${sizes.get(id) ?? 0}`
+  return {
+    from,
+    damage: `store: ${location}: the file is ${sizes.has(id) ? 'truncated' : 'missing'}`,
+  }
+}

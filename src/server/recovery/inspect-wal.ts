@@ -1,0 +1,220 @@
+/** Reads the WAL and the snapshot files without changing them. */
+import {
+  type ClusterId,
+  clusterId,
+  idToHex,
+  type LogIndex,
+  logIndex,
+  type MemberId,
+  memberId,
+  NO_MEMBER,
+  term,
+  ZERO_INDEX,
+  ZERO_TERM,
+} from '../../base/ids.js'
+import { SnapshotError } from '../../store/snapshot/snapshot-error.js'
+import { decodeSnapshotFile } from '../../store/snapshot/snapshot-file.js'
+import { parseSnapshotName, snapshotName } from '../../store/snapshot/snapshot-name.js'
+import { SPARE_SNAPSHOT } from '../../store/snapshot/spare-snapshot.js'
+import { FRAME_HEADER_BYTES, readFrameHeader, SECTOR_BYTES } from '../../store/wal/record.js'
+import { type Replay, replayWal, type WalPosition } from '../../store/wal/replay.js'
+import { hasSnapshotRecord, validSnapshots } from '../../store/wal/valid-snapshots.js'
+import { WalError, type WalErrorCode } from '../../store/wal/wal-error.js'
+import { WalMetadata, type WalSnapshot } from '../../wire/disk-messages.js'
+import type { Entry, HardState, Snapshot } from '../../wire/raftpb.js'
+import { type DataLocation, isDiskError, memberPath, namesIn } from './data-location.js'
+import { RESTORE_TERM, restoreSnapshotOf } from './restore-snapshot.js'
+
+/** The position before the first entry. */
+export const WAL_START: WalPosition = { index: ZERO_INDEX, term: ZERO_TERM }
+
+/** The errors of a WAL that is read from an outdated snapshot, or from its beginning. */
+const OUTDATED_START: readonly WalErrorCode[] = [
+  'FILE_NOT_FOUND',
+  'SNAPSHOT_NOT_FOUND',
+  'ENTRY_GAP',
+  'COMMIT_OUT_OF_RANGE',
+]
+
+export interface CorruptFile {
+  readonly path: string
+  readonly error: string
+}
+
+/** A WAL that can be read from a committed snapshot record to its end. */
+export interface IntactWal {
+  readonly kind: 'intact'
+  readonly id: MemberId
+  readonly clusterId: ClusterId
+  /** The snapshot record that `entries` follow; index 0 for the beginning of the WAL. */
+  readonly record: WalSnapshot
+  /** The snapshot of `record`; undefined at index 0, and if it is lost. */
+  readonly snapshot: Snapshot | undefined
+  readonly isSnapshotLost: boolean
+  /** Where `snapshot` came from, if not from its file. */
+  readonly snapshotSource?: 'spare' | 'wal' | undefined
+  readonly corruptSnapshots: readonly CorruptFile[]
+  readonly hardState: HardState
+  readonly entries: readonly Entry[]
+  readonly lastIndex: LogIndex
+  /** The file and offset of a zeroed sector that ends the WAL, if more records follow it. */
+  readonly hole: string | undefined
+  /** Lets `Wal.open` continue without reading the files again. */
+  readonly replay: Replay
+}
+
+export type WalFindings =
+  | IntactWal
+  | Readonly<{ kind: 'missing' }>
+  | Readonly<{ kind: 'corrupt'; problem: string }>
+
+/** Whether a directory has a WAL file. */
+export const hasWal = (disk: DataLocation['disk'], directory: string): boolean =>
+  namesIn(disk, directory).some((name) => name.endsWith('.wal'))
+
+/** The snapshot files, newest first. */
+export const snapshotNames = (location: Omit<DataLocation, 'walDir'>): readonly string[] =>
+  namesIn(location.disk, memberPath(location, 'snap'))
+    .filter((name) => parseSnapshotName(name) !== undefined)
+    .reverse()
+
+/**
+ * Reads the WAL from the newest intact snapshot that it has a record of, or else from its
+ * beginning. Throws DiskError.
+ */
+export function inspectWal(location: DataLocation, { usesSpare = true } = {}): WalFindings {
+  if (!hasWal(location.disk, location.walDir)) return { kind: 'missing' }
+  const corruptSnapshots: CorruptFile[] = []
+  try {
+    const wal = readFromNewest(location, intactSnapshots(location, usesSpare, corruptSnapshots))
+    return { ...wal, corruptSnapshots }
+  } catch (error) {
+    if (error instanceof WalError) return { kind: 'corrupt', problem: error.message }
+    throw error
+  }
+}
+
+type Candidate = Pick<IntactWal, 'snapshotSource'> & { readonly snapshot: Snapshot }
+type ReadWal = Omit<IntactWal, 'corruptSnapshots'>
+
+/**
+ * Newest first, and only as far as the caller iterates. Adds the files that it skips to `corrupt`.
+ */
+function* intactSnapshots(
+  location: DataLocation,
+  usesSpare: boolean,
+  corrupt: CorruptFile[],
+): Generator<Candidate> {
+  const read = (path: string, skipped: CorruptFile[]): Snapshot | undefined => {
+    try {
+      return location.disk.stat(path) && decodeSnapshotFile(location.disk.read(path))
+    } catch (error) {
+      if (!(error instanceof SnapshotError || (isDiskError(error) && error.code === 'IO')))
+        throw error
+      skipped.push({ path, error: error.message })
+      return undefined
+    }
+  }
+  const spare = usesSpare ? read(memberPath(location, SPARE_SNAPSHOT), []) : undefined
+  const spareName = spare && snapshotName(spare.metadata)
+  for (const name of new Set(
+    snapshotNames(location)
+      .concat(spareName ?? [])
+      .sort()
+      .reverse(),
+  )) {
+    const snapshot = read(memberPath(location, 'snap', name), corrupt)
+    if (snapshot !== undefined) yield { snapshot }
+    else if (spare !== undefined && name === spareName)
+      yield { snapshot: spare, snapshotSource: 'spare' }
+  }
+}
+
+function readFromNewest(location: DataLocation, candidates: Iterable<Candidate>): ReadWal {
+  const files = { disk: location.disk, directory: location.walDir }
+  let from = WAL_START
+  try {
+    for (const candidate of candidates) {
+      from = candidate.snapshot.metadata
+      try {
+        return { ...readFrom(location, from), ...candidate }
+      } catch (error) {
+        // A crash can come between a snapshot file and its record.
+        if (!(error instanceof WalError) || hasSnapshotRecord(files, from)) throw error
+      }
+    }
+    from = WAL_START
+    return readWithoutSnapshot(location)
+  } catch (error) {
+    if (!(error instanceof WalError && OUTDATED_START.includes(error.code))) throw error
+    const newest = validSnapshots(files)
+      .toSorted((a, b) => a.index - b.index)
+      .at(-1)
+    if (newest === undefined || newest.index <= from.index) throw error
+    return { ...readFrom(location, newest), isSnapshotLost: true }
+  }
+}
+
+/**
+ * The WAL of a restore can be replayed from its first entry, but the restored keys are in no entry.
+ * Without its snapshot, a leader would send a new member that log instead of the backend.
+ */
+function readWithoutSnapshot(location: DataLocation): ReadWal {
+  const wal = readFrom(location, WAL_START)
+  const record = wal.replay.records.find((one) => one.term === RESTORE_TERM)
+  if (record === undefined || record.index > wal.hardState.commit) return wal
+  const snapshot = restoreSnapshotOf(wal, record)
+  return { ...readFrom(location, record), snapshot, snapshotSource: 'wal' }
+}
+
+function readFrom(location: DataLocation, from: WalPosition): ReadWal {
+  const replay = replayWal({ disk: location.disk, directory: location.walDir, from })
+  const { entries, metadata } = replay.contents
+  const saved = replay.contents.hardState ?? {
+    term: ZERO_TERM,
+    vote: NO_MEMBER,
+    commit: ZERO_INDEX,
+  }
+  const tailPath = `${location.walDir}/${replay.segments.at(-1)?.name}`
+  const failure = (code: WalErrorCode): WalError =>
+    new WalError(code).at(tailPath, replay.end.offset)
+  if (replay.snapshot === undefined || saved.commit < from.index)
+    throw failure('SNAPSHOT_NOT_FOUND')
+  if (metadata === undefined) throw failure('METADATA_MISSING')
+  const ids = WalMetadata.decode(metadata)
+  const lastIndex = logIndex(from.index + entries.length)
+  if (saved.commit > lastIndex) {
+    throw new WalError('COMMIT_OUT_OF_RANGE', {
+      message:
+        `${idToHex(ids.NodeID)} state.commit ${saved.commit} is out of range [${from.index}, ` +
+        `${lastIndex}]: the end of the WAL or a snapshot is missing or corrupt`,
+    })
+  }
+  return {
+    kind: 'intact',
+    id: memberId(ids.NodeID),
+    clusterId: clusterId(ids.ClusterID),
+    record: replay.snapshot,
+    snapshot: undefined,
+    isSnapshotLost: false,
+    hardState: { ...saved, term: term(Math.max(saved.term, from.term)) },
+    entries,
+    lastIndex,
+    hole: hasHole(location, tailPath, replay)
+      ? `${tailPath} at offset ${replay.end.offset}`
+      : undefined,
+    replay,
+  }
+}
+
+/**
+ * A copy of a running member can have a gap too, but that begins at a record and not at a sector.
+ */
+function hasHole({ disk }: DataLocation, path: string, { end }: Replay): boolean {
+  if (end.contentEnd === end.offset) return false
+  const bytes = new Uint8Array(FRAME_HEADER_BYTES)
+  disk.readInto(path, end.offset, bytes)
+  const header = readFrameHeader(bytes, 0)
+  if (header === undefined) return end.offset % SECTOR_BYTES === 0
+  return end.contentEnd > end.offset + FRAME_HEADER_BYTES + header.recordBytes + header.paddingBytes
+}
