@@ -241,7 +241,16 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const tenants = new TenantRegistry({ clock, scheduler, hub, current, admission })
 
   // Leases.
-  const forwarder = new LeaseForwarder({ leaderCalls, current, leadership })
+  const forwarder: LeaseForwarder = new LeaseForwarder({
+    clock,
+    leaderCalls,
+    scheduler,
+    settings,
+    current,
+    leadership,
+    renewLocally: (lease, done) => leases.renew(lease, done),
+    timeToLiveLocally: (lease, withKeys, done) => leaseTtls.timeToLive(lease, withKeys, done),
+  })
   const leases = new LeaseKeeper({
     id: options.id,
     clock,

@@ -45,7 +45,7 @@ export interface MemberLifecycleOptions
   readonly admission: Pick<ProposalAdmission, 'expire'>
   readonly reads: Pick<LinearizableReads, 'areWaiting' | 'failAll' | 'tick'>
   readonly tenants: Pick<TenantRegistry, 'reload'>
-  readonly leases: Pick<LeaseKeeper, 'onDemoted' | 'tick'>
+  readonly leases: Pick<LeaseKeeper, 'stop' | 'tick'>
   readonly deadMembers: Pick<DeadMembers, 'tick'> | undefined
   readonly promoter?: Pick<LearnerPromoter, 'tick'> | undefined
   readonly downgrades: Pick<DowngradeService, 'nextCheckMs' | 'tick'>
@@ -162,7 +162,7 @@ export class MemberLifecycle {
     compactor.stop()
     proposals.failAll('STOPPED')
     reads.failAll('STOPPED')
-    leases.onDemoted()
+    leases.stop()
     // Closing the WAL flushes this write, and completes even if the disk fails.
     loop.writeDeferred()
     loop.stop()

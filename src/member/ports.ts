@@ -35,6 +35,15 @@ export interface MemberWal {
 /** HTTP requests to other members, mostly those that only the leader can serve. */
 export interface LeaderCalls {
   keepAlive(urls: readonly string[], id: bigint, done: (outcome: KeepAliveResult) => void): void
+  /**
+   * Renews several leases with one call. An outcome is undefined if the leader did not wait for it.
+   * `unsupported`: the leader runs etcd, or an older version of this program.
+   */
+  keepAliveBatch(
+    urls: readonly string[],
+    ids: readonly bigint[],
+    done: (outcomes: readonly (KeepAliveResult | undefined)[] | 'unsupported') => void,
+  ): void
   timeToLive(
     urls: readonly string[],
     request: { readonly id: bigint; readonly keys: boolean },

@@ -299,6 +299,7 @@ export class MemberGroup {
     const at = ([url = '']: readonly string[]) => this.seat(Number(/m(\d)/.exec(url)?.[1])).member
     return {
       keepAlive: (urls, id, done) => at(urls).renewLease(id as never, done as never),
+      keepAliveBatch: (_urls, _ids, done) => done('unsupported'),
       timeToLive: (urls, { id, keys }, done) =>
         at(urls).leaseTimeToLive(id as never, keys, done as never),
       promote: (urls, id, done) => at(urls).members.promote(id, done as never),

@@ -50,7 +50,7 @@ test('a stop hands over, finishes, refuses the rest, and closes the log before t
       transfer: { beforeStop: note('hand over') },
       drain: { finish: note('finish') },
       compactor: { stop: () => undefined },
-      leases: { onDemoted: () => undefined },
+      leases: { stop: () => undefined },
       proposals: { failAll: note('refuse proposals') },
       reads: { failAll: note('refuse reads') },
       loop: { writeDeferred: note('write the log'), stop: note('end the loop') },

@@ -425,7 +425,7 @@ describe('LeaseKeeper', () => {
         },
       },
       reads: { linearize: (done) => done(undefined), confirmQuorum: (done) => done(undefined) },
-      forwarder: { keepAlive: (_id, done) => forwarded.push(done) },
+      forwarder: { keepAlive: (_id, done) => forwarded.push(done), tick: () => undefined },
       current: {
         state: { lessor, auth: { isEnabled: false }, membership: { votingMemberIds: () => [] } },
       },
@@ -500,7 +500,7 @@ describe('LeaseKeeper', () => {
 
   test('lets a renewal that came too late wait for the revoke, or for the next leader', () => {
     for (const end of ['revoked', 'demoted'] as const) {
-      const { lessor, keeper, answers, clock, renew } = setup()
+      const { lessor, keeper, answers, forwarded, clock, renew } = setup()
       lessor.promote(0, 0)
       lessor.grant(id, 2, 0)
       clock.nowMs = 2_500
@@ -513,8 +513,8 @@ describe('LeaseKeeper', () => {
         keeper.onRevoked(id)
         keeper.onRevoked(id)
       } else keeper.onDemoted()
-      const code = end === 'revoked' ? 'LEASE_NOT_FOUND' : 'NOT_PRIMARY_LESSOR'
-      expect(answers).toEqual([code, code])
+      expect(answers).toEqual(end === 'revoked' ? ['LEASE_NOT_FOUND', 'LEASE_NOT_FOUND'] : [])
+      expect(forwarded).toHaveLength(end === 'revoked' ? 0 : 2)
     }
   })
 })

@@ -1,5 +1,6 @@
 import { leaseId } from '../../src/base/ids.js'
 import { SERVER_VERSION } from '../../src/base/version.js'
+import { type RenewBatchOptions, renewBatch } from '../../src/member/lease/renew-batch.js'
 import type { Member } from '../../src/member/member.js'
 import type { LeaderCalls } from '../../src/member/ports.js'
 import type { SimulatedNode } from './node.js'
@@ -64,6 +65,8 @@ export function simulatedLeaderCalls(
     })
   }
   const late = { kind: 'failed', code: 'TIMEOUT' } as const
+  const leaseFailure = (code: string) =>
+    code === 'LEASE_NOT_FOUND' ? ({ kind: 'failed', code } as const) : late
   return {
     keepAlive: (urls, id, done) =>
       call<Parameters<typeof done>[0]>(
@@ -73,14 +76,24 @@ export function simulatedLeaderCalls(
           else
             member.renewLease(leaseId(id), (outcome) => {
               if (outcome.kind === 'renewed') answer(outcome)
-              else
-                answer({
-                  kind: 'failed',
-                  code: outcome.code === 'LEASE_NOT_FOUND' ? 'LEASE_NOT_FOUND' : 'TIMEOUT',
-                })
+              else answer(leaseFailure(outcome.code))
             })
         },
         (value) => done(value ?? late),
+      ),
+    keepAliveBatch: (urls, ids, done) =>
+      call<Parameters<typeof done>[0]>(
+        urls,
+        (member, answer) => {
+          const options: RenewBatchOptions = {
+            renew: (id, renewed) => member.renewLease(id, renewed),
+            later: (delayMs, work) =>
+              (network.hostAt(urls) as SimulatedNode | undefined)?.defer(delayMs * 1000, work),
+          }
+          if (member.isLeader) renewBatch(options, ids.map(leaseId), answer)
+          else answer(ids.map(() => late))
+        },
+        (value) => done(value ?? ids.map(() => late)),
       ),
     timeToLive: (urls, request, done) =>
       call<Parameters<typeof done>[0]>(
@@ -89,7 +102,7 @@ export function simulatedLeaderCalls(
           if (!member.isLeader) answer(late)
           else
             member.leaseTimeToLive(leaseId(request.id), request.keys, (outcome) =>
-              answer(outcome.kind === 'found' ? outcome : late),
+              answer(outcome.kind === 'found' ? outcome : leaseFailure(outcome.code)),
             )
         },
         (value) => done(value ?? late),

@@ -1,37 +1,210 @@
-import type { LeaseId } from '../../base/ids.js'
+import type { ErrorCode } from '../../base/errors.js'
+import { type LeaseId, type MemberId, NO_MEMBER } from '../../base/ids.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
+import { requestTimeoutMs } from '../member-settings.js'
 import type { KeepAliveResult, TimeToLiveResult } from '../ports.js'
 import type { Leadership } from '../raft/leadership.js'
+import { RequestGroups } from './request-groups.js'
 
-export interface LeaseForwarderOptions extends Pick<MemberOptions, 'leaderCalls'> {
-  readonly current: Pick<CurrentState, 'state'>
-  readonly leadership: Pick<Leadership, 'leaderId'>
+/** Renewals per batch. The encoded batch must fit the peer port's body limit of 64 KiB. */
+export const BATCH_LEASES_MAX = 1000
+/** Calls in flight to the leader, each of which occupies a connection. Further requests queue. */
+export const BATCH_CALLS_MAX = 8
+export const SINGLE_CALLS_MAX = 128
+/** Requests without a result; more are rejected. */
+export const PENDING_MAX = 200_000
+
+type Failure = { readonly kind: 'failed'; readonly code: ErrorCode }
+type Outcome = KeepAliveResult | TimeToLiveResult | Failure
+type KeepAliveDone = (outcome: KeepAliveResult | Failure) => void
+type TimeToLiveDone = (outcome: TimeToLiveResult | Failure) => void
+
+interface LeaseRequest {
+  readonly kind: 'renew' | 'ttl' | 'ttl-with-keys'
+  readonly id: LeaseId
+  /** Equal for requests that can share a call. */
+  readonly key: string
+  readonly deadlineMs: number
+  readonly done: (outcome: Outcome) => void
 }
 
-/** Forwards lease requests to the leader, the only member that tracks when leases expire. */
+/** The queues and the calls in flight for one leader. */
+class Route {
+  readonly leaderId: MemberId
+  readonly batched = new RequestGroups<LeaseRequest>()
+  readonly single = new RequestGroups<LeaseRequest>()
+  /** Requests whose call has failed. They are queued again at the next tick. */
+  readonly retries: LeaseRequest[] = []
+  batchCalls = 0
+  singleCalls = 0
+  /** False for etcd and for older releases, once the first batch has been rejected. */
+  acceptsBatches = true
+
+  constructor(leaderId: MemberId) {
+    this.leaderId = leaderId
+  }
+
+  add(request: LeaseRequest): void {
+    const queue = request.kind === 'renew' && this.acceptsBatches ? this.batched : this.single
+    queue.add(request)
+  }
+}
+
+export interface LeaseForwarderOptions
+  extends Pick<MemberOptions, 'clock' | 'leaderCalls' | 'scheduler' | 'settings'> {
+  readonly current: Pick<CurrentState, 'state'>
+  readonly leadership: Pick<Leadership, 'isLeader' | 'leaderId'>
+  /** These two serve the pending requests if this member wins the election. */
+  readonly renewLocally: (id: LeaseId, done: KeepAliveDone) => void
+  readonly timeToLiveLocally: (id: LeaseId, withKeys: boolean, done: TimeToLiveDone) => void
+}
+
+/**
+ * Forwards lease requests to the leader, the only member that tracks when leases expire. They are
+ * idempotent, so each is retried, across elections too, until the request timeout.
+ *
+ * Equal requests share a call only while they are queued. A call that is already in flight may have
+ * renewed the lease before the later client asked, which would overstate the lease's lifetime.
+ */
 export class LeaseForwarder {
   readonly #options: LeaseForwarderOptions
+  /** Oldest first. */
+  readonly #pending = new Set<LeaseRequest>()
+  #route = new Route(NO_MEMBER)
+  #isScheduled = false
+  #isStopped = false
 
   constructor(options: LeaseForwarderOptions) {
     this.#options = options
   }
 
-  keepAlive(id: LeaseId, done: (answer: KeepAliveResult) => void): void {
-    const urls = this.#leaderUrls()
-    if (urls === undefined) done({ kind: 'failed', code: 'NO_LEADER' })
-    else this.#options.leaderCalls.keepAlive(urls, id, done)
+  keepAlive(id: LeaseId, done: KeepAliveDone): void {
+    this.#add('renew', id, done as LeaseRequest['done'])
   }
 
-  timeToLive(id: LeaseId, withKeys: boolean, done: (answer: TimeToLiveResult) => void): void {
-    const urls = this.#leaderUrls()
-    if (urls === undefined) done({ kind: 'failed', code: 'NO_LEADER' })
-    else this.#options.leaderCalls.timeToLive(urls, { id, keys: withKeys }, done)
+  timeToLive(id: LeaseId, withKeys: boolean, done: TimeToLiveDone): void {
+    this.#add(withKeys ? 'ttl-with-keys' : 'ttl', id, done as LeaseRequest['done'])
   }
 
-  /** The leader's peer URLs; undefined if there is no leader. */
-  #leaderUrls(): readonly string[] | undefined {
+  /** Fails the requests that have timed out, and retries the others where necessary. */
+  tick(nowMs: number): void {
+    const { leadership } = this.#options
+    const code = leadership.leaderId === NO_MEMBER ? 'NO_LEADER' : 'TIMEOUT'
+    for (const request of this.#pending) {
+      if (request.deadlineMs > nowMs) break
+      if (this.#remove(request)) request.done({ kind: 'failed', code })
+    }
+    if (leadership.isLeader) this.#serveLocally()
+    for (const request of this.#route.retries.splice(0)) {
+      if (this.#pending.has(request)) this.#route.add(request)
+    }
+    this.#dispatch()
+  }
+
+  /** Fails all pending and future requests. */
+  stop(): void {
+    this.#isStopped = true
+    for (const request of this.#pending) {
+      if (this.#remove(request)) request.done({ kind: 'failed', code: 'STOPPED' })
+    }
+  }
+
+  #add(kind: LeaseRequest['kind'], id: LeaseId, done: LeaseRequest['done']): void {
+    if (this.#isStopped || this.#pending.size >= PENDING_MAX) {
+      done({ kind: 'failed', code: this.#isStopped ? 'STOPPED' : 'TOO_MANY_REQUESTS' })
+      return
+    }
+    const { clock, settings } = this.#options
+    const deadlineMs = clock.monotonicMs() + requestTimeoutMs(settings)
+    const request = { kind, id, key: `${kind} ${id}`, deadlineMs, done }
+    this.#pending.add(request)
+    this.#route.add(request)
+    this.#schedule()
+  }
+
+  /** Returns false if the request already has its result. */
+  #remove(request: LeaseRequest): boolean {
+    this.#route.batched.delete(request)
+    this.#route.single.delete(request)
+    return this.#pending.delete(request)
+  }
+
+  #serveLocally(): void {
+    const { renewLocally, timeToLiveLocally } = this.#options
+    for (const request of [...this.#pending]) {
+      if (!this.#remove(request)) continue
+      const { kind, id, done } = request
+      if (kind === 'renew') renewLocally(id, done)
+      else timeToLiveLocally(id, kind === 'ttl-with-keys', done)
+    }
+  }
+
+  /** The requests of one event-loop iteration leave together. */
+  #schedule(): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    this.#options.scheduler.soon(() => {
+      this.#isScheduled = false
+      this.#dispatch()
+    })
+  }
+
+  #dispatch(): void {
     const { current, leadership } = this.#options
-    return current.state.membership.member(leadership.leaderId)?.peerUrls
+    if (this.#route.leaderId !== leadership.leaderId) {
+      // The former leader may never respond, so its calls are abandoned.
+      this.#route = new Route(leadership.leaderId)
+      for (const request of this.#pending) this.#route.add(request)
+    }
+    if (this.#pending.size === 0 || leadership.isLeader) return
+    const route = this.#route
+    const urls = current.state.membership.member(route.leaderId)?.peerUrls
+    if (urls === undefined) return
+    while (!route.batched.isEmpty && route.batchCalls < BATCH_CALLS_MAX)
+      this.#sendBatch(route, urls)
+    this.#sendSingles(route, urls)
+  }
+
+  #sendBatch(route: Route, urls: readonly string[]): void {
+    const groups = route.batched.take(BATCH_LEASES_MAX)
+    const ids = groups.map(([{ id }]) => id)
+    route.batchCalls++
+    this.#options.leaderCalls.keepAliveBatch(urls, ids, (outcomes) => {
+      route.batchCalls--
+      if (outcomes === 'unsupported') route.acceptsBatches = false
+      for (const [at, group] of groups.entries())
+        this.#onOutcome(route, group, outcomes === 'unsupported' ? undefined : outcomes[at])
+    })
+  }
+
+  #sendSingles(route: Route, urls: readonly string[]): void {
+    const { leaderCalls } = this.#options
+    for (const group of route.single.take(SINGLE_CALLS_MAX - route.singleCalls)) {
+      const [{ kind, id }] = group
+      const done = (outcome: Outcome): void => {
+        route.singleCalls--
+        this.#onOutcome(route, group, outcome)
+      }
+      route.singleCalls++
+      if (kind === 'renew') leaderCalls.keepAlive(urls, id, done)
+      else leaderCalls.timeToLive(urls, { id, keys: kind === 'ttl-with-keys' }, done)
+    }
+  }
+
+  /** A renewal that its batch left without an outcome gets a call of its own. */
+  #onOutcome(route: Route, group: readonly LeaseRequest[], outcome: Outcome | undefined): void {
+    if (route !== this.#route) return
+    for (const request of group) {
+      if (!this.#pending.has(request)) continue
+      if (outcome === undefined) route.single.add(request)
+      else if (outcome.kind === 'failed' && outcome.code !== 'LEASE_NOT_FOUND')
+        route.retries.push(request)
+      else {
+        this.#pending.delete(request)
+        request.done(outcome)
+      }
+    }
+    if (this.#pending.size > 0) this.#schedule()
   }
 }

@@ -46,7 +46,7 @@ export interface LeaseKeeperOptions
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
   readonly admission: Pick<ProposalAdmission, 'proposeAsLeader'>
   readonly reads: Pick<LinearizableReads, 'confirmQuorum' | 'linearize'>
-  readonly forwarder: Pick<LeaseForwarder, 'keepAlive'>
+  readonly forwarder: Pick<LeaseForwarder, 'keepAlive' | 'stop' | 'tick'>
 }
 
 /** The leader's lease work: revoking expired leases, writing checkpoints, and renewals. */
@@ -83,6 +83,7 @@ export class LeaseKeeper {
     const isLate = nowMs - this.#tickedMs > STALLED_TICKS * settings.tickMs
     if (isLate && leadership.isLeader && Number.isFinite(this.#tickedMs)) this.#resumedMs = nowMs
     this.#tickedMs = nowMs
+    this.#options.forwarder.tick(nowMs)
     if (this.#awaiting.size > 0) this.#expireAwaiting(nowMs)
     if (!lessor.isPrimary || nowMs < this.#nextPassMs) return
     this.#nextPassMs = nowMs + EXPIRY_PASS_MS
@@ -257,8 +258,8 @@ export class LeaseKeeper {
     this.#propose('leaseCheckpoint', LeaseCheckpointRequest.encode({ checkpoints }), (outcome) => {
       const ttlSeconds = this.#options.current.state.lessor.ttlOf(id)
       if (outcome.kind === 'failed') {
-        const code = outcome.code === 'NOT_LEADER' ? 'NOT_PRIMARY_LESSOR' : outcome.code
-        done({ kind: 'failed', code })
+        if (outcome.code === 'NOT_LEADER') this.#options.forwarder.keepAlive(id, done)
+        else done(outcome)
       } else if (ttlSeconds === undefined) done({ kind: 'failed', code: 'LEASE_NOT_FOUND' })
       else done({ kind: 'renewed', ttlSeconds })
     })
@@ -272,13 +273,19 @@ export class LeaseKeeper {
     for (const done of waiting.dones) done({ kind: 'failed', code: 'LEASE_NOT_FOUND' })
   }
 
-  /** This member lost leadership: the waiting keep-alives must be retried on the next leader. */
+  /** This member lost leadership: the waiting keep-alives are forwarded to the next leader. */
   onDemoted(): void {
     this.#demotions++
-    for (const { dones } of this.#awaiting.values()) {
-      for (const done of dones) done({ kind: 'failed', code: 'NOT_PRIMARY_LESSOR' })
+    for (const [id, { dones }] of this.#awaiting) {
+      for (const done of dones) this.#options.forwarder.keepAlive(id, done)
     }
     this.#awaiting.clear()
+  }
+
+  /** Fails all waiting lease requests with STOPPED. */
+  stop(): void {
+    this.#options.forwarder.stop()
+    this.onDemoted()
   }
 
   #await(id: LeaseId, done: Renewed): void {

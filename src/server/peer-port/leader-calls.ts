@@ -1,15 +1,18 @@
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { DaemonError, type ErrorCode } from '../../base/errors.js'
 import { idToHex, leaseId, type MemberId } from '../../base/ids.js'
-import type { LeaderCalls } from '../../member/ports.js'
+import { BATCH_CALLS_MAX, SINGLE_CALLS_MAX } from '../../member/lease/lease-forwarder.js'
+import type { KeepAliveResult, LeaderCalls } from '../../member/ports.js'
 import { fetchVersion } from '../../net/peer/calls/cluster-discovery.js'
 import {
   getSilences,
   type LeaseCallOptions,
+  postLeaseBatch,
   postLeaseKeepAlive,
   postLeaseTimeToLive,
   postPromote,
 } from '../../net/peer/calls/leader-calls.js'
+import { type DialOptions, PeerAgent } from '../../net/peer/http/dial.js'
 import type { Log } from '../../ports/log.js'
 
 /**
@@ -31,6 +34,16 @@ const PROMOTE_CODES = [
   'NO_LEADER',
 ] as const
 
+/** An idle connection for lease calls is closed after this long, ms. */
+const LEASE_IDLE_MS = 60_000
+
+/** A pool that can keep the connections of all concurrent lease calls open for reuse. */
+export const createLeasePool = (options: DialOptions): PeerAgent =>
+  new PeerAgent(options, {
+    maxFreeSockets: BATCH_CALLS_MAX + SINGLE_CALLS_MAX,
+    timeout: LEASE_IDLE_MS,
+  })
+
 /**
  * The member's HTTP calls to the peer ports of its leader and peers. `knownVersion` avoids a
  * version request to a member whose Raft streams have already reported it.
@@ -45,6 +58,12 @@ export function createLeaderCalls(
       postLeaseKeepAlive(urls, leaseId(id), options()).then(
         (ttlSeconds) => done({ kind: 'renewed', ttlSeconds }),
         (error: unknown) => done({ kind: 'failed', code: codeAmong(error, LEASE_CODES) }),
+      )
+    },
+    keepAliveBatch(urls, ids, done) {
+      postLeaseBatch(urls, ids.map(leaseId), options()).then(
+        (ttls) => done(ttls === 'unsupported' ? ttls : ids.map((id) => renewalOf(ttls.get(id)))),
+        () => done(ids.map(() => ({ kind: 'failed', code: 'TIMEOUT' }))),
       )
     },
     timeToLive(urls, { id, keys }, done) {
@@ -86,6 +105,12 @@ export function createLeaderCalls(
       void Promise.all(requests).then(done)
     },
   }
+}
+
+function renewalOf(ttlSeconds: number | undefined): KeepAliveResult | undefined {
+  if (ttlSeconds === undefined) return undefined
+  if (ttlSeconds === 0) return { kind: 'failed', code: 'LEASE_NOT_FOUND' }
+  return { kind: 'renewed', ttlSeconds }
 }
 
 /** A member responds with status 503 while it starts, which is no reason for a warning. */

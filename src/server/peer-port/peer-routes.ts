@@ -8,6 +8,7 @@ import { SERVER_VERSION } from '../../base/version.js'
 import { encodeMembers, isStarted } from '../../core/membership/cluster-member.js'
 import { encodeSilenceReport } from '../../core/membership/dead-members.js'
 import { claimedVersion, hasReachedTarget } from '../../core/membership/downgrade.js'
+import { type RenewBatchOptions, renewBatch } from '../../member/lease/renew-batch.js'
 import type { Member } from '../../member/member.js'
 import {
   contentLengthHeader,
@@ -17,6 +18,9 @@ import {
 } from '../../net/http1/response/send.js'
 import { BACKEND_USAGE_PATH } from '../../net/peer/calls/backend-usage.js'
 import {
+  LEASE_BATCH_PATH,
+  LeaseBatchRequest,
+  LeaseBatchResponse,
   LeaseInternalRequest,
   LeaseInternalResponse,
   SILENCES_PATH,
@@ -28,7 +32,7 @@ import { timeToLiveWithKeys } from '../../wire/lease-lists.js'
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, ResponseHeader } from '../../wire/rpc.js'
 import { backendUsageOf } from '../maintenance/nospace-disarmer.js'
 
-/** Limit of a request body. A lease id or a revision is far smaller. */
+/** Limit of a request body. The largest, a batch of lease ids, is far smaller. */
 const BODY_BYTES_MAX = 64 * 1024
 /** How long a lease request waits for this member to apply its committed entries, ms. */
 const APPLY_WAIT_MS = 1000
@@ -49,6 +53,7 @@ const text = (status: number, body: string): RouteResponse => ({
 })
 
 const PROMOTE = '/members/promote/'
+const NOT_CAUGHT_UP = text(408, 'waiting for node to catch up its applied index has timed out')
 const GET_ONLY: RouteResponse = { ...text(405, 'Method Not Allowed'), allow: 'GET' }
 
 /** Serves the member overview to peers; undefined for any other path. */
@@ -129,6 +134,7 @@ export class PeerRoutes {
       case '/downgrade/enabled':
         return this.#downgrade()
       case '/leases':
+      case LEASE_BATCH_PATH:
       case '/leases/internal':
       case '/members/hashkv':
         return this.#withBody(request, path)
@@ -170,6 +176,7 @@ export class PeerRoutes {
     try {
       if (path === '/members/hashkv')
         return { ...(await this.#hashKv(body)), hasClusterHeaders: true }
+      if (path === LEASE_BATCH_PATH) return await this.#keepAliveBatch(body)
       return await (path === '/leases' ? this.#keepAlive(body) : this.#timeToLive(body))
     } catch {
       return text(400, 'error unmarshalling request')
@@ -221,8 +228,7 @@ export class PeerRoutes {
   async #keepAlive(body: Uint8Array): Promise<RouteResponse> {
     const { ID } = LeaseKeepAliveRequest.decode(body)
     if (!this.#member.isLeader) return text(500, errors.NOT_PRIMARY_LESSOR.message)
-    if (!(await this.#hasApplied()))
-      return text(408, 'waiting for node to catch up its applied index has timed out')
+    if (!(await this.#hasApplied())) return NOT_CAUGHT_UP
     return new Promise((resolve) => {
       this.#member.renewLease(leaseId(ID), (outcome) => {
         if (outcome.kind === 'renewed') {
@@ -234,12 +240,32 @@ export class PeerRoutes {
     })
   }
 
+  async #keepAliveBatch(body: Uint8Array): Promise<RouteResponse> {
+    const ids = LeaseBatchRequest.decode(body).leases.map(({ ID }) => leaseId(ID))
+    if (!this.#member.isLeader) return text(500, errors.NOT_PRIMARY_LESSOR.message)
+    if (!(await this.#hasApplied())) return NOT_CAUGHT_UP
+    const options: RenewBatchOptions = {
+      renew: (id, done) => this.#member.renewLease(id, done),
+      later: (delayMs, work) => setTimeout(work, delayMs),
+    }
+    return new Promise((resolve) => {
+      renewBatch(options, ids, (results) => {
+        const leases = results.flatMap((result, at) => {
+          if (result === undefined) return []
+          const TTL = result.kind === 'renewed' ? result.ttlSeconds : 0
+          return [LeaseKeepAliveResponse.create({ ID: ids[at], TTL })]
+        })
+        const encoded = LeaseBatchResponse.encode({ leases })
+        resolve({ status: 200, type: 'application/protobuf', body: encoded })
+      })
+    })
+  }
+
   async #timeToLive(body: Uint8Array): Promise<RouteResponse> {
     const { request } = LeaseInternalRequest.decode(body)
     if (request === undefined) return text(400, 'error unmarshalling request')
     if (!this.#member.isLeader) return text(500, errors.NOT_PRIMARY_LESSOR.message)
-    if (!(await this.#hasApplied()))
-      return text(408, 'waiting for node to catch up its applied index has timed out')
+    if (!(await this.#hasApplied())) return NOT_CAUGHT_UP
     await new Promise<void>((pass) => passFailpoint('beforeLookupWhenForwardLeaseTimeToLive', pass))
     return new Promise((resolve) => {
       this.#member.leaseTimeToLive(request.ID, request.keys, (outcome) => {

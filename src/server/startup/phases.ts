@@ -16,7 +16,6 @@ import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Member } from '../../member/member.js'
 import type { MemberObserver } from '../../member/observe/metrics-observer.js'
 import type { CallOptions } from '../../net/peer/calls/cluster-discovery.js'
-import { PeerAgent } from '../../net/peer/http/dial.js'
 import { PeerTransport } from '../../net/peer/peer-transport.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { LevelEngines } from '../../platform/leveldb/level-engine.js'
@@ -43,7 +42,7 @@ import type { AppendTraffic } from '../metrics/append-traffic.js'
 import { exportHistoryMismatches } from '../metrics/history-metrics.js'
 import { memberObserver } from '../metrics/member-metrics.js'
 import { peerObserver } from '../metrics/server-metrics.js'
-import { createLeaderCalls } from '../peer-port/leader-calls.js'
+import { createLeaderCalls, createLeasePool } from '../peer-port/leader-calls.js'
 import { type Identities, peerDialOptions } from '../tls/identities.js'
 import { memberSettingsOf } from './member-settings.js'
 
@@ -234,7 +233,7 @@ export async function restoreMember(
   closers.add('timers', () => timers.close())
   const passwords = new PasswordThreads({ cost: config.bcryptCost })
   closers.add('password threads', () => passwords.close())
-  const leasePool = new PeerAgent(calls)
+  const leasePool = createLeasePool(calls)
   closers.add('connections for lease requests', () => leasePool.destroy())
   const history = new ClusterHistory({ disk: nodeDisk, dataDir: config.dataDir, start, clock, log })
   exportHistoryMismatches(metrics, history.mismatches, clock)

@@ -30,7 +30,7 @@ function setup(isRenewalPatient = false) {
       },
     },
     reads: { linearize: (done) => questions.push(done), confirmQuorum: (done) => done(undefined) },
-    forwarder: { keepAlive: (id) => forwarded.push(id) },
+    forwarder: { keepAlive: (id) => forwarded.push(id), tick: () => undefined },
     current: { state: { lessor, auth: { isEnabled: false } } },
   })
   const keeper = new LeaseKeeper(options)

@@ -31,13 +31,14 @@ function setup() {
     settings: { tickMs: 100, electionTimeoutMs: 1000 },
     reads: { linearize: (done) => questions.push(done) },
     leaderCalls: { timeToLive: (urls) => answers.push(`asks ${urls}`) },
+    scheduler: { soon: (task) => task() },
     supervisor: { decideNow: () => undefined },
     current: {
       state: { lessor, membership: { member: (id) => ({ peerUrls: [`http://${id}`] }) } },
     },
   })
-  const leases = new LeaseKeeper(member)
   const forwarder = new LeaseForwarder(member)
+  const leases = new LeaseKeeper({ ...member, forwarder })
   lessor.promote(0, 0)
   leases.tick()
   const ask = (): void =>

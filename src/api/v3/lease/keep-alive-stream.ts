@@ -7,8 +7,8 @@ import type { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from '../../../wir
 import { checkPermission } from '../auth/permission-checks.js'
 import { failureOf, type ServiceContext } from '../method.js'
 
-/** A follower needs one connection to the leader for each renewal in flight. */
-export const RENEWALS_IN_FLIGHT_MAX = 32
+/** Keeps one stream from filling a follower's queue of renewals ahead of all other streams. */
+export const RENEWALS_IN_FLIGHT_MAX = 128
 /** Renewals that one stream may have pending without a reservation, and the size of each more. */
 const UNCOUNTED_RENEWALS = 4
 const RENEWAL_BYTES = 1024

@@ -2,7 +2,7 @@
 import { DaemonError, type ErrorCode } from '../../../base/errors.js'
 import type { LeaseId, MemberId } from '../../../base/ids.js'
 import { parseSilenceReport, type SilenceReport } from '../../../core/membership/dead-members.js'
-import { define, message } from '../../../wire/codec.js'
+import { define, message, repeated } from '../../../wire/codec.js'
 import { WireError } from '../../../wire/reader.js'
 import {
   LeaseKeepAliveRequest,
@@ -25,6 +25,16 @@ export const LeaseInternalRequest = define('leasepb.LeaseInternalRequest', {
 })
 export const LeaseInternalResponse = define('leasepb.LeaseInternalResponse', {
   response: message(1, () => LeaseTimeToLiveResponse),
+})
+
+/** The endpoint that renews several leases at once. Not in etcd. */
+export const LEASE_BATCH_PATH = '/leases/batch'
+export const LeaseBatchRequest = define('leasepb.LeaseBatchRequest', {
+  leases: repeated(message(1, () => LeaseKeepAliveRequest)),
+})
+/** A lease that does not exist has a TTL of 0. A lease without a result is omitted. */
+export const LeaseBatchResponse = define('leasepb.LeaseBatchResponse', {
+  leases: repeated(message(1, () => LeaseKeepAliveResponse)),
 })
 
 export interface RemoteHash {
@@ -136,6 +146,29 @@ export async function postLeaseKeepAlive(
   )
   if (reply.ID === id) return reply.TTL
   throw new DaemonError('INTERNAL', { cause: new Error('lease: renew id mismatch') })
+}
+
+/**
+ * Renews several leases at the leader and returns their TTLs as in `LeaseBatchResponse`. Throws
+ * TIMEOUT, INTERNAL.
+ */
+export async function postLeaseBatch(
+  urls: readonly string[],
+  ids: readonly LeaseId[],
+  options: LeaseCallOptions,
+): Promise<ReadonlyMap<bigint, number> | 'unsupported'> {
+  const contentType = 'application/protobuf'
+  const body = LeaseBatchRequest.encode({ leases: ids.map((ID) => ({ ID })) })
+  const { pool } = options
+  const request = { method: 'POST', path: LEASE_BATCH_PATH, contentType, body, pool } as const
+  try {
+    const bytes = await requestFromAny(urls, request, options, leaseError)
+    return new Map(decodeResponse(LeaseBatchResponse, bytes).leases.map(({ ID, TTL }) => [ID, TTL]))
+  } catch (error) {
+    // Here, status 404 refers to the endpoint.
+    if (DaemonError.from(error).code === 'LEASE_NOT_FOUND') return 'unsupported'
+    throw error
+  }
 }
 
 /** Asks the leader for the remaining TTL of a lease. Throws LEASE_NOT_FOUND, TIMEOUT, INTERNAL. */

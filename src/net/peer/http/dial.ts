@@ -1,5 +1,5 @@
 /** Dials peers over TCP, TLS or a Unix socket, with a dial timeout. */
-import { Agent, type ClientRequestArgs } from 'node:http'
+import { Agent, type AgentOptions, type ClientRequestArgs } from 'node:http'
 import { connect, isIP, type OnReadOpts, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
@@ -132,8 +132,8 @@ interface PeerRequestArgs extends ClientRequestArgs {
 export class PeerAgent extends Agent {
   readonly #options: DialOptions
 
-  constructor(options: DialOptions) {
-    super({ keepAlive: true, maxFreeSockets: 8 })
+  constructor(options: DialOptions, idle: Pick<AgentOptions, 'maxFreeSockets' | 'timeout'> = {}) {
+    super({ keepAlive: true, maxFreeSockets: 8, ...idle })
     this.#options = options
   }
 

@@ -11,8 +11,11 @@ import {
 } from '../../../../src/net/peer/calls/cluster-discovery.js'
 import {
   getHashKV,
+  LeaseBatchRequest,
+  LeaseBatchResponse,
   LeaseInternalRequest,
   LeaseInternalResponse,
+  postLeaseBatch,
   postLeaseKeepAlive,
   postLeaseTimeToLive,
   postPromote,
@@ -233,4 +236,17 @@ describe('the hash of another member', () => {
     respond = answer
     await expect(getHashKV([url], 1, asked)).rejects.toMatchObject({ code })
   })
+})
+
+test('a batch of renewals returns the TTLs, or that the leader lacks the endpoint', async () => {
+  const ids = [leaseId(1n), leaseId(-2n)]
+  respond = (response, body) => {
+    const leases = LeaseBatchRequest.decode(body).leases.map(({ ID }, TTL) =>
+      LeaseKeepAliveResponse.create({ ID, TTL }),
+    )
+    response.end(LeaseBatchResponse.encode({ leases }))
+  }
+  expect(await postLeaseBatch([url], ids, options)).toEqual(new Map(ids.map((id, at) => [id, at])))
+  respond = (response) => response.writeHead(404).end('404 page not found\n')
+  expect(await postLeaseBatch([url], ids, options)).toBe('unsupported')
 })
