@@ -12,6 +12,9 @@ import { LeadershipTransfer } from './cluster/leadership-transfer.js'
 import { LearnerPromoter } from './cluster/learner-promoter.js'
 import { MembershipService } from './cluster/membership-service.js'
 import { CurrentState } from './current-state.js'
+import { LeaderHandover } from './health/leader-handover.js'
+import { MemberHealth } from './health/member-health.js'
+import { SlowDiskDetector } from './health/slow-disk-detector.js'
 import { LeaseForwarder } from './lease/lease-forwarder.js'
 import { LeaseKeeper } from './lease/lease-keeper.js'
 import { LeaseTtlReader } from './lease/lease-ttl-reader.js'
@@ -44,6 +47,7 @@ export interface MemberParts {
   readonly leadership: Leadership
   readonly lateHeartbeats: LateHeartbeats
   readonly loop: RaftLoop
+  readonly health: MemberHealth
   readonly inbox: PeerInbox
   readonly snapshots: Snapshotter
   readonly exchange: SnapshotExchange
@@ -96,7 +100,15 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const onFatal: OnFatal = (message, cause) => reactions.onFatal(message, cause)
 
   // Raft.
-  const logWriter = new WalWriter({ tracer, wal, current, leadership, onFatal })
+  const slowDisk = new SlowDiskDetector({ clock, node, settings, leadership })
+  const logWriter = new WalWriter({
+    tracer,
+    wal,
+    current,
+    leadership,
+    onFatal,
+    onWrite: (entries) => slowDisk.onWrite(entries),
+  })
   const loop: RaftLoop = new RaftLoop({
     clock,
     id,
@@ -135,6 +147,17 @@ export function assembleMember(options: MemberOptions): MemberParts {
     runState,
     loop,
   })
+  const health = new MemberHealth({
+    id,
+    log,
+    node,
+    settings,
+    storage,
+    current,
+    leadership,
+    loop,
+    logWriter,
+  })
   const inbox = new PeerInbox({
     failover,
     clock,
@@ -150,6 +173,10 @@ export function assembleMember(options: MemberOptions): MemberParts {
     runState,
     leadership,
     loop,
+    onMessage: (message) => {
+      health.onMessage(message)
+      slowDisk.onMessage()
+    },
   })
 
   // Snapshots and the backend.
@@ -344,6 +371,17 @@ export function assembleMember(options: MemberOptions): MemberParts {
     leadership,
     loop,
   })
+  const handover = new LeaderHandover({
+    id,
+    log,
+    network,
+    node,
+    settings,
+    leadership,
+    health,
+    slowDisk,
+    transfer,
+  })
 
   // Applying entries.
   const reactions = new Reactions({
@@ -430,6 +468,8 @@ export function assembleMember(options: MemberOptions): MemberParts {
     downgrades,
     supervisor,
     transfer,
+    health,
+    handover,
     drain,
   })
 
@@ -441,6 +481,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     leadership,
     lateHeartbeats,
     loop,
+    health,
     inbox,
     snapshots,
     exchange,

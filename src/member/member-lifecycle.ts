@@ -8,6 +8,8 @@ import type { DowngradeService } from './cluster/downgrade-service.js'
 import type { LeadershipTransfer } from './cluster/leadership-transfer.js'
 import type { LearnerPromoter } from './cluster/learner-promoter.js'
 import type { CurrentState } from './current-state.js'
+import type { LeaderHandover } from './health/leader-handover.js'
+import type { MemberHealth } from './health/member-health.js'
 import type { LeaseKeeper } from './lease/lease-keeper.js'
 import type { LinearizableReads } from './linearizable-reads.js'
 import type { MemberOptions } from './member-options.js'
@@ -51,6 +53,8 @@ export interface MemberLifecycleOptions
   readonly downgrades: Pick<DowngradeService, 'nextCheckMs' | 'tick'>
   readonly supervisor: Pick<ClusterSupervisor, 'tick'>
   readonly transfer: Pick<LeadershipTransfer, 'beforeStop'>
+  readonly health: Pick<MemberHealth, 'tick'>
+  readonly handover: Pick<LeaderHandover, 'tick'>
   readonly drain: Pick<ShutdownDrain, 'finish'>
   readonly onFatal: (message: string, cause: unknown) => void
 }
@@ -103,6 +107,8 @@ export class MemberLifecycle {
     if (nowMs >= downgrades.nextCheckMs) downgrades.tick(nowMs)
     if (deadMembers !== undefined) deadMembers.tick(nowMs)
     this.#options.promoter?.tick(nowMs)
+    this.#options.health.tick()
+    this.#options.handover.tick(nowMs)
     if (loop.hasInput) loop.poke()
     else if (hasTicked) loop.follow()
   }

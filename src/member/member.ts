@@ -33,6 +33,7 @@ import { connectedReport } from './cluster/dead-member-removal.js'
 import type { DowngradeService } from './cluster/downgrade-service.js'
 import type { MembershipService } from './cluster/membership-service.js'
 import { fetchPeerVersions } from './cluster/peer-versions.js'
+import type { MemberHealth } from './health/member-health.js'
 import type { TimeToLiveDone } from './lease/lease-ttl-reader.js'
 import type { MemberLifecycle } from './member-lifecycle.js'
 import type { MemberOptions } from './member-options.js'
@@ -88,6 +89,8 @@ export class Member {
   readonly downgrades: DowngradeService
   /** Receives messages and events from the peer network. */
   readonly inbox: PeerEvents
+  /** Whether this member can serve requests that need a quorum. */
+  readonly health: Pick<MemberHealth, 'onTick' | 'shouldRedirect' | 'state'>
   readonly #parts: MemberParts
   readonly #ports: Ports
 
@@ -103,6 +106,7 @@ export class Member {
     this.members = this.#parts.members
     this.downgrades = this.#parts.downgrades
     this.inbox = this.#parts.inbox
+    this.health = this.#parts.health
   }
 
   // State and status.

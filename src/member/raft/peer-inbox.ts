@@ -30,6 +30,8 @@ export interface PeerInboxOptions
   readonly leadership: Pick<Leadership, 'leaderId'>
   readonly failover: Pick<FastFailover, 'onRefused'>
   readonly loop: Pick<RaftLoop, 'follow' | 'noteInput' | 'poke'>
+  /** Raft has handled a message from a peer. */
+  readonly onMessage?: (message: Message) => void
 }
 
 /** Receives Raft messages from peers, and the network's reports on messages sent to them. */
@@ -87,6 +89,7 @@ export class PeerInbox implements PeerEvents {
         'remote-peer-id': message.from.toString(16),
       })
     }
+    this.#options.onMessage?.(message)
     loop.follow()
   }
 

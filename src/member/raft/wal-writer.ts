@@ -17,12 +17,17 @@ export interface WalWriterOptions extends Pick<MemberOptions, 'tracer' | 'wal'> 
   readonly current: Pick<CurrentState, 'confState'>
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly onFatal: OnFatal
+  /** A write starts. The returned function, if any, is called when it has completed. */
+  readonly onWrite?: (entries: readonly Entry[]) => (() => void) | undefined
 }
 
 /** Writes Raft's entries and hard state to the WAL. A failed write is fatal. */
 export class WalWriter {
   readonly #options: WalWriterOptions
   isClosed = false
+  /** Writes since startup, which complete in order. Read-only for other classes. */
+  startedCount = 0
+  completedCount = 0
 
   constructor(options: WalWriterOptions) {
     this.#options = options
@@ -39,11 +44,15 @@ export class WalWriter {
     if (write.entries.length > 0 && isAlone) failpoint('raftBeforeSaveWaitWalSync')
     failpoint('raftBeforeSave')
     const written = tracer?.writing(write.entries)
+    const sampled = this.#options.onWrite?.(write.entries)
+    this.startedCount++
     wal.save(write, (failure) => {
       if (failure !== undefined) {
         onFatal('failed to save Raft hard state and entries', failure)
         return
       }
+      this.completedCount++
+      sampled?.()
       written?.()
       failpoint('raftAfterSave')
       done()

@@ -1,0 +1,82 @@
+import { errors } from '../../base/errors.js'
+import { type MemberId, NO_MEMBER } from '../../base/ids.js'
+import type { LeadershipTransfer } from '../cluster/leadership-transfer.js'
+import type { MemberOptions } from '../member-options.js'
+import type { Leadership } from '../raft/leadership.js'
+import type { MemberHealth } from './member-health.js'
+import type { SlowDiskDetector } from './slow-disk-detector.js'
+
+/** For this long after a handover, a member that leads again is reluctant to hand over, ms. */
+export const HANDOVER_COOLDOWN_MS = 5 * 60_000
+/** During the cooldown, a disk stall must last this many further election timeouts. */
+const COOLDOWN_STALL_TIMEOUTS = 4
+/** Election timeouts between two attempts. Raft accepts no proposals during the first of them. */
+const RETRY_TIMEOUTS = 3
+
+type Reason = 'disk_stalled' | 'disk_slow' | 'apply_lag'
+
+export interface LeaderHandoverOptions
+  extends Pick<MemberOptions, 'id' | 'log' | 'network' | 'node' | 'settings'> {
+  readonly leadership: Pick<Leadership, 'isLeader'>
+  readonly health: Pick<MemberHealth, 'isDiskBehindQuorum' | 'state'>
+  readonly slowDisk: Pick<SlowDiskDetector, 'tick'>
+  readonly transfer: Pick<LeadershipTransfer, 'start'>
+}
+
+/**
+ * Transfers leadership away from a member whose disk hangs or is much slower than its followers'.
+ * Such a leader still sends heartbeats, so no follower would replace it. The cooldown keeps
+ * leadership from flapping if the trouble follows the leader, or hits each member in turn.
+ */
+export class LeaderHandover {
+  readonly #options: LeaderHandoverOptions
+  #attemptedMs = Number.NEGATIVE_INFINITY
+  #stalledTicks = 0
+  /** The target of the last attempt, if that attempt failed. */
+  #failedTarget: MemberId = NO_MEMBER
+
+  constructor(options: LeaderHandoverOptions) {
+    this.#options = options
+  }
+
+  /** Called each `tickMs`. */
+  tick(nowMs: number): void {
+    const { health, leadership, settings, slowDisk } = this.#options
+    const isSlow = slowDisk.tick()
+    this.#stalledTicks = health.isDiskBehindQuorum ? this.#stalledTicks + 1 : 0
+    const sinceMs = nowMs - this.#attemptedMs
+    if (!leadership.isLeader || sinceMs < RETRY_TIMEOUTS * settings.electionTimeoutMs) return
+    const isCoolingDown = sinceMs < HANDOVER_COOLDOWN_MS
+    const stalledTicksMax = isCoolingDown ? COOLDOWN_STALL_TIMEOUTS * settings.electionTicks : 0
+    if (this.#stalledTicks > stalledTicksMax) this.#handOver('disk_stalled', nowMs)
+    else if (isSlow && !isCoolingDown) this.#handOver('disk_slow', nowMs)
+    else if (health.state === 'apply_lag' && (!isCoolingDown || this.#failedTarget !== NO_MEMBER))
+      this.#handOver('apply_lag', nowMs)
+  }
+
+  #handOver(reason: Reason, nowMs: number): void {
+    const { leadership, log, settings, transfer } = this.#options
+    const target = this.#target()
+    if (target === undefined) return
+    this.#attemptedMs = nowMs
+    log.warn('handing over leadership; check the disk of this member', { reason })
+    transfer.start(target, settings.electionTimeoutMs, (failure) => {
+      this.#failedTarget = leadership.isLeader ? target : NO_MEMBER
+      if (failure !== undefined)
+        log.warn('leadership transfer failed', { error: errors[failure].message })
+    })
+  }
+
+  /** A connected voter that has every committed entry; undefined during another transfer. */
+  #target(): MemberId | undefined {
+    const { id: self, network, node } = this.#options
+    const { leadTransferee, progress } = node.status()
+    if (leadTransferee !== NO_MEMBER) return undefined
+    const candidates = [...progress]
+      .filter(([id, { isLearner, match }]) => id !== self && !isLearner && match >= node.committed)
+      .map(([id]) => id)
+      .filter((id) => network.activeSinceMs(id) !== undefined)
+    // Start after the voter that failed, so that each one is tried in turn.
+    return candidates.find((id) => id > this.#failedTarget) ?? candidates[0]
+  }
+}

@@ -1,0 +1,144 @@
+import { type HealthState, UNHEALTHY_REASONS } from '../../base/health-state.js'
+import type { MemberId } from '../../base/ids.js'
+import type { Message } from '../../wire/raftpb.js'
+import type { CurrentState } from '../current-state.js'
+import type { MemberOptions } from '../member-options.js'
+import { requestTimeoutMs } from '../member-settings.js'
+import type { Leadership } from '../raft/leadership.js'
+import type { RaftLoop } from '../raft/raft-loop.js'
+import type { WalWriter } from '../raft/wal-writer.js'
+import { TickHistory } from './tick-history.js'
+
+/** Time for the messages of an election that starts at the longest randomized timeout. */
+const VOTING_TICKS = 2
+
+export interface MemberHealthOptions
+  extends Pick<MemberOptions, 'id' | 'log' | 'node' | 'settings' | 'storage'> {
+  readonly current: Pick<CurrentState, 'confState'>
+  readonly leadership: Pick<Leadership, 'isLeader'>
+  readonly loop: Pick<RaftLoop, 'appliedIndex'>
+  readonly logWriter: Pick<WalWriter, 'completedCount' | 'startedCount'>
+}
+
+/**
+ * Decides whether this member can serve requests that need a quorum. The first match counts:
+ *
+ * - `disk_stalled`: a WAL write has been in flight for the request timeout. One election timeout is
+ *   enough if a quorum has had the entries on disk for that long, which only a minority can find.
+ * - `no_leader`: a leader has not heard from a quorum for one election timeout, or another member
+ *   has not heard from a leader for longer than an election takes.
+ * - `apply_lag`: an entry has been committed for the request timeout and is still not applied.
+ *
+ * Time is counted in ticks, so a busy event loop is not mistaken for a silent peer or a slow disk.
+ */
+export class MemberHealth {
+  readonly #options: MemberHealthOptions
+  readonly #requestTicks: number
+  readonly #followerSilenceTicksMax: number
+  readonly #commits: TickHistory
+  readonly #startedWrites: TickHistory
+  /** The tick of each peer's last message. Peers that have fallen silent are dropped. */
+  readonly #heardTicks = new Map<MemberId, number>()
+  readonly #tickListeners: (() => void)[] = []
+  #ticks = 0
+  /** When a leader, or as a leader a quorum, was last heard, and how long that contact is valid. */
+  #contactTick = 0
+  #silenceTicksMax: number
+  /** Above the local commit index while this member is catching up. */
+  #leaderCommit = 0
+  #stateAtTick: HealthState = 'healthy'
+
+  constructor(options: MemberHealthOptions) {
+    this.#options = options
+    const { settings } = options
+    this.#requestTicks = Math.ceil(requestTimeoutMs(settings) / settings.tickMs)
+    this.#followerSilenceTicksMax = 2 * settings.electionTicks + VOTING_TICKS
+    this.#silenceTicksMax = this.#followerSilenceTicksMax
+    this.#commits = new TickHistory(this.#requestTicks)
+    this.#startedWrites = new TickHistory(this.#requestTicks)
+  }
+
+  /** A member becomes unhealthy only at a tick, and recovers at once. Cheap while it is healthy. */
+  get state(): HealthState {
+    return this.#stateAtTick === 'healthy' ? 'healthy' : this.#evaluate()
+  }
+
+  /**
+   * Whether this member is unhealthy while others may be able to serve. They cannot if every quorum
+   * needs this member, or if a quorum is reachable and still electing a leader.
+   */
+  get shouldRedirect(): boolean {
+    const { state } = this
+    if (state === 'healthy') return false
+    const { voters } = this.#options.current.confState
+    if (voters.length <= 2 && voters.includes(this.#options.id)) return false
+    return state !== 'no_leader' || this.#ticks - this.#quorumHeardTick() > this.#silenceTicksMax
+  }
+
+  /** Calls `listener` after each periodic update of the state. */
+  onTick(listener: () => void): void {
+    this.#tickListeners.push(listener)
+  }
+
+  /** Called for each message from a peer. */
+  onMessage({ type, from, term, commit, reject }: Message): void {
+    // A peer that rejects a pre-vote may have a leader that this member cannot reach.
+    if (type === 'MsgPreVoteResp' && reject) return
+    this.#heardTicks.set(from, this.#ticks)
+    if ((type !== 'MsgApp' && type !== 'MsgHeartbeat') || term < this.#options.node.term) return
+    this.#contactTick = this.#ticks
+    this.#silenceTicksMax = this.#followerSilenceTicksMax
+    if (commit > this.#leaderCommit) this.#leaderCommit = commit
+  }
+
+  /** Called each `tickMs`. */
+  tick(): void {
+    const { log, logWriter, node } = this.#options
+    this.#ticks++
+    this.#commits.record(Math.max(node.committed, this.#leaderCommit))
+    this.#startedWrites.record(logWriter.startedCount)
+    for (const [id, heardTick] of this.#heardTicks) {
+      const isOld = this.#ticks - heardTick > this.#followerSilenceTicksMax
+      if (isOld) this.#heardTicks.delete(id)
+    }
+    const before = this.#stateAtTick
+    const state = this.#evaluate()
+    this.#stateAtTick = state
+    for (const listener of this.#tickListeners) listener()
+    if (state === before) return
+    if (state === 'healthy') log.info('member is healthy again', { 'previous-reason': before })
+    else log.warn('member is unhealthy', { reason: state, detail: UNHEALTHY_REASONS[state] })
+  }
+
+  #evaluate(): HealthState {
+    const { leadership, loop, settings } = this.#options
+    if (leadership.isLeader) {
+      this.#contactTick = Math.max(this.#contactTick, this.#quorumHeardTick())
+      this.#silenceTicksMax = settings.electionTicks
+    }
+    if (this.isDiskBehindQuorum || this.#hasWriteOlderThan(this.#requestTicks))
+      return 'disk_stalled'
+    if (this.#ticks - this.#contactTick > this.#silenceTicksMax) return 'no_leader'
+    return loop.appliedIndex < this.#commits.ago(this.#requestTicks) ? 'apply_lag' : 'healthy'
+  }
+
+  /** Whether the WAL is still writing entries that others committed an election timeout ago. */
+  get isDiskBehindQuorum(): boolean {
+    const { settings, storage } = this.#options
+    const ticks = settings.electionTicks
+    return this.#hasWriteOlderThan(ticks) && storage.lastIndex() < this.#commits.ago(ticks)
+  }
+
+  #hasWriteOlderThan(ticks: number): boolean {
+    return this.#options.logWriter.completedCount < this.#startedWrites.ago(ticks)
+  }
+
+  /** The latest tick since which a quorum has been heard, counting this member. */
+  #quorumHeardTick(): number {
+    const { current, id: self } = this.#options
+    const heardTicks = current.confState.voters
+      .map((id) => (id === self ? this.#ticks : (this.#heardTicks.get(id) ?? 0)))
+      .sort((a, b) => b - a)
+    return heardTicks[heardTicks.length >> 1] ?? 0
+  }
+}

@@ -1,0 +1,143 @@
+// Goal: a member knows when it cannot serve, and a leader with a bad disk hands over without flapping. Method: three members
+// with virtual time, whose disks complete writes only when the test releases them.
+import { beforeEach, expect, test } from 'vitest'
+import { linesOf, MemberGroup, TICK_MS } from '../member-group.js'
+
+const HANDOVER = 'handing over leadership; check the disk of this member'
+const HEALTHY = ['healthy', 'healthy', 'healthy']
+
+let group: MemberGroup
+beforeEach(async () => {
+  group = await MemberGroup.start(3)
+})
+
+const states = () => group.seats.map(({ member }) => member.health.state)
+const redirects = () => group.seats.map(({ member }) => member.health.shouldRedirect)
+const handovers = () => group.seats.flatMap((seat) => linesOf(seat, HANDOVER))
+const leader = () => group.seats.findIndex(({ member }) => member.isLeader)
+
+/** Makes a burst of writes, which the disks of these members do not complete. */
+async function stall(...positions: number[]): Promise<void> {
+  for (const at of positions) group.seat(at).disk.isHolding = true
+  await Promise.all(Array.from({ length: 10 }, () => group.put(leader(), 'key')))
+}
+
+async function release(): Promise<void> {
+  for (const { disk } of group.seats) {
+    disk.isHolding = false
+    disk.release()
+  }
+  await group.settle()
+}
+
+async function writeSlowly(positions: number[], forMs: number): Promise<void> {
+  for (let ms = 0; ms < forMs; ms += 2 * TICK_MS) {
+    await stall(...positions)
+    await group.advance(2 * TICK_MS)
+    await release()
+  }
+}
+
+async function returnLeadership(): Promise<void> {
+  const { id } = group.seat(0).member
+  await group.outcome((done) => group.seat(leader()).member.moveLeader(id, done), 1000)
+  expect(leader()).toBe(0)
+}
+
+test('an isolated follower is unhealthy once an election would be over', async () => {
+  group.seat(1).isCutOff = true
+  await group.advance(2000)
+  expect(states()).toEqual(HEALTHY)
+  await group.advance(400)
+  expect(states()).toEqual(['healthy', 'no_leader', 'healthy'])
+  expect(redirects()).toEqual([false, true, false])
+  group.seat(1).isCutOff = false
+  await group.advance(TICK_MS)
+  expect(states()).toEqual(HEALTHY)
+})
+
+test('only the isolated leader redirects while the others elect a new one', async () => {
+  group.seat(0).isCutOff = true
+  await group.advance(1000)
+  for (let tick = 0; tick < 30; tick++) {
+    await group.advance(TICK_MS)
+    expect(states()).toEqual(['no_leader', 'healthy', 'healthy'])
+    expect(redirects()).toEqual([true, false, false])
+  }
+})
+
+test('members that reach a quorum do not redirect during a long election', async () => {
+  group.seat(0).isCutOff = true
+  for (const at of [1, 2]) group.seat(at).disk.isHolding = true
+  await group.advance(3000)
+  expect(states()).toEqual(['no_leader', 'no_leader', 'no_leader'])
+  expect(redirects()).toEqual([true, false, false])
+})
+
+test('a member that every quorum needs never redirects', async () => {
+  group = await MemberGroup.start(2)
+  group.seat(1).isCutOff = true
+  await group.advance(3000)
+  expect(states()).toEqual(['no_leader', 'no_leader'])
+  expect(redirects()).toEqual([false, false])
+})
+
+test('a follower is unhealthy while its disk hangs', async () => {
+  await stall(2)
+  await group.advance(1200)
+  expect(states()).toEqual(['healthy', 'healthy', 'disk_stalled'])
+  await release()
+  expect(states()).toEqual(HEALTHY)
+  expect(handovers()).toEqual([])
+})
+
+test('a leader whose disk hangs hands over, and waits longer the next time', async () => {
+  await stall(0)
+  await group.advance(1200)
+  expect(handovers()).toEqual([{ reason: 'disk_stalled' }])
+  expect(await group.put(leader(), 'key')).toBe('applied')
+  expect(redirects()).toEqual([true, false, false])
+  await release()
+  await returnLeadership()
+  await stall(0)
+  await group.advance(4000)
+  expect(leader()).toBe(0)
+  await group.advance(1200)
+  expect(leader()).toBeGreaterThan(0)
+})
+
+test('a stall of all disks changes no leader, and counts only after the request timeout', async () => {
+  await stall(0, 1, 2)
+  await group.advance(6500)
+  expect(states()).toEqual(HEALTHY)
+  await group.advance(1000)
+  expect(states()).toEqual(['disk_stalled', 'disk_stalled', 'disk_stalled'])
+  await release()
+  await group.advance(TICK_MS)
+  expect([states(), handovers()]).toEqual([HEALTHY, []])
+})
+
+test('a leader with a much slower disk hands over once, but not for a short slowdown', async () => {
+  await writeSlowly([0], 3000)
+  await writeSlowly([], 8000)
+  expect(handovers()).toEqual([])
+  await writeSlowly([0], 11_000)
+  expect(leader()).toBeGreaterThan(0)
+  await returnLeadership()
+  await writeSlowly([0], 11_000)
+  expect([states(), handovers()]).toEqual([HEALTHY, [{ reason: 'disk_slow' }]])
+})
+
+test('equally slow disks change no leader', async () => {
+  await writeSlowly([0, 1, 2], 12_000)
+  expect([states(), handovers()]).toEqual([HEALTHY, []])
+})
+
+test('a leader whose backend accepts no more changes reports its apply lag and hands over', async () => {
+  const { backend } = group.seat(0).member
+  Object.defineProperties(backend, { isOverloaded: { value: true }, flush: { value: () => {} } })
+  await group.put(1, 'key')
+  await group.advance(7200)
+  expect(states()).toEqual(['apply_lag', 'healthy', 'healthy'])
+  expect(leader()).toBeGreaterThan(0)
+})
