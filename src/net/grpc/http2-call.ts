@@ -5,6 +5,7 @@ import type { Http2Stream, StreamConsumer } from '../http2/stream.js'
 import {
   CANCELLED,
   messageTooLarge,
+  REFUSED,
   RESPONSE_DROPPED,
   UNFINISHED_REQUEST,
 } from './call-failures.js'
@@ -67,6 +68,10 @@ export class Http2Call extends ServerCall implements StreamConsumer {
 
   metadata(key: string): string | undefined {
     return metadataOf(this.headers.fields, key)
+  }
+
+  override get headerFields(): readonly string[] {
+    return this.headers.fields
   }
 
   get remoteAddress(): string {
@@ -172,7 +177,8 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     const stream = this.#stream
     // The stream was reset.
     if (stream.isLocalClosed) return
-    if (failure === undefined) {
+    if (failure === REFUSED) stream.reset(ERROR.REFUSED_STREAM)
+    else if (failure === undefined) {
       stream.sendTrailers(this.#hasSentHeaders ? OK_TRAILERS : OK_TRAILERS_ONLY)
     } else {
       const trailers = this.#hasSentHeaders ? failureTrailers : failureTrailersOnly

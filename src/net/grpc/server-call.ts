@@ -47,6 +47,8 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   wheelNext: DeadlineEntry | undefined = undefined
   wheelPrevious: DeadlineEntry | undefined = undefined
   isCancelled = false
+  /** Responses that were passed to `send`. Read-only for other classes. */
+  sentCount = 0
   readonly deadlineMs: number
 
   protected readonly host: CallHost
@@ -77,6 +79,15 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   abstract readonly peerCertificate: PeerCertificate | undefined
   abstract readonly queuedBytes: number
 
+  /** The request headers in order, flat: name, value... Undefined without an HTTP/2 stream. */
+  get headerFields(): readonly string[] | undefined {
+    return undefined
+  }
+
+  get isFinished(): boolean {
+    return this.#isFinished
+  }
+
   onCancel(listener: () => void): void {
     this.#cancelListener = listener
   }
@@ -97,6 +108,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   }
 
   send(response: unknown): boolean {
+    this.sentCount++
     if (!this.#isFinished) this.writeMessage(response)
     return this.canSendMore()
   }
@@ -241,10 +253,6 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   }
 
   // Helpers for the transport.
-
-  protected get isFinished(): boolean {
-    return this.#isFinished
-  }
 
   /**
    * Whether the client reads too slowly: the call is open and its send queue is over the limit. The

@@ -9,7 +9,7 @@ const CALLERS_MAX = 64
 /** A longer identity is sent with each call, because keeping it would escape the memory budget. */
 const KEPT_LENGTH_MAX = 8192
 /** Headers that may differ from call to call, and that no handler reads. */
-const IGNORED_FIELDS = new Set(['grpc-timeout', 'content-type', 'te', 'grpc-accept-encoding'])
+const IGNORED_FIELDS = new Set(['grpc-timeout', 'grpc-accept-encoding'])
 
 const utf8 = new TextEncoder()
 

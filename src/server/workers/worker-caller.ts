@@ -6,11 +6,11 @@ import type { CallerIdentity } from './frame-kinds.js'
 export class WorkerCaller {
   readonly address: string
   readonly certificate: PeerCertificate | undefined
-  readonly #fields: readonly string[]
+  readonly fields: readonly string[]
   readonly #cache = new Map<string, string | undefined>()
 
   constructor({ fields, address, commonName }: CallerIdentity) {
-    this.#fields = fields
+    this.fields = fields
     this.address = address
     this.certificate = commonName === undefined ? undefined : { commonName }
   }
@@ -19,7 +19,7 @@ export class WorkerCaller {
   metadata(key: string): string | undefined {
     const cached = this.#cache.get(key)
     if (cached !== undefined || this.#cache.has(key)) return cached
-    const value = metadataOf(this.#fields, key)
+    const value = metadataOf(this.fields, key)
     this.#cache.set(key, value)
     return value
   }
