@@ -40,8 +40,6 @@ interface Round {
 const READ_RETRY_MS = 500
 /** Maximum number of rounds that wait for their index to be applied; further reads stay queued. */
 const ANSWERED_ROUNDS_MAX = 1024
-/** Maximum number of waiting reads, as for proposals. */
-export const PENDING_READS_MAX = 100_000
 /** Heap size of a waiting read with its decoded request and callbacks, without the keys. */
 const READ_BYTES = 512
 /** Reads may always use this much, so that health checks and leases work under memory pressure. */
@@ -217,7 +215,6 @@ export class LinearizableReads {
   }
 
   #tryReserve(bytes: number): boolean {
-    if (this.#waitingCount >= threshold('member/pending-reads', PENDING_READS_MAX)) return false
     const memory = this.#memory
     if (memory.bytesOf('reads') + bytes > GUARANTEED_BYTES) return memory.tryReserve('reads', bytes)
     memory.reserve('reads', bytes)

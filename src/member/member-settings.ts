@@ -77,8 +77,6 @@ export interface MemberSettings {
 
 /** The limits up to which a leader retains entries for a follower that was sent a snapshot. */
 export interface RetentionSizes {
-  /** Payload of the whole in-memory Raft log. */
-  readonly bytesMax: number
   /** Entries in addition to `catchUpEntries`. */
   readonly entriesMax: number
 }
@@ -110,9 +108,7 @@ export function admissionSizes(settings: MemberSettings): AdmissionSizes {
 
 /** Proposals are rejected while the applied index lags the commit index by more than this. */
 export const APPLY_LAG_ENTRIES_MAX = 5000
-/** Maximum number of pending proposals; more are rejected with TOO_MANY_REQUESTS. */
-export const PROPOSALS_MAX = 100_000
-/** Factor by which both limits are raised for priority requests. */
+/** Factor by which that limit is raised for priority requests. */
 export const PRIORITY_LIMIT_FACTOR = 2
 
 /**

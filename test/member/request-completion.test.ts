@@ -18,7 +18,6 @@ import { LeaseKeeper, type LeaseKeeperOptions } from '../../src/member/lease/lea
 import {
   LinearizableReads,
   type LinearizableReadsOptions,
-  PENDING_READS_MAX,
 } from '../../src/member/linearizable-reads.js'
 import type { KeepAliveResult } from '../../src/member/ports.js'
 import { PendingProposals, type ProposalOutcome } from '../../src/member/raft/pending-proposals.js'
@@ -211,13 +210,12 @@ describe('Reads', () => {
     expect(ended).toEqual(['a ok', 'b ok'])
   })
 
-  test('are limited in number, and as many as that can wait and time out', () => {
+  test('can wait and time out in large numbers', () => {
     const { reads, ended, add, submit } = setup()
-    for (let count = 0; count <= PENDING_READS_MAX; count++) add('a')
-    expect(ended).toEqual(['a TOO_MANY_REQUESTS'])
+    for (let count = 0; count < 150_000; count++) add('a')
     submit()
     reads.tick(1)
-    expect(reads.waitingCount).toBe(PENDING_READS_MAX)
+    expect(reads.waitingCount).toBe(150_000)
     reads.tick(TIMEOUT_MS)
     expect([reads.waitingCount, ended.at(-1)]).toEqual([0, 'a TIMEOUT'])
   })

@@ -12,13 +12,14 @@ export function drawReplication(prng: Prng): ReplicationOptions {
     inflightMessagesMax: prng.pick([4, 32, 512]),
     inflightBytesMax: Math.max(messageBytesMax, prng.pick([4096, 32 * 1024 * 1024])),
   }
-  const retention = { bytesMax: prng.pick([2000, 50_000]), entriesMax: prng.pick([10, 200]) }
+  const retainedBytesMax = prng.pick([2000, 50_000])
+  const retention = { entriesMax: prng.pick([10, 200]) }
   const logBytesMax = prng.pick([4000, 50_000])
   return prng.pick([
     { appends },
     { appends },
     { appends },
-    { appends, retention },
+    { appends, retention, logBytesMax: retainedBytesMax },
     { appends, logBytesMax },
   ])
 }

@@ -16,7 +16,6 @@ import {
   APPLY_LAG_ENTRIES_MAX,
   admissionSizes,
   PRIORITY_LIMIT_FACTOR,
-  PROPOSALS_MAX,
   requestTimeoutMs,
 } from '../member-settings.js'
 import type { Leadership } from '../raft/leadership.js'
@@ -203,7 +202,7 @@ export class ProposalAdmission {
    * Why a proposal (of this v3 operation, if given) must be rejected now; undefined to admit it.
    */
   #rejectionCode(operation?: Operation): ErrorCode | undefined {
-    const { loop, node, proposals, settings } = this.#options
+    const { loop, node, settings } = this.#options
     const { isDraining, isStopped } = this.#options.runState
     if (isStopped || isDraining) return 'STOPPED'
     const isUrgent = operation === 'leaseRevoke' && settings.hasPriorityRequests === true
@@ -211,10 +210,7 @@ export class ProposalAdmission {
     const isLagging =
       node.committed >
       loop.appliedIndex + share * threshold('admission/apply-lag-entries', APPLY_LAG_ENTRIES_MAX)
-    const isFull = proposals.count >= share * threshold('admission/proposals', PROPOSALS_MAX)
-    return isLagging || isFull || buggify('member/refuse-proposal')
-      ? 'TOO_MANY_REQUESTS'
-      : undefined
+    return isLagging || buggify('member/refuse-proposal') ? 'TOO_MANY_REQUESTS' : undefined
   }
 
   /** Proposals that were lost with the former leader must not count against the in-flight limit. */

@@ -66,7 +66,7 @@ const hashOf = (id: RequestId): number => Number(BigInt.asUintN(32, id))
 
 /**
  * Proposals that wait to be applied, oldest first. All have the same timeout, so the oldest expires
- * first and the expiry check is constant-time. Admission limits their number (PROPOSALS_MAX).
+ * first and the expiry check is constant-time. The memory budget limits their number.
  *
  * This is a custom hash table because a Map with high churn reallocates its table often. Discarded
  * tables in V8's old generation keep their entries and each other alive, so under load nearly every

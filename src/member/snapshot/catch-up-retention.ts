@@ -5,8 +5,8 @@ import type { RetentionSizes } from '../member-settings.js'
 
 /** Entries are no longer retained for a follower that has not responded for this long, ms. */
 const SILENCE_MS_MAX = 30_000
-/** Nor beyond these. Entries are counted too: a small one takes more memory than its payload. */
-const RETENTION_SIZES: RetentionSizes = { bytesMax: 128 * 1024 ** 2, entriesMax: 1_000_000 }
+/** Nor beyond this number, because a small entry takes more memory than its payload. */
+const RETENTION_SIZES: RetentionSizes = { entriesMax: 1_000_000 }
 /** Interval between polls of the followers' progress, ms. */
 const POLL_MS = 100
 
@@ -50,11 +50,10 @@ export class CatchUpRetention {
    */
   compactionIndexFor(wanted: LogIndex, required: LogIndex = ZERO_INDEX): LogIndex {
     if (this.#receivers.size === 0) return wanted
-    const { clock, sizes = RETENTION_SIZES, storage } = this.#options
+    const { clock, sizes = RETENTION_SIZES } = this.#options
     const nowMs = clock.monotonicMs()
     if (required > 0 || nowMs - this.#polledMs >= POLL_MS) this.#poll(wanted, nowMs)
-    const isFull = storage.payloadBytes > sizes.bytesMax
-    const lowest = isFull ? wanted : Math.max(required, wanted - sizes.entriesMax)
+    const lowest = Math.max(required, wanted - sizes.entriesMax)
     let cut = wanted
     for (const [id, { index }] of this.#receivers) {
       if (index < lowest) this.#abandon(id, index)

@@ -26,8 +26,6 @@ export const STREAM_BYTES_MAX = 1024 * 1024
 export const STREAM_RESPONSES_MAX = 4_096
 /** Queued bytes of created, canceled and progress responses beyond which a stream is closed. */
 export const CONTROL_BYTES_MAX = 4 * 1024 * 1024
-/** Watches per stream. etcd has no such limit, but one client must not exhaust the memory. */
-export const WATCHES_PER_STREAM_MAX = 100_000
 /** What a watch reserves in addition to its key and range end, bytes. */
 export const WATCH_BYTES = 640
 /** What the id of a watch that a compaction has cancelled reserves, bytes. */

@@ -5,7 +5,7 @@ import { failpoint, passFailpoint } from '../../base/fault-injection/failpoints.
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { WatchCreateRequest, WatchRequest } from '../../wire/rpc.js'
 import { type ControlResponse, NO_WATCH_ID, type ResponseEncoder } from './response-encoder.js'
-import { COMPACTED_ID_BYTES, CONTROL_BYTES_MAX, WATCHES_PER_STREAM_MAX } from './watch-limits.js'
+import { COMPACTED_ID_BYTES, CONTROL_BYTES_MAX } from './watch-limits.js'
 import type { WatchSink } from './watch-sink.js'
 import { internSettings, Watcher } from './watcher.js'
 
@@ -44,7 +44,6 @@ export interface WatchStreamOptions {
 
 const EMPTY_RANGE = 'mvcc: watcher range is empty'
 const DUPLICATE_ID = 'mvcc: duplicate watch ID provided on the WatchStream'
-const TOO_MANY = `etcdserver: a stream holds at most ${WATCHES_PER_STREAM_MAX} watches`
 
 /** The watches of one gRPC stream. Handles its requests and writes the responses to the sink. */
 export class WatchStream {
@@ -151,8 +150,7 @@ export class WatchStream {
   cancelCompacted(watcher: Watcher, compactRevision: number): void {
     mark('watch/cancelled-compacted')
     this.#drop(watcher)
-    const isKept = !this.#isClosed && this.#compactedIds.size < WATCHES_PER_STREAM_MAX
-    if (isKept && !this.#compactedIds.has(watcher.id)) {
+    if (!this.#isClosed && !this.#compactedIds.has(watcher.id)) {
       this.#compactedIds.add(watcher.id)
       this.#host.budget.reserve('watches', COMPACTED_ID_BYTES)
     }
@@ -278,7 +276,6 @@ export class WatchStream {
     if (forbidden !== undefined) return forbidden
     if (end !== '' && end !== '\0' && key >= end) return EMPTY_RANGE
     if (request.watchId !== 0 && this.#isTaken(request.watchId)) return DUPLICATE_ID
-    if (this.#watchers.size >= WATCHES_PER_STREAM_MAX) return TOO_MANY
     return this.#host.refusalOf(key, end)
   }
 

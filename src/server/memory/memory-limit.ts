@@ -1,8 +1,9 @@
 import { totalmem } from 'node:os'
-import { getHeapStatistics } from 'node:v8'
 import { anonymousBytes } from '../../platform/process/memory-use.js'
 import type { Log } from '../../ports/log.js'
 import { collectGarbage } from '../../runtime/garbage-collection.js'
+import { oldGenerationBytes, oldGenerationBytesMax } from '../../runtime/old-generation.js'
+import { isRuntimeTuningEnabled } from '../../runtime/tuning.js'
 
 const MEBIBYTE = 1024 ** 2
 /** From this limit upward, the default cache sizes apply. */
@@ -14,18 +15,21 @@ const BUDGET_SHARE = 1 / 3
 /** Watches and streams live on V8's heap, whose limit can be far below the machine's memory. */
 const BUDGET_HEAP_SHARE = 3 / 4
 const BUDGET_BYTES_MIN = 16 * MEBIBYTE
+const RAFT_LOG_SHARE = 1 / 16
 /**
  * Fractions of the limit: writes that add data are rejected above the first, until use falls below
  * the second.
  */
 const PRESSURE_SHARE = 0.85
 const RELIEVED_SHARE = 0.8
-/**
- * The same threshold for V8's heap. It may hold garbage, so several consecutive samples must agree.
- */
-const HEAP_PRESSURE_SHARE = 0.92
-const HEAP_SAMPLES = 4
-/** Above this fraction of a small limit, garbage collection is forced. */
+/** The same for V8's old generation. Above 80%, V8 aborts if collections take most of the time. */
+const HEAP_PRESSURE_SHARE = 0.8
+const HEAP_RELIEVED_SHARE = 0.75
+/** Replaces both if no collection can be forced: V8 lets garbage fill half of the free space. */
+const UNCOLLECTED_HEAP_SHARE = 0.9
+/** A forced major collection of a larger heap could pause the member for an election timeout. */
+const COLLECTED_HEAP_BYTES_MAX = 512 * MEBIBYTE
+/** Above this fraction of the limit, minor collections are forced. */
 const FORCED_GC_SHARE = 0.5
 /** Memory is sampled immediately after traffic of this fraction of the limit. */
 const SAMPLE_TRAFFIC_SHARE = 1 / 128
@@ -48,8 +52,6 @@ export interface CacheSizes {
   }
   /** For LevelDB itself. */
   readonly engine: { readonly cacheBytes: number; readonly writeBufferBytes: number }
-  /** For Raft log entries kept for slow followers. Startup reads as much. */
-  readonly logBytesMax: number
   /** The size of a WAL segment, which a repair reads whole. */
   readonly segmentBytes: number
 }
@@ -64,9 +66,13 @@ export function memoryLimit(configuredBytes: number): number | undefined {
 /** The size of the member's `MemoryBudget`. The remainder is for data, caches and garbage. */
 export function budgetBytes(limitBytes: number | undefined): number {
   const availableBytes = (limitBytes ?? totalmem()) - IDLE_PROCESS_BYTES
-  const heapBytes = getHeapStatistics().heap_size_limit * BUDGET_HEAP_SHARE
+  const heapBytes = oldGenerationBytesMax() * BUDGET_HEAP_SHARE
   return Math.max(BUDGET_BYTES_MIN, Math.floor(Math.min(availableBytes * BUDGET_SHARE, heapBytes)))
 }
+
+/** The payload limit of the in-memory Raft log, which keeps entries for slow followers. */
+export const raftLogBytesMax = (limitBytes: number | undefined): number =>
+  Math.max(MEBIBYTE, Math.floor((limitBytes ?? totalmem()) * RAFT_LOG_SHARE))
 
 /** Scales the cache sizes down to a small limit; undefined means the defaults. */
 export function cacheSizes(limitBytes: number | undefined): CacheSizes | undefined {
@@ -80,10 +86,12 @@ export function cacheSizes(limitBytes: number | undefined): CacheSizes | undefin
       cacheBytesMax: share(32),
     },
     engine: { cacheBytes: share(16), writeBufferBytes: share(8) },
-    logBytesMax: share(64),
     segmentBytes: share(64),
   }
 }
+
+const canCollectHeap = (): boolean =>
+  isRuntimeTuningEnabled() && oldGenerationBytes() <= COLLECTED_HEAP_BYTES_MAX
 
 /**
  * Samples memory use. Near the limit, the member rejects writes that add data and keeps running.
@@ -91,8 +99,9 @@ export function cacheSizes(limitBytes: number | undefined): CacheSizes | undefin
 export class MemoryGuard {
   readonly limitBytes: number
   readonly #log: Log
+  readonly #heapBytesMax = oldGenerationBytesMax()
   #isShort = false
-  #fullHeapSamples = 0
+  #isHeapFull = false
   #trafficBytes = 0
   #lastBytes = 0
   #samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
@@ -102,7 +111,7 @@ export class MemoryGuard {
     this.#log = log
   }
 
-  /** Whether the limit is small enough that forced garbage collection pays off. */
+  /** Whether the limit is too small to trade memory for fewer garbage collections. */
   get isSmall(): boolean {
     return this.limitBytes < ENOUGH_BYTES
   }
@@ -126,12 +135,13 @@ export class MemoryGuard {
     return this.#isShort || neededBytes > this.limitBytes * PRESSURE_SHARE
   }
 
-  /** Call this before a large allocation. Near a small limit, it first collects all garbage. */
+  /** Call this before a large allocation. Near the limit, it first collects all garbage. */
   collectBeforeAllocating(bytes: number): void {
     // The allocation soon becomes garbage that only a major collection frees.
     this.#samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
     // The factor 2 allows for the garbage that filling the allocation creates.
-    if (!this.isSmall || anonymousBytes() + 2 * bytes <= this.limitBytes * PRESSURE_SHARE) return
+    if (anonymousBytes() + 2 * bytes <= this.limitBytes * PRESSURE_SHARE || !canCollectHeap())
+      return
     collectGarbage('major')
     // Background threads free the buffers, and the next collection waits for them.
     collectGarbage('minor')
@@ -141,28 +151,43 @@ export class MemoryGuard {
     this.#trafficBytes = 0
     const usedBytes = this.#usedBytes()
     this.#lastBytes = usedBytes
-    const { used_heap_size: heapBytes, heap_size_limit: heapMax } = getHeapStatistics()
-    this.#fullHeapSamples =
-      heapBytes > heapMax * HEAP_PRESSURE_SHARE ? this.#fullHeapSamples + 1 : 0
+    this.#isHeapFull = this.#checkHeap()
     const share = this.#isShort ? RELIEVED_SHARE : PRESSURE_SHARE
-    const isShort = usedBytes > this.limitBytes * share || this.#fullHeapSamples >= HEAP_SAMPLES
+    const isShort = usedBytes > this.limitBytes * share || this.#isHeapFull
     if (isShort === this.#isShort) return
     this.#isShort = isShort
-    const fields = { 'used-bytes': usedBytes, 'limit-bytes': this.limitBytes }
+    const fields = {
+      'used-bytes': usedBytes,
+      'limit-bytes': this.limitBytes,
+      'heap-bytes': oldGenerationBytes(),
+      'heap-limit-bytes': this.#heapBytesMax,
+    }
     if (isShort)
       this.#log.warn('memory use is near the limit; rejecting writes that add data', fields)
     else this.#log.info('memory use has dropped; accepting all requests again', fields)
   }
 
-  /** Memory in use, bytes. Near a small limit, garbage is collected before measuring. */
+  /** Whether the old generation is nearly full. Garbage alone does not start the rejections. */
+  #checkHeap(): boolean {
+    const exceeds = (share: number): boolean => oldGenerationBytes() > this.#heapBytesMax * share
+    if (!exceeds(this.#isHeapFull ? HEAP_RELIEVED_SHARE : HEAP_PRESSURE_SHARE)) return false
+    if (!canCollectHeap()) return exceeds(UNCOLLECTED_HEAP_SHARE)
+    if (this.#isHeapFull && this.#samplesSinceMajor < SAMPLES_BETWEEN_MAJOR) return true
+    this.#samplesSinceMajor = 0
+    collectGarbage('major')
+    return exceeds(HEAP_RELIEVED_SHARE)
+  }
+
+  /** Memory in use, bytes. Near the limit, garbage is collected before measuring. */
   #usedBytes(): number {
     this.#samplesSinceMajor++
     const bytes = anonymousBytes()
-    if (!this.isSmall || bytes < this.limitBytes * FORCED_GC_SHARE) return bytes
+    if (bytes < this.limitBytes * FORCED_GC_SHARE) return bytes
     collectGarbage('minor')
     const leftBytes = anonymousBytes()
     const hasHeadroom = leftBytes <= this.limitBytes * PRESSURE_SHARE
-    if (hasHeadroom || this.#samplesSinceMajor < SAMPLES_BETWEEN_MAJOR) return leftBytes
+    if (hasHeadroom || this.#samplesSinceMajor < SAMPLES_BETWEEN_MAJOR || !canCollectHeap())
+      return leftBytes
     this.#samplesSinceMajor = 0
     collectGarbage('major')
     return anonymousBytes()

@@ -1,6 +1,6 @@
 import type { ServerConfig } from '../../config/server-config.js'
 import type { CompositionSettings } from '../../member/compose/member-composition.js'
-import type { CacheSizes } from '../memory/memory-limit.js'
+import { type CacheSizes, memoryLimit, raftLogBytesMax } from '../memory/memory-limit.js'
 
 /** Allowance for gRPC overhead on top of the request size limit. */
 export const GRPC_OVERHEAD_BYTES = 512 * 1024
@@ -11,7 +11,7 @@ export function memberSettingsOf(
   memory: CacheSizes | undefined,
 ): CompositionSettings {
   return {
-    logBytesMax: memory?.logBytesMax,
+    logBytesMax: raftLogBytesMax(memoryLimit(config.memoryLimitBytes)),
     backendMemory: memory?.backend,
     tickMs: config.heartbeatIntervalMs,
     electionTicks: Math.floor(config.electionTimeoutMs / config.heartbeatIntervalMs),

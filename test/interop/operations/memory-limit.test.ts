@@ -5,7 +5,6 @@ import { Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { describeWith } from '../support/requirements.js'
 
-const LIMIT_BYTES = 75_000_000
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
 describeWith(['daemon', 'etcdctl'], 'a memory limit', () => {
@@ -13,9 +12,12 @@ describeWith(['daemon', 'etcdctl'], 'a memory limit', () => {
   logsOnFailure(() => cluster)
   afterEach(() => cluster?.destroy())
 
-  test('ends writes, not the member', async () => {
-    const within = ['env', 'NODE_OPTIONS=--max-old-space-size=64 --max-semi-space-size=1']
-    const flags = [`--memory-limit=${LIMIT_BYTES}`]
+  test.each([
+    { full: 'process', limitBytes: 75_000_000, v8: '--max-semi-space-size=1', keyBytes: 0 },
+    { full: 'V8 heap', limitBytes: 2 ** 29, v8: '--max-semi-space-size=16', keyBytes: 4000 },
+  ])('rejects writes when keys fill the $full', async ({ limitBytes, v8, keyBytes }) => {
+    const within = ['env', `NODE_OPTIONS=--max-old-space-size=64 ${v8}`]
+    const flags = [`--memory-limit=${limitBytes}`]
     const of = new Cluster({ name: 'memory', flags, adapt: async (plan) => ({ ...plan, within }) })
     cluster = of
     await of.startAll(['ours'])
@@ -26,7 +28,7 @@ describeWith(['daemon', 'etcdctl'], 'a memory limit', () => {
     /** A transaction with a hundred keys. */
     const put = async (batch: number): Promise<string | undefined> => {
       const success = Array.from({ length: 100 }, (_, at) => ({
-        request_put: { key: base64(`key/${batch}/${at}`), value },
+        request_put: { key: base64(`key/${batch}/${at}`.padEnd(keyBytes, 'k')), value },
       }))
       const body = JSON.stringify({ success })
       const answer = await fetch(`${member.clientUrl}/v3/kv/txn`, { method: 'POST', body })
@@ -46,7 +48,7 @@ describeWith(['daemon', 'etcdctl'], 'a memory limit', () => {
       return ((await answer.json()) as { count?: string }).count
     }
     expect(await keyCount()).toBe(String(count * 100))
-    expect(await of.ctl(['del', 'key/0/0'])).toBe('1')
+    expect(await of.ctl(['del', 'key/0/0'.padEnd(keyBytes, 'k')])).toBe('1')
 
     await member.restart()
     await of.healthy()

@@ -157,14 +157,14 @@ describe('a member that was sent a snapshot', () => {
     expect(truncate(995)).toEqual({ first: 991, warnings: 0 })
   })
 
-  test('also on a member with little memory, if they fit', () => {
+  test('finds them as long as they fit in the Raft log', () => {
+    expect(truncate(0, { bytes: 200_000, logBytesMax: 2 ** 28 }).first).toBe(501)
     expect(truncate(0, { bytes: 1, logBytesMax: 500 })).toEqual({ first: 501, warnings: 0 })
     expect(truncate(0, { bytes: 1, logBytesMax: 499 })).toEqual({ first: 991, warnings: 1 })
   })
 
-  test('is abandoned when it does not respond, or would take too much memory', () => {
+  test('is abandoned when it does not respond', () => {
     expect(truncate(0, { waitedMs: 31_000 }).first).toBe(991)
-    expect(truncate(0, { bytes: 200_000 })).toEqual({ first: 991, warnings: 1 })
   })
 })
 

@@ -1,7 +1,13 @@
 // Goal: what is kept in memory follows the limit, and a member near it takes nothing more. Method: budgets of some limits;
 // the guard with limits far above and below what this process uses.
+import { totalmem } from 'node:os'
 import { expect, test } from 'vitest'
-import { cacheSizes, MemoryGuard, memoryLimit } from '../../../src/server/memory/memory-limit.js'
+import {
+  cacheSizes,
+  MemoryGuard,
+  memoryLimit,
+  raftLogBytesMax,
+} from '../../../src/server/memory/memory-limit.js'
 
 const MIB = 1024 ** 2
 
@@ -15,12 +21,18 @@ test('with a gigabyte or more nothing is smaller than usual', () => {
   expect(cacheSizes(1024 * MIB)).toBeUndefined()
 })
 
+test('the Raft log is bounded in proportion to any limit, and without one', () => {
+  const sizes = [1008, 1024, 8192].map((mebibytes) => raftLogBytesMax(mebibytes * MIB) / MIB)
+  expect(sizes).toEqual([63, 64, 512])
+  expect(raftLogBytesMax(undefined)).toBe(raftLogBytesMax(totalmem()))
+})
+
 test.each([64, 128, 512])('all that is kept fits into %d MiB', (mebibytes) => {
   const budget = cacheSizes(mebibytes * MIB)
   if (budget === undefined) throw new Error('no budget')
-  const { backend, engine, logBytesMax } = budget
+  const { backend, engine } = budget
   const parts = [...Object.values(backend), engine.cacheBytes, 2 * engine.writeBufferBytes]
-  const sum = parts.reduce((total, part) => total + part, logBytesMax)
+  const sum = parts.reduce((total, part) => total + part, raftLogBytesMax(mebibytes * MIB))
   expect(sum).toBeLessThan((mebibytes * MIB) / 4)
   for (const part of parts) expect(part).toBeGreaterThanOrEqual(MIB)
 })

@@ -1,6 +1,6 @@
 import type { LogIndex } from '../../../src/base/ids.js'
 import type { Member } from '../../../src/member/member.js'
-import { APPLY_LAG_ENTRIES_MAX, PROPOSALS_MAX } from '../../../src/member/member-settings.js'
+import { APPLY_LAG_ENTRIES_MAX } from '../../../src/member/member-settings.js'
 import { STREAM_BYTES_MAX } from '../../../src/member/watch/watch-limits.js'
 import type { SimulatedNode } from '../node.js'
 import type { World } from '../world/world.js'
@@ -35,7 +35,6 @@ export class QueueBounds implements Checker {
     const repeated = this.#repeated.get(member) ?? member.committedIndex
     this.#repeated.set(member, repeated)
     const lag = member.committedIndex - Math.max(member.appliedIndex, repeated)
-    this.#bound(place, 'proposals', member.pendingProposalCount, PROPOSALS_MAX)
     this.#bound(
       place,
       'unapplied entries',

@@ -7,11 +7,6 @@ import { type OperationRequest, openOperation } from '../../../wire/raft-envelop
 import { failureOf, type ServiceContext } from '../method.js'
 import type { ProposalOutcome } from '../served-member.js'
 
-/** Limit on the bytes of denied requests that wait for a second check after catching up. */
-const WAITING_BYTES_MAX = 64 * 1024 * 1024
-/** The bytes that are waiting now, by member. */
-const waitingBytes = new WeakMap<object, number>()
-
 type Context = Pick<ServiceContext, 'access' | 'member'>
 type Call = CallContext & Pick<UnaryCall<unknown>, 'fail'>
 
@@ -94,24 +89,10 @@ export function whenAllowed(
     proceed(caller, encoded)
     return
   }
-  const bytes = encoded.length
-  const waiting = waitingBytes.get(member) ?? 0
-  if (waiting > 0 && waiting + bytes > WAITING_BYTES_MAX) {
-    call.fail(failureOf('TOO_MANY_REQUESTS'))
-    return
-  }
-  waitingBytes.set(member, waiting + bytes)
   const { operation } = requested
-  let held: Uint8Array | undefined = encoded.slice()
-  const release = (): void => {
-    if (held !== undefined) waitingBytes.set(member, (waitingBytes.get(member) ?? 0) - bytes)
-    held = undefined
-  }
-  call.onCancel(release)
-  member.linearize((failure) => {
-    const kept = held
-    release()
-    if (kept === undefined || isCallerGone(call)) {
+  const kept = encoded.slice()
+  const checkAgain = (failure: ErrorCode | undefined): void => {
+    if (isCallerGone(call)) {
       call.fail(failureOf('CANCELED'))
       return
     }
@@ -123,7 +104,8 @@ export function whenAllowed(
     const refusal = member.authorise(now, openOperation(operation, kept))
     if (refusal === undefined) proceed(now, kept)
     else call.fail(failureOf(refusal))
-  })
+  }
+  member.linearize(checkAgain, undefined, kept.length)
 }
 
 /** Proposes a write if the caller is allowed to make it. */

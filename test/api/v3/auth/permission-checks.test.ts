@@ -8,12 +8,13 @@ import { PlayedCall } from '../played-call.js'
 
 const MEGABYTE = 1024 * 1024
 
-test('requests without the right wait up to a limit, and get their refusal in the end', () => {
+test('denied requests count as pending reads of their size until the second check', () => {
   const waiting: (() => void)[] = []
   const member = {
     auth: { isEnabled: true },
     authorise: () => 'PERMISSION_DENIED',
-    linearize: (done: (failure: undefined) => void) => waiting.push(() => done(undefined)),
+    linearize: (done: (failure?: string) => void, _nowMs: unknown, bytes: number) =>
+      (waiting.length + 1) * bytes > 64 * MEGABYTE ? done('TOO_MANY_REQUESTS') : waiting.push(done),
   }
   const context = { member, access: { authenticate: () => ANONYMOUS } }
   const failures: number[] = []
@@ -39,7 +40,7 @@ test('requests without the right wait up to a limit, and get their refusal in th
   expect(waiting).toHaveLength(1)
 })
 
-test('a request that is cancelled before the second check frees its bytes and is not proposed', () => {
+test('a request that is cancelled before the second check is not proposed', () => {
   const waiting: (() => void)[] = []
   const proposed: unknown[] = []
   let refusal: string | undefined = 'PERMISSION_DENIED'
