@@ -7,6 +7,7 @@
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { isCallerGone, type WaitingCaller } from '../../base/caller-gone.js'
+import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type {
   CheckOutcome,
   HashOutcome,
@@ -25,6 +26,9 @@ export const PASSWORDS_WAITING_MAX = 256
 export const PASSWORD_THREAD_IDLE_MS = 30_000
 /** bcrypt uses only this many UTF-8 bytes, and Go rejects longer passwords. */
 export const PASSWORD_BYTES_MAX = 72
+
+/** A login that waits for an identical check, without its password, bytes. */
+const SHARED_CHECK_BYTES = 2048
 
 /** A job for a worker, which responds with the hash or with whether the password matches. */
 export type PasswordJob =
@@ -50,6 +54,8 @@ export interface PasswordThreadsOptions {
   readonly idleMs?: number
   /** Whether to keep one thread even when idle. Default: no. */
   readonly isKept?: () => boolean
+  /** Bounds the logins that wait for an identical check. Default: unlimited. */
+  readonly memoryBudget?: MemoryBudget
   /** The worker's program. Default: the bundled one. */
   readonly program?: URL
 }
@@ -72,6 +78,7 @@ export class PasswordThreads implements Passwords {
   readonly #idleMs: number
   readonly #isKept: () => boolean
   readonly #program: URL
+  readonly #budget: MemoryBudget
   readonly #threads = new Set<Thread>()
   #waiting: PendingJob[] = []
   readonly #cache = new PasswordCache()
@@ -86,6 +93,7 @@ export class PasswordThreads implements Passwords {
     this.#waitingMax = options.waitingMax ?? PASSWORDS_WAITING_MAX
     this.#idleMs = options.idleMs ?? PASSWORD_THREAD_IDLE_MS
     this.#isKept = options.isKept ?? (() => false)
+    this.#budget = options.memoryBudget ?? new MemoryBudget()
     this.#program = options.program ?? builtProgram('password-worker')
   }
 
@@ -131,6 +139,7 @@ export class PasswordThreads implements Passwords {
     const digest = this.#cache.digestOf(hash, password)
     const respond = (result: Result): void =>
       done(result.kind === 'result' ? { kind: 'checked', isRight: result.value === true } : result)
+    const bytes = SHARED_CHECK_BYTES + password.length
     const waiters = this.#checksInFlight.get(digest)
     if (this.#cache.has(digest)) setImmediate(respond, { kind: 'result', value: true })
     else if (waiters === undefined) {
@@ -138,10 +147,11 @@ export class PasswordThreads implements Passwords {
       this.#checksInFlight.set(digest, all)
       this.#enqueue({ kind: 'check', password, hash }, (result) => {
         this.#checksInFlight.delete(digest)
+        this.#budget.release('requests', (all.length - 1) * bytes)
         if (result.kind === 'result' && result.value === true) this.#cache.add(digest)
         for (const one of all) one(result)
       })
-    } else if (waiters.length < this.#waitingMax) waiters.push(respond)
+    } else if (this.#budget.tryReserve('requests', bytes)) waiters.push(respond)
     else setImmediate(respond, { kind: 'busy' })
   }
 

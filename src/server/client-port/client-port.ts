@@ -59,7 +59,7 @@ const V2_PASSWORD_COST = 10
 /** How long clients may take at shutdown to receive responses that are in flight, ms. */
 const DELIVERY_GRACE_MS = 5000
 /** Fraction of memory that large responses may occupy before further ones are streamed. */
-const RESPONSE_MEMORY_SHARE = 1 / 16
+const RESPONSE_MEMORY_SHARE = 1 / 32
 
 export interface ClientPortOptions {
   readonly config: ServerConfig
@@ -118,7 +118,11 @@ export class ClientPort {
     this.#options = options
     const { bcryptCost: cost, memoryLimitBytes } = options.config
     const hasMemory = cacheSizes(memoryLimit(memoryLimitBytes)) === undefined
-    this.#passwords = new PasswordThreads({ cost, isKept: () => hasMemory && this.#isAuthEnabled })
+    this.#passwords = new PasswordThreads({
+      cost,
+      memoryBudget: options.memoryBudget,
+      isKept: () => hasMemory && this.#isAuthEnabled,
+    })
     const { listenClientUrls, listenClientHttpUrls } = options.config
     const hasTls = [...listenClientUrls, ...listenClientHttpUrls].some(isSecure)
     this.#connections = new ConnectionMemory(options.memoryBudget, { hasTls })
@@ -187,7 +191,7 @@ export class ClientPort {
     const { memory } = service
     this.#responseBudget = new ResponseMemoryBudget(
       (memory?.limitBytes ?? totalmem()) * RESPONSE_MEMORY_SHARE,
-      memory?.isSmall ? (bytes) => memory.recordTraffic(bytes) : undefined,
+      (bytes) => memory?.recordTraffic(bytes),
       this.#options.memoryBudget,
     )
     const { grpc, channel, atThreads, counts } = this.#createGrpc(service)

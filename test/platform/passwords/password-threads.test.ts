@@ -2,6 +2,7 @@
 // them. Method: real threads of the built program at bcrypt's lowest cost, and programs that break.
 import { existsSync } from 'node:fs'
 import { afterEach, describe, expect, test } from 'vitest'
+import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import {
   PasswordThreads,
   type PasswordThreadsOptions,
@@ -91,11 +92,13 @@ describe('bounds and failures', () => {
     const once =
       'import { parentPort as port } from "node:worker_threads"; let count = 0;' +
       'port.on("message", ({ password }) => port.postMessage(password === "right" && !count++))'
-    const threads = start({ program: program(once), threadsMax: 1, waitingMax: 3 })
+    const memoryBudget = new MemoryBudget(2 ** 21)
+    const threads = start({ program: program(once), threadsMax: 1, memoryBudget })
     const ask = (password: string): Promise<CheckOutcome> => check(threads, 'hash', password)
     const right = { kind: 'checked', isRight: true }
-    const together = await Promise.all(['right', 'right', 'right', 'right'].map(ask))
-    expect(together).toEqual([right, right, right, { kind: 'busy' }])
+    const together = await Promise.all(Array.from({ length: 1000 }, () => ask('right')))
+    expect(together.slice(0, 500)).toEqual(Array(500).fill(right))
+    expect([together.at(-1), memoryBudget.bytesOf('requests')]).toEqual([{ kind: 'busy' }, 0])
     expect(await ask('right')).toEqual(right)
     expect(await ask('wrong')).toEqual({ ...right, isRight: false })
     // With another hash it is another password, which is asked for.

@@ -13,11 +13,11 @@ export interface KeyValueSource {
 
 const NOTHING = new Uint8Array(0)
 
-/** Serves key-values from memory. `onTaken` reports the bytes that are released. */
+/** Serves key-values from memory. `onTaken` reports the key-values that are released. */
 export function bufferedKeyValues(
   kvs: Uint8Array[],
   scheduler: TaskScheduler,
-  onTaken: (bytes: number) => void,
+  onTaken: (bytes: number, count: number) => void,
 ): KeyValueSource {
   let at = 0
   const take = (bytesMax: number): readonly Uint8Array[] => {
@@ -30,7 +30,7 @@ export function bufferedKeyValues(
       bytes += kv.length
       kvs[at] = NOTHING
     }
-    onTaken(bytes)
+    onTaken(bytes, taken.length)
     return taken
   }
   return {

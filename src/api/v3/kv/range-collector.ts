@@ -1,7 +1,10 @@
 import { threshold } from '../../../base/fault-injection/buggify.js'
 import type { RangeChunk, RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
-import { type RangeOptions, RangeOrder } from '../../../core/mvcc/range/range-order.js'
-import { isInKeyOrder } from '../../../core/mvcc/range/range-request.js'
+import {
+  isSortedByKey,
+  type RangeOptions,
+  RangeOrder,
+} from '../../../core/mvcc/range/range-order.js'
 import type { CallContext, RpcFailure } from '../../../ports/rpc.js'
 import { clientOf } from '../auth/permission-checks.js'
 import { failureOf, type ServiceContext } from '../method.js'
@@ -12,6 +15,8 @@ import { type ResponseMemoryBudget, SMALL_RESPONSE_BYTES } from './response-memo
 
 /** Key-values sorted per task, which takes less than a millisecond. */
 const SORTED_PER_TASK = 1000
+/** The objects that hold a sorted key-value, bytes. They outweigh a small one. */
+const SORTED_OVERHEAD_BYTES = 256
 
 /** The result of a range, ready to be sent. */
 export interface CollectedRange {
@@ -57,7 +62,7 @@ class RangeCollector {
   readonly #client: string
   readonly #reader: ChunkReader
   readonly #limit: number
-  /** Filters and sorts; `undefined` if the response is in key order. */
+  /** Filters and sorts; `undefined` if the response is sorted by key. */
   readonly #order: RangeOrder | undefined
   /** The key-values of the response; `undefined` once they exceeded the budget. */
   #kvs: Uint8Array[] | undefined = []
@@ -67,6 +72,8 @@ class RangeCollector {
   #count = 0
   #bytes = 0
   #framedBytes = 0
+  /** Whether the limit has excluded a key-value. */
+  #hasMore = false
 
   constructor(options: CollectorOptions, done: Done) {
     const { request, context, call, cursor } = options
@@ -75,7 +82,8 @@ class RangeCollector {
     this.#budget = context.responseBudget
     this.#client = clientOf(context, call)
     this.#reader = new ChunkReader(cursor, this.#budget, this.#client)
-    this.#order = isInKeyOrder(request) ? undefined : new RangeOrder(request)
+    if (isSortedByKey(request)) cursor.select(request)
+    else this.#order = new RangeOrder(request)
     this.#limit = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY
   }
 
@@ -96,7 +104,9 @@ class RangeCollector {
    */
   #addChunk(kvs: readonly Uint8Array[]): boolean {
     if (this.#order !== undefined) {
-      this.#reserve(this.#order.add(kvs))
+      const { keptCount } = this.#order
+      const bytes = this.#order.add(kvs)
+      this.#reserve(bytes + (this.#order.keptCount - keptCount) * SORTED_OVERHEAD_BYTES)
       return (
         this.#responseBytes <= threshold('range/small-response-bytes', SMALL_RESPONSE_BYTES) ||
         !this.#budget.isFull
@@ -126,7 +136,8 @@ class RangeCollector {
   /** Adds key-values to the response, up to its limit. */
   #add(kvs: readonly Uint8Array[]): void {
     for (const kv of kvs) {
-      if (this.#count === this.#limit) return
+      this.#hasMore = this.#count === this.#limit
+      if (this.#hasMore) return
       this.#count++
       this.#bytes += kv.length
       this.#framedBytes += framedBytes(kv)
@@ -152,7 +163,7 @@ class RangeCollector {
     const buffered = this.#kvs
     this.#done({
       count,
-      more: !request.countOnly && (this.#order?.hasMore ?? count > this.#count),
+      more: !request.countOnly && (this.#order?.hasMore ?? this.#hasMore),
       returned: this.#count,
       framedBytes: this.#framedBytes,
       source: buffered === undefined ? this.#sourceInStore() : this.#sourceInMemory(buffered),
@@ -163,10 +174,13 @@ class RangeCollector {
   /** The key-values keep their reservation until they are sent. */
   #sourceInMemory(kvs: Uint8Array[]): KeyValueSource {
     const budget = this.#budget
-    budget.release(this.#reservedBytes - this.#bytes)
+    const overheadBytes = this.#order === undefined ? 0 : SORTED_OVERHEAD_BYTES
+    budget.release(this.#reservedBytes - this.#bytes - kvs.length * overheadBytes)
     this.#options.cursor.close()
     const scheduler = budget.scheduler.forClient(this.#client)
-    return bufferedKeyValues(kvs, scheduler, (taken) => budget.release(taken))
+    return bufferedKeyValues(kvs, scheduler, (bytes, count) =>
+      budget.release(bytes + count * overheadBytes),
+    )
   }
 
   #sourceInStore(): KeyValueSource {

@@ -12,7 +12,7 @@ export const SMALL_RESPONSE_BYTES = 64 * 1024
 /** Bounds on the number of chunks being read. A chunk may be one value of the maximum size. */
 const CHUNK_SLOTS_MIN = 4
 const CHUNK_SLOTS_MAX = 32
-const BYTES_PER_CHUNK_SLOT = 2 * 1024 * 1024
+const BYTES_PER_CHUNK_SLOT = 1024 * 1024
 /** A response that is being sent holds a full send queue and one chunk at most. */
 const BYTES_PER_SEND_SLOT = 512 * 1024
 const SEND_SLOTS_MIN = 32
@@ -69,22 +69,19 @@ export class ResponseMemoryBudget {
     return false
   }
 
-  /** Whether this share or the member's budget is exceeded. */
+  /** Whether the member's budget is exceeded. */
   get isFull(): boolean {
-    return this.#bytes > this.bytesMax || !this.#memory.fits('responses', 0)
+    return !this.#memory.fits('responses', 0)
   }
 
-  /**
-   * Whether responses that can be read again should no longer be buffered. Half of the share is
-   * left to sorted ranges, which would otherwise fail whenever a few clients stop reading.
-   */
+  /** Whether responses that can be read again should no longer be buffered. */
   get isScarce(): boolean {
-    return this.#bytes > this.bytesMax / 2 || this.isFull
+    return this.#bytes > this.bytesMax || this.isFull
   }
 
   /** How many bytes, up to `wanted`, a response may buffer now. */
   available(wanted: number): number {
-    const bytes = Math.min(wanted, this.bytesMax / 2 - this.#bytes)
+    const bytes = Math.min(wanted, this.bytesMax - this.#bytes)
     const smallBytes = threshold('range/small-response-bytes', SMALL_RESPONSE_BYTES)
     const fits = bytes > smallBytes && this.#memory.fits('responses', bytes)
     return fits ? bytes : smallBytes

@@ -191,6 +191,15 @@ export class KeyIndex {
     this.#ordered.walk(start, end, visit)
   }
 
+  /** Like `walk`, in descending order. */
+  walkBack(
+    start: string,
+    end: string | undefined,
+    visit: (key: string, slot: number) => boolean,
+  ): void {
+    this.#ordered.walkBack(start, end, visit)
+  }
+
   /**
    * Removes the revisions of one key that are invisible from `main` on; see
    * RevisionChains.truncate.

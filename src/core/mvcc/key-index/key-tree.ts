@@ -140,6 +140,28 @@ export class KeyTree {
     }
   }
 
+  /** Like `walk`, in descending order. */
+  walkBack(
+    start: string,
+    end: string | undefined,
+    visit: (key: string, slot: number) => boolean,
+  ): void {
+    const walkNode = (node: Node): boolean => {
+      if (node.kind === 'inner') {
+        const last = end === undefined ? node.children.length - 1 : childIndex(node.lows, end)
+        for (let at = last; at >= 0; at--) if (!walkNode(childOf(node, at))) return false
+        return true
+      }
+      const { keys, slots } = node
+      for (let at = (end === undefined ? keys.length : lowerBound(keys, end)) - 1; at >= 0; at--) {
+        const key = keys[at] as string
+        if (key < start || !visit(key, slots[at] as number)) return false
+      }
+      return true
+    }
+    walkNode(this.#root)
+  }
+
   #liveBelow(key: string): number {
     let node = this.#root
     let count = 0

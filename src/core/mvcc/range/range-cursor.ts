@@ -5,6 +5,7 @@ import type { StoreState } from '../store-state.js'
 import { withoutValue } from '../stored-key-value.js'
 import { CompactionHold } from './compaction-hold.js'
 import { encodeKeysOnly } from './keys-only.js'
+import { filterKeyValues, type RangeOptions } from './range-order.js'
 import {
   bytesToRead,
   COMPACTED,
@@ -20,7 +21,7 @@ const KEYS_PER_CHUNK = 2000
 
 /** A chunk of a large range. */
 export interface RangeChunk {
-  /** Encoded KeyValues in key order; may be empty before the end. */
+  /** Encoded KeyValues in the cursor's order; may be empty before the end. */
   readonly kvs: readonly Uint8Array[]
   /** Another key-value is known to follow. If this is false, one may still follow. */
   readonly isFull: boolean
@@ -40,7 +41,9 @@ export class RangeCursor {
   /** The store's revision when the cursor was opened. */
   readonly revision: number
   readonly #firstKey: string
-  #nextKey: string
+  /** The key at which the next chunk starts; undefined before the first chunk. */
+  #nextKey: string | undefined
+  #selection: RangeOptions | undefined
   #returned = 0
   #count = 0
   /** Whether the count is known in advance, which is the case at the newest revision. */
@@ -64,7 +67,6 @@ export class RangeCursor {
     this.#ownsHold = sharedHold === undefined
     this.revision = state.currentRevision
     this.#firstKey = query.key
-    this.#nextKey = query.key
     this.#isCounted = revisionToHold(position) === state.currentRevision
     if (this.#isCounted) this.#count = state.index.countLive(query.key, this.#end)
   }
@@ -76,6 +78,15 @@ export class RangeCursor {
 
   get isClosed(): boolean {
     return this.#isClosed
+  }
+
+  /**
+   * Applies the direction and the revision filters of a request that is sorted by key. The query's
+   * limit and the count ignore the filters.
+   */
+  select(request: RangeOptions): void {
+    invariant(this.#nextKey === undefined, 'the order is chosen before the first chunk')
+    this.#selection = request
   }
 
   /**
@@ -113,14 +124,14 @@ export class RangeCursor {
       const values = found as readonly Uint8Array[]
       let next = 0
       const kvs = indexed?.map((kv) => kv ?? withoutValue(values[next++] as Uint8Array)) ?? values
-      done({ kvs, isFull, isEnd })
+      done({ kvs: this.#selection ? filterKeyValues(this.#selection, kvs) : kvs, isFull, isEnd })
     })
   }
 
   /** Restarts at the first key, to read the same key-values again. Allowed only at the end. */
   rewind(): void {
     invariant(this.#isEnd, 'a range is read to its end before it is read again')
-    this.#nextKey = this.#firstKey
+    this.#nextKey = undefined
     this.#returned = 0
     if (!this.#isCounted) this.#count = 0
     this.#isEnd = false
@@ -140,7 +151,7 @@ export class RangeCursor {
     let bytes = 0
     let isFull = false
     let stoppedAt: string | undefined
-    index.walk(this.#nextKey, this.#end, (key, slot) => {
+    const visit = (key: string, slot: number): boolean => {
       if (visited++ >= threshold('range/visited-keys', KEYS_PER_CHUNK)) {
         stoppedAt = key
         return false
@@ -160,7 +171,11 @@ export class RangeCursor {
       }
       if (!this.#isCounted) this.#count++
       return !this.#isCounted || this.#returned < this.#limit
-    })
+    }
+    const next = this.#nextKey
+    if (this.#selection?.sortOrder === 'DESCEND')
+      index.walkBack(this.#firstKey, next === undefined ? this.#end : `${next}\0`, visit)
+    else index.walk(next ?? this.#firstKey, this.#end, visit)
     if (stoppedAt === undefined) this.#isEnd = true
     else this.#nextKey = stoppedAt
     return isFull

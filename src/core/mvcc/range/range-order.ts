@@ -37,6 +37,17 @@ export function isFiltered(request: RangeOptions): boolean {
   )
 }
 
+/** The encoded key-values that pass the request's revision filters. */
+export const filterKeyValues = (
+  request: RangeOptions,
+  kvs: readonly Uint8Array[],
+): readonly Uint8Array[] =>
+  isFiltered(request) ? kvs.filter((kv) => passes(request, KeyValue.decode(kv))) : kvs
+
+/** Whether the key index gives the order of the response, ascending or descending. */
+export const isSortedByKey = ({ sortOrder, sortTarget }: RangeOptions): boolean =>
+  sortTarget === 'KEY' || sortOrder === 'UNKNOWN'
+
 export const isSortedByValue = ({ sortOrder, sortTarget }: RangeOptions): boolean =>
   sortTarget === 'VALUE' && sortOrder !== 'UNKNOWN'
 
@@ -55,6 +66,8 @@ export class RangeOrder {
   #isHeap = false
   #returned = 0
   #matched = 0
+  /** Number of key-values that `add` has kept. Read-only for other classes. */
+  keptCount = 0
 
   constructor(request: RangeOptions) {
     this.#request = request
@@ -81,6 +94,7 @@ export class RangeOrder {
     if (this.#target !== 'KEY') entries.sort((a, b) => this.#compare(a, b))
     else if (this.#isDescending) entries.reverse()
     if (entries.length > this.#limit) entries.length = this.#limit
+    this.keptCount += entries.length
     this.#runs.push({ entries, position: this.#runs.length, next: 0 })
     return entries.reduce((sum, { encoded }) => sum + encoded.length, 0)
   }

@@ -158,6 +158,7 @@ test('the previous key-values of a large deletion are streamed', async () => {
 
 test('a write whose response does not fit fails with an error that says it was applied', async () => {
   const { channel, member } = gateway.local
+  vi.spyOn(memory, 'fits').mockReturnValue(false)
   const sorted = rangeOp({ sortOrder: 'ASCEND', sortTarget: 'VALUE' })
   await expect(
     channel.unary(TXN, { success: [rangeOp(), putOp('a'), sorted] }),

@@ -3,6 +3,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { ResponseMemoryBudget } from '../../../../src/api/v3/kv/response-memory-budget.js'
 import { revision } from '../../../../src/base/ids.js'
+import { MemoryBudget } from '../../../../src/base/scheduling/memory-budget.js'
 import { STATUS } from '../../../../src/net/grpc/status.js'
 import type { ChunkedResponse } from '../../../../src/ports/rpc.js'
 import * as rpc from '../../../../src/wire/rpc.js'
@@ -18,7 +19,7 @@ const PUT = { path: '/etcdserverpb.KV/Put', request: rpc.PutRequest, response: r
 const ALL = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') }
 const KEYS = 2500
 
-const room = new ResponseMemoryBudget(ROOM_BYTES)
+const room = new ResponseMemoryBudget(ROOM_BYTES, undefined, new MemoryBudget(3_000_000))
 let gateway: LocalGateway
 let firstRevision = 0
 const storedValue = (at: number): string => `${at}-`.repeat((at % 400) + 1)
@@ -79,7 +80,36 @@ test('the first of another order, of more keys than there is room for', async ()
   expect(room.isFull).toBe(false)
 })
 
-test('another order than that of the keys is refused with what to do', async () => {
+test.each([
+  'ASCEND',
+  'DESCEND',
+] as const)('streams in key order %s, with filters', async (sortOrder) => {
+  const all = shown(await range())
+  const at = (index: number) => revision(firstRevision + index)
+  for (const [options, from, to, count] of [
+    [{}, 0, KEYS, KEYS],
+    [{ minModRevision: at(100), maxCreateRevision: at(2399) }, 100, 2400, KEYS],
+    [{ minModRevision: at(100), revision: at(2399) }, 100, 2400, 2400],
+  ] as const) {
+    const expected = sortOrder === 'ASCEND' ? all.slice(from, to) : all.slice(from, to).reverse()
+    for (const limit of [to - from - 1, to - from]) {
+      const response = await range({ ...options, sortOrder, limit })
+      expect(shown(response)).toEqual(expected.slice(0, limit))
+      expect([response.more, response.count]).toEqual([limit < to - from, count])
+    }
+  }
+})
+
+test('a range with another sort target may use the whole memory budget', async () => {
+  const { kvs } = await range({
+    sortTarget: 'MOD',
+    sortOrder: 'DESCEND',
+    key: Buffer.from(keyOf(1500)),
+  })
+  expect([kvs.length, room.isIdle]).toEqual([1000, true])
+})
+
+test('a sorted range that exceeds the memory budget is rejected with a hint', async () => {
   await expect(range({ sortTarget: 'VALUE', sortOrder: 'ASCEND' })).rejects.toMatchObject({
     status: STATUS.RESOURCE_EXHAUSTED,
     message: expect.stringContaining('fewer keys'),

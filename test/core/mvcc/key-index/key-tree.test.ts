@@ -47,6 +47,9 @@ function compare(tree: KeyTree, present: ReadonlySet<number>, live: ReadonlySet<
       const walked: number[] = []
       tree.walk(start, end, (_, slot) => walked.push(slot) < 70)
       expect(walked).toEqual(sorted.slice(from, Math.min(until, from + 70)))
+      const back: number[] = []
+      tree.walkBack(start, end, (_, slot) => back.push(slot) < 70)
+      expect(back.reverse()).toEqual(sorted.slice(Math.max(from, until - 70), until))
       expect(tree.countLive(start, end)).toBe((liveBelow[until] ?? 0) - (liveBelow[from] ?? 0))
     }
   }
