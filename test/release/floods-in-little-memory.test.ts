@@ -188,7 +188,7 @@ describeWith(['daemon'], 'floods in 128 MiB', () => {
     if (IS_LONG) {
       // The member allocates each of these messages in full.
       const start = framed(Buffer.alloc(140_000), 2_000_000)
-      await Promise.all(times(12, () => written(client.open(path), start)))
+      await Promise.all(times(12, (at) => written(client.open(path, at), start)))
       await expect.poll(() => client.errors).toContain(memoryRejection('requests'))
     }
     await client.sync()

@@ -85,7 +85,7 @@ export async function fuzzHttp2(options: FuzzOptions): Promise<FuzzResult> {
         if (status === 0) answered++
       },
     },
-    limits: { receiveBytesMax: 100_000, assemblingBytesMax: 1_000_000 },
+    limits: { receiveBytesMax: 100_000 },
   })
   let heapAtTenth = 0
   let connections = 0

@@ -23,11 +23,6 @@ export const DEADLINE_EXCEEDED: RpcFailure = {
   message: 'context deadline exceeded',
 }
 
-export const TOO_MANY_UNFINISHED: RpcFailure = {
-  status: STATUS.RESOURCE_EXHAUSTED,
-  message: 'too many unfinished messages on one connection',
-}
-
 /** The request was rejected before it had any effect, because `use` has no capacity left. */
 export const outOfMemory = (use: MemoryUse): RpcFailure => ({
   status: STATUS.RESOURCE_EXHAUSTED,

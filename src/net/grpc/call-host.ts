@@ -1,9 +1,10 @@
 import type { Duplex } from 'node:stream'
+import type { MemoryAccount } from '../../base/scheduling/memory-account.js'
 import type { PeerCertificate, RpcObserver } from '../../ports/rpc.js'
 import type { CallMemory } from './call-memory.js'
 import type { DeadlineWheel } from './deadline-wheel.js'
 import type { GrpcLimits } from './limits.js'
-import type { AssemblyBudget } from './partial-message.js'
+import type { UploadWindow } from './upload-window.js'
 
 /** What all calls of a server share. */
 export interface CallHost {
@@ -19,7 +20,10 @@ export interface CallHost {
 }
 
 /** What all calls of a connection share. */
-export interface CallConnection extends AssemblyBudget {
+export interface CallConnection {
+  /** Unary calls, and requests that have not arrived completely. */
+  readonly requests: MemoryAccount
+  readonly uploads: UploadWindow
   readonly peerCertificate: PeerCertificate | undefined
   readonly socket: Duplex
 }

@@ -31,6 +31,7 @@ import {
   RESPONSE_HEADERS,
 } from './response-headers.js'
 import { ServerCall } from './server-call.js'
+import { UPLOAD_BYTES_MIN } from './upload-window.js'
 
 // Limits that apply only while queued output has exhausted the memory budget.
 /** The largest unary response, and the largest on a connection that has queued data already. */
@@ -51,6 +52,8 @@ export class Http2Call extends ServerCall implements StreamConsumer {
   #congestedRequests = 0
   /** A request message that has not arrived completely. */
   #partial: PartialMessage | undefined
+  /** Whether the request has a share of the upload window, or waits for one. */
+  #isUpload = false
 
   constructor(
     host: CallHost,
@@ -158,6 +161,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
   }
 
   protected writeChunkedReply(chunks: ChunkedResponse): void {
+    this.#endUpload()
     const { length } = chunks
     if (!this.#checkSendLimit(length, this.host.limits.sendBytesMax)) {
       chunks.close()
@@ -174,6 +178,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
 
   protected writeStatus(failure: RpcFailure | undefined): void {
     if (this.#partial !== undefined) this.#dropPartial()
+    this.#endUpload()
     const stream = this.#stream
     // The stream was reset.
     if (stream.isLocalClosed) return
@@ -217,7 +222,9 @@ export class Http2Call extends ServerCall implements StreamConsumer {
 
   /** Adds bytes to a message that spans several frames. Returns the offset of the unused bytes. */
   #assemble(bytes: Uint8Array, start: number, end: number): number {
-    this.#partial ??= new PartialMessage(this.host.limits, this.connection)
+    this.#partial ??= new PartialMessage(this.host.limits, this.connection.requests, (length) =>
+      this.#pace(length),
+    )
     const partial = this.#partial
     const used = partial.take(bytes, start, end)
     if (typeof used !== 'number') {
@@ -226,9 +233,26 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     }
     if (partial.isComplete) {
       this.#dropPartial()
+      // A write keeps its share while it is queued. Other calls, such as Lock, can wait forever.
+      if (this.host.memory?.reservesRequest(this.method) !== true) this.#endUpload()
       this.#onMessage(partial.flag, partial.body, 0, partial.body.length)
     }
     return used
+  }
+
+  /** Enters a large unary request in the upload window. Returns whether it is held back. */
+  #pace(length: number): boolean {
+    if (!this.#isUpload && length > UPLOAD_BYTES_MIN && this.method.kind === 'unary') {
+      this.#isUpload = true
+      this.connection.uploads.add(this.#stream, length)
+    }
+    return this.#stream.isReadingPaused
+  }
+
+  #endUpload(): void {
+    if (!this.#isUpload) return
+    this.#isUpload = false
+    this.connection.uploads.remove(this.#stream)
   }
 
   #dropPartial(): void {

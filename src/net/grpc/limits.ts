@@ -8,13 +8,10 @@ export interface GrpcLimits {
    * Bytes that may be queued on one response stream before `send` returns false. Default 256 KiB.
    */
   readonly sendQueueBytesMax: number
-  /** Bytes of partially received request messages on one connection. Default 256 MiB. */
-  readonly assemblingBytesMax: number
 }
 
 export const DEFAULT_GRPC_LIMITS: GrpcLimits = {
   receiveBytesMax: 4 << 20,
   sendBytesMax: 0x7fff_ffff,
   sendQueueBytesMax: 256 << 10,
-  assemblingBytesMax: 256 << 20,
 }

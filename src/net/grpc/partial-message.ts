@@ -1,14 +1,14 @@
 import type { MemoryAccount } from '../../base/scheduling/memory-account.js'
 import type { RpcFailure } from '../../ports/rpc.js'
 import { allocatePadded } from '../../wire/padded-buffer.js'
-import { messageTooLarge, outOfMemory, TOO_MANY_UNFINISHED } from './call-failures.js'
+import { messageTooLarge, outOfMemory } from './call-failures.js'
 import { messageLength, PREFIX_BYTES } from './length-prefixed-message.js'
 import type { GrpcLimits } from './limits.js'
 
 /** Minimum size of the first buffer, unless the whole message is smaller. */
-const FIRST_BUFFER_BYTES = 32_768
+const FIRST_BUFFER_BYTES = 16_384
 /**
- * The buffer grows to this multiple of the bytes received so far. It is small, because such a
+ * The buffer grows by this factor. It is small, because such a
  * buffer is used only until the message gets its full size.
  */
 const GROWTH_FACTOR = 2
@@ -20,29 +20,28 @@ const WHOLE_FACTOR = 16
 
 const NO_BYTES = new Uint8Array(0)
 
-/** Memory accounting for the partially received messages of one connection. */
-export interface AssemblyBudget {
-  /** Total size of their buffers. */
-  assemblingBytes: number
-  /** Is charged for the buffers too. Default: none. */
-  readonly requests?: MemoryAccount
-}
-
 /**
  * A request message that spans several frames. Its buffer grows with the bytes received, so a
  * length prefix alone cannot make the server allocate memory.
  */
 export class PartialMessage {
   readonly #limits: GrpcLimits
-  readonly #budget: AssemblyBudget
+  readonly #account: Pick<MemoryAccount, 'release' | 'tryCharge'>
+  readonly #isHeldBack: (length: number) => boolean
   readonly #prefix = new Uint8Array(PREFIX_BYTES)
   #prefixRead = 0
   #body: Uint8Array = NO_BYTES
   #bodyRead = 0
 
-  constructor(limits: GrpcLimits, budget: AssemblyBudget) {
+  /** `isHeldBack` is asked, once the length is known, whether the rest of the message must wait. */
+  constructor(
+    limits: GrpcLimits,
+    account: Pick<MemoryAccount, 'release' | 'tryCharge'>,
+    isHeldBack: (length: number) => boolean = () => false,
+  ) {
     this.#limits = limits
-    this.#budget = budget
+    this.#account = account
+    this.#isHeldBack = isHeldBack
   }
 
   /** The compression flag. */
@@ -82,23 +81,21 @@ export class PartialMessage {
 
   /** Removes the buffer from the connection's budget. */
   release(): void {
-    this.#budget.assemblingBytes -= this.#body.length
-    this.#budget.requests?.release(this.#body.length)
+    this.#account.release(this.#body.length)
   }
 
   /**
-   * Grows the buffer to hold `size` bytes, never beyond `length`. Fails if that exceeds a limit.
+   * Grows the buffer to hold `size` bytes, never beyond `length`. Fails if the budget is exhausted.
    */
   #grow(size: number, length: number): RpcFailure | undefined {
     const body = this.#body
     if (size <= body.length) return undefined
-    const isWhole = length <= Math.max(size * WHOLE_FACTOR, FIRST_BUFFER_BYTES)
-    const grownSize = isWhole ? length : Math.max(size * GROWTH_FACTOR, FIRST_BUFFER_BYTES)
-    const more = grownSize - body.length
-    if (this.#budget.assemblingBytes + more > this.#limits.assemblingBytesMax)
-      return TOO_MANY_UNFINISHED
-    if (this.#budget.requests?.tryCharge(more) === false) return outOfMemory('requests')
-    this.#budget.assemblingBytes += more
+    const factor = this.#isHeldBack(length) ? GROWTH_FACTOR : WHOLE_FACTOR
+    const isWhole = length <= Math.max(size * factor, FIRST_BUFFER_BYTES)
+    const grownSize = isWhole
+      ? length
+      : Math.max(size, body.length * GROWTH_FACTOR, FIRST_BUFFER_BYTES)
+    if (!this.#account.tryCharge(grownSize - body.length)) return outOfMemory('requests')
     this.#body = isWhole ? allocatePadded(length) : new Uint8Array(grownSize)
     this.#body.set(body.subarray(0, this.#bodyRead))
     return undefined

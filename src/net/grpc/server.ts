@@ -27,6 +27,7 @@ import { DEFAULT_GRPC_LIMITS, type GrpcLimits } from './limits.js'
 import { isGrpc, MethodTable, parseRequestHeaders, type RequestHeaders } from './request-headers.js'
 import { failureTrailersOnly } from './response-headers.js'
 import { STATUS } from './status.js'
+import { UploadWindow } from './upload-window.js'
 
 /** Interval at which connections check their timeouts. */
 const TICK_MS = 1_000
@@ -78,6 +79,7 @@ export class GrpcServer implements CallHost {
   readonly deadlines: DeadlineWheel
   readonly nowMs: () => number
   readonly flushQueue: FlushQueue
+  readonly uploads: UploadWindow
 
   readonly #methods: MethodTable
   readonly #output: QueuedOutput | undefined
@@ -99,6 +101,7 @@ export class GrpcServer implements CallHost {
     this.limits = { ...DEFAULT_GRPC_LIMITS, ...options.limits }
     this.memory = options.memory
     this.#output = options.memory && new QueuedOutput(options.memory.budget)
+    this.uploads = new UploadWindow(options.memory?.budget.bytesMax)
     this.observer = options.observer
     this.nowMs = options.nowMs ?? performance.now.bind(performance)
     this.deadlines = new DeadlineWheel(this.nowMs)
@@ -192,6 +195,7 @@ export class GrpcServer implements CallHost {
   #tick(): void {
     const nowMs = this.nowMs()
     for (const connection of this.#connections) connection.onTick(nowMs)
+    this.uploads.onTick()
   }
 
   #stopTicking(): void {
@@ -202,8 +206,7 @@ export class GrpcServer implements CallHost {
 
 /** What the requests of one connection share. */
 class GrpcConnection implements Http2Application<RequestHeaders>, CallConnection {
-  assemblingBytes = 0
-  /** Unary calls, and requests that have not arrived completely. */
+  readonly uploads: UploadWindow
   readonly requests: MemoryAccount
   readonly #streams: MemoryAccount
   readonly socket: Duplex
@@ -222,6 +225,7 @@ class GrpcConnection implements Http2Application<RequestHeaders>, CallConnection
     const budget = server.memory?.budget ?? UNLIMITED
     this.requests = new MemoryAccount(budget, 'requests', REQUESTS_ALLOWANCE_BYTES)
     this.#streams = new MemoryAccount(budget, 'streams', STREAMS_ALLOWANCE_BYTES)
+    this.uploads = server.uploads
     this.#server = server
     this.#methods = methods
     this.socket = socket

@@ -29,7 +29,8 @@ export interface Http2Limits {
   /** Output queued for a blocked socket before reading from it pauses. Default 256 KiB. */
   readonly outputBacklogBytesMax: number
   /**
-   * Bytes queued on all streams by flow control before new requests are rejected. Default 64 MiB.
+   * Bytes queued on all streams by flow control before new requests are rejected, on a server
+   * without a memory budget. Default 64 MiB.
    */
   readonly queuedBytesMax: number
   /**

@@ -28,6 +28,8 @@ export interface StreamHost {
   onStreamReset(stream: Http2Stream): void
   /** Replenishes the stream's receive window after `pauseReading`. */
   grantStream(stream: Http2Stream): void
+  /** Takes back most of the receive window of paused and new streams. Only a server does so. */
+  narrowWindows?(): void
   /** Host and port of the client, or '@' on a unix socket. */
   readonly remoteAddress: string
 }
@@ -49,7 +51,7 @@ export class Http2Stream {
   sendWindow: number
   /** Bytes of DATA that the client may still send. */
   receiveWindow: number
-  /** Bytes received since our last WINDOW_UPDATE. */
+  /** What the next WINDOW_UPDATE must grant to restore the full window. */
   ungranted = 0
   /** Bytes of body received, and as declared by content-length (-1 = not declared). */
   bodyBytes = 0
@@ -219,6 +221,12 @@ export class Http2Stream {
   /** Applies backpressure: sends no WINDOW_UPDATE until `resumeReading`. */
   pauseReading(): void {
     this.isReadingPaused = true
+  }
+
+  /** Like `pauseReading`, but also takes back the window that the client has not used yet. */
+  holdBack(): void {
+    this.isReadingPaused = true
+    this.#host.narrowWindows?.()
   }
 
   resumeReading(): void {

@@ -4,9 +4,11 @@ import { connect } from 'node:http2'
 import { gzipSync } from 'node:zlib'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { InvariantViolation } from '../../../src/base/invariant.js'
+import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import { type DeadlineEntry, DeadlineWheel } from '../../../src/net/grpc/deadline-wheel.js'
 import { goQuote, percentEncode } from '../../../src/net/grpc/status.js'
 import { parseTimeout } from '../../../src/net/grpc/timeout.js'
+import { callMemoryOf } from '../../../src/server/client-port/call-memory-of.js'
 import {
   block,
   END,
@@ -282,7 +284,7 @@ describe('requests that are refused', () => {
   })
 
   test('too many unfinished messages', async () => {
-    await start({ limits: { assemblingBytesMax: 50_000 } })
+    await start({ memory: callMemoryOf(new MemoryBudget(30_000), 128) })
     client.send(headers(1, OPEN, call('Unary')), frame(FRAME.DATA, 0, 1, message(hello, 0, 40_000)))
     client.send(headers(3, OPEN, call('Unary')), frame(FRAME.DATA, 0, 3, message(hello, 0, 40_000)))
     expect((await status(3))[0]).toBe('8')

@@ -238,6 +238,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     if (this.#sender.queuedBytes > 0) this.#streams.resetStalled(nowMs, stallTimeoutMs)
     if (this.#streams.size > 0) this.#idleSinceMs = nowMs
     else if (idleTimeoutMs > 0 && nowMs - this.#idleSinceMs > idleTimeoutMs) this.drain()
+    this.#requests.maybeRestoreWindows()
     this.#keepAlive(nowMs)
     if (this.#probe.isPending) this.#probe.acknowledge()
   }
@@ -322,7 +323,11 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
   }
 
   grantStream(stream: Http2Stream): void {
-    this.#requests.grant(stream)
+    if (this.#state === 'reading' || this.#state === 'draining') this.#requests.grant(stream)
+  }
+
+  narrowWindows(): void {
+    this.#requests.narrowWindows()
   }
 
   #onChunk(chunk: Uint8Array): void {

@@ -2,7 +2,7 @@ import { readStreamId } from '../framing/frame-reader.js'
 import type { Sender } from '../framing/sender.js'
 import type { TrafficCounters } from '../framing/traffic-counters.js'
 import type { Http2Limits } from '../limits.js'
-import { ERROR, FLAG, FRAME, Http2ConnectionError, protocolError } from '../protocol.js'
+import { ERROR, FLAG, FRAME, Http2ConnectionError, protocolError, SETTING } from '../protocol.js'
 import { areRegularFields } from '../request-fields.js'
 import { Http2Stream, type StreamConsumer, type StreamHost } from '../stream.js'
 import type { Http2Application } from './application.js'
@@ -20,6 +20,9 @@ const NO_CONSUMER: StreamConsumer = {
 
 /** `:status: 431`: literal without indexing, name of index 8. */
 const STATUS_431 = Uint8Array.of(0x08, 0x03, 0x34, 0x33, 0x31)
+
+/** The initial stream window while requests are held back: one frame. */
+const NARROW_WINDOW_BYTES = 16_384
 
 export interface RequestFramesOptions<Parsed> {
   readonly limits: Http2Limits
@@ -46,6 +49,8 @@ export class RequestFrames<Parsed> {
   /** Bytes of DATA that the client may still send on the whole connection. */
   #receiveWindow: number
   #ungranted = 0
+  /** By how much the announced initial stream window is below `streamWindowBytes`. */
+  #withheldBytes = 0
 
   constructor(options: RequestFramesOptions<Parsed>) {
     this.#options = options
@@ -118,7 +123,7 @@ export class RequestFrames<Parsed> {
     }
     if (
       this.#streams.size >= this.#limits.concurrentStreamsMax ||
-      this.#sender.queuedBytes > this.#limits.queuedBytesMax
+      (this.#sender.output === undefined && this.#sender.queuedBytes > this.#limits.queuedBytesMax)
     ) {
       this.#streams.reject(id, ERROR.REFUSED_STREAM)
       return
@@ -134,6 +139,7 @@ export class RequestFrames<Parsed> {
       receiveWindow: this.#limits.streamWindowBytes,
       consumer: NO_CONSUMER,
     })
+    stream.ungranted = this.#withheldBytes
     stream.contentLength = decoded.contentLength
     this.#traffic.requests++
     this.#streams.add(stream)
@@ -193,12 +199,10 @@ export class RequestFrames<Parsed> {
       this.#streams.fail(stream, ERROR.PROTOCOL_ERROR)
       return
     }
-    if (!endsStream && length > 0) {
-      stream.ungranted += length
-      if (stream.ungranted * 2 >= this.#limits.streamWindowBytes) this.grant(stream)
-    }
+    stream.ungranted += length
     if (end > start && !stream.isLocalClosed) stream.consumer.onData(bytes, start, end)
     if (endsStream) this.#onRemoteEnd(stream)
+    else if (stream.ungranted * 2 >= this.#limits.streamWindowBytes) this.grant(stream)
   }
 
   #onDataOfClosed(id: number, stream: Http2Stream | undefined): void {
@@ -233,10 +237,39 @@ export class RequestFrames<Parsed> {
 
   /** Replenishes the stream's receive window, unless reading is paused for backpressure. */
   grant(stream: Http2Stream): void {
-    if (stream.isReadingPaused || stream.isRemoteClosed || stream.ungranted === 0) return
-    stream.receiveWindow += stream.ungranted
+    if (stream.isReadingPaused || stream.isRemoteClosed || stream.isLocalClosed) return
+    if (stream.ungranted <= 0) return
+    stream.receiveWindow = Math.max(stream.receiveWindow, this.#limits.streamWindowBytes)
     this.#sender.uint32Frame(FRAME.WINDOW_UPDATE, stream.id, stream.ungranted)
     stream.ungranted = 0
+  }
+
+  /**
+   * Lowers the initial stream window, which is the only way to take a window back (RFC 9113 6.9.2).
+   * A stream that is not paused regains its full window with its first DATA frame.
+   */
+  narrowWindows(): void {
+    const bytes = this.#limits.streamWindowBytes - NARROW_WINDOW_BYTES
+    if (this.#withheldBytes === 0 && bytes >= NARROW_WINDOW_BYTES) this.#withhold(bytes)
+  }
+
+  /** Restores the initial window once no stream is paused, which saves requests a round trip. */
+  maybeRestoreWindows(): void {
+    if (this.#withheldBytes === 0) return
+    for (const stream of this.#streams.all()) if (stream.isReadingPaused) return
+    this.#withhold(0)
+  }
+
+  #withhold(bytes: number): void {
+    const { streamWindowBytes } = this.#limits
+    this.#sender.settings([[SETTING.INITIAL_WINDOW_SIZE, streamWindowBytes - bytes]])
+    for (const stream of this.#streams.all()) {
+      stream.ungranted += bytes - this.#withheldBytes
+      // The enforced window never shrinks, because DATA frames may be in flight.
+      stream.receiveWindow = Math.max(stream.receiveWindow, streamWindowBytes - stream.ungranted)
+      if (stream.ungranted >= streamWindowBytes) this.grant(stream)
+    }
+    this.#withheldBytes = bytes
   }
 
   /**

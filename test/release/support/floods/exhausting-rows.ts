@@ -70,8 +70,23 @@ export const EXHAUSTING_ROWS: readonly ExhaustingRow[] = [
     name: 'unfinished gRPC messages',
     use: 'requests',
     withThread: 'always',
+    // On one connection, flow control would hold back all but the first few.
+    step: (client, round) =>
+      Promise.all(
+        times(2, (at) =>
+          written(client.open(PUT, 2 * round + at), framed(MEGABYTE, MEGABYTE.length + 1)),
+        ),
+      ),
+  },
+  {
+    name: 'gRPC messages that are held back',
+    use: 'requests',
     step: (client) =>
-      Promise.all(times(2, () => written(client.open(PUT), framed(MEGABYTE, MEGABYTE.length + 1)))),
+      Promise.all(
+        times(100, () =>
+          written(client.open(PUT), framed(MEGABYTE.subarray(0, 16_000), MEGABYTE.length)),
+        ),
+      ),
   },
   {
     name: 'streams with large metadata',

@@ -65,14 +65,14 @@ export class FloodClient {
     this.url = url
   }
 
-  /** Opens a gRPC stream. On the `stalled` connection, the member may send no response data. */
+  /** Opens a gRPC stream. On the `stalled` connection, the member may send no response data. A number selects a further connection. */
   open(
     path: string,
-    connection: 'reading' | 'stalled' = 'reading',
+    connection: 'reading' | 'stalled' | number = 'reading',
     metadata: Readonly<Record<string, string>> = {},
   ): ClientHttp2Stream {
     const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc' }
-    const stream = this.#session(connection).request({ ...headers, ...metadata })
+    const stream = this.#session(String(connection)).request({ ...headers, ...metadata })
     const onStatus = ({ 'grpc-message': message }: Record<string, unknown>): void => {
       if (message !== undefined) this.errors.add(decodeURIComponent(String(message)))
     }
