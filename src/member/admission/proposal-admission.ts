@@ -133,7 +133,7 @@ export class ProposalAdmission {
     this.#budget = options.memoryBudget ?? new MemoryBudget()
     this.#suspicion = new LeaderSuspicion({ id, network, settings, current, leadership })
     this.#changes = new MembershipChanges({ node, settings, leadership, loop, proposals })
-    this.#fences = new WriteFences({ clock, node, settings, proposals })
+    this.#fences = new WriteFences({ clock, current, node, settings, proposals })
   }
 
   /**
@@ -348,13 +348,8 @@ export class ProposalAdmission {
 
   #liftFences(): void {
     if (this.#fences.isEmpty) return
-    for (const connection of this.#fences.lift()) this.#queue.unfence(connection)
-  }
-
-  /** The connection of a write, if the write must wait for a cancelled one before it. */
-  #fencedConnection({ client }: Proposal): string | undefined {
-    const connection = this.#fences.isEmpty ? undefined : client?.remoteAddress
-    return connection !== undefined && this.#fences.has(connection) ? connection : undefined
+    for (const fence of this.#fences.lift())
+      this.#queue.unfence(fence, (proposal) => this.#fences.fenceOf(proposal))
   }
 
   /** Fails the proposals that have timed out, and the queued ones whose callers have left. */
@@ -376,25 +371,25 @@ export class ProposalAdmission {
     const traced =
       tracer === undefined ? options : { ...options, done: tracer.proposed(id, options.done) }
     const proposal = this.#proposal(id, data, traced)
-    const fencedConnection = this.#fencedConnection(proposal)
-    if (!this.#reserve(proposal, fencedConnection)) {
+    const fence = this.#fences.fenceOf(proposal)
+    if (!this.#reserve(proposal, fence)) {
       proposal.done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
       return
     }
     proposals.add(proposal)
-    this.#queue.add(proposal, fencedConnection)
+    this.#queue.add(proposal, fence)
     if (options.isLeaderDecision === true) this.#hasLeaderProposals = true
     loop.noteInput()
     loop.poke()
   }
 
   /** Reserves the memory of a proposal until it ends. The member's own proposals always fit. */
-  #reserve(proposal: Proposal, fencedConnection: string | undefined): boolean {
+  #reserve(proposal: Proposal, fence: RequestId | undefined): boolean {
     const bytes = proposal.data.length + PROPOSAL_OVERHEAD_BYTES
     const isOwn = proposal.place === undefined && proposal.client === undefined
     if (isOwn) this.#budget.reserve('proposals', bytes)
     else {
-      const backlogBytes = this.#queue.backlogBytesOf(proposal, fencedConnection)
+      const backlogBytes = this.#queue.backlogBytesOf(proposal, fence)
       const headroomBytes = Math.floor(backlogBytes * BACKLOG_HEADROOM_SHARE)
       if (!this.#budget.tryReserve('proposals', bytes + headroomBytes)) return false
       if (headroomBytes > 0) this.#budget.release('proposals', headroomBytes)

@@ -1,4 +1,5 @@
 import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
+import type { RequestId } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import { DeficitRoundRobin, FifoQueue } from '../../base/scheduling/deficit-round-robin.js'
 import type { Proposal } from '../raft/pending-proposals.js'
@@ -42,8 +43,8 @@ export class ProposalQueue {
   readonly #own = createFifo()
   /** The backlog of the clients. */
   readonly #clients: DeficitRoundRobin<Proposal, string>
-  /** Proposals that wait for a fence (`WriteFences`), by connection. */
-  readonly #fenced = new Map<string, FifoQueue<Proposal>>()
+  /** Proposals that wait for a fence (`WriteFences`), by the id of the cancelled write. */
+  readonly #fenced = new Map<RequestId, FifoQueue<Proposal>>()
   /** Number of queued proposals. Read-only for other classes. */
   count = 0
   /** Total queued payload. Read-only for other classes. */
@@ -64,29 +65,34 @@ export class ProposalQueue {
   }
 
   /** The backlog of the flow or the fence that `proposal` would join, bytes. */
-  backlogBytesOf(proposal: Proposal, fencedConnection?: string): number {
-    if (fencedConnection !== undefined) return this.#fenced.get(fencedConnection)?.bytes ?? 0
+  backlogBytesOf(proposal: Proposal, fence?: RequestId): number {
+    if (fence !== undefined) return this.#fenced.get(fence)?.bytes ?? 0
     if (!this.#hasBacklog) return 0
     return proposal.place === undefined ? this.#own.bytes : this.#clients.bytesBefore(proposal)
   }
 
-  /** With `fencedConnection`, the proposal is not dequeued until `unfence` is called for it. */
-  add(proposal: Proposal, fencedConnection?: string): void {
+  /** With `fence`, the proposal is not dequeued until `unfence` is called for it. */
+  add(proposal: Proposal, fence?: RequestId): void {
     this.count++
     this.bytes += bytesOf(proposal)
-    if (fencedConnection === undefined) {
+    this.#place(proposal, fence)
+  }
+
+  #place(proposal: Proposal, fence: RequestId | undefined): void {
+    if (fence === undefined) {
       this.#append(proposal)
       return
     }
-    const fenced = this.#fenced.get(fencedConnection) ?? createFifo()
-    this.#fenced.set(fencedConnection, fenced)
+    const fenced = this.#fenced.get(fence) ?? createFifo()
+    this.#fenced.set(fence, fenced)
     fenced.add(proposal)
   }
 
-  /** Queues the fenced proposals of a connection, in their order. */
-  unfence(connection: string): void {
-    for (const proposal of this.#fenced.get(connection)?.takeAll() ?? []) this.#append(proposal)
-    this.#fenced.delete(connection)
+  /** Releases the proposals of a fence, in their order, unless `fenceOf` names another fence. */
+  unfence(fence: RequestId, fenceOf: (proposal: Proposal) => RequestId | undefined): void {
+    const released = this.#fenced.get(fence)?.takeAll() ?? []
+    this.#fenced.delete(fence)
+    for (const proposal of released) this.#place(proposal, fenceOf(proposal))
   }
 
   /**

@@ -1,6 +1,12 @@
 import type { RequestId, Term } from '../../base/ids.js'
+import { openEntry } from '../../wire/raft-envelope.js'
+import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import type { PendingProposals, Proposal } from '../raft/pending-proposals.js'
+import { conflicts, type Footprint, footprintOf } from './write-footprint.js'
+
+/** A write that would need more range comparisons than this is assumed to conflict. */
+const COMPARISONS_MAX = 50_000
 
 /** A cancelled write that may still be on its way to the leader. */
 interface ForwardedWrite {
@@ -8,9 +14,11 @@ interface ForwardedWrite {
   /** The term in which it was forwarded. */
   readonly term: Term
   readonly forwardedMs: number
+  readonly footprint: Footprint
 }
 
 export interface WriteFencesOptions extends Pick<MemberOptions, 'clock' | 'node' | 'settings'> {
+  readonly current: Pick<CurrentState, 'state'>
   readonly proposals: Pick<PendingProposals, 'get'>
 }
 
@@ -18,7 +26,8 @@ export interface WriteFencesOptions extends Pick<MemberOptions, 'clock' | 'node'
  * Keeps the later writes of a connection from overtaking a cancelled write that a follower has
  * already forwarded. Forwarded proposals can be reordered: they take parallel requests while a peer
  * stream reconnects, and a former leader passes them on to its successor. A leader needs no fence,
- * because its Raft log fixes the order.
+ * because its Raft log fixes the order. Only writes that conflict with the cancelled one wait,
+ * because a proxy sends the writes of all its clients over one connection.
  *
  * A fence lasts until the cancelled write is applied or times out. Once the term has changed, it
  * lasts only until one election timeout after the write was forwarded: a write that was lost with
@@ -37,39 +46,54 @@ export class WriteFences {
     return this.#writes.size === 0
   }
 
-  /** Whether new writes of this connection must wait. */
-  has(connection: string): boolean {
-    return this.#writes.has(connection)
+  /** The id of the newest cancelled write that this proposal must wait for, if any. */
+  fenceOf(proposal: Proposal): RequestId | undefined {
+    const connection = this.isEmpty ? undefined : proposal.client?.remoteAddress
+    const writes = connection === undefined ? undefined : this.#writes.get(connection)
+    if (writes === undefined) return undefined
+    const own = this.#footprintOf(proposal)
+    let comparisons = 0
+    return writes.findLast(({ footprint }) => {
+      comparisons += own.length * footprint.length
+      return comparisons > COMPARISONS_MAX || conflicts(own, footprint)
+    })?.id
   }
 
-  /** These proposals were forwarded to the leader: cancelling one now fences its connection. */
+  /** These proposals were forwarded to the leader: cancelling one now creates a fence. */
   onForwarded(proposals: readonly Proposal[]): void {
     const { term } = this.#options.node
     const forwardedMs = this.#options.clock.monotonicMs()
     for (const { id, client } of proposals) {
       client?.onCancel?.(() => {
         const connection = client.remoteAddress
-        if (connection !== undefined) this.#add(connection, { id, term, forwardedMs })
+        const proposal = this.#options.proposals.get(id)
+        if (connection === undefined || proposal === undefined) return
+        this.#add(connection, { id, term, forwardedMs, footprint: this.#footprintOf(proposal) })
       })
     }
   }
 
-  /** Removes the fences that have ended and returns their connections. */
-  lift(): readonly string[] {
+  /** Removes the fences that have ended and returns their ids. */
+  lift(): readonly RequestId[] {
     const { clock, node, proposals, settings } = this.#options
     const oldMs = clock.monotonicMs() - settings.electionTimeoutMs
     const hasEnded = ({ id, term, forwardedMs }: ForwardedWrite): boolean =>
       proposals.get(id) === undefined || (term !== node.term && forwardedMs <= oldMs)
-    const lifted: string[] = []
+    const lifted: RequestId[] = []
     for (const [connection, writes] of this.#writes) {
-      // One pending write keeps the fence, so the others need not be checked.
-      for (let last = writes.at(-1); last !== undefined && hasEnded(last); last = writes.at(-1))
-        writes.pop()
-      if (writes.length > 0) continue
-      this.#writes.delete(connection)
-      lifted.push(connection)
+      if (!writes.some(hasEnded)) continue
+      for (const write of writes.splice(0)) {
+        if (hasEnded(write)) lifted.push(write.id)
+        else writes.push(write)
+      }
+      if (writes.length === 0) this.#writes.delete(connection)
     }
     return lifted
+  }
+
+  #footprintOf({ data, v3 }: Proposal): Footprint {
+    const { lessor } = this.#options.current.state
+    return footprintOf(v3 ?? openEntry(data), (id) => (lessor.has(id) ? lessor.keysOf(id) : []))
   }
 
   #add(connection: string, write: ForwardedWrite): void {

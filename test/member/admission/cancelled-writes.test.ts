@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { ANONYMOUS } from '../../../src/core/auth/authorise.js'
 import type { Member } from '../../../src/member/member.js'
 import type { Message } from '../../../src/wire/raftpb.js'
-import { PutRequest, PutResponse } from '../../../src/wire/rpc.js'
+import { DeleteRangeRequest, PutRequest, PutResponse } from '../../../src/wire/rpc.js'
 import { V2Request } from '../../../src/wire/v2-request.js'
 import { PlayedCall } from '../../api/v3/played-call.js'
 import { MemberGroup, TICK_MS, wordOf } from '../member-group.js'
@@ -13,10 +13,10 @@ const LARGE = 'x'.repeat(20_000)
 const start = (count: number): Promise<MemberGroup> =>
   MemberGroup.start(count, { settings: { requestBytesMax: 100_000 } })
 
-/** Begins a put of the key `k`. Its `outcome` is 'waiting' until it ends. */
-function put(member: Member, value: string, remoteAddress = 'one:1') {
+/** Begins a put. Its `outcome` is 'waiting' until it ends. */
+function put(member: Member, value: string, remoteAddress = 'one:1', key = 'k') {
   const call = Object.assign(new PlayedCall(PutResponse), { remoteAddress, outcome: 'waiting' })
-  const encoded = PutRequest.encode({ key: Buffer.from('k'), value: Buffer.from(value) })
+  const encoded = PutRequest.encode({ key: Buffer.from(key), value: Buffer.from(value) })
   const done = (outcome: { kind: string }): void => {
     call.outcome = wordOf(outcome)
   }
@@ -25,20 +25,20 @@ function put(member: Member, value: string, remoteAddress = 'one:1') {
 }
 
 /** Three members. Member 1 has forwarded a put, which is delayed in the network and then cancelled. */
-async function withDelayedPut() {
+async function withDelayedPut(delayedMax = 1) {
   const group = await start(3)
   const { events } = group.seat(0)
   const deliver = events.deliver.bind(events)
   const delayed: Message[] = []
   events.deliver = (message) => {
-    if (message.type === 'MsgProp' && delayed.length === 0) delayed.push(message)
+    if (message.type === 'MsgProp' && delayed.length < delayedMax) delayed.push(message)
     else deliver(message)
   }
   const { member } = group.seat(1)
   const first = put(member, 'cancelled')
   await group.settle()
   first.cancel()
-  return { group, member, first, arrive: () => delayed.map(deliver) }
+  return { group, member, first, arrive: (at = 0) => delayed.slice(at, at + 1).map(deliver) }
 }
 
 test('a cancelled large put does not follow the next small put into the Raft log', async () => {
@@ -116,4 +116,27 @@ test('a cancelled write that was lost with its leader does not delay failover', 
   const second = put(member, 'next')
   await group.advance(3000)
   expect([first.outcome, second.outcome]).toEqual(['waiting', 'applied'])
+})
+
+test('a write waits for every cancelled write that it conflicts with, and for no other', async () => {
+  const { group, member, arrive } = await withDelayedPut(2)
+  const second = put(member, 'cancelled', 'one:1', 'l')
+  await group.settle()
+  second.cancel()
+  const deletion = { remoteAddress: 'one:1', outcome: 'waiting' }
+  const both = DeleteRangeRequest.encode({ key: Buffer.from('k'), rangeEnd: Buffer.from('m') })
+  const done = (outcome: { kind: string }): void => {
+    deletion.outcome = wordOf(outcome)
+  }
+  member.propose('deleteRange', both, done, ANONYMOUS, deletion)
+  const calls = [deletion, put(member, 'v', 'one:1', 'l'), put(member, 'v', 'one:1', 'm')]
+  const outcomes = async () => {
+    await group.advance(TICK_MS)
+    return calls.map(({ outcome }) => outcome)
+  }
+  expect(await outcomes()).toEqual(['waiting', 'waiting', 'applied'])
+  arrive(1)
+  expect(await outcomes()).toEqual(['waiting', 'applied', 'applied'])
+  arrive(0)
+  expect(await outcomes()).toEqual(['applied', 'applied', 'applied'])
 })

@@ -63,7 +63,7 @@ export const TRANSPORT_BUGS: readonly KnownBug[] = [
       ...overSockets(shaped({})(options), { streamOutageMeanMs: 1000, lossPerMille: 10 }),
       cancelMeanMs: 100,
     }),
-    install: () => replaced(WriteFences.prototype, 'has', () => () => false),
+    install: () => replaced(WriteFences.prototype, 'fenceOf', () => () => undefined),
   },
   {
     name: 'the entries after a snapshot are dropped while it is sent',
