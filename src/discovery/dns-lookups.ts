@@ -6,7 +6,7 @@ import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import { joinHostPort } from '../base/net/host-port.js'
 import { splitHostPort } from '../config/urls/server-url.js'
-import { preferredAddress } from '../platform/sockets/resolve-host.js'
+import { preferredAddress } from '../platform/dns/resolve-host.js'
 import { fullNames, parseSearchDomains, type SearchDomains } from './search-domains.js'
 
 export interface SrvRecord {

@@ -8,6 +8,7 @@ import { makeDurableDirectory } from '../../member/compose/durable-directory.js'
 import { originRulesOf } from '../../net/http1/page-origin.js'
 import { fetchMembers } from '../../net/peer/calls/cluster-discovery.js'
 import type { DialOptions } from '../../net/peer/http/dial.js'
+import { lookupPeer } from '../../platform/dns/resolve-host.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { systemEntropy } from '../../platform/system.js'
 import { outgoingTls } from '../../platform/tls/outgoing-tls.js'
@@ -63,6 +64,7 @@ function dialOptions(config: ServerConfig, tls: TlsConfig, isAuto: boolean): Dia
     cipherSuites: config.cipherSuites,
   })
   return {
+    lookup: lookupPeer,
     dialTimeoutMs: config.v2Proxy.dialTimeoutMs || NO_LIMIT_MS,
     tlsClientOptions: (): ConnectionOptions => options(),
   }

@@ -1,6 +1,6 @@
 import { joinHostPort } from '../../base/net/host-port.js'
 import { networkErrorText } from '../../net/peer/http/dial.js'
-import { resolveHost } from '../../platform/sockets/resolve-host.js'
+import { resolveHost } from '../../platform/dns/resolve-host.js'
 import { sleep } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 import type { ResolveHost } from './initial-cluster.js'

@@ -1,6 +1,6 @@
-import { lookup, lookupService } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import type { PeerCertificate } from 'node:tls'
+import { addressesOf, nameOf } from '../dns/resolve-host.js'
 
 /** The subject names of a certificate. */
 export interface CertificateNames {
@@ -18,8 +18,6 @@ export interface AllowedNames {
 }
 
 const NOT_ALLOWED = 'client certificate authentication failed'
-/** `lookupService` requires a port, but only the host name is used. */
-const SOME_PORT = 80
 
 /**
  * Canonical form of an address: IPv4-mapped IPv6 as IPv4, IPv6 without leading zeros. A link-local
@@ -96,8 +94,12 @@ export async function addressProblem(
   if (ipAddresses.includes(remote)) return undefined
   if (dnsNames.length === 0)
     return `x509: certificate is valid for ${ipAddresses.join(', ')}, not ${remote}`
-  if ((await matchesReverseLookup(dnsNames, remote)) || (await resolvesTo(dnsNames, remote)))
-    return undefined
+  // Members often share one certificate, and the name of an absent member may resolve slowly.
+  const checks = [
+    matchesReverseLookup(dnsNames, remote),
+    ...dnsNames.map((name) => resolvesTo(name, remote)),
+  ]
+  if (await isAnyTrue(checks)) return undefined
   const quoted = dnsNames.map((name) => JSON.stringify(name)).join(' ')
   return `tls: ${JSON.stringify(remote)} does not match any of DNSNames [${quoted}]`
 }
@@ -110,18 +112,24 @@ async function matchesReverseLookup(
   dnsNames: readonly string[],
   address: string,
 ): Promise<boolean> {
-  const found = await lookupService(address, SOME_PORT).catch(() => undefined)
-  const name = found?.hostname.replace(/\.$/, '')
+  const found = await nameOf(address).catch(() => undefined)
+  const name = found?.replace(/\.$/, '')
   if (name === undefined || isIP(name) !== 0) return false
   return dnsNames.some((one) => (one.startsWith('*.') ? name.endsWith(one.slice(1)) : name === one))
 }
 
-/** Whether one of the names resolves to this address. */
-async function resolvesTo(dnsNames: readonly string[], address: string): Promise<boolean> {
-  for (const name of dnsNames) {
-    if (name.startsWith('*.')) continue
-    const found = await lookup(name, { all: true }).catch(() => [])
-    if (found.some((one) => canonicalAddress(one.address) === address)) return true
-  }
-  return false
+async function resolvesTo(name: string, address: string): Promise<boolean> {
+  if (name.startsWith('*.')) return false
+  const found = await addressesOf(name).catch(() => [])
+  return found.some((one) => canonicalAddress(one.address) === address)
+}
+
+/** Resolves as soon as one check is true, without waiting for the others. */
+function isAnyTrue(checks: readonly Promise<boolean>[]): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    const watched = checks.map(async (check) => {
+      if (await check) resolve(true)
+    })
+    Promise.all(watched).then(() => resolve(false), reject)
+  })
 }

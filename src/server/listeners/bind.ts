@@ -1,7 +1,7 @@
 import { chmodSync, unlinkSync } from 'node:fs'
 import type { Server } from 'node:net'
 import { DaemonError } from '../../base/errors.js'
-import { resolveHost } from '../../platform/sockets/resolve-host.js'
+import { resolveHost } from '../../platform/dns/resolve-host.js'
 
 /** Where to listen: a TCP address or the path of a unix socket. */
 export type ListenAddress =

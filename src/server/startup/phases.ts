@@ -17,6 +17,7 @@ import type { Member } from '../../member/member.js'
 import type { MemberObserver } from '../../member/observe/metrics-observer.js'
 import type { CallOptions } from '../../net/peer/calls/cluster-discovery.js'
 import { PeerTransport } from '../../net/peer/peer-transport.js'
+import { lookupPeer } from '../../platform/dns/resolve-host.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { LevelEngines } from '../../platform/leveldb/level-engine.js'
 import { PasswordThreads } from '../../platform/passwords/password-threads.js'
@@ -96,6 +97,7 @@ function callOptions({ config, identities: { peer }, log }: StartupContext, serv
   return {
     dialTimeoutMs: 1000 + config.electionTimeoutMs,
     timeoutMs: PEER_CALL_TIMEOUT_MS,
+    lookup: lookupPeer,
     localAddress: config.peerLocalAddress,
     ...(dialling && { tlsClientOptions: () => ({ ...dialling(), ...named }) }),
     ...(peer && { connectTls: peer.connect }),

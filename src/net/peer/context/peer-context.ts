@@ -56,6 +56,8 @@ export interface PeerTransportOptions {
   readonly localAddress?: string | undefined
   /** Called at each dial of an https URL; undefined = Node's defaults. */
   readonly tlsClientOptions?: () => ConnectionOptions | undefined
+  /** Resolves host names; undefined = Node's own `dns.lookup`. */
+  readonly lookup?: DialOptions['lookup']
   /** Makes the TLS connection; undefined = Node's own `tls.connect`. */
   readonly connectTls?: DialOptions['connectTls']
   /** Makes a plaintext connection. The simulator supplies virtual sockets. */

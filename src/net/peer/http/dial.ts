@@ -1,6 +1,6 @@
 /** Dials peers over TCP, TLS or a Unix socket, with a dial timeout. */
 import { Agent, type AgentOptions, type ClientRequestArgs } from 'node:http'
-import { connect, isIP, type OnReadOpts, type Socket } from 'node:net'
+import { connect, isIP, type LookupFunction, type OnReadOpts, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
 import { invariant } from '../../../base/invariant.js'
@@ -19,6 +19,8 @@ export interface DialOptions {
   readonly dialTimeoutMs: number
   /** Source IP address of outgoing connections. Default: chosen by the OS. */
   readonly localAddress?: string | undefined
+  /** Resolves host names. Default: Node's own `dns.lookup`. */
+  readonly lookup?: LookupFunction | undefined
   readonly tlsClientOptions?: () => ConnectionOptions | undefined
   /** Makes the TLS connection. Default: Node's own `tls.connect`. */
   readonly connectTls?: ((options: ConnectionOptions) => TLSSocket) | undefined
@@ -32,13 +34,15 @@ const isTls = (url: URL): boolean => url.protocol === 'https:' || url.protocol =
 const isUnix = (url: URL): boolean => url.protocol === 'unix:' || url.protocol === 'unixs:'
 
 /** A Unix socket or a TCP address. */
-export type DialTarget = { path: string } | { host: string; port: number; localAddress?: string }
+export type DialTarget =
+  | { path: string }
+  | { host: string; port: number; localAddress?: string; lookup?: LookupFunction }
 
 /** The address to connect to. `unix://host:port` names a socket file `host:port`, as in etcd. */
-function targetOf(url: URL, localAddress: string | undefined): DialTarget {
+function targetOf(url: URL, { localAddress, lookup }: DialOptions): DialTarget {
   if (isUnix(url)) return { path: url.host + url.pathname.replace(/\/$/, '') }
   const port = url.port === '' ? (isTls(url) ? 443 : 80) : Number(url.port)
-  const target = { host: url.hostname.replace(/^\[|\]$/g, ''), port }
+  const target = { host: url.hostname.replace(/^\[|\]$/g, ''), port, ...(lookup && { lookup }) }
   return localAddress === undefined ? target : { ...target, localAddress }
 }
 
@@ -52,7 +56,7 @@ export function dial(
   options: DialOptions,
   onBytes?: (bytes: Uint8Array) => void,
 ): Socket {
-  const target = targetOf(url, options.localAddress)
+  const target = targetOf(url, options)
   const { connectPlain = dialPlain, timers = NODE_TIMERS } = options
   const socket = isTls(url) ? dialTls(url, target, options, onBytes) : connectPlain(target, onBytes)
   // A request listens for errors only until it has its response, but a reset may come later.

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { preferredAddress, resolveHost } from '../../../src/platform/sockets/resolve-host.js'
+import { preferredAddress, resolveHost } from '../../../src/platform/dns/resolve-host.js'
 
 test('a name with addresses of both families stands for that of IPv4, as to Go', () => {
   const [first, second] = [
