@@ -1,7 +1,7 @@
 /** `npm run bench:store`. docs/reference/benchmarks.md describes the scenarios. */
-import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
-import { join, relative, resolve } from 'node:path'
+import { relative, resolve } from 'node:path'
+import { buildGoProgram } from '../lib/go-program.mjs'
 import { OURS, PEER, scratchFile } from '../lib/servers.mjs'
 import { options } from './options.mjs'
 import { ScenarioRun, valueBytesOf } from './scenario-run.mjs'
@@ -35,15 +35,6 @@ function checkDiskSpace(directory) {
   )
 }
 
-function buildGenerator() {
-  const program = scratchFile('big-store-load')
-  const cwd = join(import.meta.dirname, 'load')
-  const words = ['build', '-buildvcs=false', '-o', program, '.']
-  const { status, error } = spawnSync('go', words, { cwd, stdio: 'inherit' })
-  if (status !== 0) fail(`could not build the load generator with Go: ${error?.message ?? status}`)
-  return program
-}
-
 /** Three columns: etcd's value, ours and the ratio. */
 function columns(etcd, ours, digits) {
   const ratio = etcd > 0 && ours > 0 ? etcd / ours : undefined
@@ -71,7 +62,7 @@ const directory = resolve(options.directory ?? scratchFile(''), `big-store-${pro
 const parent = resolve(directory, '..')
 mkdirSync(parent, { recursive: true })
 checkDiskSpace(parent)
-const generator = buildGenerator()
+const generator = buildGoProgram('big-store/load')
 mkdirSync(directory)
 process.on('exit', () => rmSync(directory, { recursive: true, force: true }))
 
