@@ -94,6 +94,7 @@ const CLUSTERS: Readonly<Record<string, Scenario>> = {
     flags: [...FLAGS, ...SNAPSHOT_FLAGS],
     clientThreads: [2, 1, 0],
     isSecure: true,
+    hasSmallDisk: true,
     hasFakeClocks: true,
     play: playRandomFaults,
   },

@@ -1,4 +1,5 @@
-import { connect, createServer, type Server, type Socket } from 'node:net'
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { pause } from '../interop/support/until.js'
 
 /** What happens to bytes on their way from one member to another. */
@@ -29,7 +30,8 @@ const PASS: Flow = { kind: 'pass' }
  * sends it, so each direction between each pair can be disturbed alone, whichever side dialled.
  */
 export class PeerProxy {
-  readonly #servers: Server[] = []
+  /** By member name. */
+  readonly #servers = new Map<string, Server>()
   readonly #connections = new Set<Connection>()
   /** By `from>to`, ids in hexadecimal. */
   readonly #flows = new Map<string, Flow>()
@@ -59,11 +61,17 @@ export class PeerProxy {
       // A connection between members that are cut off ends in its constructor.
       if (!socket.destroyed) this.#connections.add(connection)
     })
-    this.#servers.push(server)
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject)
-      server.listen(ports.listen, '127.0.0.1', resolve)
-    })
+    this.#servers.set(name, server)
+    await listen(server, ports.listen)
+  }
+
+  /** Closes a member's port to new connections. Returns a function that opens it again. */
+  refuse(name: string): () => Promise<void> {
+    const server = this.#servers.get(name)
+    if (server === undefined) throw new Error(`the proxy has no port for ${name}`)
+    const { port } = server.address() as AddressInfo
+    server.close()
+    return () => listen(server, port)
   }
 
   /** Says which id a member has now. */
@@ -89,9 +97,13 @@ export class PeerProxy {
   }
 
   close(): void {
-    for (const server of this.#servers) server.close()
+    for (const server of this.#servers.values()) server.close()
     for (const connection of this.#connections) connection.destroy()
   }
+}
+
+async function listen(server: Server, port: number): Promise<void> {
+  await once(server.listen(port, '127.0.0.1'), 'listening')
 }
 
 interface ConnectionOptions {

@@ -1,5 +1,6 @@
-/** A file system in a file, which a test can fill up. */
-import { execFileSync } from 'node:child_process'
+/** A file system in a file, which a test can fill up or freeze. */
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import {
   closeSync,
   mkdirSync,
@@ -61,6 +62,26 @@ export class SmallDisk {
     }
     closeSync(file)
     return () => rmSync(path)
+  }
+
+  /**
+   * Blocks all writes until `wait` has settled. A shell thaws the file system when its input closes,
+   * so also if the test is killed: a process that waits for a frozen file system cannot be killed.
+   */
+  async whileFrozen(wait: () => Promise<void>): Promise<void> {
+    const script = 'fsfreeze --freeze "$0" && { echo; read -r _; fsfreeze --unfreeze "$0"; }'
+    const shell = spawn('sh', ['-c', `trap '' PIPE; ${script}`, this.#directory], {
+      detached: true,
+    })
+    const exited = once(shell, 'exit')
+    await Promise.race([once(shell.stdout, 'data'), exited])
+    if (shell.exitCode !== null) throw new Error(`fsfreeze failed for ${this.#directory}`)
+    try {
+      await wait()
+    } finally {
+      shell.stdin.end()
+      await exited
+    }
   }
 
   unmount(): void {

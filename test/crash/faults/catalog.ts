@@ -3,6 +3,7 @@ import { FAKE_TIME } from '../arena.js'
 import * as disk from './disk.js'
 import type { Fault } from './fault.js'
 import * as network from './network.js'
+import * as partial from './partial.js'
 import * as member from './process.js'
 import * as snapshots from './snapshot.js'
 
@@ -19,6 +20,8 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   descriptors: member.exhaustDescriptors,
   partition: network.partition,
   'one-way-partition': network.oneWayPartition,
+  'one-way-leader': partial.oneWayLeader,
+  firewall: partial.firewallLeader,
   delay: network.delay,
   throttle: network.throttle,
   'reset-peers': network.resetPeers,
@@ -30,6 +33,8 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   'panic-in-snapshot': snapshots.panicInSnapshot,
   'kill-during-snapshot': snapshots.killDuringSnapshot,
   'disk-full': disk.fillDisk,
+  'stalled-disk': partial.stallDisk,
+  'slow-disk': partial.slowDisk,
   wipe: disk.wipe,
   reimport: disk.reimport,
   copy: disk.copyWhileRunning,

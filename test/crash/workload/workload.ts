@@ -1,4 +1,4 @@
-/** The clients, watchers and compactions that run while faults are injected. */
+/** The clients, watchers, leases and compactions that run while faults are injected. */
 
 import { revision as toRevision } from '../../../src/base/ids.js'
 import { METHODS } from '../../../src/client/methods.js'
@@ -9,6 +9,7 @@ import { History } from '../checks/history.js'
 import { pick, type Random } from '../random.js'
 import { SLOWDOWN } from '../slowdown.js'
 import { attempt } from './connection.js'
+import { LeaseHolder } from './lease-holder.js'
 import { RecordingClient } from './recording-client.js'
 import { Requests, type WorkloadName } from './requests.js'
 import { Watcher } from './watcher.js'
@@ -19,6 +20,7 @@ const ROAMING_WATCHERS = 3
 const REQUEST_TIMEOUT_MS = 2000 * SLOWDOWN
 /** A client pauses for up to this long between two requests. */
 const THINK_MS_MAX = 40
+const LEASE_INTERVAL_MS = 200
 
 export class Workload {
   readonly history = new History()
@@ -58,6 +60,7 @@ export class Workload {
     this.#loops = [
       ...this.clients.map((clients) => this.#sendRequests(clients, name)),
       ...Array.from({ length: ROAMING_WATCHERS }, () => this.#roam()),
+      ...this.#arena.members.map((member) => this.#holdLeases(member)),
       this.#compactRegularly(),
     ]
   }
@@ -109,6 +112,20 @@ export class Workload {
       const watcher = new Watcher(pick(random, this.#watchClients), history, start)
       await this.#idle(100 + random(1000))
       watcher.close()
+    }
+  }
+
+  /**
+   * Renews a lease through one member until that fails or the lease is abandoned at random, and then
+   * polls all members for its expiry. The last renewal of a deposed leader is the one at risk.
+   */
+  async #holdLeases(member: MemberProcess): Promise<void> {
+    const random = this.#random
+    const lease = new LeaseHolder(this.#arena, this.history)
+    for (let isRenewing = true; this.#isRunning; await this.#idle(LEASE_INTERVAL_MS)) {
+      if (isRenewing) isRenewing = (await attempt(lease.renew(member))) === true && random(20) > 0
+      else
+        isRenewing = (await attempt(lease.hasExpired(pick(random, this.#arena.members)))) === true
     }
   }
 
