@@ -84,8 +84,8 @@ interface OpenedStream<Request> {
 }
 
 /**
- * Checks a call with a request stream. The handler authorizes each request, because permissions can
- * change during the stream.
+ * Checks a call with a request stream. The handler also authorizes each request, because
+ * permissions can change during the stream.
  */
 export function checkStreamCall<Request>(
   context: ServiceContext,
@@ -94,14 +94,19 @@ export function checkStreamCall<Request>(
   { codec, open }: OpenedStream<Request>,
 ): RequestListener<Request> {
   const refusal = admit(context, method, call)
-  if (refusal !== undefined || !context.access.isTokenAhead(call)) return open(refusal)
+  const authorize = (): ErrorCode | undefined => {
+    const caller = callerOf(context, method, call, undefined)
+    return typeof caller === 'string' ? caller : undefined
+  }
+  if (refusal !== undefined || !context.access.isTokenAhead(call))
+    return open(refusal ?? authorize())
   const buffered: Uint8Array[] = []
   let bufferedBytes = 0
   let isEnded = false
   let listener: RequestListener<Request> | undefined
   context.member.linearize((failure) => {
     if (listener !== undefined || call.isCancelled) return
-    listener = open(failure)
+    listener = open(failure ?? authorize())
     for (const encoded of buffered) listener.onRequest(codec.decode(encoded))
     if (isEnded) listener.onRequestsEnd()
   })

@@ -1,12 +1,14 @@
 import type { IncomingMessage } from 'node:http'
 import { accessByIdentity, type IdentityOptions } from '../../api/v3/auth/identity.js'
+import { inviteOfCaller } from '../../api/v3/auth/invites.js'
 import { etcdAuthorizationOf } from '../../net/http1/request/etcd-authorization.js'
 import type { CallContext } from '../../ports/rpc.js'
 import { verifiedNames } from '../workers/client-certificate-names.js'
 
 /**
  * Returns the check for the tenant series of `/metrics` on the client port. They reveal role names
- * and key counts, so with authentication enabled they need a token or a trusted certificate.
+ * and key counts, so with authentication enabled they need a trusted certificate, or the token of
+ * a user who is not an invite.
  */
 export function tenantMetricsAccess(
   { member, tokens }: Pick<IdentityOptions, 'member' | 'tokens'>,
@@ -20,6 +22,6 @@ export function tenantMetricsAccess(
     if (token === undefined || token === '') return false
     const call = { metadata: (key: string) => (key === 'token' ? token : undefined) }
     const caller = access.authenticate(call as CallContext)
-    return typeof caller !== 'string' && caller.username !== ''
+    return typeof caller !== 'string' && caller.username !== '' && !inviteOfCaller(member, caller)
   }
 }

@@ -10,9 +10,12 @@ test('the series of tenants need a valid token', async () => {
   const auth = new V3AuthState({ putAuth: () => undefined, deleteAuth: () => undefined })
   auth.addUser({ name: 'root', password: '', hashedPassword: '', options: { noPassword: true } })
   auth.grantRole('root', 'root')
+  const invite = 'member-invite/a1/4000000000/'
+  auth.addUser({ name: invite, password: '', hashedPassword: '', options: { noPassword: true } })
+  const users: Record<string, string> = { valid: 'root', invited: invite }
   const read = (token: string, authRevision: number) =>
-    token === 'valid'
-      ? { kind: 'caller', caller: { username: 'root', authRevision } }
+    token in users
+      ? { kind: 'caller', caller: { username: users[token], authRevision } }
       : { kind: 'invalid' }
   const others = 'etcd_server_has_leader 1\n'
   const all = `etcd_server_tenant_keys{tenant="a"} 1\n${others}`
@@ -25,5 +28,6 @@ test('the series of tenants need a valid token', async () => {
   expect([await scrape(), await scrape({ authorization: 'wrong' })]).toEqual([others, others])
   expect(await scrape({ authorization: 'Bearer valid' })).toBe(all)
   expect(await scrape({ 'etcd-authorization': 'valid' })).toBe(all)
+  expect(await scrape({ authorization: 'invited' })).toBe(others)
   await app.close()
 })

@@ -83,6 +83,13 @@ test('it opens nothing else', async () => {
   expect(urls()).toHaveLength(1)
 })
 
+test.each(['Watch/Watch', 'Lease/LeaseKeepAlive'])('an invite cannot open %s', async (name) => {
+  const method = called(name, rpc.LeaseLeasesRequest, rpc.LeaseRevokeResponse)
+  const stream = local.channel.stream(method, { metadata: { user: INVITE } })
+  void stream.end()
+  await expect(stream.responses[Symbol.asyncIterator]().next()).rejects.toThrow(DENIED)
+})
+
 test('it is over at its time, and a certificate that is named like one is none', async () => {
   const old = invite('m2', 1_000_000_000)
   await ask('userAdd', { name: old, password: 'p' })
