@@ -1,11 +1,16 @@
-import type { Server } from 'node:http'
+import type { Duplex } from 'node:stream'
 import { invariant } from '../base/invariant.js'
 
 /**
- * Keeps a connection open for the response after the client has closed its sending side. Node.js
- * has had this property since 2011, and has no documented equivalent.
+ * Removes and returns the listener with which Node's HTTP server has just begun to read a socket.
+ * Node.js has no documented way to stop its parser between two requests.
  */
-export function allowHalfOpenHttp(server: Server): void {
-  invariant('httpAllowHalfOpen' in server, 'an HTTP server can leave a connection half open')
-  server.httpAllowHalfOpen = true
+export function takeParserListener(
+  socket: Duplex,
+  event: 'data' | 'end',
+): (bytes?: Buffer) => void {
+  const listener = socket.listeners(event).at(-1) as ((bytes?: Buffer) => void) | undefined
+  invariant(listener !== undefined, 'an HTTP server listens to its connections')
+  socket.off(event, listener)
+  return listener
 }

@@ -206,6 +206,14 @@ describeWith(['daemon'], 'floods in 128 MiB', () => {
     await member.expectServing()
   })
 
+  test('pipelined requests wait without a reservation', async () => {
+    const watch = httpRequest('POST /v3/watch', '{"create_request":{"key":"YQ=="}}')
+    const backlog = httpRequest('GET /metrics').repeat(1000)
+    await Promise.all(times(100, () => current().send(watch + backlog)))
+    await member.expectServing()
+    expect(await member.metric('reserved_bytes')).toMatchObject({ requests: 0 })
+  })
+
   test('requests of millions of tiny values', async () => {
     const wide = `[${'{},'.repeat(1_300_000)}{}]`
     const post = (path: string, body: string, method = 'POST') =>

@@ -22,7 +22,7 @@ const isPure = (path: string): boolean => Boolean(layerOf(path)?.pure)
 const RUNTIME_INTERNALS: readonly RegExp[] = [
   /setFlagsFromString|runInNewContext|\bprocess\.binding\b|Module\.wrap/,
   /\b_(handle|parent|sharedCreds|readableState|writableState|extensions)\b/,
-  /\bkBuffer|getOwnPropertySymbols|httpAllowHalfOpen|\.push = /,
+  /\bkBuffer|getOwnPropertySymbols|\.push = /,
   /\bBuffer\.prototype\b|\b(latin1|base64|utf8|ascii|hex|ucs2)(Slice|Write)\b/,
 ]
 

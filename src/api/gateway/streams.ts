@@ -10,7 +10,6 @@ import type { CalledMethod, MemoryChannel, MemoryStream } from '../../net/grpc/m
 import { RpcError } from '../../net/grpc/rpc-error.js'
 import { CHUNK_OVERHEAD_BYTES, memoryOf } from '../../net/http1/request/request-memory.js'
 import { holdOutput } from '../../net/http1/response/held-output.js'
-import { KEEP_ALIVE_MS } from '../../net/http1/response/reply.js'
 import { beginResponse, type HeaderList, JSON_TYPE } from '../../net/http1/response/send.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import { callOptionsOf } from './call-options.js'
@@ -62,10 +61,9 @@ async function relay(options: StreamedCall): Promise<void> {
   const requests = requestsOf(request, method.request, options.requestCharactersMax)
   const isBidirectional = method.kind === 'bidi-stream'
   const first = await requests.next()
-  const signal = openCalls.begin(response)
   destroyOnHalfClose(request, response)
-  request.socket.setKeepAlive(true, KEEP_ALIVE_MS)
   if (response.destroyed) return
+  const signal = openCalls.begin(response)
   const callOptions = await slots.acquire(request.socket, given)
   const stream = channel.stream(called, { ...callOptions, signal, countsOutput: true })
   const hasRequest = first.done !== true

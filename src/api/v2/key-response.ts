@@ -99,8 +99,7 @@ function sendInChunks(
     reply.sendWithIndexes(200, headers, indexes, { body: unsent, isAscii: text.isAscii })
     return true
   }
-  const { socket } = reply
-  if (socket.destroyed) {
+  if (reply.socket.destroyed) {
     reply.drop()
     return true
   }
@@ -112,7 +111,6 @@ function sendInChunks(
   const finish = (): void => {
     if (isDone) return
     isDone = true
-    socket.off('close', finish)
     budget.release('responses', bytes)
   }
   const sendMore = (): void => {
@@ -125,8 +123,6 @@ function sendInChunks(
       }
     }
   }
-  // A pipelined response that has not started is not told when its connection closes.
-  socket.once('close', finish)
   const writer = reply.beginChunked(headers, indexes, { onClosed: finish, onDrained: sendMore })
   sendMore()
   return true

@@ -148,8 +148,6 @@ export class KeyWaiters implements WaiterHost {
     const writer = reply.beginWatch(headers, indexes, waiter)
     waiter.writer = writer
     this.#open.add(waiter)
-    // A pipelined response that has not started is not told when its connection closes.
-    waiter.socket.once('close', waiter.onClosed)
     this.#timer ??= setInterval(() => this.followStore(), STORE_CHECK_MS).unref()
     this.#deliver(waiter)
     if (this.#open.has(waiter)) writer.flush()
@@ -256,7 +254,6 @@ export class KeyWaiters implements WaiterHost {
   onGone(waiter: Waiter): void {
     waiter.watcher?.remove()
     if (!this.#open.delete(waiter)) return
-    waiter.socket.off('close', waiter.onClosed)
     this.#budget.release('watches', waiter.bytes)
     this.#held.release(waiter.held)
     if (this.#open.size > 0 || this.#timer === undefined) return

@@ -21,7 +21,6 @@ import { TlsIdentity, type TlsVersion } from '../../platform/tls/tls.js'
 import { GrpcProxy } from '../../proxy/grpc/grpc-proxy.js'
 import { grpcProxyCommand, grpcProxyProblem } from '../../proxy/grpc/grpc-proxy-settings.js'
 import { discoverEndpoints } from '../../proxy/tcp/srv-endpoints.js'
-import { enableHttpTimeouts } from '../../server/listeners/http-timeouts.js'
 import { warnOfLimits } from '../../server/listeners/limit-warning.js'
 import { Listener, type Services } from '../../server/listeners/listener.js'
 import { exitOnUncaughtErrors, printOutcome, stopOnSignals } from './process-exit.js'
@@ -178,7 +177,6 @@ async function start(values: FlagValues, log: ProcessLog): Promise<() => Promise
     onLimit: warnOfLimits(log),
     ...(values.isOn('experimental-enable-grpc-logging') ? { observer: callLog(log) } : {}),
   })
-  enableHttpTimeouts(proxy.http.server)
   const http1 = (socket: import('node:net').Socket): void => {
     proxy.http.server.emit('connection', socket)
   }

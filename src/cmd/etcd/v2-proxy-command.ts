@@ -16,7 +16,6 @@ import type { Log } from '../../ports/log.js'
 import { ClusterFile } from '../../proxy/v2/cluster-file.js'
 import { V2Proxy } from '../../proxy/v2/v2-proxy.js'
 import { findCluster } from '../../server/bootstrap/discover-cluster.js'
-import { enableHttpTimeouts } from '../../server/listeners/http-timeouts.js'
 import { UrlListeners } from '../../server/listeners/url-listeners.js'
 import { identityOf } from '../../server/tls/identities.js'
 
@@ -169,7 +168,6 @@ export async function startV2Proxy(start: V2ProxyStart): Promise<RunningV2Proxy>
     log,
   })
   await proxy.start()
-  enableHttpTimeouts(proxy.server)
   const listeners = await listen(start, directory, proxy)
   return {
     addresses: listeners.boundAddresses,

@@ -4,26 +4,19 @@
  * handler runs has no Date header and closes the connection.
  */
 
-import {
-  createServer,
+import type {
   IncomingMessage,
-  type OutgoingHttpHeader,
-  type OutgoingHttpHeaders,
-  type Server,
+  OutgoingHttpHeader,
+  OutgoingHttpHeaders,
+  Server,
   ServerResponse,
 } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { allowHalfOpenHttp } from '../../runtime/http-internals.js'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { canonicalName } from './canonical-header-name.js'
-import { closeWithConnection } from './response/pipelined-responses.js'
 import { omitKeepAliveHeaders } from './response/send.js'
+import { createSerialServer, SerialResponse } from './serial-server.js'
 
-/**
- * Idle timeout of an HTTP/1 connection, ms: five minutes, as in etcd. Go clients reuse connections,
- * and a request sent on one that is closing fails: a follower's lease call to the leader would time
- * out.
- */
-export const HTTP_IDLE_MS = 5 * 60 * 1000
 /** Largest request header section, bytes, as in Go. Node's default is 1/64 of it. */
 export const HTTP_HEADER_BYTES_MAX = 1024 * 1024
 
@@ -43,7 +36,7 @@ function canonicalHeaders(headers: Headers | undefined): Headers | undefined {
  * Capitalizes header names as Go does, and omits the keep-alive headers that Go does not send.
  * Headers given as a list are already in that form.
  */
-class GoResponse extends ServerResponse {
+class GoResponse extends SerialResponse {
   override writeHead(
     status: number,
     reason?: string | Headers | undefined,
@@ -58,11 +51,7 @@ class GoResponse extends ServerResponse {
 
 /** Responds to a malformed request with `status`, then closes the connection. */
 function sendBareError(socket: Duplex, status: string, text = status): void {
-  // After a parse error, Node.js reports another error for every chunk that it reads.
-  if (!socket.writable) {
-    if (socket.writableFinished) socket.destroy()
-    return
-  }
+  if (!socket.writable) return
   const type = 'Content-Type: text/plain; charset=utf-8'
   socket.end(`HTTP/1.1 ${status}\r\n${type}\r\nConnection: close\r\n\r\n${text}`, () =>
     socket.destroy(),
@@ -82,10 +71,6 @@ export function handleClientError(error: Error, socket: Duplex): void {
     case 'HPE_INVALID_TRANSFER_ENCODING':
       sendUnsupportedEncoding(socket)
       return
-    case 'ECONNRESET':
-    case 'ERR_HTTP_REQUEST_TIMEOUT':
-      socket.destroy()
-      return
     default:
       sendBareError(socket, '400 Bad Request')
   }
@@ -104,25 +89,22 @@ function hostProblem(request: IncomingMessage): string | undefined {
 export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void
 
 /**
- * Lets a client half-close after its request and still receive the response, as with Go's server. A
- * handler that may block indefinitely must listen for the socket's `end` itself.
+ * Creates a server as `createSerialServer` does. A client may half-close after its request, so a
+ * handler that can block indefinitely must listen for the socket's `end`.
  */
-export function allowHalfClose(server: Server): void {
-  allowHalfOpenHttp(server)
-}
-
-/** Creates a server that does not listen: the caller passes connections to it. */
-export function createGoHttpServer(handle: RequestHandler): Server {
-  const server = createServer(
+export function createGoHttpServer(
+  handle: RequestHandler,
+  { budget }: Readonly<{ budget?: MemoryBudget | undefined }> = {},
+): Server {
+  const server = createSerialServer(
     {
-      keepAliveTimeout: HTTP_IDLE_MS,
+      budget,
+      allowsHalfClose: true,
       maxHeaderSize: HTTP_HEADER_BYTES_MAX,
       requireHostHeader: false,
-      IncomingMessage,
-      ServerResponse: GoResponse,
+      ServerResponse: GoResponse as typeof ServerResponse,
     },
     (request, response) => {
-      closeWithConnection(response)
       const problem = hostProblem(request)
       const encoding = request.headers['transfer-encoding'] ?? 'chunked'
       if (problem !== undefined) sendBareError(request.socket, `400 Bad Request${problem}`)
@@ -130,7 +112,6 @@ export function createGoHttpServer(handle: RequestHandler): Server {
       else handle(request, response)
     },
   )
-  allowHalfClose(server)
   server.on('checkExpectation', (request, response) => {
     // An empty header counts as none.
     if (request.headers.expect === '') server.emit('request', request, response)

@@ -5,8 +5,7 @@ import { createRequire } from 'node:module'
 import type { Duplex } from 'node:stream'
 import type * as Ws from 'ws'
 import type { MemoryAccount } from '../../base/scheduling/memory-account.js'
-import { takeAccount } from './connection-meter.js'
-import { CHUNK_OVERHEAD_BYTES } from './request/request-memory.js'
+import { CHUNK_OVERHEAD_BYTES, memoryOf } from './request/request-memory.js'
 
 const NORMAL_CLOSURE = 1000
 const TRY_AGAIN_LATER = 1013
@@ -57,7 +56,7 @@ export function acceptWebSocket(
   protocol: string | undefined,
   onOpen: (webSocket: Ws.WebSocket) => void,
 ): void {
-  const account = takeAccount(socket)
+  const account = memoryOf(request)?.account
   const reject = (): void => void socket.end(BAD_REQUEST)
   // `ws` would also accept the draft version 8.
   if (request.headers['sec-websocket-version'] !== '13') {

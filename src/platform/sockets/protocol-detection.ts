@@ -7,7 +7,7 @@ const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1')
 /** The first byte of every TLS connection: a handshake record (RFC 8446 5.1). */
 export const TLS_HANDSHAKE = 0x16
 /** How long a connection may stay silent, or a TLS handshake last, before it is closed. */
-const FIRST_BYTES_TIMEOUT_MS = 60_000
+export const FIRST_BYTES_TIMEOUT_MS = 60_000
 export const HANDSHAKE_TIMEOUT_MS = 10_000
 
 /** The handler for each protocol. A connection whose protocol has no handler is closed. */

@@ -1,5 +1,4 @@
 import {
-  createServer,
   type IncomingMessage,
   request as openRequest,
   type Server,
@@ -7,7 +6,6 @@ import {
 } from 'node:http'
 import { isProfilePath, serveProfile, startProfiling } from '../../api/ops/pprof-routes.js'
 import { failureText } from '../../base/failure-text.js'
-import { allowHalfClose } from '../../net/http1/go-http-server.js'
 import { readWhole } from '../../net/http1/request/read-body.js'
 import {
   sendMethodNotAllowed,
@@ -15,6 +13,7 @@ import {
   sendTextResponse,
   TEXT_TYPE,
 } from '../../net/http1/response/send.js'
+import { createSerialServer } from '../../net/http1/serial-server.js'
 import { type DialOptions, dial } from '../../net/peer/http/dial.js'
 import type { Log } from '../../ports/log.js'
 import type { ProxyMetrics } from './proxy-metrics.js'
@@ -47,13 +46,12 @@ export class HttpEndpoints {
   constructor(options: HttpEndpointsOptions) {
     this.#options = options
     if (options.hasProfiles) startProfiling()
-    this.server = createServer((request, response) => {
+    this.server = createSerialServer({ allowsHalfClose: true }, (request, response) => {
       this.#handle(request, response).catch((error: unknown) => {
         options.log.error('failed to respond to a request', { error: failureText(error) })
         response.destroy()
       })
     })
-    allowHalfClose(this.server)
   }
 
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {

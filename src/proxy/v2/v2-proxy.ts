@@ -1,4 +1,4 @@
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { failureText } from '../../base/failure-text.js'
 import { createHttpAccess, type HttpAccess } from '../../base/net/http-access.js'
@@ -13,6 +13,7 @@ import {
   sendResponse,
   TEXT_TYPE,
 } from '../../net/http1/response/send.js'
+import { createSerialServer } from '../../net/http1/serial-server.js'
 import type { DialOptions } from '../../net/peer/http/dial.js'
 import type { Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
@@ -23,8 +24,6 @@ import { V2ProxyMetrics } from './v2-proxy-metrics.js'
 /** Served by the proxy itself: lists its available endpoints. */
 const CONFIG_PATH = '/v2/config/local/proxy'
 const METRICS_PATH = '/metrics'
-/** How long a client's connection may be idle, ms: etcd's five minutes. */
-const IDLE_MS = 5 * 60 * 1000
 
 export interface V2ProxyOptions {
   /** `readonly` rejects every method but GET. */
@@ -68,9 +67,7 @@ export class V2Proxy {
     // The proxy does not check the Host header; the member that gets the request may.
     const { corsOrigins } = options
     this.#access = createHttpAccess({ corsOrigins, hostWhitelist: [], isSecure: true })
-    this.server = createServer({ keepAliveTimeout: IDLE_MS }, (request, response) =>
-      this.#handle(request, response),
-    )
+    this.server = createSerialServer({}, (request, response) => this.#handle(request, response))
   }
 
   /** Resolves after the first attempt to fetch the endpoints, even if it found none. */

@@ -3,14 +3,12 @@ import { type FastifyInstance, fastify } from 'fastify'
 import { type OpsSource, registerHealthRoutes } from '../../api/ops/ops-routes.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { registerAccessControl } from '../../net/http1/access-control.js'
-import { admitRequest, meterConnections } from '../../net/http1/connection-meter.js'
 import { createGoHttpServer, handleClientError } from '../../net/http1/go-http-server.js'
 import { NO_SCHEMAS } from '../../net/http1/no-schemas.js'
 import { sendRedirect, sendText } from '../../net/http1/response/fastify-reply.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { redirectOfUrl } from '../../net/http1/response/redirect.js'
 import type { Log } from '../../ports/log.js'
-import { enableHttpTimeouts } from '../listeners/http-timeouts.js'
 
 export interface HttpAppOptions {
   readonly source: OpsSource
@@ -22,6 +20,8 @@ export interface HttpAppOptions {
     | Readonly<{ corsOrigins: readonly string[]; hostWhitelist: readonly string[] }>
     | undefined
   readonly addRoutes: (app: FastifyInstance) => void
+  /** Takes over the connection if the request asks for another protocol. */
+  readonly maybeUpgrade?: HttpAppOptions['maybeHandleFirst'] | undefined
   /** Handles a request before the router does. Returns false if it did not handle it. */
   readonly maybeHandleFirst?: (request: IncomingMessage, response: ServerResponse) => boolean
   /** Tracks the responses in flight. */
@@ -37,17 +37,16 @@ export async function createHttpApp(options: HttpAppOptions): Promise<FastifyIns
   const app = fastify({
     ...NO_SCHEMAS,
     logger: false,
-    forceCloseConnections: true,
     exposeHeadRoutes: false,
     serverFactory: (handle) =>
       createGoHttpServer((request, response) => {
+        if (options.maybeUpgrade?.(request, response) === true) return
         openAnswers.addResponse(response)
-        if (!admitRequest(request, response)) return
         if (maybeHandleFirst?.(request, response) === true) return
         // The router rejects content types that it cannot parse, and no route needs this header.
         delete request.headers['content-type']
         handle(request, response)
-      }),
+      }, options),
     clientErrorHandler: handleClientError,
   })
   // No route has fastify parse a body, so none is rejected for its type or size.
@@ -71,7 +70,5 @@ export async function createHttpApp(options: HttpAppOptions): Promise<FastifyIns
   registerHealthRoutes(app, source)
   addRoutes(app)
   await app.ready()
-  if (options.budget !== undefined) meterConnections(app.server, options.budget)
-  enableHttpTimeouts(app.server)
   return app
 }

@@ -18,10 +18,9 @@ import { createFastPath } from '../../net/http1/fast-path/connection.js'
 import { borrowsCertificate, ORIGIN_REJECTED, originRulesOf } from '../../net/http1/page-origin.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { sendTextResponse } from '../../net/http1/response/send.js'
-import { MemorySocket } from '../../net/http2/memory-socket.js'
 import type { Log } from '../../ports/log.js'
 import { createHttpApp } from './http-app.js'
-import { webSocketDispatcher } from './websocket-upgrade.js'
+import { webSocketUpgrader } from './websocket-upgrade.js'
 
 export interface ClientHttpOptions {
   readonly config: Pick<
@@ -58,6 +57,8 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
   const plainAccess = createHttpAccess({ ...rules, isSecure: false })
   const secureAccess = createHttpAccess({ ...rules, isSecure: true })
   const originRules = originRulesOf(config)
+  const serve = (socket: Duplex, rest?: Buffer): void =>
+    void app.server.emit('connection', socket, rest)
   const app = await createHttpApp({
     source,
     access: rules,
@@ -76,6 +77,18 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
       if (config.enableConsole) registerConsoleRoutes(instance, new ConsolePage())
       if (v2 !== undefined) registerV2Routes(instance, v2)
     },
+    maybeUpgrade:
+      gateway &&
+      webSocketUpgrader({
+        serve,
+        openAnswers,
+        messageBytesMax: gateway.bodyBytesMax,
+        originRules,
+        accessOf: (request) => {
+          const access = isEncrypted(request) ? secureAccess : plainAccess
+          return access(requestedHost(request), request.headers.origin)
+        },
+      }),
     maybeHandleFirst: (request, response) => {
       if (borrowsCertificate(request, originRules)) {
         sendTextResponse(response, 403, [], ORIGIN_REJECTED)
@@ -85,30 +98,9 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
       return v2?.maybeHandleFirst(request, response, access) === true
     },
   })
-  const serve = (socket: Duplex): void => void app.server.emit('connection', socket)
-  const toNode =
-    gateway === undefined
-      ? serve
-      : webSocketDispatcher({
-          server: app.server,
-          openAnswers,
-          budget,
-          messageBytesMax: gateway.bodyBytesMax,
-          originRules,
-          accessOf: (request) => {
-            const access = isEncrypted(request) ? secureAccess : plainAccess
-            return access(requestedHost(request), request.headers.origin)
-          },
-        })
   const calls = gateway?.fastPathRoutes
-  if (v2 === undefined && calls === undefined) return { app, http1: toNode }
-  const shared = {
-    keys: v2?.keys,
-    calls,
-    budget,
-    fallback: toNode,
-    createSocketPair: MemorySocket.createPair,
-  }
+  if (v2 === undefined && calls === undefined) return { app, http1: serve }
+  const shared = { keys: v2?.keys, calls, budget, fallback: serve }
   const plainLane = createFastPath({ ...shared, access: plainAccess })
   const secureLane = createFastPath({
     ...shared,

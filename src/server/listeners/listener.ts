@@ -1,9 +1,10 @@
 import type { Socket } from 'node:net'
 import type { Server, TLSSocket } from 'node:tls'
 import { invariant } from '../../base/invariant.js'
-import { finishWriting } from '../../platform/sockets/finish-writing.js'
+import { AcceptedSockets, closeAfter } from '../../platform/sockets/accepted-sockets.js'
 import {
   type ConnectionTargets,
+  FIRST_BYTES_TIMEOUT_MS,
   FirstBytes,
   type FirstBytesTimeouts,
   HANDSHAKE_TIMEOUT_MS,
@@ -62,9 +63,9 @@ export class Listener {
   readonly #options: ListenerOptions
   readonly #socket: AcceptingSocket
   readonly #firstBytes: FirstBytes
-  readonly #open = new Set<Socket>()
-  /** Connections that arrived before `serve`. */
-  #waiting: Socket[] = []
+  readonly #open = new AcceptedSockets()
+  /** Connections that arrived before `serve`, each with a function that cancels its deadline. */
+  readonly #waiting = new Map<Socket, () => void>()
   #handle: ((socket: Socket) => void) | undefined
 
   constructor(options: ListenerOptions) {
@@ -72,10 +73,13 @@ export class Listener {
     this.#firstBytes = new FirstBytes(options)
     const { address, log, limit, reusePort } = options
     const onConnection = (socket: Socket): void => {
-      this.#track(socket)
+      this.#open.add(socket)
       options.memory?.admit(socket)
-      if (this.#handle === undefined) this.#waiting.push(socket)
-      else this.#handle(socket)
+      if (this.#handle === undefined) {
+        const { firstBytesTimeoutMs = FIRST_BYTES_TIMEOUT_MS } = options
+        this.#waiting.set(socket, closeAfter(socket, firstBytesTimeoutMs))
+        socket.once('close', () => this.#waiting.delete(socket))
+      } else this.#handle(socket)
     }
     this.#socket = new AcceptingSocket({ address, log, limit, reusePort, onConnection })
   }
@@ -118,9 +122,10 @@ export class Listener {
         this.#firstBytes.readHead(socket, isAny, (head) => begin(socket, head), reject)
       }
     }
-    const waiting = this.#waiting
-    this.#waiting = []
-    for (const socket of waiting) if (!socket.destroyed) this.#handle(socket)
+    for (const [socket, cancelDeadline] of this.#waiting) {
+      cancelDeadline()
+      if (!socket.destroyed) this.#handle(socket)
+    }
   }
 
   /** The bound `host:port` (with the actual port in place of 0), or the socket's path. */
@@ -133,14 +138,14 @@ export class Listener {
     this.#socket.close()
   }
 
-  /** See `finishWriting`. */
+  /** See `AcceptedSockets.finishWriting`. */
   finishWriting(graceMs: number): Promise<void> {
-    return finishWriting(this.#open, graceMs)
+    return this.#open.finishWriting(graceMs)
   }
 
   /** Destroys all open connections. */
   destroyConnections(): void {
-    for (const socket of this.#open) socket.destroy()
+    this.#open.destroyAll()
   }
 
   #tlsServer({ identity, targets, admit }: SecureService, rejections: RejectionLog): Server {
@@ -150,19 +155,12 @@ export class Listener {
       alpnProtocols: targets.http2 === undefined ? ['http/1.1'] : ['h2', 'http/1.1'],
       handshakeTimeoutMs: handshakeTimeoutMs ?? HANDSHAKE_TIMEOUT_MS,
       admit,
-      onOpen: (socket) => this.#track(socket),
+      onOpen: (socket) => this.#open.add(socket),
       onSecure: (socket) => {
         if (socket.alpnProtocol === 'h2') this.#firstBytes.give(socket, targets, new Uint8Array(0))
         else this.#firstBytes.sniff(socket, targets)
       },
       onRejected: (rejection) => rejections.add(rejectedCaller(rejection)),
     })
-  }
-
-  #track(socket: Socket): void {
-    this.#open.add(socket)
-    socket.once('close', () => this.#open.delete(socket))
-    // Socket errors are routine. The owner of the connection sees the close event.
-    socket.on('error', () => socket.destroy())
   }
 }

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { rejectCalls } from '../../net/grpc/reject-calls.js'
 import { STATUS } from '../../net/grpc/status.js'
 import { TEXT_TYPE } from '../../net/http1/response/send.js'
-import { setTimeout } from '../../platform/timers.js'
+import { closeAfter } from '../../platform/sockets/accepted-sockets.js'
 
 /** Matches the start of an HTTP/1 request or of the HTTP/2 preface. */
 const PLAIN_HTTP = /^(?:GET|HEAD|POST|PUT|DELETE|OPTIONS|PATCH|TRACE|CONNECT|PRI) /
@@ -31,6 +31,5 @@ export function rejectPlainHttp(socket: Socket, head: Buffer): void {
   }
   // Keep reading: closing with unread data resets the connection and may discard the response.
   socket.resume()
-  const timer = setTimeout(() => socket.destroy(), isHttp2 ? GRPC_LINGER_MS : LINGER_MS)
-  socket.once('close', () => clearTimeout(timer))
+  closeAfter(socket, isHttp2 ? GRPC_LINGER_MS : LINGER_MS)
 }

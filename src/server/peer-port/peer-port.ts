@@ -1,4 +1,4 @@
-import { createServer, type Server } from 'node:http'
+import type { RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Metrics } from '../../api/ops/metrics.js'
 import { failureText } from '../../base/failure-text.js'
@@ -9,13 +9,14 @@ import { PeerCallers } from '../../join/peer-callers.js'
 import type { Member } from '../../member/member.js'
 import type { GrpcServer } from '../../net/grpc/server.js'
 import { isEncrypted } from '../../net/http1/access-control.js'
-import { HTTP_IDLE_MS, handleClientError } from '../../net/http1/go-http-server.js'
+import { handleClientError } from '../../net/http1/go-http-server.js'
 import {
   contentLengthHeader,
   JSON_TYPE,
   sendEmptyResponse,
   writeRawResponse,
 } from '../../net/http1/response/send.js'
+import { createSerialServer } from '../../net/http1/serial-server.js'
 import type { PeerTransport } from '../../net/peer/peer-transport.js'
 import type { TlsIdentity } from '../../platform/tls/tls.js'
 import type { Log } from '../../ports/log.js'
@@ -39,18 +40,16 @@ export interface PeerPortOptions {
 export class PeerPort {
   readonly #options: PeerPortOptions
   readonly #listeners = new UrlListeners()
-  readonly #http: Server
+  readonly #http = createSerialServer({}, (request, response) => this.#handle(request, response))
+  #handle: RequestListener
   #bootstrapStatus: string | undefined
   /** Members that have sent Raft requests before this one had state. */
   readonly callers = new PeerCallers()
 
   constructor(options: PeerPortOptions) {
     this.#options = options
-    this.#http = createServer({ keepAliveTimeout: HTTP_IDLE_MS })
     this.#http.on('clientError', handleClientError)
-    // No timeout: receiving a snapshot can take arbitrarily long.
-    this.#http.requestTimeout = 0
-    this.#http.on('request', ({ url = '', headers }, response) => {
+    this.#handle = ({ url = '', headers }, response) => {
       this.callers.record(url, headers)
       const status = url === BOOTSTRAP_STATUS_PATH ? this.#bootstrapStatus : undefined
       if (status === undefined) sendEmptyResponse(response, 503)
@@ -61,7 +60,7 @@ export class PeerPort {
           ['Content-Type', JSON_TYPE, ...contentLengthHeader(status)],
           status,
         )
-    })
+    }
   }
 
   /** Sets the bootstrap status that other initial members read until this member has state. */
@@ -121,15 +120,14 @@ export class PeerPort {
     const routes = new PeerRoutes(member, source, log, (path, request) =>
       overview.respondToPeer(path, config.peerTls.certAuth && isEncrypted(request)),
     )
-    this.#http.removeAllListeners('request')
-    this.#http.on('request', (request, response) => {
+    this.#handle = (request, response) => {
       try {
         if (!transport.handlePeerRequest(request, response)) routes.handle(request, response)
       } catch (error) {
         log.error('failed to respond to a peer', { error: failureText(error) })
         request.socket.destroy()
       }
-    })
+    }
   }
 
   close(): void {

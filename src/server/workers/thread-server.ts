@@ -6,7 +6,7 @@ import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { GrpcServer } from '../../net/grpc/server.js'
 import type { SocketOrigin } from '../../net/http2/memory-socket.js'
 import { Http1Bridge } from '../../net/http2/server/http1-bridge.js'
-import { finishWriting } from '../../platform/sockets/finish-writing.js'
+import { AcceptedSockets } from '../../platform/sockets/accepted-sockets.js'
 import {
   type ConnectionTargets,
   FirstBytes,
@@ -42,7 +42,7 @@ export class ThreadServer {
   readonly #grpc: GrpcServer
   readonly #tls: Server | undefined
   readonly #firstBytes = new FirstBytes({})
-  readonly #open = new Set<Socket>()
+  readonly #open = new AcceptedSockets()
   readonly #handoffs = new SocketHandoffs((handoff, socket) => this.#serve(handoff, socket))
 
   constructor(link: FrameLink, settings: ThreadSettings, report: (message: FromThread) => void) {
@@ -94,7 +94,7 @@ export class ThreadServer {
    */
   async drain(graceMs: number, writingMs: number): Promise<void> {
     await this.#grpc.drain(graceMs)
-    await finishWriting(this.#open, writingMs)
+    await this.#open.finishWriting(writingMs)
   }
 
   readonly #log: Log = {
@@ -110,7 +110,7 @@ export class ThreadServer {
       this.#link.send(TO_MAIN.LOST, id)
       return
     }
-    this.#track(socket)
+    this.#open.add(socket)
     socket.once('close', () => this.#link.send(TO_MAIN.CLOSED, id))
     if (protocol === PROTOCOL.HTTP2) this.#serveGrpc(socket, initialBytes)
     else {
@@ -141,7 +141,7 @@ export class ThreadServer {
       alpnProtocols: ['h2', 'http/1.1'],
       handshakeTimeoutMs: HANDSHAKE_TIMEOUT_MS,
       admit: undefined,
-      onOpen: (socket) => this.#track(socket),
+      onOpen: (socket) => this.#open.add(socket),
       onSecure: (socket) => {
         if (socket.alpnProtocol === 'h2') this.#firstBytes.give(socket, targets, new Uint8Array(0))
         else this.#firstBytes.sniff(socket, targets)
@@ -156,11 +156,5 @@ export class ThreadServer {
     const certificateNames = this.#settings.tls?.clientCertAuth ? verifiedNames(client) : []
     const origin = { remoteAddress, remotePort, encrypted: true }
     this.#tunnels.open(client, { ...origin, certificateNames, isExchange })
-  }
-
-  #track(socket: Socket): void {
-    this.#open.add(socket)
-    socket.once('close', () => this.#open.delete(socket))
-    socket.on('error', () => socket.destroy())
   }
 }

@@ -131,15 +131,4 @@ export class TunnelEnd extends Duplex {
     if (this.writableFinished) this.destroy()
     else this.once('finish', () => this.destroy())
   }
-
-  /** No-op: the client's connection enforces the timeouts. */
-  readonly setTimeout = (): this => this
-
-  setKeepAlive(): this {
-    return this
-  }
-
-  setNoDelay(): this {
-    return this
-  }
 }

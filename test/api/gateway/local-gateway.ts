@@ -9,7 +9,6 @@ import { createHttpAccess } from '../../../src/base/net/http-access.js'
 import { registerAccessControl } from '../../../src/net/http1/access-control.js'
 import { createFastPath } from '../../../src/net/http1/fast-path/connection.js'
 import { createGoHttpServer } from '../../../src/net/http1/go-http-server.js'
-import { MemorySocket } from '../../../src/net/http2/memory-socket.js'
 import { type LocalMember, startLocalMember } from '../v3/local-member.js'
 
 const RULES = { corsOrigins: ['http://a.example'], hostWhitelist: ['localhost'] }
@@ -38,12 +37,11 @@ export async function startLocalGateway(
   let toNode = 0
   const lane = createFastPath({
     keys: undefined,
-    createSocketPair: MemorySocket.createPair,
     calls: gateway.fastPathRoutes,
     access: createHttpAccess({ ...RULES, isSecure: false }),
-    fallback: (socket) => {
+    fallback: (socket, rest) => {
       toNode++
-      app.server.emit('connection', socket)
+      app.server.emit('connection', socket, rest)
     },
   })
   const server = createServer(lane).listen(0, '127.0.0.1')

@@ -7,7 +7,6 @@ import { createHttpAccess } from '../../../src/base/net/http-access.js'
 import { registerAccessControl } from '../../../src/net/http1/access-control.js'
 import { createFastPath } from '../../../src/net/http1/fast-path/connection.js'
 import { createGoHttpServer } from '../../../src/net/http1/go-http-server.js'
-import { MemorySocket } from '../../../src/net/http2/memory-socket.js'
 import { LocalSource } from './local-source.js'
 import { MemoryLog } from './memory-log.js'
 import { QuickPasswords } from './quick-passwords.js'
@@ -54,14 +53,13 @@ export async function createLocalServer(
   })
   registerV2Routes(app, handler)
   await app.ready()
-  const fallback = (socket: Duplex): void => {
-    app.server.emit('connection', socket)
+  const fallback = (socket: Duplex, rest?: Buffer): void => {
+    app.server.emit('connection', socket, rest)
   }
   const takeSocket = createFastPath({
     keys: handler.keys,
     access,
     fallback,
-    createSocketPair: MemorySocket.createPair,
   })
   const sockets = createSocketServer({ noDelay: true }, (socket) => {
     socket.on('error', () => socket.destroy())

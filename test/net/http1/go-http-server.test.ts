@@ -81,20 +81,6 @@ test('no handler sees a request whose host is missing, double or malformed', asy
   expect(served).toEqual(['/old'])
 })
 
-test('nothing is said to who is gone or was too slow', async () => {
-  for (const code of ['ECONNRESET', 'ERR_HTTP_REQUEST_TIMEOUT']) {
-    const [socket] = await Promise.all([
-      once(sockets, 'connection').then(([accepted]) => accepted),
-      exchange('').catch(() => undefined),
-      once(sockets, 'connection').then(([accepted]) =>
-        handleClientError(Object.assign(new Error(code), { code }), accepted),
-      ),
-    ])
-    expect(socket.destroyed).toBe(true)
-    expect(socket.bytesWritten).toBe(0)
-  }
-})
-
 test('what is read after the end of a connection does not cut its last words off', async () => {
   const twice = `${get('/', 'Host: a', 'Host: b')}\x00nonsense\r\n\r\n`
   expect(await exchange(twice)).toMatch(/400 Bad Request$/)

@@ -1,12 +1,12 @@
 // Goal: a browser, which cannot set headers, gets its token to the gateway, and is answered with what it offered. Method: the
-// door in front of a server that answers with the Authorization header that it got.
+// upgrade handler in a server that answers with the Authorization header that it got.
 import { once } from 'node:events'
-import { type AddressInfo, createServer, type Server } from 'node:net'
+import type { AddressInfo, Server } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createHttpAccess } from '../../../src/base/net/http-access.js'
 import { createGoHttpServer } from '../../../src/net/http1/go-http-server.js'
 import { OpenResponses } from '../../../src/net/http1/response/open-responses.js'
-import { webSocketDispatcher } from '../../../src/server/client-port/websocket-upgrade.js'
+import { webSocketUpgrader } from '../../../src/server/client-port/websocket-upgrade.js'
 import { WebSocketClient } from '../../interop/support/clients/web-socket.js'
 
 const FRIEND = 'https://friend.example'
@@ -16,18 +16,18 @@ let host = ''
 beforeAll(async () => {
   const rules = { corsOrigins: [FRIEND, '*'], hostWhitelist: [], isSecure: false }
   const access = createHttpAccess(rules)
-  const door = webSocketDispatcher({
-    server: createGoHttpServer((request, response) => {
-      const { authorization = 'none', 'etcd-authorization': token = '' } = request.headers
-      response.end(`${authorization}${String(token)}\n`)
-    }),
+  const maybeUpgrade = webSocketUpgrader({
+    serve: (socket) => server.emit('connection', socket),
     openAnswers: new OpenResponses(),
     messageBytesMax: 1000,
     originRules: { corsOrigins: rules.corsOrigins, requiresCertificates: false },
     accessOf: ({ headers }) => access(headers.host, headers.origin),
   })
-  // The daemon's listener has read the beginning and put it back by then.
-  server = createServer((socket) => void socket.once('readable', () => door(socket)))
+  server = createGoHttpServer((request, response) => {
+    if (maybeUpgrade(request, response)) return
+    const { authorization = 'none', 'etcd-authorization': token = '' } = request.headers
+    response.end(`${authorization}${String(token)}\n`)
+  })
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   host = `127.0.0.1:${(server.address() as AddressInfo).port}`

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import type { Socket } from 'node:net'
 import type { ClusterId, MemberId } from '../../../src/base/ids.js'
-import { HTTP_IDLE_MS } from '../../../src/net/http1/go-http-server.js'
+import { HTTP_IDLE_MS } from '../../../src/net/http1/serial-server.js'
 import type { PeerTimers } from '../../../src/net/peer/http/peer-timers.js'
 import { PeerTransport } from '../../../src/net/peer/peer-transport.js'
 import type { Log } from '../../../src/ports/log.js'

@@ -18,11 +18,11 @@ import {
   type ChunkListener,
   type ChunkWriter,
   type IndexHeaders,
-  KEEP_ALIVE_MS,
   type Reply,
   toHeaderList,
 } from '../response/reply.js'
 import type { HeaderList } from '../response/send.js'
+import { HTTP_IDLE_MS } from '../serial-server.js'
 import { HeaderCache, headerText } from './header-cache.js'
 import { PartialRequest } from './partial-request.js'
 import { HEADERS_END, SimpleRequestParser, withEscapedTarget } from './request-parser.js'
@@ -36,10 +36,8 @@ export interface FastPathOptions {
   readonly access: HttpAccess
   /** Default: unlimited. */
   readonly budget?: MemoryBudget
-  /** Hands a connection to Node's HTTP server. Unprocessed bytes are back in the socket. */
-  readonly fallback: (socket: Duplex) => void
-  /** Creates an in-memory connection that reports the client address of `origin`. */
-  readonly createSocketPair: (origin: Socket) => Readonly<{ client: Duplex; server: Duplex }>
+  /** Hands a connection to Node's HTTP server, with the bytes that are not processed. */
+  readonly fallback: (socket: Duplex, rest: Buffer | undefined) => void
 }
 
 /** A connection flushes at once when it has buffered more characters than this. */
@@ -52,8 +50,7 @@ const CHUNKED = `Transfer-Encoding: chunked${HEADERS_END}`
 class FastPath {
   readonly keys: PrefixRoute | undefined
   readonly calls: PostRoutes | undefined
-  readonly fallback: (socket: Duplex) => void
-  readonly createSocketPair: FastPathOptions['createSocketPair']
+  readonly fallback: (socket: Duplex, rest: Buffer | undefined) => void
   readonly budget: MemoryBudget
   readonly parser: SimpleRequestParser
   readonly headerCache = new HeaderCache()
@@ -64,12 +61,11 @@ class FastPath {
     for (const connection of unflushed) connection.flushOutput()
   }
 
-  constructor({ keys, calls, access, budget, fallback, createSocketPair }: FastPathOptions) {
+  constructor({ keys, calls, access, budget, fallback }: FastPathOptions) {
     this.budget = budget ?? new MemoryBudget()
     this.keys = keys
     this.calls = calls
     this.fallback = fallback
-    this.createSocketPair = createSocketPair
     this.parser = new SimpleRequestParser(access, keys?.prefix, calls?.paths)
   }
 
@@ -107,6 +103,7 @@ class FastPathConnection implements Reply, ChunkWriter {
   #outgoing = ''
   /** Whether `#outgoing` is ASCII, which needs no UTF-8 encoding. */
   #isAscii = true
+  readonly #timer = setTimeout(() => this.#state === 'reading' && this.drop(), HTTP_IDLE_MS).unref()
   readonly #onData = (chunk: Buffer): void => this.#read(chunk)
   readonly #onDrain = (): void => this.#drained()
   readonly #onEnd = (): void => this.#ended()
@@ -171,6 +168,7 @@ class FastPathConnection implements Reply, ChunkWriter {
   #closed(): void {
     this.#state = 'gone'
     this.#rest = undefined
+    clearTimeout(this.#timer)
     this.#partial?.stop()
     this.#outgoing = ''
     this.#listener?.onClosed()
@@ -187,6 +185,7 @@ class FastPathConnection implements Reply, ChunkWriter {
     }
     this.#isAdvancing = false
     if (this.#state === 'gone') return
+    if (this.#state === 'reading') this.#timer.refresh()
     const isWaiting = this.#state === 'responding' || this.#socket.writableNeedDrain
     if (this.#rest !== undefined) this.#socket.pause()
     else if (this.#isEnded && !isWaiting) this.#finish()
@@ -227,7 +226,7 @@ class FastPathConnection implements Reply, ChunkWriter {
       return
     }
     this.#rest = undefined
-    this.#partial = new PartialRequest(start, length, () => this.drop(), budget)
+    this.#partial = new PartialRequest(start, length, budget)
   }
 
   send(status: number, baseHeaders: HeaderList, more: HeaderList, body: string): void {
@@ -281,7 +280,6 @@ class FastPathConnection implements Reply, ChunkWriter {
     const end = `X-Raft-Term: ${term}\r\n${headerCache.date}${CHUNKED}`
     this.#outgoing += `${start}${etcdIndex}\r\nX-Raft-Index: ${raftIndex}\r\n${end}`
     this.#listener = listener
-    this.#socket.setKeepAlive(true, KEEP_ALIVE_MS)
     return this
   }
 
@@ -337,26 +335,11 @@ class FastPathConnection implements Reply, ChunkWriter {
     socket.off('drain', this.#onDrain)
     socket.off('end', this.#onEnd)
     socket.off('close', this.#onClose)
-    const read = this.#partial?.stop() ?? this.#rest
-    const rest = read && withEscapedTarget(read)
+    clearTimeout(this.#timer)
+    const rest = this.#partial?.stop() ?? this.#rest
     this.#rest = undefined
-    if (this.#isEnded) {
-      // An ended socket cannot take bytes back, so replay them through an in-memory one.
-      const { client, server } = this.#fastPath.createSocketPair(socket)
-      client.pipe(socket)
-      socket.once('close', () => client.destroy())
-      client.end(rest)
-      this.#fastPath.fallback(server)
-      return
-    }
-    socket.pause()
-    if (rest !== undefined) socket.unshift(rest)
-    // Within a `data` event, Node.js stops reading if the buffer is full once the listeners return.
-    // If the next owner had already called `read()`, nothing would start reading again.
-    process.nextTick(() => {
-      this.#fastPath.fallback(socket)
-      socket.resume()
-    })
+    socket.resume()
+    this.#fastPath.fallback(socket, rest && withEscapedTarget(rest))
   }
 }
 

@@ -1,27 +1,23 @@
 import type { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
 
-/** Timeout for receiving a body, ms. Equals the request timeout of Node's server. */
-export const BODY_MS_MAX = 5 * 60 * 1000
 /** Initial buffer size, bytes. A client may announce a large body and send little. */
 const INITIAL_CAPACITY_BYTES = 4 * 1024
 
 /** Accumulates a request whose body has not fully arrived. */
 export class PartialRequest {
   readonly #wholeLength: number
-  readonly #timer: NodeJS.Timeout
   #bytes: Buffer
   #length: number
   /** Has the whole request reserved, until `stop`. */
   #budget: MemoryBudget | undefined
 
   /** `length` is the size of the whole request in bytes; `start` is shorter. */
-  constructor(start: Buffer, length: number, onTimeout: () => void, budget?: MemoryBudget) {
+  constructor(start: Buffer, length: number, budget?: MemoryBudget) {
     budget?.reserve('requests', length)
     this.#budget = budget
     this.#wholeLength = length
     this.#bytes = Buffer.allocUnsafe(this.#capacityFor(start.length))
     this.#length = start.copy(this.#bytes)
-    this.#timer = setTimeout(onTimeout, BODY_MS_MAX)
   }
 
   /** Appends a chunk. Once the request is complete, returns it with any bytes that follow it. */
@@ -40,9 +36,8 @@ export class PartialRequest {
     return taken === chunk.length ? all : Buffer.concat([all, chunk.subarray(taken)])
   }
 
-  /** Cancels the timeout and returns the bytes received so far. */
+  /** Releases the reservation and returns the bytes received so far. */
   stop(): Buffer {
-    clearTimeout(this.#timer)
     this.#budget?.release('requests', this.#wholeLength)
     this.#budget = undefined
     return this.#bytes.subarray(0, this.#length)

@@ -8,7 +8,7 @@ const requests = new WeakMap<IncomingMessage, RequestMemory>()
 
 /** The memory of one request. It is released when the response has been sent. */
 export class RequestMemory {
-  readonly #account: MemoryAccount
+  readonly account: MemoryAccount
   readonly #response: ServerResponse
   readonly #sendRejection: () => void
   #bytes = 0
@@ -17,7 +17,7 @@ export class RequestMemory {
   constructor(account: MemoryAccount, response: ServerResponse, sendRejection: () => void) {
     requests.set(response.req, this)
     this.#sendRejection = sendRejection
-    this.#account = account
+    this.account = account
     this.#response = response
     response.once('close', () => {
       this.release(this.#bytes)
@@ -27,7 +27,7 @@ export class RequestMemory {
 
   /** False if the bytes do not fit, or the response has been sent. */
   tryCharge(bytes: number): boolean {
-    if (this.#isClosed || !this.#account.tryCharge(bytes)) return false
+    if (this.#isClosed || !this.account.tryCharge(bytes)) return false
     this.#bytes += bytes
     return true
   }
@@ -35,7 +35,7 @@ export class RequestMemory {
   release(bytes: number): void {
     if (this.#isClosed) return
     this.#bytes -= bytes
-    this.#account.release(bytes)
+    this.account.release(bytes)
   }
 
   /** Responds with 429, unless a response has begun. */

@@ -84,9 +84,6 @@ const indexHeaderList = ({ etcdIndex, raftIndex, term }: IndexHeaders): HeaderLi
   ...['X-Raft-Index', String(raftIndex), 'X-Raft-Term', String(term)],
 ]
 
-/** Idle time before TCP keepalive probes look for a vanished client, ms. */
-export const KEEP_ALIVE_MS = 30_000
-
 /** A reply through Node's ServerResponse. */
 export class NodeReply implements Reply, ChunkWriter {
   readonly response: ServerResponse
@@ -129,7 +126,6 @@ export class NodeReply implements Reply, ChunkWriter {
   beginWatch(baseHeaders: HeaderList, indexes: IndexHeaders, listener: ChunkListener): ChunkWriter {
     const { response } = this
     beginResponse(response, 200, [...baseHeaders, ...indexHeaderList(indexes)])
-    response.socket?.setKeepAlive(true, KEEP_ALIVE_MS)
     // A half-close cancels the watch, although the socket is still open.
     const { socket } = response.req
     const hangUp = (): void => {

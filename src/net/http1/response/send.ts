@@ -70,8 +70,6 @@ export function sendBadRequest(response: ServerResponse): void {
 export function omitKeepAliveHeaders(response: ServerResponse): void {
   if (response.shouldKeepAlive && response.req.httpVersionMinor === 1) {
     response.removeHeader('Connection')
-    // Without the header, Node would keep the connection open even after the client's FIN.
-    if (response.req.socket.readableEnded) response.shouldKeepAlive = false
   }
 }
 

@@ -23,12 +23,12 @@ const RANGE = '/etcdserverpb.KV/Range'
 const PUT = '/etcdserverpb.KV/Put'
 const MEGABYTE = Buffer.alloc(1_000_000, 'a')
 const request = (path: string, json: object): Buffer => framed(encoded(path, json))
-const header = (line: string, ...fields: string[]): string =>
+export const header = (line: string, ...fields: string[]): string =>
   `${[`${line} HTTP/1.1`, 'Host: 127.0.0.1', ...fields].join('\r\n')}\r\n\r\n`
 export const httpRequest = (line: string, body = ''): string =>
   header(line, `Content-Length: ${body.length}`) + body
 const FORM = 'Content-Type: application/x-www-form-urlencoded'
-const WEB_SOCKET = header(
+export const WEB_SOCKET = header(
   'GET /v3/watch',
   ...['Connection: Upgrade', 'Upgrade: websocket', 'Sec-WebSocket-Version: 13'],
   'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==',
@@ -183,13 +183,6 @@ export const EXHAUSTING_ROWS: readonly ExhaustingRow[] = [
       const watch = httpRequest('POST /v3/watch', '{"create_request":{"key":"YQ=="}}')
       return Promise.all(times(50, () => client.send(watch)))
     },
-  },
-  {
-    name: 'pipelined watches',
-    use: 'requests',
-    // The responses with the error wait for that of the first watch.
-    error: 'none',
-    step: (client) => client.send(httpRequest('POST /v3/watch', '{}').repeat(10)),
   },
   {
     name: 'idle connections',
