@@ -6,7 +6,7 @@ import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { setTimeout as pause } from 'node:timers/promises'
-import { connect as connectTls } from 'node:tls'
+import { connect as connectTls, createSecureContext } from 'node:tls'
 import { test } from 'vitest'
 import { Cluster } from '../interop/support/cluster.js'
 import { freePort } from '../interop/support/ports.js'
@@ -19,11 +19,13 @@ import {
   HTTP2,
   LARGE_RANGE,
   PEER_HTTP,
+  PREFACE,
   WATCHES,
 } from './support/connections/conversations.js'
 import { httpCall } from './support/floods/flood-client.js'
 
 const PRELOAD = join(import.meta.dirname, 'support/connections/short-timeouts.cjs')
+const secureContext = createSecureContext()
 
 interface Client {
   readonly tcp: Socket
@@ -127,7 +129,7 @@ describeWith(['daemon'], 'connections are reclaimed', () => {
         'connect',
       )
       const socket: Socket = url.startsWith('https')
-        ? connectTls({ socket: tcp, rejectUnauthorized: false })
+        ? connectTls({ socket: tcp, secureContext, rejectUnauthorized: false })
         : tcp
       opened.push(socket.once('keylog', onServerHello))
       if (socket !== tcp)
@@ -158,13 +160,10 @@ describeWith(['daemon'], 'connections are reclaimed', () => {
 
     const handshake = { 'TLS handshake': [await clientHello()], ...ANY_PORT }
     const withoutTls = (urls: string[]) => urls.map((url) => url.replace('https', 'http'))
-    const ports: [string[], Conversations][] = [
-      [http, CLIENT_HTTP],
-      [client, HTTP2],
-      [withoutTls(client), handshake],
-    ]
-    if (hasHttpPort) ports.push([client, ANY_PORT], [http, HTTP2], [withoutTls(http), handshake])
-    // Client threads do not serve these ports.
+    const ports: [string[], Conversations][] = [[withoutTls(http), handshake]]
+    if (hasHttpPort) ports.push([[...client, ...http], { ...ANY_PORT, HTTP2: [PREFACE] }])
+    // Client threads serve HTTP/1.1 only over TLS, and only the main client port.
+    else ports.push([client, HTTP2], [client.slice(threads), CLIENT_HTTP])
     if (threads === 0)
       ports.push(
         [metrics, ANY_PORT],

@@ -8,6 +8,7 @@ import { RpcError } from '../../net/grpc/rpc-error.js'
 import { STATUS } from '../../net/grpc/status.js'
 import type { PostRoutes } from '../../net/http1/fast-path/routes.js'
 import { readBody } from '../../net/http1/request/read-body.js'
+import { destroyOnHalfClose } from '../../net/http1/response/half-close.js'
 import { NodeReply, type Reply } from '../../net/http1/response/reply.js'
 import { type HeaderList, JSON_TYPE, sendResponse } from '../../net/http1/response/send.js'
 import type { ChunkedResponse, RpcFailure, RpcMethod } from '../../ports/rpc.js'
@@ -21,7 +22,6 @@ import {
   SUCCESS_HEADERS,
   sendFailure,
 } from './error-responses.js'
-import { destroyOnHalfClose } from './half-close.js'
 import { JsonError } from './json-parser.js'
 import { encodeRequestShared } from './json-request.js'
 import { messageText } from './json-response.js'

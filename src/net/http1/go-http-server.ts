@@ -8,6 +8,7 @@ import type {
   IncomingMessage,
   OutgoingHttpHeader,
   OutgoingHttpHeaders,
+  RequestListener,
   Server,
   ServerResponse,
 } from 'node:http'
@@ -86,14 +87,12 @@ function hostProblem(request: IncomingMessage): string | undefined {
   return HOST.test(host) ? undefined : ': malformed Host header'
 }
 
-export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void
-
 /**
  * Creates a server as `createSerialServer` does. A client may half-close after its request, so a
  * handler that can block indefinitely must listen for the socket's `end`.
  */
 export function createGoHttpServer(
-  handle: RequestHandler,
+  handle: RequestListener,
   { budget }: Readonly<{ budget?: MemoryBudget | undefined }> = {},
 ): Server {
   const server = createSerialServer(

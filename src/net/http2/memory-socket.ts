@@ -78,21 +78,6 @@ export class MemorySocket extends Duplex {
     else this.once('finish', () => this.destroy())
   }
 
-  /** No-op: the underlying connection enforces the timeouts. */
-  setTimeout(): this {
-    return this
-  }
-
-  /** No-op: an in-process connection cannot be lost. */
-  setKeepAlive(): this {
-    return this
-  }
-
-  /** No-op: writes are never delayed. */
-  setNoDelay(): this {
-    return this
-  }
-
   #receive(chunk: Buffer, done: () => void): void {
     if (this.destroyed || this.push(chunk)) done()
     else this.#pendingWrite = done

@@ -2,6 +2,7 @@
 import type { ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { etcdAuthorizationOf } from '../request/etcd-authorization.js'
+import { destroyOnHalfClose } from './half-close.js'
 import { beginResponse, type HeaderList, JSON_TYPE, sendResponse } from './send.js'
 
 /** The credentials that a request presents, not yet verified. */
@@ -124,21 +125,8 @@ export class NodeReply implements Reply, ChunkWriter {
   }
 
   beginWatch(baseHeaders: HeaderList, indexes: IndexHeaders, listener: ChunkListener): ChunkWriter {
-    const { response } = this
-    beginResponse(response, 200, [...baseHeaders, ...indexHeaderList(indexes)])
-    // A half-close cancels the watch, although the socket is still open.
-    const { socket } = response.req
-    const hangUp = (): void => {
-      response.destroy()
-    }
-    socket.once('end', hangUp)
-    response.once('close', () => {
-      // The connection may serve further requests.
-      socket.off('end', hangUp)
-      listener.onClosed()
-    })
-    response.on('drain', () => listener.onDrained())
-    return this
+    destroyOnHalfClose(this.response.req, this.response)
+    return this.beginChunked(baseHeaders, indexes, listener)
   }
 
   beginChunked(

@@ -9,8 +9,6 @@ import type { Http2Stream, StreamConsumer } from '../stream.js'
 
 /** Limits for the plain HTTP requests of one connection. */
 export interface HttpExchangeLimits {
-  /** Concurrent requests; more are rejected with REFUSED_STREAM. Default 1,000. */
-  readonly exchangesMax: number
   /**
    * Request body bytes that handlers have not read, over all requests. The stream that exceeds it
    * is reset with ENHANCE_YOUR_CALM. Default 16 MiB.
@@ -21,7 +19,6 @@ export interface HttpExchangeLimits {
 }
 
 export const DEFAULT_HTTP_EXCHANGE_LIMITS: HttpExchangeLimits = {
-  exchangesMax: 1_000,
   unreadBytesMax: 16 << 20,
   sendQueueBytesMax: 256 << 10,
 }
@@ -43,16 +40,10 @@ export class Http1Bridge {
   /** Request body bytes that handlers have not read. */
   unreadBytes = 0
   readonly #options: Http1BridgeOptions
-  #count = 0
 
   constructor(options: Http1BridgeOptions) {
     this.#options = options
     this.limits = { ...DEFAULT_HTTP_EXCHANGE_LIMITS, ...options.limits }
-  }
-
-  /** Requests in flight. */
-  get count(): number {
-    return this.#count
   }
 
   /** Starts a request and returns the consumer of its body. */
@@ -61,10 +52,6 @@ export class Http1Bridge {
     request: RequestFields,
     endsNow: boolean,
   ): StreamConsumer => {
-    if (this.#count >= this.limits.exchangesMax) {
-      stream.reset(ERROR.REFUSED_STREAM)
-      return NO_CONSUMER
-    }
     if (request.method === 'CONNECT') {
       stream.sendTrailers(BAD_REQUEST)
       return NO_CONSUMER
@@ -84,11 +71,7 @@ export class Http1Bridge {
       return NO_CONSUMER
     }
     const exchange = new HttpExchange(this, stream, forwarded)
-    this.#count++
-    client.once('close', () => {
-      this.#count--
-      exchange.releaseUnread()
-    })
+    client.once('close', () => exchange.releaseUnread())
     this.#options.serve(server)
     return exchange
   }

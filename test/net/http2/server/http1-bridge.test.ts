@@ -14,6 +14,7 @@ import {
   type OutgoingHttpHeaders,
 } from 'node:http2'
 import type { AddressInfo, Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:tls'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { GrpcServer } from '../../../../src/net/grpc/server.js'
@@ -42,6 +43,7 @@ interface Seen {
 
 let seen: Seen
 let limits: Partial<HttpExchangeLimits>
+let served: Duplex[]
 let pages: Server
 let grpc: GrpcServer
 let listener: TlsServer
@@ -142,6 +144,7 @@ async function handle(request: IncomingMessage, response: ServerResponse): Promi
 beforeEach(async () => {
   seen = { requests: [], closed: 0, finished: 0, handlerErrors: [] }
   limits = {}
+  served = []
   pages = createServer((request, response) => {
     handle(request, response).catch((error: unknown) => seen.handlerErrors.push(error))
   })
@@ -151,7 +154,10 @@ beforeEach(async () => {
     (socket) => {
       exchanges = new Http1Bridge({
         origin: socket,
-        serve: (duplex) => pages.emit('connection', duplex),
+        serve: (duplex) => {
+          served.push(duplex)
+          pages.emit('connection', duplex)
+        },
         limits,
       })
       grpc.handleConnection(socket, undefined, exchanges.begin)
@@ -227,7 +233,8 @@ async function until(what: () => boolean): Promise<void> {
 }
 
 /** Nothing of a request is left once it is over. */
-const isIdle = (): boolean => exchanges?.count === 0 && exchanges.unreadBytes === 0
+const isIdle = (): boolean =>
+  served.every((socket) => socket.destroyed) && exchanges?.unreadBytes === 0
 
 describe('plain requests', () => {
   test('GET, POST and PUT reach the handler with their fields and body, between gRPC calls', async () => {
@@ -461,17 +468,6 @@ describe('what goes wrong', () => {
       expect(body.toString()).toBe(hidden)
     }
     expect(seen.requests.map(({ url }) => url)).toEqual(['/echo', '/echo', '/echo'])
-  })
-
-  test('requests beyond the maximum are refused so that clients try again', async () => {
-    limits = { exchangesMax: 2 }
-    dial()
-    const waiting = [0, 1].map(() => session.request({ ':path': '/wait' }))
-    await Promise.all(waiting.map((stream) => once(stream, 'response')))
-    await expect(ask({ ':path': '/hello' })).rejects.toThrow(/NGHTTP2_REFUSED_STREAM/)
-    for (const stream of waiting) stream.close(constants.NGHTTP2_CANCEL)
-    await until(isIdle)
-    expect((await ask({ ':path': '/hello' })).body.toString()).toBe('hello')
   })
 
   test('bodies that no handler reads are held up to the maximum only', async () => {

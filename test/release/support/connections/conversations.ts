@@ -13,6 +13,8 @@ const post = (path: string, body: object): string =>
 const split = (request: string): string[] => request.split(/(?<=\r\n\r\n)/)
 const VERSION = header('GET /version')
 export const LARGE_RANGE = post('kv/range', LARGE)
+/** More than the member reads ahead, which hides the end of the connection from it. */
+const BACKLOG = httpRequest('POST /version', ' '.repeat(800_000))
 const WATCH_JSON = JSON.stringify(WATCH)
 
 /** After its last step, each of these stays open for as long as the client wants. */
@@ -34,10 +36,10 @@ export const CLIENT_HTTP: Conversations = {
   'fast-path put': split(post('kv/put', { key: btoa('a') })),
   'routed POST': split(post('maintenance/status', {})),
   'large range': [LARGE_RANGE],
-  'pipelined large ranges': [VERSION + LARGE_RANGE + LARGE_RANGE],
+  'pipelined large range': [VERSION + LARGE_RANGE + VERSION],
   'large v2 value': [header('GET /v2/keys/large')],
-  'backlog after a watch': [post('watch', WATCH) + VERSION.repeat(16_000)],
-  'backlog after a v2 watch': [header('GET /v2/keys/watched?wait=true') + VERSION.repeat(16_000)],
+  'backlog after a watch': [post('watch', WATCH) + BACKLOG],
+  'backlog after a v2 watch': [header('GET /v2/keys/watched?wait=true') + BACKLOG],
   'upgrade to an old version': [WEB_SOCKET.replace(': 13', ': 8'), '{}'],
   'upgrade from a foreign page': [
     WEB_SOCKET.replace('Host', 'Origin: http://other\r\nAuthorization: Basic YTpi\r\nHost'),
@@ -53,6 +55,7 @@ export const PEER_HTTP: Conversations = {
   'lease renewal': split(httpRequest('POST /leases', '\x08\x01')),
 }
 
+export const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0'
 const frame = (type: number, flags: number, payload: string): string =>
   bytes(0, 0, payload.length, type, flags, 0, 0, 0, 1) + payload
 
@@ -61,8 +64,7 @@ function http2Post(path: string, type: string, body: string): string[] {
   const block = Object.entries({ ...fields, 'content-type': type }).map(
     ([name, value]) => bytes(0, name.length) + name + bytes(value.length) + value,
   )
-  const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0'
-  return [preface, frame(1, 4, block.join('')), frame(0, 1, body)]
+  return [PREFACE, frame(1, 4, block.join('')), frame(0, 1, body)]
 }
 
 const grpc = (path: string, request: object): string[] =>
