@@ -15,6 +15,8 @@ export const EXIT = {
   interrupted: 5,
   /** `etcdctl doctor` reported a BROKEN or DANGER finding. */
   findings: 6,
+  /** `etcdutl rescue` created a data directory, but data is or may be lost. */
+  dataLost: 7,
   badArguments: 128,
 } as const
 

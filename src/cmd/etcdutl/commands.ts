@@ -228,15 +228,16 @@ const inspect: Command<Run> = {
 }
 
 const rescue: Command<Run> = {
-  use: 'rescue <data-dir>... [--data-dir {output dir}]',
+  use: 'rescue <data-dir>... [<snapshot file>...] [--data-dir {output dir}]',
   isExtension: true,
-  short: 'Recovers a cluster from the surviving data directories after quorum loss',
+  short: 'Recovers a cluster from its data directories after quorum loss or corruption',
   long:
     'Reports which surviving data directory is the most up to date, and which writes each one\n' +
-    'lacks. With --data-dir, creates a data directory for a new cluster from the newest one,\n' +
-    'including all of its WAL. The source directories, from this project or from etcd, are ' +
-    'not\n' +
-    'modified and must not be in use. For a separate WAL directory, write DATA-DIR:WAL-DIR.\n',
+    'lacks. With --data-dir, creates the directory of a new cluster from all that is intact.\n' +
+    'Corrupt data is replaced from the WAL, the other directories and the snapshot files. If\n' +
+    'anything is or may be lost, the command lists it and exits with code 7.\n' +
+    'The source directories, from this project or from etcd, are not modified and must not be\n' +
+    'in use. For a separate WAL directory, write DATA-DIR:WAL-DIR.\n',
   flags: [
     text('data-dir', 'Path to the output data directory; without it nothing is written'),
     text('wal-dir', 'Path to the output WAL directory (use --data-dir if none given)'),

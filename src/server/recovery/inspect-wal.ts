@@ -100,7 +100,7 @@ type ReadWal = Omit<IntactWal, 'corruptSnapshots'>
 /**
  * Newest first, and only as far as the caller iterates. Adds the files that it skips to `corrupt`.
  */
-function* intactSnapshots(
+export function* intactSnapshots(
   location: DataLocation,
   usesSpare: boolean,
   corrupt: CorruptFile[],

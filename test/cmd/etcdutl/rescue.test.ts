@@ -13,7 +13,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type ClusterId, logIndex, memberId, NO_MEMBER, term } from '../../../src/base/ids.js'
+import { type ClusterId, logIndex, memberId, term } from '../../../src/base/ids.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { SimpleClient } from '../../../src/client/simple-client.js'
 import {
@@ -140,16 +140,20 @@ function survivor(id: number, terms: readonly number[], commit: number): Survivo
   }))
   return {
     dataDir: `m${id}`,
-    walDir: '',
     id: memberId(BigInt(id)),
     clusterId: 1n as ClusterId,
     members,
     entries,
     snapshot: undefined,
     applied: 0,
-    revision: 1,
-    keys: 0,
-    hardState: { term: term(9), vote: NO_MEMBER, commit: logIndex(commit) },
+    commit,
+    end: entries.at(-1) as Entry,
+    backends: [],
+    fragments: () => expect.unreachable(),
+    beginsEmpty: true,
+    isEndLost: false,
+    corruptV3: new Set(),
+    damage: [],
   }
 }
 

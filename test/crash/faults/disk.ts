@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
+import { EXIT } from '../../../src/cli/command-failure.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { MemberProcess, programOf } from '../../interop/support/member-process.js'
 import { freePort } from '../../interop/support/ports.js'
@@ -183,7 +184,7 @@ export const copyWhileRunning: Fault = async (context) => {
   const term = await committedTerm(context, original)
   const attempts = await copyDirectory(original.dataDir, copy.dataDir, context.random)
   // The copy commits all entries in its WAL. After an election, the cluster may have dropped some.
-  const isComparable = term === (await committedTerm(context, original))
+  let isComparable = term === (await committedTerm(context, original))
   const client = workload.connect(copy)
   try {
     const hasStarted = await startCopy(context, copy)
@@ -194,7 +195,11 @@ export const copyWhileRunning: Fault = async (context) => {
       await etcdutl(original, [
         ...['rescue', source, '--data-dir', copy.dataDir, '--name', original.name],
         ...[...identity, '--initial-advertise-peer-urls', peerUrl],
-      ])
+      ]).catch((error: { code?: number; stdout: string }) => {
+        if (error.code !== EXIT.dataLost) throw error
+        // Without the latest writes, the copy still has a state that the cluster had.
+        isComparable &&= !/^ {2}(lost|uncertain|unknown-keys):/m.test(error.stdout)
+      })
       if (!(await startCopy(context, copy))) {
         throw new Violation(`the rescued copy does not start:\n${copy.log(3000)}`)
       }

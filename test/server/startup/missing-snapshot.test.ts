@@ -73,7 +73,7 @@ test('a rescue does without snapshot files', async () => {
   const data = await exported('3.5', addLearner)
   for (const file of data.snapshotFiles()) rmSync(file)
   const rescued = join(data.root, 'rescued')
-  expect((await run('rescue', data.dataDir, '--data-dir', rescued)).code).toBe(0)
+  expect((await run('rescue', data.dataDir, '--data-dir', rescued)).code).toBe(7)
   data.dataDir = rescued
   expect(await data.run(valuesOf('a'))).toEqual(['12'])
 })

@@ -87,6 +87,10 @@ export class ReplayedStore {
     return replayed
   }
 
+  get state(): ReplicatedState {
+    return this.#state
+  }
+
   get revision(): Revision {
     return this.#state.store.currentRevision
   }

@@ -1,4 +1,4 @@
-import { textFromBytes } from '../../../base/bytes/byte-text.js'
+import { keyText } from '../../../base/format/key-text.js'
 import { visibleText } from '../../../base/format/visible-text.js'
 import { openEntry } from '../../../wire/raft-envelope.js'
 import type { Entry } from '../../../wire/raftpb.js'
@@ -7,15 +7,12 @@ import type { TxnRequest } from '../../../wire/rpc.js'
 /** Longer keys are truncated. */
 const KEY_MAX = 60
 
-function keyText(key: Uint8Array): string {
-  const plain = visibleText(textFromBytes(key).replaceAll('\\', '\\\\'))
-  return plain.length <= KEY_MAX ? plain : `${plain.slice(0, KEY_MAX - 1)}…`
-}
-
 const writesOf = ({ success, failure }: TxnRequest): readonly string[] =>
   [...success, ...failure].flatMap(({ requestPut, requestDeleteRange }) => [
-    ...(requestPut === undefined ? [] : [`put ${keyText(requestPut.key)}`]),
-    ...(requestDeleteRange === undefined ? [] : [`delete ${keyText(requestDeleteRange.key)}`]),
+    ...(requestPut === undefined ? [] : [`put ${keyText(requestPut.key, KEY_MAX)}`]),
+    ...(requestDeleteRange === undefined
+      ? []
+      : [`delete ${keyText(requestDeleteRange.key, KEY_MAX)}`]),
   ])
 
 /** A short description of an entry. Undefined for entries whose loss users would not notice. */
@@ -32,9 +29,9 @@ export function entryText(entry: Entry): string | undefined {
   const { operation, request } = opened
   switch (operation) {
     case 'put':
-      return `put ${keyText(request.key)}`
+      return `put ${keyText(request.key, KEY_MAX)}`
     case 'deleteRange':
-      return `delete ${keyText(request.key)}${request.rangeEnd.length > 0 ? ' and on' : ''}`
+      return `delete ${keyText(request.key, KEY_MAX)}${request.rangeEnd.length > 0 ? ' and on' : ''}`
     case 'txn':
       return writesOf(request).join(' and ') || undefined
     case 'clusterVersionSet':

@@ -1,69 +1,150 @@
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
-import { goFailure } from '../../../cli/command-failure.js'
-import { readBackendPosition } from '../../../member/compose/backend-position.js'
+import { textFromBytes } from '../../../base/bytes/byte-text.js'
+import { clusterId, memberId, NO_MEMBER } from '../../../base/ids.js'
+import { CommandFailure } from '../../../cli/command-failure.js'
+import { type ClusterMember, parseMember } from '../../../core/membership/cluster-member.js'
+import { readMembershipTree } from '../../../core/membership/membership-tree.js'
+import { V2Store } from '../../../core/v2store/store.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
 import { importSource } from '../../../server/datadir/etcd-database-file.js'
-import { WalMetadata } from '../../../wire/disk-messages.js'
+import {
+  type DataLocation,
+  type DataPaths,
+  isDiskError,
+  memberPath,
+  namesIn,
+} from '../../../server/recovery/data-location.js'
+import { inspectWal, intactSnapshots } from '../../../server/recovery/inspect-wal.js'
+import { RESTORE_TERM } from '../../../server/recovery/restore-snapshot.js'
+import { INSTALLING, LIVE, stagedName } from '../../../store/backend/engine-names.js'
+import { BoltFileError } from '../../../store/bolt/bolt-page.js'
+import { ConfChange, type Entry, type Snapshot } from '../../../wire/raftpb.js'
+import { WireError } from '../../../wire/reader.js'
 import type { StoreAccess } from '../backend/file-lock.js'
-import { hasLevelDbBackend, openDatabase, openLevelDbBackend } from '../backend/open-backend.js'
-import { statusOf } from '../backend/status.js'
-import type { StoredRows } from '../backend/stored-rows.js'
-import { provenState } from '../datadir/member-files.js'
-import { copyLevelDbBackend, withScratch } from './store-copy.js'
+import { assertExists, hasLevelDbBackend } from '../backend/open-backend.js'
+import { type BackendCopy, surveyBackend } from './backend-copy.js'
+import { boltSource, fragmentsSource, levelSources } from './backend-sources.js'
+import type { OnDamage } from './read-file.js'
+import { SalvagedWal } from './salvage-wal.js'
 import type { Survivor } from './survivor.js'
-import { readUsableWal } from './usable-wal.js'
 
-/** Reads the backend of a data directory without modifying it. */
-async function readStore<Result>(
-  dataDir: string,
+/** The backends in a data directory that belong to a Raft entry, the newest first. */
+async function readBackends(
+  location: DataLocation,
+  snapshotIndex: number,
   access: StoreAccess,
-  read: (store: StoredRows) => Promise<Result>,
-): Promise<Result> {
-  const readAndClose = async (store: StoredRows): Promise<Result> => {
+  onDamage: OnDamage,
+): Promise<readonly BackendCopy[]> {
+  const copies: BackendCopy[] = []
+  const exists = (path: string): boolean => nodeDisk.stat(path) !== undefined
+  const isOwn = hasLevelDbBackend(location.dataDir)
+  const directories = [stagedName(snapshotIndex), INSTALLING, LIVE].map((name) =>
+    memberPath(location, name),
+  )
+  for (const source of directories.filter(exists).flatMap((path) => levelSources(path, onDamage))) {
+    copies.push(await surveyBackend(source))
+  }
+  const received = `${snapshotIndex.toString(16).padStart(16, '0')}.snap.db`
+  const files = [memberPath(location, 'snap', received), importSource(location)].filter(exists)
+  for (const path of files) {
     try {
-      return await read(store)
-    } finally {
-      await store.close()
+      copies.push(await surveyBackend(await boltSource(path, access)))
+    } catch (error) {
+      if (!(error instanceof BoltFileError || error instanceof WireError)) throw error
+      if (!isOwn) onDamage(`${path}: ${error.message}`)
     }
   }
-  if (!hasLevelDbBackend(dataDir)) {
-    const path = importSource({ disk: nodeDisk, dataDir })
-    if (!existsSync(path)) throw goFailure('stat', path, { code: 'ENOENT' })
-    return readAndClose(await openDatabase(path, access))
-  }
-  return withScratch(dataDir, async (directory) => {
-    copyLevelDbBackend(dataDir, join(directory, 'member'))
-    return readAndClose(await openLevelDbBackend(directory, access.log))
-  })
+  if (!isOwn && files.length === 0)
+    onDamage(`${memberPath(location, LIVE)}: the backend is missing`)
+  return copies
+    .filter(({ position }) => position.index > 0)
+    .sort((a, b) => b.position.index - a.position.index)
 }
 
-/** Reads a surviving data directory without modifying it. */
-export async function readSurvivor(
-  { dataDir, walDir }: Pick<Survivor, 'dataDir' | 'walDir'>,
-  access: StoreAccess,
-): Promise<Survivor> {
-  const { position, status } = await readStore(dataDir, access, async (store) => ({
-    position: await readBackendPosition((bucket) =>
-      store.buckets.includes(bucket) ? store.rows(bucket) : [],
-    ),
-    status: await statusOf(store),
-  }))
-  const [applied, { members }] = [position.index, position.membership]
-  const { read, catchUp } = readUsableWal({ dataDir, walDir }, position, access.log)
-  const { NodeID: id, ClusterID: clusterId } = WalMetadata.decode(read.metadata)
+/** The members according to the Raft log, for a directory without a backend. */
+function loggedMembers(
+  snapshot: Snapshot | undefined,
+  entries: readonly Entry[],
+): readonly ClusterMember[] {
+  const v2 = new V2Store()
+  if (snapshot !== undefined) v2.recover(snapshot.data)
+  const tree = readMembershipTree(v2)
+  const members = new Map(
+    tree.kind === 'read' ? tree.stored.members.map((one) => [one.id, one]) : [],
+  )
+  for (const { data, index, type } of entries) {
+    if (type !== 'EntryConfChange' || index <= (snapshot?.metadata.index ?? 0)) continue
+    const change = ConfChange.decode(data)
+    const member = parseMember(textFromBytes(change.context))
+    if (change.type === 'ConfChangeRemoveNode') members.delete(change.nodeId)
+    else if (member !== undefined && !members.has(member.id)) members.set(member.id, member)
+  }
+  return [...members.values()]
+}
+
+/** Why a start would not accept the WAL; undefined if it would. */
+function walProblem(location: DataLocation): string | undefined {
+  try {
+    const found = inspectWal(location)
+    if (found.kind === 'corrupt') return found.problem
+    const isLost = found.kind === 'intact' && found.isSnapshotLost
+    return isLost
+      ? `the snapshot file of entry ${found.record.index} is missing or corrupt`
+      : undefined
+  } catch (error) {
+    if (isDiskError(error) && error.code === 'IO') return error.message
+    throw error
+  }
+}
+
+/** Reads whatever is intact in a data directory, without modifying it. */
+export async function readSurvivor(paths: DataPaths, access: StoreAccess): Promise<Survivor> {
+  const { dataDir, walDir } = paths
+  const location = { ...paths, disk: nodeDisk }
+  assertExists(dataDir)
+  const damage = new Set<string>()
+  const onDamage: OnDamage = (text) => void damage.add(text)
+  const wal = new SalvagedWal(walDir, onDamage)
+  const problem = damage.size === 0 ? walProblem(location) : undefined
+  if (problem !== undefined) onDamage(problem)
+  const [{ snapshot } = { snapshot: undefined }] = intactSnapshots(location, true, [])
+  const saved = snapshot?.metadata ?? { index: 0, term: 0 }
+  const backends = await readBackends(location, saved.index, access, onDamage)
+  const [backend] = backends
+  const live = memberPath(location, LIVE)
+  if (!backend && wal.entries.length === 0 && namesIn(nodeDisk, live).length === 0) {
+    throw new CommandFailure('it has neither a WAL nor a backend')
+  }
+  const applied = backend?.position ?? { index: 0, term: 0 }
+  const known = applied.index > saved.index ? applied : saved
+  const commit = Math.max(wal.commit, known.index)
+  wal.dropAfterUncommittedGap(commit)
+  const lastIndex = Math.max(wal.entries.at(-1)?.index ?? 0, wal.snapshotIndex)
+  if (lastIndex > 0 && lastIndex < applied.index)
+    onDamage(`the WAL ends at entry ${lastIndex}, before the backend`)
+  // A later leader has replaced the uncommitted entries of a WAL that does not reach its term.
+  const isOutdated = (wal.entries.at(-1)?.term ?? 0) < known.term
+  const entries = wal.entries.filter(({ index }) => !isOutdated || index <= wal.commit)
+  if (applied.index < saved.index && !entries.some(({ index }) => index === applied.index + 1)) {
+    onDamage(`the WAL does not continue the backend, which is at entry ${applied.index}`)
+  }
+  const members = backend?.position.membership.members ?? loggedMembers(snapshot, entries)
+  const onlyId = members.length === 1 ? members[0]?.id : undefined
+  const last = entries.at(-1)
   return {
     dataDir,
-    walDir,
-    id,
-    clusterId,
+    id: wal.metadata ? memberId(wal.metadata.NodeID) : (onlyId ?? NO_MEMBER),
+    clusterId: wal.metadata && clusterId(wal.metadata.ClusterID),
     members,
-    applied,
-    catchUp,
-    entries: read.entries,
-    snapshot: read.snapshot,
-    hardState: provenState(read, applied),
-    revision: status.revision,
-    keys: status.totalKey,
+    snapshot,
+    entries,
+    commit,
+    end: last !== undefined && last.index >= known.index ? last : known,
+    applied: applied.index,
+    backends,
+    fragments: () => fragmentsSource(live),
+    beginsEmpty: wal.beginsEmpty && saved.term !== RESTORE_TERM,
+    isEndLost: wal.isEndLost || lastIndex < commit,
+    corruptV3: wal.corruptV3,
+    damage: [...damage],
   }
 }

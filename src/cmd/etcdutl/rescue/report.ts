@@ -4,9 +4,10 @@ import { idToHex } from '../../../base/ids.js'
 import { invariant } from '../../../base/invariant.js'
 import type { Printable } from '../../../cli/printable.js'
 import { entryText } from './entry-text.js'
-import { coverageOf, endOf, type Missing, missingIn, type Survivor } from './survivor.js'
+import type { Loss } from './loss.js'
+import { coverageOf, type Missing, missingIn, type Survivor } from './survivor.js'
 
-/** Number of lost writes listed per directory. The rest are only counted. */
+/** Lost writes and lines of damage listed per directory. The rest are only counted. */
 const NAMED_MAX = 5
 
 export interface Unreadable {
@@ -20,6 +21,8 @@ export interface Findings {
   readonly unreadable: readonly Unreadable[]
   /** The command that creates a new cluster; undefined if this run already does. */
   readonly rescueCommand: string | undefined
+  /** What the new cluster lacks; undefined if this run creates none. */
+  readonly loss: Loss | undefined
 }
 
 const nameOf = ({ id, members }: Survivor): string =>
@@ -63,9 +66,25 @@ function lossText(survivor: Survivor, all: readonly Survivor[]): string {
     .join('')
 }
 
+const sizeOf = ({ backends: [newest] }: Survivor) => ({
+  revision: newest?.revision ?? 0,
+  keys: newest?.keyCount ?? 0,
+})
+
+function damageText({ damage }: Survivor): string {
+  const left = damage.length - NAMED_MAX
+  return [
+    ...damage.slice(0, NAMED_MAX),
+    ...(left > 0 ? [`and ${left} more; -w json lists all`] : []),
+  ]
+    .map((line) => `  damage: ${visibleText(line)}\n`)
+    .join('')
+}
+
 function survivorText(survivor: Survivor): string {
-  const { applied, dataDir, keys, revision } = survivor
-  const { index, term } = endOf(survivor)
+  const { applied, dataDir } = survivor
+  const { keys, revision } = sizeOf(survivor)
+  const { index, term } = survivor.end
   const unapplied = index - applied
   const more = unapplied > 0 ? `, and ${unapplied} unapplied WAL entries` : ''
   return (
@@ -78,6 +97,7 @@ function survivorText(survivor: Survivor): string {
 const restartable = (newest: Survivor, survivors: readonly Survivor[]): readonly Survivor[] =>
   survivors.filter(
     (one) =>
+      one.damage.length === 0 &&
       newest.members.some(({ id }) => id === one.id) &&
       survivors.find(({ id }) => id === one.id) === one,
   )
@@ -92,6 +112,11 @@ function recommendation(newest: Survivor, { survivors, rescueCommand }: Findings
     const next = 'If the data of the others cannot be recovered, create a new cluster:'
     return `${loss}${next}\n  ${rescueCommand}\n`
   }
+  if (!coverageOf(newest, restartable(newest, survivors)).isQuorum) {
+    const corrupt = `${share}, but the intact ones are no quorum.\n`
+    if (rescueCommand === undefined) return corrupt
+    return `${corrupt}If the members do not run, create a new cluster from what is intact:\n  ${rescueCommand}\n`
+  }
   const whole = `${share}, a quorum: they have every acknowledged write.\n`
   if (rescueCommand === undefined) return whole
   const directories = restartable(newest, survivors).map(({ dataDir }) => shellWord(dataDir))
@@ -99,21 +124,24 @@ function recommendation(newest: Survivor, { survivors, rescueCommand }: Findings
 }
 
 export function reportOf(findings: Findings): Printable {
-  const { survivors, unreadable } = findings
+  const { loss, survivors, unreadable } = findings
   const [newest] = survivors
   invariant(newest !== undefined, 'there is a directory to report on')
   const simple = (): string =>
     [
-      ...survivors.map((one) => `${survivorText(one)}${lossText(one, survivors)}`),
+      ...survivors.map(
+        (one) => `${survivorText(one)}${damageText(one)}${lossText(one, survivors)}`,
+      ),
       ...unreadable.map(
         ({ dataDir, why }) => `${shellWord(dataDir)} cannot be read: ${visibleText(why)}\n`,
       ),
       `\nThe newest is ${shellWord(newest.dataDir)}. ${recommendation(newest, findings)}`,
+      loss?.text() ?? '',
     ].join('')
   const rows = survivors.map((one) => {
-    const { index, term } = endOf(one)
+    const { index, term } = one.end
     const lost = Math.max(0, ...lossesOf(one, survivors).map(({ missing }) => missing.count))
-    const numbers = [term, index, one.applied, one.revision, one.keys, lost]
+    const numbers = [term, index, one.applied, sizeOf(one).revision, sizeOf(one).keys, lost]
     return [one.dataDir, nameOf(one), ...numbers.map(String)].map(visibleText)
   })
   const header = ['directory', 'member', 'term', 'entry', 'applied', 'revision', 'keys', 'loses']
@@ -122,10 +150,11 @@ export function reportOf(findings: Findings): Printable {
       dataDir: one.dataDir,
       name: nameOf(one),
       memberId: idToHex(one.id),
-      ...endOnly(one),
+      term: one.end.term,
+      index: one.end.index,
       applied: one.applied,
-      revision: one.revision,
-      keys: one.keys,
+      ...sizeOf(one),
+      damage: one.damage,
       lacks: lossesOf(one, survivors).map(({ other, missing }) => ({
         of: other.dataDir,
         entries: missing.count,
@@ -134,12 +163,7 @@ export function reportOf(findings: Findings): Printable {
       })),
     }))
     const voters = coverageOf(newest, survivors)
-    return `${visibleJson({ newest: newest.dataDir, voters, directories, unreadable })}\n`
+    return `${visibleJson({ newest: newest.dataDir, voters, directories, unreadable, loss })}\n`
   }
   return { simple, json, table: () => ({ header, rows, isNamed: true }) }
-}
-
-const endOnly = (survivor: Survivor) => {
-  const { index, term } = endOf(survivor)
-  return { term, index }
 }

@@ -1,5 +1,6 @@
 /**
- * `etcdutl rescue`: compares the surviving data directories after quorum loss, and restores one.
+ * `etcdutl rescue`: compares data directories after quorum loss or corruption, and creates a new
+ * cluster from what is intact in them.
  */
 
 import { existsSync } from 'node:fs'
@@ -12,29 +13,51 @@ import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
 import { outputFormatOf } from '../../../cli/output-format.js'
 import type { ParsedArgs } from '../../../cli/parse-args.js'
 import { printResult } from '../../../cli/printable.js'
+import { nodeDisk } from '../../../platform/fs/disk.js'
+import { statPath } from '../../../platform/fs/stat-path.js'
+import type { DataPaths } from '../../../server/recovery/data-location.js'
+import { type DirectoryLock, lockDirectory } from '../../../server/recovery/lock-directory.js'
 import { walPath } from '../backend/open-backend.js'
 import type { CommandContext } from '../context/command-context.js'
 import { restoreSnapshot } from '../snapshot/restore.js'
+import { Loss } from './loss.js'
+import { readBackup } from './read-backup.js'
 import { readSurvivor } from './read-survivor.js'
 import { reportOf, type Unreadable } from './report.js'
-import { endOf, newestFirst, type Survivor } from './survivor.js'
-import { openWholeState } from './whole-state.js'
+import { newestFirst, type Survivor } from './survivor.js'
+import { openWholeState, type RescueSources } from './whole-state.js'
 
 /** Parses `DATA-DIR` or `DATA-DIR:WAL-DIR`. */
-function parseDirectories(word: string): Pick<Survivor, 'dataDir' | 'walDir'> {
+function parseDirectories(word: string): DataPaths {
   const at = existsSync(word) ? -1 : word.lastIndexOf(':')
   if (at <= 0) return { dataDir: word, walDir: walPath(word) }
   return { dataDir: word.slice(0, at), walDir: word.slice(at + 1) }
 }
 
 function assertOneCluster(survivors: readonly Survivor[]): void {
-  const [first] = survivors
-  const stranger = survivors.find(({ clusterId }) => clusterId !== first?.clusterId)
+  const known = survivors.flatMap(({ clusterId, dataDir }) =>
+    clusterId === undefined ? [] : { clusterId, dataDir },
+  )
+  const [first] = known
+  const stranger = known.find(({ clusterId }) => clusterId !== first?.clusterId)
   if (first === undefined || stranger === undefined) return
   const [one, other] = [first, stranger].map(
     ({ clusterId, dataDir }) => `${shellWord(dataDir)} of ${idToHex(clusterId)}`,
   )
   throw new CommandFailure(`the directories belong to different clusters: ${one}, ${other}`)
+}
+
+/** A directory without a WAL has no cluster id, so only its members can tell. */
+function assertRelated(survivors: readonly Survivor[]): void {
+  const listing = survivors.filter(({ members }) => members.length > 0)
+  for (const one of listing.filter(({ clusterId }) => clusterId === undefined)) {
+    const ids = new Set(one.members.map(({ id }) => id))
+    const other = listing.find(({ members }) => !members.some(({ id }) => ids.has(id)))
+    if (other === undefined) continue
+    throw new CommandFailure(
+      `the directories have no member in common: ${shellWord(one.dataDir)}, ${shellWord(other.dataDir)}`,
+    )
+  }
 }
 
 /** The new cluster from the flags. By default, only this member with its old name and URLs. */
@@ -55,12 +78,19 @@ function newCluster({ values }: ParsedArgs, { id, members }: Survivor) {
  * rejoin it. The same directory always yields the same token.
  */
 function newToken(survivor: Survivor): string {
-  const { index, term } = endOf(survivor)
-  return `rescued-${idToHex(survivor.clusterId)}-${term}-${index}`
+  const { index, term } = survivor.end
+  return `rescued-${idToHex(survivor.clusterId ?? survivor.id)}-${term}-${index}`
 }
 
-async function prepare(read: ParsedArgs, newest: Survivor, tools: CommandContext): Promise<void> {
+/** Creates the new data directory, and returns the instructions for starting it. */
+async function prepare(
+  read: ParsedArgs,
+  sources: RescueSources,
+  loss: Loss,
+  tools: CommandContext,
+): Promise<string> {
   const { values } = read
+  const newest = sources.survivors[0] as Survivor
   const dataDir = values.text('data-dir')
   const cluster = newCluster(read, newest)
   const token = values.text('initial-cluster-token') || newToken(newest)
@@ -77,23 +107,20 @@ async function prepare(read: ParsedArgs, newest: Survivor, tools: CommandContext
       bumpRevision: values.number('bump-revision'),
     },
     tools,
-    openWholeState(newest),
+    openWholeState(sources, loss),
   )
-  // Keep standard output machine-readable in the other formats.
-  const say = outputFormatOf(values) === 'simple' ? tools.terminal.out : tools.terminal.err
   const walDir = values.text('wal-dir')
   const start = shellCommand([
     ...['etcd', '--name', cluster.name, '--data-dir', dataDir],
     ...(walDir === '' ? [] : ['--wal-dir', walDir]),
     ...['--initial-advertise-peer-urls', cluster.peerUrls],
   ])
-  say.call(
-    tools.terminal,
+  return (
     `\n${shellWord(dataDir)} begins a new cluster with the data of ${shellWord(newest.dataDir)}, ` +
-      `which is unchanged. Start it with the other flags that the member had, and with:\n` +
-      `  ${start}\n` +
-      'Make sure that no member of the old cluster ever starts again. Then add members, one by ' +
-      'one: etcd --join URL\n',
+    `which is unchanged. Start it with the other flags that the member had, and with:\n` +
+    `  ${start}\n` +
+    'Make sure that no member of the old cluster ever starts again. Then add members, one by ' +
+    'one: etcd --join URL\n'
   )
 }
 
@@ -120,30 +147,68 @@ function rescueCommandOf(
   ])
 }
 
+const isBackup = (word: string): boolean => statPath(word)?.isFile() === true
+
 export async function rescue(read: ParsedArgs, tools: CommandContext): Promise<void> {
-  const { args, values } = read
-  if (args.length === 0)
+  const directories = read.args.filter((word) => !isBackup(word))
+  if (directories.length === 0)
     throw new CommandFailure('rescue requires at least one data directory', EXIT.badArguments)
-  const form = outputFormatOf(values)
   const survivors: Survivor[] = []
   const unreadable: Unreadable[] = []
-  for (const word of args) {
-    try {
-      survivors.push(await readSurvivor(parseDirectories(word), tools))
-    } catch (error) {
-      unreadable.push({ dataDir: word, why: failureText(error) })
+  const locks: DirectoryLock[] = []
+  try {
+    for (const word of new Set(directories)) {
+      try {
+        const paths = parseDirectories(word)
+        locks.push(lockDirectory({ ...paths, disk: nodeDisk }))
+        survivors.push(await readSurvivor(paths, tools))
+      } catch (error) {
+        unreadable.push({ dataDir: word, why: failureText(error) })
+      }
     }
+    await rescueFrom(read, newestFirst(survivors), unreadable, tools)
+  } finally {
+    for (const lock of locks) lock.release()
   }
+}
+
+async function rescueFrom(
+  read: ParsedArgs,
+  survivors: readonly Survivor[],
+  unreadable: readonly Unreadable[],
+  tools: CommandContext,
+): Promise<void> {
+  const { args, values } = read
+  const { terminal } = tools
+  const form = outputFormatOf(values)
   assertOneCluster(survivors)
-  const ordered = newestFirst(survivors)
-  const [newest] = ordered
+  assertRelated(survivors)
+  const [newest] = survivors
   if (newest === undefined) {
     const why = unreadable.map(({ dataDir, why: reason }) => `${dataDir}: ${reason}`).join('; ')
     throw new CommandFailure(`no directory can be read: ${visibleText(why)}`)
   }
-  const isPrepared = values.text('data-dir') !== ''
-  const readable = args.filter((word) => !unreadable.some(({ dataDir }) => dataDir === word))
-  const rescueCommand = isPrepared ? undefined : rescueCommandOf(read, newest, readable)
-  printResult(tools.terminal, reportOf({ survivors: ordered, unreadable, rescueCommand }), form)
-  if (isPrepared) await prepare(read, newest, tools)
+  const backups = await Promise.all(
+    args.filter(isBackup).map((path) => readBackup(path, survivors, tools)),
+  )
+  if (values.text('data-dir') === '') {
+    const readable = args.filter((word) => !unreadable.some(({ dataDir }) => dataDir === word))
+    const rescueCommand = rescueCommandOf(read, newest, readable)
+    printResult(terminal, reportOf({ survivors, unreadable, rescueCommand, loss: undefined }), form)
+    return
+  }
+  const loss = new Loss()
+  const report = reportOf({ survivors, unreadable, rescueCommand: undefined, loss })
+  // This rejects an unsupported format before a directory exists whose losses nobody has seen.
+  printResult({ out: () => undefined }, report, form)
+  const instructions = await prepare(read, { survivors, backups }, loss, tools)
+  printResult(terminal, report, form)
+  // Keep standard output machine-readable in the other formats.
+  if (form === 'simple') terminal.out(instructions)
+  else terminal.err(form === 'json' ? instructions : loss.text() + instructions)
+  if (loss.isEmpty) return
+  throw new CommandFailure(
+    'the new data directory is usable, but may lack the data listed above',
+    EXIT.dataLost,
+  )
 }

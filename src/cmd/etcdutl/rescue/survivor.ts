@@ -2,62 +2,46 @@
 import type { ClusterId, MemberId } from '../../../base/ids.js'
 import type { ClusterMember } from '../../../core/membership/cluster-member.js'
 import { quorumOf } from '../../../core/membership/reconfiguration.js'
-import type { Entry, HardState, Snapshot } from '../../../wire/raftpb.js'
+import type { Entry, Snapshot } from '../../../wire/raftpb.js'
+import type { BackendCopy, BackendSource } from './backend-copy.js'
+import type { SalvagedWal } from './salvage-wal.js'
 
-/** Entries, and the snapshot that they continue. */
-export interface Replayable {
-  readonly snapshot: Snapshot | undefined
-  readonly entries: readonly Entry[]
-}
-
-export interface Survivor {
+/** What is left of one member. */
+export interface Survivor
+  extends Readonly<Pick<SalvagedWal, 'beginsEmpty' | 'corruptV3' | 'isEndLost'>> {
   readonly dataDir: string
-  readonly walDir: string
+  /** Only the WAL has the ids. Without it, this is NO_MEMBER unless the cluster has one member. */
   readonly id: MemberId
-  readonly clusterId: ClusterId
+  readonly clusterId: ClusterId | undefined
   /** The membership as this member knew it, including itself. */
   readonly members: readonly ClusterMember[]
+  /** The newest intact snapshot file. */
   readonly snapshot: Snapshot | undefined
-  /** The entries after the snapshot. */
+  /** All intact entries in ascending order, also before the snapshot. There may be gaps. */
   readonly entries: readonly Entry[]
-  /** Entries that bring a backend that is older than the snapshot up to the snapshot. */
-  readonly catchUp?: Replayable | undefined
-  /** Its commit index covers what the backend has applied. */
-  readonly hardState: HardState
-  /** The backend's applied index. The WAL may have later entries. */
+  /** The last entry that is known to be committed. */
+  readonly commit: number
+  /** The last entry in the WAL, the snapshot or the backend. */
+  readonly end: { readonly term: number; readonly index: number }
+  /** The newest backend's applied index. The WAL may have later entries. */
   readonly applied: number
-  readonly revision: number
-  readonly keys: number
-}
-
-interface Position {
-  readonly term: number
-  readonly index: number
-}
-
-/** The term and index of the last entry. */
-export function endOf({ entries, snapshot }: Survivor): Position {
-  return entries.at(-1) ?? snapshot?.metadata ?? { term: 0, index: 0 }
+  /** The newest first. */
+  readonly backends: readonly BackendCopy[]
+  /** Reads the live backend's files one by one, as a last resort. */
+  readonly fragments: () => BackendSource
+  /** What is missing or corrupt, one line each. */
+  readonly damage: readonly string[]
 }
 
 /** Orders as Raft votes (§5.4.1): by last term, then log length. The applied index breaks ties. */
 function compare(one: Survivor, other: Survivor): number {
-  const [ours, theirs] = [endOf(one), endOf(other)]
+  const [ours, theirs] = [one.end, other.end]
   return ours.term - theirs.term || ours.index - theirs.index || one.applied - other.applied
 }
 
 /** The newest first. */
 export const newestFirst = (survivors: readonly Survivor[]): readonly Survivor[] =>
   survivors.toSorted((one, other) => compare(other, one))
-
-const beginOf = ({ snapshot }: Survivor): number => snapshot?.metadata.index ?? 0
-
-/** Undefined if the log does not contain that index. */
-function termAt(survivor: Survivor, index: number): number | undefined {
-  const begin = beginOf(survivor)
-  if (index === begin) return survivor.snapshot?.metadata.term ?? 0
-  return survivor.entries[index - begin - 1]?.term
-}
 
 /** The entries of one log that another lacks. */
 export interface Missing {
@@ -70,18 +54,24 @@ export interface Missing {
 
 /** The last index that two logs share. They are identical up to there (Raft §5.3). */
 function lastShared(one: Survivor, other: Survivor): number {
-  const floor = Math.max(beginOf(one), beginOf(other))
-  let index = Math.min(endOf(one).index, endOf(other).index)
-  while (index > floor && termAt(one, index) !== termAt(other, index)) index -= 1
+  const [ours, theirs] = [one, other].map(
+    ({ entries }) => new Map<number, number>(entries.map(({ index, term }) => [index, term])),
+  )
+  const differs = (index: number): boolean => {
+    const [a, b] = [ours?.get(index), theirs?.get(index)]
+    return a !== undefined && b !== undefined && a !== b
+  }
+  let index = Math.min(one.end.index, other.end.index)
+  while (differs(index)) index -= 1
   return index
 }
 
 export function missingIn(survivor: Survivor, other: Survivor): Missing {
   const shared = lastShared(survivor, other)
   const entries = other.entries.filter(({ index }) => index > shared)
-  const committedTo = Math.min(other.hardState.commit, endOf(other).index)
+  const committedTo = Math.min(other.commit, other.end.index)
   return {
-    count: endOf(other).index - shared,
+    count: other.end.index - shared,
     committed: Math.max(0, committedTo - shared),
     entries,
   }

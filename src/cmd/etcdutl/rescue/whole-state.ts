@@ -1,40 +1,55 @@
-/** The state at the end of a member's WAL: its backend with all later entries applied. */
+/** The state at the end of the Raft log: the best backend with all later entries applied. */
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { nodeDisk } from '../../../platform/fs/disk.js'
+import { encodeRowKey } from '../../../core/mvcc/row-key.js'
+import { snapshotOfBackend } from '../../../member/compose/backend-position.js'
+import { LevelEngines } from '../../../platform/leveldb/level-engine.js'
+import type { EngineEntry } from '../../../ports/key-value-engine.js'
 import type { Log } from '../../../ports/log.js'
-import { importSource } from '../../../server/datadir/etcd-database-file.js'
+import { BackendBuilder } from '../../../store/backend/backend-builder.js'
+import { engineKey } from '../../../store/backend/buckets.js'
+import { LIVE } from '../../../store/backend/engine-names.js'
+import { buildEngine } from '../../../store/backend/open-engine.js'
+import { openEntry } from '../../../wire/raft-envelope.js'
+import type { Entry } from '../../../wire/raftpb.js'
 import type { StoreAccess } from '../backend/file-lock.js'
-import { hasLevelDbBackend, openLevelDbBackend } from '../backend/open-backend.js'
-import { type ReplayBase, ReplayedStore } from '../backend/replayed-store.js'
+import { openLevelDbBackend } from '../backend/open-backend.js'
+import { ReplayedStore } from '../backend/replayed-store.js'
 import { afterClose } from '../backend/stored-rows.js'
 import type { RestoredContent, RestoreOptions } from '../snapshot/restore.js'
-import { copyLevelDbBackend, unlinkOpenSegment } from './store-copy.js'
-import type { Replayable, Survivor } from './survivor.js'
+import type { BackendCopy } from './backend-copy.js'
+import { chooseBackend } from './choose-backend.js'
+import { KeyAudit } from './key-audit.js'
+import { operationsOf } from './logged-writes.js'
+import { entriesText, type Loss } from './loss.js'
+import { type IndexRange, MergedLog } from './merged-log.js'
+import type { RepairedBackend } from './repaired-backend.js'
+import { coverageOf, type Survivor } from './survivor.js'
+
+export interface RescueSources {
+  /** The newest first; at least one. */
+  readonly survivors: readonly Survivor[]
+  readonly backups: readonly BackendCopy[]
+}
 
 /**
- * Builds that state in a temporary backend inside the new data directory. As with
- * `--force-new-cluster`, entries not known to be committed are applied: they may have been
- * acknowledged.
+ * Builds that state in a temporary backend inside the new data directory, and records in `loss`
+ * what it lacks. As with `--force-new-cluster`, entries not known to be committed are applied: they
+ * may have been acknowledged.
  */
 export const openWholeState =
-  ({ catchUp, dataDir, entries, snapshot }: Survivor) =>
-  async (options: RestoreOptions, { log }: StoreAccess): Promise<RestoredContent> => {
+  ({ survivors, backups }: RescueSources, loss: Loss) =>
+  async (options: RestoreOptions, access: StoreAccess): Promise<RestoredContent> => {
+    const log = new MergedLog(survivors)
+    const backend = await chooseBackend(survivors, backups, log)
+    recordLoss(survivors, log, backend.copy, loss)
     const directory = join(options.dataDir, 'replayed')
     const remove = (): void => rmSync(directory, { recursive: true, force: true })
     try {
       const member = join(directory, 'member')
       mkdirSync(member, { recursive: true, mode: 0o700 })
-      const isOwn = hasLevelDbBackend(dataDir)
-      if (isOwn) {
-        copyLevelDbBackend(dataDir, member)
-        await unlinkOpenSegment(directory, log)
-      }
-      const path = isOwn ? undefined : importSource({ disk: nodeDisk, dataDir })
-      if (catchUp !== undefined) await replay(member, { ...catchUp, path }, log)
-      const rest = { entries, snapshot, path: catchUp === undefined ? path : undefined }
-      const v2State = await replay(member, rest, log)
-      const store = await openLevelDbBackend(directory, log)
+      const v2State = await replay(member, { backend, log, loss }, access.log)
+      const store = await openLevelDbBackend(directory, access.log)
       return { store: afterClose(store, remove), v2State, toRevision: 0 }
     } catch (error) {
       remove()
@@ -42,15 +57,85 @@ export const openWholeState =
     }
   }
 
-/** Applies entries to the backend in `member`, and returns the v2 store after them. */
+/** Records the losses that cannot be listed by key. */
+function recordLoss(
+  survivors: readonly Survivor[],
+  log: MergedLog,
+  { kind, position }: BackendCopy,
+  loss: Loss,
+): void {
+  const last = Math.max(position.index, log.entries.at(-1)?.index ?? 0)
+  const complete = survivors.filter(({ isEndLost }) => !isEndLost)
+  const isEndKnown =
+    complete.length === survivors.length || coverageOf(survivors[0] as Survivor, complete).isQuorum
+  if (last !== log.end || !isEndKnown) {
+    loss.add(
+      'latest-writes',
+      `the end of the WAL is missing or corrupt; any write after entry ${last} is lost`,
+    )
+  }
+  if (kind === 'fragments' || kind === 'unverified') {
+    loss.add(
+      'metadata',
+      'leases, users and roles may be missing or outdated, and authentication may be disabled',
+    )
+  }
+  const isOnlyV3 = ({ from, to }: IndexRange): boolean => {
+    let index = from
+    while (survivors.some(({ corruptV3 }) => corruptV3.has(index))) index++
+    return index > to
+  }
+  const gaps = log.gapsAfter(log.snapshot?.metadata.index ?? 0).filter((gap) => !isOnlyV3(gap))
+  if (gaps.length > 0)
+    loss.add('v2', `any change to v2 keys or v2 users in ${entriesText(gaps)} is lost`)
+}
+
+async function* engineEntriesOf(backend: RepairedBackend): AsyncGenerator<readonly EngineEntry[]> {
+  for await (const rows of backend.rows()) {
+    yield rows.map(({ main, sub, isTombstone, value }) => ({
+      key: engineKey('key', encodeRowKey(main, sub, isTombstone)),
+      value,
+    }))
+  }
+  yield backend.copy.smallBuckets
+}
+
+/** Writes the backend to `member`, applies the entries, and returns the v2 store after them. */
 async function replay(
   member: string,
-  base: Replayable & ReplayBase,
-  log: Log,
+  input: Readonly<{ backend: RepairedBackend; log: MergedLog; loss: Loss }>,
+  logger: Log,
 ): Promise<Uint8Array> {
-  const replayed = await ReplayedStore.open(member, base, log)
+  const { backend, log } = input
+  const { kind, path, position } = backend.copy
+  if (kind !== 'bbolt') {
+    await buildEngine(new LevelEngines(member), LIVE, async (engine) => {
+      await new BackendBuilder(engine).fill(engineEntriesOf(backend))
+    })
+  }
+  const v2Index = log.snapshot?.metadata.index ?? 0
+  const isNeeded = (entry: Entry): boolean => {
+    if (entry.index <= Math.min(v2Index, position.index)) return false
+    // The new cluster has its own members, but their changes count in the v2 store's index.
+    const request = entry.type === 'EntryNormal' ? openEntry(entry.data) : undefined
+    if (request === undefined || request.kind === 'v2') return entry.index > v2Index
+    // It is unknown which key changes the fragments already have.
+    return kind !== 'fragments' || request.kind !== 'v3' || operationsOf(request).length === 0
+  }
+  const snapshot =
+    log.snapshot ?? (log.entries[0]?.index === 1 ? undefined : snapshotOfBackend(position))
+  const replayed = await ReplayedStore.open(
+    member,
+    { path: kind === 'bbolt' ? path : undefined, snapshot },
+    logger,
+  )
   try {
-    for (const entry of base.entries) await replayed.apply(entry)
+    const audit = new KeyAudit({ ...input, state: replayed.state })
+    for (const entry of log.entries) {
+      audit.beforeEntry(entry)
+      if (isNeeded(entry)) await replayed.apply(entry)
+    }
+    await audit.finish()
     return replayed.v2State
   } finally {
     await replayed.close()

@@ -1,0 +1,54 @@
+import type { Entry, Snapshot } from '../../../wire/raftpb.js'
+import type { Survivor } from './survivor.js'
+
+/** Entries `from` to `to`, inclusive. */
+export interface IndexRange {
+  readonly from: number
+  readonly to: number
+}
+
+/** The Raft log of the newest survivor, with its gaps filled from the others where that is safe. */
+export class MergedLog {
+  /** In ascending order; there may be gaps. */
+  readonly entries: readonly Entry[]
+  /** The last index that is known to have existed. */
+  readonly end: number
+  /** The newest intact snapshot file. */
+  readonly snapshot: Snapshot | undefined
+
+  /** `survivors` has the newest first. */
+  constructor(survivors: readonly Survivor[]) {
+    const byIndex = new Map<number, Entry>()
+    for (const [at, { entries, commit }] of survivors.entries()) {
+      // Logs that share an entry are identical up to it (Raft §5.3).
+      const shared = entries.findLast(({ index, term }) => byIndex.get(index)?.term === term)
+      const safe = Math.max(commit, shared?.index ?? 0)
+      for (const entry of entries)
+        if (at === 0 || entry.index <= safe) byIndex.set(entry.index, entry)
+    }
+    this.entries = [...byIndex.values()].sort((a, b) => a.index - b.index)
+    this.end = Math.max(
+      ...survivors.map((one, at) => Math.max(one.commit, at === 0 ? one.end.index : 0)),
+    )
+    this.snapshot = survivors
+      .flatMap(({ snapshot }) => snapshot ?? [])
+      .sort((a, b) => b.metadata.index - a.metadata.index)[0]
+  }
+
+  /** The entries that are missing after `index`. Cost: O(entries). */
+  gapsAfter(index: number): readonly IndexRange[] {
+    const gaps: IndexRange[] = []
+    let from = index + 1
+    for (const entry of this.entries) {
+      if (entry.index > from) gaps.push({ from, to: entry.index - 1 })
+      from = Math.max(from, entry.index + 1)
+    }
+    return from <= this.end ? [...gaps, { from, to: this.end }] : gaps
+  }
+
+  /** The last entry up to which a backend at `index` can be rolled forward. */
+  reachFrom(index: number): number {
+    const [gap] = this.gapsAfter(index)
+    return gap === undefined ? Math.max(index, this.end) : gap.from - 1
+  }
+}

@@ -1,0 +1,58 @@
+import { failureText } from '../../../base/failure-text.js'
+import { shellWord } from '../../../base/format/shell-word.js'
+import { CommandFailure } from '../../../cli/command-failure.js'
+import type { StoreAccess } from '../backend/file-lock.js'
+import { verifySnapshotSum } from '../snapshot/snapshot-file.js'
+import { type BackendCopy, forEachLiveRow, surveyBackend } from './backend-copy.js'
+import { boltSource } from './backend-sources.js'
+import { checksumOf, revisionText } from './segment-rows.js'
+import type { Survivor } from './survivor.js'
+
+/**
+ * Reads a saved snapshot. Throws if it is corrupt, or does not share its history with the
+ * directories. A backup has no cluster id, and a restore can reuse both member ids and revisions.
+ */
+export async function readBackup(
+  path: string,
+  survivors: readonly Survivor[],
+  access: StoreAccess,
+): Promise<BackendCopy> {
+  try {
+    await verifySnapshotSum(path)
+    const backup = await surveyBackend(await boltSource(path, access))
+    const { members, removed } = backup.position.membership
+    const ids = new Set([...members.map(({ id }) => id), ...removed])
+    const known = survivors.flatMap((one) => [
+      one.id,
+      ...one.members.map(({ id }) => id),
+      ...(one.backends[0]?.position.membership.removed ?? []),
+    ])
+    if (!known.some((id) => ids.has(id))) throw new Error('it belongs to another cluster')
+    for (const survivor of survivors) {
+      if (await contradicts(backup, survivor))
+        throw new Error(`its history differs from that of ${shellWord(survivor.dataDir)}`)
+    }
+    return backup
+  } catch (error) {
+    throw new CommandFailure(`cannot use the backup ${shellWord(path)}: ${failureText(error)}`)
+  }
+}
+
+async function contradicts(backup: BackendCopy, survivor: Survivor): Promise<boolean> {
+  const { index, term } = backup.position
+  const entry = survivor.entries.find((one) => one.index === index && index <= survivor.commit)
+  // The backend of etcd 3.4 does not store the term.
+  if (entry !== undefined && term !== 0 && entry.term !== term) return true
+  const own = survivor.backends[0] ?? (await surveyBackend(survivor.fragments()))
+  const revision = Math.max(backup.revision, backup.compaction.scheduled)
+  if (own.kind !== 'fragments' && index >= own.position.index && revision < own.revision)
+    return true
+  const checksums = new Map<string, number>()
+  await forEachLiveRow(backup, (row) => checksums.set(revisionText(row), checksumOf(row)))
+  let differs = false
+  await forEachLiveRow(own, (row) => {
+    const saved = checksums.get(revisionText(row))
+    differs ||= saved !== undefined && saved !== (row.lostChecksum ?? checksumOf(row))
+  })
+  return differs
+}
