@@ -167,6 +167,7 @@ export class Cluster {
   /** Whatever was done to a machine on purpose is done no more; a process that is down begins soon. */
   heal(node: SimulatedNode): void {
     node.resume()
+    node.diskDelays.heal()
     node.disk.isFull = false
     node.disk.failsNextWrite = false
     node.engines.failsNextWrite = false

@@ -1,10 +1,10 @@
 import type { Cluster } from './cluster.js'
 import type { SimulatedNode } from './node.js'
+import { OUTSIDE_STATES, type OutsideState } from './options.js'
 import type { Prng } from './world/prng.js'
 
-/** What becomes of a member outside the core while the core has to go on without it. */
-export const OUTSIDE_STATES = ['down', 'paused', 'cut-off', 'deaf', 'mute', 'slow'] as const
-export type OutsideState = (typeof OUTSIDE_STATES)[number]
+/** A leader in these states may still be able to commit. An idle one cannot know about its disk. */
+const MAY_LEAD: ReadonlySet<OutsideState> = new Set(['slow', 'slow-disk', 'stalled-disk'])
 
 /** What a slow member's messages take longer, both ways, microseconds. */
 const SLOW_US_MIN = 50_000
@@ -18,9 +18,10 @@ export interface Core {
 
 /**
  * A quorum of members, drawn at random, that nothing is wrong with from now on; undefined when there is no member to leave
- * out. It is a quorum whatever becomes of a change of membership under way, for no further one is begun.
+ * out. It is a quorum whatever becomes of a change of membership under way, for no further one is begun. It includes
+ * `avoided` only if it has to.
  */
-export function drawCore(cluster: Cluster, prng: Prng): Core | undefined {
+export function drawCore(cluster: Cluster, prng: Prng, avoided?: SimulatedNode): Core | undefined {
   const { nodes, changing, votersCommitted } = cluster
   const able = nodes.filter(
     (node) =>
@@ -38,14 +39,22 @@ export function drawCore(cluster: Cluster, prng: Prng): Core | undefined {
   const most = nodes.length - 1
   if (least > able.length || least > most) return undefined
   const size = prng.between(least, Math.min(able.length, most))
-  const core = prng.shuffled(able).slice(0, size)
+  const avoidedLast = (a: SimulatedNode, b: SimulatedNode): number =>
+    Number(a === avoided) - Number(b === avoided)
+  const core = [...prng.shuffled(able)].sort(avoidedLast).slice(0, size)
+  const { outsideStates = OUTSIDE_STATES } = cluster.options
   const outside = new Map<SimulatedNode, OutsideState>()
-  for (const node of nodes) if (!core.includes(node)) outside.set(node, prng.pick(OUTSIDE_STATES))
+  for (const node of nodes) if (!core.includes(node)) outside.set(node, prng.pick(outsideStates))
   return { nodes: core, outside }
 }
 
 /** From now on the members outside are as their states say, and the links of the core are whole. */
-export function separate(cluster: Cluster, { nodes, outside }: Core, prng: Prng): void {
+export function separate(
+  cluster: Cluster,
+  { nodes, outside }: Core,
+  prng: Prng,
+  slowUsMax = SLOW_US_MAX,
+): void {
   const { network, world } = cluster
   for (const [node, state] of outside) {
     world.mark(`core-without-${state}`)
@@ -66,11 +75,17 @@ export function separate(cluster: Cluster, { nodes, outside }: Core, prng: Prng)
       case 'mute':
         network.limit(node.place, { isDeaf: false, isMute: true, delayUs: 0 })
         break
+      case 'stalled-disk':
+        node.diskDelays.stall()
+        break
+      case 'slow-disk':
+        node.diskDelays.slowDown(prng)
+        break
       case 'slow':
         network.limit(node.place, {
           isDeaf: false,
           isMute: false,
-          delayUs: prng.between(SLOW_US_MIN, SLOW_US_MAX),
+          delayUs: prng.between(SLOW_US_MIN, slowUsMax),
         })
     }
   }
@@ -110,7 +125,7 @@ export const haveApplied = (nodes: readonly SimulatedNode[], index: number): boo
 /** Whether a leader leads the core, and all of it is equal with nothing left to do. */
 export function isCoreSettled({ nodes, outside }: Core): boolean {
   const term = Math.max(...nodes.map(({ member }) => member?.term ?? 0))
-  const slow = [...outside].filter(([, state]) => state === 'slow').map(([node]) => node)
+  const slow = [...outside].filter(([, state]) => MAY_LEAD.has(state)).map(([node]) => node)
   const isLeading = ({ isUp, member }: SimulatedNode): boolean =>
     isUp && member?.isLeader === true && member.term >= term
   return areLevel(nodes) && (nodes.some(isLeading) || slow.some(isLeading))

@@ -30,6 +30,18 @@ export class LinkFaults {
     this.#healLater()
   }
 
+  /** A firewall makes a running member look dead to some or all of the others. */
+  reject(node: SimulatedNode): boolean {
+    const { nodes, sockets } = this.#cluster
+    if (sockets === undefined || nodes.length < 2) return false
+    const others = this.#prng.shuffled(nodes.filter((other) => other !== node))
+    for (const { place } of others.slice(this.#prng.below(others.length))) {
+      sockets.reject(node.place, place)
+    }
+    this.#healLater()
+    return true
+  }
+
   /** Messages on some links wait, and come together afterwards. */
   clog(): boolean {
     const { network, nodes } = this.#cluster

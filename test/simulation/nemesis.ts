@@ -11,6 +11,8 @@ import type { World } from './world/world.js'
 
 /** A start with a migration takes about as long as this many disk operations. */
 const MIGRATION_OPERATIONS = 25
+/** How long a disk is stalled or slow, mean microseconds. */
+const DISK_DELAY_MEAN_US = 3_000_000
 
 /** Brings the faults of the run's options over the cluster, at random times. */
 export class Nemesis {
@@ -41,6 +43,7 @@ export class Nemesis {
     const { network, options, seam } = this.#cluster
     network.healAll()
     network.unclogAll()
+    for (const { diskDelays } of this.#cluster.nodes) diskDelays.heal()
     this.#cluster.sockets?.calm()
     seam.calm()
     this.#operator.keepFreeOfAlarms()
@@ -102,6 +105,12 @@ export class Nemesis {
         this.#links.isolate(leader)
         return true
       }
+      case 'firewall':
+        return this.#links.reject(cluster.leader ?? node)
+      case 'stalled-disk':
+      case 'slow-disk':
+        this.#delayDisk(this.#prng.pick([node, cluster.leader ?? node]), kind)
+        return true
       case 'clog':
         return this.#links.clog()
       case 'swizzle-clog':
@@ -208,6 +217,14 @@ export class Nemesis {
       if (node.incarnation === incarnation && !isKept) node.resume()
     })
     return true
+  }
+
+  #delayDisk({ diskDelays }: SimulatedNode, kind: 'stalled-disk' | 'slow-disk'): void {
+    if (kind === 'stalled-disk') diskDelays.stall()
+    else diskDelays.slowDown(this.#prng)
+    this.#cluster.world.queue.after(this.#prng.skewed(DISK_DELAY_MEAN_US), () => {
+      if (!this.#isStopped) diskDelays.heal()
+    })
   }
 
   #moveLeader(): boolean {

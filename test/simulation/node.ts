@@ -35,6 +35,7 @@ import { createSimulatedTransport } from './transport/simulated-transport.js'
 import type { SocketNetwork } from './transport/socket-network.js'
 import { SimulatedClock } from './world/clock.js'
 import { SimulatedDisk } from './world/disk.js'
+import { DiskDelays } from './world/disk-delays.js'
 import { SimulatedEngines } from './world/engine.js'
 import { SimulatedMemoryBudget } from './world/memory.js'
 import type { Host, SimulatedNetwork } from './world/network.js'
@@ -112,6 +113,7 @@ export class SimulatedNode implements Host {
   readonly name: string
   readonly peerUrls: readonly string[]
   readonly disk: SimulatedDisk
+  readonly diskDelays: DiskDelays
   readonly engines: SimulatedEngines
   readonly clock: SimulatedClock
   readonly prng: Prng
@@ -167,19 +169,20 @@ export class SimulatedNode implements Host {
     if (options.world.wall !== 'steady') world.mark(`clock-${options.world.wall}`)
     const diskPrng = world.prng.fork(`disk/${place}`)
     const { latencyMeanUs, stallPerMille } = options.disk
+    const delays = new DiskDelays((delayUs, task) => this.defer(delayUs, task))
+    this.diskDelays = delays
     const latencyUs = (): number => {
-      if (!diskPrng.perMille(stallPerMille)) return 20 + diskPrng.skewed(latencyMeanUs)
+      const isOutlier = delays.hasOutliers && diskPrng.perMille(stallPerMille)
+      if (!isOutlier) return 20 + diskPrng.skewed(latencyMeanUs)
       world.mark('disk-stall')
       return diskPrng.between(100_000, 3_000_000)
     }
-    const complete = (delayUs: number, task: () => void): void => {
-      this.defer(delayUs, task)
-    }
+    const complete = (delayUs: number, task: () => void): void => delays.complete(delayUs, task)
     this.disk = new SimulatedDisk({ latencyUs, complete }, diskPrng)
     const enginePrng = world.prng.fork(`engine/${place}`)
     const threadPrng = world.prng.fork(`engine-thread/${place}`)
     this.engines = new SimulatedEngines(
-      (task) => this.defer(TURN_US + enginePrng.skewed(latencyMeanUs / 2), task),
+      (task) => complete(TURN_US + enginePrng.skewed(latencyMeanUs / 2), task),
       () => threadPrng.perMille(500),
       { disk: this.disk, segmentBytes: 2 ** world.prng.fork(`segments/${place}`).between(7, 15) },
     )

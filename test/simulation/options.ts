@@ -56,6 +56,8 @@ export interface SimulationOptions {
     readonly autoPromoteLearners?: boolean
   }
   readonly world: WorldOptions
+  /** The ways in which the members outside a healthy quorum may be broken; absent = all. */
+  readonly outsideStates?: readonly OutsideState[]
   /** Between two faults, mean. */
   readonly faultMeanMs: number
   /** How often each fault is drawn; 0 = never in this run. */
@@ -116,9 +118,25 @@ export const LATER_FAULTS = [
   'damaged-store',
   'damaged-segment',
   'migration',
+  'stalled-disk',
+  'slow-disk',
+  'firewall',
 ] as const
 export const FAULTS = [...FIRST_FAULTS, ...LATER_FAULTS] as const
 export type FaultKind = (typeof FAULTS)[number]
+
+/** What becomes of a member outside the core while the core has to go on without it. */
+export const OUTSIDE_STATES = [
+  'down',
+  'paused',
+  'cut-off',
+  'deaf',
+  'mute',
+  'slow',
+  'stalled-disk',
+  'slow-disk',
+] as const
+export type OutsideState = (typeof OUTSIDE_STATES)[number]
 
 /** Chance that a run uses the production peer transport. */
 const TRANSPORT_PER_MILLE = 500

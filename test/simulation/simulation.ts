@@ -1,3 +1,4 @@
+import { AVAILABLE_WITHIN_US, Availability, SLOW_LINK_US_MAX } from './checkers/availability.js'
 import { Observer } from './checkers/checker.js'
 import { CommitHistory } from './checkers/commit-history.js'
 import { compareWithModel } from './checkers/final-state.js'
@@ -199,6 +200,7 @@ export class Simulation {
     reunite(this.#cluster)
     this.#lister?.stop()
     if (this.#world.violation === undefined) await this.#peace()
+    if (this.#world.violation === undefined) await this.#breakMinority()
     if (this.#world.violation === undefined) await this.#restartAll()
     if (this.#world.violation === undefined) this.#judge()
     return this.#result()
@@ -275,6 +277,34 @@ export class Simulation {
     await this.#until(() => false, SECOND_US)
     await this.#until(() => this.#lister?.findLeak() === undefined, QUIET_US)
     this.#expect('leak', this.#lister?.findLeak())
+  }
+
+  /** A minority of a healthy cluster breaks, mostly with the leader. The others must stay available. */
+  async #breakMinority(): Promise<void> {
+    const cluster = this.#cluster
+    const prng = this.#world.prng.fork('minority')
+    // The bound holds only if healthy members lose no messages and have no slow writes.
+    cluster.network.linkMessagesMax = Number.POSITIVE_INFINITY
+    for (const { diskDelays } of cluster.nodes) diskDelays.hasOutliers = false
+    const core = drawCore(cluster, prng, prng.pick([cluster.leader, undefined]))
+    if (core === undefined) return
+    const availability = new Availability(this.#world, core.nodes)
+    for (let attempt = 0; attempt < PROBES_MAX && !availability.hasLeases; attempt++) {
+      availability.grantLeases()
+      await this.#until(() => availability.hasLeases, SECOND_US)
+    }
+    const hasLeader = core.nodes.some((node) => node === cluster.leader)
+    this.#world.mark(hasLeader ? 'available-without-follower' : 'available-without-leader')
+    this.#world.trace.event(98, 'break-minority', core.outside.size)
+    separate(cluster, core, prng, SLOW_LINK_US_MAX)
+    availability.start()
+    await this.#until(() => availability.problem === undefined, AVAILABLE_WITHIN_US)
+    availability.stop()
+    const { problem } = availability
+    this.#expect('availability', problem && `${problem}: ${describeMembers(cluster, core)}`)
+    reunite(cluster)
+    if (!(await this.#until(() => this.#isSettled(), LIVENESS_US)))
+      this.#world.fail('liveness', `the minority does not recover: ${describeMembers(cluster)}`)
   }
 
   /** Each member takes a write. */

@@ -1,5 +1,6 @@
 import type { LogIndex } from '../../../src/base/ids.js'
 import { ProgressTracker } from '../../../src/core/raft/tracker/progress-tracker.js'
+import { LeaderHandover } from '../../../src/member/health/leader-handover.js'
 import type { KeyValueEngine } from '../../../src/ports/key-value-engine.js'
 import { RECEIVING } from '../../../src/store/backend/engine-names.js'
 import { SimulatedEngines } from '../world/engine.js'
@@ -26,7 +27,7 @@ function staysOpenUnlessSynced(engine: KeyValueEngine): void {
 export const LIVENESS_BUGS: readonly KnownBug[] = [
   {
     name: 'an entry is committed only when every voter has it',
-    foundBy: ['liveness'],
+    foundBy: ['availability', 'liveness'],
     shape: shaped({ crash: 2 }),
     install: () =>
       replaced(ProgressTracker.prototype, 'committedIndex', () => {
@@ -39,10 +40,23 @@ export const LIVENESS_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a leader that was told by nobody that a quorum is gone leads on',
-    foundBy: ['liveness'],
+    foundBy: ['availability', 'liveness'],
     // A member that receives nothing learns of no other leader, while its followers still get its heartbeats.
-    shape: shaped({ 'one-way-partition': 8 }, {}, { preVote: true }),
+    shape: (options) => ({
+      ...shaped({ 'one-way-partition': 8 }, {}, { preVote: true })(options),
+      outsideStates: ['deaf'],
+    }),
     install: () => replaced(ProgressTracker.prototype, 'isQuorumActive', () => () => true),
+  },
+  {
+    name: 'a leader with a stalled disk keeps its leadership',
+    foundBy: ['availability', 'liveness'],
+    shape: (options) => ({
+      ...shaped({})(options),
+      safetySeconds: 3,
+      outsideStates: ['stalled-disk'],
+    }),
+    install: () => replaced(LeaderHandover.prototype, 'tick', () => () => undefined),
   },
   {
     name: 'a snapshot that was torn while it came stays open',

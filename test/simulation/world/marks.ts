@@ -67,6 +67,10 @@ export const WORLD_MARKS = [
   'core-without-deaf',
   'core-without-mute',
   'core-without-slow',
+  'core-without-stalled-disk',
+  'core-without-slow-disk',
+  'available-without-leader',
+  'available-without-follower',
 ] as const
 
 /** Whatever is counted in a run: coverage.ts and lifecycle.test.ts list all of them, so none can be added that no run reaches. */

@@ -75,7 +75,8 @@ export class SimulatedNetwork {
   /** Sees each chunk of a snapshot's body as it leaves, and who sends it under which message. */
   onSnapshotChunk: (from: Host, message: Message, chunk: Uint8Array) => void = () => undefined
 
-  readonly #linkMessagesMax: number
+  /** Messages in flight on one link; more are lost. */
+  linkMessagesMax: number
   readonly #stallPrng: Prng
 
   constructor(
@@ -85,7 +86,7 @@ export class SimulatedNetwork {
     options: NetworkOptions,
     linkMessagesMax: number,
   ) {
-    this.#linkMessagesMax = linkMessagesMax
+    this.linkMessagesMax = linkMessagesMax
     this.#queue = queue
     this.#prng = prng
     this.#stallPrng = prng.fork('stall')
@@ -188,7 +189,7 @@ export class SimulatedNetwork {
     const to = this.hostOf(message.to)
     if (to === undefined) return
     const link = this.#link(from.place, to.place)
-    const isOverflow = link.underWay >= this.#linkMessagesMax
+    const isOverflow = link.underWay >= this.linkMessagesMax
     if (isOverflow) this.#mark('overflow')
     const isShut = this.#isShut(link, from.place, to.place)
     if (isShut || isOverflow || this.#prng.perMille(this.options.lossPerMille)) {
