@@ -23,6 +23,11 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: '{{ $labels.instance }} knows no leader.' }
+      - alert: EtcdMemberUnhealthy
+        expr: max by (job, instance, reason) (etcd_server_unhealthy{job="etcd"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: '{{ $labels.instance }} cannot serve: {{ $labels.reason }}.' }
       - alert: EtcdManyElections
         expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job="etcd"}[15m])) > 3
         for: 5m

@@ -9,3 +9,7 @@ export type UnhealthyReason = keyof typeof UNHEALTHY_REASONS
 
 /** Whether a member can serve requests that need a quorum, and if not, why. */
 export type HealthState = 'healthy' | UnhealthyReason
+
+/** The reason with its explanation, as the health endpoints and `doctor` print it. */
+export const describeUnhealthy = (reason: UnhealthyReason): string =>
+  `${reason}: ${UNHEALTHY_REASONS[reason]}`

@@ -348,6 +348,11 @@ export interface EtcdSettings {
    */
   readonly maxLearners?: number | undefined
   /**
+   * While this member is unhealthy, make gRPC clients retry on their other endpoints.
+   * Default `true`.
+   */
+  readonly redirectClients?: boolean | undefined
+  /**
    * While this member is the leader, promote learners to voters once they have caught up.
    * Default `false`.
    */

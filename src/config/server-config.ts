@@ -183,6 +183,7 @@ function consensus(settings: Settings) {
       ? memberLocalAddress(settings.get('initial-advertise-peer-urls'))
       : undefined,
     downgradeCheckMs: settings.get('downgrade-check-time'),
+    redirectClients: settings.get('redirect-clients'),
     autoPromoteLearners: settings.get('auto-promote-learners'),
     permanentLearners: settings.get('permanent-learners').map((name) => name.trim()),
     replaceDeadMembersAfterMs: settings.get('replace-dead-members-after'),

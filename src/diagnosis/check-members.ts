@@ -1,4 +1,5 @@
 /** Checks membership: reachability, quorum, fault tolerance, replication lag and versions. */
+import { describeUnhealthy, type UnhealthyReason } from '../base/health-state.js'
 import { idToHex } from '../base/ids.js'
 import { quorumOf } from '../core/membership/reconfiguration.js'
 import { historyMismatchMs } from './check-split-brain.js'
@@ -71,6 +72,27 @@ function checkPresence(examination: Examination): readonly Finding[] {
     const urls = observation.member.peerURLs.join(',')
     const remedy = `check the network between the other members and its peer URL ${urls}`
     return [{ severity: 'broken', about: observation.name, what, remedy }]
+  })
+}
+
+const UNHEALTHY_REMEDIES: readonly (readonly [UnhealthyReason, string])[] = [
+  ['no_leader', 'check the network between it and the other members'],
+  ['disk_stalled', 'check the disk of its WAL, and the kernel log'],
+  ['apply_lag', 'check its CPU and the disk of its data directory'],
+]
+
+/** The members' own health states. Other checks report a member that knows no leader. */
+function checkHealthStates({ observations }: Examination): readonly Finding[] {
+  return observations.flatMap((observation) => {
+    const samples = observation.metrics?.samples('etcd_server_unhealthy')
+    const state = samples?.find(({ value }) => value === 1)?.labels.reason
+    if (state === 'no_leader' && !hasLeader(observation)) return []
+    return UNHEALTHY_REMEDIES.filter(([reason]) => reason === state).map(
+      ([reason, remedy]): Finding => {
+        const what = `It cannot serve writes or linearizable reads (${describeUnhealthy(reason)}).`
+        return { severity: 'broken', about: observation.name, what, remedy }
+      },
+    )
   })
 }
 
@@ -178,6 +200,12 @@ function checkVersions({ observations }: Examination): readonly Finding[] {
 }
 
 export const checkMembers = (examination: Examination): readonly Finding[] =>
-  [checkQuorum, checkPresence, checkLag, checkVersions, checkSize, checkLearners].flatMap((check) =>
-    check(examination),
-  )
+  [
+    checkQuorum,
+    checkPresence,
+    checkHealthStates,
+    checkLag,
+    checkVersions,
+    checkSize,
+    checkLearners,
+  ].flatMap((check) => check(examination))

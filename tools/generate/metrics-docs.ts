@@ -48,6 +48,7 @@ The member also serves the standard \`process_*\` and \`nodejs_*\` metrics of No
 | \`etcd_server_memory_*\` | [The memory budget](limits.md#memory-budget) |
 | \`etcd_network_peer_history_mismatch_timestamp_seconds\` | [Cluster history mismatch](../operate/membership.md#cluster-history-mismatch) |
 | \`etcd_server_certificate_end_timestamp_seconds\`, \`etcd_server_ca_end_timestamp_seconds\` | [Certificate expiry](../operate/tls.md) |
+| \`etcd_server_unhealthy\`, \`etcd_server_redirected_calls_total\` | [Member health and client redirection](../operate/member-health.md) |
 | \`etcd_server_dead_members\`, \`etcd_server_dead_members_removed_total\` | [Automatic replacement of dead members](../operate/membership.md) |
 | \`etcd_server_heartbeat_interval_seconds\`, \`etcd_server_election_timeout_seconds\` | The [configured timeouts](../operate/sizing-tuning.md#tune-for-a-slow-network), for comparison between members |
 | \`etcd_server_log_lines_lost_total\` | [Log write failures](../operate/monitoring.md#log-write-failures) |

@@ -1,4 +1,5 @@
 import { DaemonError } from '../../base/errors.js'
+import { describeUnhealthy, type HealthState } from '../../base/health-state.js'
 
 export type AlarmKind = 'NOSPACE' | 'CORRUPT'
 
@@ -9,6 +10,7 @@ export interface HealthSource {
   /** Kinds of the alarms that are active anywhere in the cluster. */
   activeAlarms(): readonly AlarmKind[]
   hasLeader(): boolean
+  healthState(): HealthState
   isLearner(): boolean
   /** Reports why `/health` failed, with etcd's log message. */
   onUnhealthy(line: string, fields?: Readonly<Record<string, string>>): void
@@ -26,7 +28,7 @@ export interface HealthResult {
 }
 
 /**
- * `/health` as in etcd 3.5: checks for alarms, then for a leader, then that a read succeeds.
+ * `/health` as in etcd 3.5: checks alarms, the leader, the health state, and then a read.
  * @param excluded alarm kinds to ignore
  * @param serializable checks this member only, and needs no leader
  */
@@ -43,6 +45,11 @@ export async function checkHealth(
   if (!serializable && !source.hasLeader()) {
     source.onUnhealthy('serving /health false; no leader')
     return { isHealthy: false, reason: 'RAFT NO LEADER' }
+  }
+  const state = source.healthState()
+  if (!serializable && state !== 'healthy') {
+    source.onUnhealthy('serving /health false; member is unhealthy', { reason: state })
+    return { isHealthy: false, reason: describeUnhealthy(state) }
   }
   try {
     await source.probeRead(serializable ? 'serializable' : 'linearizable')
@@ -63,6 +70,9 @@ interface Check {
 const readCheck = (kind: 'linearizable' | 'serializable'): Check => ({
   name: `${kind}_read`,
   run: async (source) => {
+    // Part of this check, so that a probe that excludes it still needs no quorum.
+    const state = source.healthState()
+    if (kind === 'linearizable' && state !== 'healthy') return describeUnhealthy(state)
     try {
       await source.probeRead(kind)
       return undefined

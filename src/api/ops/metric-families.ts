@@ -118,6 +118,13 @@ export const FAMILIES = {
   ),
   etcd_server_heartbeat_interval_seconds: gauge('Time between two heartbeats of a leader.'),
   etcd_server_election_timeout_seconds: gauge('Time without a leader before an election.'),
+  etcd_server_unhealthy: gauge(
+    '1 for the reason why this member cannot serve: no_leader, disk_stalled or apply_lag.',
+    ['reason'],
+  ),
+  etcd_server_redirected_calls_total: counter(
+    'Calls and streams that this member sent to other endpoints while it was unhealthy.',
+  ),
   etcd_server_dead_members: gauge(
     'Members that this member has not heard from for --replace-dead-members-after.',
   ),

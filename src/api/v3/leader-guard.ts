@@ -1,8 +1,8 @@
 import type { CallContext } from '../../ports/rpc.js'
 import type { ServedMember } from './served-member.js'
 
-/** Consecutive checks without a leader after which guarded streams are ended. */
-const MISSED_CHECKS_MAX = 3
+/** Election timeouts without a leader after which guarded streams are ended; 2 to 3 in etcd. */
+const LEADERLESS_TIMEOUTS_MAX = 2.5
 
 /**
  * Ends streams that were opened with `hasleader: true` when there has been no leader for too long.
@@ -10,9 +10,11 @@ const MISSED_CHECKS_MAX = 3
 export class LeaderGuard {
   readonly #member: Pick<ServedMember, 'leaderId'>
   readonly #guarded = new Set<() => void>()
+  readonly #missedMax: number
   #missed = 0
 
-  constructor(member: Pick<ServedMember, 'leaderId'>) {
+  constructor(member: Pick<ServedMember, 'leaderId'>, checksPerElectionTimeout = 1) {
+    this.#missedMax = LEADERLESS_TIMEOUTS_MAX * checksPerElectionTimeout
     this.#member = member
   }
 
@@ -23,10 +25,10 @@ export class LeaderGuard {
     return () => this.#guarded.delete(onNoLeader)
   }
 
-  /** Called once per election timeout. */
+  /** Called at the rate that the constructor was given. */
   check(): void {
     this.#missed = this.#member.leaderId === 0n ? this.#missed + 1 : 0
-    if (this.#missed < MISSED_CHECKS_MAX) return
+    if (this.#missed < this.#missedMax) return
     const ended = [...this.#guarded]
     this.#guarded.clear()
     for (const end of ended) end()

@@ -97,7 +97,8 @@ export function unary<Request, Response>(
   } as RpcMethod
 }
 
-const IGNORE_REQUESTS: RequestListener<unknown> = {
+/** The listener of a call that was rejected. */
+export const IGNORE_REQUESTS: RequestListener<unknown> = {
   onRequest: () => undefined,
   onRequestsEnd: () => undefined,
 }

@@ -75,6 +75,8 @@ export class NetworkCall implements ResponseConsumer {
   /** The final status. Status 0 has no message. */
   #ending: ClientFailure | undefined
   #unbind: (() => void) | undefined
+  /** Called if the server resets the stream with REFUSED_STREAM. */
+  onRefused: (() => void) | undefined
 
   /** `begin` starts the stream that delivers its response to this call. */
   constructor(begin: (call: ResponseConsumer) => ClientStream, responseBytesMax: number) {
@@ -162,6 +164,7 @@ export class NetworkCall implements ResponseConsumer {
   }
 
   onClosed(ending: StreamEnding): void {
+    if (ending === ERROR.REFUSED_STREAM) this.onRefused?.()
     if (this.#ending === undefined) this.#end(this.#readEnding(ending))
   }
 

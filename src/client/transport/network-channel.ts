@@ -1,3 +1,4 @@
+import { CLIENT_USER_AGENT, MAY_REFUSE_HEADER } from '../../base/redirect-headers.js'
 import type {
   CalledMethod,
   ClientCallOptions,
@@ -30,7 +31,6 @@ const compress = (message: Uint8Array): Promise<Uint8Array> =>
     gzip(message, (error, result) => (error === null ? resolve(result) : reject(error)))
   })
 
-const USER_AGENT = 'etcd-client-node'
 /** Maximum attempts of a call that certainly reached no server. */
 const UNSENT_MAX = 5
 /** The largest `grpc-timeout` in milliseconds: it has eight digits. */
@@ -134,15 +134,18 @@ export class NetworkChannel implements ClientChannel {
         ':path': path,
       },
       {
-        te: 'trailers',
         'content-type': 'application/grpc',
-        'user-agent': USER_AGENT,
+        'user-agent': CLIENT_USER_AGENT,
+        // Not first, because a member takes that as the sign of a proxy.
+        te: 'trailers',
+        ...(this.#connections.hasAlternativeTo(connection) ? { [MAY_REFUSE_HEADER]: 'true' } : {}),
         ...(hasDeadline ? { 'grpc-timeout': timeoutText(deadline.untilMs - monotonicMs()) } : {}),
         ...metadata,
       },
     )
     const { responseBytesMax } = this.#options
     const call = new NetworkCall((caller) => connection.request(block, caller), responseBytesMax)
+    call.onRefused = () => this.#connections.avoid(connection)
     call.setDeadline(deadline)
     return call
   }

@@ -72,6 +72,13 @@ export const featuresFlags = [
       'such members, give every member the highest value that the cluster has had.',
   },
   {
+    name: 'redirect-clients',
+    kind: 'boolean',
+    own: '0.11.0',
+    default: 'true',
+    help: 'While this member is unhealthy, make gRPC clients retry on their other endpoints.',
+  },
+  {
     name: 'auto-promote-learners',
     kind: 'boolean',
     own: '0.9.0',

@@ -23,6 +23,8 @@ export class HealthService {
   readonly #statuses = new Map<string, SettableStatus>()
   /** Open Watch calls, by service name. */
   readonly #watchers = new Map<string, Set<StreamCall<CheckResponse>>>()
+  #serverStatus: SettableStatus = 'NOT_SERVING'
+  #isSuspended = false
 
   constructor() {
     this.#statuses.set('', 'NOT_SERVING')
@@ -65,10 +67,18 @@ export class HealthService {
   }
 
   /** Sets the status of a service, and notifies its watchers immediately. */
-  setStatus(service: string, status: SettableStatus): void {
+  setStatus(service: string, wanted: SettableStatus): void {
+    if (service === '') this.#serverStatus = wanted
+    const status = service === '' && this.#isSuspended ? 'NOT_SERVING' : wanted
     if (this.#statuses.get(service) === status) return
     this.#statuses.set(service, status)
     for (const call of this.#watchers.get(service) ?? []) call.send({ status })
+  }
+
+  /** While it is suspended, the server as a whole is NOT_SERVING, whichever status is set. */
+  setSuspended(isSuspended: boolean): void {
+    this.#isSuspended = isSuspended
+    this.setStatus('', this.#serverStatus)
   }
 
   #watch(service: string, call: StreamCall<CheckResponse>): void {

@@ -1,4 +1,4 @@
-/** Assembles the v3 API methods, with access control, capture and auditing. */
+/** Assembles the v3 API methods, with access control, capture, auditing and redirection. */
 import type { Metrics } from '../../api/ops/metrics.js'
 import { auditedMethods } from '../../api/v3/audit/audited-methods.js'
 import { accessByIdentity } from '../../api/v3/auth/identity.js'
@@ -10,6 +10,7 @@ import type { ResponseMemoryBudget } from '../../api/v3/kv/response-memory-budge
 import type { LeaderGuard } from '../../api/v3/leader-guard.js'
 import type { ServiceContext } from '../../api/v3/method.js'
 import { type OverviewSource, overviewMethods } from '../../api/v3/overview/overview-service.js'
+import { ClientRedirector } from '../../api/v3/redirect/client-redirector.js'
 import { serviceMethods } from '../../api/v3/services.js'
 import type { TokenProvider } from '../../api/v3/tokens/token-provider.js'
 import { checkWatchPermission } from '../../api/v3/watch/watch-permissions.js'
@@ -22,7 +23,7 @@ import type { Log } from '../../ports/log.js'
 import type { Passwords } from '../../ports/passwords.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import type { AuditLog } from '../auth/audit-log.js'
-import { defragmentationHealth } from '../maintenance/defragmentation-health.js'
+import { reportGrpcHealth } from '../maintenance/grpc-health.js'
 
 export interface V3Parts {
   readonly config: ServerConfig
@@ -60,6 +61,7 @@ export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
       metrics.set('etcd_server_authentications_total', count, { outcome })
   })
   const hasCertificateNames = config.clientTls.certAuth
+  const onDefragment = reportGrpcHealth({ member, health, log })
   const context: ServiceContext = {
     member,
     tokens,
@@ -73,9 +75,7 @@ export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
     requestBytesMax: config.requestBytesMax,
     txnOpsMax: config.transactionOperationsMax,
     onError: parts.onError,
-    ...(config.stopGrpcOnDefragmentation
-      ? { onDefragment: defragmentationHealth({ member, health, log }) }
-      : {}),
+    ...(config.stopGrpcOnDefragmentation ? { onDefragment } : {}),
   }
   const tap = new CaptureTap({ member, nowMs })
   const methods = [
@@ -83,7 +83,20 @@ export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
     ...overviewMethods(context, parts.overview),
     captureMethod(context, tap, parts.memoryBudget),
   ]
-  return tap.wrap(maybeAudited(methods, context, { ...parts, nowMs }))
+  return maybeRedirected(tap.wrap(maybeAudited(methods, context, { ...parts, nowMs })), parts)
+}
+
+function maybeRedirected(
+  methods: readonly RpcMethod[],
+  { config, member, metrics }: V3Parts,
+): readonly RpcMethod[] {
+  if (!config.redirectClients) return methods
+  const redirector = new ClientRedirector(member)
+  member.health.onTick(() => redirector.tick())
+  metrics.onScrape(() =>
+    metrics.set('etcd_server_redirected_calls_total', redirector.redirectedCount),
+  )
+  return methods.map((method) => redirector.wrap(method))
 }
 
 function maybeAudited(

@@ -57,6 +57,7 @@ export function createEarlyOpsSource(
     activeAlarms: () =>
       (currentMember()?.alarms.list(0n as never, 'NONE') ?? []).map(({ kind }) => kind),
     hasLeader: () => (currentMember()?.leaderId ?? 0n) !== 0n,
+    healthState: () => currentMember()?.health.state ?? 'no_leader',
     isLearner: () => currentMember()?.isLearner === true,
     probeRead: (kind) =>
       new Promise((resolve, reject) => {

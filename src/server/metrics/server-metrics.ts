@@ -1,6 +1,7 @@
 import type { Metrics } from '../../api/ops/metrics.js'
 import type { PlainHistogram } from '../../api/ops/plain-histogram.js'
 import { errors } from '../../base/errors.js'
+import { UNHEALTHY_REASONS } from '../../base/health-state.js'
 import { idToHex } from '../../base/ids.js'
 import { GRPC_CODES } from '../../base/net/grpc-codes.js'
 import { SERVER_VERSION } from '../../base/version.js'
@@ -233,6 +234,8 @@ export function feedMetrics(
       metrics.set('etcd_cluster_version', 1, { cluster_version: exportedVersion })
     }
     metrics.set('etcd_server_has_leader', member.leaderId === 0n ? 0 : 1)
+    for (const reason of Object.keys(UNHEALTHY_REASONS))
+      metrics.set('etcd_server_unhealthy', member.health.state === reason ? 1 : 0, { reason })
     metrics.set('etcd_server_is_leader', member.isLeader ? 1 : 0)
     metrics.set('etcd_server_is_learner', member.isLearner ? 1 : 0)
     metrics.set('etcd_server_leader_changes_seen_total', counts.leaderChanges)

@@ -59,6 +59,7 @@ const SHOWN_IN: Readonly<Record<string, string>> = {
   'interop/auth/port-access': 'listen-metrics-urls',
   'interop/v2/etcd-2.3': 'experimental-v3demo',
   'interop/commands/etcdutl': 'wal-dir',
+  'interop/clients/redirection': 'redirect-clients',
   'interop/cluster/join': 'join join-token',
   'interop/startup/legacy-flags': 'addr bind-addr peer-addr peer-bind-addr',
   'interop/operations/memory-limit': 'memory-limit',

@@ -37,10 +37,11 @@ var scenarios = map[string]scenario{
 	"user":       user,
 	"outages":    outages,
 	"figures":    figures,
+	"sessions":   sessions,
 }
 
 // unwitnessed scenarios outlive their connection, which the watch beside the others does not, or measure.
-var unwitnessed = map[string]bool{"user": true, "outages": true, "figures": true}
+var unwitnessed = map[string]bool{"user": true, "outages": true, "figures": true, "sessions": true}
 
 func main() {
 	flag.Parse()

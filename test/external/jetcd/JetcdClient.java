@@ -20,7 +20,9 @@ import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchEvent;
 import io.grpc.stub.StreamObserver;
 import java.io.ByteArrayOutputStream;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Scanner;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -234,7 +236,33 @@ public class JetcdClient {
     System.out.println("ok " + name);
   }
 
+  /** One session of test/interop/clients/redirection.test.ts: a name, then client URLs. */
+  private static void session(String name, String urls) {
+    try (Client client = Client.builder().endpoints(urls.split(",")).loadBalancerPolicy("round_robin").build()) {
+      // Wait until the client is connected to every endpoint.
+      var local = GetOption.builder().withSerializable(true).build();
+      for (var seen = new HashSet<Long>(); seen.size() < urls.split(",").length; ) {
+        seen.add(get(client.getKVClient().get(bytes(name), local)).getHeader().getMemberId());
+      }
+      for (int round = 0; round < 6; round++) {
+        get(client.getKVClient().put(bytes(name + round), bytes("")));
+        same(1L, get(client.getKVClient().get(bytes(name + round))).getKvs().get(0).getVersion());
+      }
+      System.out.println(name + " ok");
+    } catch (Throwable failure) {
+      System.out.println(name + " " + failure);
+    }
+  }
+
   public static void main(String[] args) throws Exception {
+    if (args[0].equals("sessions")) {
+      for (var input = new Scanner(System.in); input.hasNext(); ) {
+        String name = input.next();
+        String urls = input.next();
+        new Thread(() -> session(name, urls)).start();
+      }
+      System.exit(0);
+    }
     String url = args[0];
     try (Client client = Client.builder().endpoints(url).build()) {
       play(client, "kv", JetcdClient::keys);

@@ -111,6 +111,11 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl', 'promtool'], 'alerts', () => {
       (await pageOf(first)).get('etcd_server_has_leader') === 1
     await until('there is no leader', async () => !(await hasLeader()))
     const lost = ['EtcdMemberDown', 'EtcdNoLeader', 'EtcdQuorumLost']
+    if (kind === 'ours') {
+      const unhealthy = 'etcd_server_unhealthy{reason="no_leader"}'
+      await until('it is unhealthy', async () => (await pageOf(first)).get(unhealthy) === 1)
+      lost.push('EtcdMemberUnhealthy')
+    }
     const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 3000))
     // Whether one that cannot be elected sends anything is a matter of taste.
     const ignored = [...OF_THE_MACHINE, 'EtcdPeerUnreachable']

@@ -17,6 +17,7 @@ export function docsLocation(url: string): string {
 export async function startNginx(
   folder: string,
   directives: string,
+  listenOptions = '',
 ): Promise<{ process: ChildProcess; url: string }> {
   const port = await freePort()
   const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
@@ -29,7 +30,7 @@ export async function startNginx(
     file,
     `daemon off; ${user} pid ${folder}/nginx.pid; error_log stderr warn; events {}
     http { access_log off; ${paths.join(' ')}
-      server { listen 127.0.0.1:${port}; ${directives} } }`,
+      server { listen 127.0.0.1:${port} ${listenOptions}; ${directives} } }`,
   )
   const words = [placeOf('nginx'), '-e', 'stderr', '-p', folder, '-c', file] as const
   const child = spawnLogged(words, { log: join(folder, 'nginx.log'), cwd: folder })

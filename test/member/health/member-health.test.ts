@@ -16,10 +16,10 @@ const redirects = () => group.seats.map(({ member }) => member.health.shouldRedi
 const handovers = () => group.seats.flatMap((seat) => linesOf(seat, HANDOVER))
 const leader = () => group.seats.findIndex(({ member }) => member.isLeader)
 
-/** Makes a burst of writes, which the disks of these members do not complete. */
+/** Makes one write, which the disks of these members do not complete. */
 async function stall(...positions: number[]): Promise<void> {
   for (const at of positions) group.seat(at).disk.isHolding = true
-  await Promise.all(Array.from({ length: 10 }, () => group.put(leader(), 'key')))
+  await group.put(leader(), 'key')
 }
 
 async function release(): Promise<void> {

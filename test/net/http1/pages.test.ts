@@ -23,6 +23,7 @@ interface Switches {
   alarms: AlarmKind[]
   hasLeader: boolean
   isLearner: boolean
+  state?: 'disk_stalled'
   failing: Partial<Record<'linearizable' | 'serializable', ErrorCode>>
   checked: boolean[]
   reasons: unknown[]
@@ -37,6 +38,7 @@ const source: OpsSource = {
   clusterVersion: () => '3.7.0',
   storageVersion: () => '3.7.0',
   activeAlarms: () => member.alarms,
+  healthState: () => member.state ?? 'healthy',
   hasLeader: () => member.hasLeader,
   isLearner: () => member.isLearner,
   probeRead: async (kind) => {
@@ -132,6 +134,17 @@ describe('/health', () => {
     })
     expect(await ask('/health?serializable=true')).toMatchObject({ status: 200 })
     expect(member.reasons).toEqual([['serving /health false; no leader', undefined]])
+  })
+
+  test('reports the health state, which serializable checks ignore', async () => {
+    member.state = 'disk_stalled'
+    for (const path of ['/health', '/readyz'])
+      expect(await ask(path)).toMatchObject({
+        status: 503,
+        body: expect.stringContaining('disk_stalled: a WAL write'),
+      })
+    for (const path of ['/health?serializable=true', '/livez'])
+      expect((await ask(path)).status).toBe(200)
   })
 
   test('is false with the reason why a read failed', async () => {

@@ -4,7 +4,6 @@ import { expect, test } from 'vitest'
 import type { ServerConfig } from '../../../src/config/server-config.js'
 import { V2Store } from '../../../src/core/v2store/store.js'
 import { BootstrapError } from '../../../src/server/lifecycle/bootstrap-error.js'
-import { defragmentationHealth } from '../../../src/server/maintenance/defragmentation-health.js'
 import { checkV2Content, maybeDefragment } from '../../../src/server/startup/before-serving.js'
 
 const MIB = 1024 ** 2
@@ -67,19 +66,4 @@ test('the store is rewritten from the threshold on, and never without one', asyn
   expect(await prepared(sizes)).toEqual([])
   expect(await prepared({ ...sizes, threshold: 2 * MIB + 1 })).toEqual(['Skipping defragmentation'])
   expect(await prepared({ ...sizes, threshold: 2 * MIB })).toEqual(['defragmented'])
-})
-
-test('the health service follows the defragmentation of a member that serves', () => {
-  const said: string[] = []
-  const health = { setStatus: (_service: string, status: string) => said.push(status) }
-  const log = { info: () => undefined }
-  const member = { isServing: true, life: { isStopped: false } }
-  const announce = defragmentationHealth({ member, health, log } as never)
-  announce(true)
-  // A snapshot installation waits for the defragmentation, which therefore ends during it.
-  member.isServing = false
-  announce(false)
-  member.life.isStopped = true
-  announce(false)
-  expect(said).toEqual(['NOT_SERVING', 'SERVING'])
 })

@@ -1,4 +1,5 @@
 import { revision } from '../../../base/ids.js'
+import { MAY_MOVE_HEADER } from '../../../base/redirect-headers.js'
 import type { EtcdClient } from '../../../client/client.js'
 import { ClientError } from '../../../client/client-error.js'
 import type { Watch } from '../../../client/watch/watch.js'
@@ -78,7 +79,9 @@ export class WatchBroadcast {
     const range = namespace.outerRange({ key, rangeEnd })
     const startRevision = revision(this.#nextRevision)
     const wanted = { ...range, startRevision, progressNotify: true, prevKv: true }
-    this.#watch = client.watch(wanted, userOf(caller))
+    // Clients cannot leave an unhealthy member themselves: a new watch would join this one.
+    const movable = client.endpoints.length > 1 ? { [MAY_MOVE_HEADER]: 'true' } : {}
+    this.#watch = client.watch(wanted, { metadata: { ...userOf(caller).metadata, ...movable } })
     void this.#follow(this.#watch)
   }
 

@@ -42,6 +42,15 @@ test('problems of other members are found', () => {
   expect(problemsOf(reportOf({}, {}, 'down'))).toEqual(['m3', 'cluster'])
 })
 
+test.each(['no_leader', 'disk_stalled', 'apply_lag'])('the health state %s is shown', (reason) => {
+  const report = reportOf({}, { [`etcd_server_unhealthy{reason="${reason}"}`]: 1 }, {})
+  expect(diagnose(report).findings[0]).toMatchObject({
+    severity: 'broken',
+    about: 'm2',
+    what: expect.stringContaining(reason),
+  })
+})
+
 test('an etcd member counts as running, and is listed as not checked', () => {
   const report = reportOf({}, 'etcd', 'etcd')
   expect(problemsOf(report)).toEqual([])

@@ -54,7 +54,7 @@ async function watch(init: Parameters<typeof rpc.WatchCreateRequest.create>[0] =
   const stream = new PlayedWatch()
   const options = {
     broadcasts: new WatchBroadcasts({
-      client: { watch: () => stream } as unknown as EtcdClient,
+      client: { endpoints: [], watch: () => stream } as unknown as EtcdClient,
       namespace: new KeyNamespace(new Uint8Array(0)),
       metrics: { watchersShared: () => undefined, responsesShared: () => undefined } as never,
     }),

@@ -1,0 +1,280 @@
+// Goal: real clients leave an isolated member if they know another one, and otherwise wait for it. Method: three members whose
+// peer connections pass through relays. A session is a new client that writes and reads six keys, each of which must have version 1.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { connect, createServer, type Socket } from 'node:net'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { Client, credentials } from '@grpc/grpc-js'
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { EtcdClient } from '../../../src/client/client.js'
+import { overGrpcJs } from '../../../src/client/grpc-js.js'
+import { METHODS } from '../../../src/client/methods.js'
+import { FAILOVER } from '../../../src/client/watch/watch.js'
+import { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
+import { HealthCheckRequest, HealthCheckResponse } from '../../../src/wire/grpc-health.js'
+import { type Adapt, Cluster } from '../support/cluster.js'
+import { logsOnFailure } from '../support/logs-on-failure.js'
+import { type MemberProcess, ROOT } from '../support/member-process.js'
+import { startNginx } from '../support/nginx.js'
+import { freePort } from '../support/ports.js'
+import { ProxyProcess } from '../support/proxy-process.js'
+import { describeWith } from '../support/requirements.js'
+import { until, untilReady } from '../support/until.js'
+
+/** Resolves to 'ok', or to the client's error. */
+type Session = (name: string, urls: readonly string[]) => Promise<string>
+
+const FLAGS: Readonly<Record<string, string>> = {
+  ours1: '--client-threads=0',
+  ours2: '--client-threads=1',
+  ours3: '--redirect-clients=false',
+}
+const HEALTH_CHECK = {
+  path: '/grpc.health.v1.Health/Check',
+  request: HealthCheckRequest,
+  response: HealthCheckResponse,
+}
+
+const cleanups: (() => unknown)[] = []
+/** Peer connections, with the name of the receiver and the first request, which has the dialer's id. */
+const links = new Map<Socket, string>()
+let isolated: RegExp | undefined
+let sessionCount = 0
+
+const hostOf = (url: string): string => new URL(url).host
+
+const withRelay: Adapt = async (options) => {
+  const port = await freePort()
+  const relay = createServer((socket) => {
+    socket.on('error', () => undefined)
+    socket.once('data', (first) => {
+      const link = `${options.name} ${first}`
+      if (isolated?.test(link)) return void socket.destroy()
+      links.set(socket, link)
+      const target = connect(port, '127.0.0.1').on('error', () => socket.destroy())
+      target.setNoDelay().write(first)
+      socket.on('close', () => target.destroy())
+      socket.setNoDelay().pipe(target).pipe(socket)
+    })
+  })
+  await once(relay.listen(Number(new URL(options.peerUrl).port), '127.0.0.1'), 'listening')
+  cleanups.push(() => relay.close())
+  return {
+    ...options,
+    listenPeerUrl: `http://127.0.0.1:${port}`,
+    constantFlags: [FLAGS[options.name] ?? ''],
+  }
+}
+
+/** A program that reads `NAME URLS` and prints `NAME RESULT`. */
+function external(program: string, ...args: string[]): Session {
+  const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'ignore'] })
+  cleanups.push(() => child.kill())
+  const lines: string[] = []
+  createInterface(child.stdout).on('line', (line) => lines.push(line))
+  return async (name, urls) => {
+    child.stdin.write(`${name} ${urls.join(',')}\n`)
+    const line = await until(name, () => lines.find((one) => one.startsWith(name)), 60_000)
+    return line.slice(name.length + 1)
+  }
+}
+
+async function writeAndRead(
+  name: string,
+  urls: readonly string[],
+  client: Pick<EtcdClient, 'call'>,
+): Promise<string> {
+  // Wait until the client is connected to every endpoint.
+  const local = { key: Buffer.from(name), serializable: true }
+  for (const seen = new Set(); seen.size < urls.length; )
+    seen.add((await client.call(METHODS.range, local)).header?.memberId)
+  for (let round = 0; round < 6; round++) {
+    const key = Buffer.from(`${name}${round}`)
+    await client.call(METHODS.put, { key })
+    expect((await client.call(METHODS.range, { key })).kvs[0]?.version).toBe(1)
+  }
+  return 'ok'
+}
+
+function clientOf(endpoints: readonly string[]): EtcdClient {
+  const client = new EtcdClient({ endpoints })
+  onTestFinished(() => client.close())
+  return client
+}
+
+const own: Session = (name, urls) => writeAndRead(name, urls, clientOf(urls)).catch(String)
+
+const grpcJs: Session = (name, urls) => {
+  const client = new Client(`ipv4:${urls.map(hostOf).join(',')}`, credentials.createInsecure(), {
+    'grpc.service_config': JSON.stringify({ loadBalancingConfig: [{ round_robin: {} }] }),
+    'grpc.enable_http_proxy': 0,
+  })
+  onTestFinished(() => client.close())
+  return writeAndRead(name, urls, { call: overGrpcJs(client).unary }).catch(String)
+}
+
+const page = async ({ clientUrl }: MemberProcess, path: string) =>
+  (await fetch(`${clientUrl}${path}`)).text()
+const metric = async (member: MemberProcess, name: string) =>
+  new MemberMetrics(await page(member, '/metrics')).value(`etcd_server_${name}`) ?? 0
+
+describeWith(
+  ['daemon', 'etcdctl', 'go-client', 'jetcd-client', 'python3-etcd3', 'nginx'],
+  'an isolated member',
+  () => {
+    let cluster: Cluster
+    let sessions: Readonly<Record<string, Session>>
+    logsOnFailure(() => cluster)
+    beforeAll(async () => {
+      cluster = await Cluster.start({
+        name: 'redirection',
+        kinds: ['ours', 'ours', 'ours'],
+        adapt: withRelay,
+      })
+      sessions = {
+        own,
+        grpcJs,
+        go: external('go-client', '-for=10m', cluster.endpoints[0] ?? '', 'sessions'),
+        java: external('jetcd-client', 'sessions'),
+        python: external(
+          '/usr/bin/python3',
+          join(ROOT, 'test/interop/support/clients/sessions.py'),
+        ),
+      }
+    })
+    afterEach(async () => {
+      isolated = undefined
+      await cluster.healthy()
+    })
+    afterAll(async () => {
+      for (const cleanup of cleanups) await cleanup()
+      await cluster?.destroy()
+    })
+
+    /** Runs a session of each library on each list of endpoints, and returns the failures. */
+    async function run(
+      libraries: readonly string[],
+      ...lists: (readonly string[])[]
+    ): Promise<string[]> {
+      const results = libraries.flatMap((library) =>
+        lists.map(
+          async (urls, at) =>
+            `${library} ${at}: ${await sessions[library]?.(`${sessionCount++}/`, urls)}`,
+        ),
+      )
+      return (await Promise.all(results)).filter((result) => !result.endsWith(': ok'))
+    }
+
+    async function isolate(member: MemberProcess): Promise<void> {
+      const { header } = await clientOf([member.clientUrl]).call(METHODS.status, {})
+      isolated = new RegExp(`^${member.name} |x-server-from: ${header?.memberId.toString(16)}`, 'i')
+      for (const [socket, link] of links) if (isolated.test(link)) socket.destroy()
+      await until(
+        'the member is unhealthy',
+        async () =>
+          (await metric(member, 'unhealthy')) === 1 && (await metric(member, 'has_leader')) === 0,
+      )
+      for (const other of cluster.members.filter((one) => one !== member))
+        await untilReady('the others serve', async () => (await page(other, '/readyz')) === 'ok\n')
+    }
+
+    async function startProxy(command: string, urls: readonly string[]): Promise<string> {
+      const port = await freePort()
+      const args = [
+        command,
+        'start',
+        `--listen-addr=127.0.0.1:${port}`,
+        `--endpoints=${urls.map(hostOf).join(',')}`,
+      ]
+      const proxy = new ProxyProcess({
+        kind: 'ours',
+        name: `${command}-${port}`,
+        folder: cluster.folder,
+        args,
+      })
+      onTestFinished(async () => void (await proxy.stop('SIGKILL')))
+      proxy.start()
+      await clientOf([`127.0.0.1:${port}`]).call(METHODS.status, {})
+      return `http://127.0.0.1:${port}`
+    }
+
+    test.each([
+      ['without', 'ours1'],
+      ['with', 'ours2'],
+    ])(
+      'redirects or holds every client, %s client threads',
+      { timeout: 180_000 },
+      async (_, name) => {
+        const member = cluster.member(name)
+        const only = [member.clientUrl]
+        const all = Object.keys(sessions)
+        const [proxyOfAll, proxyOfOne, gateway] = await Promise.all([
+          startProxy('grpc-proxy', cluster.endpoints),
+          startProxy('grpc-proxy', only),
+          startProxy('gateway', only),
+        ])
+        const nginx = await startNginx(
+          cluster.folder,
+          `location / { grpc_pass ${hostOf(member.clientUrl)}; }`,
+          'http2',
+        )
+        onTestFinished(() => void nginx.process.kill())
+        expect(await run(all, only)).toEqual([])
+
+        // This client opens its watch on the member, and learns of the others afterwards.
+        const key = Buffer.from(`watched-${name}`)
+        const client = clientOf(only)
+        const watches = [client.watch({ key }, FAILOVER), clientOf([proxyOfAll]).watch({ key })]
+        for (const watch of watches) await watch.created()
+        client.setEndpoints(cluster.endpoints)
+
+        await isolate(member)
+        const local = clientOf(only)
+        expect(await page(member, '/readyz')).toContain('linearizable_read failed: no_leader: ')
+        expect(await page(member, '/readyz?exclude=linearizable_read')).toBe('ok\n')
+        expect(await local.call(HEALTH_CHECK, {})).toEqual({ status: 'NOT_SERVING' })
+        await cluster.ctl(['get', 'key', '--consistency=s'], { at: member })
+        await expect(local.call(METHODS.put, { key }, { requireLeader: true })).rejects.toThrow(
+          'no leader',
+        )
+
+        // python-etcd3 uses one endpoint at a time.
+        for (const library of all.filter((one) => one !== 'python')) {
+          const before = await metric(member, 'redirected_calls_total')
+          do expect(await run([library], cluster.endpoints)).toEqual([])
+          while ((await metric(member, 'redirected_calls_total')) === before)
+        }
+        expect(await run(all, [proxyOfAll])).toEqual([])
+        await client.call(METHODS.put, { key })
+        for (const watch of watches)
+          for await (const { events } of watch) if (events.length > 0) break
+
+        const lists = [only, [proxyOfOne], [gateway], [nginx.url]]
+        const held = run(all, ...lists)
+        // On a slow machine, the outage must still end before the first write times out.
+        const latestMs = Date.now() + 3000
+        const areHeld = async () =>
+          Date.now() > latestMs ||
+          (await metric(member, 'proposals_pending')) >= all.length * lists.length
+        await Promise.race([held, until('all first writes are held', areHeld)])
+        isolated = undefined
+        expect(await held).toEqual([])
+        await until(
+          'SERVING',
+          async () => (await local.call(HEALTH_CHECK, {})).status === 'SERVING',
+        )
+      },
+    )
+
+    test('refuses nothing with --redirect-clients=false', async () => {
+      const member = cluster.member('ours3')
+      await isolate(member)
+      const held = run(['go'], [member.clientUrl])
+      await until('the write is held', async () => (await metric(member, 'proposals_pending')) > 0)
+      isolated = undefined
+      expect(await held).toEqual([])
+      expect(await metric(member, 'redirected_calls_total')).toBe(0)
+    })
+  },
+)
