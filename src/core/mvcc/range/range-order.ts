@@ -6,6 +6,8 @@ import { withoutValue } from '../stored-key-value.js'
 
 /** Leading bytes of a value that are packed into a numeric sort key. */
 const SORT_KEY_BYTES = 6
+/** Up to this limit, each chunk is merged at once, so only the response stays in memory. */
+const MERGED_LIMIT_MAX = 1000
 
 interface Entry {
   readonly encoded: Uint8Array
@@ -81,22 +83,25 @@ export class RangeOrder {
     return this.#matched > this.#limit
   }
 
-  /** Adds the next chunk. Returns the size of the key-values that are kept. */
+  /** Adds the next chunk. Returns the change in size of the key-values that are kept. */
   add(kvs: readonly Uint8Array[]): number {
     invariant(!this.#isHeap, 'no chunk is added once results are read')
-    const entries: Entry[] = []
+    let entries: Entry[] = []
     for (const encoded of kvs) {
       const keyValue = KeyValue.decode(encoded)
       if (passes(this.#request, keyValue)) entries.push(this.#entryOf(encoded, keyValue))
     }
     this.#matched += entries.length
     if (entries.length === 0) return 0
+    const isMerged = this.#target !== 'KEY' && this.#limit <= MERGED_LIMIT_MAX
+    const earlier = (isMerged ? this.#runs.pop()?.entries : undefined) ?? []
+    entries = earlier.concat(entries)
     if (this.#target !== 'KEY') entries.sort((a, b) => this.#compare(a, b))
     else if (this.#isDescending) entries.reverse()
     if (entries.length > this.#limit) entries.length = this.#limit
-    this.keptCount += entries.length
+    this.keptCount += entries.length - earlier.length
     this.#runs.push({ entries, position: this.#runs.length, next: 0 })
-    return entries.reduce((sum, { encoded }) => sum + encoded.length, 0)
+    return bytesOf(entries) - bytesOf(earlier)
   }
 
   /** The next key-values of the response, at most `max`; none at the end. */
@@ -156,6 +161,9 @@ export class RangeOrder {
     }
   }
 }
+
+const bytesOf = (entries: readonly Entry[]): number =>
+  entries.reduce((sum, { encoded }) => sum + encoded.length, 0)
 
 function passes(request: RangeOptions, { modRevision, createRevision }: KeyValue): boolean {
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request

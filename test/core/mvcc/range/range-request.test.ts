@@ -149,3 +149,9 @@ test('a sorted answer has more only when the limit leaves some out', () => {
     shapeRange(RangeRequest.create({ limit, sortOrder: 'DESCEND' }), result).more
   expect([2, 3].map(more)).toEqual([true, false])
 })
+
+test('a sorted range keeps no more key-values than its limit, over all chunks', () => {
+  const order = new RangeOrder(RangeRequest.create({ sortTarget: 'MOD', limit: 2 }))
+  const bytes = KVS.reduce((sum, kv) => sum + order.add([kv]), 0)
+  expect([order.keptCount, bytes]).toEqual([2, 2 * (KVS[0]?.length ?? 0)])
+})
