@@ -22,9 +22,12 @@ const RAFT_LOG_SHARE = 1 / 16
  */
 const PRESSURE_SHARE = 0.85
 const RELIEVED_SHARE = 0.8
-/** The same for V8's old generation. Above 80%, V8 aborts if collections take most of the time. */
-const HEAP_PRESSURE_SHARE = 0.8
-const HEAP_RELIEVED_SHARE = 0.75
+/**
+ * The same for V8's old generation. Above 80%, V8 aborts if collections take most of the time, and
+ * deleting keys needs memory too.
+ */
+const HEAP_PRESSURE_SHARE = 0.75
+const HEAP_RELIEVED_SHARE = 0.7
 /** Replaces both if no collection can be forced: V8 lets garbage fill half of the free space. */
 const UNCOLLECTED_HEAP_SHARE = 0.9
 /** A forced major collection of a larger heap could pause the member for an election timeout. */

@@ -6,38 +6,54 @@ export class RowBuffer {
   readonly #mains: number[] = []
   readonly #subs: number[] = []
   readonly #areTombstones: boolean[] = []
-  /** A bulk tombstone is stored as its key and encoded on demand, in chunks. */
-  readonly #values: (Uint8Array | string)[] = []
+  /**
+   * A bulk deletion is one item, its keys, so that it fits in a nearly full heap. Its tombstones
+   * are encoded on demand.
+   */
+  readonly #values: (Uint8Array | readonly string[])[] = []
+  /** The position after the last row of each item. */
+  readonly #ends: number[] = []
+  #count = 0
 
   get count(): number {
-    return this.#mains.length
+    return this.#count
   }
 
-  append(main: number, sub: number, isTombstone: boolean, value: Uint8Array | string): void {
+  append(
+    main: number,
+    sub: number,
+    isTombstone: boolean,
+    value: Uint8Array | readonly string[],
+  ): void {
     this.#mains.push(main)
     this.#subs.push(sub)
     this.#areTombstones.push(isTombstone)
     this.#values.push(value)
+    this.#count += value instanceof Uint8Array ? 1 : value.length
+    this.#ends.push(this.#count)
   }
 
   appendTombstones({ main, sub, keys }: TombstoneRun): void {
-    let at = sub
-    for (const key of keys) this.append(main, at++, true, key)
+    if (keys.length > 0) this.append(main, sub, true, keys)
   }
 
   /** The value of a row; undefined if the row is not in this buffer. */
   get(main: number, sub: number): Uint8Array | undefined {
-    if (this.#mains.length === 0 || main < (this.#mains[0] as number)) return undefined
+    if (this.#count === 0 || main < (this.#mains[0] as number)) return undefined
     const at = this.lowerBound(main, sub)
-    return this.#mains[at] === main && this.#subs[at] === sub ? this.#valueAt(at) : undefined
+    const row = at < this.#count ? this.rowAt(at) : undefined
+    return row?.main === main && row.sub === sub ? row.value : undefined
   }
 
   rowAt(at: number): Row {
+    const item = this.#itemAt(at)
+    const offset = at - this.#startOf(item)
+    const value = this.#values[item] as Uint8Array | readonly string[]
     return {
-      main: this.#mains[at] as number,
-      sub: this.#subs[at] as number,
-      isTombstone: this.#areTombstones[at] as boolean,
-      value: this.#valueAt(at),
+      main: this.#mains[item] as number,
+      sub: (this.#subs[item] as number) + offset,
+      isTombstone: this.#areTombstones[item] as boolean,
+      value: value instanceof Uint8Array ? value : encodeTombstone(value[offset] as string),
     }
   }
 
@@ -56,11 +72,25 @@ export class RowBuffer {
       if (here < main || (here === main && (this.#subs[middle] as number) < sub)) low = middle + 1
       else high = middle
     }
-    return low
+    const start = this.#startOf(low)
+    if (low === 0 || mains[low - 1] !== main) return start
+    // The revision may be within the item before.
+    return Math.min(start, this.#startOf(low - 1) + sub - (this.#subs[low - 1] as number))
   }
 
-  #valueAt(at: number): Uint8Array {
-    const value = this.#values[at] as Uint8Array | string
-    return typeof value === 'string' ? encodeTombstone(value) : value
+  #startOf(item: number): number {
+    return item === 0 ? 0 : (this.#ends[item - 1] as number)
+  }
+
+  #itemAt(at: number): number {
+    let low = 0
+    let high = this.#ends.length
+    if (high === this.#count) return at
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if ((this.#ends[middle] as number) <= at) low = middle + 1
+      else high = middle
+    }
+    return low
   }
 }

@@ -138,14 +138,13 @@ export class WriteTransaction {
     const { attachments, index } = this.#state
     const main = this.beginRevision + 1
     const sub = this.changeCount
-    const keys: string[] = []
-    for (const slot of index.deleteLive(start, end, main, sub)) {
+    const keys = index.deleteLive(start, end, main, sub).map((slot) => {
       const key = index.keyOf(slot)
       index.setRowBytes(slot, tombstoneBytes(key))
-      keys.push(key)
       const lease = attachments.leaseOf(key)
       if (lease !== NO_LEASE) attachments.detach(lease, key)
-    }
+      return key
+    })
     const run = { main, sub, keys }
     tombstones.append(run)
     this.#list ??= this.#listOfAll()
