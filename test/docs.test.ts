@@ -68,8 +68,8 @@ const OF_OTHER_PROGRAMS = new Set([
     'options',
     'everything',
   ],
-  // npm run sim, npm run bench:store
-  ...['general', 'lifecycle', 'members', 'gigabytes', 'no-etcd', 'shared-disk'],
+  // npm run sim, npm run bench:store, npm run bench:failures
+  ...['general', 'lifecycle', 'members', 'gigabytes', 'no-etcd', 'shared-disk', 'parallel'],
   // helm
   ...['create-namespace', 'wait', 'set', 'set-string', 'values', 'reuse-values', 'no-hooks'],
   ...['reset-then-reuse-values', 'force-conflicts', 'take-ownership'],
