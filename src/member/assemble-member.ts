@@ -275,6 +275,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     settings,
     current,
     leadership,
+    memoryBudget: options.memoryBudget,
     renewLocally: (lease, done) => leases.renew(lease, done),
     timeToLiveLocally: (lease, withKeys, done) => leaseTtls.timeToLive(lease, withKeys, done),
   })

@@ -12,8 +12,12 @@ export const BATCH_LEASES_MAX = 1000
 /** Calls in flight to the leader, each of which occupies a connection. Further requests queue. */
 export const BATCH_CALLS_MAX = 8
 export const SINGLE_CALLS_MAX = 128
-/** Requests without a result; more are rejected. */
-export const PENDING_MAX = 200_000
+/**
+ * Pending requests outlive their cancelled calls, so they have their own memory reservations. The
+ * first ones need none, which keeps leases alive while other clients have exhausted the budget.
+ */
+export const UNRESERVED_REQUESTS = 1000
+const REQUEST_BYTES = 1024
 
 type Failure = { readonly kind: 'failed'; readonly code: ErrorCode }
 type Outcome = KeepAliveResult | TimeToLiveResult | Failure
@@ -26,6 +30,8 @@ interface LeaseRequest {
   /** Equal for requests that can share a call. */
   readonly key: string
   readonly deadlineMs: number
+  /** Undefined if the request has no reservation. */
+  readonly budget: MemberOptions['memoryBudget']
   readonly done: (outcome: Outcome) => void
 }
 
@@ -52,7 +58,7 @@ class Route {
 }
 
 export interface LeaseForwarderOptions
-  extends Pick<MemberOptions, 'clock' | 'leaderCalls' | 'scheduler' | 'settings'> {
+  extends Pick<MemberOptions, 'clock' | 'leaderCalls' | 'memoryBudget' | 'scheduler' | 'settings'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly leadership: Pick<Leadership, 'isLeader' | 'leaderId'>
   /** These two serve the pending requests if this member wins the election. */
@@ -111,13 +117,14 @@ export class LeaseForwarder {
   }
 
   #add(kind: LeaseRequest['kind'], id: LeaseId, done: LeaseRequest['done']): void {
-    if (this.#isStopped || this.#pending.size >= PENDING_MAX) {
+    const { clock, memoryBudget, settings } = this.#options
+    const budget = this.#pending.size < UNRESERVED_REQUESTS ? undefined : memoryBudget
+    if (this.#isStopped || budget?.tryReserve('requests', REQUEST_BYTES) === false) {
       done({ kind: 'failed', code: this.#isStopped ? 'STOPPED' : 'TOO_MANY_REQUESTS' })
       return
     }
-    const { clock, settings } = this.#options
     const deadlineMs = clock.monotonicMs() + requestTimeoutMs(settings)
-    const request = { kind, id, key: `${kind} ${id}`, deadlineMs, done }
+    const request = { kind, id, key: `${kind} ${id}`, deadlineMs, budget, done }
     this.#pending.add(request)
     this.#route.add(request)
     this.#schedule()
@@ -125,9 +132,11 @@ export class LeaseForwarder {
 
   /** Returns false if the request already has its result. */
   #remove(request: LeaseRequest): boolean {
+    if (!this.#pending.delete(request)) return false
+    request.budget?.release('requests', REQUEST_BYTES)
     this.#route.batched.delete(request)
     this.#route.single.delete(request)
-    return this.#pending.delete(request)
+    return true
   }
 
   #serveLocally(): void {
@@ -201,7 +210,7 @@ export class LeaseForwarder {
       else if (outcome.kind === 'failed' && outcome.code !== 'LEASE_NOT_FOUND')
         route.retries.push(request)
       else {
-        this.#pending.delete(request)
+        this.#remove(request)
         request.done(outcome)
       }
     }

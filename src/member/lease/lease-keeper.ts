@@ -141,6 +141,16 @@ export class LeaseKeeper {
   }
 
   /**
+   * Whether a request for this lease must wait for `confirmLeadership`. A client gives up a lease
+   * that is reported missing, but its grant may be unapplied, or known only to a successor.
+   */
+  mustConfirm(id: LeaseId): boolean {
+    const { current, leadership } = this.#options
+    if (this.isUnconfirmed) return true
+    return leadership.isLeader && !current.state.lessor.has(id) && !this.#quorum.isInEveryQuorum
+  }
+
+  /**
    * Confirms leadership with a quorum and waits until the committed entries are applied. `done`
    * gets undefined if this member is the leader, NOT_LEADER if it is not, or the error of the
    * check.
@@ -183,7 +193,7 @@ export class LeaseKeeper {
 
   /** Renews the lease locally on the leader, and forwards the request otherwise. */
   renew(id: LeaseId, done: Renewed): void {
-    if (!this.isUnconfirmed) {
+    if (!this.mustConfirm(id)) {
       this.#renew(id, done)
       return
     }
@@ -197,7 +207,7 @@ export class LeaseKeeper {
   #renew(id: LeaseId, done: Renewed): void {
     passFailpoint('beforeCheckpointInLeaseRenew', () => {
       if (this.#options.settings.renewsAfterApply === true) this.#renewWhenApplied(id, done)
-      else this.#renewNow(id, done, false)
+      else this.#renewNow(id, done)
     })
   }
 
@@ -205,15 +215,14 @@ export class LeaseKeeper {
   #renewWhenApplied(id: LeaseId, done: Renewed): void {
     const { loop, node, reads } = this.#options
     const renew = (failure: ErrorCode | undefined): void => {
-      if (failure === undefined) this.#renewNow(id, done, true)
+      if (failure === undefined) this.#renewNow(id, done)
       else done({ kind: 'failed', code: failure })
     }
     if (loop.appliedIndex >= node.committed) renew(undefined)
     else reads.linearize(renew)
   }
 
-  /** Unless `hasWaited`, a missing lease may have a grant that is committed but not applied yet. */
-  #renewNow(id: LeaseId, done: Renewed, hasWaited: boolean): void {
+  #renewNow(id: LeaseId, done: Renewed): void {
     const { clock, forwarder } = this.#options
     const { state } = this.#options.current
     const { lessor } = state
@@ -237,8 +246,7 @@ export class LeaseKeeper {
         return
       }
       case 'not-found':
-        if (hasWaited) done({ kind: 'failed', code: 'LEASE_NOT_FOUND' })
-        else this.#renewWhenApplied(id, done)
+        done({ kind: 'failed', code: 'LEASE_NOT_FOUND' })
         return
       case 'not-primary':
         forwarder.keepAlive(id, done)

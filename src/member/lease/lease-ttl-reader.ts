@@ -16,7 +16,7 @@ export interface LeaseTtlReaderOptions extends Pick<MemberOptions, 'clock' | 'no
   readonly current: Pick<CurrentState, 'state'>
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
-  readonly leases: Pick<LeaseKeeper, 'confirmLeadership' | 'isUnconfirmed'>
+  readonly leases: Pick<LeaseKeeper, 'confirmLeadership' | 'mustConfirm'>
   readonly forwarder: Pick<LeaseForwarder, 'timeToLive'>
 }
 
@@ -38,7 +38,7 @@ export class LeaseTtlReader {
   timeToLive(id: LeaseId, withKeys: boolean, done: TimeToLiveDone): void {
     const { leadership, leases, loop, node } = this.#options
     const mustWait =
-      leadership.isLeader && (leases.isUnconfirmed || loop.appliedIndex < node.committed)
+      leadership.isLeader && (leases.mustConfirm(id) || loop.appliedIndex < node.committed)
     if (!mustWait) {
       this.#timeToLiveNow(id, withKeys, done)
       return

@@ -44,7 +44,7 @@ export class RecentQuorum {
     const nowMs = clock.monotonicMs()
     // Check early, so that a steady stream of renewals never waits.
     const isDue = nowMs - this.#confirmedMs >= settings.electionTimeoutMs / 2
-    if (isDue && this.#isInEveryQuorum()) this.#confirmedMs = nowMs
+    if (isDue && this.isInEveryQuorum) this.#confirmedMs = nowMs
     if (this.#covers(nowMs)) done(undefined)
     else this.#waiters.push({ sinceMs: nowMs, done })
     if (isDue && this.#confirmedMs < nowMs) this.#check()
@@ -58,7 +58,7 @@ export class RecentQuorum {
    * With one or two voters, no successor is elected without this member's vote. Leases then survive
    * the wait for a second member that was added but has not started yet.
    */
-  #isInEveryQuorum(): boolean {
+  get isInEveryQuorum(): boolean {
     const { current, id, loop, node } = this.#options
     // An entry that is not applied yet may add a voter.
     if (loop.appliedIndex < node.committed) return false

@@ -6,8 +6,8 @@ import {
   BATCH_CALLS_MAX,
   BATCH_LEASES_MAX,
   LeaseForwarder,
-  PENDING_MAX,
   SINGLE_CALLS_MAX,
+  UNRESERVED_REQUESTS,
 } from '../../../src/member/lease/lease-forwarder.js'
 import { renewBatch } from '../../../src/member/lease/renew-batch.js'
 import { optionsWith } from '../options-with.js'
@@ -17,6 +17,7 @@ const NOT_FOUND = { kind: 'failed', code: 'LEASE_NOT_FOUND' } as const
 const TIMEOUT = { kind: 'failed', code: 'TIMEOUT' } as const
 
 function setup() {
+  const budget = { freeCount: Number.POSITIVE_INFINITY }
   const leadership = { leaderId: memberId(2n), isLeader: false }
   const calls: string[] = []
   const dones: ((outcome: never) => void)[] = []
@@ -29,6 +30,10 @@ function setup() {
   const forwarder = new LeaseForwarder(
     optionsWith({
       leadership,
+      memoryBudget: {
+        tryReserve: () => budget.freeCount > 0 && budget.freeCount-- > 0,
+        release: () => budget.freeCount++,
+      },
       clock: { monotonicMs: () => 0 },
       settings: { electionTimeoutMs: 1000 },
       scheduler: { soon: (task) => tasks.push(task) },
@@ -49,6 +54,7 @@ function setup() {
   const resultOf = (id: number) => (outcome: { kind: string; code?: string }) =>
     results.push(`${id} ${outcome.code ?? outcome.kind}`)
   return {
+    budget,
     forwarder,
     leadership,
     results,
@@ -135,13 +141,15 @@ test.each([
   expect([results, sent()]).toEqual([[`1 ${code}`], []])
 })
 
-test('requests beyond the limit are rejected, and a shutdown fails the others', () => {
-  const { forwarder, renew, results } = setup()
-  for (let count = 0; count <= PENDING_MAX; count++) renew(1)
+test('requests beyond the memory budget are rejected, and a shutdown fails the others', () => {
+  const { budget, forwarder, renew, results } = setup()
+  budget.freeCount = 1
+  for (let count = 0; count < UNRESERVED_REQUESTS + 2; count++) renew(1)
   expect(results.splice(0)).toEqual(['1 TOO_MANY_REQUESTS'])
   forwarder.stop()
   renew(1)
-  expect(results.filter((result) => result === '1 STOPPED').length).toBe(PENDING_MAX + 1)
+  expect(results.filter((result) => result === '1 STOPPED').length).toBe(UNRESERVED_REQUESTS + 2)
+  expect(budget.freeCount).toBe(1)
 })
 
 test('the leader responds to a batch without waiting for a slow renewal', () => {

@@ -30,11 +30,17 @@ function setup() {
     clock: { monotonicMs: () => clock.nowMs },
     settings: { tickMs: 100, electionTimeoutMs: 1000 },
     reads: { linearize: (done) => questions.push(done) },
-    leaderCalls: { timeToLive: (urls) => answers.push(`asks ${urls}`) },
+    leaderCalls: {
+      keepAliveBatch: (urls) => answers.push(`renews at ${urls}`),
+      timeToLive: (urls) => answers.push(`asks ${urls}`),
+    },
     scheduler: { soon: (task) => task() },
     supervisor: { decideNow: () => undefined },
     current: {
-      state: { lessor, membership: { member: (id) => ({ peerUrls: [`http://${id}`] }) } },
+      state: {
+        lessor,
+        membership: { votingMemberIds: () => [], member: (id) => ({ peerUrls: [`http://${id}`] }) },
+      },
     },
   })
   const forwarder = new LeaseForwarder(member)
@@ -45,12 +51,13 @@ function setup() {
     new LeaseTtlReader({ ...member, leases, forwarder }).timeToLive(LEASE, false, (answer) =>
       answers.push(answer.kind === 'found' ? answer.ttlSeconds : answer.code),
     )
-  return { member, lessor, clock, node, leadership, questions, answers, ask }
+  return { leases, member, lessor, clock, node, leadership, questions, answers, ask }
 }
 
 test('a lease whose grant is committed is found, although the leader has yet to apply it', () => {
   const { lessor, node, questions, answers, ask } = setup()
   ask()
+  questions.shift()?.(undefined)
   node.committed = logIndex(2)
   ask()
   ask()
@@ -87,4 +94,14 @@ test('a later empty entry of the term does not revive a lease whose revoke is un
   expect(lessor.expired(clock.nowMs)).toEqual([LEASE])
   new Reactions(member).onNewTerm(Entry.create({ term: term(2) }))
   expect(lessor.renew(LEASE, clock.nowMs)).toBe('awaiting-revoke')
+})
+
+test('a leader that was replaced unknowingly does not report a newer lease as missing', () => {
+  const { leases, lessor, leadership, questions, answers, ask } = setup()
+  ask()
+  leases.renew(LEASE, ({ kind }) => answers.push(kind))
+  Object.assign(leadership, { isLeader: false, leaderId: memberId(2n) })
+  lessor.demote()
+  for (const confirmed of questions) confirmed('LEADER_CHANGED')
+  expect(answers).toEqual(['asks http://2', 'renews at http://2'])
 })
