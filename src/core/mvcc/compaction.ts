@@ -155,16 +155,19 @@ export class Compaction {
   #freeRows(work: Work, rowsMax: number): number {
     const { index, rows } = this.#state
     const { chains } = index
-    const options = { main: work.main, keepsTombstone: this.#options.keepsTombstoneAtRevision }
+    const keepsTombstone = this.#options.keepsTombstoneAtRevision
     const slotEnd = Math.min(index.slotEnd, work.slot + rowsMax * SLOTS_PER_ROW)
     let rowCount = 0
     while (work.slot < slotEnd && rowCount < rowsMax) {
+      const options = { main: work.main, keepsTombstone, linksMax: rowsMax - rowCount }
       index.compactSlot(work.slot, options, (link) => {
         rowCount++
         const valueBytes = chains.rowBytes(link)
         this.#freedRowCount++
         rows.deleteRow(chains.main(link), chains.sub(link), chains.isTombstone(link), valueBytes)
       })
+      // The key may have more obsolete revisions, so the next batch starts with it.
+      if (rowCount >= rowsMax) break
       if (index.hasRowAt(work.slot, work.main)) rowCount++
       work.slot++
     }

@@ -160,3 +160,14 @@ test('what is due and what is finished are noted as etcd notes them', async () =
   await compacted(store)
   expect(noted()).toEqual([second, second])
 })
+
+test('the revisions of one key are freed in batches, its tombstone last', async () => {
+  const { store, backend } = await openFixture({ hashesCompactions: false })
+  for (let count = 0; count < 9; count++) put(store, 'a', 'v')
+  remove(store, 'a')
+  put(store, 'b', 'v')
+  const deleteRow = vi.spyOn(backend.rows, 'deleteRow')
+  store.compact(store.currentRevision)
+  expect(slices(store, 4)).toEqual([4, 4, 2])
+  expect(deleteRow.mock.calls.map(([main]) => main)).toEqual([5, 4, 3, 2, 9, 8, 7, 6, 11, 10])
+})

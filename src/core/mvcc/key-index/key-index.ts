@@ -2,7 +2,7 @@ import { invariant } from '../../../base/invariant.js'
 import { CounterColumn, WordColumn } from './columns.js'
 import { KeyTree } from './key-tree.js'
 import { KeyTreeBuilder } from './key-tree-builder.js'
-import { RevisionChains } from './revision-chains.js'
+import { RevisionChains, type TruncateOptions } from './revision-chains.js'
 import { type HashSeed, SlotTable } from './slot-table.js'
 import { sortedSlots } from './sorted-slots.js'
 
@@ -204,11 +204,7 @@ export class KeyIndex {
    * Removes the revisions of one key that are invisible from `main` on; see
    * RevisionChains.truncate.
    */
-  compactSlot(
-    slot: number,
-    options: { readonly main: number; readonly keepsTombstone: boolean },
-    visit: (link: number) => void,
-  ): void {
+  compactSlot(slot: number, options: TruncateOptions, visit: (link: number) => void): void {
     const head = this.#head.get(slot)
     if (head === 0) return
     const isSettled = this.chains.previous(head) === 0 && !this.chains.isTombstone(head)

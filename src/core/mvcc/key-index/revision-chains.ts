@@ -23,6 +23,16 @@ const CHUNK_BITS = 15
 const CHUNK_LINKS = 1 << CHUNK_BITS
 const CHUNK_MASK = CHUNK_LINKS - 1
 
+export interface TruncateOptions {
+  readonly main: number
+  readonly keepsTombstone: boolean
+  /**
+   * Removes only this many of the oldest links; at least 1. What remains is a history without gaps,
+   * so a restart or a snapshot before the next call finds the same keys. Default: no limit.
+   */
+  readonly linksMax?: number
+}
+
 /**
  * The revisions of all keys: one linked list per key, from newest to oldest. A link is an integer,
  * and its fields are stored in typed arrays outside the JavaScript heap: 28 bytes per revision and
@@ -125,34 +135,55 @@ export class RevisionChains {
   /**
    * Removes the links older than the one visible at `main`, and calls `visit` for each. A tombstone
    * that is the newest link at `main` is removed too, unless it is exactly at `main` and
-   * `keepsTombstone` is set. Returns the new head; 0 if the chain is now empty.
+   * `keepsTombstone` is set. Returns the new head; 0 if the chain is now empty. Cost: O(log n)
+   * plus the removed links.
    */
-  truncate(
-    head: number,
-    options: { readonly main: number; readonly keepsTombstone: boolean },
-    visit: (link: number) => void,
-  ): number {
+  truncate(head: number, options: TruncateOptions, visit: (link: number) => void): number {
     const visible = this.find(head, options.main)
     if (visible === 0) return head
     const isKept =
       !this.isTombstone(visible) || (options.keepsTombstone && this.main(visible) === options.main)
-    let removed = isKept ? this.previous(visible) : visible
-    if (removed === 0) return head
-    const kept: number[] = []
-    for (let link = head; link !== removed; link = this.previous(link)) kept.push(link)
-    while (removed !== 0) {
+    const obsolete = isKept ? this.previous(visible) : visible
+    if (obsolete === 0) return head
+    let oldest = obsolete
+    while (this.previous(oldest) !== 0) oldest = this.#word(oldest, JUMP) || this.previous(oldest)
+    const { linksMax = Number.POSITIVE_INFINITY } = options
+    const count = Math.min(linksMax, this.#distance(obsolete, oldest) + 1)
+    const first = this.#detach(head, oldest, count)
+    for (let removed = first; removed !== 0; ) {
       const next = this.previous(removed)
       visit(removed)
       this.#release(removed)
       removed = next
     }
-    let rest = 0
-    for (let at = kept.length - 1; at >= 0; at--) {
-      const link = kept[at] as number
-      this.#join(link, rest)
-      rest = link
+    return first === head ? 0 : head
+  }
+
+  /**
+   * Clears all pointers to the `count` oldest links, and returns the newest of those links. Jumps
+   * are nested, so every jump across the cut starts on the search path to the cut.
+   */
+  #detach(head: number, oldest: number, count: number): number {
+    invariant(count > 0, 'at least one link is detached')
+    let link = head
+    while (this.#distance(link, oldest) >= count) {
+      const jump = this.#word(link, JUMP)
+      if (jump !== 0 && this.#distance(jump, oldest) >= count) {
+        link = jump
+        continue
+      }
+      const chunk = this.#chunks[link >>> CHUNK_BITS] as Uint32Array
+      const at = (link & CHUNK_MASK) * WORDS
+      link = this.previous(link)
+      chunk[at + JUMP] = 0
+      if (this.#distance(link, oldest) < count) chunk[at + PREVIOUS] = 0
     }
-    return rest
+    return link
+  }
+
+  /** Steps from a link to an older one. Depths count removed links too, and may wrap around. */
+  #distance(link: number, older: number): number {
+    return (this.#word(link, DEPTH) - this.#word(older, DEPTH)) >>> 0
   }
 
   /** Sets the pointers of a new head; jumps double as in a skew-binary list. */
@@ -161,7 +192,7 @@ export class RevisionChains {
     const depth = this.#word(head, DEPTH)
     const jumpDepth = this.#word(jump, DEPTH)
     const far = this.#word(jump, JUMP)
-    const isPair = head !== 0 && depth - jumpDepth === jumpDepth - this.#word(far, DEPTH)
+    const isPair = depth - jumpDepth === jumpDepth - this.#word(far, DEPTH)
     const chunk = this.#chunks[link >>> CHUNK_BITS] as Uint32Array
     const at = (link & CHUNK_MASK) * WORDS
     chunk[at + PREVIOUS] = head

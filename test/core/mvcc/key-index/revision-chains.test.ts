@@ -95,3 +95,28 @@ test('links that were dropped are used again before new ones', () => {
   const taken = [5, 6, 7].map((main) => chains.push(0, main, 0, false))
   expect(taken.sort()).toEqual([...gone, head + 1].sort())
 })
+
+test('limited truncations remove the oldest links, and lookups stay correct and short', () => {
+  const chains = new RevisionChains()
+  let [head, oldest, newest, steps] = [0, 1, 0, 0]
+  const mainOf = chains.main.bind(chains)
+  chains.main = (link) => {
+    steps++
+    return mainOf(link)
+  }
+  for (let round = 0; round < 300; round++) {
+    for (let count = 0; count < 30; count++) head = chains.push(head, ++newest, 0, false)
+    const linksMax = 1 + (round % 23)
+    const removed: number[] = []
+    chains.truncate(head, { main: newest, keepsTombstone: true, linksMax }, (link) =>
+      removed.unshift(mainOf(link)),
+    )
+    expect(removed).toEqual(Array.from({ length: linksMax }, () => oldest++))
+    expect(chains.find(head, oldest - 1)).toBe(0)
+    for (const main of [oldest, (oldest + newest) >> 1]) {
+      steps = 0
+      expect(mainOf(chains.find(head, main))).toBe(main)
+      expect(steps).toBeLessThan(100)
+    }
+  }
+})
