@@ -33,6 +33,8 @@ export interface SegmentFiles {
   truncate(id: number, bytes: number): void
   /** Reads on the calling thread. Throws if it cannot. */
   readSync(span: FileSpan): Uint8Array
+  /** Whether reads have blocked this event-loop iteration for too long. Absent = never. */
+  readonly isReadBudgetSpent?: boolean
   /** Reads off the main thread; into `buffer`, if there is one and it is large enough. */
   read(span: FileSpan, done: ReadDone, buffer?: Uint8Array): void
   /** Reads many spans into one array, in order, without blocking the event loop for long. */

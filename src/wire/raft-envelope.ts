@@ -271,10 +271,19 @@ const KEY_CHANGE_TAGS: readonly (number | undefined)[] = (
  * optionally after the id. Nothing is decoded.
  */
 export function isKeyChange(data: Uint8Array): boolean {
-  if (data[0] !== ID_TAG) return KEY_CHANGE_TAGS.includes(data[0])
+  return KEY_CHANGE_TAGS.includes(operationTag(data))
+}
+
+const TXN_TAG = (InternalRaftRequest.fields.txn?.number ?? 0) * 8 + 2
+
+/** Like `isKeyChange`, for transactions only. */
+export const isTxn = (data: Uint8Array): boolean => operationTag(data) === TXN_TAG
+
+function operationTag(data: Uint8Array): number | undefined {
+  if (data[0] !== ID_TAG) return data[0]
   let at = 1
   while (((data[at] ?? 0) & 0x80) !== 0) at++
-  return KEY_CHANGE_TAGS.includes(data[at + 1])
+  return data[at + 1]
 }
 
 function openV2(request: V2Request): EntryRequest {

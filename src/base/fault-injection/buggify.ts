@@ -10,6 +10,7 @@ export const BUGGIFY_SITES = [
   'backend/few-are-many',
   'backend/one-row-chunk',
   'backend/overloaded',
+  'backend/slow-reads',
   'backend/sync-flush',
   'member/apply-between',
   'member/apply-one',
@@ -74,7 +75,6 @@ export type ThresholdName =
   | 'admission/batch-quanta'
   | 'admission/loaded-rounds'
   | 'member/answered-read-rounds'
-  | 'member/apply-stride'
   | 'member/forwarded-bytes'
   | 'member/proposal-buckets'
   | 'member/unsaved-bytes'
@@ -101,6 +101,7 @@ export type ThresholdName =
   | 'txn/immediate-bytes'
   | 'txn/immediate-keys'
   | 'txn/step-keys'
+  | 'txn/unprepared-reads'
   | 'wal/batch-bytes'
   | 'wal/bulk-bytes'
   | 'wal/large-batch-bytes'

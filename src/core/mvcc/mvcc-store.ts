@@ -1,14 +1,14 @@
 import { type LeaseId, NO_LEASE, type Revision, revision } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
-import type { Compare } from '../../wire/rpc.js'
+import type { Compare, TxnRequest } from '../../wire/rpc.js'
 import { Compaction, compactionMeta } from './compaction.js'
 import { type EventsOutcome, readEvents } from './events-since.js'
 import { hasLiveKey, type KeyValueHash } from './hash-kv.js'
 import { InflightHashes } from './inflight-hashes.js'
-import { NO_SLOT } from './key-index/key-index.js'
 import type { HashSeed } from './key-index/slot-table.js'
 import type { LeaseAttachments } from './lease-attachments.js'
 import { LiveBytes } from './live-bytes.js'
+import { type PreviousDone, previousLink, readPrevious } from './previous-values.js'
 import { CompactionHold } from './range/compaction-hold.js'
 import { RangeCursor } from './range/range-cursor.js'
 import {
@@ -30,7 +30,8 @@ import type { StoreCounts } from './store-counts.js'
 import type { StoreEvent } from './store-event.js'
 import { NEVER_COMPACTED, StoreState } from './store-state.js'
 import { readStoredMetadata } from './stored-key-value.js'
-import { Comparisons } from './txn/txn-compare.js'
+import { PreparedComparisons } from './txn/prepared-comparisons.js'
+import type { Comparisons } from './txn/txn-compare.js'
 import { WriteTransaction } from './txn/write-transaction.js'
 
 export interface MvccStoreOptions {
@@ -69,6 +70,7 @@ export class MvccStore implements RestoreTarget {
   readonly #state: StoreState
   readonly #compaction: Compaction
   readonly #hashes: InflightHashes
+  readonly #comparisons: PreparedComparisons
   /** Sizes of live keys. */
   readonly liveBytes: LiveBytes
   #transaction: WriteTransaction | undefined
@@ -78,6 +80,7 @@ export class MvccStore implements RestoreTarget {
   constructor(options: MvccStoreOptions) {
     this.#state = new StoreState(options)
     this.#hashes = new InflightHashes(this.#state)
+    this.#comparisons = new PreparedComparisons(this.#state)
     this.liveBytes = new LiveBytes(this.#state)
     this.#compaction = new Compaction(this.#state, {
       keepsTombstoneAtRevision: options.keepsTombstoneAtRevision ?? true,
@@ -111,6 +114,11 @@ export class MvccStore implements RestoreTarget {
   /** Whether the backend is closed or closing. */
   get isClosed(): boolean {
     return this.#state.rows.isClosed === true
+  }
+
+  /** See `RowStore.isReadBudgetSpent`. */
+  get isReadBudgetSpent(): boolean {
+    return this.#state.rows.isReadBudgetSpent === true
   }
 
   /** Number of live keys. */
@@ -223,7 +231,12 @@ export class MvccStore implements RestoreTarget {
 
   /** Prepares the comparisons of a transaction at the current revision. */
   comparisons(compares: readonly Compare[]): Comparisons {
-    return new Comparisons(this.#state, compares)
+    return this.#comparisons.of(compares)
+  }
+
+  /** Does the slow reads of the transaction that is applied next; see `PreparedComparisons`. */
+  prepareTxn(request: TxnRequest): boolean {
+    return this.#comparisons.prepare(request)
   }
 
   /** Number of live keys in the range; O(log n). `end` as in RangeQuery. */
@@ -245,13 +258,15 @@ export class MvccStore implements RestoreTarget {
 
   /** The encoded key-value before the event; undefined if the key was not live or was compacted. */
   prevKv(event: StoreEvent): Uint8Array | undefined {
-    const before = event.modRevision - 1
-    if (event.isCreate || before < this.#state.compactedRevision) return undefined
-    const slot = this.#state.index.slotOf(event.key)
-    const link = slot === NO_SLOT ? 0 : this.#state.index.visibleAt(slot, before)
+    const link = previousLink(this.#state, event)
     if (link === 0) return undefined
     const { chains } = this.#state.index
     return this.#state.rows.getRow(chains.main(link), chains.sub(link))
+  }
+
+  /** Like `prevKv`, without blocking, for as many of the first events as fit in one chunk. */
+  prevKvs(events: readonly StoreEvent[], done: PreviousDone): void {
+    readPrevious(this.#state, events, done)
   }
 
   /**

@@ -66,6 +66,11 @@ export interface RowStore {
    * their end, and their callbacks may still call `getRow`. Absent = it never closes.
    */
   readonly isClosed?: boolean
+  /**
+   * Whether `getRow` has waited for the disk too long in this event-loop iteration. A reader of
+   * many rows must then yield or use `getRows`. This never affects a result. Absent = never.
+   */
+  readonly isReadBudgetSpent?: boolean
   /** The value of a row that is not a tombstone; undefined when it is absent. Synchronous. */
   getRow(main: number, sub: number): Uint8Array | undefined
   /**

@@ -56,12 +56,13 @@ export class StoreState {
     return value
   }
 
-  /** The values of many such rows. */
-  storedValues(links: readonly number[]): Uint8Array[] {
+  /** The values of many such rows. With `mayStop`, only the first ones if the disk is slow. */
+  storedValues(links: readonly number[], mayStop = false): Uint8Array[] {
     const { rows } = this
     const { mains, subs } = this.index.chains.revisionsOf(links)
     const values: Uint8Array[] = []
     for (let at = 0; at < mains.length; at++) {
+      if (mayStop && rows.isReadBudgetSpent === true) break
       const value = rows.getRow(mains[at] as number, subs[at] as number)
       invariant(value !== undefined, 'a revision in the index has a row')
       values.push(value)

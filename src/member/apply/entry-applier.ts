@@ -12,7 +12,13 @@ import { membershipErrors } from '../../core/membership/membership.js'
 import type { RawNode } from '../../core/raft/raw-node.js'
 import { applyV2Request } from '../../core/v2store/apply-request.js'
 import type { PeerNetwork } from '../../ports/peer-network.js'
-import { isKeyChange, openEntry, type V3Request } from '../../wire/raft-envelope.js'
+import {
+  type EntryRequest,
+  isKeyChange,
+  isTxn,
+  openEntry,
+  type V3Request,
+} from '../../wire/raft-envelope.js'
 import { ConfChange, ConfChangeV2, type ConfState, type Entry } from '../../wire/raftpb.js'
 import type { V2Operation } from '../../wire/v2-request.js'
 import type { DeadMembers } from '../cluster/dead-member-removal.js'
@@ -48,6 +54,8 @@ export interface EntryApplierOptions
  */
 export class EntryApplier {
   readonly #options: EntryApplierOptions
+  /** The transaction that is applied next, if `isReady` has decoded it. */
+  #prepared: { readonly entry: Entry; readonly opened: EntryRequest } | undefined
 
   constructor(options: EntryApplierOptions) {
     this.#options = options
@@ -60,7 +68,21 @@ export class EntryApplier {
   isReady(entry: Entry, resume: () => void): boolean {
     const { plainPasswords } = this.#options
     const { state } = this.#options.current
-    return entry.index <= state.backend.consistentIndex || plainPasswords.isReady(entry, resume)
+    if (entry.index <= state.backend.consistentIndex) return true
+    if (entry.type !== 'EntryNormal' || !isTxn(entry.data))
+      return plainPasswords.isReady(entry, resume)
+    const opened = this.#open(entry)
+    this.#prepared = { entry, opened }
+    if (opened.kind !== 'v3' || opened.operation !== 'txn') return true
+    if (state.store.prepareTxn(opened.request)) return true
+    state.backend.rows.defer(resume)
+    return false
+  }
+
+  #open(entry: Entry): EntryRequest {
+    const prepared = this.#prepared
+    this.#prepared = undefined
+    return prepared?.entry === entry ? prepared.opened : openEntry(entry.data)
   }
 
   apply(entry: Entry): void {
@@ -117,7 +139,7 @@ export class EntryApplier {
       this.#applyV2(own.id, own.v2, isNew)
       return
     }
-    const opened = own?.v3 ?? openEntry(entry.data)
+    const opened = own?.v3 ?? this.#open(entry)
     if (opened.kind === 'unknown' && !changesNothing(opened.field)) {
       this.#failOnUnknown(entry, `field ${opened.field ?? 'none'} of InternalRaftRequest`)
       return

@@ -203,6 +203,10 @@ function composeHub(
         return store().compactedRevision
       },
       eventsSince: (wanted, done) => current().store.eventsSince(wanted, done),
+      get isReadBudgetSpent() {
+        return store().isReadBudgetSpent
+      },
+      prevKvs: (events, done) => store().prevKvs(events, done),
       prevKv: (event) => current().store.prevKv(event),
     },
     clusterId: start.clusterId,

@@ -1,5 +1,5 @@
 import { AbortedByFailure } from '../../base/aborted-by-failure.js'
-import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
+import { buggify, mark } from '../../base/fault-injection/buggify.js'
 import { failpoint, failpointDefers, failpoints } from '../../base/fault-injection/failpoints.js'
 import type { LogIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
@@ -17,8 +17,6 @@ import type { DurableWrite, WalWriter } from './wal-writer.js'
 
 /** Applying yields to the event loop after this long. */
 const APPLY_SLICE_MS = 8
-/** The clock is read once per this many applied entries. */
-const APPLY_CLOCK_STRIDE = 64
 
 interface ApplyWork {
   readonly entries: readonly Entry[]
@@ -400,15 +398,14 @@ export class RaftLoop {
     // Applying can take a while, so flush the outgoing messages first.
     network.flush()
     const startedMs = clock.monotonicMs()
-    let sinceClock = 0
+    const startIndex = this.appliedIndex
     for (;;) {
       const work = this.#applying[0]
       if (work === undefined || this.#mustWaitForBackend()) return true
       while (work.next < work.entries.length) {
-        if (++sinceClock >= threshold('member/apply-stride', APPLY_CLOCK_STRIDE)) {
-          sinceClock = 0
-          if (clock.monotonicMs() - startedMs >= APPLY_SLICE_MS) return this.#yieldToEventLoop()
-        }
+        // Checked for every entry, because any of them may have waited for the disk.
+        if (this.appliedIndex > startIndex && clock.monotonicMs() - startedMs >= APPLY_SLICE_MS)
+          return this.#yieldToEventLoop()
         const entry = work.entries[work.next]
         invariant(entry !== undefined, 'an entry to apply exists')
         if (this.#mustWaitFor(entry)) {

@@ -38,6 +38,8 @@ export class CatchUpBatch {
   readonly #options: CatchUpBatchOptions
   readonly #groups = new Map<string, CatchUpGroup>()
   readonly #interests = new IntervalMap<CatchUpGroup>()
+  /** The groups that want prev_kv. */
+  readonly #previousInterests = new IntervalMap<CatchUpGroup>()
   #fullCount = 0
   #bytes = 0
   #lastRevision = 0
@@ -80,6 +82,8 @@ export class CatchUpBatch {
       const created = new CatchUpGroup(watcher)
       this.#groups.set(name, created)
       this.#interests.add(watcher.key, watcher.end, created)
+      if (watcher.settings.wantsPrevious)
+        this.#previousInterests.add(watcher.key, watcher.end, created)
     }
   }
 
@@ -96,10 +100,19 @@ export class CatchUpBatch {
   /**
    * Adds the events from the batch's position up to, but excluding, `nextRevision`. They must be in
    * order and comprise whole revisions. Returns false when no watcher can take more.
+   *
+   * If `mustWait` is true for an event, returns the event's index. The batch must not be sent then,
+   * until a call with that index as `start` has completed.
    */
-  take(events: readonly SharedEvent[], nextRevision: number): boolean {
+  take(
+    events: readonly SharedEvent[],
+    nextRevision: number,
+    mustWait?: (shared: SharedEvent) => boolean,
+    start = 0,
+  ): boolean | number {
     invariant(nextRevision >= this.#nextRevision, 'a batch goes on from where it is')
-    for (const shared of events) {
+    for (let at = start; at < events.length; at++) {
+      const shared = events[at] as SharedEvent
       const { modRevision } = shared.event
       if (modRevision < this.#nextRevision) continue
       if (modRevision !== this.#lastRevision) {
@@ -109,10 +122,16 @@ export class CatchUpBatch {
         }
         this.#lastRevision = modRevision
       }
+      if (mustWait?.(shared) === true) return at
       this.#takeOne(shared)
     }
     this.#nextRevision = nextRevision
     return this.#bytes < this.#options.bytesMax && this.#fullCount < this.#groups.size
+  }
+
+  /** Whether adding this event may read its previous key-value. */
+  readsPrevious(shared: SharedEvent): boolean {
+    return shared.lacksPrevious && this.#previousInterests.matches(shared.event.key)
   }
 
   /** The revision at which the group's watchers continue. */

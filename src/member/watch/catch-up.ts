@@ -5,7 +5,7 @@ import { CatchUpBatch } from './catch-up-batch.js'
 import { contentOfFields, type EventDelivery } from './event-delivery.js'
 import type { PermissionRecheck } from './permission-recheck.js'
 import { SharedEvent } from './shared-event.js'
-import type { EventsOutcome, WatchHistory } from './watch-history.js'
+import type { WatchHistory } from './watch-history.js'
 import {
   CATCH_UP_BYTES_MAX,
   READS_PER_RESPONSE_MAX,
@@ -17,6 +17,9 @@ import {
 } from './watch-limits.js'
 import type { Watcher } from './watcher.js'
 import type { WatcherSets } from './watcher-sets.js'
+
+/** Events whose previous key-values share one asynchronous read. */
+const PREVIOUS_CHUNK_EVENTS = 1000
 
 export interface CatchUpOptions {
   readonly history: WatchHistory
@@ -49,7 +52,8 @@ export class CatchUp {
   readonly #revisionNow: () => number
   readonly #waitingBytes: () => number
   readonly #onWork: () => void
-  #isReading = false
+  /** The watchers of the read in flight. */
+  #reading: ReadonlySet<Watcher> | undefined
   /** Incremented when the MVCC store is replaced, so that reads of the old one are discarded. */
   #generation = 0
 
@@ -67,12 +71,12 @@ export class CatchUp {
 
   /** Whether a read of the MVCC store is in flight. */
   get isReading(): boolean {
-    return this.#isReading
+    return this.#reading !== undefined
   }
 
   /** Whether `pass` should be called at once. */
   get hasWork(): boolean {
-    return this.#watchers.behind.size > 0 && !this.#isReading && !this.isPaused
+    return this.#watchers.behind.size > 0 && !this.isReading && !this.isPaused
   }
 
   /** Whether watchers wait for clients to read the queued output. Nothing signals the end. */
@@ -83,7 +87,7 @@ export class CatchUp {
   /** Abandons the read in flight. */
   restart(): void {
     this.#generation++
-    this.#isReading = false
+    this.#reading = undefined
   }
 
   /**
@@ -103,19 +107,25 @@ export class CatchUp {
       if (watcher.stream.isBlocked) this.#watchers.park(watcher)
       else if (watcher.nextRevision < compactedRevision) {
         watcher.stream.cancelCompacted(watcher, compactedRevision)
-      } else if (watcher.nextRevision >= this.#watchers.recent.coversFrom) near.push(watcher)
-      else if (!this.#isReading) far.push(watcher)
+      } else if (this.#reading?.has(watcher) === true) continue
+      else if (watcher.nextRevision >= this.#watchers.recent.coversFrom) near.push(watcher)
+      else if (!this.isReading) far.push(watcher)
     }
-    this.#serveFromMemory(near)
+    if (!this.#maybeServeFromMemory(near) && !this.isReading) far.push(...near)
     if (far.length > 0) this.#readFor(far)
   }
 
-  #serveFromMemory(watchers: readonly Watcher[]): void {
-    if (watchers.length === 0) return
+  /** Returns false if the disk is too slow to read the previous key-values at once. */
+  #maybeServeFromMemory(watchers: readonly Watcher[]): boolean {
+    if (watchers.length === 0) return true
     mark('watch/from-memory')
     const batch = this.#begin(watchers)
-    batch.take(this.#watchers.recent.since(lowestRevision(watchers)), this.#revisionNow() + 1)
+    const events = this.#watchers.recent.since(lowestRevision(watchers))
+    const mustWait = (shared: SharedEvent): boolean =>
+      this.#history.isReadBudgetSpent && batch.readsPrevious(shared)
+    if (typeof batch.take(events, this.#revisionNow() + 1, mustWait) === 'number') return false
     this.#serve(batch)
+    return true
   }
 
   #begin(watchers: readonly Watcher[]): CatchUpBatch {
@@ -136,7 +146,7 @@ export class CatchUp {
    */
   #readFor(watchers: readonly Watcher[]): void {
     mark('watch/from-store')
-    this.#isReading = true
+    this.#reading = new Set(watchers)
     this.#readFrom(
       this.#begin(watchers),
       lowestRevision(watchers),
@@ -157,40 +167,78 @@ export class CatchUp {
       },
       (outcome) => {
         if (generation !== this.#generation) return
-        const hasRoom = this.#takeRead(batch, from, outcome)
-        if (hasRoom && readsLeft > 1) {
-          this.#readFrom(batch, batch.nextRevision, readsLeft - 1)
+        if (outcome.kind === 'events') {
+          invariant(outcome.nextRevision > from, 'a read of the store gets ahead')
+          const events = outcome.events.map((event) => new SharedEvent(event))
+          this.#take(batch, events, outcome.nextRevision, () =>
+            this.#continue(batch, readsLeft - 1),
+          )
           return
         }
-        this.#isReading = false
-        this.#serve(batch)
-        if (this.hasWork) this.#onWork()
+        // Earlier reads are complete and can be sent. A watcher still below a compaction is
+        // cancelled later, and the watchers of a closed store continue in its replacement.
+        if (outcome.kind === 'compacted' && batch.nextRevision === 0)
+          this.#cancelBelow(batch, from, outcome.compactRevision)
+        this.#endRead(batch)
       },
     )
   }
 
-  /**
-   * Adds the result of a read to the batch. Returns true if another read of the MVCC store is
-   * needed.
-   */
-  #takeRead(batch: CatchUpBatch, from: number, outcome: EventsOutcome): boolean {
-    // The watchers keep their positions and continue in the store that replaces the closed one.
-    if (outcome.kind === 'failed') return false
-    if (outcome.kind === 'compacted') {
-      // Earlier reads are complete and can be sent. A watcher still below the compaction is
-      // cancelled later.
-      if (batch.nextRevision === 0) this.#cancelBelow(batch, from, outcome.compactRevision)
-      return false
-    }
-    invariant(outcome.nextRevision > from, 'a read of the store gets ahead')
-    const events = outcome.events.map((event) => new SharedEvent(event))
-    if (!batch.take(events, outcome.nextRevision)) return false
+  /** Adds the events that follow those of the last read. */
+  #continue(batch: CatchUpBatch, readsLeft: number): void {
     const { recent } = this.#watchers
-    // The unsynced watchers have closed meanwhile, so there may be no events after those read.
-    if (!recent.isKeeping) return false
-    if (batch.nextRevision < recent.coversFrom) return true
-    batch.take(recent.since(batch.nextRevision), this.#revisionNow() + 1)
-    return false
+    const { nextRevision } = batch
+    if (nextRevision >= recent.coversFrom) {
+      const events = recent.since(nextRevision)
+      this.#take(batch, events, this.#revisionNow() + 1, () => this.#endRead(batch))
+      return
+    }
+    // If the unsynced watchers have closed meanwhile, there may be no events after those read.
+    if (recent.isKeeping && readsLeft > 0) this.#readFrom(batch, nextRevision, readsLeft)
+    else this.#endRead(batch)
+  }
+
+  /**
+   * Adds events to the batch. Ends the read if the batch is then full, and calls `next` otherwise.
+   * Once the disk has been slow, the previous key-values are read asynchronously, in chunks.
+   */
+  #take(
+    batch: CatchUpBatch,
+    events: readonly SharedEvent[],
+    nextRevision: number,
+    next: () => void,
+  ): void {
+    const generation = this.#generation
+    let isSlow = false
+    const mustWait = (shared: SharedEvent): boolean =>
+      (isSlow || this.#history.isReadBudgetSpent) && batch.readsPrevious(shared)
+    const resume = (start: number): void => {
+      const taken = batch.take(events, nextRevision, mustWait, start)
+      if (taken === true) next()
+      else if (taken === false) this.#endRead(batch)
+      else readPrevious(taken)
+    }
+    const readPrevious = (start: number): void => {
+      isSlow = true
+      const chunk = events.slice(start, start + PREVIOUS_CHUNK_EVENTS).filter(mustWait)
+      const wanted = chunk.map(({ event }) => event)
+      this.#history.prevKvs(wanted, (values) => {
+        if (generation !== this.#generation) return
+        // The store has closed, and the batch may end in the middle of a revision.
+        if ('kind' in values) this.#endRead(undefined)
+        else {
+          for (const [at, value] of values.entries()) chunk[at]?.withPrevious(() => value)
+          resume(start)
+        }
+      })
+    }
+    resume(0)
+  }
+
+  #endRead(batch: CatchUpBatch | undefined): void {
+    this.#reading = undefined
+    if (batch !== undefined) this.#serve(batch)
+    if (this.hasWork) this.#onWork()
   }
 
   #cancelBelow(batch: CatchUpBatch, from: number, compactRevision: number): void {

@@ -37,6 +37,11 @@ export class SharedEvent {
     return this.#plain
   }
 
+  /** Whether `withPrevious` would have to read the previous key-value. */
+  get lacksPrevious(): boolean {
+    return this.#withPrevious === undefined && !this.event.isCreate
+  }
+
   /** The event as a field of WatchResponse, with prev_kv if there is one. */
   withPrevious(prevKv: ReadPrevious): Uint8Array {
     if (this.#withPrevious !== undefined) return this.#withPrevious

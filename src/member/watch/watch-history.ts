@@ -1,4 +1,5 @@
 import type { Revision } from '../../base/ids.js'
+import type { PreviousDone } from '../../core/mvcc/previous-values.js'
 import type { StoreClosed } from '../../core/mvcc/store-closed.js'
 import type { StoreEvent } from '../../core/mvcc/store-event.js'
 
@@ -36,4 +37,8 @@ export interface WatchHistory {
    * Synchronous.
    */
   prevKv(event: StoreEvent): Uint8Array | undefined
+  /** Whether the disk is too slow for more calls of `prevKv` in this event-loop iteration. */
+  readonly isReadBudgetSpent: boolean
+  /** Like `prevKv`, without blocking, for one or more of the first events. */
+  prevKvs(events: readonly StoreEvent[], done: PreviousDone): void
 }

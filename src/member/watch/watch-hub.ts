@@ -341,7 +341,7 @@ export class WatchHub {
       const matched = watcher.matched as SharedEvent[]
       watcher.matched = undefined
       if (watcher.nextRevision > revision || !this.#permissions.maySee(watcher)) continue
-      if (watcher.stream.isBlocked) {
+      if (watcher.stream.isBlocked || !this.#maybeReadPrevious(watcher, matched)) {
         this.#missed(watcher, revision, all)
         continue
       }
@@ -357,7 +357,18 @@ export class WatchHub {
     touched.length = 0
   }
 
-  /** A synced watcher's stream is blocked, so the watcher is unsynced from this transaction on. */
+  /** Reads the previous key-values that a watcher needs. Returns false if the disk is too slow. */
+  #maybeReadPrevious(watcher: Watcher, events: readonly SharedEvent[]): boolean {
+    if (!watcher.settings.wantsPrevious) return true
+    for (const shared of events) {
+      if (!shared.lacksPrevious) continue
+      if (this.#history.isReadBudgetSpent) return false
+      this.#delivery.fieldOf(shared, true)
+    }
+    return true
+  }
+
+  /** A synced watcher cannot be served now, so it is unsynced from this transaction on. */
   #missed(watcher: Watcher, revision: number, events: readonly SharedEvent[]): void {
     watcher.nextRevision = revision
     const wasKept = this.#watchers.recent.isKeeping

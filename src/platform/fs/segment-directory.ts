@@ -20,6 +20,7 @@ import type { FileSpan, SegmentFiles } from '../../ports/segment-files.js'
 import { CorruptSegment, UnreadableSegment } from '../../store/segments/corrupt-segment.js'
 import { DescriptorCache } from './descriptor-cache.js'
 import { writeFormatMarker } from './format-marker.js'
+import { ReadBudget } from './read-budget.js'
 import { statPath } from './stat-path.js'
 
 type Done = (failure: Error | undefined) => void
@@ -33,6 +34,8 @@ const NAME = /^(\d{8,10})\.seg$/
  * `readMany` yields to the event loop after this long, which matters if the files are not cached.
  */
 const READ_QUANTUM_MS = 1
+/** Threads for `readMany` once the read budget is spent. The WAL needs the same thread pool. */
+const POOL_READS_MAX = 2
 const SMALL_READ_BYTES = 4096
 const NOTHING = new Uint8Array(0)
 
@@ -62,6 +65,10 @@ export class SegmentDirectory implements SegmentFiles {
   readonly #unnamed = new Set<number>()
   /** Files are removed one at a time, because freeing their blocks delays WAL writes. */
   #removals: Promise<void> = Promise.resolve()
+  readonly #readBudget = new ReadBudget()
+  /** At most one per `readMany` in progress. */
+  readonly #queuedReads: (() => void)[] = []
+  #poolReadCount = 0
   #inFlightCount = 0
   #onIdle: (() => void) | undefined
   #closed: Promise<void> | undefined
@@ -103,6 +110,10 @@ export class SegmentDirectory implements SegmentFiles {
     this.#attempt('truncate', id, () => ftruncateSync(this.#descriptors.get(id), bytes))
   }
 
+  get isReadBudgetSpent(): boolean {
+    return this.#readBudget.isSpent
+  }
+
   readSync(span: FileSpan): Uint8Array {
     const bytes = span.length <= SMALL_READ_BYTES ? allocate(span.length) : unzeroed(span.length)
     const length = this.#readInto(span, bytes, 0)
@@ -112,11 +123,13 @@ export class SegmentDirectory implements SegmentFiles {
   #readInto({ id, offset, length }: FileSpan, target: Uint8Array, start: number): number {
     try {
       this.#assertOpen()
+      const startedMs = performance.now()
       const descriptor = this.#descriptors.get(id)
       let at = 0
       for (let count = -1; count !== 0 && at < length; at += count) {
         count = readSync(descriptor, target, start + at, length - at, offset + at)
       }
+      this.#readBudget.onRead(at, performance.now() - startedMs)
       return at
     } catch (error) {
       throw this.#readFailure(id, offset, error)
@@ -144,14 +157,27 @@ export class SegmentDirectory implements SegmentFiles {
     const readSome = (): boolean => {
       const deadlineMs = performance.now() + READ_QUANTUM_MS
       for (let span = spans[next]; span !== undefined; span = spans[++next]) {
-        if (performance.now() > deadlineMs) return false
+        if (performance.now() > deadlineMs || this.isReadBudgetSpent) return false
         const count = this.#readInto(span, bytes, filled)
         filled += count
         if (count < span.length) break
       }
       return true
     }
+    const readInPool = (span: FileSpan): void =>
+      this.#readQueued(span, bytes.subarray(filled), (failure, { length }) => {
+        filled += length
+        const following = length < span.length ? undefined : spans[++next]
+        if (failure !== undefined) done(failure, NOTHING)
+        else if (following === undefined) done(undefined, bytes.subarray(0, filled))
+        else readInPool(following)
+      })
     const step = (): void => {
+      const span = spans[next]
+      if (span !== undefined && this.isReadBudgetSpent) {
+        readInPool(span)
+        return
+      }
       try {
         setImmediate(readSome() ? () => done(undefined, bytes.subarray(0, filled)) : step)
       } catch (failure) {
@@ -159,6 +185,21 @@ export class SegmentDirectory implements SegmentFiles {
       }
     }
     step()
+  }
+
+  /** Like `read`, with at most POOL_READS_MAX in flight. */
+  #readQueued(span: FileSpan, buffer: Uint8Array, done: ReadDone): void {
+    const onRead: ReadDone = (failure, bytes) => {
+      this.#poolReadCount--
+      this.#queuedReads.shift()?.()
+      done(failure, bytes)
+    }
+    const start = (): void => {
+      this.#poolReadCount++
+      this.read(span, onRead, buffer)
+    }
+    if (this.#poolReadCount < POOL_READS_MAX) start()
+    else this.#queuedReads.push(start)
   }
 
   write(id: number, chunks: readonly Uint8Array[], offset: number, done: Done): void {

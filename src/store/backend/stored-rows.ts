@@ -70,6 +70,10 @@ export class StoredRows implements RowStore {
     return this.#options.reads.isClosed
   }
 
+  get isReadBudgetSpent(): boolean {
+    return this.#segments.files.isReadBudgetSpent === true || buggify('backend/slow-reads')
+  }
+
   /** Counts new or restored rows of the newest revision. */
   countRows(main: number, bytes: number): void {
     this.#lastMain = main

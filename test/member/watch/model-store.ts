@@ -2,6 +2,8 @@
 
 import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
 import { type Revision, revision } from '../../../src/base/ids.js'
+import type { PreviousDone } from '../../../src/core/mvcc/previous-values.js'
+import { STORE_CLOSED } from '../../../src/core/mvcc/store-closed.js'
 import type { StoreEvent } from '../../../src/core/mvcc/store-event.js'
 import type { EventsOutcome, WatchHistory } from '../../../src/member/watch/watch-history.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
@@ -25,6 +27,10 @@ export class ModelStore implements WatchHistory {
   reads = 0
   /** Reads end at once instead of in `completeReads`. */
   isInstant = false
+  /** Calls of `prevKv` until the read budget is spent. */
+  blockingReadsLeft = Number.POSITIVE_INFINITY
+  /** Makes `prevKvs` fail. */
+  isClosed = false
   readonly all: StoreEvent[] = []
   readonly #live = new Map<string, Version>()
   readonly #previous = new Map<StoreEvent, Uint8Array>()
@@ -53,7 +59,18 @@ export class ModelStore implements WatchHistory {
     }
   }
 
+  get isReadBudgetSpent(): boolean {
+    return this.blockingReadsLeft <= 0
+  }
+
+  /** Reads chunks of two values. */
+  prevKvs(events: readonly StoreEvent[], done: PreviousDone): void {
+    const values = events.slice(0, 2).map((event) => this.previousOf(event))
+    this.#pending.push(() => done(this.isClosed ? STORE_CLOSED : values))
+  }
+
   prevKv(event: StoreEvent): Uint8Array | undefined {
+    this.blockingReadsLeft--
     if (event.modRevision - 1 < this.compactedRevision) return undefined
     return this.#previous.get(event)
   }

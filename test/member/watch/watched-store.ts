@@ -56,6 +56,10 @@ export class WatchedStore {
           return store().compactedRevision
         },
         eventsSince: (wanted, done) => store().eventsSince(wanted, done),
+        get isReadBudgetSpent() {
+          return store().isReadBudgetSpent
+        },
+        prevKvs: (events, done) => store().prevKvs(events, done),
         prevKv: (event) => store().prevKv(event),
       },
       clusterId: clusterId(1n),

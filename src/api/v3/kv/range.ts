@@ -30,12 +30,12 @@ const DIRECT_KEYS_MAX = 20_000
 /** Ranges with a larger limit are queued under load: each takes a fraction of a millisecond. */
 const FEW_KEYS_MAX = 100
 
-/** Serves a range: a small one at once, a list through the fair scheduler. */
+/** Serves a range: a small one at once, a list or a slow read through the fair scheduler. */
 export function serveRange(context: ServiceContext, range: RangeCall): void {
   const { member, responseBudget } = context
   const { request, query, call } = range
   const isList = request.limit > threshold('range/few-keys', FEW_KEYS_MAX) && query.end !== ''
-  if (!isList || responseBudget.scheduler.isFree) {
+  if (!(isList || member.store.isReadBudgetSpent) || responseBudget.scheduler.isFree) {
     readRange(context, range)
     return
   }

@@ -98,7 +98,7 @@ export function readRange(state: StoreState, query: RangeQuery, current: number)
 
 /**
  * Like `readRange`, but returns undefined without reading a row if the range exceeds the allowance.
- * A single key is read unless the allowance is used up.
+ * A single key is read unless the allowance is used up. Also gives up on a slow disk.
  */
 export function readRangeWithin(
   state: StoreState,
@@ -110,6 +110,7 @@ export function readRangeWithin(
   const at = readableRevision(state, query.revision ?? 0, current)
   if (typeof at !== 'number') return at
   if (query.end === '') {
+    if (state.rows.isReadBudgetSpent === true) return undefined
     const result = readOne(state, query, at, current)
     allowance.bytes -= result.kvs[0]?.length ?? 0
     return result
@@ -122,7 +123,9 @@ export function readRangeWithin(
   for (let next = 0; next < links.length; next++) {
     allowance.bytes -= bytesToRead(state, slots[next] as number, links[next] as number, isKeysOnly)
   }
-  return allowance.bytes < 0 ? undefined : resultOf(state, query, found, current)
+  if (allowance.bytes < 0) return undefined
+  const result = resultOf(state, query, found, current, true)
+  return result.kvs.length < links.length ? undefined : result
 }
 
 function resultOf(
@@ -130,16 +133,23 @@ function resultOf(
   query: RangeQuery,
   found: Collected,
   current: number,
+  mayStop = false,
 ): RangeResult {
-  const kvs = query.isKeysOnly === true ? keysOnlyOf(state, found) : state.storedValues(found.links)
+  const kvs =
+    query.isKeysOnly === true
+      ? keysOnlyOf(state, found, mayStop)
+      : state.storedValues(found.links, mayStop)
   return { kind: 'range', kvs, count: found.count, revision: current }
 }
 
-/** Key-values without their values. */
-function keysOnlyOf(state: StoreState, found: FoundKeys): readonly Uint8Array[] {
-  return encodeKeysOnly(state, found).map(
-    (kv, at) => kv ?? withoutValue(state.storedValue(found.links[at] as number)),
-  )
+/** Key-values without their values. See `StoreState.storedValues` for `mayStop`. */
+function keysOnlyOf(state: StoreState, found: FoundKeys, mayStop = false): readonly Uint8Array[] {
+  const kvs: Uint8Array[] = []
+  for (const kv of encodeKeysOnly(state, found)) {
+    if (kv === undefined && mayStop && state.rows.isReadBudgetSpent === true) break
+    kvs.push(kv ?? withoutValue(state.storedValue(found.links[kvs.length] as number)))
+  }
+  return kvs
 }
 
 /** Keys without their values, encoded as in a RangeResponse. */

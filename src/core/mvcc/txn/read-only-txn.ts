@@ -48,10 +48,14 @@ export class ReadOnlyTxn {
   /** Returns undefined if another step is needed. */
   step(): ReadOnlyOutcome | undefined {
     if (this.#store.isClosed) return STORE_CLOSED
-    const succeeded = this.#comparisons.evaluate({
-      keys: threshold('txn/step-keys', STEP_KEYS_MAX),
-      bytes: STEP_BYTES_MAX,
-    })
+    // First steps run unscheduled, so many of them can fall into one event-loop iteration.
+    const mustYield = this.#hold === undefined && this.#store.isReadBudgetSpent
+    const succeeded = mustYield
+      ? undefined
+      : this.#comparisons.evaluate({
+          keys: threshold('txn/step-keys', STEP_KEYS_MAX),
+          bytes: STEP_BYTES_MAX,
+        })
     if (succeeded !== undefined) return this.#runBranch(succeeded)
     this.#hold ??= this.#store.hold(this.#oldestRevision())
     return undefined

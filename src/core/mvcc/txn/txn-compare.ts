@@ -24,11 +24,17 @@ export class Comparisons {
   #nextKey: string | undefined
   /** Whether the current comparison has found a live key. */
   #hasKey = false
+  #hasFailed = false
 
   constructor(state: StoreState, compares: readonly Compare[]) {
     this.#state = state
     this.#compares = compares
     this.#revision = state.currentRevision
+  }
+
+  /** Whether the store is still at the revision of the comparisons. */
+  get isCurrent(): boolean {
+    return this.#revision === this.#state.currentRevision
   }
 
   /** Number of comparisons that have been decided. Those after a false one are not evaluated. */
@@ -38,17 +44,17 @@ export class Comparisons {
 
   /**
    * Whether all comparisons hold. Returns undefined once `allowance` is used up: hold the revision
-   * and call again with a new allowance.
+   * and call again with a new allowance. A slow disk uses up any finite allowance.
    */
   evaluate(allowance: ReadAllowance): boolean | undefined {
-    while (this.#evaluatedCount < this.#compares.length) {
+    while (!this.#hasFailed && this.#evaluatedCount < this.#compares.length) {
       const holds = this.#evaluateOne(this.#compares[this.#evaluatedCount] as Compare, allowance)
       if (holds === undefined) return undefined
       this.#evaluatedCount++
       this.#hasKey = false
-      if (!holds) return false
+      this.#hasFailed = !holds
     }
-    return true
+    return !this.#hasFailed
   }
 
   #evaluateOne(compare: Compare, allowance: ReadAllowance): boolean | undefined {
@@ -84,6 +90,8 @@ export class Comparisons {
     if (order !== undefined) return accepts(compare, order)
     const row = this.#state.storedValue(link)
     allowance.bytes -= row.length
+    const isLimited = Number.isFinite(allowance.bytes)
+    if (isLimited && this.#state.rows.isReadBudgetSpent === true) allowance.bytes = 0
     return holdsFor(compare, KeyValue.decode(row))
   }
 

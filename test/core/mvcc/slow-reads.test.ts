@@ -1,0 +1,56 @@
+// Goal: synchronous readers of many rows stop once the read budget is spent, with unchanged results.
+// Method: a store whose budget allows two reads per simulated event-loop iteration.
+import { expect, test, vi } from 'vitest'
+import { applyTxn } from '../../../src/core/mvcc/txn/txn-request.js'
+import { Compare, RequestOp, TxnRequest } from '../../../src/wire/rpc.js'
+import { bytes, openFixture, put } from '../../store/backend/store-fixture.js'
+
+async function setup() {
+  const { store, backend } = await openFixture()
+  for (const key of 'abcdefg') put(store, key, 'v')
+  const getRow = vi.spyOn(backend.rows, 'getRow')
+  Object.defineProperty(backend.rows, 'isReadBudgetSpent', {
+    get: () => getRow.mock.calls.length >= 2,
+  })
+  /** Returns the number of reads in the iteration. */
+  const endIteration = (): number => getRow.mock.calls.splice(0).length
+  return { store, endIteration }
+}
+
+const compare = [
+  Compare.create({ key: bytes('a'), rangeEnd: bytes('z'), target: 'VALUE', value: bytes('v') }),
+]
+
+test.each([false, true])('a range is left to a cursor (keys only: %s)', async (isKeysOnly) => {
+  const { store, endIteration } = await setup()
+  const query = { key: 'a', end: 'z', revision: store.currentRevision, isKeysOnly }
+  for (const key of 'abcdefg') put(store, key, 'newer')
+  expect(store.rangeWithin(query, { bytes: 10_000, keys: 100 })).toBeUndefined()
+  expect(endIteration()).toBe(2)
+})
+
+test.each([
+  'v',
+  'other',
+])('comparisons are evaluated in steps before the apply (last value: %s)', async (value) => {
+  const { store, endIteration } = await setup()
+  put(store, 'g', value)
+  const request = TxnRequest.create({
+    success: [RequestOp.create({ requestTxn: TxnRequest.create({ compare }) })],
+  })
+  const reads: number[] = []
+  for (let isReady = false; !isReady; reads.push(endIteration()))
+    isReady = store.prepareTxn(request)
+  expect(applyTxn(store, request, () => true)).toMatchObject({
+    response: { responses: [{ responseTxn: { succeeded: value === 'v' } }] },
+  })
+  expect([...reads, endIteration()]).toEqual([2, 2, 2, 1, 0])
+})
+
+test('comparisons that were prepared at an older revision are evaluated again', async () => {
+  const { store } = await setup()
+  const request = TxnRequest.create({ compare })
+  store.prepareTxn(request)
+  put(store, 'a', 'other')
+  expect(applyTxn(store, request, () => true)).toMatchObject({ response: { succeeded: false } })
+})
