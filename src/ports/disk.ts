@@ -2,9 +2,8 @@
  * Interface to the file system: node:fs in production, and in tests a simulated disk that can lose
  * power. Types only; the contract is test/contract/disk.contract.ts.
  *
- * Metadata operations are synchronous and throw DiskError. They happen at startup, when a WAL
- * segment is cut, and during purges. Writes to an open file complete through a callback, which is
- * called once and never synchronously.
+ * Metadata operations are synchronous and throw DiskError. A running member avoids the slow ones
+ * with `discard` and `syncDirectoryAsync`. Callbacks are called once and never synchronously.
  *
  * Durability: a completed write to a file opened with `isDurable` survives a power loss, including
  * the file's length. Creating, renaming or removing a file is durable only after `syncDirectory` on
@@ -82,10 +81,17 @@ export interface Disk {
   rename(from: string, to: string): void
   /** Removes a file. */
   remove(path: string): void
+  /**
+   * Removes an obsolete file whose name is never used again. It is no longer listed, but may be
+   * unlinked in the background, in the order of the calls, and may be back after a crash.
+   */
+  discard(path: string): void
   /** Removes a directory with all it holds; succeeds when it does not exist. */
   removeTree(path: string): void
   /** Makes the directory's names durable: what was created, renamed or removed in it. */
   syncDirectory(path: string): void
+  /** The same, off the main thread. */
+  syncDirectoryAsync(path: string, done: DiskDone): void
   /** Reads a whole file into a plain Uint8Array that the caller owns. */
   read(path: string): Uint8Array
   /**

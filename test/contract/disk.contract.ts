@@ -115,6 +115,19 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
     )
 
     test(
+      'a discarded file is not listed, and a directory is synced asynchronously',
+      onDisk(async ({ disk, root }) => {
+        disk.makeDirectory(`${root}/d`)
+        disk.open(`${root}/d/a`, DURABLE).close()
+        disk.discard(`${root}/d/a`)
+        expect(disk.list(`${root}/d`)).toEqual([])
+        const synced = (path: string) => new Promise((done) => disk.syncDirectoryAsync(path, done))
+        expect(await synced(`${root}/d`)).toBeUndefined()
+        expect(await synced(`${root}/absent`)).toMatchObject({ code: 'NOT_FOUND' })
+      }),
+    )
+
+    test(
       'directories are listed in order, made with their parents and removed with all they hold',
       onDisk(({ disk, root }) => {
         disk.makeDirectory(`${root}/d/e`)

@@ -106,8 +106,7 @@ export class DurableLog implements MemberWal {
 
   /**
    * Releases the files that a durable, committed snapshot covers, and purges the WAL at once.
-   * Deleting a segment blocks the main thread, and under a heavy load dozens of them would
-   * accumulate until the next `purge`.
+   * Under a heavy load, dozens of segments would accumulate until the next `purge`.
    */
   #release(index: LogIndex): void {
     this.#releasedIndex = logIndex(Math.max(this.#releasedIndex, index))

@@ -4,9 +4,11 @@ import {
   fdatasync,
   fdatasyncSync,
   fstatSync,
+  fsync,
   fsyncSync,
   ftruncateSync,
   mkdirSync,
+  open,
   openSync,
   readdirSync,
   readFileSync,
@@ -217,6 +219,10 @@ export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => (
     attempt('unlink', path, () => unlinkSync(path))
   },
 
+  discard(path: string): void {
+    this.remove(path)
+  },
+
   removeTree(path: string): void {
     attempt('rm', path, () => rmSync(path, { recursive: true, force: true }))
   },
@@ -229,6 +235,21 @@ export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => (
       } finally {
         closeSync(descriptor)
       }
+    })
+  },
+
+  syncDirectoryAsync(path: string, done: DiskDone): void {
+    const finish = (error: Error | null): void =>
+      done(error === null ? undefined : new FileError('fsync', path, error))
+    open(path, constants.O_RDONLY | constants.O_DIRECTORY, (openError, descriptor) => {
+      if (openError !== null) {
+        finish(openError)
+        return
+      }
+      fsync(descriptor, (error) => {
+        closeSync(descriptor)
+        finish(error)
+      })
     })
   },
 

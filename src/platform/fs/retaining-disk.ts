@@ -1,5 +1,7 @@
+import { rm } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
-import type { Disk, DiskEntry, DiskFile, OpenOptions } from '../../ports/disk.js'
+import type { Disk, DiskDone, DiskEntry, DiskFile, OpenOptions } from '../../ports/disk.js'
+import { promisedVoid } from '../../store/backend/promised.js'
 import type { RetentionPolicy } from './copy-grace-period.js'
 
 /** An empty file still takes a directory entry and an inode. */
@@ -19,18 +21,29 @@ export class RetainingDisk implements Disk {
   readonly #policy: Pick<RetentionPolicy, 'shouldRetain'>
   /** Sizes by path, in order of removal: WAL segments must be deleted oldest first. */
   readonly #retained = new Map<string, number>()
+  /** Files from `discard` that are not unlinked yet, whether they are retained or not. */
+  readonly #discarded = new Set<string>()
+  /** Discarded files that were released, oldest first. */
+  readonly #unlinkQueue: string[] = []
+  #unlinking: Promise<void> | undefined
+  readonly #onUnlinkFailed: (error: unknown) => void
 
-  constructor(disk: Disk, policy: Pick<RetentionPolicy, 'shouldRetain'>) {
+  constructor(
+    disk: Disk,
+    policy: Pick<RetentionPolicy, 'shouldRetain'>,
+    onUnlinkFailed: (error: unknown) => void = () => undefined,
+  ) {
+    this.#onUnlinkFailed = onUnlinkFailed
     this.#disk = disk
     this.#policy = policy
   }
 
   stat(path: string): DiskEntry | undefined {
-    return this.#retained.has(path) ? undefined : this.#disk.stat(path)
+    return this.#isHidden(path) ? undefined : this.#disk.stat(path)
   }
 
   list(directory: string): readonly string[] {
-    return this.#disk.list(directory).filter((name) => !this.#retained.has(`${directory}/${name}`))
+    return this.#disk.list(directory).filter((name) => !this.#isHidden(`${directory}/${name}`))
   }
 
   rename(from: string, to: string): void {
@@ -51,6 +64,11 @@ export class RetainingDisk implements Disk {
     this.maybeRelease()
   }
 
+  discard(path: string): void {
+    this.#discarded.add(path)
+    this.remove(path)
+  }
+
   open(path: string, options: OpenOptions): DiskFile {
     if (options.create) this.#retained.delete(path)
     return this.#disk.open(path, options)
@@ -59,17 +77,51 @@ export class RetainingDisk implements Disk {
   /** Unlinks the retained files unless the policy keeps them. Throws DiskError. */
   maybeRelease(): void {
     if (this.#retained.size > 0 && !this.#policy.shouldRetain(this.#bytes())) this.release()
+    else this.#startUnlinking()
   }
 
-  /** Unlinks the retained files. Throws DiskError. */
+  /** Unlinks the retained files, the discarded ones in the background. Throws DiskError. */
   release(): void {
     const directories = new Set<string>()
     for (const path of this.#retained.keys()) {
-      if (this.#disk.stat(path) !== undefined) this.#disk.remove(path)
+      if (this.#discarded.has(path)) this.#unlinkQueue.push(path)
+      else if (this.#disk.stat(path) !== undefined) {
+        this.#disk.remove(path)
+        if (!TEMPORARY.test(basename(path))) directories.add(dirname(path))
+      }
       this.#retained.delete(path)
-      directories.add(dirname(path))
     }
     for (const directory of directories) this.#disk.syncDirectory(directory)
+    this.#startUnlinking()
+  }
+
+  /** Like `release`, and waits for the background work. */
+  async close(): Promise<void> {
+    this.release()
+    await this.#unlinking
+  }
+
+  #startUnlinking(): void {
+    if (this.#unlinkQueue.length > 0) this.#unlinking ??= this.#unlinkQueued()
+  }
+
+  /**
+   * Each removal is durable before the next begins, so the WAL never has a gap. After a failure,
+   * the next `maybeRelease` starts again with the same file.
+   */
+  async #unlinkQueued(): Promise<void> {
+    try {
+      for (let [path] = this.#unlinkQueue; path !== undefined; [path] = this.#unlinkQueue) {
+        const directory = dirname(path)
+        await rm(path, { force: true })
+        await promisedVoid((done) => this.#disk.syncDirectoryAsync(directory, done))
+        this.#discarded.delete(path)
+        this.#unlinkQueue.shift()
+      }
+    } catch (error) {
+      this.#onUnlinkFailed(error)
+    }
+    this.#unlinking = undefined
   }
 
   makeDirectory(path: string): void {
@@ -84,12 +136,20 @@ export class RetainingDisk implements Disk {
     this.#disk.syncDirectory(path)
   }
 
+  syncDirectoryAsync(path: string, done: DiskDone): void {
+    this.#disk.syncDirectoryAsync(path, done)
+  }
+
   read(path: string): Uint8Array {
     return this.#disk.read(path)
   }
 
   readInto(path: string, offset: number, target: Uint8Array): number {
     return this.#disk.readInto(path, offset, target)
+  }
+
+  #isHidden(path: string): boolean {
+    return this.#retained.has(path) || this.#discarded.has(path)
   }
 
   #bytes(): number {

@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { failureText } from '../../base/failure-text.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import { CopyDetector } from '../../platform/fs/copy-detector.js'
 import { RetentionPolicy } from '../../platform/fs/copy-grace-period.js'
@@ -36,8 +37,12 @@ export function createCopyProtection(
   const member = join(dataDir, 'member')
   const nowMs = (): number => clock.monotonicMs()
   const detector = new CopyDetector(member, nowMs)
-  const disk = new RetainingDisk(nodeDisk, new RetentionPolicy(walDir, { detector, nowMs }))
-  closers.add('retained files', () => disk.release())
+  const disk = new RetainingDisk(
+    nodeDisk,
+    new RetentionPolicy(walDir, { detector, nowMs }),
+    (error) => log.warn('failed to purge old files; retrying later', { error: failureText(error) }),
+  )
+  closers.add('retained files', () => disk.close())
   return {
     disk,
     backendPolicy: new RetentionPolicy(member, { detector, nowMs }),

@@ -85,25 +85,28 @@ export class SnapshotFiles {
     const startedMs = nowMs()
     const parts = snapshotFileParts(snapshot)
     const encodedMs = nowMs()
-    writeParts(file, parts, 0, (writeError) => {
+    const finish: DiskDone = (failure) => {
       this.#isSaving = false
-      let failure = writeError
-      try {
-        file.close()
-        if (failure === undefined) {
-          this.#disk.rename(unfinished, this.#path(name))
-          this.#disk.syncDirectory(this.#directory)
-        }
-      } catch (error) {
-        failure ??= asDiskError(error)
-      }
-      if (failure !== undefined) this.#removeUnfinished(unfinished)
-      else {
+      if (failure === undefined) {
         const took = { encodingMs: encodedMs - startedMs, writingMs: nowMs() - encodedMs }
         this.#observer?.saved(took)
         this.#writeSpare(snapshot)
       }
       done(failure)
+    }
+    writeParts(file, parts, 0, (writeError) => {
+      let failure = writeError
+      try {
+        file.close()
+        if (failure === undefined) this.#disk.rename(unfinished, this.#path(name))
+      } catch (error) {
+        failure ??= asDiskError(error)
+      }
+      if (failure === undefined) this.#disk.syncDirectoryAsync(this.#directory, finish)
+      else {
+        this.#removeUnfinished(unfinished)
+        finish(failure)
+      }
     })
   }
 
@@ -194,8 +197,7 @@ export class SnapshotFiles {
       return index !== undefined && oldestIndex !== undefined && index < oldestIndex
     })
     const removed = [...names.slice(kept.length), ...databases]
-    for (const name of removed) this.#disk.remove(this.#path(name))
-    if (removed.length > 0) this.#disk.syncDirectory(this.#directory)
+    for (const name of removed) this.#disk.discard(this.#path(name))
     return removed
   }
 

@@ -64,8 +64,7 @@ export class LockedSegments {
     const excess = filesMax === 0 ? 0 : Math.max(0, segments.length - filesMax)
     const oldestLocked = this.#segments[0]?.segment.sequence ?? 0
     const removed = segments.slice(0, excess).filter(({ sequence }) => sequence < oldestLocked)
-    for (const { name } of removed) disk.remove(`${directory}/${name}`)
-    if (removed.length > 0) disk.syncDirectory(directory)
+    for (const { name } of removed) disk.discard(`${directory}/${name}`)
     return removed.map(({ name }) => name)
   }
 

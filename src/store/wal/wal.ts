@@ -81,6 +81,9 @@ export class Wal {
    * WalError or DiskError.
    */
   static open(options: OpenWalOptions): OpenedWal {
+    const { directory, disk } = options
+    // A process that was killed may have left the name of its newest segment unsynced.
+    if (disk.stat(directory)?.kind === 'directory') disk.syncDirectory(directory)
     const opened = openWalFiles(options)
     return { ...opened.contents, snapshot: opened.snapshot, wal: new Wal(options, opened) }
   }
@@ -244,8 +247,21 @@ export class Wal {
     this.#inflight.add(write)
     file.write(batch.out.view(), offset, (error) => {
       failpoint('walAfterSync')
-      this.#onWritten(write, error)
+      if (error !== undefined || batch.startsSegment === undefined) this.#onWritten(write, error)
+      else this.#nameSegment(write, batch.startsSegment.name)
     })
+  }
+
+  /** The first write of a segment stays in flight until the segment's final name is durable. */
+  #nameSegment(write: Write, name: string): void {
+    const { directory } = this.#options
+    try {
+      this.#disk.rename(write.file.path, `${directory}/${name}`)
+    } catch (error) {
+      this.#onWritten(write, error)
+      return
+    }
+    this.#disk.syncDirectoryAsync(directory, (error) => this.#onWritten(write, error))
   }
 
   /**
@@ -298,7 +314,7 @@ export class Wal {
     for (let at = 0; at < batch.callbacks.length; at++) batch.callbacks[at]?.(undefined)
   }
 
-  /** Updates the statistics for a durable batch, and gives a new segment its final name. */
+  /** Updates the statistics for a durable batch, and makes a new segment the tail. */
   #finish(batch: Batch, file: DiskFile, tookMs: number): void {
     if (batch.startsSegment !== undefined) this.#adoptSegment(batch, file)
     const bytes = batch.out.position
@@ -321,8 +337,6 @@ export class Wal {
     invariant(startsSegment !== undefined, 'the batch starts a segment')
     const { directory } = this.#options
     const previous = this.#segments.tail
-    this.#disk.rename(file.path, `${directory}/${startsSegment.name}`)
-    this.#disk.syncDirectory(directory)
     previous.file.truncate(this.#fullSegmentBytes)
     this.#segments.add(startsSegment, file)
     this.#preallocator = this.#createPreallocator(file)

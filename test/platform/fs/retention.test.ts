@@ -1,5 +1,13 @@
 // Goal: files are retained while a copy may run, within limits of space and time. Method: real files, a clock of the test.
-import { existsSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -78,4 +86,21 @@ test('a temporary name stays, and a file that takes a retained name survives', (
   disk.release()
   expect(nodeDisk.list(directory)).toEqual(['0.tmp', 'new.wal'])
   expect(readFileSync(final, 'utf8')).toBe('entries')
+})
+
+test('discarded files are unlinked in the background, in order, and retried after a failure', async () => {
+  const failures: unknown[] = []
+  const disk = new RetainingDisk(nodeDisk, { shouldRetain: () => false }, (error) =>
+    failures.push(error),
+  )
+  const [first, second] = [join(directory, '1.wal'), join(directory, '2.wal')]
+  // A directory cannot be unlinked.
+  mkdirSync(first)
+  writeFileSync(second, 'entries')
+  for (const path of [first, second]) disk.discard(path)
+  await disk.close()
+  expect([disk.list(directory), existsSync(second), failures.length]).toEqual([[], true, 1])
+  rmSync(first, { recursive: true })
+  await disk.close()
+  expect([nodeDisk.list(directory), failures.length]).toEqual([[], 1])
 })

@@ -92,9 +92,9 @@ export class DurableLog {
 
   /** Reads what became durable since the last look. */
   look(): void {
-    if (this.#seenBytes === this.#disk.bytesWritten) return
-    this.#seenBytes = this.#disk.bytesWritten
     const { nameSyncs } = this.#disk
+    if (this.#seenBytes === this.#disk.bytesWritten && this.#seenNames === nameSyncs) return
+    this.#seenBytes = this.#disk.bytesWritten
     for (;;) {
       if (this.#segment === '' && !this.#nextSegment()) return
       const bytes = this.#disk.durableBytes(this.#path)

@@ -148,6 +148,7 @@ export class SimulatedDisk implements Disk {
   bytesWritten = 0
   /** How often names were made durable. */
   nameSyncs = 0
+  #crashCount = 0
 
   constructor(timing: DiskTiming, prng: Prng) {
     this.#timing = timing
@@ -198,6 +199,10 @@ export class SimulatedDisk implements Disk {
     directory.change({ remove: name, add: undefined, node: undefined })
   }
 
+  discard(path: string): void {
+    this.remove(path)
+  }
+
   removeTree(path: string): void {
     const node = this.#find(path)
     if (node === undefined) return
@@ -208,6 +213,16 @@ export class SimulatedDisk implements Disk {
   syncDirectory(path: string): void {
     this.nameSyncs++
     this.#directory(path).flush()
+  }
+
+  syncDirectoryAsync(path: string, done: DiskDone): void {
+    const crashCount = this.#crashCount
+    this.#timing.complete(this.#timing.latencyUs(0), () => {
+      if (crashCount !== this.#crashCount) return
+      const exists = this.stat(path) !== undefined
+      if (exists) this.syncDirectory(path)
+      done(exists ? undefined : diskError('NOT_FOUND', path))
+    })
   }
 
   read(path: string): Uint8Array {
@@ -233,6 +248,7 @@ export class SimulatedDisk implements Disk {
 
   /** The process ends: writes under way were or were not taken; locks are free. */
   crash(): void {
+    this.#crashCount++
     this.#eachFile(this.#root, (file) => {
       for (const change of file.underWay) {
         if (this.#prng.perMille(500)) continue
@@ -247,6 +263,7 @@ export class SimulatedDisk implements Disk {
 
   /** The machine loses power. */
   powerLoss(): void {
+    this.#crashCount++
     this.#mark('power-loss')
     this.isDishonest = false
     this.#loseNames(this.#root)

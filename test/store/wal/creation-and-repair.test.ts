@@ -198,3 +198,11 @@ test('segments are put in order by their names, others are left out', () => {
     [10, 40],
   ])
 })
+
+test('opening a WAL makes the names of its segments durable', async () => {
+  const { wal, disk } = createWal()
+  await closed(wal)
+  const syncDirectory = vi.spyOn(disk, 'syncDirectory')
+  await closed(Wal.open({ disk, directory: DIRECTORY, from: BEGINNING }).wal)
+  expect(syncDirectory).toHaveBeenCalledWith(DIRECTORY)
+})

@@ -80,6 +80,10 @@ export class MemoryDisk implements Disk {
     if (!this.files.delete(path)) throw diskError('NOT_FOUND', path)
   }
 
+  discard(path: string): void {
+    this.remove(path)
+  }
+
   removeTree(path: string): void {
     this.directories.delete(path)
     for (const file of [...this.files.keys()]) {
@@ -87,7 +91,15 @@ export class MemoryDisk implements Disk {
     }
   }
 
-  syncDirectory(): void {}
+  syncDirectory(_path?: string): void {}
+
+  /** While writes are held, it completes at once, so that one `release` completes a save. */
+  syncDirectoryAsync(path: string, done: DiskDone): void {
+    this.syncDirectory(path)
+    const failure = this.directories.has(path) ? undefined : diskError('NOT_FOUND', path)
+    if (this.isHolding) done(failure)
+    else queueMicrotask(() => done(failure))
+  }
 
   read(path: string): Uint8Array {
     return this.content(path).bytes.slice()

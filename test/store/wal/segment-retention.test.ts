@@ -42,13 +42,13 @@ test.each([
   [5, 0],
   [4, 1],
   [1, 2],
-])('with %i files at most, %i of two that were let go are removed, durably', (filesMax, count) => {
+])('with %i files at most, %i of two that were released are discarded', (filesMax, count) => {
   const { disk, held } = holdAll()
-  const synced = vi.spyOn(disk, 'syncDirectory')
+  const discard = vi.spyOn(disk, 'discard')
   held.releaseTo(logIndex(25))
   expect(held.purge(disk, 'wal', filesMax)).toEqual(NAMES.slice(0, count))
   expect(disk.list('wal')).toEqual(NAMES.slice(count))
-  expect(synced.mock.calls).toEqual(count === 0 ? [] : [['wal']])
+  expect(discard).toHaveBeenCalledTimes(count)
 })
 
 test('a log that is closed removes nothing', () => {

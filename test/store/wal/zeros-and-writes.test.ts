@@ -172,3 +172,19 @@ test('no zeros are written ahead of a stream of large writes, and again ahead of
   expect(fillsBy(20, 400 * KIB)).toBe(0)
   expect(fillsBy(80, KIB)).toBeGreaterThan(0)
 })
+
+test.each([
+  [undefined, 'saved'],
+  [diskError('IO', DIRECTORY), 'WRITE_FAILED'],
+])('saves to a new segment wait for an asynchronous directory sync (%s)', (failure, outcome) => {
+  const { disk, ends, save, saveSync } = setup({ segmentBytes: 100 })
+  const syncs: (() => void)[] = []
+  disk.syncDirectoryAsync = (_, done) => syncs.push(() => done(failure))
+  saveSync(100)
+  save(1)
+  disk.release()
+  save(1)
+  expect([ends, disk.held]).toEqual([[], []])
+  syncs.shift()?.()
+  expect(ends[0]).toBe(outcome)
+})
