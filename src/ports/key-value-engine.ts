@@ -67,8 +67,6 @@ export interface KeyValueEngine {
   readonly segmentFiles: SegmentFiles
   /** Bytes that the engine's files took in addition to their contents when it was opened. */
   readonly overheadBytes: number
-  /** Whether a corrupt tail of the contents was ever truncated. Default false. */
-  readonly wasCut?: boolean
   /** The value, or undefined if the key is absent. Synchronous; the caller owns the bytes. */
   get(key: Uint8Array): Uint8Array | undefined
   batch(): EngineBatch

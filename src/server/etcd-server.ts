@@ -1,7 +1,9 @@
+import { failureText } from '../base/failure-text.js'
 import { invariant } from '../base/invariant.js'
 import { urlTexts } from '../config/urls/server-url.js'
 import type { Member } from '../member/member.js'
 import type { ClientChannel } from '../net/grpc/client-channel.js'
+import { lateCorruption } from './recovery/late-corruption.js'
 import { createServerParts, type ServerOptions, type ServerParts } from './run/server-parts.js'
 import { startServer } from './run/start-server.js'
 import { StartupAbort } from './startup/startup-abort.js'
@@ -99,14 +101,17 @@ export class EtcdServer {
   }
 
   #end(reason: 'failed' | 'removed', message: string, cause: unknown): void {
+    const { config, log, member } = this.#parts
+    const identity = member && { id: member.id, members: member.membership.members() }
+    const corruption = lateCorruption(cause, config, identity)
     // A failure during shutdown is logged too, and the shutdown continues.
-    if (reason === 'failed') {
-      this.#parts.log.error(message, {
-        error: cause instanceof Error ? cause.message : String(cause ?? ''),
+    if (reason === 'failed')
+      log.error(message, {
+        error: failureText(corruption ?? cause ?? ''),
+        ...corruption?.logFields,
       })
-    }
     if (this.#parts.isShuttingDown) return
-    this.#onEnd(reason, message)
-    this.#abort(new Error(message, { cause }))
+    this.#onEnd(reason, corruption === undefined ? message : `${message}: ${corruption.message}`)
+    this.#abort(corruption ?? new Error(message, { cause }))
   }
 }

@@ -17,9 +17,10 @@ import type { PeerEvents, PeerNetwork, SnapshotBody } from '../../src/ports/peer
 import {
   bootstrapCluster,
   joinCluster,
-  restart,
   type WalLocation,
 } from '../../src/server/bootstrap/find-start.js'
+import { inspectWal } from '../../src/server/recovery/inspect-wal.js'
+import { openStartPoint } from '../../src/server/recovery/recover.js'
 import { SnapshotFiles } from '../../src/store/snapshot/snapshot-files.js'
 import type { Operation } from '../../src/wire/raft-envelope.js'
 import type { Message } from '../../src/wire/raftpb.js'
@@ -324,3 +325,10 @@ export const linesOf = ({ log }: Seat, message: string) =>
 /** The arguments of each call of this method of its observer. */
 export const observedOf = ({ observed }: Seat, name: keyof MemberObserver) =>
   observed.filter(([called]) => called === name).map(([, ...given]) => given)
+
+/** Opens the WAL of a member that needs no repair. */
+export function restart({ disk, walOptions }: WalLocation): StartPoint {
+  const wal = inspectWal({ disk, dataDir: '.', walDir: walOptions.directory })
+  if (wal.kind !== 'intact') throw new Error(`the WAL is ${wal.kind}`)
+  return openStartPoint(walOptions, wal)
+}

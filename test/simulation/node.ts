@@ -11,7 +11,6 @@ import type { CompositionSettings } from '../../src/member/compose/member-compos
 import type { StartPoint } from '../../src/member/compose/start-point.js'
 import type { Member } from '../../src/member/member.js'
 import type { MemberWal } from '../../src/member/ports.js'
-import { BackendCorrupt } from '../../src/platform/leveldb/verify/level-check.js'
 import type { Scheduler } from '../../src/ports/clock.js'
 import type { Log } from '../../src/ports/log.js'
 import type { PeerEvents } from '../../src/ports/peer-network.js'
@@ -19,17 +18,17 @@ import {
   bootstrapCluster,
   isBlank,
   joinCluster,
-  restart,
   type WalLocation,
 } from '../../src/server/bootstrap/find-start.js'
+import { RecoveryError } from '../../src/server/recovery/recovery-error.js'
+import type { PlanSettings } from '../../src/server/recovery/repairs.js'
 import type { OnEnd } from '../../src/server/startup/phases.js'
 import { CorruptSegment } from '../../src/store/segments/corrupt-segment.js'
-import { SnapshotError } from '../../src/store/snapshot/snapshot-error.js'
 import { SnapshotFiles } from '../../src/store/snapshot/snapshot-files.js'
-import { WalError } from '../../src/store/wal/wal-error.js'
 import { simulatedLeaderCalls } from './leader-calls.js'
 import type { StartupSteps } from './lifecycle/startup-steps.js'
 import type { SimulationOptions } from './options.js'
+import { recoverNode } from './recovery.js'
 import { SimulatedPanic, type SimulatedSeam } from './simulated-seam.js'
 import { createSimulatedTransport } from './transport/simulated-transport.js'
 import type { SocketNetwork } from './transport/socket-network.js'
@@ -382,7 +381,8 @@ export class SimulatedNode implements Host {
       case 'flags':
         return beginning.startup.findStart(place)
       case 'restart': {
-        const start = restart(place)
+        const start = await this.recover(place)
+        if (start === undefined) throw new Error('a member that restarts has no WAL')
         const { beginning: first } = this
         return first?.kind === 'begin' && isBlank(start)
           ? bootstrapCluster(place, first.membership, first.id, start.wal)
@@ -391,10 +391,14 @@ export class SimulatedNode implements Host {
     }
   }
 
-  #compose(start: StartPoint, place: WalLocation): Promise<{ readonly member: Member }> {
-    const { world, network, options, adapters } = this.#context
+  /** Inspects and repairs the disk as a server does, and opens the WAL if there is one. */
+  recover(place: WalLocation, flags?: PlanSettings): Promise<StartPoint | undefined> {
+    return recoverNode(this, { ...place, ...this.#processParts() }, flags)
+  }
+
+  #processParts(): Readonly<{ settings: CompositionSettings; scheduler: Scheduler }> {
+    const { options } = this.#context
     const { member: drawn } = options
-    const { incarnation } = this
     const electionTimeoutMs = drawn.tickMs * drawn.electionTicks
     const settings: CompositionSettings = {
       tickMs: drawn.tickMs,
@@ -432,7 +436,14 @@ export class SimulatedNode implements Host {
       next: soon,
       later: (delayMs, work) => this.defer(this.clock.trueUs(delayMs), work),
     }
-    this.engines.log = place.log
+    return { settings, scheduler }
+  }
+
+  #compose(start: StartPoint, place: WalLocation): Promise<{ readonly member: Member }> {
+    const { world, network, options, adapters } = this.#context
+    const { incarnation } = this
+    const { settings, scheduler } = this.#processParts()
+    const { electionTimeoutMs } = settings
     const tokens = new SimpleTokens({
       clock: this.clock,
       entropy: this.prng.fork(`tokens/${incarnation}`),
@@ -593,10 +604,7 @@ function panicIn(error: unknown): SimulatedPanic | undefined {
 
 /** Whether a start was refused for what the disk holds, in words that tell an operator so. */
 const isRefusal = (error: Error): boolean =>
-  error instanceof WalError ||
-  error instanceof SnapshotError ||
-  error instanceof BackendCorrupt ||
-  error.message.includes('replace this member')
+  error instanceof RecoveryError || error instanceof CorruptSegment
 
 function describeError(error: Error): string {
   const cause = error.cause instanceof Error ? ` <- ${describeError(error.cause)}` : ''

@@ -1,10 +1,12 @@
 /** The log lines for a failed start: etcd's messages, with advice for the operator. */
+
 import { exhaustive } from '../../base/invariant.js'
 import { startFailureNotices } from '../../config/parse-config.js'
 import type { DiscoveryConfig, ServerConfig } from '../../config/server-config.js'
 import { type Notice, notice } from '../../config/sources/notice.js'
 import { DiscoveryError } from '../../discovery/discovery-error.js'
 import { failureWithOwner } from '../../platform/fs/owner-hint.js'
+import { RecoveryError } from '../../server/recovery/recovery-error.js'
 
 const USE_ANOTHER_TOKEN = notice(
   'warn',
@@ -88,7 +90,11 @@ export function proxyFallback(error: unknown): readonly Notice[] {
 /** The lines to log before the process exits. */
 export function startFailure(error: unknown, config: ServerConfig): readonly Notice[] {
   if (!(error instanceof DiscoveryError)) {
-    return startFailureNotices(failureWithOwner(error))
+    const coded = error instanceof RecoveryError ? error.logFields : {}
+    return startFailureNotices(failureWithOwner(error)).map((line) => ({
+      ...line,
+      fields: { ...line.fields, ...coded },
+    }))
   }
   const failed = notice('warn', 'failed to start etcd', { error: error.message })
   return [...(error.problem === 'full' ? [] : [failed]), ...advice(error, config)]

@@ -3,7 +3,6 @@
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { parseExactJson } from '../../base/format/go-json.js'
 import { type LogIndex, logIndex, memberId, type Term, term } from '../../base/ids.js'
-import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 import { MEMBERS_PATH, REMOVED_MEMBERS_PATH } from '../../base/v2/paths.js'
 import { readMembershipRows } from '../../core/membership/membership-rows.js'
 import {
@@ -15,6 +14,7 @@ import {
 } from '../../core/membership/membership-tree.js'
 import { V2Store } from '../../core/v2store/store.js'
 import type { EngineEntry } from '../../ports/key-value-engine.js'
+import { UnreadableStore } from '../../store/backend/unreadable-store.js'
 import { ConfState, type Snapshot } from '../../wire/raftpb.js'
 
 const BUCKETS = ['meta', 'members', 'members_removed', 'cluster'] as const
@@ -46,7 +46,7 @@ export async function readBackendPosition(
     buckets.set(bucket, rows)
   }
   const read = readMembershipRows({ rows: (bucket) => buckets.get(bucket) ?? [] })
-  if (read.kind === 'unreadable') throw new Error(`store: ${read.reason}; ${REPLACE_MEMBER_HINT}`)
+  if (read.kind === 'unreadable') throw new UnreadableStore('the membership', read.reason)
   const meta = buckets.get('meta')
   return {
     index: logIndex(metaCounter(meta?.get('consistent_index'))),

@@ -5,7 +5,7 @@ import { invariant } from '../../base/invariant.js'
 import { RawNode } from '../../core/raft/raw-node.js'
 import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { PeerEvents, PeerNetwork } from '../../ports/peer-network.js'
-import { CorruptSegment } from '../../store/segments/corrupt-segment.js'
+import { CorruptSegment, UnreadableSegment } from '../../store/segments/corrupt-segment.js'
 import { tryPurge } from '../../store/try-purge.js'
 import type { Snapshot } from '../../wire/raftpb.js'
 import { FailpointQueue } from '../failpoint-queue.js'
@@ -15,10 +15,10 @@ import type { ReplicatedState } from '../replicated-state.js'
 import { RequestIds } from '../request-ids.js'
 import { WatchHub } from '../watch/watch-hub.js'
 import { passMs } from '../watch/watch-limits.js'
-import { assertBackendMatchesWal, raiseBackendToSnapshot } from './backend-wal-check.js'
 import { openLive, replaceEngine, stageSnapshot } from './engine-lifecycle.js'
 import type { MemberComposition } from './member-composition.js'
 import { raiseCommitToProven } from './proven-commit.js'
+import { raiseBackendToSnapshot } from './raise-backend.js'
 import { logRecovery } from './recovery-messages.js'
 import { removedAtStart } from './removed-at-start.js'
 import { restoreState } from './restore-state.js'
@@ -42,8 +42,8 @@ const INFLIGHT_BYTES_MAX = 32 * 1024 * 1024
 const JOIN_GRACE_MS = 60_000
 
 /**
- * Builds a member on the given ports and restores its state, without starting it. Pass `rows` if
- * the backend's rows were already read, and `opened` if `openLive` was already called.
+ * Builds a member on the given ports and restores its state, without starting it. The data
+ * directory must have been recovered. Pass `opened` if `openLive` was already called.
  */
 export async function composeMember<Network extends PeerNetwork>(
   options: MemberComposition<Network>,
@@ -58,8 +58,7 @@ export async function composeMember<Network extends PeerNetwork>(
     snapshot: Snapshot | undefined,
   ): Promise<ReplicatedState> => {
     const onBackendFailure = (failure: Error): void => {
-      const isCorrupt = failure instanceof CorruptSegment
-      const message = isCorrupt ? 'the backend is corrupt' : 'failed to write the backend'
+      const message = backendFailureMessage(failure)
       if (member === undefined) ports.onEnd('failed', message, failure)
       else member.life.fail(message, failure)
     }
@@ -81,7 +80,6 @@ export async function composeMember<Network extends PeerNetwork>(
     logRecovery({ log, start }, start.snapshot, state)
     start.snapshot = { data: new Uint8Array(0), metadata: start.snapshot.metadata }
   }
-  assertBackendMatchesWal(start, { ...state, wasCut: engine.wasCut })
   raiseBackendToSnapshot(start, state.backend)
   const current = (): Member => {
     invariant(member !== undefined, 'the member exists before anything runs')
@@ -156,6 +154,13 @@ export async function composeMember<Network extends PeerNetwork>(
   })
   for (const { id, peerUrls } of start.remotes) network.addPeer(id, peerUrls)
   return { member, network }
+}
+
+function backendFailureMessage(failure: Error): string {
+  if (failure instanceof UnreadableSegment) return 'failed to read the backend'
+  return failure instanceof CorruptSegment
+    ? 'the backend is corrupt'
+    : 'failed to write the backend'
 }
 
 /** Yields the same chunks, and calls `onEnd` after the last one. */

@@ -2,11 +2,12 @@ import { failpointText, passFailpoint } from '../../base/fault-injection/failpoi
 import type { LogIndex } from '../../base/ids.js'
 import type { KeyValueEngine, KeyValueEngines } from '../../ports/key-value-engine.js'
 import type { Backend } from '../../store/backend/backend.js'
-import { stagedName } from '../../store/backend/engine-names.js'
+import { INSTALLING, stagedName } from '../../store/backend/engine-names.js'
 import { type MigrationOptions, migratedEngine } from '../../store/backend/migrate-backend.js'
 import {
   buildEngine,
   discardStaged,
+  engineNames,
   installStaged,
   openEngine,
 } from '../../store/backend/open-engine.js'
@@ -24,14 +25,17 @@ export async function openLive(
   snapshot: LogIndex,
   options: MigrationOptions = {},
 ): Promise<KeyValueEngine> {
-  const { engine, staged } = await openEngine(engines)
-  if (!staged.includes(snapshot)) {
-    await discardStaged(engines, snapshot)
-    return migratedEngine(engines, engine, options)
+  // The replaced engine is not opened, because recovery has not verified it.
+  const names = await engineNames(engines)
+  if (names.includes(stagedName(snapshot))) {
+    options.log?.info('Recovering from snapshot backend', { 'snapshot-index': snapshot })
+    // The snapshot supersedes an earlier installation that was interrupted.
+    await promisedVoid((done) => engines.destroy(INSTALLING, done))
+    await promisedVoid((done) => engines.rename(stagedName(snapshot), INSTALLING, done))
   }
-  options.log?.info('Recovering from snapshot backend', { 'snapshot-index': snapshot })
-  await promisedVoid((done) => engine.close(done))
-  return migratedEngine(engines, await installStaged(engines, snapshot), options)
+  const { engine } = await openEngine(engines)
+  await discardStaged(engines, snapshot)
+  return migratedEngine(engines, engine, options)
 }
 
 /** Replaces the live engine with the staged content of a received snapshot. */

@@ -107,12 +107,15 @@ function syncStorageVersion(backend: Backend, rows: MembershipRows, cluster: Ver
   if (text !== storageVersionText(cluster)) putStorageVersion(rows, cluster)
 }
 
-function assertSupportedVersion(cluster: Version): void {
+/** Why this server cannot run in a cluster of that version; undefined if it can. */
+export function unsupportedVersion(
+  cluster: Version,
+): Readonly<{ problem: string; hint: string }> | undefined {
   const problem = detectInvalidDowngrade({ cluster })
-  if (problem === undefined) return
+  if (problem === undefined) return undefined
   const [ours, theirs] = [API_VERSION, shortVersion(cluster)]
   const hint = `start ${theirs} again, and \`etcdctl downgrade enable ${ours}\` first`
-  throw new Error(`${problem} (${ours} is lower than ${theirs}; ${hint})`)
+  return { problem: `${problem} (${ours} is lower than ${theirs})`, hint }
 }
 
 /**
@@ -135,7 +138,8 @@ async function restoredMembership(
   })
   const version = rows.kind === 'read' ? rows.stored.version : undefined
   if (version !== undefined) {
-    assertSupportedVersion(version)
+    const unsupported = unsupportedVersion(version)
+    if (unsupported !== undefined) throw new Error(`${unsupported.problem}; ${unsupported.hint}`)
     syncStorageVersion(backend, membershipRows, version)
   }
   const idsIn = async (bucket: MembershipBucket): Promise<readonly MemberId[]> =>

@@ -15,8 +15,6 @@ export interface StartPoint {
    * restored, because the data can be large and this object lives as long as the member.
    */
   snapshot: Snapshot | undefined
-  /** Whether that snapshot is known to come from a program that has a backend. Default false. */
-  readonly hadStore?: boolean
   /**
    * Members of the running cluster that this member joins. They are needed as peers before the Raft
    * log, which also lists them, has arrived.

@@ -29,7 +29,6 @@ export interface EngineHooks {
   readonly directory: string
   readonly segmentFiles: SegmentDirectory
   readonly overheadBytes: number
-  readonly wasCut: boolean
   readonly onWritten: OnWritten | undefined
   readonly onClosed: () => unknown
   /** Undefined = obsolete files are deleted at once. */
@@ -40,7 +39,6 @@ export interface EngineHooks {
 export class LevelEngine implements KeyValueEngine {
   readonly segmentFiles: SegmentDirectory
   readonly overheadBytes: number
-  readonly wasCut: boolean
   readonly #database: Database
   readonly #native: NativeDatabase
   readonly #hooks: EngineHooks
@@ -49,7 +47,6 @@ export class LevelEngine implements KeyValueEngine {
   constructor(database: Database, hooks: EngineHooks) {
     this.segmentFiles = hooks.segmentFiles
     this.overheadBytes = hooks.overheadBytes
-    this.wasCut = hooks.wasCut
     this.#database = database
     this.#native = database as unknown as NativeDatabase
     this.#hooks = hooks

@@ -3,26 +3,22 @@ import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
 import { failureText } from '../../base/failure-text.js'
-import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 import type {
   Completion,
   CompletionWith,
   KeyValueEngine,
   KeyValueEngines,
 } from '../../ports/key-value-engine.js'
-import type { Log } from '../../ports/log.js'
 import { LIVE, RECEIVING } from '../../store/backend/engine-names.js'
+import { UnreadableStore } from '../../store/backend/unreadable-store.js'
 import type { RetentionPolicy } from '../fs/copy-grace-period.js'
 import { nodeDisk } from '../fs/disk.js'
 import { SegmentDirectory, type SegmentDirectoryOptions } from '../fs/segment-directory.js'
 import { complete, completeVoid } from './binding/completions.js'
 import { LevelEngine, type OnWritten } from './level-database.js'
 import { overheadOf } from './level-overhead.js'
-import { repairCopy } from './live-copy/copy-repair.js'
-import { maybeRollBackToSegments } from './live-copy/segment-rollback.js'
-import { checkLevelDirectory } from './verify/level-check.js'
-import { rewriteKeys } from './verify/split-keys.js'
-import { verifyTables } from './verify/table-checks.js'
+import { currentManifest } from './verify/level-check.js'
+import { rewriteKeys, splitKeysOf } from './verify/split-keys.js'
 
 type Database = Level<Uint8Array, Uint8Array>
 
@@ -47,10 +43,12 @@ export interface EngineMemory {
   readonly writeBufferBytes: number
 }
 
-/** LevelDB directories below one parent. */
+/**
+ * LevelDB directories below one parent. Opening one changes its files and trusts them, so a
+ * directory that another process wrote must go through recovery first.
+ */
 export class LevelEngines implements KeyValueEngines {
   readonly #parent: string
-  readonly #log: Log | undefined
   readonly #onWritten: OnWritten | undefined
   readonly #memory: EngineMemory | undefined
   readonly #retention: RetentionPolicy | undefined
@@ -62,12 +60,11 @@ export class LevelEngines implements KeyValueEngines {
   #isClosed = false
 
   /**
-   * The parent is created when it is missing. Repairs are reported to `log`. `retention` delays the
-   * deletion of the live engine's obsolete files.
+   * The parent is created when it is missing. `retention` delays the deletion of the live engine's
+   * obsolete files.
    */
   constructor(
     parent: string,
-    log?: Log,
     onWritten?: OnWritten,
     memory?: EngineMemory,
     retention?: RetentionPolicy,
@@ -78,7 +75,6 @@ export class LevelEngines implements KeyValueEngines {
     this.#parent = parent
     this.#memory = memory
     this.#onWritten = onWritten
-    this.#log = log
   }
 
   /** Closes the engines that are still open, as they are, and opens no more. */
@@ -144,15 +140,9 @@ export class LevelEngines implements KeyValueEngines {
   async #open(name: string): Promise<KeyValueEngine> {
     await mkdir(this.#parent, { recursive: true, mode: 0o700 })
     const directory = join(this.#parent, name)
-    await repairCopy(directory, this.#log)
-    const checked = checkLevelDirectory(nodeDisk, directory, this.#log)
-    await verifyTables(directory, checked.tables, () => this.#assertNotClosed())
+    const isNew = !existsSync(join(directory, 'CURRENT'))
+    const splitKeys = isNew ? [] : splitKeysOf(currentManifest(nodeDisk, directory).manifest)
     const segmentFiles = new SegmentDirectory(directory, this.#segments)
-    const segmentSizes = (): ReadonlyMap<number, number> => segmentFiles.list()
-    const isRolledBack = await maybeRollBackToSegments(directory, checked, {
-      segmentSizes,
-      log: this.#log,
-    })
     this.#assertNotClosed()
     const database = new Level<Uint8Array, Uint8Array>(directory, {
       ...OPEN_OPTIONS,
@@ -168,11 +158,11 @@ export class LevelEngines implements KeyValueEngines {
     } catch (error) {
       // The cause has LevelDB's own message and the file name.
       const cause = error instanceof Error ? (error.cause ?? error) : error
-      const why = failureText(cause)
-      const hint = why.startsWith('Corruption') ? `; ${REPLACE_MEMBER_HINT}` : ''
-      throw new Error(`store: cannot open ${directory}: ${why}${hint}`, { cause: error })
+      if ((cause as { code?: unknown }).code === 'LEVEL_CORRUPTION')
+        throw new UnreadableStore(directory, cause)
+      throw new Error(`store: cannot open ${directory}: ${failureText(cause)}`, { cause: error })
     }
-    await rewriteKeys(database, checked.splitKeys)
+    await rewriteKeys(database, splitKeys)
     const overheadBytes = await overheadOf(directory)
     this.#openNames.add(name)
     const onClosed = (): unknown => this.#openNames.delete(name)
@@ -185,7 +175,6 @@ export class LevelEngines implements KeyValueEngines {
       overheadBytes,
       onWritten: this.#onWritten,
       onClosed,
-      wasCut: checked.wasCut || isRolledBack,
     })
   }
 

@@ -1,4 +1,5 @@
 /** Derives the history id of a member from its Raft log, and keeps it in `member/history`. */
+
 import { join } from 'node:path'
 import { failureText } from '../../base/failure-text.js'
 import { logIndex, parseHexId } from '../../base/ids.js'
@@ -16,9 +17,9 @@ import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import { openEntry } from '../../wire/raft-envelope.js'
 import type { Entry } from '../../wire/raftpb.js'
+import { HISTORY_FILE } from '../recovery/inspect-restore.js'
 import { entriesFrom } from './force-new-cluster.js'
 
-const FILE_NAME = 'history'
 /** The term of the entries that a bootstrap or a restore writes. Leaders have higher terms. */
 const BOOTSTRAP_TERM = 1
 const EMPTY_REVISION = 1
@@ -52,7 +53,7 @@ export class ClusterHistory implements LocalHistory {
     const { disk, dataDir, start } = options
     this.#options = options
     this.#directory = join(dataDir, 'member')
-    this.#path = join(this.#directory, FILE_NAME)
+    this.#path = join(this.#directory, HISTORY_FILE)
     if (disk.stat(this.#path) !== undefined) {
       // Without a WAL the file is left over from another member.
       if (start.isNew) disk.remove(this.#path)

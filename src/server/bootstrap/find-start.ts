@@ -1,17 +1,12 @@
 import {
   type ClusterId,
-  clusterId,
   idToHex,
   logIndex,
   type MemberId,
-  memberId,
   NO_MEMBER,
   term,
-  ZERO_INDEX,
-  ZERO_TERM,
 } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
-import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 import type { JoinConfig, ServerConfig } from '../../config/server-config.js'
 import {
   checkInitialCluster,
@@ -30,15 +25,12 @@ import { MemoryStorage } from '../../core/raft/memory-storage.js'
 import { removeMarkers } from '../../join/marker-files.js'
 import type { PeerCaller } from '../../join/peer-callers.js'
 import type { Joining, JoiningStart } from '../../join/start-by-joining.js'
-import { missingWalProblem } from '../../member/compose/backend-wal-check.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import { type CallOptions, fetchMembers } from '../../net/peer/calls/cluster-discovery.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
-import { openAtNewest } from '../../store/wal/open-newest.js'
 import { Wal } from '../../store/wal/wal.js'
-import { WalError } from '../../store/wal/wal-error.js'
 import type { WalOptions } from '../../store/wal/wal-options.js'
 import { WalMetadata } from '../../wire/disk-messages.js'
 import type { HardState } from '../../wire/raftpb.js'
@@ -81,12 +73,14 @@ const urlTextsOf = (members: UrlsByName): ReadonlyMap<string, readonly string[]>
   new Map([...members].map(([name, urls]) => [name, urls.map(({ text }) => text)]))
 
 /**
- * Determines the start point: restarts from the WAL if there is one, and otherwise bootstraps a new
- * cluster or joins an existing one.
+ * Determines the start point: restarts from `known`, the result of recovery, and otherwise
+ * bootstraps a new cluster or joins an existing one.
  */
-export async function findStart(options: BootstrapOptions): Promise<StartPoint> {
+export async function findStart(
+  options: BootstrapOptions,
+  known: StartPoint | undefined,
+): Promise<StartPoint> {
   const { config, disk, walOptions } = options
-  const known = hasWal(disk, walOptions.directory) ? restart(options) : undefined
   // Once a WAL exists, this member's entry in the member list counts as used.
   if (known !== undefined) removeMarkers(disk, config.dataDir)
   const mayBootstrap = config.initialClusterState === 'new' || config.join?.hasFounders === true
@@ -97,7 +91,7 @@ export async function findStart(options: BootstrapOptions): Promise<StartPoint> 
     return resumeJoin(await beginJoining(options, config.join), known)
   }
   const location = { dataDir: config.dataDir, walDir: walOptions.directory }
-  const problem = reservedPathProblem(location) ?? missingWalProblem(disk, location)
+  const problem = reservedPathProblem(location)
   if (problem !== undefined) throw new BootstrapError(problem)
   if (config.join !== undefined) return bootstrapOrJoin(options, config.join, known)
   const located = await locateCluster(config, options.log)
@@ -205,13 +199,6 @@ function membershipOf(config: ServerConfig, members: UrlsByName, token: string):
  */
 export const isBlank = ({ snapshot, storage }: StartPoint): boolean =>
   snapshot === undefined && storage.lastIndex() === 0 && storage.initialState().hardState.term === 0
-
-export function hasWal(disk: Disk, directory: string): boolean {
-  return (
-    disk.stat(directory)?.kind === 'directory' &&
-    disk.list(directory).some((name) => name.endsWith('.wal'))
-  )
-}
 
 function ownMember(membership: Membership, name: string): ClusterMember {
   const own = membership.memberByName(name)
@@ -374,51 +361,5 @@ export function joinCluster(
     snapshot: undefined,
     isNew: true,
     isAlone: false,
-  }
-}
-
-/** Restarts from the newest snapshot that the WAL records. Bootstrap flags are ignored. */
-export function restart(location: WalLocation): StartPoint {
-  const { walOptions, snapshots, log } = location
-  const { opened, snapshot } = openAtNewest(walOptions, (accepts) => snapshots.loadNewest(accepts))
-  const { wal, metadata, hardState, entries } = opened
-  // Snapshot records have a ConfState since etcd 3.5, and always in this server's WALs.
-  const hadStore = snapshot !== undefined && opened.snapshot.confState !== undefined
-  const from = snapshot?.metadata ?? { index: ZERO_INDEX, term: ZERO_TERM }
-  location.onOpened?.(wal)
-  invariant(metadata !== undefined, 'a log has metadata')
-  const ids = WalMetadata.decode(metadata)
-  const storage = new MemoryStorage()
-  if (snapshot !== undefined) storage.applySnapshot({ ...snapshot, data: new Uint8Array(0) })
-  storage.append(entries)
-  const committed = hardState ?? { term: ZERO_TERM, vote: NO_MEMBER, commit: ZERO_INDEX }
-  // A snapshot received just before a crash may be ahead of the last hard state that was written.
-  const commit = logIndex(Math.max(committed.commit, from.index))
-  storage.setHardState({ ...committed, term: term(Math.max(committed.term, from.term)), commit })
-  const id = memberId(ids.NodeID)
-  const last = storage.lastIndex()
-  if (commit > last) {
-    // A corrupt snapshot falls back to the previous one, but the entries between them are gone.
-    throw new WalError('COMMIT_OUT_OF_RANGE', {
-      message:
-        `${idToHex(id)} state.commit ${commit} is out of range [${from.index}, ${last}]: ` +
-        `the end of the WAL or a snapshot is missing or corrupt; ${REPLACE_MEMBER_HINT}`,
-    })
-  }
-  log.info('restarting local member', {
-    'cluster-id': idToHex(ids.ClusterID),
-    'local-member-id': idToHex(id),
-    'commit-index': commit,
-  })
-  return {
-    id,
-    clusterId: clusterId(ids.ClusterID),
-    wal,
-    storage,
-    snapshot,
-    hadStore,
-    remotes: [],
-    isNew: false,
-    isAlone: (snapshot?.metadata.confState.voters.length ?? 0) === 1,
   }
 }

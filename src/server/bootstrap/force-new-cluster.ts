@@ -16,15 +16,15 @@ import {
 } from '../../core/membership/cluster-member.js'
 import { dryRunChanges } from '../../core/membership/dry-run.js'
 import { Membership } from '../../core/membership/membership.js'
-import { readMembershipTree } from '../../core/membership/membership-tree.js'
 import { MemoryStorage } from '../../core/raft/memory-storage.js'
-import { V2Store } from '../../core/v2store/store.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Log } from '../../ports/log.js'
 import { promisedVoid } from '../../store/backend/promised.js'
 import { ConfChange, type Entry, type HardState } from '../../wire/raftpb.js'
-import { type RescueConfig, rescueHint } from './rescue-hint.js'
+import { type RescueConfig, rescue } from '../recovery/advice.js'
+import { membershipIn } from '../recovery/plan-mismatch.js'
 
+type LogStart = Pick<StartPoint, 'id' | 'clusterId' | 'snapshot'>
 type Role = 'voter' | 'learner'
 
 /** Stands in for this member's peer URL while another member has it. Nothing listens on port 0. */
@@ -39,7 +39,7 @@ export function entriesFrom(storage: MemoryStorage, first: LogIndex): readonly E
 }
 
 /** The members and their roles after the whole Raft log. */
-function membersAfter(start: StartPoint, entries: readonly Entry[]): Map<MemberId, Role> {
+function membersAfter(start: LogStart, entries: readonly Entry[]): Map<MemberId, Role> {
   const confState = start.snapshot?.metadata.confState
   const members = new Map<MemberId, Role>()
   for (const id of confState?.voters ?? []) members.set(id, 'voter')
@@ -55,13 +55,9 @@ function membersAfter(start: StartPoint, entries: readonly Entry[]): Map<MemberI
 }
 
 /** Members and removed ids after the whole Raft log. Cost: parses the snapshot's v2 store. */
-function membershipAfter(start: StartPoint, entries: readonly Entry[]): Membership {
+function membershipAfter(start: LogStart, entries: readonly Entry[]): Membership {
   const { snapshot, clusterId } = start
-  const tree = new V2Store()
-  // An unreadable snapshot fails the start later, when the state is restored from it.
-  if (snapshot !== undefined && snapshot.data.length > 0) tree.recover(snapshot.data)
-  const read = readMembershipTree(tree)
-  const stored = read.kind === 'read' ? read.stored : undefined
+  const stored = membershipIn(snapshot)
   return dryRunChanges({
     membership: new Membership({ clusterId, stored, learnersMax: Number.POSITIVE_INFINITY }),
     voters: snapshot?.metadata.confState.voters ?? [],
@@ -70,11 +66,17 @@ function membershipAfter(start: StartPoint, entries: readonly Entry[]): Membersh
   }).membership
 }
 
-function removedMemberError(id: MemberId, config: RescueConfig): Error {
-  return new Error(
+/** Throws if the Raft log removes this member, which `forceNewCluster` cannot undo. */
+export function assertNotRemoved(
+  log: LogStart & { readonly entries: readonly Entry[] },
+  config: RescueConfig,
+): void {
+  const { id, entries } = log
+  if (membersAfter(log, entries).has(id) || !membershipAfter(log, entries).isRemoved(id)) return
+  throw new Error(
     `--force-new-cluster cannot be used on ${config.dataDir}: member ${idToHex(id)} was removed ` +
       'from its cluster, and a removed member ID cannot be reused. Prefer the data directory of ' +
-      `a remaining member, which may have newer data; ${rescueHint(config)}`,
+      `a remaining member, which may have newer data; ${rescue(config).text}`,
   )
 }
 
@@ -138,7 +140,7 @@ export function forceNewCluster(
   let deferredUrls: readonly string[] | undefined
   if (!members.has(start.id)) {
     const membership = membershipAfter(start, known)
-    if (membership.isRemoved(start.id)) throw removedMemberError(start.id, options.config)
+    assertNotRemoved({ ...start, entries: known }, options.config)
     const peerUrls = ownUrls(start, known)
     const isTaken = membership.peerUrls().some((url) => peerUrls.includes(url))
     if (isTaken) deferredUrls = peerUrls

@@ -1,14 +1,11 @@
 /** Checks at startup that the data directory belongs to the member that the flags describe. */
 
-import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { idToHex, type MemberId } from '../../base/ids.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import { isSecure, urlTexts } from '../../config/urls/server-url.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
-import { readMembershipRows } from '../../core/membership/membership-rows.js'
 import type { Member } from '../../member/member.js'
 import { type CallOptions, fetchMemberId } from '../../net/peer/calls/cluster-discovery.js'
-import type { EngineEntry } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
 
 /** Timeout for contacting the member from which a directory may have been copied, ms. */
@@ -21,20 +18,11 @@ export interface StoredIdentity {
 }
 type Flags = Pick<ServerConfig, 'name' | 'dataDir' | 'initialAdvertisePeerUrls'>
 
-/**
- * Reads the members from the backend, as of its last applied entry and before WAL replay. With
- * `--force-new-cluster` the other members are left out.
- */
-export async function readStoredIdentity(
-  { id, backend }: Pick<Member, 'id' | 'backend'>,
+/** With `--force-new-cluster`, the other members are left out. */
+export function storedIdentity(
+  { id, members }: StoredIdentity,
   { forceNewCluster }: Pick<ServerConfig, 'forceNewCluster'>,
-): Promise<StoredIdentity> {
-  const entries = await new Promise<readonly EngineEntry[]>((resolve) => {
-    backend.readBucket('members', resolve)
-  })
-  const rows = entries.map(({ key, value }) => [latin1FromBytes(key), value] as const)
-  const read = readMembershipRows({ rows: (bucket) => (bucket === 'members' ? rows : []) })
-  const members = read.kind === 'read' ? read.stored.members : []
+): StoredIdentity {
   return { id, members: forceNewCluster ? members.filter((one) => one.id === id) : members }
 }
 

@@ -6,7 +6,7 @@ import { readAhead } from '../../platform/fs/read-ahead.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import { indexOfDatabase } from '../../store/backend/database-entries.js'
-import { IMPORTED_DATABASE, INSTALLING, LIVE } from '../../store/backend/engine-names.js'
+import { IMPORTED_DATABASE } from '../../store/backend/engine-names.js'
 import { BoltFile } from '../../store/bolt/bolt-file.js'
 import { BoltFileError } from '../../store/bolt/bolt-page.js'
 
@@ -18,9 +18,6 @@ export interface DataDirectory {
 export const etcdDatabasePath = (dataDir: string): string => join(dataDir, 'member', 'snap', 'db')
 const importedPath = (dataDir: string): string => join(dataDir, 'member', IMPORTED_DATABASE)
 
-export const hasBackend = ({ disk, dataDir }: DataDirectory): boolean =>
-  [LIVE, INSTALLING].some((name) => disk.stat(join(dataDir, 'member', name)) !== undefined)
-
 /** The file that a missing backend is built from; it need not exist. */
 export function importSource({ disk, dataDir }: DataDirectory): string {
   const paths = [etcdDatabasePath(dataDir), importedPath(dataDir)]
@@ -30,34 +27,46 @@ export function importSource({ disk, dataDir }: DataDirectory): string {
   return etcds ?? imported ?? etcdDatabasePath(dataDir)
 }
 
-/** The consistent index of a database file; undefined when it has none, or is corrupt. */
-export function databaseIndex(path: string): LogIndex | undefined {
+/** Opens a database file for the duration of `read`. Throws BoltFileError. */
+export function withDatabase<Result>(path: string, read: (file: BoltFile) => Result): Result {
   const file = openSync(path, 'r')
   try {
     const { size: bytes } = fstatSync(file)
-    return indexOfDatabase(new BoltFile(readAhead(file, { path, bytes }), bytes))
-  } catch (error) {
-    if (error instanceof BoltFileError) return undefined
-    throw error
+    return read(new BoltFile(readAhead(file, { path, bytes }), bytes))
   } finally {
     closeSync(file)
   }
 }
 
-/**
- * Finishes what etcd does at its next start when it stopped while it installed a snapshot from the
- * leader: the received database becomes `member/snap/db`. The WAL must be locked.
- */
+/** The consistent index of a database file; undefined when it has none, or is corrupt. */
+export function databaseIndex(path: string): LogIndex | undefined {
+  try {
+    return withDatabase(path, indexOfDatabase)
+  } catch (error) {
+    if (error instanceof BoltFileError) return undefined
+    throw error
+  }
+}
+
+/** The database that came with a snapshot, if etcd stopped before it had installed that file. */
+export function receivedDatabase(
+  { disk, dataDir }: DataDirectory,
+  snapshot: LogIndex,
+): string | undefined {
+  const name = `${snapshot.toString(16).padStart(16, '0')}.snap.db`
+  const [received, path] = [join(dataDir, 'member', 'snap', name), etcdDatabasePath(dataDir)]
+  if (disk.stat(received) === undefined) return undefined
+  const isInstalled = disk.stat(path) !== undefined && (databaseIndex(path) ?? 0) >= snapshot
+  return isInstalled ? undefined : received
+}
+
+/** Makes the `receivedDatabase` the new `member/snap/db`, as etcd does at its next start. */
 export function adoptReceivedDatabase(location: DataDirectory, snapshot: LogIndex, log: Log): void {
-  const { disk, dataDir } = location
-  const directory = join(dataDir, 'member', 'snap')
-  const received = join(directory, `${snapshot.toString(16).padStart(16, '0')}.snap.db`)
-  if (hasBackend(location) || disk.stat(received) === undefined) return
-  const path = etcdDatabasePath(dataDir)
-  if (disk.stat(path) !== undefined && (databaseIndex(path) ?? 0) >= snapshot) return
+  const received = receivedDatabase(location, snapshot)
+  if (received === undefined) return
   log.info('Recovering from snapshot backend', { 'snapshot-index': snapshot, path: received })
-  disk.rename(received, path)
-  disk.syncDirectory(directory)
+  location.disk.rename(received, etcdDatabasePath(location.dataDir))
+  location.disk.syncDirectory(join(location.dataDir, 'member', 'snap'))
 }
 
 /**

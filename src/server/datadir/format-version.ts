@@ -11,48 +11,49 @@ export const STORE_FORMAT_NAME = 'format'
 
 /** How many characters of a corrupt format file an error quotes. */
 const QUOTED_MAX = 20
-const REMOVE = `remove the file; it is recreated at the next start`
 
 const quoted = (text: string): string =>
   JSON.stringify(text.length > QUOTED_MAX ? `${text.slice(0, QUOTED_MAX)}…` : text)
 
-/** The format file holds no format number. */
-export class CorruptFormatFile extends Error {
-  override readonly name = 'CorruptFormatFile'
+/** Why the format file keeps this version from using the data. */
+export interface FormatProblem {
+  readonly path: string
+  readonly problem: string
+  /** A later version wrote the data, and this one would lose what it does not know. */
+  readonly isNewer: boolean
 }
 
-/**
- * Returns the format of a member's directory. Without a format file, that is 1. Throws if a later
- * version wrote the data: this version would lose what it does not know.
- */
-export function checkStoreFormat(disk: Disk, directory: string): number {
+/** Without a format file, the format is 1. */
+function formatText(disk: Disk, path: string): string {
+  return disk.stat(path) === undefined ? '1' : new TextDecoder().decode(disk.read(path)).trim()
+}
+
+/** Checks the format file of a member's directory. */
+export function formatProblem(disk: Disk, directory: string): FormatProblem | undefined {
   const path = join(directory, STORE_FORMAT_NAME)
-  if (disk.stat(path) === undefined) return 1
-  const text = new TextDecoder().decode(disk.read(path)).trim()
+  const text = formatText(disk, path)
   if (!/^[1-9][0-9]*$/.test(text)) {
-    throw new CorruptFormatFile(
+    const problem =
       `${path} is corrupt: it holds ${quoted(text)} instead of a format number, which is ` +
-        `${STORE_FORMAT} here; ${REMOVE}`,
-    )
+      `${STORE_FORMAT} here`
+    return { path, problem, isNewer: false }
   }
-  if (Number(text) <= STORE_FORMAT) return Number(text)
-  throw new Error(
+  if (Number(text) <= STORE_FORMAT) return undefined
+  const problem =
     `${path} says that the data has format ${quoted(text)}, and this version knows formats up to ` +
-      `${STORE_FORMAT}: start the version that wrote it, or a later one. If none ever ran here, ` +
-      `the file is corrupt: ${REMOVE}`,
-  )
+    `${STORE_FORMAT}`
+  return { path, problem, isNewer: true }
 }
 
-/** Like `checkStoreFormat`, but also creates a missing format file. */
+/** Creates the format file if it is missing. */
 export function ensureStoreFormat(disk: Disk, directory: string): void {
-  const format = checkStoreFormat(disk, directory)
   if (disk.stat(join(directory, STORE_FORMAT_NAME)) === undefined)
-    writeStoreFormat(disk, directory, format)
+    writeStoreFormat(disk, directory, 1)
 }
 
 /** Records the current format, so that earlier releases no longer start on the directory. */
 export function recordStoreFormat(disk: Disk, directory: string): void {
-  if (checkStoreFormat(disk, directory) !== STORE_FORMAT)
+  if (Number(formatText(disk, join(directory, STORE_FORMAT_NAME))) < STORE_FORMAT)
     writeStoreFormat(disk, directory, STORE_FORMAT)
 }
 

@@ -44,7 +44,8 @@ export async function importEtcdDatabase(options: ImportOptions): Promise<void> 
     indexOf: (found) => (indexMax !== undefined && found > indexMax ? indexMax : found),
   }).catch((error) => {
     if (!(error instanceof BoltFileError || error instanceof UnreadableStore)) throw error
-    throw new BoltFileError(`cannot import ${path}: ${error.message}`, { cause: error })
+    const reason = error instanceof UnreadableStore ? error.problem : error.message
+    throw new BoltFileError(`cannot import ${path}: ${reason}`, { cause: error })
   })
   log.info('imported the etcd database', { path, entries })
 }

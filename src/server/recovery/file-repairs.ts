@@ -3,7 +3,7 @@ import { dirname } from 'node:path'
 import { exhaustive } from '../../base/invariant.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
-import { asidePath, copyAside } from '../../store/set-aside.js'
+import { asidePath, copyAside } from '../../store/wal/set-aside.js'
 
 export type FileRepair =
   /** Renames a file to `*.broken`. */

@@ -1,4 +1,5 @@
 /** Reads the WAL and the snapshot files without changing them. */
+import { mark } from '../../base/fault-injection/buggify.js'
 import {
   type ClusterId,
   clusterId,
@@ -111,6 +112,7 @@ export function* intactSnapshots(
     } catch (error) {
       if (!(error instanceof SnapshotError || (isDiskError(error) && error.code === 'IO')))
         throw error
+      mark('snapshot/set-aside')
       skipped.push({ path, error: error.message })
       return undefined
     }

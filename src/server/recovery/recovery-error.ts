@@ -42,7 +42,7 @@ export interface RecoveryFailure {
   readonly advice: Advice
 }
 
-/** A data directory cannot be used, and was not changed. Match on `code` and `advice.action`. */
+/** A data directory cannot be used. Match on `code` and `advice.action`. */
 export class RecoveryError extends Error {
   override readonly name = 'RecoveryError'
   readonly code: RecoveryCode
@@ -52,5 +52,10 @@ export class RecoveryError extends Error {
     super(`${problem}; ${advice.text} [${code}]`, options)
     this.code = code
     this.advice = advice
+  }
+
+  /** The code and the advice for programs that read the server log. */
+  get logFields(): Readonly<Record<string, string | readonly string[]>> {
+    return { code: this.code, advice: this.advice.action, paths: this.advice.paths }
   }
 }

@@ -16,12 +16,7 @@ import { createTokens } from '../auth/token-provider.js'
 import { warnOfUnprotectedV2Keys, withEnabledCallback } from '../auth/v2-auth-warning.js'
 import { entriesFrom, persistForcedCluster } from '../bootstrap/force-new-cluster.js'
 import { warnOfForeignDirectory } from '../bootstrap/foreign-directory.js'
-import {
-  directoryOwnerProblem,
-  nameToPublish,
-  readStoredIdentity,
-  warnOfPlainUrls,
-} from '../bootstrap/member-identity.js'
+import { nameToPublish, warnOfPlainUrls } from '../bootstrap/member-identity.js'
 import { publishMember } from '../bootstrap/publish-member.js'
 import { createCopyProtection } from '../datadir/copy-protection.js'
 import { retireDatabase } from '../datadir/etcd-database-file.js'
@@ -30,6 +25,7 @@ import { allocateDescriptors } from '../listeners/descriptor-budget.js'
 import { CorruptionChecker } from '../maintenance/corruption-checker.js'
 import { releaseMemoryWhenIdle } from '../memory/idle-release.js'
 import { MemberOverview } from '../overview/member-overview.js'
+import { lateCorruption } from '../recovery/late-corruption.js'
 import {
   checkV2Content,
   checkV2ContentBeforeApply,
@@ -37,9 +33,8 @@ import {
 } from '../startup/before-serving.js'
 import { startingFields } from '../startup/log-fields.js'
 import { openData } from '../startup/open-data.js'
-import { prepareBackend, restoreMember, type StartupContext } from '../startup/phases.js'
+import { restoreMember, type StartupContext } from '../startup/phases.js'
 import { prepareDirectories } from '../startup/prepare-directories.js'
-import { withSingleMemberHint } from '../startup/recovery-hints.js'
 import { openMemberBackups } from '../startup/start-backups.js'
 import type { StartupAbort } from '../startup/startup-abort.js'
 import { assertStateCanRun } from '../startup/state-checks.js'
@@ -111,22 +106,16 @@ export async function startServer(server: ServerParts, startup: StartupAbort): P
     memoryBudget: server.memoryBudget,
     ...watchMemory(server),
   }
-  const engines = prepareBackend(context)
-  const { start, store } = await openData(context, engines)
+  const { start, store, identity } = await openData(context)
   const backups = await openMemberBackups(context, start)
   const slowRequests = new SlowestRequests(() => server.clock.monotonicMs())
   const hooks = { onEntryApplied: backups?.onEntryApplied, slowest: slowRequests }
   const { member, transport, calls } = await startup.run(() =>
     restoreMember(context, start, store, hooks).catch((error: unknown) => {
-      throw withSingleMemberHint(error, start, { disk: nodeDisk, ...config })
+      throw lateCorruption(error, config, identity) ?? error
     }),
   )
   assertStateCanRun(member, start, config)
-  const known = await startup.run(() => readStoredIdentity(member, config))
-  const refusal = start.isNew
-    ? undefined
-    : await startup.run(() => directoryOwnerProblem(known, config, calls))
-  if (refusal !== undefined) throw new Error(refusal)
   watchCertificateExpiry(identities, {
     metrics: server.metrics,
     log: server.log,
@@ -166,7 +155,7 @@ export async function startServer(server: ServerParts, startup: StartupAbort): P
   await server.clientPort.serveMetrics(identities, member)
   const publication = {
     member,
-    name: nameToPublish(known, config, server.log),
+    name: nameToPublish(identity, config, server.log),
     clientUrls: urlTexts(config.advertiseClientUrls),
     log: server.log,
     isEnding: () => server.isShuttingDown,

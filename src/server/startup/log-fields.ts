@@ -16,7 +16,7 @@ import { shortVersion } from '../../core/membership/cluster-version.js'
 import type { Member } from '../../member/member.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import type { LogFields } from '../../ports/log.js'
-import { hasWal } from '../bootstrap/find-start.js'
+import { hasWal } from '../recovery/inspect-wal.js'
 
 function compactionFields(compaction: AutoCompaction): LogFields {
   const mode = compaction.kind === 'revision' ? 'revision' : 'periodic'

@@ -1,83 +1,85 @@
-/** Opens the WAL and the backend at startup, and repairs them if they do not match. */
-
-import { bytesFromLatin1 } from '../../base/bytes/latin1.js'
-import { type LogIndex, ZERO_INDEX } from '../../base/ids.js'
-import { metaCounter } from '../../member/compose/backend-position.js'
+/**
+ * Recovers the data directory, or creates a new member in it, and opens the WAL and the backend.
+ */
+import { ZERO_INDEX } from '../../base/ids.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
-import type { LevelEngines } from '../../platform/leveldb/level-engine.js'
-import type { KeyValueEngine } from '../../ports/key-value-engine.js'
-import { engineKey } from '../../store/backend/buckets.js'
-import { readStored } from '../../store/backend/unreadable-store.js'
+import { PasswordThreads } from '../../platform/passwords/password-threads.js'
+import { assertNotRemoved } from '../bootstrap/force-new-cluster.js'
 import {
+  directoryOwnerProblem,
+  type StoredIdentity,
+  storedIdentity,
+} from '../bootstrap/member-identity.js'
+import { openBackend, type RecoveryPorts } from '../recovery/apply.js'
+import { backendDirectories } from '../recovery/inspect-backend.js'
+import { lateCorruption } from '../recovery/late-corruption.js'
+import { type BeforeApply, planSettingsOf, recover } from '../recovery/recover.js'
+import { memberSettingsOf } from './member-settings.js'
+import {
+  callOptions,
   closeWal,
-  importDatabase,
+  decideStart,
+  hashSeedOf,
   type OpenedBackend,
-  openLiveEngine,
-  openWal,
+  prepareBackend,
   type StartupContext,
+  walOptionsOf,
 } from './phases.js'
-import { maybeRebuildRestoreSnapshot } from './rebuild-restore-snapshot.js'
-import { openOrRebuild } from './rebuild-snapshot.js'
-import { maybeAdvanceWal, maybeRollBackendForward } from './reconcile-backend.js'
-import { withSingleMemberHint } from './recovery-hints.js'
-
-const CONSISTENT_INDEX = engineKey('meta', bytesFromLatin1('consistent_index'))
+import { createDirectories } from './prepare-directories.js'
 
 export interface OpenedData {
   readonly start: StartPoint
   readonly store: OpenedBackend
+  readonly identity: StoredIdentity
 }
 
-/** Determines the start point and opens the backend, importing an etcd database file if needed. */
-export async function openData(
-  context: StartupContext,
-  engines: LevelEngines,
-): Promise<OpenedData> {
-  const { closers, config } = context
-  const openEngine = async (snapshotIndex: LogIndex): Promise<KeyValueEngine> => {
-    await importDatabase(context, engines, { snapshotIndex })
-    return openLiveEngine(context, engines, snapshotIndex)
+/** Nothing in `member/` changes unless the directory can start with the given flags. */
+export async function openData(context: StartupContext): Promise<OpenedData> {
+  const { clock, closers, config, log, snapshots } = context
+  const engines = prepareBackend(context)
+  const location = { disk: nodeDisk, dataDir: config.dataDir, walDir: config.walDir }
+  const passwords = new PasswordThreads({ cost: config.bcryptCost })
+  const ports: RecoveryPorts = {
+    ...location,
+    backends: backendDirectories(location),
+    engines,
+    snapshots,
+    walOptions: walOptionsOf(context),
+    log,
+    replay: {
+      clock,
+      passwords,
+      scheduler: context.timers,
+      hashSeed: hashSeedOf(context.entropy),
+      settings: memberSettingsOf(config, context.memory),
+    },
   }
-  const directory = { ...context, disk: nodeDisk, openEngine }
-  let start = await openOrRebuild(directory, () => openWal(context))
-  if (await maybeRebuildRestoreSnapshot(context, start)) {
-    await closeWal(start.wal)
-    start = await openWal(context)
+  let identity: StoredIdentity | undefined
+  const checkFlags: BeforeApply = async ({ wal, backend }) => {
+    if (wal.kind !== 'intact') return
+    if (config.forceNewCluster) assertNotRemoved(wal, config)
+    const members = 'position' in backend ? backend.position.membership.members : []
+    identity = storedIdentity({ id: wal.id, members }, config)
+    const problem = await directoryOwnerProblem(identity, config, callOptions(context))
+    if (problem !== undefined) throw new Error(problem)
   }
-  // Added after the WAL, so that it is closed before the WAL.
-  closers.add('backend', () => engines.close())
-  if (start.isNew) {
-    return { start, store: { engines, engine: await openLiveEngine(context, engines, ZERO_INDEX) } }
+  try {
+    const known = await recover(ports, planSettingsOf(config), checkFlags)
+    if (known !== undefined) closers.add('WAL', () => closeWal(known.wal))
+    createDirectories(context)
+    const start = await decideStart(context, ports.walOptions, known)
+    // Added after the WAL, so that it is closed before the WAL.
+    closers.add('backend', () => engines.close())
+    const engine = await openBackend(ports, start.snapshot?.metadata.index ?? ZERO_INDEX)
+    return {
+      start,
+      store: { engines, engine },
+      identity: identity ?? { id: start.id, members: [] },
+    }
+  } catch (error) {
+    throw lateCorruption(error, config, identity) ?? error
+  } finally {
+    await passwords.close()
   }
-  const snapshotIndex = start.snapshot?.metadata.index ?? ZERO_INDEX
-  await importDatabase(context, engines, {
-    snapshotIndex,
-    indexMax: start.forcedAfter,
-  })
-  return openBackend(context, start, { engines }).catch((error: unknown) => {
-    throw withSingleMemberHint(error, start, { disk: nodeDisk, ...config })
-  })
-}
-
-async function openBackend(
-  context: StartupContext,
-  start: StartPoint,
-  store: OpenedBackend,
-): Promise<OpenedData> {
-  const { engines } = store
-  const snapshotIndex = start.snapshot?.metadata.index ?? ZERO_INDEX
-  const engine = await openLiveEngine(context, engines, snapshotIndex)
-  const index = readStored('its last entry', () => metaCounter(engine.get(CONSISTENT_INDEX)))
-  const unchanged = { start, store: { ...store, engine } }
-  if (index < snapshotIndex) {
-    const isRepaired = await maybeRollBackendForward(context, start, engine)
-    return isRepaired ? { start, store: { engines } } : unchanged
-  }
-  if (index <= (start.forcedAfter ?? start.storage.lastIndex())) return unchanged
-  if (!(await maybeAdvanceWal(context, start, engine))) return unchanged
-  await closeWal(start.wal)
-  const advanced = await openWal(context)
-  context.closers.add('backend', () => engines.close())
-  return { start: advanced, store: { engines } }
 }

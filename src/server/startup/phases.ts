@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import type { Metrics } from '../../api/ops/metrics.js'
-import { idToHex, type LogIndex } from '../../base/ids.js'
+import { idToHex } from '../../base/ids.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import { dnsResolver } from '../../config/urls/resolve-host.js'
@@ -11,7 +11,6 @@ import type { AuthObserver } from '../../core/auth/v3-auth-state.js'
 import type { HashSeed } from '../../core/mvcc/key-index/slot-table.js'
 import type { PeerCaller } from '../../join/peer-callers.js'
 import { composeMember } from '../../member/compose/compose-member.js'
-import { openLive } from '../../member/compose/engine-lifecycle.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Member } from '../../member/member.js'
 import type { MemberObserver } from '../../member/observe/metrics-observer.js'
@@ -27,14 +26,12 @@ import type { Log } from '../../ports/log.js'
 import type { RequestTracer } from '../../ports/tracing.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import type { Wal } from '../../store/wal/wal.js'
+import type { WalOptions } from '../../store/wal/wal-options.js'
 import type { Entry } from '../../wire/raftpb.js'
 import { ClusterHistory } from '../bootstrap/cluster-history.js'
 import { findStart } from '../bootstrap/find-start.js'
 import { isJoinableVersion } from '../bootstrap/join-version-check.js'
 import type { CopyProtection } from '../datadir/copy-protection.js'
-import { adoptReceivedDatabase, importSource } from '../datadir/etcd-database-file.js'
-import { recordStoreFormat } from '../datadir/format-version.js'
-import { type ImportOptions, importEtcdDatabase } from '../datadir/import-database.js'
 import { databaseStage } from '../datadir/receive-etcd-snapshot.js'
 import type { Closers } from '../lifecycle/closers.js'
 import type { ServerTimers } from '../lifecycle/server-timers.js'
@@ -91,7 +88,11 @@ export interface MemberHooks {
   readonly slowest: MemberObserver['slowest']
 }
 
-function callOptions({ config, identities: { peer }, log }: StartupContext, servername?: string) {
+/** The options for calls to other members. */
+export function callOptions(
+  { config, identities: { peer }, log }: StartupContext,
+  servername?: string,
+) {
   const named = servername === undefined ? {} : { servername }
   const dialling = peerDialOptions(config, peer, log)
   return {
@@ -112,53 +113,59 @@ export const closeWal = (wal: Wal): Promise<void> =>
     else wal.close(() => resolve())
   })
 
-/** Opens or creates the WAL and determines the start point. Closes the WAL on failure. */
-export function openWal(context: StartupContext): Promise<StartPoint> {
-  const { config, log, metrics, clock, closers, snapshots } = context
+/** The WAL's settings, with its metrics. */
+export function walOptionsOf(context: StartupContext): WalOptions {
+  const { config, log, metrics, clock } = context
   const syncTimes = metrics.plainHistogram('etcd_disk_wal_fsync_duration_seconds', {})
   const writeTimes = metrics.plainHistogram('etcd_disk_wal_write_duration_seconds', {})
   let writtenBytes = 0
   metrics.onScrape(() => metrics.set('etcd_disk_wal_write_bytes_total', writtenBytes))
-  let opened: Wal | undefined
-  const calls = callOptions(context)
-  return findStart({
-    config,
-    publishBootstrapStatus: context.publishBootstrapStatus,
-    peerCallers: context.peerCallers,
-    beginJoining: async (start) => {
-      await context.beforeJoining()
-      const { networkJoin } = await import('../../join/network-join.js')
-      return networkJoin(start, calls, (others) => isJoinableVersion(others, calls, log))
-    },
-    disk: nodeDisk,
-    walOptions: {
-      disk: context.copyProtection.disk,
-      directory: config.walDir,
-      ...(context.memory && { segmentBytes: context.memory.segmentBytes }),
-      unsafeNoFsync: config.unsafeNoFsync,
-      log,
-      observer: {
-        clock,
-        onSync: (durationMs, bytes) => {
-          syncTimes.observe(durationMs / 1000)
-          // One call both writes and syncs the WAL.
-          writeTimes.observe(durationMs / 1000)
-          writtenBytes += bytes
-        },
+  return {
+    disk: context.copyProtection.disk,
+    directory: config.walDir,
+    ...(context.memory && { segmentBytes: context.memory.segmentBytes }),
+    unsafeNoFsync: config.unsafeNoFsync,
+    log,
+    observer: {
+      clock,
+      onSync: (durationMs, bytes) => {
+        syncTimes.observe(durationMs / 1000)
+        // One call both writes and syncs the WAL.
+        writeTimes.observe(durationMs / 1000)
+        writtenBytes += bytes
       },
     },
-    snapshots,
-    log,
-    onOpened: (wal) => {
-      opened = wal
-      closers.add('WAL', () => closeWal(wal))
+  }
+}
+
+/** Restarts from `known`, the result of recovery, or else bootstraps or joins a cluster. */
+export function decideStart(
+  context: StartupContext,
+  walOptions: WalOptions,
+  known: StartPoint | undefined,
+): Promise<StartPoint> {
+  const { config, log, closers, snapshots } = context
+  const calls = callOptions(context)
+  return findStart(
+    {
+      config,
+      publishBootstrapStatus: context.publishBootstrapStatus,
+      peerCallers: context.peerCallers,
+      beginJoining: async (start) => {
+        await context.beforeJoining()
+        const { networkJoin } = await import('../../join/network-join.js')
+        return networkJoin(start, calls, (others) => isJoinableVersion(others, calls, log))
+      },
+      disk: nodeDisk,
+      walOptions,
+      snapshots,
+      log,
+      onOpened: (wal) => closers.add('WAL', () => closeWal(wal)),
+      calls,
+      resolveHost: dnsResolver(log),
     },
-    calls,
-    resolveHost: dnsResolver(log),
-  }).catch(async (error: unknown) => {
-    if (opened !== undefined) await closeWal(opened)
-    throw error
-  })
+    known,
+  )
 }
 
 export const hashSeedOf = (entropy: Entropy): HashSeed => ({
@@ -166,15 +173,15 @@ export const hashSeedOf = (entropy: Entropy): HashSeed => ({
   high: entropy.below(2 ** 32),
 })
 
-/** The backend's engines, plus its engine if that was already opened. */
+/** The backend's engines, and the live one. */
 export interface OpenedBackend {
   readonly engines: LevelEngines
-  readonly engine?: KeyValueEngine
+  readonly engine: KeyValueEngine
 }
 
 /** Creates the backend's engines, without opening one. */
 export function prepareBackend(context: StartupContext): LevelEngines {
-  const { config, log, metrics, closers } = context
+  const { config, metrics, closers } = context
   const commit = 'disk_backend_commit'
   const commitTimes = metrics.plainHistogram(`etcd_${commit}_duration_seconds`, {})
   // A commit is a single LevelDB write.
@@ -185,7 +192,6 @@ export function prepareBackend(context: StartupContext): LevelEngines {
   }
   const engines = new LevelEngines(
     join(config.dataDir, 'member'),
-    log,
     onWritten,
     context.memory?.engine,
     context.copyProtection.backendPolicy,
@@ -193,34 +199,6 @@ export function prepareBackend(context: StartupContext): LevelEngines {
   )
   closers.add('backend', () => engines.close())
   return engines
-}
-
-/** Imports etcd's database file where there is no backend yet. The WAL must be locked. */
-export function importDatabase(
-  { config: { dataDir }, log }: StartupContext,
-  engines: LevelEngines,
-  {
-    indexMax,
-    snapshotIndex,
-  }: Pick<ImportOptions, 'indexMax'> & { readonly snapshotIndex: LogIndex },
-): Promise<void> {
-  const disk = nodeDisk
-  adoptReceivedDatabase({ disk, dataDir }, snapshotIndex, log)
-  const path = importSource({ disk, dataDir })
-  const beforeSwitch = (): void => recordStoreFormat(disk, join(dataDir, 'member'))
-  return importEtcdDatabase({ disk, engines, path, log, indexMax, beforeSwitch })
-}
-
-/** Opens the live engine, and migrates the data directory to the current format. */
-export async function openLiveEngine(
-  { config, log }: StartupContext,
-  engines: LevelEngines,
-  snapshotIndex: LogIndex,
-): Promise<KeyValueEngine> {
-  const recordFormat = (): void => recordStoreFormat(nodeDisk, join(config.dataDir, 'member'))
-  const engine = await openLive(engines, snapshotIndex, { log, beforeSwitch: recordFormat })
-  recordFormat()
-  return engine
 }
 
 /** Creates the member from its persisted state, without starting it. */

@@ -5,7 +5,6 @@ import type { Disk } from '../../ports/disk.js'
 import { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import { SpareSnapshot } from '../../store/snapshot/spare-snapshot.js'
 import { touchDataDirectory } from '../datadir/data-directory.js'
-import { hasBackend } from '../datadir/etcd-database-file.js'
 import { ensureStoreFormat } from '../datadir/format-version.js'
 import { incompleteRestoreProblem } from '../datadir/incomplete-restore.js'
 import { checkForMisplacedData } from '../datadir/misplaced-data.js'
@@ -18,7 +17,7 @@ interface DirectoryOptions extends Pick<StartupContext, 'config' | 'log' | 'metr
   readonly disk: Disk
 }
 
-/** Checks and creates the member's directories, and returns its snapshot files. */
+/** Checks the data directory, and returns its snapshot files. Changes nothing in `member/`. */
 export function prepareDirectories({
   config,
   disk,
@@ -26,27 +25,31 @@ export function prepareDirectories({
   metrics,
   clock,
 }: DirectoryOptions): SnapshotFiles {
-  const { dataDir, walDir } = config
+  const { dataDir } = config
   const directory = join(dataDir, 'member', 'snap')
   const problem = platformProblem(process.platform) ?? incompleteRestoreProblem(nodeDisk, dataDir)
   if (problem !== undefined) throw new Error(problem)
   checkForMisplacedData(nodeDisk, config, log)
   touchDataDirectory(dataDir, log)
-  makeDurableDirectory(nodeDisk, join(dataDir, 'member'))
-  // Write the format file first: it tells this directory from an interrupted restore.
-  ensureStoreFormat(nodeDisk, join(dataDir, 'member'))
-  makeDurableDirectory(nodeDisk, directory)
-  makeDurableDirectory(nodeDisk, dirname(walDir))
   const spare = new SpareSnapshot(disk, join(dataDir, 'member'))
-  // An operator who moves the backend and the snapshots away wants the whole WAL replayed.
-  if (!hasBackend({ disk, dataDir })) spare.remove()
-  const snapshots = new SnapshotFiles({
+  return new SnapshotFiles({
     disk,
     directory,
     log,
     spare,
     observer: snapshotFileObserver(metrics, clock),
   })
+}
+
+/** Creates what `member/` lacks, and removes unfinished snapshot files. Call it after recovery. */
+export function createDirectories({
+  config: { dataDir, walDir },
+  snapshots,
+}: StartupContext): void {
+  makeDurableDirectory(nodeDisk, join(dataDir, 'member'))
+  // Write the format file first: it tells this directory from an interrupted restore.
+  ensureStoreFormat(nodeDisk, join(dataDir, 'member'))
+  makeDurableDirectory(nodeDisk, join(dataDir, 'member', 'snap'))
+  makeDurableDirectory(nodeDisk, dirname(walDir))
   snapshots.prepare()
-  return snapshots
 }

@@ -1,11 +1,13 @@
 /** Checks of the restored state that prevent a start from ending in an invariant violation. */
+
 import { shellWord } from '../../base/format/shell-word.js'
 import { dryRunChanges } from '../../core/membership/dry-run.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Member } from '../../member/member.js'
 import { entriesFrom } from '../bootstrap/force-new-cluster.js'
-import { type RescueConfig, rescueHint } from '../bootstrap/rescue-hint.js'
 import { assertRevisionFits } from '../datadir/revision-limit.js'
+import { type RescueConfig, rescue } from '../recovery/advice.js'
+import { RecoveryError } from '../recovery/recovery-error.js'
 
 type RestoredMember = Pick<Member, 'membership' | 'backend' | 'currentRevision'>
 
@@ -20,16 +22,13 @@ export function assertStateCanRun(
     source: config.dataDir,
     etcdSetup: `run etcd on the output of "etcdutl export ${dataDir} --to NEW-DIR"`,
   })
-  assertVoterRemains(member, start, config)
+  if (start.forcedAfter !== undefined) assertVoterRemains(member, start, config)
 }
 
-/**
- * Throws when the Raft log removes the last voter. Releases up to 0.8.1 wrote such logs with
- * `--force-new-cluster`.
- */
+/** Throws if the entries that `--force-new-cluster` added remove the last voter. */
 function assertVoterRemains(
   { membership, backend }: RestoredMember,
-  { snapshot, storage, forcedAfter }: StartPoint,
+  { snapshot, storage }: StartPoint,
   config: RescueConfig,
 ): void {
   const { lastVoterRemovedAt: index } = dryRunChanges({
@@ -39,10 +38,6 @@ function assertVoterRemains(
     appliedIndex: backend.consistentIndex,
   })
   if (index === undefined) return
-  const problem =
-    forcedAfter !== undefined && index > forcedAfter
-      ? `--force-new-cluster cannot make the member in ${config.dataDir} a voter`
-      : `cannot start from ${config.dataDir}: WAL entry ${index} removes the last voter of the ` +
-        'cluster, probably written by an earlier start with --force-new-cluster'
-  throw new Error(`${problem}; ${rescueHint(config)}`)
+  const problem = `--force-new-cluster cannot make the member in ${config.dataDir} a voter`
+  throw new RecoveryError({ code: 'NO_VOTER', problem, advice: rescue(config) })
 }

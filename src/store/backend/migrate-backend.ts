@@ -42,14 +42,9 @@ export async function migratedEngine(
   old: KeyValueEngine,
   { log, beforeSwitch }: MigrationOptions,
 ): Promise<KeyValueEngine> {
-  if (!(await settled(hasEntries(old, bucketRange('key'))))) return old
-  if (await settled(hasEntries(old, SEGMENT_LIST_RANGE))) {
-    const reason = 'a release before 0.10.0 has written to this backend of data format 2'
-    throw new UnreadableStore('a row', reason)
-  }
-  const totalBytes = await promised<number>((done) => old.approximateSize(WHOLE_RANGE, done))
-  if (engines.freeBytes() < totalBytes * AMPLE_SPACE_FACTOR + SPACE_MARGIN_BYTES)
-    assertSpace((await migratedBytes(old)) + SPACE_MARGIN_BYTES, engines.freeBytes())
+  if (!(await needsMigration(old))) return old
+  await assertMigrationFits(old, engines.freeBytes())
+  const totalBytes = await sizeOf(old)
   log?.info('migrating the backend to data format 2', { size: humanSize(totalBytes) })
   await buildEngine(engines, INSTALLING, async (engine) => {
     const entries = withProgress(engineEntries(old, WHOLE_RANGE), totalBytes, log)
@@ -63,6 +58,23 @@ export async function migratedEngine(
   log?.info('migrated the backend to data format 2')
   return migrated
 }
+
+/** Whether a backend has data format 1. Rejects with UnreadableStore if it has both formats. */
+export async function needsMigration(engine: KeyValueEngine): Promise<boolean> {
+  if (!(await settled(hasEntries(engine, bucketRange('key'))))) return false
+  if (!(await settled(hasEntries(engine, SEGMENT_LIST_RANGE)))) return true
+  const reason = 'a release before 0.10.0 has written to this backend of data format 2'
+  throw new UnreadableStore('a row', reason)
+}
+
+/** Rejects if the copy of a backend in data format 1 needs more than `freeBytes`. Only reads. */
+export async function assertMigrationFits(old: KeyValueEngine, freeBytes: number): Promise<void> {
+  if (freeBytes < (await sizeOf(old)) * AMPLE_SPACE_FACTOR + SPACE_MARGIN_BYTES)
+    assertSpace((await migratedBytes(old)) + SPACE_MARGIN_BYTES, freeBytes)
+}
+
+const sizeOf = (engine: KeyValueEngine): Promise<number> =>
+  promised((done) => engine.approximateSize(WHOLE_RANGE, done))
 
 async function* withProgress(
   chunks: AsyncIterable<readonly EngineEntry[]>,

@@ -1,24 +1,17 @@
-import { mark } from '../../base/fault-injection/buggify.js'
 import type { LogIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { Clock } from '../../ports/clock.js'
 import type { Disk, DiskDone, DiskError, DiskFile } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import type { Snapshot } from '../../wire/raftpb.js'
-import { SnapshotError } from './snapshot-error.js'
-import { decodeSnapshotFile, encodeSnapshotFile, snapshotFileParts } from './snapshot-file.js'
-import {
-  parseDatabaseName,
-  parseSnapshotName,
-  type SnapshotPosition,
-  snapshotName,
-} from './snapshot-name.js'
+import { decodeSnapshotFile, snapshotFileParts } from './snapshot-file.js'
+import { parseDatabaseName, parseSnapshotName, snapshotName } from './snapshot-name.js'
 import type { SpareSnapshot } from './spare-snapshot.js'
 
 /** Temporary files, which are removed at startup. */
 const UNFINISHED = /^(tmp|db\.tmp)/
 /** Other expected files: databases, temporary files, and snapshots renamed as broken. */
-const EXPECTED = /^(db|tmp.*|db\.tmp.*|.*\.snap\.db|.*\.snap\.broken)$/
+const EXPECTED = /^(db|tmp.*|db\.tmp.*|.*\.snap\.db|.*\.broken)$/
 
 export interface SnapshotFilesOptions {
   readonly disk: Disk
@@ -90,7 +83,7 @@ export class SnapshotFiles {
       if (failure === undefined) {
         const took = { encodingMs: encodedMs - startedMs, writingMs: nowMs() - encodedMs }
         this.#observer?.saved(took)
-        this.#writeSpare(snapshot)
+        this.writeSpare(snapshot)
       }
       done(failure)
     }
@@ -127,48 +120,8 @@ export class SnapshotFiles {
     return decodeSnapshotFile(this.#disk.read(this.#path(name)))
   }
 
-  /**
-   * The newest intact snapshot that the WAL has a record of, according to `isRecorded`. An
-   * unreadable file is renamed to `<name>.broken`, and the spare or the previous snapshot is tried.
-   * Undefined if there is none: etcd's `snap: no available snapshot`.
-   */
-  loadNewest(isRecorded: (snapshot: SnapshotPosition) => boolean): Snapshot | undefined {
-    const spareName = this.#restoreFromSpare()
-    for (const name of this.list()) {
-      const snapshot = this.#readOrMarkBroken(name)
-      if (snapshot === undefined || !isRecorded(snapshot.metadata)) continue
-      if (name !== spareName) this.#writeSpare(snapshot)
-      return snapshot
-    }
-    return undefined
-  }
-
-  /** Writes the spare's snapshot file again if it is missing or corrupt. Returns its name. */
-  #restoreFromSpare(): string | undefined {
-    const snapshot = this.#spare?.read()
-    if (snapshot === undefined) return undefined
-    const name = snapshotName(snapshot.metadata)
-    const path = this.#path(name)
-    // A release without spares may have saved newer snapshots, and purged this one.
-    const isSameOrNewerIntact = (one: string): boolean =>
-      one >= name &&
-      parseSnapshotName(one) !== undefined &&
-      this.#readOrMarkBroken(one) !== undefined
-    if (this.#disk.list(this.#directory).some(isSameOrNewerIntact)) return name
-    const unfinished = this.#path(`tmp.${name}`)
-    const file = this.#disk.open(unfinished, { create: true, isDurable: true })
-    try {
-      file.writeSync(encodeSnapshotFile(snapshot), 0)
-    } finally {
-      file.close()
-    }
-    this.#disk.rename(unfinished, path)
-    this.#disk.syncDirectory(this.#directory)
-    this.#log?.warn('restored a missing or corrupt snap file from its spare copy', { path })
-    return name
-  }
-
-  #writeSpare(snapshot: Snapshot): void {
+  /** Updates the spare copy. A failure is only logged. */
+  writeSpare(snapshot: Snapshot): void {
     try {
       this.#spare?.write(snapshot)
     } catch (error) {
@@ -199,20 +152,6 @@ export class SnapshotFiles {
     const removed = [...names.slice(kept.length), ...databases]
     for (const name of removed) this.#disk.discard(this.#path(name))
     return removed
-  }
-
-  #readOrMarkBroken(name: string): Snapshot | undefined {
-    try {
-      return this.read(name)
-    } catch (error) {
-      if (!(error instanceof SnapshotError)) throw error
-      const path = this.#path(name)
-      mark('snapshot/set-aside')
-      this.#log?.warn('failed to read a snap file', { path, error: error.message })
-      this.#disk.rename(path, `${path}.broken`)
-      this.#log?.warn('renamed to broken snap file', { path: `${path}.broken` })
-      return undefined
-    }
   }
 
   #removeUnfinished(path: string): void {

@@ -1,7 +1,6 @@
 import type { Disk } from '../../ports/disk.js'
 import type { Snapshot } from '../../wire/raftpb.js'
-import { SnapshotError } from './snapshot-error.js'
-import { decodeSnapshotFile, encodeSnapshotFile } from './snapshot-file.js'
+import { encodeSnapshotFile } from './snapshot-file.js'
 
 /** Name of the spare in `member/`. */
 export const SPARE_SNAPSHOT = 'snapshot.spare'
@@ -20,17 +19,6 @@ export class SpareSnapshot {
   constructor(disk: Disk, memberDirectory: string) {
     this.#disk = disk
     this.#path = `${memberDirectory}/${SPARE_SNAPSHOT}`
-  }
-
-  /** Undefined when the spare is missing or corrupt. Throws DiskError. */
-  read(): Snapshot | undefined {
-    if (this.#disk.stat(this.#path) === undefined) return undefined
-    try {
-      return decodeSnapshotFile(this.#disk.read(this.#path))
-    } catch (error) {
-      if (error instanceof SnapshotError) return undefined
-      throw error
-    }
   }
 
   /** A snapshot that is too large to be written twice leaves no spare. Throws DiskError. */

@@ -1,5 +1,4 @@
-import type { Disk } from '../../ports/disk.js'
-import { readWal, type WalContents, type WalPosition } from './replay.js'
+import { type ReplayOptions, readWal, type WalContents, type WalPosition } from './replay.js'
 import { validSnapshots } from './valid-snapshots.js'
 import { WalError } from './wal-error.js'
 
@@ -9,7 +8,7 @@ import { WalError } from './wal-error.js'
  * replaced entries. Throws WalError for a corrupt WAL. Cost: reads every segment.
  */
 export function readWalAfter(
-  wal: { readonly disk: Disk; readonly directory: string },
+  wal: Omit<ReplayOptions, 'from'>,
   applied: WalPosition,
 ): WalContents | undefined {
   const records = validSnapshots(wal)

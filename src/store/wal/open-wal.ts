@@ -16,6 +16,7 @@ import {
 } from './replay.js'
 import { type SegmentName, segmentName, segmentsAmong, segmentsFrom } from './segment-name.js'
 import { LockedSegments } from './segment-retention.js'
+import { copyAside } from './set-aside.js'
 import { WalError } from './wal-error.js'
 import type { WalOptions } from './wal-options.js'
 
@@ -97,8 +98,8 @@ export function createWalFiles(options: WalOptions & { readonly metadata: Uint8A
 
 export interface OpenWalOptions extends WalOptions {
   readonly from: WalPosition
-  /** If true, a snapshot counts as not found unless the WAL's commit index has reached it. */
-  readonly mustBeCommitted?: boolean
+  /** The result of `replayWal` from that position, if the caller kept the WAL locked since. */
+  readonly replay?: Replay | undefined
 }
 
 /** Locks and reads a WAL, and repairs its tail if needed. `snapshot` is its record of `from`. */
@@ -114,12 +115,11 @@ export function openWalFiles(
       const isTail = at === segments.length - 1
       held.add(segment, openSegment(options, `${directory}/${segment.name}`, false, isTail))
     }
-    removeUnfinished(disk, directory)
-    const replayed = replaySegments(options, segments)
+    const replayed = options.replay ?? replaySegments(options, segments)
     const { contents, end, tailHasMetadata, snapshot } = replayed
-    const isUncommitted = options.mustBeCommitted && (contents.hardState?.commit ?? 0) < from.index
-    if (snapshot === undefined || isUncommitted) throw new WalError('SNAPSHOT_NOT_FOUND')
+    if (snapshot === undefined) throw new WalError('SNAPSHOT_NOT_FOUND')
     if (contents.metadata === undefined) throw new WalError('METADATA_MISSING')
+    removeUnfinished(disk, directory)
     cleanTail(options, held.tail.segment, held.tail.file, replayed)
     return { contents, segments: held, offset: end.offset, crc: end.crc, tailHasMetadata, snapshot }
   } catch (error) {
@@ -145,9 +145,9 @@ function removeUnfinished(disk: Disk, directory: string): void {
 }
 
 /**
- * Ensures that nothing follows the last valid record. A segment with a torn record is copied before
- * it is truncated. Bytes after a zero length field are zeroed: they were never acknowledged, and
- * would be read as records once new records reach them.
+ * Ensures that nothing follows the last valid record. A torn record is truncated. Bytes after a
+ * zero length field are zeroed: they would be read as records once new records reach them. In both
+ * cases the segment is copied first, because a corrupt sector looks the same.
  */
 function cleanTail(
   options: WalOptions,
@@ -160,13 +160,7 @@ function cleanTail(
   if (end.isTorn) {
     mark('wal/torn-tail-cut')
     log?.info('repairing', { path })
-    const content = disk.read(path)
-    const copy = disk.open(`${path}.broken`, { create: true, isDurable: true })
-    try {
-      copy.writeSync(content, 0)
-    } finally {
-      copy.close()
-    }
+    copyAside(disk, path)
     disk.syncDirectory(directory)
     file.truncate(end.offset)
     file.sync()
@@ -174,6 +168,13 @@ function cleanTail(
     return
   }
   if (end.contentEnd === end.offset) return
+  const copy = copyAside(disk, path)
+  log?.warn('discarding the data after the last WAL record', {
+    path,
+    offset: end.offset,
+    'kept-in': copy,
+  })
+  disk.syncDirectory(directory)
   file.writeSync(new Uint8Array(end.contentEnd - end.offset), end.offset)
   file.sync()
 }

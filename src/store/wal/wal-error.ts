@@ -1,5 +1,3 @@
-import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
-
 /** Why a WAL cannot be opened or written. The messages are etcd's where etcd has one. */
 export const walErrorTexts = {
   METADATA_CONFLICT: 'wal: conflicting metadata found',
@@ -48,10 +46,9 @@ export class WalError extends Error {
     this.code = code
   }
 
-  /** Returns this error with the location of the corruption and a recovery hint. */
+  /** Returns this error with the location of the corruption. */
   at(path: string, offset: number): WalError {
-    const hint = `${REPLACE_MEMBER_HINT}, or restore a backup if there is no other member`
-    const message = `${this.message} (${path} at offset ${offset}); ${hint}`
+    const message = `${this.message} (${path} at offset ${offset})`
     return new WalError(this.code, { message, cause: this.cause })
   }
 }

@@ -80,11 +80,12 @@ export class Wal {
    * snapshot. A segment with a torn tail is copied to `<segment>.broken` and truncated. Throws
    * WalError or DiskError.
    */
-  static open(options: OpenWalOptions): OpenedWal {
+  static open({ replay, ...options }: OpenWalOptions): OpenedWal {
     const { directory, disk } = options
     // A process that was killed may have left the name of its newest segment unsynced.
     if (disk.stat(directory)?.kind === 'directory') disk.syncDirectory(directory)
-    const opened = openWalFiles(options)
+    // The WAL keeps its options, and must not keep the replayed entries in memory.
+    const opened = openWalFiles({ ...options, replay })
     return { ...opened.contents, snapshot: opened.snapshot, wal: new Wal(options, opened) }
   }
 

@@ -1,15 +1,16 @@
 // Goal: the offline commands give the same results on data formats 1 and 2, never migrate a directory, and reject a later
 // format. Method: a member in this process writes a directory, and `downgrade-format` converts a copy. test/release checks
 // that conversion with the earlier releases themselves.
+
 import { createHash } from 'node:crypto'
 import {
   chownSync,
   cpSync,
   existsSync,
-  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -20,8 +21,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { revision } from '../../../src/base/ids.js'
 import { connect, METHODS } from '../../../src/client/index.js'
 import { directoryBytes } from '../../../src/cmd/etcdutl/backend/backend-files.js'
-import { openLevelDbBackend } from '../../../src/cmd/etcdutl/backend/open-backend.js'
 import { counterBytes, counterOf, textRow } from '../../../src/cmd/etcdutl/backend/stored-rows.js'
+import { changeBackend } from '../../../src/cmd/etcdutl/backend/writable-backend.js'
+import { readMemberLog } from '../../../src/cmd/etcdutl/datadir/member-files.js'
 import { FORMAT_MARKER } from '../../../src/platform/fs/format-marker.js'
 import { engineKey } from '../../../src/store/backend/buckets.js'
 import { stagedName } from '../../../src/store/backend/engine-names.js'
@@ -111,12 +113,12 @@ test.each([
 ] as const)('a rescue that replays writes changes no file of format %i', async (format) => {
   const dataDir = copyOf(format)
   // The backend then lacks the effect of the last two entries, a put and the compaction.
-  const store = await openLevelDbBackend(dataDir, new MemoryLog())
-  const key = engineKey('meta', textRow('consistent_index', '').key)
-  const batch = store.engine.batch()
-  batch.put(key, counterBytes(counterOf(store.engine.get(key)) - 2))
-  await promisedVoid((done) => batch.write({ sync: true }, done))
-  await store.close()
+  await changeBackend(dataDir, new MemoryLog(), async ({ engine }) => {
+    const key = engineKey('meta', textRow('consistent_index', '').key)
+    const batch = engine.batch()
+    batch.put(key, counterBytes(counterOf(engine.get(key)) - 2))
+    await promisedVoid((done) => batch.write({ sync: true }, done))
+  })
   const contents = () =>
     pathsIn(dataDir)
       .filter((path) => statSync(path).isFile() && !path.endsWith('.tmp'))
@@ -155,14 +157,18 @@ test('every command rejects a later format', async () => {
 
 test('a downgrade drops a staged snapshot, unless its Raft snapshot is saved', async () => {
   const dataDir = copyOf(2)
-  const staged = join(dataDir, 'member', stagedName(0x99))
-  const snapshot = join(dataDir, 'member/snap/0000000000000002-0000000000000099.snap')
-  mkdirSync(staged)
-  writeFileSync(snapshot, '')
+  const [snapDir, walDir] = [join(dataDir, 'member/snap'), join(dataDir, 'member/wal')]
+  const index =
+    readMemberLog({ snapDir, walDir, log: new MemoryLog() }).snapshot?.metadata.index ?? 0
+  const [recorded, staged] = [
+    join(dataDir, 'member', stagedName(index)),
+    join(dataDir, 'member', stagedName(index + 1000)),
+  ]
+  cpSync(join(dataDir, 'member/leveldb'), recorded, { recursive: true })
   const { err } = await run('downgrade-format', '--data-dir', dataDir)
   expect(err).toContain('stopped while it installed a snapshot')
   expect(formatOf(dataDir)).toEqual(FORMATS[2])
-  rmSync(snapshot)
+  renameSync(recorded, staged)
   await succeed('downgrade-format', '--data-dir', dataDir)
   expect([existsSync(staged), formatOf(dataDir)]).toEqual([false, FORMATS[1]])
 })

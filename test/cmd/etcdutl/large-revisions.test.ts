@@ -1,10 +1,16 @@
 // Goal: revisions near or above 2^53 are rejected before a member runs on them. Method: database files with the rows that
 // etcd's --bump-revision writes, restored and started in this process.
+
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { databasePath, openLevelDbBackend } from '../../../src/cmd/etcdutl/backend/open-backend.js'
-import { revisionBytes, textRow } from '../../../src/cmd/etcdutl/backend/stored-rows.js'
+import { databasePath } from '../../../src/cmd/etcdutl/backend/open-backend.js'
+import {
+  counterBytes,
+  revisionBytes,
+  textRow,
+} from '../../../src/cmd/etcdutl/backend/stored-rows.js'
+import { changeBackend } from '../../../src/cmd/etcdutl/backend/writable-backend.js'
 import { writeDatabase } from '../../../src/cmd/etcdutl/datadir/write-files.js'
 import { engineKey } from '../../../src/store/backend/buckets.js'
 import { promisedVoid } from '../../../src/store/backend/promised.js'
@@ -18,7 +24,7 @@ const marker = (revision: number) => textRow('scheduledCompactRev', revisionByte
 const writeCompacted = (path: string, revision: number): Promise<void> =>
   writeDatabase(path, [
     { name: 'key', rows: () => [] },
-    { name: 'meta', rows: () => [marker(revision)] },
+    { name: 'meta', rows: () => [textRow('consistent_index', counterBytes(1)), marker(revision)] },
   ])
 
 /** Restores a snapshot of revision 4, or one that is compacted at this revision and has no key. */
@@ -66,11 +72,11 @@ test('a data directory of etcd at such a revision is not imported', async () => 
 test('a backend that is already at such a revision fails the start', async () => {
   const { server, dataDir } = await startWith([])
   await server.stop()
-  const store = await openLevelDbBackend(dataDir, new MemoryLog())
-  const batch = store.engine.batch()
-  const { key, value } = marker(2 ** 53)
-  batch.put(engineKey('meta', key), value)
-  await promisedVoid((done) => batch.write({ sync: true }, done))
-  await store.close()
+  await changeBackend(dataDir, new MemoryLog(), async ({ engine }) => {
+    const batch = engine.batch()
+    const { key, value } = marker(2 ** 53)
+    batch.put(engineKey('meta', key), value)
+    await promisedVoid((done) => batch.write({ sync: true }, done))
+  })
   await expect(startWith([], dataDir)).rejects.toThrow(/is above .*etcdutl export/)
 })

@@ -1,11 +1,13 @@
 // Goal: the offline commands on the data directory of a member of this project. Method: a member in this process.
+
 import { chownSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { runV2 } from '../../../src/cmd/etcdctl/v2/run.js'
-import { openDatabase, openLevelDbBackend } from '../../../src/cmd/etcdutl/backend/open-backend.js'
+import { openDatabase } from '../../../src/cmd/etcdutl/backend/open-backend.js'
 import { textRow, valueAt } from '../../../src/cmd/etcdutl/backend/stored-rows.js'
+import { changeBackend } from '../../../src/cmd/etcdutl/backend/writable-backend.js'
 import { runUtl } from '../../../src/cmd/etcdutl/etcdutl-main.js'
 import { type Bucket, engineKey } from '../../../src/store/backend/buckets.js'
 import { promisedVoid } from '../../../src/store/backend/promised.js'
@@ -33,12 +35,12 @@ async function run(...words: readonly string[]): Promise<readonly [code: number,
 
 /** Writes into the store of the member, which does not run. */
 async function setRow(bucket: Bucket, key: string, value: string): Promise<void> {
-  const store = await openLevelDbBackend(dataDir, new MemoryLog())
-  const batch = store.engine.batch()
-  const row = textRow(key, value)
-  batch.put(engineKey(bucket, row.key), row.value)
-  await promisedVoid((done) => batch.write({ sync: true }, done))
-  await store.close()
+  await changeBackend(dataDir, new MemoryLog(), async ({ engine }) => {
+    const batch = engine.batch()
+    const row = textRow(key, value)
+    batch.put(engineKey(bucket, row.key), row.value)
+    await promisedVoid((done) => batch.write({ sync: true }, done))
+  })
 }
 
 test('v2 keys are backed up while the member runs, v3 keys are not', async () => {

@@ -127,7 +127,10 @@ describe.skipIf(!isPresent)('etcd on this machine', () => {
     const snapshots = validSnapshots({ disk: nodeDisk, directory: wal })
     expect(snapshots.length).toBeGreaterThan(2)
     const files = new SnapshotFiles({ disk: nodeDisk, directory: snap })
-    const newest = files.loadNewest(({ index }) => snapshots.some((one) => one.index === index))
+    const newest = files
+      .list()
+      .map((name) => files.read(name))
+      .find(({ metadata }) => snapshots.some((one) => one.index === metadata.index))
     expect(newest?.metadata.index).toBe(snapshots.at(-1)?.index)
     expect(JSON.parse(new TextDecoder().decode(newest?.data))).toMatchObject({
       Root: { Path: '/' },
@@ -220,7 +223,7 @@ describe.skipIf(!isPresent)('etcd on this machine', () => {
     })
     const directory = join(backup, 'member/wal')
     const copied = new SnapshotFiles({ disk: nodeDisk, directory: join(backup, 'member/snap') })
-    const snapshot = copied.loadNewest(() => true)
+    const snapshot = copied.read(copied.list()[0] ?? '')
     expect(snapshot?.metadata).toMatchObject({ index: 40, term: 1 })
     const from = { index: logIndex(40), term: term(1) }
     const contents = readWal({ disk: nodeDisk, directory, from })

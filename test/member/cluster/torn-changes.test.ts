@@ -2,10 +2,9 @@
 // voters from before both. Method: whole members in memory; one of them gets the log that a torn write leaves.
 import { expect, test } from 'vitest'
 import { ZERO_INDEX, ZERO_TERM } from '../../../src/base/ids.js'
-import { restart } from '../../../src/server/bootstrap/find-start.js'
 import { promisedVoid } from '../../../src/store/backend/promised.js'
 import { readWal } from '../../../src/store/wal/replay.js'
-import { linesOf, MemberGroup } from '../member-group.js'
+import { linesOf, MemberGroup, restart } from '../member-group.js'
 
 const TORN = 2
 

@@ -3,9 +3,8 @@
 import { expect, test, vi } from 'vitest'
 import type { MembershipOutcome } from '../../../src/member/cluster/membership-service.js'
 import type { StartPoint } from '../../../src/member/compose/start-point.js'
-import { restart } from '../../../src/server/bootstrap/find-start.js'
 import { diskError } from '../../store/wal/memory-disk.js'
-import { linesOf, MemberGroup, observedOf } from '../member-group.js'
+import { linesOf, MemberGroup, observedOf, restart } from '../member-group.js'
 import { TestClient } from '../watch/test-client.js'
 
 const revisionsOf = (client: TestClient) =>

@@ -62,7 +62,9 @@ const storeWith = async (
 
 test('the store of a cluster that is at a later version is refused', async () => {
   const start = restored(await storeWith('cluster', bytes('clusterVersion'), bytes('3.99.0')))
-  await expect(start).rejects.toThrow(/^invalid downgrade; server .* lower than 3\.99; start 3\.99/)
+  await expect(start).rejects.toThrow(
+    /^invalid downgrade; server .* lower than 3\.99\); start 3\.99/,
+  )
 })
 
 test.each<readonly [what: string, bucket: Bucket, key: Uint8Array, value: Uint8Array]>([

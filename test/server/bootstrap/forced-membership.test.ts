@@ -1,11 +1,13 @@
 // Goal: --force-new-cluster never leaves a cluster without a voter, and cuts all ties to the old one. Method: members start
 // in this process, mostly on WALs written entry by entry.
+
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { clusterId, logIndex, memberId, NO_MEMBER, term } from '../../../src/base/ids.js'
+import { counterBytes, textRow } from '../../../src/cmd/etcdutl/backend/stored-rows.js'
 import { readMemberLog } from '../../../src/cmd/etcdutl/datadir/member-files.js'
-import { writeMemberLog } from '../../../src/cmd/etcdutl/datadir/write-files.js'
+import { writeDatabase, writeMemberLog } from '../../../src/cmd/etcdutl/datadir/write-files.js'
 import { encodeMember } from '../../../src/core/membership/cluster-member.js'
 import { Membership } from '../../../src/core/membership/membership.js'
 import { V2Store } from '../../../src/core/v2store/store.js'
@@ -44,6 +46,11 @@ async function directoryWith(changes: readonly Uint8Array[], snapshot?: Snapshot
   const hardState = { term: term(1), vote: NO_MEMBER, commit: logIndex(entries.length) }
   const metadata = WalMetadata.encode({ NodeID: OWN, ClusterID: clusterId(9n) })
   await writeMemberLog({ snapDir, walDir, log }, { metadata, entries, hardState, snapshot })
+  const applied = textRow('consistent_index', counterBytes(snapshot?.metadata.index ?? 0))
+  await writeDatabase(join(snapDir, 'db'), [
+    { name: 'key', rows: () => [] },
+    { name: 'meta', rows: () => [applied] },
+  ])
   return { dataDir, read: () => readMemberLog({ snapDir, walDir, log }) }
 }
 

@@ -3,15 +3,13 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
-import { idToHex, memberId } from '../../../src/base/ids.js'
+import { memberId } from '../../../src/base/ids.js'
 import { parseServerUrls, type ServerUrl } from '../../../src/config/urls/server-url.js'
-import { encodeMember } from '../../../src/core/membership/cluster-member.js'
 import type { LogFields } from '../../../src/ports/log.js'
 import {
   directoryOwnerProblem,
   nameToPublish,
-  readStoredIdentity,
+  storedIdentity,
   warnOfPlainUrls,
 } from '../../../src/server/bootstrap/member-identity.js'
 
@@ -102,19 +100,9 @@ test('a cluster that went to TLS gets the commands that update its URLs', () => 
   expect(fields).toEqual([{ 'local-member-id': 'a', commands }])
 })
 
-test('with --force-new-cluster the others of the store count no more', async () => {
+test('with --force-new-cluster the others of the store count no more', () => {
   const members = [memberOf(1n, 'http://a'), memberOf(2n, 'http://b')]
-  const entries = members.map((member) => ({
-    key: bytesFromLatin1(idToHex(member.id)),
-    value: new TextEncoder().encode(encodeMember(member)),
-  }))
-  const readBucket = (_bucket: string, done: (found: typeof entries) => void) => done(entries)
-  const backend = { readBucket }
-  const member = { id: memberId(1n), backend } as unknown as Parameters<
-    typeof readStoredIdentity
-  >[0]
-  const idsWith = async (forceNewCluster: boolean) =>
-    (await readStoredIdentity(member, { forceNewCluster })).members.map(({ id }) => id)
-  expect(await idsWith(false)).toEqual([1n, 2n])
-  expect(await idsWith(true)).toEqual([1n])
+  const idsWith = (forceNewCluster: boolean) =>
+    storedIdentity({ id: memberId(1n), members }, { forceNewCluster }).members.map(({ id }) => id)
+  expect([idsWith(false), idsWith(true)]).toEqual([[1n, 2n], [1n]])
 })

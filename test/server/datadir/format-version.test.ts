@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { nodeDisk } from '../../../src/platform/fs/disk.js'
 import {
-  checkStoreFormat,
   ensureStoreFormat,
+  formatProblem,
   recordStoreFormat,
   STORE_FORMAT,
 } from '../../../src/server/datadir/format-version.js'
@@ -19,12 +19,12 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
 test('a directory without a format file has format 1 until the current one is recorded', () => {
-  expect(checkStoreFormat(nodeDisk, folder)).toBe(1)
+  expect(formatProblem(nodeDisk, folder)).toBeUndefined()
   ensureStoreFormat(nodeDisk, folder)
   expect(readFileSync(join(folder, 'format'), 'utf8')).toBe('1\n')
   recordStoreFormat(nodeDisk, folder)
   ensureStoreFormat(nodeDisk, folder)
-  expect(checkStoreFormat(nodeDisk, folder)).toBe(STORE_FORMAT)
+  expect(readFileSync(join(folder, 'format'), 'utf8')).toBe(`${STORE_FORMAT}\n`)
 })
 
 test.each([
@@ -37,14 +37,12 @@ test.each([
   ['0', /format is corrupt: it holds "0" instead/],
   ['1.5', /format is corrupt: it holds "1.5" instead/],
   ['x'.repeat(1000), /format is corrupt: it holds "x{20}…" instead/],
-])('%j is refused, with the file, what it holds, and a cure that works', (text, why) => {
+])('%j is reported with the file and its content', (text, why) => {
   const path = join(folder, 'format')
   writeFileSync(path, text)
-  const check = (): void => ensureStoreFormat(nodeDisk, folder)
-  expect(check).toThrow(why)
-  expect(check).toThrow(path)
-  expect(check).toThrow('remove the file')
-  expect(readFileSync(path, 'utf8')).toBe(text)
-  rmSync(path)
-  check()
+  expect(formatProblem(nodeDisk, folder)).toEqual({
+    path,
+    problem: expect.stringMatching(why),
+    isNewer: Number(text) > STORE_FORMAT,
+  })
 })

@@ -101,11 +101,10 @@ test.each(Object.entries(READS))('%s stops the member', async (_, read) => {
   expect(await ended).toBe('failed')
   await etcd.stop()
   expect(await response).not.toMatch(/"(kvs|prev_kv|events|succeeded|hash)"/)
-  expect(errors[0]).toBe(
-    `the backend is corrupt: store: ${segment} at offset 16: the row of revision 2.0 has a wrong ` +
-      'checksum (key a); replace this member (member remove, then member add with an empty data ' +
-      'directory); if it is the only member, see "Corrupt data files" in the manual before you restore a backup',
+  expect(errors[0]).toContain(
+    `the backend is corrupt: store: ${segment} at offset 16: the row of revision 2.0 has a wrong checksum (key a)`,
   )
+  expect(errors[0]).toMatch(/etcdutl rescue .*\[BACKEND_CORRUPT\]$/)
   expect(errors.slice(1)).toEqual([])
 })
 
@@ -118,7 +117,7 @@ test.each<[string, (path: string) => void]>([
   await (await start(dataDir)).etcd.stop()
   corrupt(segment)
   await expect(start(dataDir)).rejects.toThrow(
-    new RegExp(`^store: ${segment} at offset \\d+: ${reason}.*is rebuilt from the WAL$`),
+    new RegExp(`^store: ${segment} at offset \\d+: ${reason}.*is rebuilt from the WAL`),
   )
   rmSync(join(dataDir, 'member/leveldb'), { recursive: true })
   const { etcd } = await start(dataDir)

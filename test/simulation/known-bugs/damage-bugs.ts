@@ -1,6 +1,6 @@
-import { checkLevelDirectory } from '../../../src/platform/leveldb/verify/level-check.js'
+import { checkTable } from '../../../src/platform/leveldb/format/level-format.js'
 import type { SimulationOptions } from '../options.js'
-import { StoredEngine } from '../world/stored-engine.js'
+import { LEVEL_DIRECTORY, StoredEngine } from '../world/stored-engine.js'
 import type { KnownBug } from './known-bug.js'
 import { replaced, shaped } from './tools.js'
 
@@ -33,10 +33,21 @@ export const DAMAGE_BUGS: readonly KnownBug[] = [
     foundBy: STATE_CHECKERS,
     shape: onBadDisks,
     install: () =>
-      replaced(StoredEngine.prototype, 'verify', () => (files, directory, log) => {
-        checkLevelDirectory(files, directory, log)
-        return undefined
-      }),
+      replaced(
+        StoredEngine.prototype,
+        'files',
+        (files) =>
+          function (this: StoredEngine) {
+            const disk = files.call(this)
+            const hasCorruptTable = disk
+              .list(LEVEL_DIRECTORY)
+              .some(
+                (name) =>
+                  name.endsWith('.ldb') && checkTable(disk.read(`${LEVEL_DIRECTORY}/${name}`)),
+              )
+            return hasCorruptTable ? this.intactFiles() : disk
+          },
+      ),
   },
   {
     name: 'a log of the store is read although the one before lacks its end',
@@ -45,16 +56,17 @@ export const DAMAGE_BUGS: readonly KnownBug[] = [
     install: () =>
       replaced(
         StoredEngine.prototype,
-        'verify',
-        (verify) =>
-          function (this: StoredEngine, files, directory, log): Error | undefined {
+        'damage',
+        () =>
+          function (this: StoredEngine, _kind, prng) {
+            const [files, directory] = [this.writeFiles(prng), LEVEL_DIRECTORY]
             // Random corruption rarely hits the older log, so it always loses its second half.
             const older = files.list(directory).find((name) => name.endsWith('.log'))
             const file = files.open(`${directory}/${older}`, { create: false, isDurable: false })
             file.truncate(file.bytes >> 1)
-            // What is to be set aside stays where it is.
-            files.rename = () => undefined
-            return verify.call(this, files, directory, log)
+            // Recovery sees no gap.
+            this.files = this.intactFiles
+            return true
           },
       ),
   },

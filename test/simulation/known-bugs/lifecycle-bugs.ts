@@ -56,11 +56,11 @@ export const LIFECYCLE_BUGS: readonly KnownBug[] = [
     shape: withEvents({ 'member-removed': 2, 'cluster-forced': 1 }),
     create: changingStartup(({ findStart }) => ({
       assertStateCanRun: () => undefined,
-      findStart: (options) => {
+      findStart: (...given) => {
         const undo = replaced(Membership.prototype, 'isRemoved', () => () => false)
         try {
           // The decision is made before the first await.
-          return findStart(options)
+          return findStart(...given)
         } finally {
           undo()
         }
@@ -71,6 +71,8 @@ export const LIFECYCLE_BUGS: readonly KnownBug[] = [
     name: 'a member does not start without its snapshot files',
     foundBy: ['no-crash'],
     shape: withEvents({ 'snapshot-files-lost': 1 }),
-    create: changingStartup(() => ({ openOrRebuild: (_context, open) => open() })),
+    create: changingStartup(({ planSettingsOf }) => ({
+      planSettingsOf: (config) => ({ ...planSettingsOf(config), enableV2: true }),
+    })),
   },
 ]

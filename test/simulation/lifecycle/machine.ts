@@ -1,18 +1,16 @@
-import { idToHex, type LogIndex } from '../../../src/base/ids.js'
+import { idToHex } from '../../../src/base/ids.js'
 import { parseServerConfig } from '../../../src/config/parse-config.js'
 import type { ServerConfig } from '../../../src/config/server-config.js'
 import type { JoinPorts } from '../../../src/join/join-ports.js'
 import { PeerCallers } from '../../../src/join/peer-callers.js'
 import { promoteWhenCaughtUp } from '../../../src/join/promotion.js'
 import { setAside } from '../../../src/join/removed-member-data.js'
-import { openLive } from '../../../src/member/compose/engine-lifecycle.js'
 import type { StartPoint } from '../../../src/member/compose/start-point.js'
 import type { Member } from '../../../src/member/member.js'
 import type { WalLocation } from '../../../src/server/bootstrap/find-start.js'
 import { persistForcedCluster } from '../../../src/server/bootstrap/force-new-cluster.js'
 import { BootstrapError } from '../../../src/server/lifecycle/bootstrap-error.js'
-import { closeWal } from '../../../src/server/startup/phases.js'
-import type { Wal } from '../../../src/store/wal/wal.js'
+import { RecoveryError } from '../../../src/server/recovery/recovery-error.js'
 import type { Cluster } from '../cluster.js'
 import { DATA_DIRECTORY, type SimulatedNode } from '../node.js'
 import { type Listener, simulatedJoinPorts } from './join-ports.js'
@@ -135,34 +133,28 @@ export class Machine implements Listener {
       from.run(from.incarnation, () => from.events?.removedFromCluster())
   }
 
-  #findStart(config: ServerConfig, place: WalLocation, ports: JoinPorts): Promise<StartPoint> {
+  async #findStart(
+    config: ServerConfig,
+    place: WalLocation,
+    ports: JoinPorts,
+  ): Promise<StartPoint> {
     const { steps } = this.#context
-    const { engines } = this.node
-    const openEngine = (index: LogIndex) => openLive(engines.ofProcess(), index)
-    const directory = { ...place, config, openEngine }
-    let opened: Wal | undefined
-    const open = (): Promise<StartPoint> =>
-      steps
-        .findStart({
-          ...place,
-          config,
-          onOpened: (wal) => {
-            opened = wal
-          },
-          calls: { dialTimeoutMs: 1000, timeoutMs: 5000 },
-          resolveHost: async (host) => host,
-          publishBootstrapStatus: (status) => {
-            this.bootstrapStatus = status
-          },
-          peerCallers: () => this.#callers.all,
-          beginJoining: async (start) => steps.createJoining(start, ports),
-          fetchMembers: (urls, { timeoutMs }) => ports.fetchMembers(urls, timeoutMs),
-        })
-        .catch(async (error: unknown) => {
-          if (opened !== undefined) await closeWal(opened)
-          throw error
-        })
-    return steps.openOrRebuild(directory, open)
+    const known = await this.node.recover(place, steps.planSettingsOf(config))
+    return steps.findStart(
+      {
+        ...place,
+        config,
+        calls: { dialTimeoutMs: 1000, timeoutMs: 5000 },
+        resolveHost: async (host) => host,
+        publishBootstrapStatus: (status) => {
+          this.bootstrapStatus = status
+        },
+        peerCallers: () => this.#callers.all,
+        beginJoining: async (start) => steps.createJoining(start, ports),
+        fetchMembers: (urls, { timeoutMs }) => ports.fetchMembers(urls, timeoutMs),
+      },
+      known,
+    )
   }
 
   async #beforeRunning(config: ServerConfig, member: Member, start: StartPoint): Promise<void> {
@@ -186,11 +178,11 @@ export class Machine implements Listener {
       const isExpected =
         error instanceof BootstrapError ||
         REFUSALS.some((start) => message.startsWith(start)) ||
-        (this.isRemoved && message.includes('does not prove the membership'))
+        (this.isRemoved && error instanceof RecoveryError && error.code === 'SNAPSHOT_MISSING')
       if (isExpected && incarnation === node.incarnation) {
         this.#context.cluster.world.trace.note(node.place, () => `fails to start: ${message}`)
         node.kill('crash')
-        if (message.includes('replace this member')) this.wipe()
+        if (error instanceof RecoveryError || message.includes('replace this member')) this.wipe()
       }
       throw error
     }

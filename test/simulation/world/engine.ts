@@ -11,8 +11,8 @@ import type {
   KeyValueEngine,
   KeyValueEngines,
 } from '../../../src/ports/key-value-engine.js'
+import type { BackendDirectories } from '../../../src/server/recovery/inspect-backend.js'
 
-import type { Log } from '../../../src/ports/log.js'
 import { LIVE } from '../../../src/store/backend/engine-names.js'
 import { diskError, SimulatedDisk } from './disk.js'
 import { changesToFormatOne } from './format-one.js'
@@ -20,7 +20,7 @@ import type { Change } from './level-files.js'
 import { Prng } from './prng.js'
 import { damageSegment, type SegmentDamage } from './segment-damage.js'
 import { SimulatedSegmentFiles, segmentPath } from './segment-files.js'
-import { apply, type StoreDamage, StoredEngine } from './stored-engine.js'
+import { apply, LEVEL_DIRECTORY, type StoreDamage, StoredEngine } from './stored-engine.js'
 
 /** Runs a task later: the simulator's event queue, or setImmediate in plain tests. */
 export type Defer = (task: () => void) => void
@@ -68,8 +68,6 @@ export class SimulatedEngines implements KeyValueEngines {
   openHandles = 0
   /** Set while a segment file is corrupt: see `damageSegment`. */
   revertSegmentDamage: (() => void) | undefined
-  /** Where a start says what it found wrong with an engine's files. */
-  log: Log | undefined
 
   /**
    * `commitsEarly` says of each batch whether it is there, for readers and after a crash, as soon as
@@ -98,7 +96,7 @@ export class SimulatedEngines implements KeyValueEngines {
       this.#stored.set(name, stored)
       let values: Map<string, Uint8Array>
       try {
-        values = stored.open(this.log)
+        values = stored.open()
       } catch (error) {
         done(error as Error, undefined)
         return
@@ -185,6 +183,28 @@ export class SimulatedEngines implements KeyValueEngines {
     }
   }
 
+  /** The engines as recovery sees them. Reading them takes no simulated time. */
+  directories(): BackendDirectories {
+    return {
+      names: () => [...this.#stored.keys()].sort(),
+      open: (name) => {
+        const stored = this.#stored.get(name) as StoredEngine
+        const segmentFiles = new SimulatedSegmentFiles({
+          disk: this.disk,
+          directory: stored.directory,
+          segmentBytes: this.#segmentBytes,
+          defer: (task) => queueMicrotask(task),
+        })
+        return {
+          disk: stored.files(),
+          directory: LEVEL_DIRECTORY,
+          segmentFiles,
+          close: async () => undefined,
+        }
+      },
+    }
+  }
+
   /** The process ends: engines are gone, what was written stays. */
   crash(): void {
     this.#generation++
@@ -214,7 +234,7 @@ export class SimulatedEngines implements KeyValueEngines {
     if (stored === undefined) return false
     const { directory } = stored
     const read = (id: number): Uint8Array => this.disk.read(segmentPath(directory, id))
-    const changes = changesToFormatOne(stored.open(undefined), read)
+    const changes = changesToFormatOne(stored.open(), read)
     if (changes.length === 0) return false
     stored.write(changes, true)
     for (const name of this.disk.list(directory)) this.disk.remove(`${directory}/${name}`)
@@ -236,7 +256,7 @@ export class SimulatedEngines implements KeyValueEngines {
   damageSegment(kind: SegmentDamage, prng: Prng): boolean {
     const stored = this.#stored.get(LIVE)
     // No power loss may bring back a deleted row after a scrub has skipped it.
-    stored?.write([], true)
+    stored?.writeFiles(prng)
     this.revertSegmentDamage = stored && damageSegment(this.disk, stored.directory, kind, prng)
     return this.revertSegmentDamage !== undefined
   }
@@ -268,7 +288,6 @@ interface Handles {
 class SimulatedEngine implements KeyValueEngine {
   readonly segmentFiles: SimulatedSegmentFiles
   readonly overheadBytes = 0
-  readonly wasCut: boolean
   readonly #stored: StoredEngine
   readonly #defer: Defer
   readonly #commitsEarly: () => boolean
@@ -296,7 +315,6 @@ class SimulatedEngine implements KeyValueEngine {
     handles: Handles,
   ) {
     this.#stored = stored
-    this.wasCut = stored.wasCut
     this.#commitsEarly = commitsEarly
     this.#handles = handles
     // A dead engine completes nothing.

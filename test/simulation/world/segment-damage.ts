@@ -15,7 +15,7 @@ export function damageSegment(
   kind: SegmentDamage,
   prng: Prng,
 ): (() => void) | undefined {
-  const names = disk.list(directory)
+  const names = disk.list(directory).filter((name) => name.endsWith('.seg'))
   if (names.length === 0) return undefined
   const path = `${directory}/${prng.pick(names)}`
   const file = disk.open(path, { create: false, isDurable: false })

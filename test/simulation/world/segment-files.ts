@@ -44,7 +44,10 @@ export class SimulatedSegmentFiles implements SegmentFiles {
   }
 
   list(): ReadonlyMap<number, number> {
-    const ids = this.#disk.list(this.#directory).map((name) => Number.parseInt(name, 10))
+    const ids = this.#disk
+      .list(this.#directory)
+      .filter((name) => name.endsWith('.seg'))
+      .map((name) => Number.parseInt(name, 10))
     return new Map(ids.map((id) => [id, this.#disk.stat(this.pathOf(id))?.bytes ?? 0]))
   }
 

@@ -1,18 +1,19 @@
-import {
-  checkLevelDirectory,
-  checkTableContent,
-} from '../../../src/platform/leveldb/verify/level-check.js'
 import type { Disk } from '../../../src/ports/disk.js'
-import type { Log } from '../../../src/ports/log.js'
 import { SimulatedDisk } from './disk.js'
-import { type Change, type Changes, readLevelFiles, writeLevelFiles } from './level-files.js'
-import type { Prng } from './prng.js'
+import {
+  type Change,
+  type Changes,
+  type LevelContent,
+  readLevelFiles,
+  writeLevelFiles,
+} from './level-files.js'
+import { Prng } from './prng.js'
 
 /** What can damage an engine's files between two runs of a member. */
 export const STORE_DAMAGES = ['store-bit-flip', 'store-bad-page', 'store-cut-file'] as const
 export type StoreDamage = (typeof STORE_DAMAGES)[number]
 
-const DIRECTORY = '/leveldb'
+export const LEVEL_DIRECTORY = '/leveldb'
 const PAGE_BYTES = 4096
 /** So many batches stay in the log; with one more they become tables. */
 const LOGGED_MAX = 100
@@ -40,8 +41,6 @@ export class StoredEngine {
   /** Written without sync, oldest first; a power loss removes some number of the last. */
   #unsynced: Changes[] = []
   #files: SimulatedDisk | undefined
-  /** Whether a damaged end was ever cut off. */
-  wasCut = false
   /** Where its segment files are on the member's disk. */
   readonly directory: string
 
@@ -72,19 +71,22 @@ export class StoredEngine {
     this.#logged = []
   }
 
-  /** All entries, as read when the engine is opened. Throws what the daemon says of damage. */
-  open(log: Log | undefined): Content {
-    if (this.#files !== undefined) this.#readFiles(this.#files, log)
+  /** All entries, as LevelDB reads them when the engine is opened. */
+  open(): Content {
+    if (this.#files !== undefined) this.#readFiles(this.#files)
     this.#makeTables()
+    return this.#content()
+  }
+
+  #content(): Content {
     const content = new Map(this.#rows)
-    for (const changes of [...this.#lastLayer, ...this.#unsynced]) apply(content, changes)
+    for (const changes of [...this.#lastLayer, ...this.#logged, ...this.#unsynced])
+      apply(content, changes)
     return content
   }
 
-  #readFiles(files: SimulatedDisk, log: Log | undefined): void {
-    const damage = this.verify(files, DIRECTORY, log)
-    if (damage !== undefined) throw damage
-    const found = readLevelFiles(files, DIRECTORY)
+  #readFiles(files: SimulatedDisk): void {
+    const found = readLevelFiles(files, LEVEL_DIRECTORY)
     this.#files = undefined
     this.#rows.clear()
     for (const [key, value] of found) this.#rows.set(key, value)
@@ -92,21 +94,31 @@ export class StoredEngine {
     this.#logged = []
   }
 
-  /** What a start of the daemon does before LevelDB may open a directory; gives the damage that is in a table. */
-  verify(files: Disk, directory: string, log: Log | undefined): Error | undefined {
-    const { tables, wasCut } = checkLevelDirectory(files, directory, log)
-    this.wasCut ||= wasCut
-    for (const path of tables) {
-      const damage = checkTableContent(path, files.read(path))
-      if (damage !== undefined) return damage
-    }
-    return undefined
+  /** The files that recovery inspects and repairs. */
+  files(): Disk {
+    return this.#files ?? this.intactFiles()
+  }
+
+  /** The content as tables, without any damage. */
+  intactFiles(): Disk {
+    return levelDisk({ layers: [[...this.#content()]], logs: [[]] })
+  }
+
+  /** Writes tables and logs, from which the next `open` reads. Recovery can roll these back. */
+  writeFiles(prng: Prng): SimulatedDisk {
+    this.#sync(this.#unsynced.length)
+    const logged = prng.below(this.#logged.length + 1)
+    this.#files = levelDisk({
+      layers: [[...this.#rows], [...merged(this.#lastLayer)]],
+      logs: [this.#logged.slice(0, logged), this.#logged.slice(logged)],
+    })
+    return this.#files
   }
 
   /** Changes values so that no checksum shows it: as a bug would, or memory that errs. */
   alter(change: (value: Uint8Array) => Uint8Array | undefined): void {
     const altered: Change[] = []
-    for (const [key, value] of this.open(undefined)) {
+    for (const [key, value] of this.open()) {
       const other = change(value)
       if (other !== undefined) altered.push([key, other])
     }
@@ -117,15 +129,9 @@ export class StoredEngine {
   damage(kind: StoreDamage, prng: Prng): boolean {
     this.#sync(this.#unsynced.length)
     if (this.#rows.size + this.#lastLayer.length + this.#logged.length === 0) return false
-    const timing = { latencyUs: () => 0, complete: () => undefined }
-    const files = new SimulatedDisk(timing, prng)
-    const logged = prng.below(this.#logged.length + 1)
-    writeLevelFiles(files, DIRECTORY, {
-      layers: [[...this.#rows], [...merged(this.#lastLayer)]],
-      logs: [this.#logged.slice(0, logged), this.#logged.slice(logged)],
-    })
-    const found = files.list(DIRECTORY).map((name) => {
-      const path = `${DIRECTORY}/${name}`
+    const files = this.writeFiles(prng)
+    const found = files.list(LEVEL_DIRECTORY).map((name) => {
+      const path = `${LEVEL_DIRECTORY}/${name}`
       return { path, bytes: files.read(path) }
     })
     // Of two the larger: damage falls where much is.
@@ -148,9 +154,14 @@ export class StoredEngine {
         file.sync()
       }
     }
-    this.#files = files
     return true
   }
+}
+
+function levelDisk(content: LevelContent): SimulatedDisk {
+  const disk = new SimulatedDisk({ latencyUs: () => 0, complete: () => undefined }, new Prng(1))
+  writeLevelFiles(disk, LEVEL_DIRECTORY, content)
+  return disk
 }
 
 /** The last change of each key. */

@@ -1,4 +1,4 @@
-/** Goal: a snapshot's file is whole or has another name, and the newest usable one is found. Method: disk in memory. */
+/** Goal: a snapshot's file is whole or has another name. Method: disk in memory. */
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { logIndex, memberId, term } from '../../../src/base/ids.js'
 import type { Log } from '../../../src/ports/log.js'
@@ -143,38 +143,6 @@ describe('saving', () => {
     expect(() => files.save(Snapshot.create(), () => undefined)).toThrow('empty snapshot')
     files.save(snapshotOf(1), () => undefined)
     expect(() => files.save(snapshotOf(2), () => undefined)).toThrow('one snapshot')
-  })
-})
-
-describe('loading', () => {
-  test('the newest that the log backs is taken', async () => {
-    for (const index of [3, 5, 8]) await save(snapshotOf(index))
-    expect(files.loadNewest(() => true)?.metadata.index).toBe(8)
-    expect(files.loadNewest(({ index }) => index < 8)?.metadata.index).toBe(5)
-    expect(files.loadNewest(() => false)).toBeUndefined()
-  })
-
-  test('a damaged one is set aside with a warning, and the one before is taken', async () => {
-    await save(snapshotOf(3))
-    put(nameOf(5), Uint8Array.from([8, 1, 18, 1, 7]))
-    put(nameOf(6))
-    expect(files.loadNewest(() => true)?.metadata.index).toBe(3)
-    expect(disk.list(DIRECTORY)).toEqual([nameOf(3), `${nameOf(5)}.broken`, `${nameOf(6)}.broken`])
-    expect(warn.mock.calls.map(([message]) => message)).toEqual([
-      'failed to read a snap file',
-      'renamed to broken snap file',
-      'failed to read a snap file',
-      'renamed to broken snap file',
-    ])
-  })
-
-  test('a file that the disk cannot read is no damaged snapshot', async () => {
-    await save(snapshotOf(3))
-    disk.read = () => {
-      throw diskError('IO', 'x')
-    }
-    expect(() => files.loadNewest(() => true)).toThrow('IO')
-    expect(files.list()).toEqual([nameOf(3)])
   })
 })
 

@@ -65,7 +65,8 @@ test('a torn record is cut off only after its copy is durable', () => {
   const steps = stepsOn(disk)
   open(disk)
   expect(steps.slice(1)).toEqual([
-    ...[`create ${pathOf(0)}.broken durable`, `write ${OPENING_BYTES + 12} at 0`, 'close'],
+    ...[`create ${pathOf(0)}.broken.tmp`, `write ${OPENING_BYTES + 12} at 0`, 'sync', 'close'],
+    `rename ${pathOf(0)}.broken.tmp ${pathOf(0)}.broken`,
     ...[`sync ${DIRECTORY}`, `truncate ${OPENING_BYTES}`, 'sync'],
   ])
 })
@@ -79,5 +80,10 @@ test.each([
   const disk = diskWith([...OPENING, stray])
   const steps = stepsOn(disk)
   open(disk)
-  expect(steps.slice(1)).toEqual([`write ${gap + 1} at ${OPENING_BYTES}`, 'sync'])
+  expect(disk.read(`${pathOf(0)}.broken`)[OPENING_BYTES + gap]).toBe(1)
+  expect(steps.slice(-3)).toEqual([
+    `sync ${DIRECTORY}`,
+    `write ${gap + 1} at ${OPENING_BYTES}`,
+    'sync',
+  ])
 })

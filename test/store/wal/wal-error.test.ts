@@ -1,6 +1,5 @@
-// Goal: an error of the log has etcd's text, and says where the damage is and what to do. Method: examples.
+// Goal: an error of the log has etcd's text, and says where the damage is. Method: examples.
 import { expect, test } from 'vitest'
-import { REPLACE_MEMBER_HINT } from '../../../src/base/replace-member-hint.js'
 import { WalError } from '../../../src/store/wal/wal-error.js'
 
 test('an error has the text of its code, and a cause only when it was given one', () => {
@@ -9,11 +8,9 @@ test('an error has the text of its code, and a cause only when it was given one'
   expect('cause' in error).toBe(false)
 })
 
-test('damage names file, offset and cure, and keeps code and cause', () => {
+test('damage names file and offset, and keeps code and cause', () => {
   const cause = new Error('why')
   const error = new WalError('BAD_RECORD', { message: 'bad', cause }).at('wal/0.wal', 24)
   expect([error.code, error.cause]).toEqual(['BAD_RECORD', cause])
-  expect(error.message).toBe(
-    `bad (wal/0.wal at offset 24); ${REPLACE_MEMBER_HINT}, or restore a backup if there is no other member`,
-  )
+  expect(error.message).toBe('bad (wal/0.wal at offset 24)')
 })

@@ -12,11 +12,10 @@ export const directoryBytes = (directory: string): number =>
     .reduce((sum, found) => sum + (found.isFile() ? found.size : 0), 0)
 
 /**
- * Changes the owner of the backend's files to that of `model`, by default its directory. LevelDB
- * creates files even for reading; if root owned them, the member's user could no longer open the
- * backend.
+ * Changes the owner of the backend's files to that of `model`. If root owned the files that a
+ * command created, the member's user could no longer open the backend.
  */
-export function restoreOwnership(directory: string, model = directory): void {
+export function restoreOwnership(directory: string, model: string): void {
   if (process.getuid?.() !== 0) return
   const { uid, gid } = statSync(model)
   for (const path of [directory, ...pathsIn(directory)]) lchownSync(path, uid, gid)

@@ -1,26 +1,25 @@
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { failureText } from '../../../base/failure-text.js'
-import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
+import { goFailure } from '../../../cli/command-failure.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
 import { readAhead } from '../../../platform/fs/read-ahead.js'
 import { statPath } from '../../../platform/fs/stat-path.js'
-import { LevelEngines } from '../../../platform/leveldb/level-engine.js'
-import type { KeyValueEngine, KeyValueEngines } from '../../../ports/key-value-engine.js'
+import type { KeyValueEngine } from '../../../ports/key-value-engine.js'
 import type { Log } from '../../../ports/log.js'
-import {
-  CorruptFormatFile,
-  checkStoreFormat,
-  STORE_FORMAT_NAME,
-} from '../../../server/datadir/format-version.js'
+import { formatProblem, STORE_FORMAT_NAME } from '../../../server/datadir/format-version.js'
+import { backendDirectories } from '../../../server/recovery/inspect-backend.js'
+import { inspectLevelDb } from '../../../server/recovery/inspect-leveldb.js'
+import { lateCorruption } from '../../../server/recovery/late-corruption.js'
+import { lockDirectory } from '../../../server/recovery/lock-directory.js'
+import { formatFailure } from '../../../server/recovery/plan.js'
+import { RecoveryError } from '../../../server/recovery/recovery-error.js'
 import { BackendView, flattened } from '../../../store/backend/backend-view.js'
 import { BUCKETS, type Bucket } from '../../../store/backend/buckets.js'
 import { INSTALLING, LIVE } from '../../../store/backend/engine-names.js'
-import { openEngine } from '../../../store/backend/open-engine.js'
-import { promisedVoid } from '../../../store/backend/promised.js'
 import { BoltFile } from '../../../store/bolt/bolt-file.js'
-import { directoryBytes, restoreOwnership } from './backend-files.js'
+import { directoryBytes } from './backend-files.js'
 import { lockDatabase, type StoreAccess } from './file-lock.js'
+import { assertCanStart } from './inspect-member.js'
 import type { StoredRows } from './stored-rows.js'
 
 /** A bbolt file, open for reading. */
@@ -78,11 +77,8 @@ function openFile(path: string): number {
 /** Throws if a later version wrote the data. A corrupt format file does not prevent a rescue. */
 function assertKnownFormat(member: string): void {
   if (statPath(join(member, STORE_FORMAT_NAME))?.isFile() !== true) return
-  try {
-    checkStoreFormat(nodeDisk, member)
-  } catch (error) {
-    if (!(error instanceof CorruptFormatFile)) throw new CommandFailure(failureText(error))
-  }
+  const failure = formatFailure({ format: formatProblem(nodeDisk, member) })
+  if (failure?.code === 'VERSION_TOO_NEW') throw new RecoveryError(failure)
 }
 
 /**
@@ -96,49 +92,54 @@ export function hasLevelDbBackend(dataDir: string): boolean {
   )
 }
 
-/** LevelDB's errors when another process has the backend open. */
-const HELD = /LOCK: Resource temporarily unavailable|LOCK: already held/
-
-/** A LevelDB backend, opened exclusively. */
+/** A LevelDB backend, open for reading. */
 export interface OpenedEngine extends StoredRows {
   readonly engine: KeyValueEngine
-  readonly engines: KeyValueEngines
-  /** The Raft indexes of the snapshots that were received but not installed. */
-  readonly staged: readonly number[]
 }
 
-/** Opens the backend of a stopped member, in either data format. Does not migrate it. */
-export async function openLevelDbBackend(dataDir: string, log: Log): Promise<OpenedEngine> {
-  const directory = join(dataDir, 'member')
-  const engines = new LevelEngines(directory, log)
-  const opened = await openEngine(engines).catch(async (error: unknown) => {
-    await engines.close()
-    if (!HELD.test(failureText(error))) throw error
-    throw new CommandFailure(`${dataDir} is in use: stop the member that runs on it first`)
-  })
-  const { engine, staged } = opened
-  const close = async (): Promise<void> => {
-    await promisedVoid((done) => engine.close(done))
-    await engines.close()
-    restoreOwnership(join(directory, LIVE))
+/** The rows of an open engine whose files are in `directory`. Closing them leaves it open. */
+export async function rowsOfEngine(
+  engine: KeyValueEngine,
+  directory: string,
+): Promise<OpenedEngine> {
+  const view = await BackendView.open(engine)
+  return {
+    engine,
+    bytes: directoryBytes(directory),
+    buckets: BUCKETS,
+    rows: (bucket) => flattened(view.entries(bucket as Bucket)),
+    close: async () => view.close(),
   }
+}
+
+/**
+ * Locks the backend of a stopped member and opens it, in either data format, without changing a
+ * file. With `walDir`, or if the backend is corrupt, rejects unless the member could start.
+ */
+export async function openLevelDbBackend(
+  dataDir: string,
+  log: Log,
+  walDir?: string,
+): Promise<OpenedEngine> {
+  const location = { disk: nodeDisk, dataDir, walDir: walDir ?? walPath(dataDir) }
+  const backends = backendDirectories(location)
+  const files = backends.open(backends.names().includes(INSTALLING) ? INSTALLING : LIVE)
+  const lock = lockDirectory(location)
+  const close = (): Promise<void> => files.close().finally(lock.release)
   try {
-    const view = await BackendView.open(engine)
-    return {
-      engine,
-      engines,
-      staged,
-      bytes: directoryBytes(join(directory, LIVE)),
-      buckets: BUCKETS,
-      rows: (bucket) => flattened(view.entries(bucket as Bucket)),
-      close: () => {
-        view.close()
-        return close()
-      },
+    if (walDir !== undefined) await assertCanStart(location)
+    const { engine, damage } = inspectLevelDb(files)
+    if (damage !== undefined) {
+      if (walDir === undefined) await assertCanStart(location)
+      log.warn('reading the backend as of its last complete batch; the WAL has the later writes', {
+        error: damage,
+      })
     }
+    const store = await rowsOfEngine(engine, files.directory)
+    return { ...store, close: () => store.close().then(close) }
   } catch (error) {
     await close()
-    throw error
+    throw lateCorruption(error, location) ?? error
   }
 }
 
@@ -146,9 +147,10 @@ export async function openLevelDbBackend(dataDir: string, log: Log): Promise<Ope
 export function openBackendOf(
   dataDir: string,
   access: StoreAccess,
+  walDir?: string,
 ): Promise<OpenedDatabase | OpenedEngine> {
   return hasLevelDbBackend(dataDir)
-    ? openLevelDbBackend(dataDir, access.log)
+    ? openLevelDbBackend(dataDir, access.log, walDir)
     : openDatabase(databasePath(dataDir), access)
 }
 

@@ -59,7 +59,7 @@ export class ReplayedStore {
    * imports that file; the directory must be empty.
    */
   static async open(directory: string, base: ReplayBase, log: Log): Promise<ReplayedStore> {
-    const engines = new LevelEngines(directory, log)
+    const engines = new LevelEngines(directory)
     if (base.path !== undefined)
       await copyDatabase(base.path, { engines, to: LIVE, indexOf: (found) => found })
     const opened = await promised<KeyValueEngine>((done) => engines.open(LIVE, done))

@@ -141,7 +141,7 @@ export async function backUp(options: BackupOptions, access: StoreAccess): Promi
   const { dataDir, backupDir, backupWalDir, withV3 } = options
   const { log } = access
   assertOutputNamed(backupDir, 'backup-dir')
-  const store = withV3 ? await openBackendOf(dataDir, access) : undefined
+  const store = withV3 ? await openBackendOf(dataDir, access, options.walDir) : undefined
   try {
     const snapDir = snapPath(dataDir)
     const read = readMemberLog({ snapDir, walDir: options.walDir, log })

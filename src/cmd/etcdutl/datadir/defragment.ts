@@ -3,21 +3,15 @@ import { join } from 'node:path'
 import { humanSize } from '../../../base/format/human-size.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { KeyValueEngine } from '../../../ports/key-value-engine.js'
-import type { Log } from '../../../ports/log.js'
 import { Backend } from '../../../store/backend/backend.js'
 import { WHOLE_RANGE } from '../../../store/backend/buckets.js'
 import { LIVE } from '../../../store/backend/engine-names.js'
 import { promisedVoid } from '../../../store/backend/promised.js'
 import { directoryBytes } from '../backend/backend-files.js'
 import { lockDatabase, type StoreAccess } from '../backend/file-lock.js'
-import {
-  databasePath,
-  hasLevelDbBackend,
-  openDatabase,
-  openLevelDbBackend,
-  snapPath,
-} from '../backend/open-backend.js'
+import { databasePath, hasLevelDbBackend, openDatabase, snapPath } from '../backend/open-backend.js'
 import { type BucketChange, changedBuckets } from '../backend/stored-rows.js'
+import { changeBackend, type WritableBackend } from '../backend/writable-backend.js'
 import { writeDatabase } from './write-files.js'
 
 /** Frees the disk space of deleted rows. The member must be stopped. */
@@ -26,7 +20,7 @@ export async function defragment(dataDir: string, access: StoreAccess): Promise<
   const isOwn = hasLevelDbBackend(dataDir)
   const path = isOwn ? join(dataDir, 'member', LIVE) : databasePath(dataDir)
   log.info('defragmenting', { path, ...sizeOf(path) })
-  if (isOwn) await compactOwn(dataDir, log)
+  if (isOwn) await changeBackend(dataDir, log, compactOwn)
   else await rewriteDatabase(dataDir, new Map(), access)
   log.info('finished defragmenting directory', { path, ...sizeOf(path) })
 }
@@ -37,15 +31,9 @@ function sizeOf(path: string): Readonly<Record<string, unknown>> {
   return { 'current-db-size-bytes': bytes, 'current-db-size': humanSize(bytes) }
 }
 
-async function compactOwn(dataDir: string, log: Log): Promise<void> {
-  const store = await openLevelDbBackend(dataDir, log)
-  try {
-    const { engine } = store
-    if (engine.segmentFiles.list().size > 0) await mergeSegments(engine)
-    else await promisedVoid((done) => engine.compactRange(WHOLE_RANGE, done))
-  } finally {
-    await store.close()
-  }
+function compactOwn({ engine }: WritableBackend): Promise<unknown> {
+  if (engine.segmentFiles.list().size > 0) return mergeSegments(engine)
+  return promisedVoid((done) => engine.compactRange(WHOLE_RANGE, done))
 }
 
 /** Defragments as a running member does. */

@@ -1,5 +1,6 @@
 /** Converts a backend back to data format 1, where LevelDB holds the rows. */
-import { chownSync, existsSync, readdirSync, statSync } from 'node:fs'
+
+import { chownSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { CommandFailure } from '../../../cli/command-failure.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
@@ -10,15 +11,9 @@ import { BUCKETS, engineKey } from '../../../store/backend/buckets.js'
 import { INSTALLING, LIVE } from '../../../store/backend/engine-names.js'
 import { buildEngine, discardStaged, installPending } from '../../../store/backend/open-engine.js'
 import { promisedVoid } from '../../../store/backend/promised.js'
-import { parseSnapshotName } from '../../../store/snapshot/snapshot-name.js'
-import { restoreOwnership } from '../backend/backend-files.js'
-import {
-  hasLevelDbBackend,
-  type OpenedEngine,
-  openLevelDbBackend,
-  snapPath,
-} from '../backend/open-backend.js'
+import { hasLevelDbBackend, type OpenedEngine, rowsOfEngine } from '../backend/open-backend.js'
 import { ReadProgress } from '../backend/read-progress.js'
+import { changeBackend } from '../backend/writable-backend.js'
 
 const BATCH_BYTES = 4 * 1024 * 1024
 
@@ -31,13 +26,12 @@ export async function downgradeFormat(dataDir: string, log: Log): Promise<void> 
     throw new CommandFailure(`${dataDir} is in etcd's format, which every release can import`)
   }
   const member = join(dataDir, 'member')
-  const store = await openLevelDbBackend(dataDir, log)
-  const { engine, engines } = store
-  try {
-    assertNoPendingSnapshot(dataDir, store.staged)
+  await changeBackend(dataDir, log, async ({ engine, engines }) => {
+    const store = await rowsOfEngine(engine, join(member, LIVE))
     // These may have format 2. The leader sends a snapshot again if the member needs one.
     await discardStaged(engines, Number.POSITIVE_INFINITY)
     await buildEngine(engines, INSTALLING, (target) => copyBuckets(store, target))
+    await store.close()
     await promisedVoid((done) => engine.close(done))
     await installPending(engines)
     writeStoreFormat(nodeDisk, member, 1)
@@ -45,20 +39,7 @@ export async function downgradeFormat(dataDir: string, log: Log): Promise<void> 
       const { uid, gid } = statSync(member)
       chownSync(join(member, STORE_FORMAT_NAME), uid, gid)
     }
-  } finally {
-    await store.close()
-    restoreOwnership(join(member, LIVE), member)
-  }
-}
-
-/** A staged backend is needed once its Raft snapshot is saved. */
-function assertNoPendingSnapshot(dataDir: string, staged: readonly number[]): void {
-  const names = existsSync(snapPath(dataDir)) ? readdirSync(snapPath(dataDir)) : []
-  if (!names.some((name) => staged.includes(parseSnapshotName(name)?.index ?? -1))) return
-  throw new CommandFailure(
-    `the member of ${dataDir} stopped while it installed a snapshot: start it with this ` +
-      'version, wait until it has caught up, stop it, and run this command again',
-  )
+  })
 }
 
 async function copyBuckets(store: OpenedEngine, target: KeyValueEngine): Promise<void> {

@@ -91,7 +91,7 @@ export async function exportDirectory(options: ExportOptions, log: Log): Promise
   assertFree(options.toWalDir)
   const snapDir = snapPath(dataDir)
   if (version === '3.6' || version === '3.7') checkV2Content({ snapDir, walDir, log })
-  const store = await openLevelDbBackend(dataDir, log)
+  const store = await openLevelDbBackend(dataDir, log, walDir)
   try {
     const read = readMemberLog({ snapDir, walDir, log })
     const applied = counterOf(await valueAt(store, 'meta', 'consistent_index'))

@@ -1,15 +1,13 @@
 import { dirname } from 'node:path'
-import { logIndex, NO_MEMBER, term, ZERO_INDEX, ZERO_TERM } from '../../../base/ids.js'
+import { logIndex, ZERO_INDEX } from '../../../base/ids.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
-import { SnapshotError } from '../../../store/snapshot/snapshot-error.js'
-import { SnapshotFiles } from '../../../store/snapshot/snapshot-files.js'
-import { snapshotName } from '../../../store/snapshot/snapshot-name.js'
-import { SpareSnapshot } from '../../../store/snapshot/spare-snapshot.js'
-import { readWal, type WalContents, type WalPosition } from '../../../store/wal/replay.js'
-import { hasSnapshotRecord, validSnapshots } from '../../../store/wal/valid-snapshots.js'
-import { WalError } from '../../../store/wal/wal-error.js'
+import { replaceOr, rescue } from '../../../server/recovery/advice.js'
+import { inspectWal } from '../../../server/recovery/inspect-wal.js'
+import { RecoveryError } from '../../../server/recovery/recovery-error.js'
+import { notFound } from '../../../store/wal/replay.js'
+import { WalMetadata } from '../../../wire/disk-messages.js'
 import type { Entry, HardState, Snapshot } from '../../../wire/raftpb.js'
 
 /** The content of a member's WAL from its newest snapshot on. */
@@ -37,67 +35,22 @@ export function readMemberLog(paths: {
   readonly log: Log
 }): ReadLog {
   const { snapDir, walDir, log } = paths
-  const snapshot = newestSnapshot(paths)
-  const from = snapshot?.metadata ?? { index: ZERO_INDEX, term: ZERO_TERM }
-  const contents = readWalFrom(paths, from)
-  if (!contents.isSnapshotFound && snapshot !== undefined) {
-    log.warn('failed to find the match snapshot record', { ...from, srcWAL: walDir, snapDir })
+  const location = { disk: nodeDisk, dataDir: dirname(dirname(snapDir)), walDir }
+  const wal = inspectWal(location)
+  if (wal.kind === 'missing') throw notFound(walDir)
+  if (wal.kind === 'corrupt') {
+    const advice = replaceOr(rescue(location), [], undefined)
+    throw new RecoveryError({ code: 'WAL_CORRUPT', problem: wal.problem, advice })
   }
-  const { metadata, entries } = contents
-  if (metadata === undefined) throw new CommandFailure(`${walDir}: the WAL has no metadata`)
-  const found = contents.hardState ?? { term: ZERO_TERM, vote: NO_MEMBER, commit: ZERO_INDEX }
-  const hardState = {
-    ...found,
-    term: term(Math.max(found.term, from.term)),
-    commit: logIndex(Math.max(found.commit, from.index)),
+  for (const file of wal.corruptSnapshots) log.warn('failed to read a snap file', { ...file })
+  if (wal.isSnapshotLost) throw new MissingSnapshot(snapDir, wal.record.index)
+  const { hardState, entries, snapshot } = wal
+  return {
+    metadata: WalMetadata.encode({ NodeID: wal.id, ClusterID: wal.clusterId }),
+    hardState,
+    entries,
+    snapshot,
   }
-  return { metadata, hardState, entries, snapshot }
-}
-
-function readWalFrom(
-  { snapDir, walDir }: { readonly snapDir: string; readonly walDir: string },
-  from: WalPosition,
-): WalContents {
-  const wal = { disk: nodeDisk, directory: walDir }
-  const assertNewest = (): void => {
-    const newest = validSnapshots(wal).at(-1)?.index ?? 0
-    if (newest > from.index) throw new MissingSnapshot(snapDir, newest)
-  }
-  try {
-    const contents = readWal({ ...wal, from })
-    // A snapshot received from the leader covers entries that were never in this WAL.
-    if (contents.lastIndex > (contents.entries.at(-1) ?? from).index) assertNewest()
-    return contents
-  } catch (error) {
-    if (error instanceof WalError && ['FILE_NOT_FOUND', 'ENTRY_GAP'].includes(error.code))
-      assertNewest()
-    throw error
-  }
-}
-
-/** The newest intact snapshot that has a WAL record. Unlike startup, this renames no files. */
-function newestSnapshot(paths: {
-  readonly snapDir: string
-  readonly walDir: string
-  readonly log: Log
-}): Snapshot | undefined {
-  const { snapDir, walDir, log } = paths
-  const files = new SnapshotFiles({ disk: nodeDisk, directory: snapDir, log })
-  const spare = new SpareSnapshot(nodeDisk, dirname(snapDir)).read()
-  const spareName = spare && snapshotName(spare.metadata)
-  const names = new Set(nodeDisk.stat(snapDir) === undefined ? [] : files.list())
-  if (spareName !== undefined) names.add(spareName)
-  for (const name of [...names].sort().reverse()) {
-    try {
-      const snapshot = spare !== undefined && name === spareName ? spare : files.read(name)
-      if (hasSnapshotRecord({ disk: nodeDisk, directory: walDir }, snapshot.metadata))
-        return snapshot
-    } catch (error) {
-      if (!(error instanceof SnapshotError)) throw error
-      log.warn('failed to read a snap file', { path: `${snapDir}/${name}`, error: error.message })
-    }
-  }
-  return undefined
 }
 
 /**

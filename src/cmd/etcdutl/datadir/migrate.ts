@@ -21,6 +21,7 @@ import {
 } from '../backend/open-backend.js'
 import { storageVersionChange, storageVersionIn } from '../backend/storage-version.js'
 import { type StoredRows, textRow, valueAt } from '../backend/stored-rows.js'
+import { changeBackend, type WritableBackend } from '../backend/writable-backend.js'
 import { rewriteDatabase } from './defragment.js'
 import { readMemberLog } from './member-files.js'
 import {
@@ -49,7 +50,6 @@ export async function migrate(options: MigrateOptions, access: StoreAccess): Pro
   let notes: readonly MigrationNote[] | undefined
   try {
     notes = await notesOn(store, options, log)
-    if (notes !== undefined && isOwn) await noteVersion(store, target)
   } finally {
     await store.close()
   }
@@ -57,7 +57,8 @@ export async function migrate(options: MigrateOptions, access: StoreAccess): Pro
     log.info('storage version up-to-date', { 'storage-version': shortVersion(target) })
     return
   }
-  if (!isOwn) {
+  if (isOwn) await changeBackend(dataDir, log, (backend) => noteVersion(backend, target))
+  else {
     const changes = new Map([['meta', storageVersionChange(target)]])
     await rewriteDatabase(dataDir, changes, access)
   }
@@ -89,7 +90,7 @@ async function versionOf(store: StoredRows): Promise<Version> {
   throw new CommandFailure('missing term information')
 }
 
-async function noteVersion({ engine }: OpenedEngine, version: Version): Promise<void> {
+async function noteVersion({ engine }: WritableBackend, version: Version): Promise<void> {
   const key = engineKey('meta', textRow(STORAGE_VERSION_KEY, '').key)
   const text = storageVersionText(version)
   const batch = engine.batch()

@@ -111,7 +111,6 @@ export async function migrateTo({ values }: ParsedArgs, tools: CommandContext): 
 
 export async function verify({ values }: ParsedArgs, tools: CommandContext): Promise<void> {
   const dataDir = values.text('data-dir')
-  assertStore(dataDir)
   const walDir = values.text('wal-dir') || walPath(dataDir)
   const found = await verifyDirectory({ dataDir, walDir }, tools)
   tools.terminal.out(

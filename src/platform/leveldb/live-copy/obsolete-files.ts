@@ -36,7 +36,7 @@ export interface ObsoleteFilesOptions {
  *   name again, but cannot unlink a directory. The name is absent for a moment in between.
  * - A table that was obsolete before it could be pinned gets an empty directory.
  *
- * `repairCopy` turns the placeholders back into files. Every step is best effort: a failure can
+ * Recovery turns the placeholders back into files. Every step is best effort: a failure can
  * only fail a copy.
  */
 export class ObsoleteFiles {

@@ -1,5 +1,6 @@
 // Goal: damage to a store's files is found before LevelDB opens them, or costs no more than the newest batches. Method:
 // a small real store with tables and a log; bytes of every file are changed, or the file is cut or removed.
+
 import {
   cpSync,
   existsSync,
@@ -12,24 +13,18 @@ import {
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { crc32c } from '../../../../src/base/bytes/crc32c.js'
-import { nodeDisk } from '../../../../src/platform/fs/disk.js'
-import {
-  checkTable,
-  masked,
-  scanLog,
-} from '../../../../src/platform/leveldb/format/level-format.js'
-import { LevelEngines } from '../../../../src/platform/leveldb/level-engine.js'
-import {
-  BackendCorrupt,
-  checkLevelDirectory,
-} from '../../../../src/platform/leveldb/verify/level-check.js'
-import type { EngineEntry, KeyValueEngine } from '../../../../src/ports/key-value-engine.js'
+import { crc32c } from '../../../src/base/bytes/crc32c.js'
+import { nodeDisk } from '../../../src/platform/fs/disk.js'
+import { checkTable, masked, scanLog } from '../../../src/platform/leveldb/format/level-format.js'
+import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
+import { BackendCorrupt } from '../../../src/platform/leveldb/verify/level-check.js'
+import type { EngineEntry, KeyValueEngine } from '../../../src/ports/key-value-engine.js'
 import {
   type Changes,
   readLevelFiles,
   writeLevelFiles,
-} from '../../../simulation/world/level-files.js'
+} from '../../simulation/world/level-files.js'
+import { repairLevelDb } from './repair-leveldb.js'
 
 const BATCHES = 24
 const base = join(import.meta.dirname, '../../../.tmp/level-check')
@@ -44,6 +39,7 @@ const promised = (run: (done: (failure: Error | undefined) => void) => void): Pr
 
 function open(name: string): Promise<KeyValueEngine> {
   return new Promise((resolve, reject) => {
+    repairLevelDb(join(parent, name))
     new LevelEngines(parent).open(name, (failure, engine) =>
       engine === undefined ? reject(failure) : resolve(engine),
     )
@@ -120,9 +116,9 @@ test('a whole store passes, and so do a new one and none', async () => {
   expect(await outcomeOf(() => undefined)).toBe(BATCHES)
   expect(filesOf().some((name) => name.endsWith('.ldb'))).toBe(true)
   expect(filesOf().some((name) => name.endsWith('.log'))).toBe(true)
-  checkLevelDirectory(nodeDisk, join(parent, 'nowhere'))
+  repairLevelDb(join(parent, 'nowhere'))
   mkdirSync(join(parent, 'empty'))
-  checkLevelDirectory(nodeDisk, join(parent, 'empty'))
+  repairLevelDb(join(parent, 'empty'))
 })
 
 test('a changed byte anywhere is refused with file and offset, or costs the newest batches', async () => {
@@ -173,11 +169,11 @@ test('what comes behind a damaged record of a log is cut off and kept', () => {
     writeFileSync(join(folder, file), bytes)
     writeFileSync(join(folder, '999999.log'), bytes)
   })
-  checkLevelDirectory(nodeDisk, join(parent, name))
+  repairLevelDb(join(parent, name))
   const kept = readdirSync(join(parent, name)).filter((one) => one.endsWith('.broken'))
   expect(kept).toHaveLength(2)
   expect(kept).toContain('999999.log.broken')
-  checkLevelDirectory(nodeDisk, join(parent, name))
+  repairLevelDb(join(parent, name))
   expect(readdirSync(join(parent, name))).toContain(kept[0])
 })
 
@@ -191,7 +187,7 @@ test('a log is set aside when the one before, or the list of files, lacks its en
     const folder = join(parent, `logs${copies++}`)
     writeLevelFiles(nodeDisk, folder, whole)
     damage(folder)
-    checkLevelDirectory(nodeDisk, folder)
+    repairLevelDb(folder)
     return [...readLevelFiles(nodeDisk, folder).keys()].join('')
   }
   const cutInHalf = (path: string): void => {
@@ -216,7 +212,8 @@ test('zeros at the end of a log or a manifest are a write that was cut off', asy
 })
 
 describe('what earlier releases left', () => {
-  const firstTable = (): string => checkLevelDirectory(nodeDisk, pristine).tables[0] ?? ''
+  const firstTable = (): string =>
+    join(pristine, filesOf().find((name) => name.endsWith('.ldb')) ?? '')
 
   test('a link to an unverified table is verified, although the table was rewritten', async () => {
     const withLink = (flip: number) => (folder: string) => {
@@ -236,11 +233,10 @@ describe('what earlier releases left', () => {
     // A crash may have truncated the marker.
     for (const note of ['', 'store: x.ldb at offset 0: block checksum mismatch\n']) {
       writeFileSync(join(parent, 'leveldb.damaged'), note)
-      await expect(open(name)).rejects.toThrow(
-        /^store: .*(is damaged|checksum mismatch); replace this member/,
-      )
+      await expect(open(name)).rejects.toThrow(/^store: .*an earlier version found a corrupt table/)
     }
     expect(await lastBatch('new')).toBe(0)
+    rmSync(join(parent, 'leveldb.damaged'))
     expect(await lastBatch(name)).toBe(BATCHES)
   })
 })
@@ -254,7 +250,7 @@ test('what only LevelDB finds wrong is refused with what to do', async () => {
   writeFileSync(join(folder, 'MANIFEST-000001'), record)
   writeFileSync(join(folder, 'CURRENT'), 'MANIFEST-000001\n')
   await expect(open('without-next-file')).rejects.toThrow(
-    /^store: cannot open .*without-next-file: Corruption: .*; replace this member/,
+    /^store: .*without-next-file cannot be read: Corruption: .*; replace this member/,
   )
 })
 

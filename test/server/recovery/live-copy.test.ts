@@ -74,7 +74,7 @@ test.each([
   })
   data.dataDir = copy
   expect(await data.run(valuesOf('a', 'b', 'large'))).toEqual(['3', '2', 'small'])
-  expect(data.warnings.join().includes('lists missing segment data')).toBe(order === 'before')
+  expect(data.warnings.join().includes('rolling the backend back')).toBe(order === 'before')
 })
 
 test('a single member resumes from a backend that is ahead of its WAL', async () => {
@@ -116,8 +116,9 @@ test('an older backend that the WAL does not reach is refused, and can be rescue
   await run('export', data.dataDir, '--to', exported)
   data.dataDir = exported
   cpSync(older, data.path('leveldb'), { recursive: true })
-  await expect(data.run(nothing)).rejects.toThrow(/does not match with snapshot.*etcdutl rescue/)
+  await expect(data.run(nothing)).rejects.toThrow(`rebuilt from ${data.path('snap', 'db')}`)
   rmSync(data.path('snap', 'db'))
+  await expect(data.run(nothing)).rejects.toThrow(/does not match with snapshot.*etcdutl rescue/)
   await rescue(data)
   expect(await data.run(valuesOf('a', 'b'))).toEqual(['1', undefined])
 })

@@ -49,7 +49,7 @@ test('where v2 data may be lost, the start needs the v2 API off once, and warns'
   for (const file of data.snapshotFiles()) writeFileSync(file, 'corrupt')
   for (const _attempt of [1, 2])
     await expect(data.run(getV2)).rejects.toThrow('start once with --enable-v2=false')
-  const again = await run('export', data.dataDir, '--to', join(data.root, 'again'))
+  const again = await run('check', 'v2store', '--data-dir', data.dataDir)
   expect(again.err).toContain('is missing or corrupt: start the member once')
   expect(await data.run(valuesOf('a'), { enableV2: false })).toEqual(['12'])
   expect(data.warnings.join()).toContain('v2 keys and v2 users of this member are lost')

@@ -1,5 +1,5 @@
 /** Keeps data that a repair takes out of use. Nothing reads or deletes these files later. */
-import type { Disk } from '../ports/disk.js'
+import type { Disk } from '../../ports/disk.js'
 
 const COPY_CHUNK_BYTES = 1024 * 1024
 

@@ -1,0 +1,99 @@
+/** Chooses the operator's next step from the findings. Pure. */
+import { resolve } from 'node:path'
+import { shellWord } from '../../base/format/shell-word.js'
+import type { MemberId } from '../../base/ids.js'
+import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
+import type { ServerConfig } from '../../config/server-config.js'
+import { urlTexts } from '../../config/urls/server-url.js'
+import { asConfChangeV2, decodeConfChange } from '../../core/raft/confchange/conf-change.js'
+import { confStateOf } from '../../member/compose/backend-position.js'
+import { type DataPaths, memberPath } from './data-location.js'
+import type { Findings } from './findings.js'
+import type { IntactWal } from './inspect-wal.js'
+import type { Advice } from './recovery-error.js'
+
+/** The flags that a rescue repeats. `etcdutl` knows only the directories. */
+export type RescueConfig = DataPaths &
+  Partial<Pick<ServerConfig, 'name' | 'initialAdvertisePeerUrls'>>
+
+/** Bootstraps a new cluster from a data directory that cannot start. */
+export function rescue(config: RescueConfig): Advice {
+  const { name, dataDir, walDir, initialAdvertisePeerUrls: urls } = config
+  const isDefaultWal = resolve(walDir) === resolve(memberPath(config, 'wal'))
+  const words = [isDefaultWal ? dataDir : `${dataDir}:${walDir}`, '--data-dir', 'NEW-DIR']
+  if (name !== undefined) words.push('--name', name)
+  if (urls !== undefined) words.push('--initial-advertise-peer-urls', urlTexts(urls).join(','))
+  const text =
+    'to bootstrap a new cluster from the intact data and list what is lost, run ' +
+    `"etcdutl rescue ${words.map(shellWord).join(' ')}" and start etcd with --data-dir NEW-DIR`
+  return { action: 'rescue', paths: [], text }
+}
+
+/** `outcome` says what the next start does without those paths. */
+export const moveAway = (paths: readonly string[], outcome: string): Advice => ({
+  action: 'move-away',
+  paths,
+  text: `move ${paths.join(', ')} away and start again; ${outcome}`,
+})
+
+/** The voters after the last entry of a WAL. */
+export function votersOf({ record, snapshot, entries }: IntactWal): readonly MemberId[] {
+  const voters = new Set((snapshot?.metadata ?? record).confState?.voters)
+  for (const entry of entries) {
+    const change = decodeConfChange(entry)
+    for (const { type, nodeId } of change === undefined ? [] : asConfChangeV2(change).changes) {
+      if (type === 'ConfChangeAddNode') voters.add(nodeId)
+      else if (type === 'ConfChangeRemoveNode') voters.delete(nodeId)
+    }
+  }
+  return [...voters]
+}
+
+/**
+ * Prefers a replacement, which needs a quorum of other voters: one of two voters cannot be removed
+ * while it is down. A member whose id is unknown counts as a voter.
+ */
+export function replaceOr(
+  fallback: Advice,
+  voters: readonly MemberId[],
+  id: MemberId | undefined,
+): Advice {
+  const otherCount = voters.length - Number(id === undefined || voters.includes(id))
+  if (otherCount > voters.length / 2) {
+    const text = `${REPLACE_MEMBER_HINT}. If the other members have no quorum: ${fallback.text}`
+    return { action: 'replace-member', paths: [], text }
+  }
+  if (voters.length === 1 || fallback.action === 'move-away') return fallback
+  const text = `${fallback.text}. If another member is intact, recover from its data instead`
+  return { ...fallback, text }
+}
+
+/** The advice for a directory that lacks data. */
+export function adviceFor(findings: Findings, config: RescueConfig): Advice {
+  const { wal, backend } = findings
+  const logged = wal.kind === 'intact' ? wal : undefined
+  const position = 'position' in backend ? backend.position : undefined
+  const isBackendNewer = position !== undefined && position.index > (logged?.lastIndex ?? 0)
+  const voters = isBackendNewer
+    ? confStateOf(position.membership).voters
+    : logged && votersOf(logged)
+  return replaceOr(localAdvice(findings, config), voters ?? [], logged?.id)
+}
+
+/** What can be done without another member. */
+function localAdvice({ wal, backend, rebuild }: Findings, config: RescueConfig): Advice {
+  const newestIndex = backend.kind === 'engine' ? backend.newestIndex : 0
+  if (rebuild !== undefined && wal.kind === 'intact' && newestIndex <= wal.lastIndex) {
+    const source =
+      rebuild.database === undefined
+        ? 'the WAL, which has every entry'
+        : `${rebuild.database} and the WAL`
+    return moveAway(rebuild.paths, `the backend is rebuilt from ${source}`)
+  }
+  const advice = rescue(config)
+  if (backend.kind !== 'missing') return advice
+  const text =
+    `${advice.text}. That recovers only the writes that are still in the WAL, so give it a ` +
+    'backup file as a second argument, or restore a backup'
+  return { ...advice, text }
+}

@@ -1,0 +1,101 @@
+/** The first step of recovery: reads a data directory, and changes nothing. */
+import { failureText } from '../../base/failure-text.js'
+import { type LogIndex, ZERO_INDEX } from '../../base/ids.js'
+import { INSTALLING, LIVE, stagedIndex, stagedName } from '../../store/backend/engine-names.js'
+import {
+  databaseIndex,
+  etcdDatabasePath,
+  importSource,
+  receivedDatabase,
+} from '../datadir/etcd-database-file.js'
+import { formatProblem } from '../datadir/format-version.js'
+import { type DataLocation, isDiskError, memberPath, namesIn } from './data-location.js'
+import type { Findings } from './findings.js'
+import {
+  type BackendDirectories,
+  type BackendFindings,
+  backendDirectories,
+  inspectDatabase,
+  inspectEngine,
+} from './inspect-backend.js'
+import { findCatchUp, findRebuild } from './inspect-history.js'
+import { findStalePaths } from './inspect-restore.js'
+import { inspectWal } from './inspect-wal.js'
+import { RecoveryError } from './recovery-error.js'
+
+/**
+ * Corrupt and missing files are findings. Rejects with RecoveryError READ_FAILED if the operating
+ * system fails to read a file. The caller holds the directory's lock.
+ */
+export async function inspectDirectory(
+  location: DataLocation,
+  backends: BackendDirectories = backendDirectories(location),
+): Promise<Findings> {
+  try {
+    return await inspect(location, backends)
+  } catch (cause) {
+    if (!isSystemError(cause)) throw cause
+    const text = 'check the disk and the permissions of that file, then try again'
+    const advice = { action: 'check-disk', paths: [], text } as const
+    throw new RecoveryError({ code: 'READ_FAILED', problem: failureText(cause), advice }, { cause })
+  }
+}
+
+const isSystemError = (error: unknown): boolean =>
+  error instanceof Error && ('syscall' in error || isSystemError(error.cause) || isDiskError(error))
+
+async function inspect(location: DataLocation, backends: BackendDirectories): Promise<Findings> {
+  const { disk, dataDir, walDir } = location
+  const engines = backends.names()
+  const names = [...new Set([...engines, ...namesIn(disk, memberPath(location))])].sort()
+  // An operator who moves the backend and the snapshots away wants the whole WAL replayed.
+  const usesSpare = engines.length > 0 || disk.stat(importSource(location)) !== undefined
+  const wal = inspectWal(location, { usesSpare })
+  const snapshotIndex = wal.kind === 'intact' ? wal.record.index : ZERO_INDEX
+  const backend = await inspectBackend(location, backends, snapshotIndex)
+  const position = 'position' in backend ? backend.position : undefined
+  const isBehind = backend.kind === 'corrupt' || (position?.index ?? 0) < snapshotIndex
+  const needsHistory = wal.kind === 'intact' && isBehind
+  const catchUp = needsHistory ? position && findCatchUp(location, wal, position) : undefined
+  const database = etcdDatabasePath(dataDir)
+  const index = disk.stat(database)?.kind === 'file' ? databaseIndex(database) : undefined
+  const found = { wal, backend, names, databaseIndex: index }
+  return {
+    ...found,
+    dataDir,
+    walDir,
+    format: formatProblem(disk, memberPath(location)),
+    corruptStaged: await findCorruptStaged(backends, snapshotIndex),
+    catchUp,
+    rebuild: needsHistory && !catchUp ? await findRebuild(location, wal, names) : undefined,
+    stalePaths: findStalePaths(location, found),
+  }
+}
+
+/** A received backend takes the place of the live one once the WAL has its snapshot record. */
+async function inspectBackend(
+  location: DataLocation,
+  backends: BackendDirectories,
+  snapshotIndex: LogIndex,
+): Promise<BackendFindings> {
+  const engines = backends.names()
+  const name = [stagedName(snapshotIndex), INSTALLING, LIVE].find((one) => engines.includes(one))
+  if (name !== undefined) return inspectEngine(backends, name)
+  const path = receivedDatabase(location, snapshotIndex) ?? importSource(location)
+  return location.disk.stat(path) === undefined ? { kind: 'missing' } : inspectDatabase(path)
+}
+
+/** The member installs such a backend unverified if the leader sends the same snapshot again. */
+async function findCorruptStaged(
+  backends: BackendDirectories,
+  snapshotIndex: LogIndex,
+): Promise<readonly string[]> {
+  const corrupt: string[] = []
+  for (const name of backends.names()) {
+    const index = stagedIndex(name) ?? 0
+    if (index <= snapshotIndex) continue
+    const found = await inspectEngine(backends, name)
+    if (found.kind === 'corrupt' || found.wasCut || found.position.index < index) corrupt.push(name)
+  }
+  return corrupt
+}

@@ -1,0 +1,233 @@
+/** The second step of recovery: a pure function from the findings to repairs, or to an error. */
+import { logIndex, ZERO_INDEX, ZERO_TERM } from '../../base/ids.js'
+import { dryRunChanges } from '../../core/membership/dry-run.js'
+import { Membership } from '../../core/membership/membership.js'
+import type { BackendPosition } from '../../member/compose/backend-position.js'
+import { unsupportedVersion } from '../../member/compose/restore-state.js'
+import { IMPORTED_DATABASE, LIVE } from '../../store/backend/engine-names.js'
+import { SPARE_SNAPSHOT } from '../../store/snapshot/spare-snapshot.js'
+import { walErrorTexts } from '../../store/wal/wal-error.js'
+import { ConfChange } from '../../wire/raftpb.js'
+import { etcdDatabasePath } from '../datadir/etcd-database-file.js'
+import { adviceFor, moveAway, rescue } from './advice.js'
+import { memberPath } from './data-location.js'
+import { type FileRepair, setAside } from './file-repairs.js'
+import type { Findings } from './findings.js'
+import type { EngineFindings } from './inspect-backend.js'
+import { HISTORY_FILE, ownDataPaths } from './inspect-restore.js'
+import type { IntactWal } from './inspect-wal.js'
+import { CORRUPTION_MARKER } from './leveldb-tables.js'
+import { planLostSnapshot } from './plan-lost-snapshot.js'
+import { type Comparison, membershipIn, planMismatch } from './plan-mismatch.js'
+import {
+  type Failure,
+  fail,
+  type Plan,
+  type PlanSettings,
+  type Repair,
+  repair,
+  warn,
+} from './repairs.js'
+
+const EMPTY_BACKEND: BackendPosition = {
+  index: ZERO_INDEX,
+  term: ZERO_TERM,
+  membership: { members: [], removed: [], version: undefined },
+  confState: undefined,
+}
+
+/** A plan has repairs only if the member can start after all of them. */
+export function planRecovery(findings: Findings, settings: PlanSettings): Plan {
+  const { wal, backend } = findings
+  const failure = formatFailure(findings) ?? staleFailure(findings)
+  if (failure !== undefined) return failure
+  if (wal.kind === 'corrupt') return fail('WAL_CORRUPT', wal.problem, adviceFor(findings, settings))
+  if (wal.kind === 'missing' || (settings.bootstraps && wal.lastIndex + wal.hardState.term === 0)) {
+    return backend.kind === 'missing'
+      ? repair(...leftoverRepairs(findings))
+      : missingWal(findings, settings)
+  }
+  if (backend.kind === 'corrupt')
+    return fail('BACKEND_CORRUPT', backend.problem, adviceFor(findings, settings))
+  // A backend that was never live has no earlier state: its first batches are only a part of it.
+  if (backend.kind === 'engine' && backend.name !== LIVE && backend.damage !== undefined) {
+    return fail('BACKEND_CORRUPT', backend.damage, adviceFor(findings, settings))
+  }
+  let position = backend.kind === 'missing' ? EMPTY_BACKEND : backend.position
+  // `etcdctl backup --with-v3` drops and renumbers entries, but keeps the database's index.
+  if (backend.kind === 'database' && settings.forceNewCluster) {
+    position = { ...position, index: logIndex(Math.min(position.index, wal.lastIndex)) }
+  }
+  const compared = { findings, settings, wal, position }
+  const plan =
+    versionFailure(position) ??
+    holeFailure(compared) ??
+    (wal.isSnapshotLost ? planLostSnapshot(compared) : planMismatch(compared))
+  if (plan.kind === 'fail') return plan
+  return (
+    voterFailure(compared) ??
+    repair(...backendRepairs(compared), ...snapshotRepairs(wal), ...plan.repairs)
+  )
+}
+
+/** Fails if `member/format` is corrupt, or names a format of a later version. */
+export function formatFailure({ format }: Pick<Findings, 'format'>): Failure | undefined {
+  if (format === undefined) return undefined
+  const recreate = moveAway([format.path], 'the file is recreated')
+  if (!format.isNewer) return fail('FORMAT_CORRUPT', format.problem, recreate)
+  const text =
+    'start the version that wrote it, or a later one. ' +
+    `If none ever ran here, the file is corrupt: ${recreate.text}`
+  return fail('VERSION_TOO_NEW', format.problem, { ...recreate, action: 'upgrade', text })
+}
+
+function versionFailure({ membership }: BackendPosition): Failure | undefined {
+  const found = membership.version && unsupportedVersion(membership.version)
+  return (
+    found &&
+    fail('VERSION_TOO_NEW', found.problem, { action: 'upgrade', paths: [], text: found.hint })
+  )
+}
+
+function staleFailure(findings: Findings): Failure | undefined {
+  if (findings.stalePaths === undefined) return undefined
+  const problem =
+    `${etcdDatabasePath(findings.dataDir)} was restored, but the backend in ` +
+    `${memberPath(findings, LIVE)} has the data from before the restore`
+  if (findings.stalePaths.length === 0) {
+    const text = 'restore the backup again with --wal-dir, into empty data and WAL directories'
+    return fail('BACKEND_STALE', problem, { action: 'restore-backup', paths: [], text })
+  }
+  return fail(
+    'BACKEND_STALE',
+    problem,
+    moveAway(findings.stalePaths, 'the member then serves the restored data'),
+  )
+}
+
+/**
+ * The WAL is created before the backend, so a backend alone means that the WAL was removed or that
+ * its directory is wrong. A fresh start would forget this member's votes and acknowledgements.
+ */
+function missingWal(findings: Findings, settings: PlanSettings): Failure {
+  const { backend, dataDir, walDir } = findings
+  const own = ownDataPaths(findings)
+  const database = etcdDatabasePath(dataDir)
+  const isEtcds = backend.kind === 'database' ? backend.path === database : own.length === 0
+  const problem =
+    `${walErrorTexts.FILE_NOT_FOUND}: no log in ${walDir}, but there is a backend in ` +
+    `${memberPath(findings)}: the WAL was removed, or is in another directory (--wal-dir)` +
+    (isEtcds ? ', or a restore was interrupted' : '') +
+    '. If you emptied snap and wal to start without data, also remove ' +
+    `${[...(isEtcds ? [database] : []), ...own].join(', ')}`
+  const advice = adviceFor(findings, settings)
+  return fail('WAL_MISSING', problem, { ...advice, text: `otherwise, ${advice.text}` })
+}
+
+/** An entry is applied only once it is durable, so no torn write can have left this hole. */
+function holeFailure({ findings, settings, wal, position }: Comparison): Failure | undefined {
+  if (wal.hole === undefined || position.index <= wal.lastIndex) return undefined
+  const problem =
+    `wal: a sector is zeroed (${wal.hole}) before entry ${position.index}, ` +
+    'which the backend has applied'
+  return fail('WAL_CORRUPT', problem, adviceFor(findings, settings))
+}
+
+/** Releases up to 0.8.1 could write a Raft log that removes the last voter. */
+function voterFailure({ settings, wal, position }: Comparison): Failure | undefined {
+  const { clusterId, entries, snapshot } = wal
+  const removes = entries.some(
+    ({ type, data }) =>
+      type === 'EntryConfChange' && ConfChange.decode(data).type === 'ConfChangeRemoveNode',
+  )
+  if (!removes || wal.isSnapshotLost) return undefined
+  const { members, removed } = position.membership
+  const { lastVoterRemovedAt: index } = dryRunChanges({
+    membership: new Membership({
+      clusterId,
+      stored: membershipIn(snapshot),
+      rowIds: members.map(({ id }) => id),
+      removedRowIds: removed,
+      learnersMax: Number.POSITIVE_INFINITY,
+    }),
+    voters: snapshot?.metadata.confState.voters ?? [],
+    entries,
+    appliedIndex: position.index,
+  })
+  if (index === undefined) return undefined
+  const problem =
+    `cannot start from ${settings.dataDir}: WAL entry ${index} removes the last voter of the ` +
+    'cluster, probably written by an earlier start with --force-new-cluster'
+  return fail('NO_VOTER', problem, rescue(settings))
+}
+
+const onFiles = (files: readonly FileRepair[], engine?: string): readonly Repair[] =>
+  files.length === 0 ? [] : [{ kind: 'repair-files', files, ...(engine && { engine }) }]
+
+/** Files that describe a backend which is gone, and that would be taken to describe the next. */
+function leftoverRepairs(findings: Findings): readonly Repair[] {
+  const { backend, dataDir, names } = findings
+  const leftovers = [CORRUPTION_MARKER]
+  if (backend.kind === 'missing') leftovers.push(SPARE_SNAPSHOT)
+  if (backend.kind === 'database' && backend.path === etcdDatabasePath(dataDir))
+    leftovers.push(IMPORTED_DATABASE, HISTORY_FILE)
+  return onFiles(
+    leftovers
+      .filter((name) => names.includes(name))
+      .map((name) => setAside(memberPath(findings, name))),
+  )
+}
+
+function backendRepairs({ findings, settings, wal }: Comparison): readonly Repair[] {
+  const { backend } = findings
+  const repairs = [...leftoverRepairs(findings)]
+  if (backend.kind === 'database') {
+    const indexMax = settings.forceNewCluster ? wal.lastIndex : undefined
+    repairs.push(
+      { kind: 'import-database', path: backend.path, indexMax },
+      { kind: 'install-backend' },
+    )
+  } else if (backend.kind === 'engine') {
+    repairs.push(...engineRepairs(backend))
+    if (backend.name !== LIVE || backend.unmigrated !== undefined)
+      repairs.push({ kind: 'install-backend' })
+  }
+  for (const name of findings.corruptStaged) repairs.push({ kind: 'discard-backend', name })
+  return repairs
+}
+
+/** The segments come first: once the logs are cut, nothing shows that their rows were in use. */
+function engineRepairs({
+  name,
+  damage,
+  position,
+  segmentRepairs,
+  levelRepairs,
+}: EngineFindings): readonly Repair[] {
+  const repairs = [...onFiles(segmentRepairs), ...onFiles(levelRepairs, name)]
+  if (damage === undefined) return repairs
+  const message = 'rolling the backend back to its last complete batch, and replaying the WAL'
+  return [warn(message, { error: damage, 'backend-index': position.index }), ...repairs]
+}
+
+function snapshotRepairs({
+  corruptSnapshots,
+  snapshot,
+  snapshotSource,
+}: IntactWal): readonly Repair[] {
+  const repairs = corruptSnapshots.flatMap(({ path, error }) => [
+    warn('failed to read a snap file', { path, error }),
+    ...onFiles([setAside(path)]),
+  ])
+  if (snapshot === undefined || snapshotSource === undefined) return repairs
+  const message =
+    snapshotSource === 'spare'
+      ? 'restored a missing or corrupt snap file from its spare copy'
+      : 'the snapshot file of the restore was missing or corrupt; rebuilt it from the WAL. Any ' +
+        'v2 keys and v2 users that came with the restore are lost'
+  return [
+    ...repairs,
+    { kind: 'write-snapshot-file', snapshot },
+    warn(message, { 'snapshot-index': snapshot.metadata.index }),
+  ]
+}

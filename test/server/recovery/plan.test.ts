@@ -1,0 +1,234 @@
+// Goal: each combination of findings gets the right repairs, or the right code and advice. Method: a table. The default
+// is a single member whose snapshot is at entry 10, whose backend is at 15, and whose WAL ends at 20.
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { clusterId, logIndex, memberId, term } from '../../../src/base/ids.js'
+import {
+  type BackendPosition,
+  snapshotOfBackend,
+} from '../../../src/member/compose/backend-position.js'
+import { setAside } from '../../../src/server/recovery/file-repairs.js'
+import type { Findings } from '../../../src/server/recovery/findings.js'
+import type { EngineFindings } from '../../../src/server/recovery/inspect-backend.js'
+import type { IntactWal } from '../../../src/server/recovery/inspect-wal.js'
+import { planRecovery } from '../../../src/server/recovery/plan.js'
+import { ADVICE_ACTIONS, RECOVERY_CODES } from '../../../src/server/recovery/recovery-error.js'
+import type { PlanSettings } from '../../../src/server/recovery/repairs.js'
+import { stagedName } from '../../../src/store/backend/engine-names.js'
+import { ConfChange, Entry } from '../../../src/wire/raftpb.js'
+
+function at(index: number, voters = 1, [major, minor] = [3, 7]): BackendPosition {
+  const members = Array.from({ length: voters }, (_, n) => ({
+    id: memberId(BigInt(n + 1)),
+    name: `m${n}`,
+    peerUrls: [`http://m${n}:1`],
+    clientUrls: [],
+    isLearner: false,
+  }))
+  const version = major === 0 ? undefined : { major, minor, patch: 0, preRelease: '' }
+  return {
+    index: logIndex(index),
+    term: term(2),
+    membership: { members, removed: [], version },
+    confState: undefined,
+  }
+}
+
+function wal(changes: Partial<IntactWal> = {}, from = at(10)): IntactWal {
+  const snapshot = snapshotOfBackend(from)
+  return {
+    kind: 'intact',
+    id: memberId(1n),
+    clusterId: clusterId(1n),
+    record: snapshot.metadata,
+    snapshot,
+    isSnapshotLost: false,
+    corruptSnapshots: [],
+    hardState: { term: term(2), vote: memberId(1n), commit: logIndex(20) },
+    entries: Array.from({ length: 10 }, (_, n) =>
+      Entry.create({ index: logIndex(11 + n), term: term(2) }),
+    ),
+    lastIndex: logIndex(20),
+    hole: undefined,
+    replay: {} as IntactWal['replay'],
+    ...changes,
+  }
+}
+
+const engine = (
+  position: BackendPosition,
+  changes: Partial<EngineFindings> = {},
+): EngineFindings => ({
+  kind: 'engine',
+  name: 'leveldb',
+  position,
+  damage: undefined,
+  newestIndex: position.index,
+  wasCut: false,
+  segmentRepairs: [],
+  levelRepairs: [],
+  unmigrated: undefined,
+  ...changes,
+})
+
+const rolledBack = (position: BackendPosition, newest = 18): EngineFindings =>
+  engine(position, {
+    damage: 'cut',
+    newestIndex: logIndex(newest),
+    segmentRepairs: [setAside('segment')],
+    levelRepairs: [setAside('log')],
+  })
+
+const database = (index: number) =>
+  ({ kind: 'database', path: 'd/member/snap/db', position: at(index) }) as const
+
+const MISSING = { kind: 'missing' } as const
+const CORRUPT = { kind: 'corrupt', problem: 'bad checksum' } as const
+const [OF_TWO, OF_THREE] = [wal({}, at(10, 2)), wal({}, at(10, 3))]
+const LOST = wal({ snapshot: undefined, isSnapshotLost: true })
+const UNVERSIONED = wal({}, at(10, 1, [0, 0]))
+const BEFORE_35 = { ...UNVERSIONED, record: { ...UNVERSIONED.record, confState: undefined } }
+const REMOVAL = Entry.create({
+  type: 'EntryConfChange',
+  index: logIndex(20),
+  data: ConfChange.encode({ type: 'ConfChangeRemoveNode', nodeId: memberId(1n) }),
+})
+const IMPORT = 'import-database install-backend'
+const rebuild = { database: undefined, paths: ['d/member/leveldb'] }
+const format = { path: 'd/member/format', problem: 'bad', isNewer: false }
+
+const DEFAULTS: Findings & PlanSettings = {
+  dataDir: 'd',
+  walDir: 'd/member/wal',
+  format: undefined,
+  wal: wal(),
+  backend: engine(at(15)),
+  databaseIndex: undefined,
+  names: [],
+  corruptStaged: [],
+  catchUp: undefined,
+  rebuild: undefined,
+  stalePaths: undefined,
+  enableV2: true,
+  forceNewCluster: false,
+  bootstraps: true,
+}
+
+test.each<[string, Partial<typeof DEFAULTS>, string]>([
+  ['an intact directory', {}, ''],
+  ['an empty directory', { wal: MISSING, backend: MISSING }, ''],
+  ['a backend at the snapshot', { backend: engine(at(10)) }, ''],
+  ['a backend at the end of the WAL', { backend: engine(at(20)) }, ''],
+  ['a corrupt format file', { format }, 'FORMAT_CORRUPT move-away'],
+  ['a later format', { format: { ...format, isNewer: true } }, 'VERSION_TOO_NEW upgrade'],
+  ['a later cluster version', { backend: engine(at(15, 1, [3, 99])) }, 'VERSION_TOO_NEW upgrade'],
+  ['a restore over old data', { stalePaths: ['old'], wal: CORRUPT }, 'BACKEND_STALE move-away'],
+  ['a restore without --wal-dir', { stalePaths: [] }, 'BACKEND_STALE restore-backup'],
+  ['no WAL', { wal: MISSING }, 'WAL_MISSING rescue'],
+  ['no WAL, 3 voters', { wal: MISSING, backend: engine(at(15, 3)) }, 'WAL_MISSING replace-member'],
+  ['a corrupt WAL', { wal: CORRUPT }, 'WAL_CORRUPT rescue'],
+  ['a corrupt WAL alone', { wal: CORRUPT, backend: MISSING }, 'WAL_CORRUPT rescue'],
+  ['a hole after the applied entries', { wal: wal({ hole: 'h' }) }, ''],
+  [
+    'a hole before them',
+    { wal: wal({ hole: 'h' }), backend: engine(at(21)) },
+    'WAL_CORRUPT rescue',
+  ],
+  ['a short WAL', { backend: engine(at(21)) }, 'snapshot-backend'],
+  [
+    'a short WAL of a later term',
+    { backend: engine({ ...at(21), term: term(1) }) },
+    'WAL_BEHIND rescue',
+  ],
+  ['a short WAL that has a peer', { wal: OF_TWO, backend: engine(at(21)) }, 'WAL_BEHIND rescue'],
+  ['a short WAL, 3 voters', { backend: engine(at(21, 3)) }, 'WAL_BEHIND replace-member'],
+  ['a removed last voter', { wal: wal({ entries: [REMOVAL] }) }, 'NO_VOTER rescue'],
+  ['a corrupt backend', { backend: CORRUPT }, 'BACKEND_CORRUPT rescue'],
+  ['a corrupt backend, whole WAL', { backend: CORRUPT, rebuild }, 'BACKEND_CORRUPT move-away'],
+  ['a corrupt backend, 2 voters', { backend: CORRUPT, wal: OF_TWO }, 'BACKEND_CORRUPT rescue'],
+  [
+    'a corrupt backend, 3 voters',
+    { backend: CORRUPT, wal: OF_THREE },
+    'BACKEND_CORRUPT replace-member',
+  ],
+  [
+    'a corrupt learner',
+    { backend: CORRUPT, wal: wal({ id: memberId(9n) }) },
+    'BACKEND_CORRUPT replace-member',
+  ],
+  ['no backend', { backend: MISSING }, 'BACKEND_MISSING rescue'],
+  ['no backend, whole WAL', { backend: MISSING, rebuild }, 'BACKEND_MISSING move-away'],
+  ['no backend after a restore', { backend: MISSING, wal: UNVERSIONED }, 'BACKEND_MISSING rescue'],
+  ['no backend in etcd 2.3', { backend: MISSING, wal: wal({}, at(10, 1, [2, 3])) }, ''],
+  ['no backend in etcd 2.0', { backend: MISSING, wal: BEFORE_35 }, ''],
+  [
+    'a backend cut to nothing',
+    { backend: engine(at(0), { wasCut: true }), wal: BEFORE_35 },
+    'BACKEND_BEHIND rescue',
+  ],
+  ['an old backend', { backend: engine(at(9)) }, 'BACKEND_BEHIND rescue'],
+  ['an old backend that the WAL reaches', { backend: engine(at(9)), catchUp: [] }, 'roll-forward'],
+  ['a rollback after the snapshot', { backend: rolledBack(at(12)) }, 'segment log'],
+  [
+    'a rollback within the WAL',
+    { backend: rolledBack(at(5)), catchUp: [] },
+    'segment log roll-forward',
+  ],
+  ['a rollback beyond the WAL', { backend: rolledBack(at(5)) }, 'BACKEND_CORRUPT rescue'],
+  [
+    'a rollback that hides a short WAL',
+    { backend: rolledBack(at(12, 3), 21), wal: OF_THREE },
+    'WAL_BEHIND replace-member',
+  ],
+  [
+    'a rebuild from a short WAL',
+    { backend: rolledBack(at(5), 21), rebuild },
+    'BACKEND_CORRUPT rescue',
+  ],
+  ['a received backend', { backend: engine(at(10), { name: stagedName(10) }) }, 'install-backend'],
+  [
+    'a cut received backend',
+    { backend: { ...rolledBack(at(10)), name: stagedName(10) } },
+    'BACKEND_CORRUPT rescue',
+  ],
+  ['a corrupt unused backend', { corruptStaged: [stagedName(30)] }, 'discard-backend'],
+  ['a database file', { backend: database(15) }, IMPORT],
+  [
+    'a second database file',
+    { backend: database(15), names: ['imported.db'] },
+    `d/member/imported.db ${IMPORT}`,
+  ],
+  ['a renumbered backup', { backend: database(30), forceNewCluster: true }, IMPORT],
+  [
+    'a corrupt snapshot file with a spare',
+    { wal: wal({ corruptSnapshots: [{ path: 'snap', error: '' }], snapshotSource: 'spare' }) },
+    'snap write-snapshot-file',
+  ],
+  ['no snapshot', { wal: LOST }, 'SNAPSHOT_MISSING disable-v2'],
+  ['no snapshot and no v2 API', { wal: LOST, enableV2: false }, 'snapshot-backend'],
+  ['no snapshot in etcd 3.7', { wal: LOST, databaseIndex: 15 }, 'snapshot-backend'],
+  [
+    'no snapshot and an old backend',
+    { wal: LOST, backend: engine(at(9)) },
+    'SNAPSHOT_MISSING rescue',
+  ],
+])('%s', (_, changes, expected) => {
+  const given = { ...DEFAULTS, ...changes }
+  const plan = planRecovery(given, given)
+  const words =
+    plan.kind === 'fail'
+      ? [plan.code, plan.advice.action]
+      : plan.repairs.flatMap((one) =>
+          one.kind === 'repair-files' ? one.files.map(({ path }) => path) : one.kind,
+        )
+  expect(words.filter((word) => word !== 'warn').join(' ')).toBe(expected)
+})
+
+test('the manual explains every code and every action', () => {
+  const page = readFileSync(
+    `${import.meta.dirname}/../../../docs/reference/startup-errors.md`,
+    'utf8',
+  )
+  const documented = [...page.matchAll(/^\| `([\w-]+)` \|/gm)].map(([, name]) => name)
+  expect(documented).toEqual([...RECOVERY_CODES, ...ADVICE_ACTIONS])
+})
