@@ -1,0 +1,71 @@
+// Goal: a follower and the leader's peer port agree on batches of renewals, and reuse connections.
+// Method: both ends over loopback, with a mock member.
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { expect, onTestFinished, test } from 'vitest'
+import { clusterId, memberId, ZERO_INDEX } from '../../../src/base/ids.js'
+import { BATCH_LEASES_MAX } from '../../../src/member/lease/lease-forwarder.js'
+import type { Member } from '../../../src/member/member.js'
+import { createLeaderCalls, createLeasePool } from '../../../src/server/peer-port/leader-calls.js'
+import { PeerRoutes } from '../../../src/server/peer-port/peer-routes.js'
+import { optionsWith } from '../../member/options-with.js'
+
+const RENEWED = { kind: 'renewed', ttlSeconds: 5 } as const
+const NOT_FOUND = { kind: 'failed', code: 'LEASE_NOT_FOUND' } as const
+const [MISSING, SLOW] = [1n, 2n]
+
+async function setup(isLeader = true) {
+  const member = optionsWith<Member>({
+    id: memberId(1n),
+    clusterId: clusterId(1n),
+    isLeader,
+    appliedIndex: ZERO_INDEX,
+    committedIndex: ZERO_INDEX,
+    renewLease: (id, done) => {
+      if (id !== SLOW) done(id === MISSING ? NOT_FOUND : RENEWED)
+    },
+  })
+  const routes = new PeerRoutes(member, optionsWith({}), optionsWith({}))
+  const counts = { connections: 0 }
+  const server = createServer({ keepAliveTimeout: 0 }, (request, response) =>
+    routes.handle(request, response),
+  )
+  server.on('connection', () => counts.connections++)
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const urls = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`]
+  const options = { dialTimeoutMs: 30_000, timeoutMs: 30_000 }
+  const pool = createLeasePool(options)
+  onTestFinished(() => {
+    pool.destroy()
+    server.close()
+  })
+  const calls = createLeaderCalls(
+    () => ({ ...options, pool }),
+    optionsWith({}),
+    () => undefined,
+  )
+  const renew = (ids: bigint[]) => new Promise((done) => calls.keepAliveBatch(urls, ids, done))
+  return { counts, renew }
+}
+
+test('a full batch has a result for each lease but the slow one', async () => {
+  const { renew } = await setup()
+  const longIds = Array.from({ length: BATCH_LEASES_MAX - 2 }, (_, at) => BigInt(-1 - at))
+  const expected = [NOT_FOUND, undefined, ...longIds.map(() => RENEWED)]
+  expect(await renew([MISSING, SLOW, ...longIds])).toEqual(expected)
+})
+
+test('a member that is not the leader rejects a batch instead of forwarding it', async () => {
+  const { renew } = await setup(false)
+  expect(await renew([3n])).toEqual([{ kind: 'failed', code: 'TIMEOUT' }])
+})
+
+test('the connections of concurrent calls are reused', async () => {
+  const { counts, renew } = await setup()
+  for (const _ of [1, 2]) {
+    await Promise.all(Array.from({ length: 20 }, () => renew([3n])))
+    await new Promise(setImmediate)
+  }
+  expect(counts.connections).toBe(20)
+})
