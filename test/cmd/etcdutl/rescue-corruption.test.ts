@@ -63,6 +63,7 @@ beforeAll(async () => {
   })
   rmSync(at('intact/member/imported.db'))
   await saveBackup(at('intact'), at('backup.db'))
+  cpSync(at('backup.db.export'), at('earlier'), { recursive: true })
   await withMember(at('intact'), async (post) => {
     await post('lease/grant', { ID: 6, TTL: 9000 })
     await post('kv/put', { ...pair('b', '<b>'), lease: 6 })
@@ -184,6 +185,10 @@ test('a deleted key or an old value that comes back is listed', async () => {
 test('a backend without a WAL has all keys, but may lack the latest writes', async () => {
   const { dataDir, kinds, listed } = await rescue(copyWith(remove('wal'), remove('snap')))
   expect([await hashOf(dataDir), listed, kinds]).toEqual([intactHash, [], ['latest-writes', 'v2']])
+})
+
+test('an earlier copy of the directory does not vouch for a missing WAL', async () => {
+  expect((await rescue(copyWith(remove('wal')), at('earlier'))).kinds).toContain('latest-writes')
 })
 
 test('an incomplete WAL without a backend yields the keys that it wrote', async () => {

@@ -28,7 +28,7 @@ export async function chooseBackend(
     best = repaired
     break
   }
-  const isEndKnown = reach >= log.end && survivors.some(({ isEndLost }) => !isEndLost)
+  const isEndKnown = reach >= log.end && log.isEndKnown
   if (best?.isComplete && isEndKnown) return best
   const fragments = await newestFragments(survivors)
   if (best === undefined) return new RepairedBackend(fragments)

@@ -1,5 +1,5 @@
 import type { Entry, Snapshot } from '../../../wire/raftpb.js'
-import type { Survivor } from './survivor.js'
+import { coverageOf, type Survivor } from './survivor.js'
 
 /** Entries `from` to `to`, inclusive. */
 export interface IndexRange {
@@ -13,6 +13,8 @@ export class MergedLog {
   readonly entries: readonly Entry[]
   /** The last index that is known to have existed. */
   readonly end: number
+  /** False if a missing or corrupt end of a WAL may have had later entries. */
+  readonly isEndKnown: boolean
   /** The newest intact snapshot file. */
   readonly snapshot: Snapshot | undefined
 
@@ -30,6 +32,12 @@ export class MergedLog {
     this.end = Math.max(
       ...survivors.map((one, at) => Math.max(one.commit, at === 0 ? one.end.index : 0)),
     )
+    const complete = survivors.filter(({ isEndLost }) => !isEndLost)
+    // An earlier copy of a directory is complete too, but proves nothing.
+    const current = complete.find(({ end }) => end.index >= this.end)
+    this.isEndKnown =
+      current !== undefined &&
+      (complete.length === survivors.length || coverageOf(current, complete).isQuorum)
     this.snapshot = survivors
       .flatMap(({ snapshot }) => snapshot ?? [])
       .sort((a, b) => b.metadata.index - a.metadata.index)[0]

@@ -24,7 +24,7 @@ import { operationsOf } from './logged-writes.js'
 import { entriesText, type Loss } from './loss.js'
 import { type IndexRange, MergedLog } from './merged-log.js'
 import type { RepairedBackend } from './repaired-backend.js'
-import { coverageOf, type Survivor } from './survivor.js'
+import type { Survivor } from './survivor.js'
 
 export interface RescueSources {
   /** The newest first; at least one. */
@@ -65,10 +65,7 @@ function recordLoss(
   loss: Loss,
 ): void {
   const last = Math.max(position.index, log.entries.at(-1)?.index ?? 0)
-  const complete = survivors.filter(({ isEndLost }) => !isEndLost)
-  const isEndKnown =
-    complete.length === survivors.length || coverageOf(survivors[0] as Survivor, complete).isQuorum
-  if (last !== log.end || !isEndKnown) {
+  if (last !== log.end || !log.isEndKnown) {
     loss.add(
       'latest-writes',
       `the end of the WAL is missing or corrupt; any write after entry ${last} is lost`,
