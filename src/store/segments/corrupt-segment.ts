@@ -1,3 +1,4 @@
+import { keyText } from '../../base/format/key-text.js'
 import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 
 /** The advice for a cluster in which no member can be replaced. */
@@ -27,3 +28,10 @@ export class CorruptSegment extends Error {
 export class UnreadableSegment extends CorruptSegment {
   override readonly name = 'UnreadableSegment'
 }
+
+/** A longer key is truncated in an error message. */
+const KEY_LENGTH_MAX = 512
+
+/** Names a row's key at the end of a reason, if the key is known. */
+export const keySuffix = (key: Uint8Array | undefined): string =>
+  key === undefined ? '' : ` (key ${keyText(key, KEY_LENGTH_MAX)})`

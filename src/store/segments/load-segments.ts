@@ -1,9 +1,12 @@
 /** Reads the segments at startup: the index of each sealed one, and all of the open one. */
+import { bytesFromLatin1 } from '../../base/bytes/latin1.js'
 import { getWord } from '../../base/bytes/words.js'
 import { type Steps, wait } from '../../base/scheduling/steps.js'
+import { readStoredKey } from '../../core/mvcc/stored-key-value.js'
 import type { EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { SegmentFiles } from '../../ports/segment-files.js'
-import { CorruptSegment } from './corrupt-segment.js'
+import { WireError } from '../../wire/reader.js'
+import { CorruptSegment, keySuffix, UnreadableSegment } from './corrupt-segment.js'
 import { CHUNK_ROWS } from './deleted-rows.js'
 import { fillCorruptRecords } from './filler-records.js'
 import { faultIn } from './read-around-errors.js'
@@ -11,6 +14,7 @@ import { BLOCK_BYTES, Segment } from './segment.js'
 import {
   claimedRecordBytes,
   isRecordIntact,
+  RECORD_BYTES_MIN,
   RECORD_PREFIX_BYTES,
   recordBytes,
   rowOfRecord,
@@ -187,8 +191,28 @@ function* readWithFillers(segment: Segment, listed: ListedSegment): Steps<Uint8A
   })
   if (live !== undefined) {
     const fault = faultIn(faults, offset + live.at, offset + live.end)
-    throw fault ?? segment.corrupt(offset + live.at, 'a row has a wrong checksum')
+    if (!(fault instanceof UnreadableSegment)) {
+      throw fault ?? segment.corrupt(offset + live.at, 'a row has a wrong checksum')
+    }
+    const key =
+      live.kind === 'corrupt' ? keyIn(bytes.subarray(live.at, fault.offset - offset)) : undefined
+    throw new UnreadableSegment(
+      fault.path,
+      fault.offset,
+      `a row cannot be read: ${fault.reason}${keySuffix(key)}`,
+    )
   }
   segment.damage ??= faults[0]?.error ?? segment.corrupt(offset, 'a deleted row is corrupt')
   return bytes
+}
+
+/** The key in the readable start of a record; undefined if that ends too early. */
+function keyIn(start: Uint8Array): Uint8Array | undefined {
+  if (start.length <= RECORD_BYTES_MIN + 1) return undefined
+  try {
+    return bytesFromLatin1(readStoredKey(rowOfRecord(start, 0).value))
+  } catch (error) {
+    if (error instanceof WireError) return undefined
+    throw error
+  }
 }

@@ -1,10 +1,9 @@
 import { crc32c } from '../../base/bytes/crc32c.js'
-import { keyText } from '../../base/format/key-text.js'
 import { invariant } from '../../base/invariant.js'
 import type { Steps } from '../../base/scheduling/steps.js'
 import type { Row } from '../../core/mvcc/rows.js'
 import type { FileSpan, SegmentFiles } from '../../ports/segment-files.js'
-import { CorruptSegment, UnreadableSegment } from './corrupt-segment.js'
+import { CorruptSegment, keySuffix, UnreadableSegment } from './corrupt-segment.js'
 import { DeletedRows } from './deleted-rows.js'
 import {
   faultIn,
@@ -24,8 +23,6 @@ import { keyInIndex, type SegmentIndexWriter } from './segment-index.js'
 
 /** Consecutive records are read in blocks of up to this size, or of one record. */
 export const BLOCK_BYTES = 512 * 1024
-/** A longer key is truncated in an error message. */
-const KEY_LENGTH_MAX = 512
 
 /** The size and checksum of the index that follows the records of a sealed segment. */
 export interface SealedIndex {
@@ -149,10 +146,9 @@ export class Segment {
   /** The error for a row whose read failed with `fault`, or else has a wrong checksum. */
   #rowError(position: number, fault: CorruptSegment | undefined): CorruptSegment {
     const { table } = this
-    const key = this.#keyAt(position)
     const row = `the row of revision ${table.main(position)}.${table.sub(position)}`
     const problem = fault === undefined ? 'has a wrong checksum' : `cannot be read: ${fault.reason}`
-    const suffix = key === undefined ? '' : ` (key ${keyText(key, KEY_LENGTH_MAX)})`
+    const suffix = keySuffix(this.#keyAt(position))
     const Failure = fault instanceof UnreadableSegment ? UnreadableSegment : CorruptSegment
     return new Failure(
       this.files.pathOf(this.id),

@@ -147,4 +147,5 @@ test('an unreadable live row is reported as a read error, with its key', async (
     `${opened.files.pathOf(1)} at offset 20090: the row of revision 4.0 cannot be read: EIO (key a)`,
   )
   expect(opened.failures).toEqual([expect.any(UnreadableSegment)])
+  await expect(withBadSector(2, 1)).rejects.toThrow('12288: a row cannot be read: EIO (key c)')
 })
