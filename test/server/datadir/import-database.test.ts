@@ -70,7 +70,7 @@ test('without a database file nothing happens', async () => {
 
 test('a corrupt file is rejected every time, and an intact one is imported afterwards', async () => {
   const corrupt = Buffer.from(image)
-  const leaf = Math.floor(corrupt.indexOf('key/6') / PAGE_BYTES) * PAGE_BYTES
+  const leaf = Math.floor(corrupt.indexOf('key/') / PAGE_BYTES) * PAGE_BYTES
   corrupt.fill(0xff, leaf, leaf + 8)
   await expect(importFile(corrupt)).rejects.toThrow(`cannot import ${path}: page `)
   await expect(importFile()).rejects.toThrow(`cannot import ${path}: page `)
