@@ -2,7 +2,7 @@ import type { CallContext } from '../../ports/rpc.js'
 import type { ServedMember } from './served-member.js'
 
 /** Election timeouts without a leader after which guarded streams are ended; 2 to 3 in etcd. */
-const LEADERLESS_TIMEOUTS_MAX = 2.5
+const LEADERLESS_TIMEOUTS_MAX = 2
 
 /**
  * Ends streams that were opened with `hasleader: true` when there has been no leader for too long.
