@@ -33,6 +33,7 @@ func session(ctx context.Context, name, urls string) any {
 		}
 		seen[got.Header.MemberId] = true
 	}
+	watch := client.Watch(ctx, name+"0")
 	for round := range 6 {
 		key := fmt.Sprint(name, round)
 		if _, err := client.Put(ctx, key, ""); err != nil {
@@ -45,6 +46,9 @@ func session(ctx context.Context, name, urls string) any {
 		if got.Kvs[0].Version != 1 {
 			return "a put was applied twice"
 		}
+	}
+	if response := <-watch; len(response.Events) == 0 {
+		return response.Err()
 	}
 	return "ok"
 }

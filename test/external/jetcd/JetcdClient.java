@@ -244,10 +244,17 @@ public class JetcdClient {
       for (var seen = new HashSet<Long>(); seen.size() < urls.split(",").length; ) {
         seen.add(get(client.getKVClient().get(bytes(name), local)).getHeader().getMemberId());
       }
+      var created = new CompletableFuture<Boolean>();
+      var changed = new CompletableFuture<Boolean>();
+      client.getWatchClient().watch(bytes(name + 0), WatchOption.builder().withCreateNotify(true).build(),
+          response -> (response.getEvents().isEmpty() ? created : changed).complete(true),
+          (Throwable failure) -> changed.completeExceptionally(failure));
+      get(created);
       for (int round = 0; round < 6; round++) {
         get(client.getKVClient().put(bytes(name + round), bytes("")));
         same(1L, get(client.getKVClient().get(bytes(name + round))).getKvs().get(0).getVersion());
       }
+      get(changed);
       System.out.println(name + " ok");
     } catch (Throwable failure) {
       System.out.println(name + " " + failure);

@@ -1,5 +1,5 @@
 // Goal: real clients leave an isolated member if they know another one, and otherwise wait for it. Method: three members whose
-// peer connections pass through relays. A session is a new client that writes and reads six keys, each of which must have version 1.
+// peer connections pass through relays. A session is a new client that opens a watch, and writes and reads six keys.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
@@ -83,18 +83,21 @@ function external(program: string, ...args: string[]): Session {
 async function writeAndRead(
   name: string,
   urls: readonly string[],
-  client: Pick<EtcdClient, 'call'>,
+  client: Pick<EtcdClient, 'call' | 'watch'>,
 ): Promise<string> {
   // Wait until the client is connected to every endpoint.
   const local = { key: Buffer.from(name), serializable: true }
   for (const seen = new Set(); seen.size < urls.length; )
     seen.add((await client.call(METHODS.range, local)).header?.memberId)
+  const watch = client.watch({ key: Buffer.from(`${name}0`) })
+  await watch.created()
   for (let round = 0; round < 6; round++) {
     const key = Buffer.from(`${name}${round}`)
     await client.call(METHODS.put, { key })
     expect((await client.call(METHODS.range, { key })).kvs[0]?.version).toBe(1)
   }
-  return 'ok'
+  for await (const { events } of watch) if (events.length > 0) return 'ok'
+  return 'the watch ended'
 }
 
 function clientOf(endpoints: readonly string[]): EtcdClient {
@@ -111,7 +114,7 @@ const grpcJs: Session = (name, urls) => {
     'grpc.enable_http_proxy': 0,
   })
   onTestFinished(() => client.close())
-  return writeAndRead(name, urls, { call: overGrpcJs(client).unary }).catch(String)
+  return writeAndRead(name, urls, new EtcdClient({ transport: overGrpcJs(client) })).catch(String)
 }
 
 const page = async ({ clientUrl }: MemberProcess, path: string) =>
