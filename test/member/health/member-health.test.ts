@@ -74,6 +74,18 @@ test('members that reach a quorum do not redirect during a long election', async
   expect(redirects()).toEqual([true, false, false])
 })
 
+test.each([
+  0, 3,
+])('of two connected members of five, from position %i, only one redirects', async (first) => {
+  group = await MemberGroup.start(5)
+  for (const [at, seat] of group.seats.entries()) seat.isCutOff = at !== first && at !== first + 1
+  for (let tick = 0; tick < 70; tick++) {
+    await group.advance(TICK_MS)
+    expect(redirects().slice(first, first + 2)).toContain(false)
+  }
+  expect(redirects().slice(first, first + 2)).toContain(true)
+})
+
 test('a member that every quorum needs never redirects', async () => {
   group = await MemberGroup.start(2)
   group.seat(1).isCutOff = true
