@@ -20,6 +20,7 @@ import { withDatabase } from '../datadir/etcd-database-file.js'
 import { type DataLocation, memberPath, namesIn } from './data-location.js'
 import { type FileRepair, setAside } from './file-repairs.js'
 import { type BackendFiles, CONSISTENT_INDEX, inspectLevelDb } from './inspect-leveldb.js'
+import { areChecksumsIntact } from './segment-checksums.js'
 
 /** The engine directories of a member. The simulator keeps them apart from its other files. */
 export interface BackendDirectories {
@@ -86,7 +87,9 @@ export async function inspectEngine(
   try {
     const { engine, newest, repairs, damage } = inspectLevelDb(files)
     const unmigrated = (await needsMigration(engine)) ? engine : undefined
-    const unused = await unusedSegmentData(engine)
+    const isIntact = damage === undefined && (await settled(areChecksumsIntact(engine)))
+    // Loading the segments rejects unless the corrupt data is redundant.
+    const unused = isIntact ? [] : await unusedSegmentData(engine)
     return {
       kind: 'engine',
       name,

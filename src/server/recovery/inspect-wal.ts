@@ -1,4 +1,5 @@
 /** Reads the WAL and the snapshot files without changing them. */
+
 import { mark } from '../../base/fault-injection/buggify.js'
 import {
   type ClusterId,
@@ -17,7 +18,6 @@ import { SnapshotError } from '../../store/snapshot/snapshot-error.js'
 import { decodeSnapshotFile } from '../../store/snapshot/snapshot-file.js'
 import { parseSnapshotName, snapshotName } from '../../store/snapshot/snapshot-name.js'
 import { SPARE_SNAPSHOT } from '../../store/snapshot/spare-snapshot.js'
-import { FRAME_HEADER_BYTES, readFrameHeader, SECTOR_BYTES } from '../../store/wal/record.js'
 import { type Replay, replayWal, type WalPosition } from '../../store/wal/replay.js'
 import { hasSnapshotRecord, validSnapshots } from '../../store/wal/valid-snapshots.js'
 import { WalError, type WalErrorCode } from '../../store/wal/wal-error.js'
@@ -25,6 +25,7 @@ import { WalMetadata, type WalSnapshot } from '../../wire/disk-messages.js'
 import type { Entry, HardState, Snapshot } from '../../wire/raftpb.js'
 import { type DataLocation, isDiskError, memberPath, namesIn } from './data-location.js'
 import { RESTORE_TERM, restoreSnapshotOf } from './restore-snapshot.js'
+import { findHole, type WalHole } from './wal-hole.js'
 
 /** The position before the first entry. */
 export const WAL_START: WalPosition = { index: ZERO_INDEX, term: ZERO_TERM }
@@ -58,8 +59,7 @@ export interface IntactWal {
   readonly hardState: HardState
   readonly entries: readonly Entry[]
   readonly lastIndex: LogIndex
-  /** The file and offset of a zeroed sector that ends the WAL, if more records follow it. */
-  readonly hole: string | undefined
+  readonly hole: WalHole | undefined
   /** Lets `Wal.open` continue without reading the files again. */
   readonly replay: Replay
 }
@@ -202,21 +202,7 @@ function readFrom(location: DataLocation, from: WalPosition): ReadWal {
     hardState: { ...saved, term: term(Math.max(saved.term, from.term)) },
     entries,
     lastIndex,
-    hole: hasHole(location, tailPath, replay)
-      ? `${tailPath} at offset ${replay.end.offset}`
-      : undefined,
+    hole: findHole(location.disk, tailPath, replay.end),
     replay,
   }
-}
-
-/**
- * A copy of a running member can have a gap too, but that begins at a record and not at a sector.
- */
-function hasHole({ disk }: DataLocation, path: string, { end }: Replay): boolean {
-  if (end.contentEnd === end.offset) return false
-  const bytes = new Uint8Array(FRAME_HEADER_BYTES)
-  disk.readInto(path, end.offset, bytes)
-  const header = readFrameHeader(bytes, 0)
-  if (header === undefined) return end.offset % SECTOR_BYTES === 0
-  return end.contentEnd > end.offset + FRAME_HEADER_BYTES + header.recordBytes + header.paddingBytes
 }

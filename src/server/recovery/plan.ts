@@ -9,7 +9,7 @@ import { SPARE_SNAPSHOT } from '../../store/snapshot/spare-snapshot.js'
 import { walErrorTexts } from '../../store/wal/wal-error.js'
 import { ConfChange } from '../../wire/raftpb.js'
 import { etcdDatabasePath } from '../datadir/etcd-database-file.js'
-import { adviceFor, moveAway, rescue } from './advice.js'
+import { adviceFor, moveAway, rescue, votersOf } from './advice.js'
 import { memberPath } from './data-location.js'
 import { type FileRepair, setAside } from './file-repairs.js'
 import type { Findings } from './findings.js'
@@ -124,12 +124,20 @@ function missingWal(findings: Findings, settings: PlanSettings): Failure {
   return fail('WAL_MISSING', problem, { ...advice, text: `otherwise, ${advice.text}` })
 }
 
-/** An entry is applied only once it is durable, so no torn write can have left this hole. */
+/**
+ * No torn write can lose an entry that was durable. A member applies only such entries, and the
+ * only voter of a cluster commits only such entries.
+ */
 function holeFailure({ findings, settings, wal, position }: Comparison): Failure | undefined {
-  if (wal.hole === undefined || position.index <= wal.lastIndex) return undefined
-  const problem =
-    `wal: a sector is zeroed (${wal.hole}) before entry ${position.index}, ` +
-    'which the backend has applied'
+  if (wal.hole === undefined) return undefined
+  const { location, laterCommit } = wal.hole
+  const [voter, ...others] = votersOf(wal)
+  const durable = Math.max(
+    position.index,
+    voter === wal.id && others.length === 0 ? laterCommit : 0,
+  )
+  if (durable <= wal.lastIndex) return undefined
+  const problem = `wal: a sector is zeroed (${location}), but entry ${durable} was committed`
   return fail('WAL_CORRUPT', problem, adviceFor(findings, settings))
 }
 

@@ -94,6 +94,7 @@ const REMOVAL = Entry.create({
   data: ConfChange.encode({ type: 'ConfChangeRemoveNode', nodeId: memberId(1n) }),
 })
 const IMPORT = 'import-database install-backend'
+const hole = (laterCommit: number) => ({ location: 'file', laterCommit })
 const rebuild = { database: undefined, paths: ['d/member/leveldb'] }
 const format = { path: 'd/member/format', problem: 'bad', isNewer: false }
 
@@ -128,12 +129,14 @@ test.each<[string, Partial<typeof DEFAULTS>, string]>([
   ['no WAL, 3 voters', { wal: MISSING, backend: engine(at(15, 3)) }, 'WAL_MISSING replace-member'],
   ['a corrupt WAL', { wal: CORRUPT }, 'WAL_CORRUPT rescue'],
   ['a corrupt WAL alone', { wal: CORRUPT, backend: MISSING }, 'WAL_CORRUPT rescue'],
-  ['a hole after the applied entries', { wal: wal({ hole: 'h' }) }, ''],
+  ['a hole after the applied entries', { wal: wal({ hole: hole(20) }) }, ''],
   [
     'a hole before them',
-    { wal: wal({ hole: 'h' }), backend: engine(at(21)) },
+    { wal: wal({ hole: hole(20) }), backend: engine(at(21)) },
     'WAL_CORRUPT rescue',
   ],
+  ['a hole before a commit', { wal: wal({ hole: hole(21) }) }, 'WAL_CORRUPT rescue'],
+  ['a hole before a commit by others', { wal: { ...OF_THREE, hole: hole(21) } }, ''],
   ['a short WAL', { backend: engine(at(21)) }, 'snapshot-backend'],
   [
     'a short WAL of a later term',

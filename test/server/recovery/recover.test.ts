@@ -92,6 +92,20 @@ test('a segment that is absent for a while costs nothing', async () => {
   expect(await data.run(valuesOf('a'))).toEqual(['20'])
 })
 
+test('a zeroed WAL sector before acknowledged writes is not taken for a torn write', async () => {
+  const data = new DirectoryUnderTest()
+  await data.run(async (member) => {
+    await member.client.put('large', 'v'.repeat(2000))
+    await countUp(member, 'a', 5)
+  })
+  rmSync(data.path('leveldb'), RECURSIVE)
+  const path = data.path('wal', readdirSync(data.path('wal'))[0] ?? '')
+  const bytes = readFileSync(path)
+  const sector = Math.ceil(bytes.indexOf('vvvv') / 512) * 512
+  writeFileSync(path, bytes.fill(0, sector, sector + 512))
+  expect(await failedStart(data)).toMatchObject({ code: 'WAL_CORRUPT' })
+})
+
 test('a directory that is in use is not inspected', async () => {
   const data = new DirectoryUnderTest()
   await data.run(() => expect(data.run(valuesOf('a'))).rejects.toMatchObject({ code: 'IN_USE' }))

@@ -5,6 +5,7 @@ import type { Row } from '../../../core/mvcc/rows.js'
 import { readStoredKey } from '../../../core/mvcc/stored-key-value.js'
 import type { ReplicatedState } from '../../../member/replicated-state.js'
 import { rowOfRecord } from '../../../store/segments/segment-format.js'
+import { tryDecode } from '../../../store/wal/wal-records.js'
 import { KeyValue } from '../../../wire/mvccpb.js'
 import type { Entry } from '../../../wire/raftpb.js'
 import type { PutRequest } from '../../../wire/rpc.js'
@@ -12,7 +13,6 @@ import { keysIn, type LastWrite, lastWrites, valuesReadBy } from './logged-write
 import { entriesText, type Loss } from './loss.js'
 import type { MergedLog } from './merged-log.js'
 import type { Patch, RepairedBackend } from './repaired-backend.js'
-import { tryDecode } from './wal-records.js'
 
 /** The TTL in seconds of a lease of which only the keys are left. */
 const REPLACED_LEASE_TTL = 3600

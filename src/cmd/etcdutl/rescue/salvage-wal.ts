@@ -10,11 +10,11 @@ import {
   RECORD_STATE,
 } from '../../../store/wal/record.js'
 import { segmentsAmong } from '../../../store/wal/segment-name.js'
+import { type FoundRecord, tryDecode, walRecords } from '../../../store/wal/wal-records.js'
 import { WalMetadata, WalSnapshot } from '../../../wire/disk-messages.js'
 import { openEntry } from '../../../wire/raft-envelope.js'
 import { Entry, HardState } from '../../../wire/raftpb.js'
 import { type OnDamage, readDamagedFile } from './read-file.js'
-import { type FoundRecord, tryDecode, walRecords } from './wal-records.js'
 
 export class SalvagedWal {
   metadata: WalMetadata | undefined

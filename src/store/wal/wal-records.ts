@@ -1,9 +1,9 @@
 /** Reads the records of one WAL file, and continues after corrupt ones. */
-import { crc32c } from '../../../base/bytes/crc32c.js'
-import { FRAME_HEADER_BYTES, RECORD_CRC, readFrameHeader } from '../../../store/wal/record.js'
-import { isStartOfRecord, isTornRecord } from '../../../store/wal/torn-write.js'
-import { WalRecord } from '../../../wire/disk-messages.js'
-import { WireError } from '../../../wire/reader.js'
+import { crc32c } from '../../base/bytes/crc32c.js'
+import { WalRecord } from '../../wire/disk-messages.js'
+import { WireError } from '../../wire/reader.js'
+import { FRAME_HEADER_BYTES, RECORD_CRC, readFrameHeader } from './record.js'
+import { isStartOfRecord, isTornRecord } from './torn-write.js'
 
 export interface FoundRecord {
   /**
