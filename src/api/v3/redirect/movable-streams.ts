@@ -5,7 +5,7 @@ import { failureOf } from '../method.js'
 
 /** Election timeouts for which a stream must be stuck on a redirecting member to be moved. */
 const KEEP_ALIVE_TIMEOUTS = 0.5
-const WATCH_TIMEOUTS = 2
+const WATCH_TIMEOUTS = 1.5
 /** Finished streams are dropped when the list has doubled, and at this interval. */
 const SWEEP_TICKS = 50
 

@@ -169,7 +169,7 @@ test.each([
   member.leaderId = leader as MemberId
   for (const shouldRedirect of [true, false, true]) {
     member.health.shouldRedirect = shouldRedirect
-    advance(1500)
+    advance(1000)
   }
   expect(redirector.redirectedCount).toBe(0)
   advance(500)
