@@ -160,8 +160,11 @@ async function check(directory: Directory, pristine: string, damage: Damage): Pr
   cpSync(dataDir, failed, RECURSIVE)
   cpSync(join(pristine, 'm/member', damage.path), path, RECURSIVE)
   expect(await serve(), 'after the damage is undone').toEqual(directory.contents)
-  rmSync(dataDir, RECURSIVE)
-  cpSync(failed, dataDir, RECURSIVE)
+  // A member with peers must not forget the entries that it has just acknowledged.
+  if (peer === undefined) {
+    rmSync(dataDir, RECURSIVE)
+    cpSync(failed, dataDir, RECURSIVE)
+  }
   return `${outcome.code}: ${await followAdvice(outcome, given)}`
 }
 
