@@ -35,7 +35,7 @@ import type { ConnectionLimits } from '../listeners/descriptor-budget.js'
 import { warnOfLimits } from '../listeners/limit-warning.js'
 import type { Services } from '../listeners/listener.js'
 import { UrlListeners } from '../listeners/url-listeners.js'
-import { cacheSizes, type MemoryGuard, memoryLimit } from '../memory/memory-limit.js'
+import { cacheSizes, memoryLimit } from '../memory/memory-limit.js'
 import type { AppendTraffic } from '../metrics/append-traffic.js'
 import { createEarlyOpsSource, createOpsSource } from '../metrics/ops-source.js'
 import { feedMetrics, RpcCounts } from '../metrics/server-metrics.js'
@@ -82,8 +82,6 @@ export interface ClientService {
   readonly overview: OverviewSource
   /** Runs before any client is served, with access to the API. */
   readonly beforeServing: (channel: MemoryChannel) => Promise<void>
-  /** Undefined if there is no memory limit. */
-  readonly memory: MemoryGuard | undefined
 }
 
 /** The listeners for clients: the main port (gRPC and HTTP), HTTP-only ports and metrics ports. */
@@ -188,10 +186,8 @@ export class ClientPort {
   async serve(service: ClientService): Promise<void> {
     const { config, log } = this.#options
     this.#member = service.member
-    const { memory } = service
     this.#responseBudget = new ResponseMemoryBudget(
-      (memory?.limitBytes ?? totalmem()) * RESPONSE_MEMORY_SHARE,
-      (bytes) => memory?.recordTraffic(bytes),
+      (memoryLimit(config.memoryLimitBytes) ?? totalmem()) * RESPONSE_MEMORY_SHARE,
       this.#options.memoryBudget,
     )
     const { grpc, channel, atThreads, counts } = this.#createGrpc(service)

@@ -184,7 +184,7 @@ export async function startServer(server: ServerParts, startup: StartupAbort): P
     )
   }
   const parts = { member, guard, identities, tokens, audit, tracing, overview, beforeServing }
-  await server.clientPort.serve({ ...parts, memory: server.memory })
+  await server.clientPort.serve(parts)
   startup.throwIfAborted()
   if (member.auth.isEnabled) maybeWarnOfV2(server)
   if (server.isAlone) {

@@ -33,12 +33,7 @@ export function servicesOf(node: SimulatedNode, member: Member, responseBytesMax
     later: (delayMs, work) => node.defer(delayMs * 1000, work),
   }
   const timing = { loop, nowMs: node.nowMs }
-  const budget = new ResponseMemoryBudget(
-    responseBytesMax || undefined,
-    undefined,
-    undefined,
-    timing,
-  )
+  const budget = new ResponseMemoryBudget(responseBytesMax || undefined, undefined, timing)
   const used: Omit<ServiceContext, 'passwords' | 'tokens' | 'logins'> = {
     member,
     access: { ...OPEN_ACCESS, authenticate: () => callerAt(member, 'root') },

@@ -38,21 +38,13 @@ export class ResponseMemoryBudget {
   #reading = 0
   #onIdle: (() => void) | undefined
 
-  readonly #onChurn: ((bytes: number) => void) | undefined
-
-  /**
-   * `onChurn` is set when memory is tight. It is called with the size of data that was read or
-   * released, which becomes garbage.
-   */
   constructor(
     bytesMax = Number.POSITIVE_INFINITY,
-    onChurn?: (bytes: number) => void,
     memory = new MemoryBudget(),
     { loop = eventLoopScheduler, nowMs }: ResponseTiming = {},
   ) {
     this.scheduler = new ResponseScheduler(nowMs, loop)
     this.bytesMax = bytesMax
-    this.#onChurn = onChurn
     this.#memory = memory
     const slots = Math.floor(bytesMax / BYTES_PER_CHUNK_SLOT)
     const chunkCount = Math.min(CHUNK_SLOTS_MAX, Math.max(CHUNK_SLOTS_MIN, slots))
@@ -102,7 +94,7 @@ export class ResponseMemoryBudget {
 
   /** Reports bytes that are in memory only briefly. */
   reportChurn(bytes: number): void {
-    this.#onChurn?.(bytes)
+    this.#memory.recordGarbage(bytes)
   }
 
   /**

@@ -42,7 +42,7 @@ let memory: MemoryBudget
 let gateway: LocalGateway
 beforeEach(async () => {
   memory = new MemoryBudget()
-  const budget = new ResponseMemoryBudget(300_000, undefined, memory)
+  const budget = new ResponseMemoryBudget(300_000, memory)
   gateway = await startLocalGateway({ onError: (error) => expect(error).toBeUndefined() }, budget)
   for (let at = 0; at < KEYS; at++) {
     await gateway.local.channel.unary(PUT, { key: bytes(keyOf(at)), value: bytes(valueAt(at)) })

@@ -19,7 +19,7 @@ const PUT = { path: '/etcdserverpb.KV/Put', request: rpc.PutRequest, response: r
 const ALL = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') }
 const KEYS = 2500
 
-const room = new ResponseMemoryBudget(ROOM_BYTES, undefined, new MemoryBudget(3_000_000))
+const room = new ResponseMemoryBudget(ROOM_BYTES, new MemoryBudget(3_000_000))
 let gateway: LocalGateway
 let firstRevision = 0
 const storedValue = (at: number): string => `${at}-`.repeat((at % 400) + 1)
