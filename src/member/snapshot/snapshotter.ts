@@ -62,9 +62,12 @@ export class Snapshotter {
   #dueAtBytes: number
   /**
    * Runs once the saved snapshot is unreferenced, so that its memory causes no write to be
-   * rejected.
+   * rejected. The next snapshot waits for this, because two may not fit in memory.
    */
-  readonly #freeSaved = (): void => this.#options.collectBeforeAllocating?.(0)
+  readonly #freeSaved = (): void => {
+    this.#isSaving = false
+    this.#options.collectBeforeAllocating?.(0)
+  }
 
   constructor(options: SnapshotterOptions) {
     this.#options = options
@@ -188,15 +191,14 @@ export class Snapshotter {
       // A restart ignores a snapshot whose index is above the commit index in the WAL.
       loop.writeDeferred()
       wal.saveSnapshot(snapshot, (saveFailure) => {
-        this.#isSaving = false
+        if (this.#options.collectBeforeAllocating === undefined) this.#isSaving = false
+        else this.#options.scheduler.soon(this.#freeSaved)
         if (saveFailure !== undefined) {
           fail(saveFailure)
           return
         }
         // A received snapshot may have overtaken this one.
         if (applied > this.savedIndex) this.savedIndex = applied
-        if (this.#options.collectBeforeAllocating !== undefined)
-          this.#options.scheduler.soon(this.#freeSaved)
         log.info('saved snapshot', { 'snapshot-index': applied })
         const cut = storage.firstIndex() - 1
         if (cut > 0) log.info('compacted Raft logs', { 'compact-index': cut })

@@ -16,13 +16,14 @@ interface Options {
   readonly logBytesMax?: number
 }
 
-function setup(options: Options, v2Bytes = 2) {
+function setup(options: Options, v2Bytes = 2, ports: object = {}) {
   const storage = new MemoryStorage()
   const story: string[] = []
   const flushes: ((failure?: Error) => void)[] = []
   const saves: ((failure?: Error) => void)[] = []
   const loop = { appliedBytes: 0, writeDeferred: () => story.push('write commit') }
   const member = optionsWith<SnapshotterOptions>({
+    ...ports,
     settings: options,
     storage,
     snapshotIndex: logIndex(0),
@@ -198,6 +199,25 @@ describe('Snapshotter', () => {
     keeper.maybeSave(grow(33 + count, 1024 ** 2), false)
     expect(flushes).toHaveLength(1)
     keeper.maybeSave(grow(34 + count, 1), false)
+    expect(flushes).toHaveLength(2)
+  })
+
+  test('under a memory limit, creates no snapshot until the previous one is freed', () => {
+    const tasks: (() => void)[] = []
+    const scheduler = { soon: (task: () => void) => tasks.push(task) }
+    const ports = { collectBeforeAllocating: () => undefined, scheduler }
+    const { keeper, flushes, saves, grow } = setup(
+      { snapshotCount: 1, catchUpEntries: 5 },
+      2,
+      ports,
+    )
+    keeper.maybeSave(grow(3), false)
+    flushes[0]?.()
+    saves[0]?.()
+    keeper.maybeSave(grow(6), false)
+    expect(flushes).toHaveLength(1)
+    tasks[0]?.()
+    keeper.maybeSave(grow(7), false)
     expect(flushes).toHaveLength(2)
   })
 
