@@ -88,6 +88,8 @@ test('unary calls: answers, metadata, failures', async () => {
 })
 
 test('a deadline and a client that leaves cancel the call behind the link', async () => {
+  // Connect first, so that the deadline cannot pass before the call is sent.
+  await channel.unary(called('Unary'), {}, {})
   const late = channel.unary(called('Unary'), { text: 'wait' }, { timeoutMs: 50 })
   await expect(late).rejects.toMatchObject({ message: 'context deadline exceeded' })
   await until(() => state.cancelled === 1)
