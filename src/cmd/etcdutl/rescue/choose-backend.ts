@@ -36,10 +36,11 @@ export async function chooseBackend(
   const { gaps, position, revision, smallBuckets } = best.copy
   // Each entry adds at most one revision.
   const reachable = Math.max(revision, best.copy.compaction.scheduled, 1) + reach - position.index
-  const hasLastRow = gaps.every(({ before }) => Number.isFinite(before.main))
-  if (isEndKnown || (fragments.revision <= reachable && fragments.position.index <= reach))
-    return best
-  if (!hasLastRow && fragments.position.index === position.index) return best
+  const isLater = fragments.position.index > reach && fragments.revision >= revision
+  if (isEndKnown || !(isLater || fragments.revision > reachable)) return best
+  // A backend that ends in a gap does not know its last revision.
+  const endsInGap = gaps.some(({ before }) => !Number.isFinite(before.main))
+  if (endsInGap && fragments.position.index === position.index) return best
   const hasNewerMetadata = fragments.position.index >= position.index
   return new RepairedBackend(
     hasNewerMetadata ? fragments : { ...fragments, position, smallBuckets },
