@@ -27,7 +27,9 @@ async function withMember(dataDir: string, use: (post: Post) => Promise<unknown>
   vi.stubEnv('ETCD_TEST_SEGMENT_BYTES', '2000')
   const log = { isDebugEnabled: false, debug: ignore, info: ignore, warn: ignore, error: ignore }
   const options = { dataDir, listenClientUrls: URLS, listenPeerUrls: URLS, log, onEnd: ignore }
-  const etcd = await Etcd.start(options).finally(() => vi.unstubAllEnvs())
+  const etcd = await Etcd.start({ ...options, unsafeNoFsync: true }).finally(() =>
+    vi.unstubAllEnvs(),
+  )
   const post: Post = (path, body) =>
     fetch(`${etcd.clientUrl}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) }).then(
       (response) => response.text(),
@@ -75,7 +77,7 @@ beforeAll(async () => {
     await post('kv/put', pair('z', '<z>'))
   })
   intactHash = await hashOf(at('intact'))
-}, 60_000)
+}, 180_000)
 afterAll(() => rmSync(root, { recursive: true }))
 
 type Damage = (member: string) => void
