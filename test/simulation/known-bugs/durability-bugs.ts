@@ -97,12 +97,23 @@ export const DURABILITY_BUGS: readonly KnownBug[] = [
   {
     name: 'the torn end of the log is taken for whole',
     foundBy: ['durable-first', 'no-crash', 'commit-history', 'log-matching'],
-    shape: onSlowDisks,
+    // A single member needs no election, so more power failures interrupt a write.
+    shape: (options) => ({
+      ...onSlowDisks(options),
+      memberCount: 1,
+      watcherCount: 0,
+      safetySeconds: 60,
+      faultMeanMs: 700,
+      disk: { latencyMeanUs: 50_000, stallPerMille: 0 },
+      member: { ...options.member, walSegmentBytes: 131_072, snapshotCount: 10_000 },
+    }),
     install: () =>
-      replaced(SimulatedDisk.prototype, 'read', (read) => {
-        return function (this: SimulatedDisk, path: string): Uint8Array {
-          const bytes = read.call(this, path)
-          return path.endsWith('.wal') ? mendChecksums(bytes) : bytes
+      replaced(SimulatedDisk.prototype, 'readInto', (readInto) => {
+        return function (this: SimulatedDisk, path, offset, target): number {
+          const count = readInto.call(this, path, offset, target)
+          if (path.endsWith('.wal'))
+            target.set(mendChecksums(this.read(path)).subarray(offset, offset + count))
+          return count
         }
       }),
   },
