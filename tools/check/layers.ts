@@ -42,7 +42,7 @@ export const LAYERS: readonly Layer[] = [
   layer(10, 'discovery', '', 'DNS SRV, v2 and v3 discovery, and the discovery service'),
   layer(10, 'join', '', '`--join`: bootstrapping a cluster or joining a running one'),
   layer(11, 'proxy', '', 'the gRPC proxy, the TCP gateway and the v2 proxy'),
-  layer(12, 'server', '', 'a running server: startup, data directory, listeners, worker threads'),
+  layer(12, 'server', '', 'a running server: startup, recovery, listeners, worker threads'),
   layer(13, 'cmd', '', 'the programs `etcd`, `etcdctl` and `etcdutl`'),
 ]
 

@@ -58,7 +58,7 @@ export const COVERAGE_MARKS = [
   'segments/dropped',
   'segments/merged',
   'segments/sealed',
-  'snapshot/set-aside',
+  'recovery/corrupt-snapshot',
   'wal/behind-write',
   'wal/segment-begun',
   'wal/torn-tail-cut',

@@ -112,7 +112,7 @@ export function* intactSnapshots(
     } catch (error) {
       if (!(error instanceof SnapshotError || (isDiskError(error) && error.code === 'IO')))
         throw error
-      mark('snapshot/set-aside')
+      mark('recovery/corrupt-snapshot')
       skipped.push({ path, error: error.message })
       return undefined
     }

@@ -94,17 +94,13 @@ async function pass(
 /** Their callers are known before they are handled; a stream's are asked for with each of its requests. */
 const OF_ONE_REQUEST = ['Unary', 'Download'] as const
 
-test.each(OF_ONE_REQUEST)('%s: authenticated, authorised, handled, measured', async (kind) => {
+test.each(KINDS)('%s: authenticated, authorised, handled, measured', async (kind) => {
   expect(await pass(kind)).toEqual([
     'authenticate t',
     `authorise ann ${kind}`,
     'handled',
     'measured 0',
   ])
-})
-
-test('a stream of requests is handled, and then measured', async () => {
-  expect(await pass('Chat')).toEqual(['handled', 'measured 0'])
 })
 
 test.each(KINDS)('%s: a member that stops handles nothing', async (kind) => {
@@ -141,7 +137,13 @@ test('a caller whose token another member gave a moment ago waits until this one
       'measured 0',
     ])
   }
-  expect(await pass('Chat', { isAhead: true })).toEqual(['in step', 'handled', 'measured 0'])
+  expect(await pass('Chat', { isAhead: true })).toEqual([
+    'in step',
+    'authenticate t',
+    'authorise ann Chat',
+    'handled',
+    'measured 0',
+  ])
 })
 
 test.each(KINDS)('%s: who leaves while the member gets in step is not handled', async (kind) => {

@@ -21,6 +21,7 @@ beforeEach(() => {
   mvcc = { finishedCompactRevision: revision(-1) }
   background = []
   const backend = Object.assign(store, {
+    takeDamage: () => undefined,
     reclaim: () => background.push('merge'),
     // A pass ends with its second chunk.
     scrubSome: () => background.push('scrub') % 2 === 1,
