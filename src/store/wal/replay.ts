@@ -119,6 +119,16 @@ export function notFound(directory: string, index?: LogIndex): WalError {
 const NOTHING = new Uint8Array(0)
 /** Maximum size of an encoded hard state: three tags, each with a ten-byte varint. */
 const STATE_BYTES_MAX = 33
+/** No term or index gets this large, whereas almost every member id is larger. */
+const COUNTER_MAX = 2 ** 48
+
+/** Whether this is a hard state with a corrupt record type: its vote then reads as the term. */
+const isMistypedState = ({ type, term, data }: Entry): boolean =>
+  type !== 'EntryNormal' && data.length === 0 && (term === 0 || term > COUNTER_MAX)
+
+/** Whether this is a normal entry or the metadata with a corrupt record type. */
+const isImpossibleState = ({ term, vote }: HardState): boolean =>
+  term > COUNTER_MAX || (term === 0 && vote !== 0n)
 
 /** Decodes a record's data. Its checksum was valid, so a failure is the writer's fault. */
 export function decodeRecord<Value>(decode: (data: Uint8Array) => Value, data: Uint8Array): Value {
@@ -165,6 +175,7 @@ class ReplayState {
         // state. Most entries are longer than a hard state.
         if (data.length > STATE_BYTES_MAX) throw new WalError('BAD_RECORD')
         this.#hardState = decodeRecord((bytes) => HardState.decode(bytes), data)
+        if (isImpossibleState(this.#hardState)) throw new WalError('BAD_RECORD')
         break
       case RECORD_METADATA:
         if (this.#metadata !== undefined && !isSame(this.#metadata, data)) {
@@ -201,6 +212,7 @@ class ReplayState {
    * term, and its votes could lose committed entries.)
    */
   #entry(entry: Entry): void {
+    if (isMistypedState(entry)) throw new WalError('BAD_RECORD')
     const { type, term, index, data } = entry
     const at = index - this.#from.index - 1
     this.#lastIndex = index
@@ -214,6 +226,7 @@ class ReplayState {
   }
 
   #snapshot(snapshot: WalSnapshot): void {
+    if (snapshot.index > COUNTER_MAX) throw new WalError('BAD_RECORD')
     this.records.push(snapshot)
     if (snapshot.index > this.#lastIndex) this.#lastIndex = snapshot.index
     if (snapshot.index !== this.#from.index) return

@@ -3,6 +3,8 @@ import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
 const SECTOR_BYTES = 512
+/** The offset of the record type in a WAL frame. */
+const WAL_TYPE_AT = 9
 
 export interface Damage {
   readonly title: string
@@ -10,6 +12,8 @@ export interface Damage {
   readonly path: string
   readonly kind: 'flip' | 'zero' | 'truncate' | 'remove'
   readonly offset: number
+  /** The bit to flip. Default: chosen by the seed. */
+  readonly bit?: number
 }
 
 /** A part of a file. `fields` has one offset in each of its fields, relative to `start`. */
@@ -19,7 +23,12 @@ function* walRecords(bytes: Buffer): Generator<Structure> {
   const types = ['', 'metadata', 'entry', 'hard state', 'CRC', 'snapshot']
   for (let start = 0; start < bytes.length && bytes.readUInt32LE(start) > 0; ) {
     const end = start + 8 + bytes.readUInt32LE(start)
-    yield { name: `${types[bytes.readUInt8(start + 9)]} record`, start, end, fields: [0, 9, 11] }
+    yield {
+      name: `${types[bytes.readUInt8(start + WAL_TYPE_AT)]} record`,
+      start,
+      end,
+      fields: [0, 11],
+    }
     start = 8 * Math.ceil(end / 8)
   }
 }
@@ -77,6 +86,9 @@ function* damageToFile(path: string, bytes: Buffer): Generator<Damage> {
   const structures = structuresOf(path, bytes)
   for (const { name, start, end, fields } of representatives(structures)) {
     for (const field of new Set([...fields, end - start - 1])) yield at('flip', start + field, name)
+    // No checksum covers the type, and each of these bits can turn it into another valid one.
+    for (const bit of path.endsWith('.wal') ? [0, 1, 2] : [])
+      yield { ...at('flip', start + WAL_TYPE_AT, `${name}, type bit ${bit}`), bit }
     for (const offset of new Set([start, (start + end) >> 1])) yield at('truncate', offset, name)
   }
   const zeroedEnd = structures.length > 1 ? (structures.at(-1)?.end ?? 0) : structures.length
@@ -93,10 +105,10 @@ export function* casesOf(member: string): Generator<Damage> {
   }
 }
 
-/** Changes the contents of a file. `seed` chooses the bit to flip. */
-export function damaged(bytes: Buffer, { kind, offset }: Damage, seed: number): Buffer {
+/** Changes the contents of a file. */
+export function damaged(bytes: Buffer, { bit, kind, offset }: Damage, seed: number): Buffer {
   if (kind === 'truncate') return bytes.subarray(0, offset)
   if (kind === 'zero') return bytes.fill(0, offset, Math.min(bytes.length, offset + SECTOR_BYTES))
-  bytes.writeUInt8(bytes.readUInt8(offset) ^ (1 << (((offset >> 3) + seed) % 8)), offset)
+  bytes.writeUInt8(bytes.readUInt8(offset) ^ (1 << (bit ?? ((offset >> 3) + seed) % 8)), offset)
   return bytes
 }

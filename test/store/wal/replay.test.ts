@@ -1,9 +1,10 @@
 // Goal: reading a log gives what its records say, and names what is wrong and where. The search for snapshots agrees with
 // it. Method: segments that are put together record by record.
 import { describe, expect, test } from 'vitest'
-import { logIndex, term } from '../../../src/base/ids.js'
+import { logIndex, memberId, term } from '../../../src/base/ids.js'
 import { decodeRecord, readWal } from '../../../src/store/wal/replay.js'
 import { validSnapshots } from '../../../src/store/wal/valid-snapshots.js'
+import { Entry, HardState } from '../../../src/wire/raftpb.js'
 import type { MemoryDisk } from './memory-disk.js'
 import { diskWith, frameOf, OPENING, type PlainRecord, pathOf, records } from './segment-bytes.js'
 import { DIRECTORY, METADATA } from './wal-under-test.js'
@@ -166,4 +167,13 @@ test('a failure of the disk or of the program is not taken for damage', () => {
   expect(failureOf(() => read(disk))).toBe(failure)
   expect(failureOf(() => snapshotsOf(disk))).toBe(failure)
   expect(failureOf(() => decodeRecord(fail, METADATA))).toBe(failure)
+})
+
+test.each([
+  ['a hard state as an entry', 2, HardState.encode({ term: term(2), vote: memberId(2n ** 50n) })],
+  ['an empty entry as a hard state', 3, Entry.encode({ term: term(2), index: logIndex(1) })],
+])('a flipped record type that marks %s is rejected', (_, type, data) => {
+  expect(failureOf(() => read(diskWith([...OPENING, { type, data }])))).toMatchObject(
+    damage('BAD_RECORD'),
+  )
 })
