@@ -57,7 +57,7 @@ export class ClusterHistory implements LocalHistory {
     if (disk.stat(this.#path) !== undefined) {
       // Without a WAL the file is left over from another member.
       if (start.isNew) disk.remove(this.#path)
-      else this.#id = parseHistoryId(new TextDecoder().decode(disk.read(this.#path)).trim())
+      else this.#load()
     }
     const { index = 0, term = 0 } = start.snapshot?.metadata ?? {}
     if (term <= BOOTSTRAP_TERM) this.#nextIndex = index + 1
@@ -130,6 +130,16 @@ export class ClusterHistory implements LocalHistory {
     if (this.#mismatches.size > MISMATCHES_MAX) this.#mismatches.delete(oldest)
   }
 
+  /** The file has the id twice, because a wrong id would cut the member off from its peers. */
+  #load(): void {
+    const { disk, log } = this.#options
+    const [text, copy] = new TextDecoder().decode(disk.read(this.#path)).trim().split('\n')
+    if (copy === text) this.#id = parseHistoryId(text)
+    // Releases up to 0.10.3 wrote no copy.
+    else if (copy === undefined) this.#set(parseHistoryId(text))
+    else log.warn('ignoring a corrupt history id; check the disk', { path: this.#path })
+  }
+
   #set(id: HistoryId): void {
     const text = formatHistoryId(id)
     if (text === formatHistoryId(this.#id)) return
@@ -150,7 +160,7 @@ export class ClusterHistory implements LocalHistory {
     if (disk.stat(temporary) !== undefined) disk.remove(temporary)
     const file = disk.open(temporary, { create: true, isDurable: true })
     try {
-      file.writeSync(new TextEncoder().encode(`${text}\n`), 0)
+      file.writeSync(new TextEncoder().encode(`${text}\n${text}\n`), 0)
     } finally {
       file.close()
     }

@@ -1,6 +1,6 @@
 // Goal: members of one cluster never get conflicting history ids, and members of two clusters do.
 // Method: logs built by hand, on the real disk.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { logIndex, requestId, term } from '../../../src/base/ids.js'
@@ -112,5 +112,14 @@ test('the id survives a restart from a snapshot, but not the loss of the WAL', (
 test('a corrupt file is an unknown history', () => {
   const dataDir = newDataDir()
   writeFileSync(join(dataDir, 'member/history'), '1/9f86')
+  expect(start({ dataDir, snapshotAt: [4, 2] }).id).toEqual(UNKNOWN_HISTORY)
+})
+
+test('the file of an earlier release keeps its id, and a later flipped bit is detected', () => {
+  const dataDir = newDataDir()
+  const path = join(dataDir, 'member/history')
+  writeFileSync(path, '1/9f86d081884c7d65\n')
+  expect(start({ dataDir, snapshotAt: [4, 2] }).id.firstRequest).toBe('9f86d081884c7d65')
+  writeFileSync(path, readFileSync(path, 'utf8').replace('1/', '3/'))
   expect(start({ dataDir, snapshotAt: [4, 2] }).id).toEqual(UNKNOWN_HISTORY)
 })
