@@ -25,7 +25,8 @@ export function rescue(config: RescueConfig): Advice {
   if (urls !== undefined) words.push('--initial-advertise-peer-urls', urlTexts(urls).join(','))
   const text =
     'to bootstrap a new cluster from the intact data and list what is lost, run ' +
-    `"etcdutl rescue ${words.map(shellWord).join(' ')}" and start etcd with --data-dir NEW-DIR`
+    `"etcdutl rescue ${words.map(shellWord).join(' ')}" and start etcd with --data-dir NEW-DIR` +
+    (isDefaultWal ? '' : ' and without --wal-dir')
   return { action: 'rescue', paths: [], text }
 }
 

@@ -1,4 +1,5 @@
 /** What the inspection of a data directory hands to the plan. */
+import type { WalPosition } from '../../store/wal/replay.js'
 import type { Entry } from '../../wire/raftpb.js'
 import type { FormatProblem } from '../datadir/format-version.js'
 import type { DataPaths } from './data-location.js'
@@ -21,6 +22,8 @@ export interface Findings extends DataPaths {
   readonly databaseIndex: number | undefined
   /** The names in `member/`. */
   readonly names: readonly string[]
+  /** The position in the name of the newest snapshot file. */
+  readonly newestSnapshot: WalPosition | undefined
   /** Received backends that no snapshot record refers to yet, and that are corrupt. */
   readonly corruptStaged: readonly string[]
   /** The entries from the backend to the WAL's snapshot, if it is behind and the WAL has them. */

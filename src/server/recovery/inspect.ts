@@ -1,7 +1,9 @@
 /** The first step of recovery: reads a data directory, and changes nothing. */
+
 import { failureText } from '../../base/failure-text.js'
 import { type LogIndex, ZERO_INDEX } from '../../base/ids.js'
 import { INSTALLING, LIVE, stagedIndex, stagedName } from '../../store/backend/engine-names.js'
+import { parseSnapshotName } from '../../store/snapshot/snapshot-name.js'
 import {
   databaseIndex,
   etcdDatabasePath,
@@ -20,7 +22,7 @@ import {
 } from './inspect-backend.js'
 import { findCatchUp, findRebuild } from './inspect-history.js'
 import { findStalePaths } from './inspect-restore.js'
-import { inspectWal } from './inspect-wal.js'
+import { inspectWal, snapshotNames } from './inspect-wal.js'
 import { RecoveryError } from './recovery-error.js'
 
 /**
@@ -66,6 +68,7 @@ async function inspect(location: DataLocation, backends: BackendDirectories): Pr
     walDir,
     format: formatProblem(disk, memberPath(location)),
     corruptStaged: await findCorruptStaged(backends, snapshotIndex),
+    newestSnapshot: parseSnapshotName(snapshotNames(location)[0] ?? ''),
     catchUp,
     rebuild: needsHistory && !catchUp ? await findRebuild(location, wal, names) : undefined,
     stalePaths: findStalePaths(location, found),

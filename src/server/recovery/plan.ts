@@ -1,4 +1,5 @@
 /** The second step of recovery: a pure function from the findings to repairs, or to an error. */
+
 import { logIndex, ZERO_INDEX, ZERO_TERM } from '../../base/ids.js'
 import { dryRunChanges } from '../../core/membership/dry-run.js'
 import { Membership } from '../../core/membership/membership.js'
@@ -28,6 +29,7 @@ import {
   repair,
   warn,
 } from './repairs.js'
+import { RESTORE_TERM } from './restore-snapshot.js'
 
 const EMPTY_BACKEND: BackendPosition = {
   index: ZERO_INDEX,
@@ -39,11 +41,12 @@ const EMPTY_BACKEND: BackendPosition = {
 /** A plan has repairs only if the member can start after all of them. */
 export function planRecovery(findings: Findings, settings: PlanSettings): Plan {
   const { wal, backend } = findings
-  const failure = formatFailure(findings) ?? staleFailure(findings)
+  const failure =
+    formatFailure(findings) ?? staleFailure(findings) ?? staleWalFailure(findings, settings)
   if (failure !== undefined) return failure
   if (wal.kind === 'corrupt') return fail('WAL_CORRUPT', wal.problem, adviceFor(findings, settings))
   if (wal.kind === 'missing' || (settings.bootstraps && wal.lastIndex + wal.hardState.term === 0)) {
-    return backend.kind === 'missing'
+    return backend.kind === 'missing' && findings.newestSnapshot === undefined
       ? repair(...leftoverRepairs(findings))
       : missingWal(findings, settings)
   }
@@ -105,6 +108,26 @@ function staleFailure(findings: Findings): Failure | undefined {
   )
 }
 
+/** The WAL from before a restore or a rescue would apply its writes a second time. */
+function staleWalFailure(findings: Findings, settings: PlanSettings): Failure | undefined {
+  const { backend, dataDir, newestSnapshot, wal, walDir } = findings
+  if (backend.kind !== 'database' || wal.kind !== 'intact') return undefined
+  const isJustRestored =
+    backend.path === etcdDatabasePath(dataDir) &&
+    newestSnapshot?.term === RESTORE_TERM &&
+    newestSnapshot.index === backend.position.index
+  // `etcdctl backup` gives the WAL a new member id, for a start with --force-new-cluster.
+  const isVoter =
+    settings.forceNewCluster || wal.snapshot?.metadata.confState.voters.includes(wal.id)
+  const isOwnWal = wal.record.term === RESTORE_TERM && isVoter
+  if (!isJustRestored || isOwnWal) return undefined
+  const problem = `${dataDir} was restored, but the WAL in ${walDir} is not the restored one`
+  const text =
+    'use the --wal-dir that etcdutl was given, or none if it had none. Otherwise restore again, ' +
+    'into empty data and WAL directories'
+  return fail('WAL_STALE', problem, { action: 'restore-backup', paths: [], text })
+}
+
 /**
  * The WAL is created before the backend, so a backend alone means that the WAL was removed or that
  * its directory is wrong. A fresh start would forget this member's votes and acknowledgements.
@@ -113,15 +136,22 @@ function missingWal(findings: Findings, settings: PlanSettings): Failure {
   const { backend, dataDir, walDir } = findings
   const own = ownDataPaths(findings)
   const database = etcdDatabasePath(dataDir)
-  const isEtcds = backend.kind === 'database' ? backend.path === database : own.length === 0
+  const hasBackend = backend.kind !== 'missing'
+  const isEtcds =
+    backend.kind === 'database' ? backend.path === database : hasBackend && own.length === 0
+  const snapshots = findings.newestSnapshot === undefined ? [] : [memberPath(findings, 'snap')]
   const problem =
-    `${walErrorTexts.FILE_NOT_FOUND}: no log in ${walDir}, but there is a backend in ` +
+    `${walErrorTexts.FILE_NOT_FOUND}: no log in ${walDir}, but there is a ` +
+    `${hasBackend ? 'backend' : 'snapshot'} in ` +
     `${memberPath(findings)}: the WAL was removed, or is in another directory (--wal-dir)` +
     (isEtcds ? ', or a restore was interrupted' : '') +
     '. If you emptied snap and wal to start without data, also remove ' +
-    `${[...(isEtcds ? [database] : []), ...own].join(', ')}`
-  const advice = adviceFor(findings, settings)
-  return fail('WAL_MISSING', problem, { ...advice, text: `otherwise, ${advice.text}` })
+    `${[...(isEtcds ? [database] : []), ...own, ...snapshots].join(', ')}; to rejoin a cluster ` +
+    'without data, a member also needs --join, or member remove and member add'
+  const advice: Failure['advice'] = hasBackend
+    ? adviceFor(findings, settings)
+    : { action: 'restore-backup', paths: [], text: 'restore a backup' }
+  return fail('WAL_MISSING', problem, { ...advice, text: `if the WAL is lost, ${advice.text}` })
 }
 
 /**

@@ -113,7 +113,7 @@ function recommendation(newest: Survivor, { survivors, rescueCommand }: Findings
     return `${loss}${next}\n  ${rescueCommand}\n`
   }
   if (!coverageOf(newest, restartable(newest, survivors)).isQuorum) {
-    const corrupt = `${share}, but the intact ones are no quorum.\n`
+    const corrupt = `${share}, but too few are intact to restart the cluster.\n`
     if (rescueCommand === undefined) return corrupt
     return `${corrupt}If the members do not run, create a new cluster from what is intact:\n  ${rescueCommand}\n`
   }

@@ -16,6 +16,7 @@ import { printResult } from '../../../cli/printable.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
 import { statPath } from '../../../platform/fs/stat-path.js'
 import type { DataPaths } from '../../../server/recovery/data-location.js'
+import { hasWal } from '../../../server/recovery/inspect-wal.js'
 import { type DirectoryLock, lockDirectory } from '../../../server/recovery/lock-directory.js'
 import { walPath } from '../backend/open-backend.js'
 import type { CommandContext } from '../context/command-context.js'
@@ -119,6 +120,7 @@ async function prepare(
     `\n${shellWord(dataDir)} begins a new cluster with the data of ${shellWord(newest.dataDir)}, ` +
     `which is unchanged. Start it with the other flags that the member had, and with:\n` +
     `  ${start}\n` +
+    (walDir === '' ? 'Leave out --wal-dir: the new WAL is in the new data directory.\n' : '') +
     'Make sure that no member of the old cluster ever starts again. Then add members, one by ' +
     'one: etcd --join URL\n'
   )
@@ -153,6 +155,11 @@ export async function rescue(read: ParsedArgs, tools: CommandContext): Promise<v
   const directories = read.args.filter((word) => !isBackup(word))
   if (directories.length === 0)
     throw new CommandFailure('rescue requires at least one data directory', EXIT.badArguments)
+  if (hasWal(nodeDisk, read.values.text('wal-dir')) && read.values.text('data-dir') === '') {
+    const reason =
+      "--wal-dir is for the new cluster's WAL. Give an existing WAL as DATA-DIR:WAL-DIR"
+    throw new CommandFailure(reason, EXIT.badArguments)
+  }
   const survivors: Survivor[] = []
   const unreadable: Unreadable[] = []
   const locks: DirectoryLock[] = []
