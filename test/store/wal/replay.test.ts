@@ -173,7 +173,7 @@ test.each([
   ['a hard state as an entry', 2, HardState.encode({ term: term(2), vote: memberId(2n ** 50n) })],
   ['an empty entry as a hard state', 3, Entry.encode({ term: term(2), index: logIndex(1) })],
 ])('a flipped record type that marks %s is rejected', (_, type, data) => {
-  expect(failureOf(() => read(diskWith([...OPENING, { type, data }])))).toMatchObject(
-    damage('BAD_RECORD'),
-  )
+  expect(failureOf(() => read(diskWith([...OPENING, { type, data }])))).toMatchObject({
+    code: 'BAD_RECORD',
+  })
 })
