@@ -9,6 +9,10 @@ import { promised, promisedVoid } from '../../src/store/backend/promised.js'
 import { loadSnapshot } from '../../src/store/backend/snapshot-loader.js'
 import { createSnapshotBody } from '../../src/store/backend/snapshot-stream.js'
 import { CorruptSegment } from '../../src/store/segments/corrupt-segment.js'
+import {
+  claimedRecordBytes,
+  SEGMENT_HEADER_BYTES,
+} from '../../src/store/segments/segment-format.js'
 import { SEGMENT_LIST_RANGE } from '../../src/store/segments/segment-list.js'
 import { SimulatedEngines } from '../simulation/world/engine.js'
 import { compacted, flushed, openFixture, put, remove } from '../store/backend/store-fixture.js'
@@ -93,6 +97,19 @@ test('a corrupt segment file is reported with its path, or has the right rows', 
       })
       expect(found).toBe(rows)
     }
+  }
+})
+
+test('a deleted row in the position of a live row is reported', async () => {
+  // The first segment has three deleted rows and a live one, all of the same size.
+  const file = files.get(1) as Buffer
+  const size = claimedRecordBytes(file, SEGMENT_HEADER_BYTES)
+  const at = (position: number): number => SEGMENT_HEADER_BYTES + position * size
+  const shifted = Buffer.concat([file.subarray(0, at(0)), Buffer.alloc(size), file.subarray(at(0))])
+  const repeated = Buffer.from(file).copyWithin(at(3), at(2), at(3)).fill(0, at(4))
+  for (const input of [shifted, repeated]) {
+    const engine = await engineOf(new Map(files).set(1, input), list)
+    await expect(rowsIn(engine)).rejects.toThrow(CorruptSegment)
   }
 })
 

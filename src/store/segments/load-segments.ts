@@ -1,4 +1,5 @@
 /** Reads the segments at startup: the index of each sealed one, and all of the open one. */
+import { crc32c } from '../../base/bytes/crc32c.js'
 import { bytesFromLatin1 } from '../../base/bytes/latin1.js'
 import { getWord } from '../../base/bytes/words.js'
 import { type Steps, wait } from '../../base/scheduling/steps.js'
@@ -10,6 +11,7 @@ import { CorruptSegment, keySuffix, UnreadableSegment } from './corrupt-segment.
 import { CHUNK_ROWS } from './deleted-rows.js'
 import { fillCorruptRecords } from './filler-records.js'
 import { faultIn } from './read-around-errors.js'
+import { compareRevisions, type RowRevision } from './record-search.js'
 import { BLOCK_BYTES, Segment } from './segment.js'
 import {
   claimedRecordBytes,
@@ -74,11 +76,23 @@ export function* loadSegments(engine: KeyValueEngine, onRow: OnIndexedRow): Step
       throw segment.corrupt(SEGMENT_HEADER_BYTES, 'the segment is out of revision order')
     }
     writer = yield* loadSegment(segment, listed, onRow)
+    if (sizes.get(listed.id) !== validBytes(listed)) assertNotShifted(segment)
     segments.push(segment)
   }
   const ids = [...sizes.keys()]
   const nextId = ids.reduce((highest, id) => Math.max(highest, id), 0) + 1
   return { segments, writer, unlistedIds: ids.filter((id) => !found.has(id)), nextId }
+}
+
+/**
+ * If bytes were inserted into a sealed file or removed from it, a deleted row may be in the
+ * position of a live one. A rebuilt key index must then equal the original.
+ */
+function assertNotShifted(segment: Segment): void {
+  const { index, memoryIndex } = segment
+  if (index === undefined || memoryIndex === undefined) return
+  if (crc32c(memoryIndex.view()) === index.checksum) return
+  throw segment.corrupt(SEGMENT_HEADER_BYTES, 'the file has a wrong size and corrupt rows')
 }
 
 const invalidList = (): Error => new Error('the segment list is invalid')
@@ -148,6 +162,7 @@ function* scanRecords(
   const index = new SegmentIndexWriter()
   const end = listed.recordsEnd
   let offset = SEGMENT_HEADER_BYTES
+  let last: RowRevision = { main: listed.firstMain, sub: listed.firstSub - 1 }
   /** Returns the size of the first incomplete record; infinity at a corrupt one. */
   const addRecords = (bytes: Uint8Array): number => {
     for (let at = 0; at + RECORD_PREFIX_BYTES <= bytes.length; ) {
@@ -156,6 +171,9 @@ function* scanRecords(
       const checksum = getWord(bytes, at)
       if (!isRecordIntact(bytes, at, at + length, checksum)) return Number.POSITIVE_INFINITY
       const row = rowOfRecord(bytes, at)
+      // A misdirected write can leave a valid record in the position of another.
+      if (compareRevisions(row, last) <= 0) return Number.POSITIVE_INFINITY
+      last = row
       segment.table.push(row.main, row.sub, row.isTombstone, row.value.length, checksum)
       index.add(row, checksum)
       onRow(row, row.value.length)
@@ -168,7 +186,7 @@ function* scanRecords(
     const length = Math.min(end - offset, Math.max(neededBytes, BLOCK_BYTES))
     neededBytes = addRecords((yield* segment.read({ id: segment.id, offset, length })).bytes)
   }
-  if (offset < end) addRecords(yield* readWithFillers(segment, listed))
+  if (offset < end) addRecords(yield* readWithFillers(segment, listed, last))
   return index
 }
 
@@ -176,17 +194,18 @@ function* scanRecords(
  * Reads the records that the table lacks, the first of which is corrupt. Throws CorruptSegment
  * unless all corrupt records are of deleted rows.
  */
-function* readWithFillers(segment: Segment, listed: ListedSegment): Steps<Uint8Array> {
+function* readWithFillers(
+  segment: Segment,
+  listed: ListedSegment,
+  after: RowRevision,
+): Steps<Uint8Array> {
   const { id, table, deleted } = segment
   const from = table.count
   const offset = table.offset(from)
   const { bytes, faults } = yield* segment.read({ id, offset, length: listed.recordsEnd - offset })
   const live = fillCorruptRecords(bytes, {
     count: listed.rowCount - from,
-    after:
-      from === 0
-        ? { main: listed.firstMain, sub: listed.firstSub - 1 }
-        : { main: table.main(from - 1), sub: table.sub(from - 1) },
+    after,
     isDeleted: (position) => deleted.has(from + position),
   })
   if (live !== undefined) {
