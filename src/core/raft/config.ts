@@ -136,21 +136,24 @@ export function checkConfig(config: RaftConfig): CheckedConfig {
     disableConfChangeValidation: config.disableConfChangeValidation ?? false,
     stepDownOnRemoval: config.stepDownOnRemoval ?? false,
   }
-  invariant(checked.id !== NO_MEMBER, 'cannot use none as id')
-  invariant(!isLocalThread(checked.id), 'cannot use local target as id')
-  invariant(checked.heartbeatTicks > 0, 'heartbeat tick must be greater than 0')
+  invariant(checked.id !== NO_MEMBER, 'id must not be 0')
+  invariant(!isLocalThread(checked.id), 'id must not be that of a storage thread')
+  invariant(checked.heartbeatTicks > 0, 'heartbeatTicks must be positive')
   invariant(
     checked.electionTicks > checked.heartbeatTicks,
-    'election tick must be greater than heartbeat tick',
+    'electionTicks must exceed heartbeatTicks',
   )
-  invariant(checked.maxInflightMessages > 0, 'max inflight messages must be greater than 0')
+  invariant(checked.maxInflightMessages > 0, 'maxInflightMessages must be positive')
   invariant(
     checked.maxInflightBytes >= checked.maxSizePerMessageBytes,
-    'max inflight bytes must be >= max message size',
+    'maxInflightBytes must be at least maxSizePerMessageBytes',
   )
-  invariant(checked.maxCommittedSizePerReadyBytes > 0, 'max committed size must be greater than 0')
+  invariant(
+    checked.maxCommittedSizePerReadyBytes > 0,
+    'maxCommittedSizePerReadyBytes must be positive',
+  )
   if (checked.readOnlyOption === 'lease-based') {
-    invariant(checked.checkQuorum, 'CheckQuorum must be enabled when ReadOnlyOption is lease-based')
+    invariant(checked.checkQuorum, 'lease-based reads require checkQuorum')
   }
   return checked
 }

@@ -38,12 +38,12 @@ function computeChange(raft: Raft, change: ConfChangeV2): ChangeResult {
 /** Activates the configuration that `state` describes, with fresh progress. */
 export function restoreConfiguration(raft: Raft, state: ConfState): void {
   const result = restoreMembership(raft.tracker, raft.log.lastIndex(), state)
-  invariant(typeof result !== 'string', 'unable to restore config', () => {
+  invariant(typeof result !== 'string', 'a stored configuration is valid', () => {
     return `${describeConfState(state)}: ${String(result)}`
   })
   const restored = describeConfState(switchTo(raft, result))
   const wanted = describeConfState(sorted(state))
-  invariant(restored === wanted, 'ConfStates not equivalent after sorting', () => {
+  invariant(restored === wanted, 'a restored configuration equals the stored one', () => {
     return `${restored} ${wanted}`
   })
 }

@@ -10,7 +10,7 @@ import { broadcastAppend } from './replication.js'
 
 /** Appends proposed entries to the leader's log and replicates them, or drops them all. */
 export function proposeAsLeader(raft: Raft, proposed: readonly Entry[]): ProposeResult {
-  invariant(proposed.length > 0, 'stepped empty MsgProp')
+  invariant(proposed.length > 0, 'a MsgProp has at least one entry')
   if (!raft.tracker.progress.has(raft.id)) return DROPPED['not-a-member']
   if (raft.leadTransferee !== NO_MEMBER) {
     raft.logger.debug(

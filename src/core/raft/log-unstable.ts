@@ -138,10 +138,10 @@ export class UnstableLog {
    * A copy of entries `low` (inclusive) to `high` (exclusive), at most `bytesMax` but at least one.
    */
   slice(low: LogIndex, high: LogIndex, bytesMax: number): readonly Entry[] {
-    invariant(low <= high, 'invalid unstable.slice', () => `${low} > ${high}`)
+    invariant(low <= high, 'the bounds of a slice are in order', () => `${low} > ${high}`)
     invariant(
       low >= this.offset && high <= this.last + 1,
-      'unstable.slice out of bound',
+      'a slice lies within the unstable entries',
       () => `[${low},${high}) of [${this.offset},${this.last + 1}]`,
     )
     const from = this.#start + (low - this.offset)

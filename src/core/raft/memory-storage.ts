@@ -132,8 +132,8 @@ export class MemoryStorage implements RaftStorage {
     const kept = first.index + skipped - this.#compactedIndex - 1
     invariant(
       kept <= this.#count,
-      'missing log entry',
-      () => `[last: ${this.lastIndex()}, append at: ${first.index}]`,
+      'entries must not leave a gap',
+      () => `append at ${first.index}, last index ${this.lastIndex()}`,
     )
     this.#truncate(kept)
     for (let i = skipped; i < entries.length; i++) this.#push(entries[i] as Entry)
@@ -147,8 +147,8 @@ export class MemoryStorage implements RaftStorage {
     if (index <= this.#compactedIndex) return 'compacted'
     invariant(
       index <= this.lastIndex(),
-      'compact is out of bound',
-      () => `compact ${index} is out of bound lastindex(${this.lastIndex()})`,
+      'a compaction ends within the Raft log',
+      () => `compaction at ${index}, last index ${this.lastIndex()}`,
     )
     const term = this.#at(index).term
     for (let at = this.#compactedIndex; at < index; ) {
@@ -198,8 +198,8 @@ export class MemoryStorage implements RaftStorage {
     const term = this.term(index)
     invariant(
       typeof term === 'number',
-      'snapshot is out of bound',
-      () => `snapshot ${index} is out of bound lastindex(${this.lastIndex()})`,
+      'a snapshot ends within the Raft log',
+      () => `snapshot at ${index}, last index ${this.lastIndex()}`,
     )
     const confState = options.confState ?? this.#snapshot.metadata.confState
     this.#snapshot = { data, metadata: { confState, index, term } }

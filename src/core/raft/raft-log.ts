@@ -118,8 +118,8 @@ export class RaftLog {
     if (conflict !== ZERO_INDEX) {
       invariant(
         conflict > this.committed,
-        'entry conflict with committed entry',
-        () => `entry ${conflict} conflict with committed entry [committed(${this.committed})]`,
+        'a committed entry is never replaced',
+        () => `conflict at ${conflict}, commit index ${this.committed}`,
       )
       const skipped = conflict - previous.index - 1
       this.append(skipped === 0 ? entries : entries.slice(skipped))
@@ -136,8 +136,8 @@ export class RaftLog {
     if (first === undefined) return this.unstable.last
     invariant(
       first.index > this.committed,
-      'after is out of range',
-      () => `after(${first.index - 1}) is out of range [committed(${this.committed})]`,
+      'an append starts after the commit index',
+      () => `append at ${first.index}, commit index ${this.committed}`,
     )
     this.unstable.truncateAndAppend(entries)
     return this.unstable.last
@@ -235,10 +235,8 @@ export class RaftLog {
   appliedTo(index: LogIndex, bytes: number): void {
     invariant(
       index >= this.applied && index <= this.committed,
-      'applied is out of range',
-      () =>
-        `applied(${index}) is out of range [prevApplied(${this.applied}), ` +
-        `committed(${this.committed})]`,
+      'the applied index only advances, up to the commit index',
+      () => `${index} is not in [${this.applied}, ${this.committed}]`,
     )
     this.applied = index
     this.applying = maxIndex(this.applying, index)
@@ -250,10 +248,8 @@ export class RaftLog {
   acceptApplying(index: LogIndex, bytes: number, allowUnstable: boolean): void {
     invariant(
       index <= this.committed,
-      'applying is out of range',
-      () =>
-        `applying(${index}) is out of range [prevApplying(${this.applying}), ` +
-        `committed(${this.committed})]`,
+      'only committed entries are applied',
+      () => `index ${index}, commit index ${this.committed}`,
     )
     this.applying = index
     this.#applyingBytes += bytes
@@ -288,12 +284,12 @@ export class RaftLog {
 
   /** Entries `low` (inclusive) to `high` (exclusive), at most `bytesMax` but at least one. */
   slice(low: LogIndex, high: LogIndex, bytesMax: number): readonly Entry[] | Compacted {
-    invariant(low <= high, 'invalid slice', () => `${low} > ${high}`)
+    invariant(low <= high, 'the bounds of a slice are in order', () => `${low} > ${high}`)
     if (low < this.firstIndex()) return 'compacted'
     invariant(
       high <= this.unstable.last + 1,
-      'slice out of bound',
-      () => `slice[${low},${high}) out of bound [${this.firstIndex()},${this.unstable.last}]`,
+      'a slice ends within the Raft log',
+      () => `[${low},${high}) of [${this.firstIndex()},${this.unstable.last}]`,
     )
     if (low === high) return NO_ENTRIES
     const unstableOffset = this.unstable.offset
@@ -301,8 +297,8 @@ export class RaftLog {
     const cut = minIndex(high, unstableOffset)
     const stable = this.#storage.entries(low, cut, bytesMax)
     if (stable === 'compacted') return stable
-    invariant(stable !== 'unavailable', 'entries are unavailable from storage', () => {
-      return `entries[${low}:${cut}) is unavailable from storage`
+    invariant(stable !== 'unavailable', 'storage has every stable entry', () => {
+      return `[${low},${cut}) is missing`
     })
     if (high <= unstableOffset || stable.length < cut - low) return stable
     const size = bytesMax === Number.POSITIVE_INFINITY ? 0 : entriesSize(stable)

@@ -117,15 +117,15 @@ export class Raft {
       type === 'MsgVoteResp' ||
       type === 'MsgPreVote' ||
       type === 'MsgPreVoteResp'
-    if (isVote) invariant(term !== 0, 'term should be set when sending a vote')
-    else invariant(term === 0, 'term should not be set when sending', () => `${type} (was ${term})`)
+    if (isVote) invariant(term !== 0, 'a vote message names its term')
+    else invariant(term === 0, 'only a vote message names its term', () => `${type} (was ${term})`)
     const isTermless = isVote || type === 'MsgProp' || type === 'MsgReadIndex'
     const message = createMessage(fields, fields.from ?? this.id, isTermless ? term : this.term)
     if (type === 'MsgAppResp' || type === 'MsgVoteResp' || type === 'MsgPreVoteResp') {
       this.messagesAfterAppend.push(message)
       return
     }
-    invariant(message.to !== this.id, 'message should not be self-addressed', () => type)
+    invariant(message.to !== this.id, 'a member sends no message to itself', () => type)
     this.messages.push(message)
   }
 
@@ -137,7 +137,7 @@ export class Raft {
   }
 
   becomePreCandidate(): void {
-    invariant(this.role !== 'leader', 'invalid transition [leader -> pre-candidate]')
+    invariant(this.role !== 'leader', 'a leader never starts a pre-vote')
     // Neither the term nor the vote changes: a pre-vote promises nothing.
     this.tracker.resetVotes()
     this.lead = NO_MEMBER
@@ -146,7 +146,7 @@ export class Raft {
   }
 
   becomeCandidate(): void {
-    invariant(this.role !== 'leader', 'invalid transition [leader -> candidate]')
+    invariant(this.role !== 'leader', 'a leader never campaigns')
     this.#reset(nextTerm(this.term))
     this.vote = this.id
     this.role = 'candidate'
@@ -154,7 +154,7 @@ export class Raft {
   }
 
   becomeLeader(): void {
-    invariant(this.role !== 'follower', 'invalid transition [follower -> leader]')
+    invariant(this.role !== 'follower', 'a follower campaigns before it leads')
     this.#reset(this.term)
     this.lead = this.id
     this.role = 'leader'
@@ -166,7 +166,7 @@ export class Raft {
     // applied is as safe as scanning them.
     this.pendingConfIndex = this.log.lastIndex()
     const isAccepted = this.appendAsLeader([EMPTY_ENTRY])
-    invariant(isAccepted, 'empty entry was dropped')
+    invariant(isAccepted, 'the first entry of a term is always accepted')
     this.logger.info(() => `${this.name} became leader at term ${this.term}`)
   }
 

@@ -157,7 +157,7 @@ export class RawNode {
     const raft = this.#raft
     invariant(
       this.#stepsOnAdvance.length === 0,
-      'two accepted Ready structs without call to Advance',
+      'advance() is called before the next Ready is accepted',
     )
     const { lead, log, role, term, vote } = raft
     const before = this.#previousHardState
@@ -187,7 +187,7 @@ export class RawNode {
 
   /** Synchronous mode only: reports that the last Ready is persisted, sent and applied. */
   advance(): void {
-    invariant(!this.#isAsync, 'Advance must not be called when using AsyncStorageWrites')
+    invariant(!this.#isAsync, 'advance() is only for synchronous storage writes')
     const steps = this.#stepsOnAdvance
     this.#stepsOnAdvance = []
     for (const message of steps) step(this.#raft, message)

@@ -57,7 +57,7 @@ function maybeSendSnapshot(raft: Raft, to: Progress): boolean {
     return false
   }
   const { index, term } = snapshot.metadata
-  invariant(index !== 0, 'need non-empty snapshot')
+  invariant(index !== 0, 'a snapshot that is sent has an index')
   logger.debug(
     () =>
       `${name} [firstindex: ${log.firstIndex()}, commit: ${log.committed}] sent snapshot` +

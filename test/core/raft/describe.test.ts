@@ -50,7 +50,7 @@ test('nothing is sent to a member that waits for a snapshot', () => {
   const progress = new Progress({ id: memberId(1n), next, isLearner: false, inflights })
   progress.becomeSnapshot(logIndex(5))
   expect(progress.isPaused()).toBe(true)
-  expect(() => progress.onEntriesSent({ count: 1, bytes: 1 })).toThrow('StateSnapshot')
+  expect(() => progress.onEntriesSent({ count: 1, bytes: 1 })).toThrow('snapshot is pending')
 })
 
 test('a read that is not in the queue is not answered', () => {

@@ -133,9 +133,9 @@ describe('MemoryStorage', () => {
     const storage = new MemoryStorage()
     storage.append(entriesFrom(1, 3))
     expect(() => storage.append([entryAt(5)])).toThrow(InvariantViolation)
-    expect(() => storage.compact(logIndex(4))).toThrow('compact 4 is out of bound lastindex(3)')
+    expect(() => storage.compact(logIndex(4))).toThrow('compaction at 4, last index 3')
     expect(() => storage.createSnapshot({ index: logIndex(9), data: new Uint8Array(0) })).toThrow(
-      'snapshot 9 is out of bound lastindex(3)',
+      'snapshot at 9, last index 3',
     )
   })
 

@@ -125,7 +125,7 @@ describe('RaftLog', () => {
     expect(count(one * 3)).toBe(3)
     expect(log.slice(logIndex(3), logIndex(6), one * 2 + 1)).toHaveLength(2)
     expect(log.slice(logIndex(3), logIndex(3), NO_LIMIT)).toEqual([])
-    expect(() => log.slice(logIndex(3), logIndex(10), NO_LIMIT)).toThrow('out of bound')
+    expect(() => log.slice(logIndex(3), logIndex(10), NO_LIMIT)).toThrow('ends within the Raft log')
   })
 
   test('compacted entries are said to be, unknown terms are 0', () => {
@@ -145,12 +145,10 @@ describe('RaftLog', () => {
     expect(log.maybeAppend(slice, logIndex(9))).toBe(7)
     expect([log.lastIndex(), log.lastTerm(), log.committed]).toEqual([7, 2, 7])
     const wrong = { previous: position(4, 1), entries: entriesFrom(5, 1, 2) }
-    expect(() => log.maybeAppend(wrong, logIndex(0))).toThrow(
-      'entry 5 conflict with committed entry [committed(7)]',
-    )
+    expect(() => log.maybeAppend(wrong, logIndex(0))).toThrow('conflict at 5, commit index 7')
     expect(log.maybeAppend({ previous: position(7, 1), entries: [] }, logIndex(0))).toBe(undefined)
     expect(log.append([])).toBe(7)
-    expect(() => log.append(entriesFrom(7, 1))).toThrow('after(6) is out of range [committed(7)]')
+    expect(() => log.append(entriesFrom(7, 1))).toThrow('append at 7, commit index 7')
   })
 
   test('committing and applying stay within their bounds', () => {
@@ -161,8 +159,10 @@ describe('RaftLog', () => {
     log.commitTo(logIndex(5))
     log.commitTo(logIndex(3))
     expect(log.committed).toBe(5)
-    expect(() => log.appliedTo(logIndex(6), 0)).toThrow('applied(6) is out of range')
-    expect(() => log.acceptApplying(logIndex(6), 0, true)).toThrow('applying(6) is out of range')
+    expect(() => log.appliedTo(logIndex(6), 0)).toThrow('up to the commit index: 6 is not in')
+    expect(() => log.acceptApplying(logIndex(6), 0, true)).toThrow(
+      'only committed entries are applied: index 6',
+    )
     expect(log.nextCommittedEntries(false)).toHaveLength(4)
     expect(log.nextCommittedEntries(true)).toHaveLength(5)
   })

@@ -24,14 +24,14 @@ function leaderOfOne(more: Partial<RaftConfig> = {}): { core: RawNode; storage: 
 describe('configuration', () => {
   const storage = storageWith([ONE])
   const refused: readonly (readonly [string, Partial<RaftConfig>])[] = [
-    ['cannot use none as id', { id: memberId(0n) }],
-    ['cannot use local target as id', { id: LOCAL_APPLY_THREAD }],
-    ['heartbeat tick must be greater than 0', { heartbeatTicks: 0 }],
-    ['election tick must be greater than heartbeat tick', { electionTicks: 1 }],
-    ['max inflight messages must be greater than 0', { maxInflightMessages: 0 }],
-    ['max inflight bytes must be >= max message size', { maxInflightBytes: 1 }],
-    ['max committed size must be greater than 0', { maxCommittedSizePerReadyBytes: 0 }],
-    ['CheckQuorum must be enabled', { readOnlyOption: 'lease-based' }],
+    ['id must not be 0', { id: memberId(0n) }],
+    ['id must not be that of a storage thread', { id: LOCAL_APPLY_THREAD }],
+    ['heartbeatTicks must be positive', { heartbeatTicks: 0 }],
+    ['electionTicks must exceed heartbeatTicks', { electionTicks: 1 }],
+    ['maxInflightMessages must be positive', { maxInflightMessages: 0 }],
+    ['maxInflightBytes must be at least maxSizePerMessageBytes', { maxInflightBytes: 1 }],
+    ['maxCommittedSizePerReadyBytes must be positive', { maxCommittedSizePerReadyBytes: 0 }],
+    ['lease-based reads require checkQuorum', { readOnlyOption: 'lease-based' }],
   ]
   for (const [message, part] of refused) {
     test(`refused: ${message}`, () => {
@@ -47,7 +47,7 @@ describe('configuration', () => {
 
   test('a configuration that no changes can reach is a programmer error', () => {
     expect(() => new RawNode(configOf(storageWith([ONE], [ONE])))).toThrow(
-      'unable to restore config',
+      'a stored configuration is valid',
     )
   })
 })
@@ -185,14 +185,14 @@ describe('proposals', () => {
 describe('modes', () => {
   test('advance belongs to the plain mode', () => {
     const core = new RawNode(configOf(storageWith([ONE]), { asyncStorageWrites: true }))
-    expect(() => core.advance()).toThrow('Advance must not be called when using AsyncStorageWrites')
+    expect(() => core.advance()).toThrow('advance() is only for synchronous storage writes')
   })
 
   test('plain mode: a second Ready without advance is a programmer error', () => {
     const core = new RawNode(configOf(storageWith([ONE])))
     core.campaign()
     core.ready()
-    expect(() => core.ready()).toThrow('two accepted Ready structs without call to Advance')
+    expect(() => core.ready()).toThrow('advance() is called before the next Ready is accepted')
   })
 
   test('asynchronous mode: several appends may be under way', () => {

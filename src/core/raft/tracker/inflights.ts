@@ -34,7 +34,7 @@ export class Inflights {
 
   /** Records a message whose last entry is at `index`. Indexes must not decrease. */
   add(index: LogIndex, bytes: number): void {
-    invariant(!this.isFull(), 'cannot add into a Full inflights')
+    invariant(!this.isFull(), 'the in-flight window has a free slot')
     if (this.#count === this.#indexes.length) this.#grow()
     const at = (this.#start + this.#count) % this.#indexes.length
     this.#indexes[at] = index

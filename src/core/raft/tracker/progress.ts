@@ -136,7 +136,7 @@ export class Progress {
         if (sent.count > 0) this.isAppendPaused = true
         return
       case 'snapshot':
-        invariant(false, 'sending append in unhandled state StateSnapshot')
+        invariant(false, 'no entries are sent while a snapshot is pending')
         return
       default:
         exhaustive(this.state)

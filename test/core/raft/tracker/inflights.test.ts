@@ -44,7 +44,7 @@ test('equals a list of messages under random sends and acknowledgements', () => 
 test('adding to a full window is a programmer error', () => {
   const inflights = new Inflights({ countMax: 1, bytesMax: 10 })
   inflights.add(logIndex(1), 1)
-  expect(() => inflights.add(logIndex(2), 1)).toThrow('cannot add into a Full inflights')
+  expect(() => inflights.add(logIndex(2), 1)).toThrow('the in-flight window has a free slot')
 })
 
 test('the ring grows in order, wherever its oldest message lies', () => {
