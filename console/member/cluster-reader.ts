@@ -28,7 +28,7 @@ const WANTED: ReadonlySet<string> = new Set([
   'etcd_network_active_peers',
   'etcd_network_peer_round_trip_time_seconds_sum',
   'etcd_network_peer_round_trip_time_seconds_count',
-  ...['etcd_server_dead_members', ...TENANT_METRICS],
+  ...['etcd_server_dead_members', 'etcd_server_release', ...TENANT_METRICS],
 ])
 
 /** A member's name, or its id if it has not started yet. */

@@ -2,6 +2,12 @@
 export const PROJECT_VERSION = '0.10.3'
 
 /**
+ * The last line of each program's `--version`. It avoids the words "etcd" and "version", which
+ * scripts search for in the other lines.
+ */
+export const RELEASE_LINE = `Release: ${PROJECT_VERSION}`
+
+/**
  * The etcd version that this server reports in `/version`, `--version` and peer headers. It is also
  * the newest cluster version that it supports.
  */

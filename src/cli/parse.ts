@@ -127,3 +127,7 @@ export function usageErrorText(
     ? line
     : `${line}Run '${pathOf(asked.commandPath)} --help' for usage.\n`
 }
+
+/** Whether the command line is only a version flag, which etcd's tools lack. */
+export const isVersionFlag = ([word = '', ...more]: readonly string[]): boolean =>
+  more.length === 0 && ['--version', '-version', '-v'].includes(word)

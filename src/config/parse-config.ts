@@ -1,5 +1,5 @@
 import { redactArguments } from '../base/format/redact-arguments.js'
-import { GIT_SHA, SERVER_VERSION } from '../base/version.js'
+import { GIT_SHA, RELEASE_LINE, SERVER_VERSION } from '../base/version.js'
 import { goQuote } from '../cli/go-value.js'
 import { stripQuotes } from '../cli/strip-quotes.js'
 import { findFlag } from './flags/flag-table.js'
@@ -34,7 +34,7 @@ export type ConfigOutcome =
 /** Reads a file; throws what Node's fs throws. */
 export type ReadFile = (path: string) => string | Uint8Array
 
-/** The four lines of `--version`. Scripts parse the first. */
+/** etcd's four lines of `--version`, which scripts parse, and the release. */
 function versionText(): string {
   const { version, system, architecture } = goPlatform
   return [
@@ -42,6 +42,7 @@ function versionText(): string {
     `Git SHA: ${GIT_SHA}`,
     `Go Version: ${version}`,
     `Go OS/Arch: ${system}/${architecture}`,
+    RELEASE_LINE,
     '',
   ].join('\n')
 }

@@ -10,6 +10,8 @@ import {
   isUp,
   isVoter,
   listed,
+  listedByValue,
+  namesBy,
   type Observation,
 } from './examination.js'
 import type { Finding } from './finding.js'
@@ -179,22 +181,16 @@ function checkLag(examination: Examination): readonly Finding[] {
 /** The minor version: `3.7.4` and `3.7.2` are compatible. */
 const minorOf = (version: string): string => version.split('.').slice(0, 2).join('.')
 
+/** Mixed etcd versions or, if those agree, mixed releases of this project. */
 function checkVersions({ observations }: Examination): readonly Finding[] {
-  const up = observations.flatMap(({ name, status }) =>
-    status === undefined ? [] : [{ name, version: status.version }],
-  )
-  const versions = [...new Set(up.map(({ version }) => version))].sort()
-  if (versions.length < 2) return []
-  const shown = versions
-    .map(
-      (one) =>
-        `${one} on ${listed(up.flatMap(({ name, version }) => (version === one ? [name] : [])))}`,
-    )
-    .join('; ')
-  const areMinors = new Set(versions.map(minorOf)).size > 1
-  const what = areMinors
-    ? `The members run different releases: ${shown}. The oldest determines the cluster version.`
-    : `The members run different patch versions: ${shown}.`
+  const versions = namesBy(observations, ({ status }) => status?.version)
+  const mixed =
+    versions.size > 1 ? versions : namesBy(observations, ({ metrics }) => metrics?.release)
+  if (mixed.size < 2) return []
+  const areMinors = new Set([...versions.keys()].map(minorOf)).size > 1
+  const kind = mixed === versions && !areMinors ? 'patch versions' : 'releases'
+  const consequence = areMinors ? ' The oldest determines the cluster version.' : ''
+  const what = `The members run different ${kind}: ${listedByValue(mixed)}.${consequence}`
   const remedy = 'finish the rolling upgrade: replace the binary and restart one member at a time'
   return [{ severity: areMinors ? 'danger' : 'advice', about: 'cluster', what, remedy }]
 }

@@ -91,3 +91,18 @@ export function listed(names: readonly string[]): string {
   const last = names.at(-1) ?? ''
   return names.length < 2 ? last : `${names.slice(0, -1).join(', ')} and ${last}`
 }
+
+/** Groups the names of members by a property, in its order. Members without it are left out. */
+export function namesBy(
+  observations: readonly Observation[],
+  property: (observation: Observation) => string | undefined,
+): ReadonlyMap<string, readonly string[]> {
+  const values = [...new Set(observations.flatMap((one) => property(one) ?? []))].sort()
+  const namesWith = (value: string): readonly string[] =>
+    observations.filter((one) => property(one) === value).map(({ name }) => name)
+  return new Map(values.map((value) => [value, namesWith(value)]))
+}
+
+/** `3.6.1 on m3; 3.7.4 on m1 and m2`. */
+export const listedByValue = (groups: ReadonlyMap<string, readonly string[]>): string =>
+  [...groups].map(([value, names]) => `${value} on ${listed(names)}`).join('; ')

@@ -8,6 +8,8 @@ interface Sample {
 const LINE = /^(\w+)(?:\{(.*)\})? (\S+)$/gm
 const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g
 
+const RELEASE_WITHOUT_METRIC = '0.10.3 or earlier'
+
 const labelsOf = (text: string): Readonly<Record<string, string>> =>
   Object.fromEntries([...text.matchAll(LABEL)].map(([, name = '', value = '']) => [name, value]))
 
@@ -31,6 +33,12 @@ export class MemberMetrics {
   get hasExtensions(): boolean {
     const [runtime] = this.samples('etcd_server_go_version')
     return runtime?.labels.server_go_version?.startsWith('node') === true
+  }
+
+  /** The release of this project that the member runs. Undefined if it runs etcd. */
+  get release(): string | undefined {
+    if (!this.hasExtensions) return undefined
+    return this.samples('etcd_server_release')[0]?.labels.release ?? RELEASE_WITHOUT_METRIC
   }
 
   samples(name: string): readonly Sample[] {

@@ -83,6 +83,7 @@ function summaryCard(state: ClusterState): HTMLElement {
   const quota = scrape?.sum('etcd_server_quota_backend_bytes') ?? 0
   const size = scrape?.sum('etcd_server_quota_backend_used_bytes') || Number(status.dbSize ?? 0)
   const keys = scrape?.sum('etcd_debugging_mvcc_keys_total')
+  const release = scrape?.all('etcd_server_release')[0]?.labels.release
   const leader = status.leader
   return h(
     'dl',
@@ -93,7 +94,8 @@ function summaryCard(state: ClusterState): HTMLElement {
       'Leader',
       leader === undefined ? h('span', { class: 'mark bad' }, 'no leader') : nameOf(leader),
     ),
-    fact('Version', status.version),
+    release !== undefined && fact('Release', release),
+    fact('etcd version', status.version),
     keys !== undefined && fact('Keys', countText(keys)),
     fact('Revision', countText(status.header.revision ?? '0')),
     fact('Raft term', countText(status.raftTerm ?? '0')),

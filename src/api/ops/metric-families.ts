@@ -52,6 +52,10 @@ export const FAMILIES = {
     "Which version is running. 1 for 'server_version' label with current version.",
     ['server_version'],
   ),
+  etcd_server_release: gauge(
+    'The release of etcd-server that is running. 1 for the label with its number.',
+    ['release'],
+  ),
   etcd_server_feature_enabled: gauge(
     'Whether or not a feature is enabled. 1 is enabled, 0 is not.',
     ['name', 'stage'],

@@ -1,9 +1,10 @@
 import { failureText } from '../../base/failure-text.js'
+import { RELEASE_LINE } from '../../base/version.js'
 import { type CommandPath, commandAt } from '../../cli/command.js'
 import { CommandFailure, EXIT } from '../../cli/command-failure.js'
 import { ProcessConsole } from '../../cli/console.js'
 import { UsageError } from '../../cli/flag-parser.js'
-import { parseCommandLine, usageErrorText, withHelp } from '../../cli/parse.js'
+import { isVersionFlag, parseCommandLine, usageErrorText, withHelp } from '../../cli/parse.js'
 import { usageText } from '../../cli/usage.js'
 import { installNativeCrc32c } from '../../platform/native-crc32c.js'
 import { etcdutl } from './commands.js'
@@ -15,6 +16,11 @@ export async function runUtl(
   words: readonly string[],
   terminal: Terminal = new ProcessConsole(),
 ): Promise<number> {
+  if (isVersionFlag(words)) {
+    const code = await runUtl(['version'], terminal)
+    terminal.out(`${RELEASE_LINE}\n`)
+    return code
+  }
   const asked = parseCommandLine(withHelp(etcdutl), words)
   const { deprecated, use } = commandAt(asked.commandPath)
   if (deprecated !== undefined) {

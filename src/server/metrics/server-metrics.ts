@@ -4,7 +4,7 @@ import { errors } from '../../base/errors.js'
 import { UNHEALTHY_REASONS } from '../../base/health-state.js'
 import { idToHex } from '../../base/ids.js'
 import { GRPC_CODES } from '../../base/net/grpc-codes.js'
-import { SERVER_VERSION } from '../../base/version.js'
+import { PROJECT_VERSION, SERVER_VERSION } from '../../base/version.js'
 import { shortVersion } from '../../core/membership/cluster-version.js'
 import type { Member } from '../../member/member.js'
 import type { PeerObserver } from '../../net/peer/context/peer-context.js'
@@ -213,6 +213,7 @@ export function feedMetrics(
   isBusyDefragmenting: () => boolean,
 ): void {
   metrics.set('etcd_server_version', 1, { server_version: SERVER_VERSION })
+  metrics.set('etcd_server_release', 1, { release: PROJECT_VERSION })
   metrics.set('etcd_server_go_version', 1, { server_go_version: `node ${process.version}` })
   metrics.set('etcd_server_id', 1, { server_id: idToHex(member.id) })
   metrics.set(

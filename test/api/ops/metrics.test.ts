@@ -67,6 +67,7 @@ const NOT_IN_RECORD: Readonly<Record<string, string>> = {
   etcd_server_backup_last_restore_timestamp_seconds: 'gauge',
   etcd_server_heartbeat_interval_seconds: 'gauge',
   etcd_server_election_timeout_seconds: 'gauge',
+  etcd_server_release: 'gauge',
   etcd_server_unhealthy: 'gauge',
   etcd_server_redirected_calls_total: 'counter',
   etcd_server_dead_members: 'gauge',

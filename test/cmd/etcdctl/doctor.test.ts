@@ -1,8 +1,10 @@
 // Goal: `etcdctl doctor` finds what is wrong with a cluster, says it once, and is quiet about a healthy one. Method: clusters of
 // three as they look from outside, each with one thing changed; then the command itself on a member in this process.
+
 import { createServer } from 'node:net'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { memberId } from '../../../src/base/ids.js'
+import { PROJECT_VERSION } from '../../../src/base/version.js'
 import { flagsFrom } from '../../../src/cmd/etcdctl/commands/doctor/examine.js'
 import {
   areSeparate,
@@ -157,6 +159,13 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
     'two releases',
     third({ status: statusOf({ version: '3.5.1' }) }),
     ['danger cluster: The members run different releases: 3.5.1 on m3; 3.7.4 on m1 and m2'],
+  ],
+  [
+    'a release that is newer than the others',
+    third(metrics({ 'etcd_server_release{release="0.11.0"}': 1 })),
+    [
+      'advice cluster: The members run different releases: 0.10.3 or earlier on m1 and m2; 0.11.0 on m3',
+    ],
   ],
   [
     'one that lags behind',
@@ -450,6 +459,7 @@ async function deadUrl(): Promise<string> {
 test('the command reads a member, and advice alone is no failure', async () => {
   const { code, out } = await doctor(`${await deadUrl()},${member.url}`)
   expect(out).toMatch(/^Members: m0 \(leader\)\.\n/)
+  expect(out).toContain(`\nRelease: ${PROJECT_VERSION} on m0.\n`)
   expect(out).toContain('ADVICE  cluster: There is only one voter:')
   expect(out).toContain(`--join ${member.url}\n`)
   expect(out).toMatch(/\nNot checked:\n(.*\n)* {2}The endpoint http.*: connection refused\.\n/)
@@ -457,6 +467,7 @@ test('the command reads a member, and advice alone is no failure', async () => {
   const { out: json } = await doctor(member.url, '-w', 'json')
   const parsed = JSON.parse(json) as { findings: readonly object[]; members: readonly object[] }
   expect(parsed.members).toMatchObject([{ name: 'm0', endpoint: member.url, isLearner: false }])
+  expect(parsed.members).toMatchObject([{ release: PROJECT_VERSION }])
   expect(parsed.findings[0]).toMatchObject({ severity: 'advice', about: 'cluster' })
   expect((await doctor(member.url, '-w', 'table')).out).toContain('SEVERITY')
 })

@@ -1,6 +1,6 @@
 // Goal: `top` says what the metrics say. Method: two pages of a member, a second apart.
 import { expect, test } from 'vitest'
-import { rowOf } from '../../../src/cmd/etcdctl/commands/top/rows.js'
+import { rowOf, TOP_COLUMNS } from '../../../src/cmd/etcdctl/commands/top/rows.js'
 import { readMetrics } from '../../../src/cmd/etcdctl/metrics/parse.js'
 import { quantileBetween } from '../../../src/diagnosis/histogram.js'
 import { StatusResponse } from '../../../src/wire/rpc.js'
@@ -30,6 +30,16 @@ test('rates and latencies are those between two looks', () => {
   const cells = rowOf(after, before, new Map())
   expect(cells.slice(2, 9)).toEqual(['500 B', '50%', '10', '10', '-', '-', '1.99 ms'])
   expect(rowOf(before, after, new Map()).slice(4, 6)).toEqual(['-', '-'])
+})
+
+test('a row shows the release of a member that exports it', () => {
+  const releaseIn = (text: string) => {
+    const sample = { endpoint: 'h:1', atMs: 0, tookMs: 1, failure: '', status: undefined }
+    const cells = rowOf({ ...sample, metrics: readMetrics(text) }, undefined, new Map())
+    return cells[TOP_COLUMNS.indexOf('release')]
+  }
+  expect(releaseIn('etcd_server_release{release="0.11.0"} 1\n')).toBe('0.11.0')
+  expect(releaseIn(page(1, 1, 1))).toBe('-')
 })
 
 test('a percentile needs observations, and ends at the last bound', () => {

@@ -1,7 +1,7 @@
 // Goal: the command line reads as Go's flag package and etcd do, to the word.
 // Method: tables of command lines whose texts and exit codes were seen on etcd 3.4.23 or read in the sheet.
 import { describe, expect, test } from 'vitest'
-import { SERVER_VERSION } from '../../../src/base/version.js'
+import { PROJECT_VERSION, SERVER_VERSION } from '../../../src/base/version.js'
 import { commandNames } from '../../../src/cmd/etcd/sub-commands.js'
 import { configOf, errorOf, exitCodeOf, given, stderrOf } from '../given.js'
 import { golden } from '../golden.js'
@@ -138,7 +138,7 @@ test('ignored flags of 2.x are silent and take no separate word', () => {
   expect(configOf(outcome).name).toBe('a')
 })
 
-test('--version prints four lines and counts before the environment', () => {
+test('--version prints the lines of etcd and the release, whatever the environment', () => {
   const outcome = given(['--version'], { ETCD_NAME: 'x', ETCD_ELECTION_TIMEOUT: 'bad' })
   expect(outcome.kind).toBe('print')
   const lines = outcome.kind === 'print' ? outcome.stdout.split('\n') : []
@@ -148,7 +148,7 @@ test('--version prints four lines and counts before the environment', () => {
     'Go Version',
     'Go OS/Arch',
   ])
-  expect(lines).toHaveLength(5)
+  expect(lines.slice(4)).toEqual([`Release: ${PROJECT_VERSION}`, ''])
 })
 
 test.each([

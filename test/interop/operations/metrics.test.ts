@@ -31,6 +31,7 @@ const ONLY_OURS = [
   'etcd_server_proposals_queued_seconds_total',
   'etcd_server_quota_backend_used_bytes',
   'etcd_server_redirected_calls_total',
+  'etcd_server_release',
   'etcd_server_unhealthy',
   'process_cpu_system_seconds_total',
   'process_cpu_user_seconds_total',

@@ -19,9 +19,12 @@ export interface Metrics {
   /** Summed over all labels. Undefined if the member does not export the metric. */
   readonly counters: Readonly<Partial<Record<Counter, number>>>
   readonly histograms: Readonly<Partial<Record<HistogramName, Histogram>>>
+  /** Undefined for etcd, and for releases without the metric. */
+  readonly release: string | undefined
 }
 
 const LINE = /^(\w+)(?:\{(.*)\})? (\S+)$/gm
+const RELEASE = /^etcd_server_release\{release="([^"]+)"/m
 /** Streaming calls are excluded: their duration depends on the client, not on the member. */
 const STREAM = /grpc_type="(?!unary)/
 
@@ -39,5 +42,5 @@ export function readMetrics(page: string): Metrics {
     buckets.set(upTo, (buckets.get(upTo) ?? 0) + Number(text))
     histograms[histogram] = buckets
   }
-  return { counters, histograms }
+  return { counters, histograms, release: RELEASE.exec(page)?.[1] }
 }

@@ -1,7 +1,13 @@
+import { RELEASE_LINE } from '../../../base/version.js'
 import { allFlags, type Command, pathOf } from '../../../cli/command.js'
 import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
 import type { Console } from '../../../cli/console.js'
-import { type ParsedCommandLine, parseCommandLine, usageErrorText } from '../../../cli/parse.js'
+import {
+  isVersionFlag,
+  type ParsedCommandLine,
+  parseCommandLine,
+  usageErrorText,
+} from '../../../cli/parse.js'
 import { helpText, usageText } from '../../../cli/usage.js'
 import type { ClientOptions, EtcdClient } from '../../../client/client.js'
 import { ClientError } from '../../../client/client-error.js'
@@ -43,7 +49,12 @@ export async function runCommandLine(
   options: RunOptions,
 ): Promise<number> {
   const { console } = options
-  const asked = parseCommandLine(program, isVersionAsked(words) ? ['version'] : words)
+  if (isVersionFlag(words)) {
+    const code = await runCommandLine(program, ['version'], options)
+    console.out(`${RELEASE_LINE}\n`)
+    return code
+  }
+  const asked = parseCommandLine(program, words)
   if (asked.kind !== 'run' && asked.kind !== 'help') {
     const code = await options.runFallback?.(words, options.environment)
     if (code !== undefined) return code
@@ -65,10 +76,6 @@ export async function runCommandLine(
       return runCommand(asked, options)
   }
 }
-
-/** etcd has only a `version` command, but users often try a flag. */
-const isVersionAsked = ([word = '', ...more]: readonly string[]): boolean =>
-  more.length === 0 && ['--version', '-version', '-v'].includes(word)
 
 type UsageProblem = Extract<ParsedCommandLine<Run>, { kind: 'mistake' | 'unknown-command' }>
 

@@ -1,11 +1,13 @@
 // Goal: each command says what etcd's does, to the byte. Method: one session on a member within this process; the
 // expected texts are those of etcdctl 3.5, which an interop test compares again with the program itself.
+
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { bytesFromText } from '../../../../src/base/bytes/byte-text.js'
+import { PROJECT_VERSION } from '../../../../src/base/version.js'
 import { roleOutput } from '../../../../src/cmd/etcdctl/output/role.js'
 import { runEtcdctl } from '../../../../src/cmd/etcdctl/program.js'
 import { AuthRoleGetResponse } from '../../../../src/wire/rpc.js'
@@ -145,8 +147,14 @@ test.each([
   expect(code).toBe(1)
 })
 
-test.each(['--version', '-v', '-version'])('%s prints the version', async (word) => {
-  expect(await ctl([word])).toEqual(await ctl(['version']))
+test.each([
+  '--version',
+  '-v',
+  '-version',
+])('%s prints the version and the release', async (word) => {
+  const version = await ctl(['version'])
+  const stdout = `${version.stdout}Release: ${PROJECT_VERSION}\n`
+  expect(await ctl([word])).toEqual({ ...version, stdout })
 })
 
 test('a login that is refused ends each command with code 2, and the words of the server', async () => {

@@ -4,7 +4,13 @@ import { idToHex } from '../../../../base/ids.js'
 import { CommandFailure, EXIT } from '../../../../cli/command-failure.js'
 import type { Printable } from '../../../../cli/printable.js'
 import { findingsOf, uncheckedOf } from '../../../../diagnosis/diagnose.js'
-import { type Examination, listed, type Observation } from '../../../../diagnosis/examination.js'
+import {
+  type Examination,
+  listed,
+  listedByValue,
+  namesBy,
+  type Observation,
+} from '../../../../diagnosis/examination.js'
 import type { Finding, Severity } from '../../../../diagnosis/finding.js'
 import type { Session } from '../../session/session.js'
 import { examineCluster } from './examine.js'
@@ -34,6 +40,12 @@ const memberText = ({ member, name, status }: Observation): string => {
   return visibleText(marks.length === 0 ? name : `${name} (${marks.join(', ')})`)
 }
 
+/** Empty if no member is known to run this project's server. */
+function releaseLine(observations: readonly Observation[]): string {
+  const releases = namesBy(observations, ({ metrics }) => metrics?.release)
+  return releases.size === 0 ? '' : `Release: ${visibleText(listedByValue(releases))}.\n`
+}
+
 /** The report in each output format. */
 export function reportOf(examination: Examination, findings: readonly Finding[]): Printable {
   const { observations } = examination
@@ -42,6 +54,7 @@ export function reportOf(examination: Examination, findings: readonly Finding[])
     simple: () =>
       [
         `Members: ${listed(observations.map(memberText))}.\n`,
+        releaseLine(observations),
         ...findings.map((finding) => `\n${paragraph(finding)}`),
         ...(findings.length === 0 ? ['No problems found.\n'] : []),
         ...(unseen.length === 0 ? [] : ['\nNot checked:\n']),
@@ -61,12 +74,13 @@ export function reportOf(examination: Examination, findings: readonly Finding[])
           remedy: remedyLine(one),
           commands: one.commands ?? [],
         })),
-        members: observations.map(({ endpoint, failure, member, name, status }) => ({
+        members: observations.map(({ endpoint, failure, member, metrics, name, status }) => ({
           name,
           id: idToHex(member.ID),
           endpoint,
           isLearner: member.isLearner,
           ...(status === undefined ? { failure } : { version: status.version }),
+          release: metrics?.release,
         })),
         unseen,
       })}\n`,

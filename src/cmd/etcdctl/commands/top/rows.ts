@@ -10,7 +10,7 @@ const PERCENTILE = 0.99
 
 export const TOP_COLUMNS = [
   ...['member', 'role', 'db size', 'quota', 'calls/s', 'writes/s', 'reads/s'],
-  ...['p99 call', 'p99 fsync', 'watchers', 'answers in', 'version', 'endpoint'],
+  ...['p99 call', 'p99 fsync', 'watchers', 'answers in', 'version', 'release', 'endpoint'],
 ] as const
 
 const shown = <Value>(value: Value | undefined, text: (value: Value) => string): string =>
@@ -66,6 +66,7 @@ export function rowOf(
     shown(counters.etcd_debugging_mvcc_watcher_total, String),
     status === undefined ? now.failure : spanText(now.tookMs),
     shown(status, ({ version }) => version),
+    metrics?.release ?? UNKNOWN,
     endpoint,
   ]
 }
