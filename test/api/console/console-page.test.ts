@@ -1,5 +1,5 @@
-// Goal: the console's files are served so that a browser runs nothing else there. Method: requests to its routes, over files
-// of the test's own.
+// Goal: the console is served with headers that let a browser run no other code. Method: requests
+// to its routes, with fixture files.
 import { createHash } from 'node:crypto'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -29,7 +29,7 @@ afterEach(() => app.close())
 
 const ask = (request: InjectOptions | string) => app.inject(request)
 
-test('the page may run its own script only, in no other page', async () => {
+test('the content security policy allows only the console script, and forbids framing', async () => {
   const { statusCode, body, headers } = await ask('/console/')
   expect([statusCode, body]).toEqual([200, PAGE])
   expect(headers).toMatchObject({
@@ -45,7 +45,7 @@ test('the page may run its own script only, in no other page', async () => {
   expect(policy).toContain(`style-src 'sha256-${digest}';`)
 })
 
-test('a file is sent packed, and once', async () => {
+test('a file is sent gzipped, and a matching ETag gets 304', async () => {
   const packed = await ask({
     url: '/console/console.js',
     headers: { 'accept-encoding': 'gzip, br' },
@@ -56,14 +56,14 @@ test('a file is sent packed, and once', async () => {
   expect([again.statusCode, again.body]).toEqual([304, ''])
 })
 
-test('nothing else is served', async () => {
+test('other paths get 404, and POST gets 405', async () => {
   for (const name of ['secret', '../secret', '%2e%2e/secret', 'constructor', 'console.css/']) {
     expect((await ask(`/console/${name}`)).statusCode, name).toBe(404)
   }
   expect((await ask({ method: 'POST', url: '/console/' })).statusCode).toBe(405)
 })
 
-test('the address without its last slash leads there, below the path of a proxy too', async () => {
+test('/console redirects to /console/ with a relative URL, which works behind a proxy', async () => {
   const { statusCode, headers } = await ask('/console')
   expect([statusCode, headers.location]).toEqual([301, 'console/'])
 })

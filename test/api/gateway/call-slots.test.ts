@@ -1,5 +1,6 @@
-// Goal: calls of all clients count together against --max-concurrent-streams, and wait as on etcd 3.5, with its answers. Method:
-// a gateway with one place, which a watch takes; requests come by the fast path, and by Node's HTTP server.
+// Goal: --max-concurrent-streams limits the calls of all gateway clients together, and excess calls
+// queue as in etcd 3.5. Method: a watch occupies the only slot; requests arrive through the fast
+// path and through Node's HTTP server.
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -28,7 +29,7 @@ async function takePlace(): Promise<() => void> {
 }
 const soon = (): Promise<string> => new Promise((resolve) => setTimeout(resolve, 50, 'waits'))
 
-test('who comes when all places are taken waits for one, in order', async () => {
+test('requests queue in arrival order while all slots are taken', async () => {
   const free = await takePlace()
   const ended: string[] = []
   const asked = [{}, BY_NODE, {}].map(async (headers, at) => {
@@ -43,7 +44,7 @@ test('who comes when all places are taken waits for one, in order', async () => 
   expect((await post('kv/range')).status).toBe(200)
 })
 
-test('who has waited too long, or hangs up, gets the answers of etcd', async () => {
+test("a queued request that times out or disconnects gets etcd's error", async () => {
   const free = await takePlace()
   const late = { headers: { 'Grpc-Timeout': '30m' } }
   for (const answer of [

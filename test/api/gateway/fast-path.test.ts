@@ -1,5 +1,6 @@
-// Goal: a request that the fast path answers gets the bytes that Node's HTTP server would send. Method: each request goes
-// out in one piece and with its body behind its head, which the lane takes, and with a field of gRPC, which it leaves to Node.
+// Goal: the fast path sends the same bytes as Node's HTTP server. Method: each request is sent in
+// one chunk and in several, which the fast path handles, and with a gRPC metadata header, which it
+// leaves to Node.
 import { connect } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -61,7 +62,7 @@ test.each([
   expect(gateway.toNode).toBe(before + 1)
 })
 
-test('fetch, which sends head and body apart, is answered on the fast path', async () => {
+test('the fast path serves fetch, which sends header and body separately', async () => {
   const before = gateway.toNode
   const body = JSON.stringify({ key: 'Zm9v', value: 'eA==' })
   const url = `http://localhost:${gateway.port}/v3/kv/put`
@@ -72,7 +73,7 @@ test('fetch, which sends head and body apart, is answered on the fast path', asy
   expect(gateway.toNode).toBe(before)
 })
 
-test('empty credentials are refused, as by Node', async () => {
+test("a request with an empty Authorization header is left to Node's HTTP server", async () => {
   const body = '{"key":"Zm9v"}'
   const head = requestHead('/v3/kv/range', body, 'Authorization:\r\n')
   const before = gateway.toNode
@@ -80,7 +81,7 @@ test('empty credentials are refused, as by Node', async () => {
   expect(gateway.toNode).toBe(before + 1)
 })
 
-test('an answer that is too long as JSON fails its call, not the member', async () => {
+test('a response that is too long for a JSON string fails the call, not the member', async () => {
   const tooLong = new RangeError('Invalid string length')
   const { channel, methods: usual } = gateway.local
   const methods = usual.map((method) => {

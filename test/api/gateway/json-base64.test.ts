@@ -1,4 +1,5 @@
-// Goal: base64 counts as for Go, whatever Node.js makes of it: in headers as in encoding/base64, in requests as in protojson.
+// Goal: base64 is decoded as in Go, not as in Node.js: like encoding/base64 in headers, and like
+// protojson in requests.
 import { expect, test } from 'vitest'
 import { bytesFromBase64, writeBase64 } from '../../../src/api/gateway/json-base64.js'
 import { Writer } from '../../../src/wire/writer.js'

@@ -1,5 +1,5 @@
-// Goal: the v3 API answers JSON over HTTP with the bodies, codes and error texts of etcd 3.7's gateway. Method: a member
-// in memory behind an HTTP server on a free port; what it answers is compared with what etcd 3.7.4 answered.
+// Goal: the JSON gateway responds with the bodies, codes and error texts of etcd 3.7. Method: an
+// in-memory member behind an HTTP server, compared with responses recorded from etcd 3.7.4.
 import { request } from 'node:http'
 import { createRequire } from 'node:module'
 import { type AddressInfo, connect } from 'node:net'
@@ -41,7 +41,7 @@ const ask = async (path: string, body: string, init: RequestInit = {}) => {
 const withoutHeader = (text: string): string => text.replace(/"header":\{[^}]*\},?/g, '')
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
-test('a key is put and read, by the names of the schema and by those of JSON', async () => {
+test('put and range accept both protobuf and JSON field names', async () => {
   const put = await ask('/v3/kv/put', '{"key":"Zm9v","value":"YmFy"}')
   expect(put.status).toBe(200)
   expect(put.headers.get('content-type')).toBe('application/json')
@@ -73,7 +73,7 @@ test('transactions nest', async () => {
   )
 })
 
-test('64-bit numbers keep all their bits', async () => {
+test('64-bit integers keep their precision', async () => {
   const id = '9007199254740995'
   const { text } = await ask('/v3/lease/grant', `{"ID":${id},"TTL":"100"}`)
   expect(withoutHeader(text)).toBe(`{"ID":"${id}","TTL":"100"}`)
@@ -107,12 +107,12 @@ test.each([
   ['{"key":"Zm9v","sort_order":9}', 'etcdserver: invalid sort option'],
   ...['"a"', '""', '" 1"', '1.5', '"9223372036854775808"', '1e19'].map(limit),
   limit(`"1${'0'.repeat(100_000)}1"`),
-])('the range %j is refused in the words of etcd', async (body, message) => {
+])("the range request %j is rejected with etcd's message", async (body, message) => {
   const { status, text } = await ask('/v3/kv/range', body)
   expect([status, JSON.parse(text)]).toEqual([400, { error: message, code: 3, message }])
 })
 
-test('a transaction has one request in each place', async () => {
+test('a transaction operation with two requests is rejected', async () => {
   const body = '{"success":[{"request_put":{"key":"YQ=="},"requestRange":{}}]}'
   const { text } = await ask('/v3/kv/txn', body)
   const isSet = 'oneof etcdserverpb.RequestOp.request is already set'
@@ -128,7 +128,7 @@ test.each([
   ['"limit":0.2e1', 2],
   ['"limit":-0.0', 3],
   ['"limit":2,"sort_order":"a name of a later version"', 2],
-])('numbers may be written in every way, unknown names are left out: %s', async (given, count) => {
+])('accepts every number notation, and ignores unknown fields: %s', async (given, count) => {
   for (const key of ['n1', 'n2', 'n3']) await ask('/v3/kv/put', `{"key":"${base64(key)}"}`)
   const range = `{"key":"${base64('n1')}","range_end":"${base64('n4')}",${given}}`
   expect(JSON.parse((await ask('/v3/kv/range', range)).text).kvs).toHaveLength(count)
@@ -143,12 +143,12 @@ test.each([
   [{ 'Grpc-Timeout': 'S' }, '{bad', 400, 'invalid grpc-timeout: S'],
   [{ 'Grpc-Metadata-A-Bin': 'YQ' }, '{}', 200, undefined],
   [{ 'Grpc-Metadata-A-Bin': '***' }, '{bad', 400, `${notBinary} 0`],
-])('a request with %j counts its headers before its body', async (headers, body, code, message) => {
+])('the headers of a request with %j are validated before its body', async (headers, body, code, message) => {
   const { status, text } = await ask('/v3/lease/leases', body, { headers })
   expect([status, JSON.parse(text).message]).toEqual([code, message])
 })
 
-test('what stands behind a # is part of the path', async () => {
+test('a # in the request target is part of the path', async () => {
   const { port } = new URL(origin)
   const status = await new Promise((resolve, reject) => {
     const options = { port, method: 'POST', path: '/v3/lease/leases#x' }
@@ -158,7 +158,7 @@ test('what stands behind a # is part of the path', async () => {
   expect(status).toBe(404)
 })
 
-test('unknown paths and methods are answered as by grpc-gateway', async () => {
+test('unknown paths and methods get the errors of grpc-gateway', async () => {
   const unknown = await ask('/v3/nope', '{}')
   expect([unknown.status, JSON.parse(unknown.text)]).toMatchObject([
     404,
@@ -175,7 +175,7 @@ test('a key may be an array of bytes, as with etcd 3.5', async () => {
   expect((await ask('/v3/kv/range', '{"key":[102],"sort_order":2}')).status).toBe(200)
 })
 
-test('a failed stream says why in the words of etcd 3.7 and of etcd 3.5', async () => {
+test('a failed stream reports its error in the fields of both etcd 3.7 and etcd 3.5', async () => {
   const { status, text } = await ask('/v3/election/observe', '{"name":5}')
   expect([status, JSON.parse(text).code]).toEqual([400, 3])
   const body = '{"create_request":{"key":"YQ=="}}'
@@ -191,7 +191,7 @@ test('a failed stream says why in the words of etcd 3.7 and of etcd 3.5', async 
   })
 })
 
-test('the largest request of a gRPC client passes, a larger one is refused as there', async () => {
+test('the request size limits are the same as for gRPC', async () => {
   const body = (bytes: number): string =>
     `{"key":"YQ==","value":"${Buffer.alloc(bytes).toString('base64')}"}`
   expect((await ask('/v3/kv/put', body(1_572_000))).status).toBe(200)
@@ -213,7 +213,7 @@ async function* linesOf(response: Response): AsyncGenerator<string> {
   if (text !== '') yield text
 }
 
-test('a watch gives an object a line until its client hangs up', async () => {
+test('a watch sends one JSON object per line until the client disconnects', async () => {
   const hangUp = new AbortController()
   const body = `{"create_request":{"key":"${base64('w')}"}} {"create_request":{"key":"eA=="}}`
   const init = { method: 'POST', body, signal: hangUp.signal }
@@ -230,7 +230,7 @@ test('a watch gives an object a line until its client hangs up', async () => {
 test.each([
   'lock/lock',
   'election/campaign',
-])('a client that is gone does not wait in %s any more', async (path) => {
+])('a client that disconnects stops waiting in %s', async (path) => {
   const body = `{"name":"${base64(path)}"}`
   const held = await ask(`/v3/${path}`, body)
   expect(held.status).toBe(200)
@@ -246,7 +246,7 @@ test.each([
   await expect.poll(waiting, { timeout: 10_000 }).toBe(1)
 })
 
-test('keep-alives are answered one by one, and end with their requests', async () => {
+test('each keep-alive gets a response, and the stream ends with the request body', async () => {
   await ask('/v3/lease/grant', '{"ID":5,"TTL":50}')
   const { status, text } = await ask('/v3/lease/keepalive', '{"ID":5}{"ID":"6"}{"ID":"x"}')
   expect(status).toBe(200)
@@ -255,7 +255,7 @@ test('keep-alives are answered one by one, and end with their requests', async (
   expect([bad.status, JSON.parse(bad.text).code]).toEqual([400, 3])
 })
 
-test('a snapshot is read whole', async () => {
+test('a snapshot is streamed as a bbolt file', async () => {
   const { text } = await ask('/v3/maintenance/snapshot', '{}')
   const lines = text.trimEnd().split('\n')
   const blobs = lines.map((line) => Buffer.from(JSON.parse(line).result.blob ?? '', 'base64'))
@@ -263,7 +263,7 @@ test('a snapshot is read whole', async () => {
   expect(Buffer.concat(blobs).readUInt32LE(16)).toBe(0xed0cdaed)
 })
 
-test('the description in OpenAPI fits the answers', async () => {
+test('responses match the OpenAPI document', async () => {
   const page = await fetch(`${origin}/v3/openapi.json`)
   expect(page.headers.get('content-type')).toBe('application/json')
   const document = (await page.json()) as {

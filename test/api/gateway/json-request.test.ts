@@ -5,7 +5,7 @@ import { PutRequest, TxnRequest } from '../../../src/wire/rpc.js'
 
 const put = (text: string) => PutRequest.decode(encodeRequestShared(PutRequest, text).slice())
 
-test('of members with the same name the last one counts, wherever the others are', () => {
+test('the last of duplicate JSON fields wins', () => {
   const text =
     '{"key":"YWFh","value":"Yg==","lease":1,"key":"Yw==","value":null,"lease":2,"key":[100]}'
   expect(put(text)).toEqual(PutRequest.create({ key: Uint8Array.of(100), lease: 2n as never }))

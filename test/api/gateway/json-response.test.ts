@@ -1,4 +1,4 @@
-// Goal: answers are written as jsonpb writes them, whatever a message has in it.
+// Goal: responses are encoded as jsonpb encodes them, for any message content.
 import { expect, test } from 'vitest'
 import { ChunkedJsonEncoder, messageText } from '../../../src/api/gateway/json-response.js'
 import { revision } from '../../../src/base/ids.js'
@@ -9,7 +9,7 @@ const textOf = (codec: Codec<unknown, never>, message: object): string =>
   messageText(codec as never, codec.encode(message as never))
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 
-test('fields that are zero are left out', () => {
+test('fields with zero values are omitted', () => {
   expect(textOf(rpc.PutResponse, {})).toBe('{}')
   expect(textOf(rpc.RangeResponse, { header: rpc.ResponseHeader.create(), count: 0 })).toBe(
     '{"header":{}}',
@@ -18,7 +18,7 @@ test('fields that are zero are left out', () => {
   expect(messageText(rpc.RangeResponse, Uint8Array.of(3 * 8, 0, 4 * 8, 7))).toBe('{"count":"7"}')
 })
 
-test('lists are in brackets, before other fields and behind them', () => {
+test('repeated fields are arrays, before and after other fields', () => {
   const kvs = [
     {
       key: bytes('a'),
@@ -37,20 +37,20 @@ test('lists are in brackets, before other fields and behind them', () => {
   expect(textOf(rpc.RangeResponse, { kvs: kvs.slice(1) })).toMatch(/"version":"1"\}\]\}$/)
 })
 
-test('ids are those of each answer', () => {
+test('each response is encoded with its own cluster id', () => {
   for (const clusterId of [1n, 2n ** 64n - 1n, 1n, 0n]) {
     const text = clusterId === 0n ? '{}' : `{"cluster_id":"${clusterId}"}`
     expect(textOf(rpc.ResponseHeader, { clusterId })).toBe(text)
   }
 })
 
-test('fields that the table does not know are passed over', () => {
+test('unknown fields are skipped', () => {
   const newer = define('test.Newer', { more: string(1), name: string(2) })
   const older = define('test.Older', { name: string(2) })
   expect(messageText(older, newer.encode({ more: 'x', name: 'a"b' }))).toBe('{"name":"a\\"b"}')
 })
 
-test('a message in pieces has the same text, wherever it is cut between fields', () => {
+test('a chunked message gives the same JSON for any split between fields', () => {
   const kv = { value: bytes('x'), lease: 0n, createRevision: 4, modRevision: 4, version: 1 }
   const fields = [
     { header: rpc.ResponseHeader.create({ revision: revision(5) }) },

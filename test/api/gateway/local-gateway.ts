@@ -1,4 +1,7 @@
-/** A member in memory whose gateway is reached as in the daemon: by the fast path, with Node's HTTP server behind it. */
+/**
+ * An in-memory member whose gateway is wired as in the server: the fast path first, then Node's
+ * HTTP server.
+ */
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { fastify } from 'fastify'

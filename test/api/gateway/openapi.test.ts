@@ -1,5 +1,5 @@
-// Goal: the description in OpenAPI covers whatever the gateway calls. Method: a document of every method that it knows a path
-// for, made of all codecs of src/wire.
+// Goal: the OpenAPI document covers every method of the gateway. Method: generate a document from
+// all gateway paths and all codecs in src/wire.
 import { expect, test } from 'vitest'
 import { openApiDocument } from '../../../src/api/gateway/openapi.js'
 import { METHOD_OF_PATH } from '../../../src/api/gateway/paths.js'

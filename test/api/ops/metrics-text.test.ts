@@ -1,5 +1,5 @@
-// Goal: /metrics reads as Go's client library prints it: tools compare whole lines. Method: lines that etcd 3.5.33 printed
-// are made from the same figures.
+// Goal: /metrics has the exact format of Go's client library, because tools compare whole lines.
+// Method: reproduce lines that etcd 3.5.33 printed from the same values.
 import { Counter, Gauge, Registry, Summary } from 'prom-client'
 import { expect, test } from 'vitest'
 import { goFloat, metricsText, registryText } from '../../../src/api/ops/metrics-text.js'
@@ -19,7 +19,7 @@ test.each([
   [Number.POSITIVE_INFINITY, '+Inf'],
   [Number.NEGATIVE_INFINITY, '-Inf'],
   [Number.NaN, 'NaN'],
-])('%d is written %s', (value, text) => {
+])('%d is formatted as %s', (value, text) => {
   expect(goFloat(value)).toBe(text)
 })
 
@@ -55,7 +55,7 @@ grpc_server_handled_total{grpc_code="OK",grpc_method="Range",grpc_service="etcds
 `)
 })
 
-test('a histogram counts what is at or below each bound', () => {
+test('histogram buckets are cumulative and include their upper bound', () => {
   const histogram = new PlainHistogram([0.5, 1])
   for (const value of [0.5, 0.75, 8]) histogram.observe(value)
   const values = histogram.samples('took', { To: 'a"b' })

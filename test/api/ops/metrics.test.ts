@@ -1,5 +1,5 @@
-// Goal: dashboards and alerts made for etcd find their series here. Method: the families that a real etcd 3.4.23 shows
-// after start (test/golden/ops), and those of 3.5 by name, are looked up in what we expose.
+// Goal: dashboards and alerts for etcd find their series here. Method: compare our metric families
+// with those recorded from etcd 3.4.23 (test/golden/ops) and a list of those new in 3.5.
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { FAMILIES, type Family } from '../../../src/api/ops/metric-families.js'
@@ -102,27 +102,27 @@ const SCRAPES = 'promhttp_metric_handler_requests_total'
 const typeOf = (name: string): string | undefined =>
   (FAMILIES as Readonly<Record<string, Family>>)[name]?.type
 
-describe('the families', () => {
+describe('metric families', () => {
   const etcd = recorded
     .trim()
     .split('\n')
     .map((line) => line.split(' '))
     .filter(([name]) => !LEFT_OUT.test(name ?? ''))
 
-  test('of a real etcd 3.4.23 are all there, with their types', async () => {
+  test('include all of etcd 3.4.23, with the same types', async () => {
     const shown = await new Metrics().text()
     const ours = (name: string): string | undefined =>
       typeOf(name) ?? new RegExp(`^# TYPE ${name} (.*)$`, 'm').exec(shown)?.[1]
     expect(etcd.map(([name = '']) => [name, ours(name)])).toEqual(etcd)
   })
 
-  test('with labels, and those new in 3.5, are there', () => {
+  test('include the labelled families and those new in etcd 3.5', () => {
     for (const [name, type] of Object.entries(NOT_IN_RECORD)) {
       expect([name, typeOf(name)]).toEqual([name, type])
     }
   })
 
-  test('without labels have a sample from the start, those with labels none', async () => {
+  test('have an initial sample only if they have no labels', async () => {
     const shown = new Set(
       [...(await new Metrics().text()).matchAll(/^# TYPE (\S+)/gm)].map((match) => match[1]),
     )
@@ -132,12 +132,12 @@ describe('the families', () => {
     expect(wrong).toEqual([])
   })
 
-  test('are no others than these', () => {
+  test('include no unlisted family', () => {
     const known = new Set([...etcd.map(([name]) => name), ...Object.keys(NOT_IN_RECORD)])
     expect(Object.keys(FAMILIES).filter((name) => !known.has(name))).toEqual([])
   })
 
-  test('double from bound to bound', () => {
+  test('have WAL fsync buckets that double from 1 ms', () => {
     const { buckets } = FAMILIES.etcd_disk_wal_fsync_duration_seconds as {
       buckets: readonly number[]
     }
@@ -148,7 +148,7 @@ describe('the families', () => {
 })
 
 describe('Metrics', () => {
-  test('sets gauges and the totals that others have counted, and adds to counters', async () => {
+  test('sets gauges and externally counted totals, and increments counters', async () => {
     const metrics = new Metrics()
     metrics.set('etcd_server_has_leader', 1)
     metrics.set('etcd_mvcc_put_total', 5)
@@ -170,7 +170,7 @@ describe('Metrics', () => {
     expect(text).toContain('\netcd_disk_wal_fsync_duration_seconds_count 1\n')
   })
 
-  test('asks for the figures of the moment before each scrape', async () => {
+  test('runs the collectors before each scrape', async () => {
     const metrics = new Metrics()
     let calls = 0
     metrics.onScrape(() => metrics.set('etcd_debugging_mvcc_keys_total', ++calls))

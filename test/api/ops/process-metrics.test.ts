@@ -3,7 +3,7 @@ import { Registry } from 'prom-client'
 import { expect, test, vi } from 'vitest'
 import { collectProcessMetrics } from '../../../src/api/ops/process-metrics.js'
 
-test('delays of the event loop are those of a process that looks every 10 ms', async () => {
+test('event-loop lag is reported as if it were sampled every 10 ms', async () => {
   const seen = { min: 100.5e6, max: 140e6, mean: 102e6, stddev: 3e6 }
   const percentile = (percent: number): number => (100 + percent / 10) * 1e6
   const monitor = vi

@@ -1,5 +1,5 @@
-// Goal: the audit log says who did what with which v2 key, and never a value. Method: requests over both lanes of the API on
-// a store without raft; the entries are those of a sink of the test.
+// Goal: the audit log records the user, operation and key of v2 requests, and never a value.
+// Method: requests through the fast path and Node's HTTP server, on a store without Raft.
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
@@ -45,7 +45,7 @@ async function start(level: AuditLevel, isBlocked = () => false) {
 const told = ({ method, user, keys, about, outcome, error }: AuditEntry): string =>
   [method, user, keys.map(({ key }) => key), about, outcome, error].flat().join(' ')
 
-test('lines for changes and refusals have user and key, and no values', async () => {
+test('entries for writes and rejected requests have the user and key, but no value', async () => {
   const { entries, ask } = await start('write')
   await ask('PUT', '/v2/keys/app/a', { body: 'value=hidden', who: 'pretended:x' })
   await ask('PUT', '/v2/keys/app/a', { body: 'value=hidden&prevValue=hidden2' })
@@ -72,7 +72,7 @@ test('lines for changes and refusals have user and key, and no values', async ()
   expect(JSON.stringify(entries)).not.toContain('hidden')
 })
 
-test('all calls, or refusals alone', async () => {
+test('level all records reads, and level denied records no permitted request', async () => {
   const all = await start('all')
   await all.ask('GET', '/v2/keys/')
   await all.ask('GET', '/v2/members')
@@ -85,7 +85,7 @@ test('all calls, or refusals alone', async () => {
   expect(denied.entries).toEqual([])
 })
 
-test('nothing is done that could not be written down', async () => {
+test('requests fail while the audit log cannot be written', async () => {
   const { entries, ask } = await start('write', () => true)
   expect(await ask('PUT', '/v2/keys/a', { body: 'value=x' })).toBe(500)
   expect(await ask('PUT', '/v2/auth/enable')).toBe(503)

@@ -1,6 +1,6 @@
-// Goal: users and roles are managed and enforced where the table beside etcd
-// (test/interop/v2/auth-table.test.ts) cannot look: failures of the log, certificates, clients that
-// leave, both lanes. Method: the API over a store without raft.
+// Goal: v2 auth works in the cases that test/interop/v2/auth-table.test.ts cannot compare with
+// etcd: failed proposals, certificates, disconnects and the fast path. Method: the API on a store
+// without Raft.
 import { once } from 'node:events'
 import { type AddressInfo, connect } from 'node:net'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
@@ -57,8 +57,8 @@ async function enable(): Promise<void> {
   expect((await put('/enable')).status).toBe(200)
 }
 
-describe('what is stored', () => {
-  test('the first change makes the directories, each later one is one entry', async () => {
+describe('storage', () => {
+  test('the first change creates the directories, and each later change is one proposal', async () => {
     const { source } = server
     await put('/users/u', { user: 'u', password: 'p' })
     expect(
@@ -88,7 +88,7 @@ describe('what is stored', () => {
     expect(source.proposed).toMatchObject([{ Method: 'DELETE', PrevExist: true }])
   })
 
-  test('what another member has written counts at once, and after a snapshot', async () => {
+  test('changes from another member or from a snapshot take effect at once', async () => {
     const { source } = server
     await enable()
     expect((await ask('GET', '/v2/auth/users')).status).toBe(401)
@@ -104,7 +104,7 @@ describe('what is stored', () => {
     expect((await ask('GET', '/v2/auth/users')).status).toBe(200)
   })
 
-  test('what is no user or role is an internal error to who asks for it', async () => {
+  test('a malformed stored user or role gives an internal error', async () => {
     const { source } = server
     await enable()
     const options = { nowMs: 0, isDirectory: false }
@@ -118,7 +118,7 @@ describe('what is stored', () => {
     expect(server.log.lines.at(-1)).toMatchObject({ message: 'unexpected v2 response error' })
   })
 
-  test('the store keeps count of what may have changed users and roles', () => {
+  test('the store counts writes that may have changed users and roles', () => {
     const store = createStore()
     const options = { nowMs: 0, isDirectory: false, value: '' }
     store.set({ ...options, path: '/1/2' })
@@ -141,7 +141,7 @@ describe('what is stored', () => {
 })
 
 describe('failures', () => {
-  test('a log that does not commit is an internal error, its reason in the log', async () => {
+  test('a failed proposal gives an internal error, and its reason is logged', async () => {
     server.source.failure = 'etcdserver: request timed out'
     const answer = await put('/roles/r', { role: 'r' })
     expect(answer).toMatchObject({ status: 500, body: '{"message":"Internal Server Error"}' })
@@ -156,7 +156,7 @@ describe('failures', () => {
     expect((await put('/enable')).status).toBe(409)
   })
 
-  test('what the store says beyond that is passed on', async () => {
+  test('other v2 store errors are passed to the client', async () => {
     const { source } = server
     source.current.create({
       path: '/2',
@@ -176,7 +176,7 @@ describe('failures', () => {
     })
   })
 
-  test('before the cluster has a version there is nothing to see', async () => {
+  test('the auth API fails until the cluster version is decided', async () => {
     server.source.isDecided = false
     const answer = await ask('GET', '/v2/auth/users')
     expect(answer.status).toBe(500)
@@ -185,7 +185,7 @@ describe('failures', () => {
     )
   })
 
-  test('a password of more than 72 bytes is not taken', async () => {
+  test('a password of more than 72 bytes is rejected', async () => {
     const answer = await put('/users/u', { user: 'u', password: 'x'.repeat(73) })
     expect(answer.status).toBe(500)
     expect(server.log.lines.at(-1)?.fields).toEqual({
@@ -193,7 +193,7 @@ describe('failures', () => {
     })
   })
 
-  test('a body beyond the limit is no JSON', async () => {
+  test('an oversized body is rejected as invalid JSON', async () => {
     const answer = await put('/users/u', { user: 'u', password: 'x'.repeat(11 << 20) })
     expect(answer).toMatchObject({
       status: 400,
@@ -203,7 +203,7 @@ describe('failures', () => {
 })
 
 describe('enforcement', () => {
-  test('costs nothing where there never was a user', async () => {
+  test('reads nothing from the store if auth was never configured', async () => {
     await ask('PUT', '/v2/keys/a', { body: 'value=1' })
     const { current } = server.source
     expect(current.authChanges).toBe(0)
@@ -211,7 +211,7 @@ describe('enforcement', () => {
     expect(JSON.parse(current.statisticsJson())).toMatchObject({ getsSuccess: 0, getsFail: 0 })
   })
 
-  test('both lanes know who asks', async () => {
+  test('authenticates requests on the fast path too', async () => {
     await enable()
     await put('/roles/guest', { role: 'guest', revoke: { kv: { read: ['/*'] } } }, 'root:pr')
     await new Promise<void>((resolve) => server.sockets.listen(0, '127.0.0.1', resolve))
@@ -236,7 +236,7 @@ describe('enforcement', () => {
   test.each([
     ['Node', 'Connection: close\r\n'],
     ['the fast path', ''],
-  ])('who leaves %s while the password is checked does not wait for ever', async (_name, more) => {
+  ])('a client that disconnects %s during the password check leaves no waiter', async (_name, more) => {
     await enable()
     await new Promise<void>((resolve) => server.sockets.listen(0, '127.0.0.1', resolve))
     const { port } = server.sockets.address() as AddressInfo
@@ -263,7 +263,7 @@ describe('enforcement', () => {
     server.sockets.close()
   })
 
-  test('the log names each refused user with the reason', async () => {
+  test('logs each rejected user with the reason', async () => {
     await enable()
     await put('/users/u', { user: 'u', password: 'p' }, 'root:pr')
     await put('/roles/guest', { role: 'guest', revoke: { kv: { read: ['/*'] } } }, 'root:pr')
@@ -289,8 +289,8 @@ describe('enforcement', () => {
   })
 })
 
-describe('while too many passwords wait', () => {
-  test('a request with a user name may be repeated, and guests are served', async () => {
+describe('while the password queue is full', () => {
+  test('a request with credentials fails with 500, and guests are served', async () => {
     await enable()
     server.passwords.isBusy = true
     const who = 'root:pr'
@@ -307,7 +307,7 @@ describe('while too many passwords wait', () => {
   })
 })
 
-describe('access without a server', () => {
+describe('access checks', () => {
   const key = { key: '/a', isRecursive: false, isWrite: false }
 
   function accessBy(options: {
@@ -324,13 +324,13 @@ describe('access without a server', () => {
     return { access, log, from: (authorization) => ({ authorization, socket }) }
   }
 
-  test('everybody may do everything while it is off', async () => {
+  test('allow everything while auth is disabled', async () => {
     const { access, from } = accessBy({})
     expect(await access.mayUse(from(''), key)).toBe('allowed')
     expect(await access.mayAdminister(from(''), '/')).toBe('allowed')
   })
 
-  test('with --client-cert-auth the first name of the chain that is a user counts', async () => {
+  test('with --client-cert-auth, use the first name in the certificate chain that is a user', async () => {
     await enable()
     const who = 'root:pr'
     await put('/roles/guest', { role: 'guest', revoke: { kv: { read: ['/*'] } } }, who)
@@ -358,7 +358,7 @@ describe('access without a server', () => {
     expect(await may(['root'], basic('u:x'))).toEqual([false, false])
   })
 
-  test('a password that could not be checked is no wrong one, and the log says why', async () => {
+  test('distinguish a failed password check from a wrong password, and log the reason', async () => {
     await enable()
     const failing = (check: CheckOutcome, hash: HashOutcome): Passwords => ({
       hash: (_password, done) => done(hash),
@@ -411,7 +411,7 @@ describe('the Authorization header', () => {
   })
 })
 
-test('beside Etcd-Authorization the credentials of a proxy do not count', async () => {
+test("Etcd-Authorization takes precedence over a proxy's Authorization header", async () => {
   await enable()
   const read = async (headers: Record<string, string>): Promise<number> => {
     const all = { authorization: basic('ops:door'), ...headers }

@@ -1,7 +1,6 @@
-// Goal: the fast path answers as Node's server would, and leaves it what it does not understand.
-// Method: raw
-// bytes to both ports of one API; what comes back must be the same but for order and the Connection
-// headers.
+// Goal: the fast path responds as Node's HTTP server does, and hands over requests that it does not
+// understand. Method: send raw bytes to both; the responses must match except for header order and
+// Connection headers.
 import { once } from 'node:events'
 import { type AddressInfo, connect, type Socket } from 'node:net'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
@@ -130,14 +129,14 @@ describe('the fast path', () => {
     ['a long body', [put('/a', `prevExist=true&value=${'x'.repeat(70_000)}`)], 1],
   ]
 
-  test.each(cases)('answers %s as Node does', async (_name, pieces, answers) => {
+  test.each(cases)('responds to %s as Node does', async (_name, pieces, answers) => {
     const lane = await exchange(lanePort, pieces, answers)
     const node = await exchange(nodePort, pieces, answers)
     expect(normal(lane)).toBe(normal(node))
     expect(lane).not.toBe('')
   })
 
-  test('a client that ends its side within a body is answered as by Node', async () => {
+  test('a half-close in the middle of a body gets 400, as from Node', async () => {
     const texts = [lanePort, nodePort].map(async (port) => {
       const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
       sockets.push(socket)
@@ -155,7 +154,7 @@ describe('the fast path', () => {
     expect(await texts[0]).toContain('400 Bad Request')
   })
 
-  test('bytes in a path mean the same as their escapes, in the fast path and outside it', async () => {
+  test('raw and percent-encoded bytes in a path are equivalent, on and off the fast path', async () => {
     const wait = '?wait=true&waitIndex=x'
     for (const path of ['/ä%20ö', '//ä', `/ä${wait}`]) {
       const raw = Buffer.from(read(path), 'utf8').toString('latin1')
@@ -169,7 +168,7 @@ describe('the fast path', () => {
     }
   })
 
-  test('keys and values are bytes: what differs in one is another key, another value', async () => {
+  test('keys and values that differ only in invalid UTF-8 bytes stay distinct', async () => {
     const says = async (request: string): Promise<string> => {
       const [lane, node] = [lanePort, nodePort].map((port) => exchange(port, [request], 1))
       expect(normal((await lane) ?? '')).toBe(normal((await node) ?? ''))
@@ -187,7 +186,7 @@ describe('the fast path', () => {
     expect(await says(read('/r%ff'))).toContain('"value":"\\ufffd"')
   })
 
-  test('requests in a row are answered in order while the first waits for the log', async () => {
+  test('pipelined requests get responses in order while the first awaits its commit', async () => {
     const waiting: (() => void)[] = []
     const propose = server.source.propose.bind(server.source)
     server.source.propose = (operation, done: (outcome: V2Outcome) => void) => {
@@ -200,7 +199,7 @@ describe('the fast path', () => {
     expect(statuses).toEqual(['201', '200'])
   })
 
-  test('what comes bit by bit while one waits for the log is answered behind it, in order', async () => {
+  test('requests that trickle in during a pending write get responses after it, in order', async () => {
     const waiting: (() => void)[] = []
     const propose = server.source.propose.bind(server.source)
     server.source.propose = (operation, done: (outcome: V2Outcome) => void) => {
@@ -229,7 +228,7 @@ describe('the fast path', () => {
     while (!text.includes('/last')) await new Promise((resolve) => setTimeout(resolve, 5))
   })
 
-  test('an answer for a client that left is dropped', async () => {
+  test('the response to a disconnected client is dropped', async () => {
     const waiting: (() => void)[] = []
     server.source.propose = (_operation, done: (outcome: V2Outcome) => void) => {
       waiting.push(() => done({ kind: 'failed', reason: 'too late' }))
@@ -245,7 +244,7 @@ describe('the fast path', () => {
     expect(await exchange(lanePort, [read('/none')], 1)).toContain('404 Not Found')
   })
 
-  test('a client that does not read is not read from', async () => {
+  test('applies backpressure to a client that does not read', async () => {
     server.source.current.set({
       path: '/1/big',
       nowMs: 0,
@@ -279,7 +278,7 @@ describe('the fast path', () => {
     ['a wait', '?wait=true'],
     ['a wait whose parameter is escaped', '?%77ait=true&recursive=true'],
     ['a stream', '?wait=true&stream=true'],
-  ])('%s is answered as Node does', async (_name, query) => {
+  ])('%s gets the same response as from Node', async (_name, query) => {
     const { current } = server.source
     const value = 'Ä'.repeat(300)
     for (let at = 0; at < 1001; at++) {
@@ -309,7 +308,7 @@ describe('the fast path', () => {
     expect(texts[0]).toMatch(/^HTTP\/1\.1 (200|400)/)
   })
 
-  test('answers that leave together keep their order and their characters', async () => {
+  test('coalesced responses keep their order and their non-ASCII characters', async () => {
     const { current } = server.source
     current.set({ path: '/1/u', nowMs: 0, value: 'Ä€😀', isDirectory: false })
     const pieces = [read('/none') + read('/u') + read('/'), read('/u') + read('/u')]
@@ -320,7 +319,7 @@ describe('the fast path', () => {
     expect(Buffer.from(lane, 'latin1').toString('utf8')).toContain('"value":"Ä€😀"')
   })
 
-  test('a wait behind answers that are still to be read gets its event', async () => {
+  test('a watch pipelined after unread responses gets its event', async () => {
     const value = 'x'.repeat(50_000)
     server.source.current.set({ path: '/1/big', nowMs: 0, value, isDirectory: false })
     const socket = open(lanePort)
@@ -339,7 +338,7 @@ describe('the fast path', () => {
     expect(text).toContain('"value":"late"')
   })
 
-  test('after a wait the connection goes on, also with what came meanwhile', async () => {
+  test('requests pipelined after a watch are served once it completes', async () => {
     const both = exchange(lanePort, [read('/a?wait=true') + read('/none'), read('/none')], 3)
     while (server.handler.waiterCount === 0) await new Promise((resolve) => setTimeout(resolve, 5))
     server.source.current.set({ path: '/1/a', nowMs: 0, value: 'x', isDirectory: false })
@@ -347,7 +346,7 @@ describe('the fast path', () => {
     expect(statuses).toEqual(['200', '404', '404'])
   })
 
-  test('a client that ends its side still gets the answer; one that waits is let go', async () => {
+  test('a half-closed client gets its responses, but its watch is cancelled', async () => {
     const waiting: (() => void)[] = []
     const propose = server.source.propose.bind(server.source)
     server.source.propose = (operation, done: (outcome: V2Outcome) => void) => {
@@ -383,7 +382,7 @@ describe('the fast path', () => {
 test.each([
   ['on the lane', () => lanePort],
   ["by Node's server", () => nodePort],
-])('a large listing comes in pieces, also for a client that closed its side: %s', async (_, port) => {
+])('a large listing is chunked, also for a half-closed client: %s', async (_, port) => {
   const value = 'ä'.repeat(3000)
   for (let at = 0; at < 100; at++)
     await server.app.inject({

@@ -1,5 +1,5 @@
-// Goal: forms, paths, types and URLs are read as Go reads them. Method: examples taken from a real
-// etcd.
+// Goal: forms, paths, media types and URLs are parsed as Go parses them. Method: examples from a
+// real etcd.
 import { describe, expect, test } from 'vitest'
 import { parsePeerUrls } from '../../../src/api/v2/member-urls.js'
 import { formatGoDuration, formatLocalTime } from '../../../src/api/v2/statistics.js'
@@ -30,14 +30,14 @@ const read = (query: string) => {
 }
 
 describe('forms', () => {
-  test('the first value of a name counts, and empty pairs do not', () => {
+  test('the first value of a name wins, and empty pairs are ignored', () => {
     expect(read('&a=1&&a=2&b&=x&c=d=e&')).toEqual({
       problem: undefined,
       form: { a: '1', b: '', '': 'x', c: 'd=e' },
     })
   })
 
-  test('are as a Map, with many names and with few', () => {
+  test('behave like a Map, with few and with many fields', () => {
     for (const count of [1, 2, 3, 40]) {
       const form = new Form()
       const twin = new Map<string, string>()
@@ -62,11 +62,11 @@ describe('forms', () => {
     ['%\n\x07', '%\\n\\a'],
     ['%\x80', '%\\u0080'],
     ['%\x7f1', '%\\x7f1'],
-  ])('the bad escape %j is named as Go names it', (query, named) => {
+  ])("the invalid escape %j gets Go's error text", (query, named) => {
     expect(read(query).problem).toBe(`invalid URL escape "${named}"`)
   })
 
-  test('escapes, plus signs and bytes that are not UTF-8', () => {
+  test('escapes, plus signs and invalid UTF-8 are decoded', () => {
     expect(read('a=1+2%2B3&%C3%A4=%e2%82%ac&b=%ff%41').form).toEqual({
       a: '1 2+3',
       ä: '€',
@@ -83,7 +83,7 @@ describe('forms', () => {
     expect(read('a=%zz&b;c').problem).toBe('invalid semicolon separator in query')
   })
 
-  test('numbers and booleans', () => {
+  test('numbers and booleans are parsed as in Go', () => {
     expect(parseGoBool('T')).toBe(true)
     expect(parseGoBool('tRUE')).toBeUndefined()
     expect(parseGoUint64('18446744073709551615')).toBe(18446744073709551615n)
@@ -106,7 +106,7 @@ describe('paths', () => {
     expect(cleanMuxPath(path)).toBe(clean)
   })
 
-  test('targets', () => {
+  test('request targets are parsed and escaped as in Go', () => {
     expect(parseTarget('http://h:1?a')).toEqual({ path: '/', query: 'a', hasQuery: true })
     expect(parseTarget('http://h/a%20b')).toEqual({ path: '/a b', query: '', hasQuery: false })
     expect(parseTarget('/%4')).toBeUndefined()
@@ -133,7 +133,7 @@ describe('media types', () => {
     ['a/', 'mime: expected token after slash'],
     ['a/b c', 'mime: unexpected content after media subtype'],
     ['a/b; c', 'mime: invalid media parameter'],
-  ])('%s is refused', (header, reason) => {
+  ])('%s is rejected', (header, reason) => {
     expect(parseMediaType(header)).toEqual({ kind: 'bad', reason })
   })
 })
@@ -147,7 +147,7 @@ describe('peer URLs', () => {
     })
   })
 
-  test('of other types are refused in words of Go', () => {
+  test("of the wrong JSON type are rejected with Go's error text", () => {
     expect(parsePeerUrls('{"peerURLs":[true]}')).toEqual({
       kind: 'bad',
       reason: 'json: cannot unmarshal bool into Go struct field .peerURLs of type string',
@@ -167,7 +167,7 @@ describe('times', () => {
     expect(formatGoDuration(ms)).toBe(text)
   })
 
-  test('local time has no zeros at the end of its fraction', () => {
+  test('local time has no trailing zeros in its fraction', () => {
     expect(formatLocalTime(Date.UTC(2026, 0, 1, 0, 0, 0, 120))).toMatch(/:00\.12(Z|[+-]\d\d:\d\d)$/)
     expect(formatLocalTime(Date.UTC(2026, 0, 1))).toMatch(/:00(Z|[+-]\d\d:\d\d)$/)
   })
@@ -176,14 +176,14 @@ describe('times', () => {
 describe('access', () => {
   const options = { corsOrigins: ['http://a'], hostWhitelist: ['here'], isSecure: false }
 
-  test('hosts that are not listed are refused, with TLS none is', () => {
+  test('unlisted hosts are rejected, except over TLS', () => {
     const access = createHttpAccess(options)
     expect(access('there:80', undefined)).toBeUndefined()
     expect(access('here:80', undefined)).toEqual([])
     expect(createHttpAccess({ ...options, isSecure: true })('there', undefined)).toEqual([])
   })
 
-  test('listed origins are named, others are not', () => {
+  test('CORS headers are sent only for listed origins', () => {
     const access = createHttpAccess(options)
     expect(access('here', 'http://a')).toContain('http://a')
     expect(access('here', 'http://b')).toEqual([])

@@ -1,5 +1,6 @@
-// Goal: requests about keys by example, and what only happens with a cluster in trouble. Method: fastify's inject over a
-// real store without raft. The full table runs beside etcd in test/interop/v2/request-table.test.ts.
+// Goal: examples of v2 key requests, including those that need a failing cluster. Method: fastify's
+// inject on a real store without Raft. test/interop/v2/request-table.test.ts compares the full
+// table with etcd.
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
@@ -39,7 +40,7 @@ describe('keys', () => {
     })
   })
 
-  test('beside members of etcd 3.5 a directory is not updated', async () => {
+  test('updating a directory fails in a cluster with etcd 3.5 members', async () => {
     server.source.current.set({ path: '/0/version', nowMs: 0, value: '3.5.0', isDirectory: false })
     await ask('PUT', '/d', 'dir=true')
     server.source.isAlone = false
@@ -49,7 +50,7 @@ describe('keys', () => {
     expect((await ask('PUT', '/d', 'dir=true&prevExist=true&ttl=9')).statusCode).toBe(200)
   })
 
-  test('an empty type of a body is as none', async () => {
+  test('an empty Content-Type is treated as missing', async () => {
     const headers = { 'content-type': '' }
     const url = '/v2/keys/a?value=query'
     const answer = await server.app.inject({ method: 'PUT', url, payload: 'value=body', headers })
@@ -67,7 +68,7 @@ describe('keys', () => {
     expect(answer.indexOf('\r\n\r\n')).toBe(answer.length - 4)
   })
 
-  test('errors carry code, cause and index, and no place in the log', async () => {
+  test('errors have a code, cause and etcd index, but no Raft index', async () => {
     const answer = await ask('GET', '/nothing/at/all')
     expect(answer.statusCode).toBe(404)
     expect(answer.json()).toEqual({
@@ -80,7 +81,7 @@ describe('keys', () => {
     expect(answer.headers['x-raft-index']).toBeUndefined()
   })
 
-  test('a TTL ends as many seconds from now, also when 64 bits do not hold it', async () => {
+  test('a TTL sets the expiration time, and wraps around as a signed 64-bit integer', async () => {
     server.source.now = Date.UTC(2026, 0, 1)
     const short = await ask('PUT', '/t', 'value=1&ttl=10')
     expect(short.json().node).toMatchObject({ expiration: '2026-01-01T00:00:10Z', ttl: 10 })
@@ -88,7 +89,7 @@ describe('keys', () => {
     expect(around.json().node).toMatchObject({ expiration: '2025-12-31T23:59:59Z', ttl: -1 })
   })
 
-  test('an index that no store can have compares as different', async () => {
+  test('a prevIndex of 2^64 - 1 fails the comparison', async () => {
     await ask('PUT', '/foo', 'value=bar')
     const answer = await ask('PUT', '/foo', 'value=x&prevIndex=18446744073709551615')
     expect(answer.json()).toMatchObject({ errorCode: 101 })
@@ -115,7 +116,7 @@ describe('keys', () => {
     }
   })
 
-  test('plain reads do not go through the log, quorum reads do', async () => {
+  test('only quorum reads go through the Raft log', async () => {
     await ask('GET', '/?recursive=true')
     await ask('HEAD', '/?quorum=true')
     expect(server.source.proposed).toEqual([])
@@ -123,18 +124,18 @@ describe('keys', () => {
     expect(server.source.proposed).toMatchObject([{ Method: 'QGET', Path: '/1' }])
   })
 
-  test('a form beyond its limit is refused as a form', async () => {
+  test('an oversized form is rejected with error 210', async () => {
     const answer = await ask('PUT', '/foo', `value=${'x'.repeat(FORM_BYTES_MAX)}`)
     expect(answer.json()).toMatchObject({ errorCode: 210, cause: 'http: POST too large' })
   })
 
-  test('the answer to a refresh does not say that it was one', async () => {
+  test('the response to a refresh has no refresh field', async () => {
     await ask('PUT', '/foo', 'value=bar&ttl=10')
     const answer = await ask('PUT', '/foo', 'ttl=20&refresh=true')
     expect(Object.keys(answer.json())).toEqual(['action', 'node', 'prevNode'])
   })
 
-  test('unclean paths are redirected, whatever route they are for', async () => {
+  test('non-canonical paths are redirected on every route', async () => {
     for (const [url, location] of [
       ['//v2/keys/a?x=1', '/v2/keys/a?x=1'],
       ['/health//more', '/health/more'],

@@ -1,5 +1,5 @@
-// Goal: members, machines and statistics, with a cluster that changes. Method: inject over a list
-// of members.
+// Goal: the v2 members, machines and statistics endpoints follow cluster changes. Method: fastify's
+// inject with a fake member list.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { AppendRate, FollowerStatistics } from '../../../src/api/v2/statistics.js'
 import type { MemberId } from '../../../src/base/ids.js'
@@ -22,7 +22,7 @@ const add = (url: string) =>
 const get = (url: string) => server.app.inject({ method: 'GET', url })
 
 describe('members', () => {
-  test('a member is added, listed by id, moved and removed for good', async () => {
+  test('a member is added, listed, updated and permanently removed', async () => {
     const added = await add('http://127.0.0.1:7001')
     expect(added.statusCode).toBe(201)
     const { id, ...rest } = added.json()
@@ -56,7 +56,7 @@ describe('members', () => {
     ])
   })
 
-  test('the same id twice is a conflict, other refusals are internal errors', async () => {
+  test('a duplicate id gives 409, and other rejections give 500', async () => {
     await add('http://127.0.0.1:7001')
     const twice = await add('http://127.0.0.1:7001')
     expect([twice.statusCode, twice.json().message]).toEqual([409, 'membership: ID exists'])
@@ -65,7 +65,7 @@ describe('members', () => {
     expect([refused.statusCode, refused.body]).toEqual([500, '{"message":"Internal Server Error"}'])
   })
 
-  test('the v2 API is no way around the users of v3', async () => {
+  test('v2 membership changes get 403 while v3 authentication is enabled', async () => {
     server.source.hasV3Auth = true
     const added = await add('http://127.0.0.1:7001')
     expect([added.statusCode, added.json().message]).toEqual([
@@ -77,7 +77,7 @@ describe('members', () => {
     expect((await get('/v2/members')).json().members).toHaveLength(1)
   })
 
-  test('without a leader there is an election', async () => {
+  test('the leader endpoints fail while there is no leader', async () => {
     server.source.leader = 0n as MemberId
     const answer = await get('/v2/members/leader')
     expect([answer.statusCode, answer.body]).toEqual([503, '{"message":"During election"}'])
@@ -96,7 +96,7 @@ describe('members', () => {
 })
 
 describe('statistics', () => {
-  test('self has rates while there is traffic', async () => {
+  test('/v2/stats/self reports rates while there is traffic', async () => {
     const rate = new AppendRate()
     for (let at = 0; at < 300; at++) rate.add(100, at * 10)
     expect(rate.count).toBe(300)
@@ -113,7 +113,7 @@ describe('statistics', () => {
     expect(rate.count).toBe(300)
   })
 
-  test('a follower says who leads', async () => {
+  test('a follower reports its leader', async () => {
     server.source.leader = 0xabcn as MemberId
     expect((await get('/v2/stats/self')).json()).toMatchObject({
       state: 'StateFollower',
@@ -121,7 +121,7 @@ describe('statistics', () => {
     })
   })
 
-  test('leader lists each follower, a silent one with the largest minimum', async () => {
+  test("/v2/stats/leader lists each follower, with etcd's initial minimum latency if it has no sample", async () => {
     const figures = new FollowerStatistics()
     const empty = new FollowerStatistics()
     for (const ms of [1, 3]) figures.succeeded(ms)

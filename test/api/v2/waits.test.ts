@@ -1,5 +1,5 @@
-// Goal: clients that wait get what they wait for, and cost nothing once they are gone. Method: real
-// connections to the API over a store without raft.
+// Goal: v2 watches get their events, and hold no resources after a disconnect. Method: real
+// connections to the API on a store without Raft.
 import { once } from 'node:events'
 import { Agent, type ClientRequest, get, type IncomingMessage } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
@@ -45,8 +45,8 @@ async function until(condition: () => boolean): Promise<void> {
   while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5))
 }
 
-describe('waiting', () => {
-  test('headers come at once, the event when it happens', async () => {
+describe('a v2 watch', () => {
+  test('gets the headers at once, and the event when it occurs', async () => {
     const response = await wait('a?wait=true')
     expect(response.headers).toMatchObject({ 'x-etcd-index': '3', 'transfer-encoding': 'chunked' })
     expect(server.handler.waiterCount).toBe(1)
@@ -56,7 +56,7 @@ describe('waiting', () => {
     expect(server.source.current.watcherCount).toBe(0)
   })
 
-  test('every waiter of one event gets it', async () => {
+  test('gets an event that 600 watchers share', async () => {
     const responses = await Promise.all(Array.from({ length: 600 }, () => wait('a?wait=true')))
     expect(server.source.current.watcherCount).toBe(600)
     set('a', 'for all')
@@ -65,7 +65,7 @@ describe('waiting', () => {
     expect(server.handler.waiterCount).toBe(0)
   })
 
-  test('a client that leaves takes its watcher along', async () => {
+  test('is removed when its client disconnects', async () => {
     await wait('a?wait=true')
     await wait('a?wait=true&stream=true')
     expect(server.source.current.watcherCount).toBe(2)
@@ -74,7 +74,7 @@ describe('waiting', () => {
     expect(server.source.current.watcherCount).toBe(0)
   })
 
-  test('waits leave nothing behind on a connection that is kept', async () => {
+  test('leaks no listener on a keep-alive connection', async () => {
     const connected = once(server.app.server, 'connection')
     await server.app.listen({ port: 0, host: '127.0.0.1' })
     const { port: nodePort } = server.app.server.address() as AddressInfo
@@ -93,7 +93,7 @@ describe('waiting', () => {
     expect(new Set(counts).size).toBe(1)
   })
 
-  test('a stream that is not read ends, and what it costs is bounded', async () => {
+  test('is closed when its stream is not read and its queue is full', async () => {
     const response = await wait('?wait=true&stream=true&recursive=true')
     response.pause()
     const value = 'x'.repeat(100_000)
@@ -112,7 +112,7 @@ describe('waiting', () => {
     )
   })
 
-  test('a snapshot that is taken over moves who waits to the new tree', async () => {
+  test('moves to the new store when a snapshot is installed', async () => {
     const once = await wait('a?wait=true')
     const late = await wait('b?wait=true')
     const missed = await wait('c?wait=true')
@@ -134,7 +134,7 @@ describe('waiting', () => {
     expect(await textOf(missed)).toBe('')
   })
 
-  test('a stream hears all that happened in a snapshot that is taken over, and goes on', async () => {
+  test('that streams gets all events in an installed snapshot, and continues', async () => {
     const stream = await wait('a?wait=true&stream=true')
     const fresh = createStore()
     const values = ['one', 'two', 'three']
@@ -151,7 +151,7 @@ describe('waiting', () => {
     expect(heard.map((line) => JSON.parse(line).node.value)).toEqual([...values, 'four'])
   })
 
-  test('the end of the daemon sends everybody away', async () => {
+  test('ends at server shutdown', async () => {
     const response = await wait('a?wait=true')
     const streaming = await wait('a?wait=true&stream=true')
     await server.app.close()

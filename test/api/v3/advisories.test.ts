@@ -1,5 +1,6 @@
-// Goal: what published advisories of etcd let through is refused here. Method: one test for each that is about the rights of
-// users, on a whole member in memory; docs/operate/security.md lists them all, with the tests of the others.
+// Goal: the attacks in etcd's published advisories fail here. Method: one test for each advisory
+// about permissions, on an in-memory member. docs/operate/security.md lists all advisories and
+// their tests.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { CalledMethod } from '../../../src/net/grpc/memory-channel.js'
 import * as rpc from '../../../src/wire/rpc.js'
@@ -72,14 +73,14 @@ const inTxn = (put: Parameters<typeof rpc.PutRequest.create>[0]): rpc.TxnRequest
   success: [rpc.RequestOp.create({ requestPut: rpc.PutRequest.create(put) })],
 })
 
-test('CVE-2026-44283: a put in a transaction shows no old value, and takes no lease of others', async () => {
+test('CVE-2026-44283: a put in a transaction needs permission for prevKv and for its lease', async () => {
   const put = { key: bytes('w'), value: bytes('new') }
   expect(await ask(TXN, inTxn({ ...put, prevKv: true }), 'ann')).toBe(DENIED)
   expect(await ask(TXN, inTxn({ ...put, lease: 8n as never }), 'ann')).toBe(DENIED)
   expect(await ask(TXN, inTxn(put), 'ann')).toMatchObject({ succeeded: true })
 })
 
-test('GHSA-rfx7-8w68-q57q: a nested transaction has the rights of its caller', async () => {
+test("GHSA-rfx7-8w68-q57q: a nested transaction is checked against the caller's permissions", async () => {
   const requestRange = rpc.RangeRequest.create({ key: bytes('b') })
   const inner = rpc.TxnRequest.create({ success: [rpc.RequestOp.create({ requestRange })] })
   const nested = { success: [rpc.RequestOp.create({ requestTxn: inner })] }
@@ -88,7 +89,7 @@ test('GHSA-rfx7-8w68-q57q: a nested transaction has the rights of its caller', a
   expect(await ask(TXN, deeper, 'ann')).toBe(DENIED)
 })
 
-test('GHSA-xg4h-6gfc-h4m8: the right to one key is no right to watch or read from it on', async () => {
+test('GHSA-xg4h-6gfc-h4m8: permission for one key does not allow a range or watch that starts there', async () => {
   for (const end of ['\0', 'b', 'c']) {
     const range = { key: bytes('a'), rangeEnd: bytes(end) }
     expect(await ask(RANGE, range, 'ann'), end).toBe(DENIED)
@@ -103,7 +104,7 @@ test('GHSA-xg4h-6gfc-h4m8: the right to one key is no right to watch or read fro
   }
 })
 
-test('GHSA-q8m4-xhhv-38mg: members, alarms and leases are for users', async () => {
+test('GHSA-q8m4-xhhv-38mg: member, alarm and lease calls require authentication', async () => {
   const answers = [
     await ask(called('Cluster/MemberList', rpc.MemberListRequest, rpc.MemberListResponse), {}),
     await ask(called('Maintenance/Alarm', rpc.AlarmRequest, rpc.AlarmResponse), {}),
@@ -117,7 +118,7 @@ test('GHSA-q8m4-xhhv-38mg: members, alarms and leases are for users', async () =
   expect(answers).toEqual(answers.map(() => NO_USER))
 })
 
-test('CVE-2023-32082: the keys of a lease are for those who may read them', async () => {
+test('CVE-2023-32082: listing the keys of a lease requires permission to read them', async () => {
   const method = called(
     'Lease/LeaseTimeToLive',
     rpc.LeaseTimeToLiveRequest,
@@ -127,7 +128,7 @@ test('CVE-2023-32082: the keys of a lease are for those who may read them', asyn
   expect(await ask(method, { ID: 8n as never }, 'ann')).toMatchObject({ keys: [] })
 })
 
-test('CVE-2021-28235: no page and no log line has a password', async () => {
+test('CVE-2021-28235: the server log contains no password', async () => {
   const login = called('Auth/Authenticate', rpc.AuthenticateRequest, rpc.AuthenticateResponse)
   await ask(login, { name: 'ann', password: 'a-secret' })
   await ask(login, { name: 'ann', password: 'p' })

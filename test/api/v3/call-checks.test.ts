@@ -1,5 +1,6 @@
-// Goal: calls of every kind pass the same links in the same order, and one that a link refuses is not handled. Method:
-// a method of each kind, called without sockets, over links that tell when they are asked.
+// Goal: every kind of call passes the same checks in the same order, and a rejected call is not
+// handled. Method: one method of each kind, called without sockets, with checks that record their
+// invocation.
 import { setImmediate as setImmediatePassed } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import type { Access } from '../../../src/api/v3/access.js'
@@ -103,14 +104,14 @@ test.each(KINDS)('%s: authenticated, authorised, handled, measured', async (kind
   ])
 })
 
-test.each(KINDS)('%s: a member that stops handles nothing', async (kind) => {
+test.each(KINDS)('%s: a stopping member handles no call', async (kind) => {
   expect(await pass(kind, { isStopped: true })).toEqual([
     'measured 14',
     'etcdserver: server stopped',
   ])
 })
 
-test.each(OF_ONE_REQUEST)('%s: what a link refuses goes no further', async (kind) => {
+test.each(OF_ONE_REQUEST)('%s: a call that fails a check is not handled', async (kind) => {
   expect(await pass(kind, { authentication: 'INVALID_AUTH_TOKEN' })).toEqual([
     'authenticate t',
     `authorise  ${kind}`,
@@ -125,7 +126,7 @@ test.each(OF_ONE_REQUEST)('%s: what a link refuses goes no further', async (kind
   ])
 })
 
-test('a caller whose token another member gave a moment ago waits until this one is in step', async () => {
+test('a call with a token just issued by another member waits until this member has caught up', async () => {
   for (const kind of OF_ONE_REQUEST) {
     expect(await pass(kind, { isAhead: true })).toEqual([
       'authenticate t',
@@ -146,7 +147,9 @@ test('a caller whose token another member gave a moment ago waits until this one
   ])
 })
 
-test.each(KINDS)('%s: who leaves while the member gets in step is not handled', async (kind) => {
+test.each(
+  KINDS,
+)('%s: a call that is cancelled while the member catches up is not handled', async (kind) => {
   const story = await pass(kind, { isAhead: true, isLeft: true })
   expect(story).toContain('in step')
   expect(story).toContain('measured 1')

@@ -1,5 +1,5 @@
-// Goal: calls are counted by kind and by the version that the client names, refused ones too, and no client can fill the
-// memory with versions. Method: a method over a member without a leader, and the counts alone.
+// Goal: calls, including rejected ones, are counted by kind and client API version, in bounded
+// memory. Method: a method on a leaderless member, and the counters alone.
 import { expect, test } from 'vitest'
 import { ClientVersionCounts } from '../../../src/api/v3/client-version-counts.js'
 import { kvMethods } from '../../../src/api/v3/kv/kv-service.js'
@@ -12,7 +12,7 @@ import { PlayedCall } from './played-call.js'
 const listed = (requests: ClientVersionCounts): string[] =>
   requests.series().map((one) => `${one.type} ${one.client_api_version} ${one.count}`)
 
-test('a put that wants a leader is counted, and refused when there is none', () => {
+test('a put that requires a leader is counted even if it is rejected', () => {
   const clientRequests = new ClientVersionCounts()
   const member = { isServing: true, isLearner: false, leaderId: 0n }
   const methods = kvMethods({
@@ -30,7 +30,7 @@ test('a put that wants a leader is counted, and refused when there is none', () 
   expect(listed(clientRequests)).toEqual(['unary 3.5 1'])
 })
 
-test('versions beyond the first hundred are counted together with those that say none', () => {
+test('versions beyond the first hundred are counted as unknown', () => {
   const requests = new ClientVersionCounts()
   const add = (version?: string) => requests.add('stream', { metadata: () => version })
   for (let at = 0; at < 150; at++) add(`v${at}`)
@@ -41,7 +41,7 @@ test('versions beyond the first hundred are counted together with those that say
   expect([all[0], all.at(-1)]).toEqual(['stream v0 2', 'stream unknown 51'])
 })
 
-test('a version of any length is counted, and a long one is not kept', () => {
+test('an overlong version is counted as unknown', () => {
   const requests = new ClientVersionCounts()
   requests.add('unary', { metadata: () => '3'.repeat(1_000_000) })
   expect(listed(requests)).toEqual(['unary unknown 1'])

@@ -1,4 +1,7 @@
-/** A whole member on a disk and an engine in memory, alone in its cluster, and the v3 API over it without sockets. */
+/**
+ * A single-member cluster with an in-memory disk and storage engine, and its v3 API without
+ * sockets.
+ */
 import type { Access } from '../../../src/api/v3/access.js'
 import { accessByIdentity } from '../../../src/api/v3/auth/identity.js'
 import { LoginThrottle } from '../../../src/api/v3/auth/login-throttle.js'

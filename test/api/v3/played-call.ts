@@ -1,4 +1,4 @@
-/** The server's side of a call, played by the test: what a handler answered, and how it ended. */
+/** A fake server call that records a handler's responses and final status. */
 import type { Codec } from '../../../src/wire/codec.js'
 
 export class PlayedCall<Response> {

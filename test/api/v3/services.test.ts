@@ -1,5 +1,5 @@
-// Goal: each service of the v3 API does its work over a real member: what is written is read, watched, leased, listed.
-// Method: a member in memory, alone in its cluster, called through the table of methods without sockets.
+// Goal: each v3 service works on a real member. Method: a single in-memory member, called through
+// the method table without sockets.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type LeaseId, NO_MEMBER, revision } from '../../../src/base/ids.js'
 import * as rpc from '../../../src/wire/rpc.js'
@@ -54,7 +54,7 @@ const get = async (key: string): Promise<string | undefined> => {
   return kvs[0] && text(kvs[0].value)
 }
 
-test('KV: what is put is read, changed in a transaction, deleted', async () => {
+test('KV: put, range, transaction and delete work together', async () => {
   const { channel } = local
   const first = await put('kv/a', '1')
   const second = await put('kv/a', '2', { prevKv: true })
@@ -84,7 +84,7 @@ test('KV: what is put is read, changed in a transaction, deleted', async () => {
   expect(await get('kv/a')).toBeUndefined()
 })
 
-test('KV: what etcd refuses is refused with its status and text', async () => {
+test("KV: invalid requests are rejected with etcd's status and message", async () => {
   const { channel } = local
   await expect(put('', '1')).rejects.toMatchObject({
     status: 3,
@@ -102,7 +102,7 @@ test('KV: what etcd refuses is refused with its status and text', async () => {
   )
 })
 
-test('Watch: a watcher hears of puts until it is left', async () => {
+test('Watch: a watcher receives puts until it is cancelled', async () => {
   const stream = local.channel.stream(WATCH)
   await stream.send({
     createRequest: rpc.WatchCreateRequest.create({ key: bytes('watched') }),
@@ -146,7 +146,7 @@ test('Cluster: a learner is added, listed and removed', async () => {
   expect(left.members.map(({ ID }) => ID)).toEqual([local.member.id])
 })
 
-test('Maintenance: a member reports its status, and sends all that it holds', async () => {
+test('Maintenance: status, hash, alarms, defragmentation and snapshot respond', async () => {
   const { channel, member } = local
   const status = await channel.unary(STATUS, {})
   expect(status).toMatchObject({ leader: member.id, errors: [], isLearner: false })
@@ -162,6 +162,6 @@ test('Maintenance: a member reports its status, and sends all that it holds', as
   expect(blobs.reduce((sum, blob) => sum + blob.length, 0) % 4096).toBe(32)
 })
 
-test('Auth: there is none', async () => {
+test('Auth: authentication is disabled by default', async () => {
   expect(await local.channel.unary(AUTH_STATUS, {})).toMatchObject({ enabled: false })
 })

@@ -1,5 +1,5 @@
-// Goal: the audit log says who asked for which keys and what came of it, and never a value. Method: calls to a whole member
-// in memory through audited methods, at every level.
+// Goal: the audit log records the caller, keys and outcome, and never a value. Method: audited
+// calls to an in-memory member, at every audit level.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { auditedMethods } from '../../../../src/api/v3/audit/audited-methods.js'
 import { leaseId } from '../../../../src/base/ids.js'
@@ -71,7 +71,7 @@ test('a change is recorded with its keys and without its values', async () => {
   expect(JSON.stringify(entries)).not.toContain('secret')
 })
 
-test('a line names what a call is about that has no keys, or has them elsewhere', async () => {
+test('an entry names the subject of a lock or auth call', async () => {
   const { entries, channel, options } = audited('write')
   const name = bytes('lock')
   await channel.unary(
@@ -99,7 +99,7 @@ test('a line names what a call is about that has no keys, or has them elsewhere'
   expect(JSON.stringify(entries)).not.toContain('secret')
 })
 
-test('refused calls and logins are recorded at every level', async () => {
+test('denied calls and logins are recorded at level denied', async () => {
   const { entries, channel, options } = audited('denied')
   await channel.unary(RANGE, { key: bytes('a') }, options)
   await local.channel.unary(
@@ -135,7 +135,7 @@ test('refused calls and logins are recorded at every level', async () => {
   expect(JSON.stringify(entries)).not.toContain('guess')
 })
 
-test('calls fail while their lines could not be written, if that is wanted', async () => {
+test('in blocking mode, calls fail while the audit log cannot be written', async () => {
   const { channel, options } = audited('all', true)
   await expect(channel.unary(PUT, { key: bytes('a') }, options)).rejects.toThrow(
     'etcdserver: audit log cannot be written',
@@ -146,7 +146,7 @@ test('calls fail while their lines could not be written, if that is wanted', asy
   expect(local.member.currentRevision).toBe(1)
 })
 
-test('a line is JSON that no name can break out of', () => {
+test('control characters in names are escaped, so that an entry is one line of JSON', () => {
   const name = 'a"\n\u001b[2J\u009b\u202e\udcff'
   const line = auditLine(
     {

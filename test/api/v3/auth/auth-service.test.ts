@@ -1,5 +1,6 @@
-// Goal: the Auth service keeps users and roles, and whom they shut out gets nothing of keys, leases and cluster. Method:
-// calls to a whole member in memory, whose callers say by name who they are; the texts are those of etcd 3.5.
+// Goal: the Auth service manages users and roles, and unauthorized callers get no access to keys,
+// leases or the cluster. Method: calls to an in-memory member with the user name in metadata; the
+// error texts are those of etcd 3.5.
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import * as rpc from '../../../../src/wire/rpc.js'
 import { LockRequest, LockResponse } from '../../../../src/wire/v3lockpb.js'
@@ -69,7 +70,7 @@ describe('without authentication', () => {
     )
   })
 
-  test('a password goes into the log as its hash', async () => {
+  test('a password is stored as a bcrypt hash, and is limited to 72 bytes', async () => {
     await ask('Auth/UserAdd', { name: 'ann', password: 'secret' })
     expect(local.member.auth.user('ann')?.passwordHash).toMatch(/^\$2/)
     await ask('Auth/UserChangePassword', { name: 'ann', password: 'x'.repeat(73) })
@@ -82,7 +83,7 @@ describe('without authentication', () => {
 describe('with authentication', () => {
   beforeEach(protect)
 
-  test('users are kept to their keys', async () => {
+  test('users can access only their permitted keys', async () => {
     const put = (key: string, user?: string, more = {}) =>
       ask('KV/Put', { key: bytes(key), value: bytes('v'), ...more }, user)
     expect(await put('a')).toBe('etcdserver: user name is empty')
@@ -99,7 +100,7 @@ describe('with authentication', () => {
     )
   })
 
-  test('a page of keys without values shows them their keys alone', async () => {
+  test('a keys-only range with a limit requires permission for the whole range', async () => {
     for (const key of ['a', 'b', 'c']) await ask('KV/Put', { key: bytes(key) }, 'root')
     const page = (rangeEnd: string, user: string): Promise<unknown> =>
       ask(
@@ -113,7 +114,7 @@ describe('with authentication', () => {
     expect(await page('d', 'ann')).toBe(DENIED)
   })
 
-  test('both branches of a transaction count, however deep', async () => {
+  test('permissions are checked in both branches of a transaction, at any depth', async () => {
     const read = { requestRange: rpc.RangeRequest.create({ key: bytes('x') }) }
     const write = { requestPut: rpc.PutRequest.create({ key: bytes('a'), value: bytes('1') }) }
     const nested = { requestTxn: rpc.TxnRequest.create({ failure: [read as never] }) }
@@ -124,7 +125,7 @@ describe('with authentication', () => {
     expect(await ask('KV/Txn', { compare, success: [write] }, 'ann')).toBe(DENIED)
   })
 
-  test('a watch ends when its right is taken away, and not before', async () => {
+  test('a watch is cancelled when its permission is revoked, and not earlier', async () => {
     const seen: string[] = []
     const path = called('Watch/Watch', rpc.WatchRequest, rpc.WatchResponse)
     const stream = local.channel.stream(path, { metadata: { user: 'ann' } })
@@ -149,7 +150,7 @@ describe('with authentication', () => {
     await read.catch(() => undefined)
   })
 
-  test('leases with keys of others are not theirs to revoke or to use', async () => {
+  test('a user cannot use or revoke a lease that has keys outside their permissions', async () => {
     await ask('Lease/LeaseGrant', { ID: 7n, TTL: 60 }, 'ann')
     expect(await ask('Lease/LeaseGrant', { ID: 8n, TTL: 60 })).toBe(
       'etcdserver: user name is empty',
@@ -168,7 +169,7 @@ describe('with authentication', () => {
     expect(await ask('Lease/LeaseRevoke', { ID: 7n }, 'root')).toEqual({})
   })
 
-  test('keys that came to a lease since this member looked are not named to others', async () => {
+  test('LeaseTimeToLive checks permissions for keys that only the leader knows of', async () => {
     vi.spyOn(local.member, 'leaseTimeToLive').mockImplementation((_id, _withKeys, done) =>
       done({ kind: 'found', ttlSeconds: 9, grantedTtlSeconds: 60, keys: ['a', 'x'] }),
     )
@@ -179,7 +180,7 @@ describe('with authentication', () => {
     })
   })
 
-  test('who may not write cannot have a full store stop the others', async () => {
+  test('an unauthorized write cannot raise the NOSPACE alarm', async () => {
     vi.spyOn(local.member, 'hasCapacityFor').mockReturnValue(false)
     const put = rpc.PutRequest.create({ key: bytes('x') })
     expect(await ask('KV/Put', put)).toBe('etcdserver: user name is empty')
@@ -189,7 +190,7 @@ describe('with authentication', () => {
     await until('the alarm is raised', () => local.member.alarms.isActive('NOSPACE'))
   })
 
-  test('a lock is taken in the name of a certificate, but not of that of a gateway', async () => {
+  test('Lock authenticates by client certificate, except for gateway requests', async () => {
     const path = '/v3lockpb.Lock/Lock'
     const method = { path, request: LockRequest, response: LockResponse }
     const lock = (metadata: Record<string, string>) =>
@@ -202,7 +203,7 @@ describe('with authentication', () => {
     expect((await lock({})).key.length).toBeGreaterThan(0)
   })
 
-  test('only the root role manages users, members and the past', async () => {
+  test('managing users, members and compaction requires the root role', async () => {
     expect(await ask('Auth/UserList')).toBe('etcdserver: user name is empty')
     expect(await ask('Auth/UserList', {}, 'ann')).toBe(DENIED)
     expect(await ask('Auth/UserAdd', { name: 'eve', password: 'p' }, 'ann')).toBe(DENIED)

@@ -1,5 +1,6 @@
-// Goal: who knows a user's password gets a token, and the token is the user in every kind of call for as long as the user
-// is the same. Method: calls to a whole member in memory, by tokens, certificates and no one.
+// Goal: a correct password yields a token, which identifies the user in every kind of call until
+// the user changes. Method: calls to an in-memory member with tokens, certificates or no
+// credentials.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { OPEN_ACCESS } from '../../../../src/api/v3/auth/access-rules.js'
 import { authenticateMethod } from '../../../../src/api/v3/auth/authenticate.js'
@@ -68,7 +69,7 @@ async function tokenOf(name: string, password = `${name}'s`): Promise<string> {
 const get = (metadata?: Readonly<Record<string, string>>, options?: MemoryCallOptions) =>
   call('KV/Range', { key: bytes('a') }, metadata, options)
 
-test('a token is its user, under every name that clients send it by', async () => {
+test('a token is accepted under every metadata key that clients use', async () => {
   const token = await tokenOf('ann')
   expect(token).toMatch(/^[a-zA-Z]{16}\.\d+$/)
   for (const metadata of [
@@ -94,18 +95,18 @@ test('only the right password gives a token', async () => {
   )
 })
 
-test('a program that goes on with an old password does not keep its user out', async () => {
+test('repeated logins with an old password do not lock the user out', async () => {
   for (let at = 0; at < 30; at++) await tokenOf('ann', 'old')
   expect(await tokenOf('ann')).toMatch(/^[a-zA-Z]{16}\.\d+$/)
 })
 
-test('a client with an ended token gets a new one', async () => {
+test('a client with an expired token can log in again', async () => {
   const credentials = { name: 'ann', password: "ann's" }
   const answer = await call('Auth/Authenticate', credentials, { token: 'ended.1' })
   expect(answer).toMatchObject({ token: expect.stringMatching(/^[a-zA-Z]{16}\.\d+$/) })
 })
 
-test('a token ends with the password, the user, or all authentication', async () => {
+test('a password change, a user deletion or disabling auth invalidates a token', async () => {
   const invalid = 'etcdserver: invalid auth token'
   const token = await tokenOf('ann')
   const root = { token: await tokenOf('root') }
@@ -121,7 +122,7 @@ test('a token ends with the password, the user, or all authentication', async ()
   expect(await get(root)).toBe(invalid)
 })
 
-test('a certificate names its user where there is no token, but not for a gateway', async () => {
+test('a certificate identifies the user if there is no token, except for gateway requests', async () => {
   const shown = (commonName: string): MemoryCallOptions => ({ peerCertificate: { commonName } })
   expect(await get({}, shown('cert'))).toMatchObject({ count: 0 })
   expect(await get({}, shown('stranger'))).toBe('etcdserver: permission denied')
@@ -130,7 +131,7 @@ test('a certificate names its user where there is no token, but not for a gatewa
   expect(await get(gateway, shown('cert'))).toBe('etcdserver: user name is empty')
 })
 
-test('a watch is refused by itself, and the stream goes on', async () => {
+test('a denied watch is cancelled without closing its stream', async () => {
   const stream = local.channel.stream(called('Watch/Watch', rpc.WatchRequest, rpc.WatchResponse), {
     metadata: { token: await tokenOf('ann') },
   })
@@ -174,7 +175,7 @@ test('a login waits for an election', async () => {
   expect(failures).toEqual([])
 })
 
-test('a login that was lost with its leader is made again', async () => {
+test('a login is retried after a leader failure', async () => {
   const outcomes = [
     { kind: 'failed', code: 'LEADER_CHANGED' },
     { kind: 'failed', code: 'TIMEOUT_LEADER_FAILURE' },

@@ -1,5 +1,5 @@
-// Goal: a token that names its user by itself ends with them. Method: users as entries of the log make them, and a provider
-// whose token says who was found at which auth revision, as JSON Web Tokens do.
+// Goal: a self-contained token becomes invalid when its user changes. Method: a real auth state,
+// and a provider whose token carries a user and an auth revision, like a JWT.
 import { expect, test } from 'vitest'
 import { accessByIdentity } from '../../../../src/api/v3/auth/identity.js'
 import { V3AuthState } from '../../../../src/core/auth/v3-auth-state.js'
@@ -12,7 +12,7 @@ const call = {
   metadata: (name: string) => (name === 'token' ? 'x' : undefined),
 } as unknown as CallContext
 
-test('a signed token ends with authentication, and with the password and the user it was given for', () => {
+test('disabling auth, changing the password or deleting the user invalidates a signed token', () => {
   const auth = new V3AuthState(rows)
   const add = (name: string) =>
     auth.addUser({ name, password: '', hashedPassword: 'aaaa', options })
@@ -42,7 +42,7 @@ test('a signed token ends with authentication, and with the password and the use
   expect(authenticate(call)).toBe('AUTH_OLD_REVISION')
 })
 
-test('the log has a fingerprint of a token that is not valid, as that of etcd', () => {
+test('an invalid token is logged by its fingerprint, as in etcd', () => {
   const lines: unknown[] = []
   const warn = (message: string, fields?: object) => void lines.push([message, fields])
   const { authenticate } = accessByIdentity({

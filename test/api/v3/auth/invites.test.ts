@@ -1,5 +1,5 @@
-// Goal: an invite lets one new member in and opens nothing else. Method: calls to a whole member in memory, whose
-// callers say by name who they are.
+// Goal: an invite admits one new member and grants nothing else. Method: calls to an in-memory
+// member with the user name in metadata.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { inviteUser } from '../../../../src/core/auth/invite.js'
 import * as rpc from '../../../../src/wire/rpc.js'
@@ -49,7 +49,7 @@ const add = (url: string, user = INVITE, isLearner = true): Promise<string> =>
   ask('add', { peerURLs: [url], isLearner }, user)
 const urls = (): readonly string[] => local.member.membership.peerUrls()
 
-test('it adds one learner and is gone', async () => {
+test('an invite adds one learner and is then deleted', async () => {
   expect(await ask('list', {}, INVITE)).toBe('done')
   expect(await add('http://m2:2380')).toBe('done')
   expect(urls()).toEqual(['http://m0:2380', 'http://m2:2380'])
@@ -57,18 +57,18 @@ test('it adds one learner and is gone', async () => {
   expect(await add('http://m3:2380')).toBe('etcdserver: user name not found')
 })
 
-test('of two that use it at once, one comes in', async () => {
+test('only one of two concurrent uses of an invite succeeds', async () => {
   const answers = await Promise.all([add('http://m2:2380'), add('http://m3:2380')])
   expect([...answers].sort()).toEqual(['done', 'etcdserver: user name not found'])
   expect(urls()).toHaveLength(2)
 })
 
-test('it is kept when the member cannot come in', async () => {
+test('an invite stays valid if adding the member fails', async () => {
   expect(await add('http://m0:2380')).toBe('etcdserver: Peer URLs already exists')
   expect(await add('http://m2:2380')).toBe('done')
 })
 
-test('it opens nothing else', async () => {
+test('an invite grants no other permission', async () => {
   expect(await add('http://m2:2380', INVITE, false)).toBe(DENIED)
   const key = new Uint8Array([97])
   for (const [name, request] of [
@@ -90,14 +90,14 @@ test.each(['Watch/Watch', 'Lease/LeaseKeepAlive'])('an invite cannot open %s', a
   await expect(stream.responses[Symbol.asyncIterator]().next()).rejects.toThrow(DENIED)
 })
 
-test('it is over at its time, and a certificate that is named like one is none', async () => {
+test('an expired invite and an invite name without a user are rejected', async () => {
   const old = invite('m2', 1_000_000_000)
   await ask('userAdd', { name: old, password: 'p' })
   expect(await add('http://m2:2380', old)).toBe(DENIED)
   expect(await add('http://m2:2380', invite('m3'))).toBe('etcdserver: user name not found')
 })
 
-test('it removes a place that no one took, and no member that lives', async () => {
+test('an invite can remove an unstarted learner, but not a connected member', async () => {
   await add('http://m2:2380', 'root')
   const [unused] = local.member.membership.learners()
   expect(await ask('remove', { ID: unused?.id }, INVITE)).toBe('done')
@@ -107,7 +107,7 @@ test('it removes a place that no one took, and no member that lives', async () =
   expect(await ask('remove', { ID: local.member.id }, INVITE)).toBe(DENIED)
 })
 
-test('it removes one unstarted learner only, and leaves no user behind', async () => {
+test('an invite removes only one unstarted learner, and leaves no user behind', async () => {
   const removeNew = async (url: string, user: string): Promise<string> => {
     await add(url, 'root')
     return ask('remove', { ID: local.member.membership.learners()[0]?.id }, user)

@@ -1,4 +1,5 @@
-// Goal: guessing a password takes longer with each try, and mistyping it does not. Method: attempts on a clock of the test.
+// Goal: repeated password guesses are throttled, and a few typos are not. Method: login attempts
+// with a fake clock.
 import { expect, test } from 'vitest'
 import { LoginThrottle, TRACKED_MAX } from '../../../../src/api/v3/auth/login-throttle.js'
 
@@ -17,13 +18,13 @@ function start(firstMs = 100) {
   return { state, logins, guess }
 }
 
-test('five wrong passwords are free, each further one doubles the wait up to 5 s', () => {
+test('after five wrong passwords, the delay doubles up to 5 s', () => {
   const { guess } = start()
   const waits = Array.from({ length: 14 }, (_, at) => guess(`10.0.0.1:${at}`))
   expect(waits).toEqual([0, 0, 0, 0, 0, 100, 100, 200, 400, 800, 1600, 3200, 5000, 5000])
 })
 
-test('the right password, ten quiet minutes, another address or another user begin anew', () => {
+test('the delay is per user and address, and resets after a success or ten idle minutes', () => {
   const { state, logins, guess } = start()
   for (let at = 0; at < 7; at++) guess()
   expect(logins.waitMs('ann', '10.0.0.2:1')).toBe(0)
@@ -35,7 +36,7 @@ test('the right password, ten quiet minutes, another address or another user beg
   expect(guess()).toBe(0)
 })
 
-test('attempts side by side wait one behind the other, and too many are refused', () => {
+test('concurrent attempts are serialized, and excess attempts are rejected', () => {
   const { logins, guess } = start(5000)
   for (let at = 0; at < 5; at++) guess()
   const waits = Array.from({ length: 8 }, () => logins.waitMs('ann', '10.0.0.1:1'))
@@ -43,7 +44,7 @@ test('attempts side by side wait one behind the other, and too many are refused'
   expect(logins.counts).toEqual({ success: 0, failure: 5, refused: 2, delayed: 6 })
 })
 
-test('without a delay (--auth-failure-delay=0s) nothing is remembered, and never more than some', () => {
+test('tracks nothing with --auth-failure-delay=0s, and otherwise a bounded number of clients', () => {
   const { logins } = start(0)
   for (let at = 0; at < 9; at++) logins.failed('ann', '10.0.0.1:1', GUESS)
   expect([logins.waitMs('ann', '10.0.0.1:1'), logins.trackedCount]).toEqual([0, 0])
@@ -52,7 +53,7 @@ test('without a delay (--auth-failure-delay=0s) nothing is remembered, and never
   expect(many.trackedCount).toBe(TRACKED_MAX)
 })
 
-test('of a name that a client made long, the log gets the beginning', () => {
+test('a long user name is truncated for the log', () => {
   const told: string[] = []
   const logins = new LoginThrottle(
     0,
@@ -63,7 +64,7 @@ test('of a name that a client made long, the log gets the beginning', () => {
   expect(told).toEqual(['e'.repeat(128)])
 })
 
-test('a password that was wrong before is known again until the user has another', () => {
+test("a wrong password is cached until the user's password changes", () => {
   const { logins, state } = start()
   const isKnown = (attempt = GUESS, address = '10.0.0.1:7'): boolean =>
     logins.isKnownWrong('ann', address, attempt)

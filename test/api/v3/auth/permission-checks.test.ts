@@ -1,5 +1,5 @@
-// Goal: callers without a right cannot fill the memory of a member that is out of step. Method: a member that never
-// gets into step, until the test says so.
+// Goal: unauthorized callers cannot exhaust the memory of a lagging member. Method: a member that
+// catches up only when the test lets it.
 import { expect, test } from 'vitest'
 import { proposeAllowed } from '../../../../src/api/v3/auth/permission-checks.js'
 import { ANONYMOUS } from '../../../../src/core/auth/authorise.js'

@@ -1,4 +1,4 @@
-// Goal: a capture costs nothing when there is none, shows each call once, and is for root alone.
+// Goal: a capture has no cost while inactive, reports each call once, and requires the root role.
 import { expect, test } from 'vitest'
 import { requiredPermission } from '../../../../src/api/v3/auth/method-permissions.js'
 import { CaptureTap } from '../../../../src/api/v3/capture/capture-tap.js'
@@ -24,7 +24,7 @@ function call(method: RpcMethod | undefined): void {
   method.handle(request, new PlayedCall(PutResponse) as never, PutRequest.encode(request))
 }
 
-test('shows calls while someone listens, and is not there otherwise', () => {
+test('wraps a handler only while a capture is listening', () => {
   const member = { currentRevision: 7 } as never
   const tap = new CaptureTap({ member, nowMs: () => 0 })
   const [method] = tap.wrap([put])
@@ -41,6 +41,6 @@ test('shows calls while someone listens, and is not there otherwise', () => {
   )
 })
 
-test('is for root alone', () => {
+test('a capture requires the root role', () => {
   expect(requiredPermission('/capturepb.Capture/Calls', {})).toEqual({ operation: 'any-admin' })
 })

@@ -1,5 +1,5 @@
-// Goal: a caller that gets a lock or an election has it, and no other caller does. Method: competing callers of a member in
-// memory, without sockets: leases that end, callers that leave, keys of another term, leaders that change.
+// Goal: a lock or an election has exactly one holder. Method: competing callers on an in-memory
+// member, with expiring leases, cancellations, stale keys and leader changes.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type LeaseId, leaseId, revision } from '../../../../src/base/ids.js'
 import type { MemoryCallOptions } from '../../../../src/net/grpc/memory-call.js'
@@ -53,7 +53,7 @@ const campaign = (name: string, lease: LeaseId, value: string) =>
 const hasKeys = (name: string, count: number) =>
   until(`${count} keys of ${name}`, async () => (await keys(name)) === count)
 
-test('a lock goes from caller to caller; the same lease has it already', async () => {
+test('a lock passes to the next waiter, and is reentrant for the same lease', async () => {
   const [first, second] = [await grant(), await grant()]
   const held = await lock('l', first)
   expect(text(held.key)).toBe(`l/${first.toString(16)}`)
@@ -69,7 +69,7 @@ test('a lock goes from caller to caller; the same lease has it already', async (
   expect(text((await waiting).key)).toBe(`l/${second.toString(16)}`)
 })
 
-test('a caller that cancels leaves no key, and the next waits for who is before it', async () => {
+test('a cancelled waiter leaves no key, and the next waiter still waits for the holder', async () => {
   const [first, second, third] = [await grant(), await grant(), await grant()]
   const held = await lock('c', first)
   const cancel = new AbortController()
@@ -86,7 +86,7 @@ test('a caller that cancels leaves no key, and the next waits for who is before 
   expect(text((await last).key)).toBe(`c/${third.toString(16)}`)
 })
 
-test('a lease that ends while its caller waits wins nothing', async () => {
+test('a waiter whose lease is revoked gets neither the lock nor the leadership', async () => {
   for (const [name, ask, message] of [
     ['e1', (lease: LeaseId) => lock('e1', lease), 'mutex: session is expired'],
     ['e2', (lease: LeaseId) => campaign('e2', lease, 'x'), 'election: not leader'],
@@ -105,7 +105,7 @@ test('a lease that ends while its caller waits wins nothing', async () => {
   })
 })
 
-test('an observer hears of each leader and value, over a compaction too', async () => {
+test('an observer sees each leader and value, also across a compaction', async () => {
   const { channel } = local
   const [first, second] = [await grant(), await grant()]
   const name = bytes('o')
@@ -134,7 +134,7 @@ test('an observer hears of each leader and value, over a compaction too', async 
   await observed.responses.return()
 })
 
-test('a request that names no leader is refused with that reason', async () => {
+test('Resign and Proclaim reject a request without a leader field', async () => {
   const refused = { status: 2, message: '"leader" field must be provided' }
   await expect(local.channel.unary(RESIGN, {})).rejects.toMatchObject(refused)
   await expect(local.channel.unary(PROCLAIM, {})).rejects.toMatchObject(refused)

@@ -1,4 +1,4 @@
-// Goal: a large answer in parts is the same bytes as in one piece.
+// Goal: a large response has the same bytes whether it is encoded in chunks or at once.
 import { expect, test } from 'vitest'
 import { ChunkedMessage, rangeSegments } from '../../../../src/api/v3/kv/chunked-message.js'
 import { bufferedKeyValues } from '../../../../src/api/v3/kv/key-value-sources.js'
@@ -33,7 +33,7 @@ test.each([
   expect(Buffer.compare(Buffer.concat(parts ?? []), whole)).toBe(0)
 })
 
-test('pieces are the same bytes, and as many as was said before', async () => {
+test('streamed chunks have the same bytes, and the announced length', async () => {
   const response = responseOf([0, 127, 128, 100_000, 16_383, 16_384, 2_100_000, 4096])
   const kvs = [...(response.kvs as readonly unknown[] as readonly Uint8Array[])]
   const framed = kvs.reduce((sum, kv) => sum + framedBytes(kv), 0)
@@ -58,11 +58,11 @@ test('pieces are the same bytes, and as many as was said before', async () => {
   expect(taken).toBe(kvs.reduce((sum, kv) => sum + kv.length, 0))
 })
 
-test('a small answer has no parts', () => {
+test('a small response is not split', () => {
   expect(rangeInParts(responseOf([100, 60_000]) as never)).toBeUndefined()
 })
 
-test.each([5, 100])('%i key-values that are one field already stay as they are', (count) => {
+test.each([5, 100])('%i key-values that are already encoded are not encoded again', (count) => {
   const response = responseOf(Array.from({ length: count }, (_, at) => at + 50))
   const whole = RangeResponse.encode(response as never)
   const field = RangeResponse.encode({ kvs: response.kvs } as never)

@@ -1,6 +1,6 @@
-// Goal: a range comes in parts of bounded size that make up the whole, also to a slow client; and a stream neither blocks
-// a compaction nor continues in a store that was compacted or replaced. Method: the method itself, over a store and a
-// client that are here.
+// Goal: RangeStream delivers the whole range in bounded chunks, also to a slow client. It neither
+// blocks a compaction nor continues in a compacted or replaced store. Method: call the handler with
+// a local store and a fake call.
 import { expect, test } from 'vitest'
 import { OPEN_ACCESS } from '../../../../src/api/v3/auth/access-rules.js'
 import { ClientVersionCounts } from '../../../../src/api/v3/client-version-counts.js'
@@ -91,7 +91,7 @@ async function begin(
 const shape = ({ parts }: SlowCall) =>
   parts.map(({ rangeResponse }) => [rangeResponse?.kvs.length, rangeResponse?.count])
 
-test('a range comes in parts, the last of which has the header and the count', async () => {
+test('a range arrives in chunks, and the last one has the header and the count', async () => {
   const call = await begin(await filled())
   expect([call.parts.length, call.ending]).toEqual([1, ''])
   await call.readAll()
@@ -126,7 +126,7 @@ test('the count comes with the last key, however many keys must be visited after
   expect(shape(await begin(fixture))).toEqual([[10, 10]])
 })
 
-test('one key and a count come in one message', async () => {
+test('a single key, or a count-only range, takes one message', async () => {
   const fixture = await filled()
   const one = await begin(fixture, { key: bytesFromLatin1(keyOf(3)), rangeEnd: new Uint8Array() })
   expect([one.keys, shape(one)]).toEqual([[keyOf(3)], [[1, 1]]])
@@ -170,7 +170,7 @@ test('a sort target without an order sorts the whole list, as for Range', async 
   expect([few.keys.length, count, more]).toEqual([3, KEYS, true])
 })
 
-test('other orders than that of the keys are refused', async () => {
+test('sort orders other than ascending by key are rejected', async () => {
   const fixture = await filled()
   const call = await begin(fixture, { sortOrder: 'ASCEND' })
   expect(call.keys[0]).toBe(keyOf(0))

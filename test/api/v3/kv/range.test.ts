@@ -1,5 +1,6 @@
-// Goal: an answer that has no room in memory is the same as one that has, and is read only as fast as its client takes it.
-// Method: a member whose answers share a few kilobytes, beside what was put into it; through gRPC's channel and as JSON.
+// Goal: a response that exceeds the memory budget equals one that fits, and is read only as fast as
+// its client consumes it. Method: a member with a response budget of a few kilobytes, called
+// through gRPC and JSON.
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { ResponseMemoryBudget } from '../../../../src/api/v3/kv/response-memory-budget.js'
 import { revision } from '../../../../src/base/ids.js'
@@ -42,7 +43,7 @@ const range = (more: Partial<rpc.RangeRequest> = {}): Promise<rpc.RangeResponse>
 const shown = ({ kvs }: rpc.RangeResponse): readonly string[] =>
   kvs.map(({ key, value }) => `${Buffer.from(key)}=${Buffer.from(value)}`)
 
-test('all keys, more than there is room for', async () => {
+test('returns all keys of a range that exceeds the response budget', async () => {
   const answer = await range()
   expect(shown(answer)).toEqual(
     Array.from({ length: KEYS }, (_, at) => `${keyOf(at)}=${storedValue(at)}`),
@@ -52,7 +53,7 @@ test('all keys, more than there is room for', async () => {
   ])
 })
 
-test('a limit, an older revision, keys alone', async () => {
+test('a streamed range honours limit, revision and keysOnly', async () => {
   const limited = await range({ limit: 2000 })
   expect([limited.kvs.length, limited.count, limited.more]).toEqual([2000, KEYS, true])
   expect((await range({ limit: KEYS })).more).toBe(false)
@@ -65,7 +66,7 @@ test('a limit, an older revision, keys alone', async () => {
   expect(pastKeys.kvs).toHaveLength(2200)
 })
 
-test('the first of another order, of more keys than there is room for', async () => {
+test('a sorted range with a limit succeeds although all its keys exceed the budget', async () => {
   const sorted = { sortTarget: 'VALUE', sortOrder: 'DESCEND', limit: 5 } as const
   const wanted = Array.from({ length: KEYS }, (_, at) => `${storedValue(at)} ${keyOf(at)}`)
     .sort()
@@ -117,7 +118,7 @@ test('a sorted range that exceeds the memory budget is rejected with a hint', as
   expect(room.isFull).toBe(false)
 })
 
-test('the lists of a client begin one behind the other while others wait', async () => {
+test("one client's ranges start one after another while other clients wait", async () => {
   const begin = vi.spyOn(room.scheduler, 'begin')
   onTestFinished(() => begin.mockRestore())
   let isBusy = true
@@ -147,7 +148,7 @@ test('a read-only transaction is streamed if it does not fit', async () => {
   expect(whole && shown(whole)).toEqual(shown(await range()))
 })
 
-test('the same as JSON', async () => {
+test('the JSON gateway streams a range that exceeds the budget', async () => {
   const answer = await fetch(`http://localhost:${gateway.port}/v3/kv/range`, {
     method: 'POST',
     body: JSON.stringify({ key: 'aw==', range_end: 'bA==' }),
@@ -160,7 +161,7 @@ test('the same as JSON', async () => {
   )
 })
 
-test('what no client takes is not read, and holds nothing once it is closed', async () => {
+test('a stalled response is not read ahead, and releases its memory when closed', async () => {
   const pieces = await new Promise<ChunkedResponse>((resolve, reject) =>
     gateway.local.channel.unaryWithCallbacks(
       RANGE.path,

@@ -1,5 +1,5 @@
-// Goal: many large answers hold the event loop no longer than one does. Method: pieces of several answers beside
-// something else that wants its turn.
+// Goal: many large responses block the event loop no longer than one does. Method: schedule the
+// chunks of several responses alongside other work.
 import { expect, test } from 'vitest'
 import { ResponseScheduler } from '../../../../src/api/v3/kv/response-scheduler.js'
 
@@ -9,7 +9,7 @@ function turnsOf(tookMs: number): ResponseScheduler {
   return new ResponseScheduler(() => (nowMs += tookMs))
 }
 
-test('gives each turn of the event loop to one long piece, first come, first served', async () => {
+test('runs one slow chunk per event-loop iteration, in FIFO order', async () => {
   const scheduler = turnsOf(2)
   const done: string[] = []
   const answer = (name: string, pieces: number): void => {
@@ -30,7 +30,7 @@ test('gives each turn of the event loop to one long piece, first come, first ser
   expect(done.at(-1)).toBe('d')
 })
 
-test('clients take turns, and short pieces share one of the event loop', async () => {
+test('serves clients round-robin, and runs several fast chunks in one iteration', async () => {
   const scheduler = turnsOf(0.3)
   const done: string[] = []
   for (let at = 0; at < 100; at++) scheduler.add(() => done.push('n'), 'noisy')
@@ -41,7 +41,7 @@ test('clients take turns, and short pieces share one of the event loop', async (
   while (done.length < 101) await new Promise(setImmediate)
 })
 
-test('a piece may run at once when nothing else does', async () => {
+test('a chunk may run at once while the scheduler is idle', async () => {
   const scheduler = turnsOf(0.6)
   expect([scheduler.isFree, scheduler.isFree, scheduler.isFree]).toEqual([true, true, false])
   await new Promise(setImmediate)
@@ -49,7 +49,7 @@ test('a piece may run at once when nothing else does', async () => {
   await new Promise(setImmediate)
 })
 
-test('many short pieces at once share turns of the event loop as well', async () => {
+test('a burst of fast chunks is spread over several event-loop iterations', async () => {
   const scheduler = turnsOf(0.3)
   let done = 0
   for (let at = 0; at < 100; at++) scheduler.forClient('noisy').run(() => done++)
@@ -61,7 +61,7 @@ test('many short pieces at once share turns of the event loop as well', async ()
   }
 })
 
-test('few answers of one client have begun at a time, and another client waits for one piece', async () => {
+test('limits the open responses per client, so that another client waits for only one chunk', async () => {
   const scheduler = turnsOf(0.01)
   const begun: string[] = []
   const open = { count: 0, most: 0 }

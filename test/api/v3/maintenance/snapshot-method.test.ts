@@ -1,5 +1,5 @@
-// Goal: a client that leaves while its file is being planned ends that work, and one whose member stops may try another.
-// Method: the method itself, with a store that is played.
+// Goal: a cancelled Snapshot call stops preparing its file, and a shutdown gives a retryable error.
+// Method: call the handler with a fake store.
 import { expect, test } from 'vitest'
 import { OPEN_ACCESS } from '../../../../src/api/v3/auth/access-rules.js'
 import { ClientVersionCounts } from '../../../../src/api/v3/client-version-counts.js'
@@ -39,14 +39,14 @@ function begin() {
   return { call, seen, member }
 }
 
-test('a client that leaves early', () => {
+test('cancelling the call aborts the preparation of the snapshot', () => {
   const { call, seen } = begin()
   expect(seen.isGivenUp).toBe(false)
   call.cancel()
   expect(seen.isGivenUp).toBe(true)
 })
 
-test('a member that stops before the file is planned, and in the middle of it', async () => {
+test('a shutdown before or during the transfer fails the call with UNAVAILABLE', async () => {
   const early = begin()
   early.member.isServing = false
   early.seen.opened(new Error('Database is not open'), undefined)
@@ -59,7 +59,7 @@ test('a member that stops before the file is planned, and in the middle of it', 
   await expect.poll(() => late.call.ending).toBe('14 etcdserver: server stopped')
 })
 
-test('each part says for which etcd the file is', async () => {
+test('each chunk carries the storage version', async () => {
   const { call, seen } = begin()
   const parts = [Uint8Array.of(1, 2, 3)]
   const next = async () => parts.pop()
@@ -71,7 +71,7 @@ test('each part says for which etcd the file is', async () => {
   ])
 })
 
-test('a store that cannot be read', () => {
+test('an unreadable backend fails the call with the cause', () => {
   const { call, seen } = begin()
   seen.opened(new Error('a block is damaged'), undefined)
   expect(call.ending).toBe('2 a block is damaged')

@@ -1,4 +1,4 @@
-// Goal: a member keeps the last hour of its figures, no more, and says what it does not know.
+// Goal: a member keeps one hour of metric samples, and marks missing ones as unknown.
 import { expect, test } from 'vitest'
 import {
   MemberHistory,
@@ -19,7 +19,7 @@ const sample = (watchers: number, more: Partial<Sample> = {}): Sample => ({
   ...more,
 })
 
-test('has nothing at first, and then the newest hour in order', () => {
+test('starts empty, and keeps the last hour in order', () => {
   const history = new MemberHistory()
   expect(history.samples(7)).toMatchObject({ watchers: [], intervalMs: SAMPLE_INTERVAL_MS })
   for (let at = 0; at < 1000; at++) history.add(sample(at), at * SAMPLE_INTERVAL_MS)
@@ -28,7 +28,7 @@ test('has nothing at first, and then the newest hour in order', () => {
   expect(watchers).toEqual(Array.from({ length: 360 }, (_, at) => 640 + at))
 })
 
-test('what was not measured, or while the process slept, is unknown and not zero', () => {
+test('unmeasured values and samples missed during a suspend are unknown, not zero', () => {
   const history = new MemberHistory()
   // The first sample has no past, whatever the clock says.
   history.add(sample(1), 70 * SAMPLE_INTERVAL_MS)
@@ -45,7 +45,7 @@ test('what was not measured, or while the process slept, is unknown and not zero
   expect(watchers.filter((value) => value !== -1)).toEqual([4])
 })
 
-test('figures that are too large for their place are the largest', () => {
+test('values above the 32-bit range are clamped', () => {
   const history = new MemberHistory()
   history.add(sample(1, { storeKibibytes: 2 ** 40 }), 1)
   expect(history.samples(1).storeKibibytes).toEqual([2 ** 31 - 1])

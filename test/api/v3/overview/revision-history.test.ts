@@ -1,5 +1,5 @@
-// Goal: a member knows for a day which revision it had when, and no revision seems older than it is. Method: samples of made-up
-// clocks, whose revision is a known function of time.
+// Goal: a member maps times to revisions for one day, and never overstates the age of a revision.
+// Method: fake clocks, with the revision as a known function of time.
 import { expect, test } from 'vitest'
 import {
   RevisionHistory,
@@ -24,7 +24,7 @@ function sampled({ fromMs, toMs }: Readonly<{ fromMs: number; toMs: number }>): 
   return history
 }
 
-test('knows nothing before the first sample', () => {
+test('has no marks before the first sample', () => {
   expect(new RevisionHistory().marks(sampleAt(5))).toEqual([])
 })
 
@@ -51,14 +51,14 @@ test('keeps every sample of the last quarter of an hour', () => {
   expect(marks.filter(({ ageMs }) => ageMs < 15 * MINUTE)).toHaveLength(90)
 })
 
-test('a clock that is set back changes no age', () => {
+test('a backward step of the wall clock changes no age', () => {
   const history = sampled({ fromMs: 0, toMs: 10_000 })
   history.add(sampleAt(20_000, -DAY))
   const ages = history.marks(sampleAt(25_000, -DAY)).map(({ ageMs }) => ageMs)
   expect(ages).toEqual([25_000, 15_000, 5000])
 })
 
-test('forgets what was before a sleep of the machine, or before a store with fewer revisions', () => {
+test('drops its marks after a suspend, or when the revision decreases', () => {
   const nowMs = 30 * MINUTE
   for (const next of [sampleAt(nowMs, MINUTE), { ...sampleAt(nowMs), revision: 1 }]) {
     const history = sampled({ fromMs: 0, toMs: nowMs - 10_000 })
@@ -68,7 +68,7 @@ test('forgets what was before a sleep of the machine, or before a store with few
   }
 })
 
-test('gives no wrong mark behind a distance that it cannot keep', () => {
+test('gives no wrong mark after a time or revision gap that is too large to store', () => {
   const late = { ...sampleAt(DAY), revision: FIRST_REVISION }
   const grown = { ...sampleAt(10_000), revision: FIRST_REVISION + 2 ** 32 }
   for (const next of [late, grown]) {

@@ -1,4 +1,5 @@
-// Goal: the slowest requests of the last hour are known, however many there were, with their keys and no value.
+// Goal: the slowest requests of the last hour are kept at any request rate, with their keys but no
+// values.
 import { beforeEach, expect, test } from 'vitest'
 import {
   type ObservedRequest,
@@ -25,7 +26,7 @@ const add = (asked: ObservedRequest, tookMs: number): void => {
 const listed = () =>
   requests.list().map(({ key, tookMicros }) => [`${Buffer.from(key)}`, tookMicros])
 
-test('keeps the slowest, and asks for no others', () => {
+test('keeps the 50 slowest requests, and raises the threshold for new ones', () => {
   for (let at = 1; at <= 1000; at++) add(put(`k${at}`), at % 500)
   expect(requests.aboveMs).toBe(475)
   const all = listed()
@@ -38,7 +39,7 @@ test('keeps the slowest, and asks for no others', () => {
   expect(JSON.stringify(requests.list())).not.toContain(JSON.stringify([...bytes('secret')]))
 })
 
-test('what expires leaves no hole: slower ones did not push out what came at another time', () => {
+test('when slow requests expire, faster ones from a later period replace them', () => {
   for (let at = 0; at < 60; at++) add(put('old'), 1000 + at)
   nowMs += 30 * MINUTE_MS
   requests.rotate()
@@ -55,7 +56,7 @@ test('what expires leaves no hole: slower ones did not push out what came at ano
   expect(listed()).toEqual([])
 })
 
-test('shows the keys of a transaction, the beginning of long ones, and nothing of users', () => {
+test('records the key of a transaction, truncates long keys, and omits auth requests', () => {
   const request = rpc.TxnRequest.create({
     compare: [rpc.Compare.create({ key: bytes('guard') })],
     success: [rpc.RequestOp.create({ requestPut: rpc.PutRequest.create({ key: bytes('first') }) })],

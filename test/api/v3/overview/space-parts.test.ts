@@ -1,4 +1,4 @@
-// Goal: keys count with the folder that a person would open next, and those of Kubernetes with their resource.
+// Goal: keys are grouped by the next directory level, and Kubernetes keys by their resource.
 import { expect, test } from 'vitest'
 import { partOf, SpaceParts } from '../../../../src/api/v3/overview/space-parts.js'
 
@@ -17,11 +17,11 @@ test.each([
   ['app/a', 'app/', 'app/'],
   ['app//a', 'app/', 'app//'],
   ['app-1/a', 'ap', 'app-1/'],
-])('%s below "%s" counts with "%s"', (key, prefix, part) => {
+])('%s under "%s" is grouped as "%s"', (key, prefix, part) => {
   expect(partOf(key, prefix)).toBe(part)
 })
 
-test('adds up what stands between folders, too', () => {
+test('also sums the keys that sort between directories', () => {
   const keys = [
     ...['/registry/example.com/b', '/registry/example.com/w/1', '/registry/health'],
     ...['/registry/pods/a', '/registry/pods/b', 'a', 'a/1', 'a0'],

@@ -1,5 +1,6 @@
-// Goal: a JSON Web Token says who its bearer is exactly if it was signed by the one method and key, and in its time.
-// Method: tokens of every method, given and read by two members; then the same tokens with one thing wrong.
+// Goal: a JWT is accepted only if it has the configured algorithm and key and has not expired.
+// Method: two members issue and verify tokens of every algorithm, then the same tokens with one
+// defect.
 import {
   constants,
   createHmac,
@@ -50,7 +51,10 @@ function members(name: string) {
 
 const ALL = ['HS', 'RS', 'PS', 'ES'].flatMap((kind) => [256, 384, 512].map((n) => `${kind}${n}`))
 
-test.each([...ALL, 'EdDSA'])('%s: another member knows the bearer', (name) => {
+test.each([
+  ...ALL,
+  'EdDSA',
+])('%s: another member accepts the token until it expires, and rejects altered copies', (name) => {
   const { reader, token, time } = members(name)
   expect(reader.read(token)).toEqual({ kind: 'caller', caller: ANN })
   const [header, payload, signature = ''] = token.split('.')
@@ -83,7 +87,7 @@ test('a PS256 token may have any salt length, as with etcd', () => {
   }
 })
 
-test('a token does not choose how it is verified', () => {
+test('the alg header of a token cannot change the verification algorithm', () => {
   const { reader, token } = members('RS256')
   const [, payload = ''] = token.split('.')
   const part = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url')
@@ -95,7 +99,7 @@ test('a token does not choose how it is verified', () => {
   expect(reader.read(`${signed}.${signature}`)).toEqual({ kind: 'invalid' })
 })
 
-test('claims that say too little, or of another time, are refused', () => {
+test('incomplete, expired and not yet valid claims are rejected', () => {
   const secret = createSecretKey(Buffer.from('s'))
   const clock = { wallMs: () => START_MS }
   const tokens = new JwtTokens({
@@ -133,14 +137,14 @@ test('claims that say too little, or of another time, are refused', () => {
   }
 })
 
-test('a member without a private key gives no token', () => {
+test('a member without a private key cannot issue tokens', () => {
   expect(members('ES256').reader.issue(ANN)).toEqual({
     kind: 'refused',
     failure: { status: 2, message: 'auth: token signing attempted with verify-only key' },
   })
 })
 
-test('damaged and invented tokens never name another bearer, and never throw', () => {
+test('corrupt and random tokens never yield another user, and never throw', () => {
   const { reader, token } = members('HS256')
   const place = fc.nat(token.length - 1)
   const damaged = fc

@@ -1,5 +1,5 @@
-// Goal: a simple token names its user as long as it is used, and ends with the user's password, the user or all
-// authentication. Method: one member's tokens over a clock and an applied index that the test sets.
+// Goal: a simple token stays valid while it is used, until its user changes or authentication is
+// disabled. Method: one member's tokens with a fake clock and applied index.
 import { expect, test } from 'vitest'
 import { SimpleTokens } from '../../../../src/api/v3/tokens/simple-tokens.js'
 
@@ -22,7 +22,7 @@ test('a token has sixteen letters before its index', () => {
   expect(start().tokens.newSimpleToken()).toBe('abcdefghijklmnop')
 })
 
-test('each use prolongs a token', () => {
+test('each use extends the lifetime of a token', () => {
   const { state, tokens } = start()
   tokens.authenticated('ann', 'x.7')
   for (let use = 0; use < 5; use++) {
@@ -34,7 +34,7 @@ test('each use prolongs a token', () => {
   expect(tokens.count).toBe(0)
 })
 
-test('a token of an entry that was not applied yet is waited for', () => {
+test('a token whose index is not yet applied is reported as ahead, not as invalid', () => {
   const { state, tokens } = start()
   expect(tokens.read('x.11', 3)).toEqual({ kind: 'ahead', index: 11 })
   state.appliedIndex = 11
@@ -64,7 +64,7 @@ test('a changed user loses all tokens, others keep theirs', () => {
   expect(tokens.read('c.3', 3)).toEqual(INVALID)
 })
 
-test('what ended, or was unused for longest when there are too many, is forgotten', () => {
+test('expired tokens are evicted, and the least recently used one at capacity', () => {
   const { state, tokens } = start(3)
   for (const token of ['a.1', 'b.2', 'c.3']) tokens.authenticated('ann', token)
   tokens.read('a.1', 3)

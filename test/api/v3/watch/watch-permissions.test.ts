@@ -1,5 +1,5 @@
-// Goal: what a client learns of a watch is what becomes of it, also while its token is on the way to this member, and it ends with
-// its user. Method: a member and an access of the test, which know the token once the member is in step.
+// Goal: a watch waits for a token that this member has not applied yet, and ends with its user.
+// Method: a fake member that knows the token once it has caught up.
 import { expect, test } from 'vitest'
 import type { ServiceContext } from '../../../../src/api/v3/method.js'
 import {
@@ -32,12 +32,12 @@ function refusalOf(isAhead: boolean): RpcFailure | undefined {
   return told[0]
 }
 
-test('a token that another member gave a moment ago is waited for, any other is refused', () => {
+test('a watch waits for a token just issued by another member, and rejects other unknown tokens', () => {
   expect(refusalOf(true)).toBeUndefined()
   expect(refusalOf(false)).toEqual({ status: 16, message: 'etcdserver: invalid auth token' })
 })
 
-test('a watch is not that of a new user with the name of its own', () => {
+test('a watch does not pass to a recreated user with the same name', () => {
   const auth = new V3AuthState({ putAuth: () => undefined, deleteAuth: () => undefined })
   const make = (name: string): void => {
     const options = { noPassword: true }

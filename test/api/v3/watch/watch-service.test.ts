@@ -1,5 +1,5 @@
-// Goal: the end of a client's requests does not end its watches; its cancellation does. Method: the method itself, over
-// a hub and a client that are here.
+// Goal: a half-close does not end a stream's watches, but cancellation does. Method: call the
+// handler with a local hub and a fake call.
 import { expect, test } from 'vitest'
 import { OPEN_ACCESS } from '../../../../src/api/v3/auth/access-rules.js'
 import { ClientVersionCounts } from '../../../../src/api/v3/client-version-counts.js'
@@ -28,7 +28,7 @@ function begin(metadata: Readonly<Record<string, string>> = {}) {
   return { hub, put, member, guard, call, listener }
 }
 
-test('events go on after the client has sent its last request, until it cancels', () => {
+test('events continue after a half-close, until the client cancels', () => {
   const { hub, put, call, listener } = begin()
   listener.onRequestsEnd()
   put('a', '1')
@@ -38,7 +38,7 @@ test('events go on after the client has sent its last request, until it cancels'
   expect([hub.watcherCount, hub.streamCount]).toEqual([0, 0])
 })
 
-test('a stream that wants a leader is still guarded after its last request', () => {
+test('a half-closed stream that requires a leader still fails when the leader is lost', () => {
   const { hub, member, guard, call, listener } = begin({ hasleader: 'true' })
   listener.onRequestsEnd()
   member.leaderId = 0n
