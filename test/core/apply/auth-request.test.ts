@@ -1,5 +1,5 @@
-// Goal: each request about users and roles answers with {} when it is done, and with the reason when it is refused.
-// Method: every operation twice, first where it must be refused.
+// Goal: each auth request returns {} on success and an error code on rejection. Method: run every
+// operation twice, first in a state where it must be rejected.
 import { expect, test } from 'vitest'
 import { type AuthRequest, applyAuthRequest } from '../../../src/core/apply/auth-request.js'
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
@@ -10,7 +10,7 @@ const stateOf = (): V3AuthState =>
 const run = (auth: V3AuthState, operation: AuthRequest['operation'], request: object = {}) =>
   applyAuthRequest(auth, { operation, request } as AuthRequest, () => 1)
 
-test('a refusal is named, and what is done answers nothing', () => {
+test('each auth operation returns an error code or an empty response', () => {
   const auth = stateOf()
   const perm = Permission.create({ permType: 'READ', key: Uint8Array.of(97) })
   const key = { role: 'r', key: Uint8Array.of(97), rangeEnd: new Uint8Array(0) }
@@ -47,7 +47,7 @@ test('a refusal is named, and what is done answers nothing', () => {
     expect([operation, run(auth, operation, request)]).toEqual([operation, {}])
 })
 
-test('the role root may do everything, whatever was granted to it', () => {
+test('RoleGet reports full access for the root role, regardless of its grants', () => {
   const auth = stateOf()
   run(auth, 'authRoleAdd', { name: 'root' })
   run(auth, 'authRoleAdd', { name: 'other' })

@@ -1,5 +1,5 @@
-// Goal: each operation of a log entry changes what it should and answers as etcd does, under alarms and quota too.
-// Method: entries applied one by one to a machine over plain maps.
+// Goal: each Raft log operation has etcd's effect and response, also under alarms and the quota.
+// Method: apply entries one by one to a state machine backed by plain maps.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { clusterId, leaseId, memberId, requestId } from '../../../src/base/ids.js'
 import { Alarms } from '../../../src/core/apply/alarms.js'
@@ -160,7 +160,7 @@ const told = ({ events }: Applied): string[] =>
   Array.from(events, (event) => `${event.type} ${event.key} ${event.modRevision}/${event.sub}`)
 
 describe('keys', () => {
-  test('a put makes a revision and one event', () => {
+  test('a put creates one revision and one event', () => {
     const first = parts.put('a')
     expect([revisionOf(first), told(first)]).toEqual([2, ['PUT a 2/0']])
     expect(KeyValue.decode([...first.events][0]?.kv ?? bytes(''))).toMatchObject({
@@ -171,12 +171,12 @@ describe('keys', () => {
     expect(revisionOf(parts.put('a'))).toBe(3)
   })
 
-  test('a put on a lease that is gone changes nothing', () => {
+  test('a put with an unknown lease fails and changes nothing', () => {
     expect(codeOf(parts.put('a', 'v', 9n))).toBe('LEASE_NOT_FOUND')
     expect(parts.store.currentRevision).toBe(1)
   })
 
-  test('a deletion is one revision whatever it deletes, none when it deletes nothing', () => {
+  test('a deletion creates one revision, or none if no key matches', () => {
     for (const key of ['a', 'b', 'c']) parts.put(key)
     const gone = parts.apply('deleteRange', { key: bytes('a'), rangeEnd: bytes('c') })
     expect(responseOf(gone)).toMatchObject({ deleted: 2 })
@@ -185,7 +185,7 @@ describe('keys', () => {
     expect([revisionOf(nothing), told(nothing)]).toEqual([5, []])
   })
 
-  test('a transaction is one revision; a wrong one changes nothing', () => {
+  test('a transaction creates one revision, and a failed one changes nothing', () => {
     const operations = (...keys: string[]) =>
       keys.map((key) => RequestOp.create({ requestPut: PutRequest.create({ key: bytes(key) }) }))
     const done = parts.apply('txn', { success: operations('a', 'b') })
@@ -196,7 +196,7 @@ describe('keys', () => {
     expect([codeOf(failed), parts.store.currentRevision]).toEqual(['LEASE_NOT_FOUND', 2])
   })
 
-  test('a range that went through the log answers, and changes nothing', () => {
+  test('a range in the Raft log returns its result and changes nothing', () => {
     parts.put('a')
     const found = parts.apply('range', { key: bytes('a') })
     expect(responseOf(found)).toMatchObject({ count: 1, more: false })
@@ -204,7 +204,7 @@ describe('keys', () => {
     expect(codeOf(parts.apply('range', { key: bytes('a'), revision: 9 }))).toBe('FUTURE_REVISION')
   })
 
-  test('a compaction is refused beyond the present and below the last', () => {
+  test('a compaction at a future or compacted revision is rejected', () => {
     for (const key of ['a', 'b', 'c']) parts.put(key)
     expect(codeOf(parts.apply('compaction', { revision: 9 }))).toBe('FUTURE_REVISION')
     expect(codeOf(parts.apply('compaction', { revision: 3 }))).toBe('applied')
@@ -217,7 +217,7 @@ describe('leases', () => {
   const grant = (id: bigint, ttl = 60): Applied =>
     parts.apply('leaseGrant', { ID: leaseId(id), TTL: ttl })
 
-  test('are granted once, with their row', () => {
+  test('are stored when granted, and reject a duplicate id or an oversized TTL', () => {
     expect(responseOf(grant(7n))).toEqual({ ID: 7n, TTL: 60 })
     expect([...parts.leases.keys()]).toEqual(['0000000000000007'])
     const row = StoredLease.decode([...parts.leases.values()][0] ?? bytes(''))
@@ -244,7 +244,7 @@ describe('leases', () => {
     expect([revisionOf(revoked), told(revoked)]).toEqual([1, []])
   })
 
-  test('let a key go that is put again without them', () => {
+  test('detach a key that is put again without a lease', () => {
     grant(7n)
     parts.put('a', 'v', 7n)
     parts.put('a')
@@ -252,7 +252,7 @@ describe('leases', () => {
   })
 
   // --experimental-enable-lease-checkpoint-persist
-  test('keep the time that a checkpoint says is left, and ignore one of a lease that is gone', () => {
+  test('store the remaining TTL of a checkpoint, and ignore checkpoints of unknown leases', () => {
     grant(7n, 1000)
     const checkpoints = [
       { ID: leaseId(9n), remaining_TTL: 5 },
@@ -269,7 +269,7 @@ describe('users', () => {
   const as = (username: string, operation: Operation, request: object = {}): Applied =>
     parts.apply(operation, request, 0, username)
 
-  test('are made, listed and signed in, and keep to their keys', () => {
+  test('are added, listed and authenticated, and are restricted to their keys', () => {
     for (const name of ['root', 'ann'])
       expect(codeOf(as('', 'authUserAdd', { name }))).toBe('applied')
     as('', 'authUserGrantRole', { user: 'root', role: 'root' })
@@ -291,7 +291,7 @@ describe('users', () => {
     expect(codeOf(as('', 'put', put))).toBe('applied')
   })
 
-  test('get roles, which get permissions, and lose them', () => {
+  test('gain and lose roles and permissions', () => {
     const perm = { permType: 'READ', key: bytes('a'), rangeEnd: bytes('') }
     const steps = [
       ['authUserAdd', { name: 'ann' }],
@@ -324,7 +324,7 @@ describe('alarms', () => {
   const alarmsOf = (applied: Applied): unknown =>
     (responseOf(applied) as { alarms: unknown }).alarms
 
-  test('are raised once, listed, and taken back', () => {
+  test('are activated once, listed and deactivated', () => {
     const raised = [{ memberID: SELF, alarm: 'NOSPACE' }]
     expect(alarmsOf(alarm('ACTIVATE', 'NOSPACE'))).toEqual(raised)
     expect(alarmsOf(alarm('ACTIVATE', 'NOSPACE'))).toEqual(raised)
@@ -337,7 +337,7 @@ describe('alarms', () => {
     expect(parts.alarmRows).toEqual([`put ${row}`, `delete ${row}`])
   })
 
-  test('of no kind, and actions of a newer version, do nothing', () => {
+  test('ignore type NONE, and unknown types and actions', () => {
     expect(alarmsOf(alarm('ACTIVATE', 'NONE'))).toEqual([])
     expect(alarmsOf(alarm('DEACTIVATE', 'NONE'))).toEqual([])
     for (const [action, kind] of [
@@ -351,7 +351,7 @@ describe('alarms', () => {
     expect(parts.alarmRows).toEqual([])
   })
 
-  test('NOSPACE refuses what needs space, and nothing else', () => {
+  test('NOSPACE rejects only requests that need space', () => {
     parts.put('a')
     alarm('ACTIVATE', 'NOSPACE')
     const success = [RequestOp.create({ requestPut: PutRequest.create({ key: bytes('b') }) })]
@@ -365,7 +365,7 @@ describe('alarms', () => {
     expect(codeOf(parts.put('b'))).toBe('applied')
   })
 
-  test('CORRUPT refuses every change of keys and leases, and reads through the log', () => {
+  test('CORRUPT rejects all key and lease changes, and ranges in the Raft log', () => {
     alarm('ACTIVATE', 'CORRUPT', memberId(0n))
     for (const operation of [
       ...(['put', 'range', 'deleteRange', 'txn', 'compaction'] as const),
@@ -377,7 +377,7 @@ describe('alarms', () => {
     expect(alarmsOf(alarm('DEACTIVATE', 'CORRUPT', memberId(0n)))).toHaveLength(1)
   })
 
-  test('are the same after a restart, in place of what was known', () => {
+  test('are replaced by the stored ones on restore', () => {
     alarm('ACTIVATE', 'CORRUPT')
     const restored = new Alarms({ putAlarm: () => undefined, deleteAlarm: () => undefined })
     const keys = [
@@ -396,7 +396,7 @@ describe('alarms', () => {
 describe('the quota', () => {
   const put = PutRequest.create({ key: bytes('key'), value: bytes('value') })
 
-  test('counts 256 bytes beside key and value, the dearer branch, and 64 for a lease', () => {
+  test('charges 256 bytes of overhead per put, the costlier branch of a transaction, and 64 per lease', () => {
     expect(putCost(put)).toBe(264)
     const branch = [RequestOp.create({ requestPut: put }), RequestOp.create({})]
     const nested = RequestOp.create({ requestTxn: TxnRequest.create({ failure: branch }) })
@@ -405,7 +405,7 @@ describe('the quota', () => {
     expect(LEASE_COST_BYTES).toBe(64)
   })
 
-  test('is exceeded by a request that is done all the same, but answered as refused', () => {
+  test('fails the request that exceeds it with NO_SPACE, but still applies it', () => {
     parts.freeBytes = 100
     const over = parts.put('a')
     expect([codeOf(over), over.isOverQuota, told(over)]).toEqual(['NO_SPACE', true, ['PUT a 2/0']])
@@ -447,7 +447,7 @@ describe('the cluster', () => {
 })
 
 describe('a restart', () => {
-  test('follows what entries say about the cluster, and leaves keys alone', () => {
+  test('replays cluster entries, and skips key entries', () => {
     parts.machine.replay(opened('clusterVersionSet', bytes('\n\u00053.7.0')))
     expect(parts.membership.version).toMatchObject({ major: 3, minor: 7 })
     expect(

@@ -1,6 +1,6 @@
-// Goal: no user gets at a key that no permission of theirs names, and none is kept from one that is theirs. Method: random
-// users, roles and requests, each judged by the rules and by a checker that looks at every permission for every key in
-// question. AUTH_PAIRS says how many pairs of rights and request; the full count is a million.
+// Goal: a user can access exactly the keys that their permissions cover. Method: compare random
+// users, roles and requests with a brute-force checker. AUTH_PAIRS sets the number of cases; a full
+// run uses a million.
 import { expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
 import { authorise, type GuardedRequest } from '../../../src/core/auth/authorise.js'
@@ -169,7 +169,7 @@ function draw(world: World): readonly [GuardedRequest, readonly Need[]] {
   }
 }
 
-test('rights and requests are judged as by a look at every permission', () => {
+test('authorization of random requests matches a brute-force check', () => {
   let allowed = 0
   let denied = 0
   for (let seed = testSeed(); allowed + denied < PAIRS; seed++) {

@@ -1,5 +1,6 @@
-// Goal: who may do what follows from who asks and from when they were known, as on etcd 3.5. Method: the same requests by
-// root, a user of one key, an unknown user and a caller without a name; then as entries, which members propose too.
+// Goal: authorization depends on the caller and their auth revision, as in etcd 3.5. Method: the
+// same requests from root, a user with one key, an unknown user and an anonymous caller; then as
+// Raft log entries, which members also propose.
 import { beforeEach, expect, test } from 'vitest'
 import { leaseId, requestId } from '../../../src/base/ids.js'
 import {
@@ -56,7 +57,7 @@ const ADMIN = 'ok PERMISSION_DENIED USER_NOT_FOUND USER_EMPTY'
 const USER = 'ok ok ok USER_EMPTY'
 const OWN = 'ok ok PERMISSION_DENIED USER_EMPTY'
 
-test('what manages the cluster needs the root role', () => {
+test('cluster administration requires the root role', () => {
   for (const operation of [
     ...(['compaction', 'leaseCheckpoint', 'clusterVersionSet', 'clusterMemberAttrSet'] as const),
     ...([
@@ -83,12 +84,12 @@ test('requests about the state of the cluster need a user name', () => {
   expect(told(byName('authenticate'))).toBe('ok ok ok ok')
 })
 
-test('a transaction of nothing needs no right', () => {
+test('an empty transaction needs no permission', () => {
   const request = rpc.TxnRequest.create({ success: [rpc.RequestOp.create({})] })
   expect(told({ operation: 'txn', request })).toBe('ok ok ok ok')
 })
 
-test('users see themselves and their roles', () => {
+test('users can read their own account and roles', () => {
   const get = (name: string) => told({ operation: 'authUserGet', request: { name } })
   const role = (name: string) => told({ operation: 'authRoleGet', request: { role: name } })
   expect(get('ann')).toBe('ok ok USER_NOT_FOUND USER_EMPTY')
@@ -96,7 +97,7 @@ test('users see themselves and their roles', () => {
   expect(role('r')).toBe('ok ok USER_NOT_FOUND USER_EMPTY')
 })
 
-test('a lease belongs to those who may write or read all of its keys', () => {
+test('lease operations require permission for all attached keys', () => {
   const asks = (): string[] => [
     told({ operation: 'leaseRevoke', request: { ID: LEASE } }),
     told({ operation: 'leaseKeepAlive', request: { ID: LEASE } }),
@@ -111,7 +112,7 @@ test('a lease belongs to those who may write or read all of its keys', () => {
   expect(new Set(asks())).toEqual(new Set([USER]))
 })
 
-test('a watch from the first key on is one of all keys', () => {
+test('a watch that starts at the empty key is checked as a watch of all keys', () => {
   const watch = (from: Uint8Array, to: Uint8Array) =>
     told({ operation: 'watch', request: { key: from, rangeEnd: to } })
   expect(watch(key, rangeEnd)).toBe(OWN)
@@ -120,7 +121,7 @@ test('a watch from the first key on is one of all keys', () => {
   )
 })
 
-test('a watch of all keys is for those who may read all keys', () => {
+test('read permission for all keys allows a watch of all keys', () => {
   const everyKey = new Uint8Array([0])
   state.auth.grantPermission({
     name: 'r',
@@ -130,13 +131,13 @@ test('a watch of all keys is for those who may read all keys', () => {
   expect(told({ operation: 'watch', request })).toBe(OWN)
 })
 
-test('anyone may sign in, and ask whether that is needed', () => {
+test('Authenticate and AuthStatus need no credentials', () => {
   expect([byName('authenticate'), byName('authStatus')].map(told)).toEqual([
     ...['ok ok ok ok', 'ok ok ok ok'],
   ])
 })
 
-test('who was known under older rights is asked to sign in again', () => {
+test('a caller with an old auth revision gets AUTH_OLD_REVISION', () => {
   const request = rpc.RangeRequest.create({ key })
   const caller = { username: 'ann', authRevision: state.auth.revision - 1 }
   expect(authorise(state, caller, { operation: 'range', request })).toBe('AUTH_OLD_REVISION')
@@ -144,7 +145,7 @@ test('who was known under older rights is asked to sign in again', () => {
   expect(told({ operation: 'range', request })).toBe('ok ok ok ok')
 })
 
-test('entries that members propose in their own name are applied', () => {
+test("a member's internal entries are authorized without a user", () => {
   const entry = (operation: Operation, username = ''): V3Request =>
     ({
       kind: 'v3',

@@ -1,5 +1,5 @@
-// Goal: a token carries an invite whole, whatever the member is called, and nothing else passes for one.
-// Method: tokens there and back, and cut ones.
+// Goal: an invite token round-trips for any member name, and other strings are rejected. Method:
+// valid and truncated tokens.
 import { expect, test } from 'vitest'
 import {
   inviteOf,
@@ -14,7 +14,12 @@ const login = (memberName: string): { user: string; password: string } => ({
   password: 'f00',
 })
 
-test.each(['', 'm4', 'a/b:c', 'Küche\n1'])('for the member %j', (memberName) => {
+test.each([
+  '',
+  'm4',
+  'a/b:c',
+  'Küche\n1',
+])('an invite token round-trips for the member name %j', (memberName) => {
   const token = inviteToken(login(memberName))
   expect(token).toMatch(/^[\w-]+$/)
   expect(readInviteToken(` ${token}\n`)).toEqual(login(memberName))
@@ -22,7 +27,7 @@ test.each(['', 'm4', 'a/b:c', 'Küche\n1'])('for the member %j', (memberName) =>
   expect(invite).toEqual({ id: '0a', expiresAtSeconds: 1_800_000_000, memberName })
 })
 
-test('what is cut, or something else, is no token', () => {
+test('truncated and malformed invite tokens are rejected', () => {
   const token = inviteToken(login('m4'))
   for (const text of ['', 'x', '%%%%', token.slice(9), inviteToken({ user: 'ann', password: 'p' })])
     expect(readInviteToken(text)).toBeUndefined()
@@ -31,7 +36,7 @@ test('what is cut, or something else, is no token', () => {
   expect(readInviteToken(inviteToken(short))).toEqual(short)
 })
 
-test('it ends at its second', () => {
+test('an invite expires exactly at its expiry time', () => {
   const invite = { id: '0a', expiresAtSeconds: 10, memberName: '' }
   expect([9.9, 10].map((seconds) => isExpired(invite, seconds))).toEqual([false, true])
 })

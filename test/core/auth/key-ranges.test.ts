@@ -1,8 +1,8 @@
-// Goal: a range without keys gives no right. Method: one among others, and alone.
+// Goal: an empty key range grants no permission. Method: an empty range alone and among others.
 import { expect, test } from 'vitest'
 import { KeyRanges, keyRange } from '../../../src/core/auth/key-ranges.js'
 
-test('a range without keys is passed over', () => {
+test('an empty key range is ignored', () => {
   const empty = { start: 'b', end: 'b' }
   expect(new KeyRanges([empty]).hasKey('b')).toBe(false)
   const ranges = new KeyRanges([keyRange('a', ''), empty, keyRange('c', 'e'), keyRange('c', 'd')])

@@ -1,4 +1,5 @@
-// Goal: the map keeps its order while blocks are split and emptied. Method: more keys than a block holds, beside a sorted array.
+// Goal: the map stays sorted while blocks are split and emptied. Method: more keys than one block
+// holds, compared with a sorted array.
 import { expect, test } from 'vitest'
 import { SortedMap } from '../../../src/core/auth/sorted-map.js'
 

@@ -22,7 +22,7 @@ const permission = fc
   })
   .filter(isRange)
 
-test('a role is the list that etcd keeps, and its row has the announced size', () => {
+test("a role has etcd's permission order, and its row has the predicted size", () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(permission, fc.nat(3)), { size: 'medium' }), (changes) => {
       const role = new StoredRole({ name: bytes('r'), keyPermission: [] })
@@ -43,7 +43,7 @@ test('a role is the list that etcd keeps, and its row has the announced size', (
   )
 })
 
-test('allowed keys that were extended one by one are those of all permissions together', () => {
+test('extending the allowed keys incrementally equals rebuilding them', () => {
   const ranges = KEYS.flatMap((key) => ENDS.map((end) => keyRange(key, end)))
   fc.assert(
     fc.property(fc.array(permission, { maxLength: 6 }), (permissions) => {

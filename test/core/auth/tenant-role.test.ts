@@ -1,5 +1,5 @@
-// Goal: a tenant is what its role says, whatever else the role holds, also between the two entries of a change. Method:
-// permissions made by the code itself, and by hand.
+// Goal: a tenant's settings are read from its role, despite other permissions and in the middle of
+// a change. Method: generated and handwritten permissions.
 import { expect, test } from 'vitest'
 import { bytesFromText } from '../../../src/base/bytes/byte-text.js'
 import {
@@ -21,7 +21,7 @@ const saying = (text: string, rangeEnd = ''): Permission => ({
   rangeEnd: bytesFromText(rangeEnd),
 })
 
-test('a role stands for a tenant by its name', () => {
+test('tenant names are validated, and map to and from role names', () => {
   const long = 'a'.repeat(63)
   expect(['a', 'A-1_b.c', '9', long].every(isTenantName)).toBe(true)
   expect(['', '-a', '.a', 'a b', 'a/b', `${long}a`].some(isTenantName)).toBe(false)
@@ -31,7 +31,7 @@ test('a role stands for a tenant by its name', () => {
   )
 })
 
-test('of two settings the newer ones count, and a change takes the others away', () => {
+test('the newest settings win, and a change revokes the older ones', () => {
   const first = tenantChange(tenant, [])
   expect(first.revoke).toEqual([])
   expect(tenantOf('shop', [first.grant])).toEqual(tenant)
@@ -47,14 +47,14 @@ test('of two settings the newer ones count, and a change takes the others away',
   expect(tenantOf('shop', [...both, third.grant])).toEqual(tenant)
 })
 
-test('two changes at once give every member the same tenant', () => {
+test('concurrent changes resolve to the same tenant in either order', () => {
   const [one, other] = ['/a', '/b'].map((prefix) => tenantChange({ ...tenant, prefix }, []).grant)
   if (one === undefined || other === undefined) throw new Error('no grant')
   expect(tenantOf('shop', [one, other])?.prefix).toBe('/b')
   expect(tenantOf('shop', [other, one])?.prefix).toBe('/b')
 })
 
-test('what is no setting is passed over', () => {
+test('malformed settings are ignored', () => {
   const good = '{"change":1,"prefix":"/x"}'
   expect(tenantOf('shop', [saying(good)])).toEqual({ name: 'shop', prefix: '/x', limits: {} })
   const others = [
@@ -69,7 +69,7 @@ test('what is no setting is passed over', () => {
   expect(tenantOf('shop', [saying(limits)])?.limits).toEqual({ maxWatches: 3 })
 })
 
-test('the tenants of a cluster are those of its roles, up to a number', () => {
+test('tenants are derived from roles, up to TENANTS_MAX', () => {
   const { grant } = tenantChange(tenant, [])
   const names = ['root', 'tenant/empty', 'tenant/gone', 'tenant/shop']
   const permissions = new Map<string, Permission[]>()

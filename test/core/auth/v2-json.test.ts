@@ -11,7 +11,7 @@ import {
 const NOBODY = { user: '', password: '', roles: null, grant: null, revoke: null }
 
 describe('users', () => {
-  test('have fields in any case, others are skipped, null is "not given"', () => {
+  test('have case-insensitive fields, skip unknown ones, and treat null as missing', () => {
     const body = '{"USER":"u","Password":"p","roles":null,"x":{"y":[1]},"GRANT":["a",null]}'
     expect(parseUserRequest(body)).toEqual({
       ...NOBODY,
@@ -27,7 +27,7 @@ describe('users', () => {
     })
   })
 
-  test('are the first value of a body, and all of what is stored', () => {
+  test('may have trailing data in a request, but not when stored', () => {
     expect(parseUserRequest(' {"user":"u"} rest {')).toEqual({ ...NOBODY, user: 'u' })
     expect(parseStoredUser(' {"user":"u"} rest {')).toBeUndefined()
     expect(parseStoredUser('{"user":"u","password":"#","roles":["a"]}')).toEqual({
@@ -38,7 +38,7 @@ describe('users', () => {
     })
   })
 
-  test('cannot have half a character: it becomes the replacement', () => {
+  test('replace a lone surrogate with U+FFFD', () => {
     const half = parseUserRequest('{"user":"\\ud83d","password":"\\ud83d\\ude00\\ude00"}')
     expect(half).toEqual({ ...NOBODY, user: '\ufffd', password: '\u{1f600}\ufffd' })
   })
@@ -55,7 +55,7 @@ describe('users', () => {
     '{"roles":[1]}',
     '{"grant":{}}',
     '{"user":"a",}',
-  ])('%s is none', (body) => {
+  ])('reject %s', (body) => {
     expect(parseUserRequest(body)).toBeUndefined()
   })
 })
@@ -87,7 +87,7 @@ describe('roles', () => {
     '{"permissions":{"kv":[]}}',
     '{"permissions":{"kv":{"read":"/a"}}}',
     '{"revoke":{"kv":{"write":[{}]}}}',
-  ])('%s is none', (body) => {
+  ])('reject %s', (body) => {
     expect(parseRoleRequest(body)).toBeUndefined()
     expect(parseStoredRole(body)).toBeUndefined()
   })

@@ -1,5 +1,5 @@
-// Goal: roles change and allow as etcd's do. Method: cases seen on etcd 3.4.23, and a naive twin
-// for the matching of patterns.
+// Goal: v2 roles are updated and enforced as in etcd. Method: cases observed on etcd 3.4.23, and a
+// reference implementation of pattern matching.
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
@@ -36,7 +36,7 @@ describe('the JSON of a role', () => {
     )
   })
 
-  test('the root role and the first guest role name all keys', () => {
+  test('the root role and the default guest role cover all keys', () => {
     for (const { permissions } of [ROOT_ROLE, DEFAULT_GUEST_ROLE])
       expect(permissions).toEqual(kv(['/*'], ['/*']))
   })
@@ -61,7 +61,7 @@ describe('a change', () => {
     })
   })
 
-  test('of a pattern that is there already is refused', () => {
+  test('that grants a duplicate pattern is rejected', () => {
     const stored = role(kv(['/a'], ['/b']))
     const refusal = (grant: V2Permissions): unknown => {
       const outcome = updateRole(stored, role(NONE, { grant }))
@@ -77,7 +77,7 @@ describe('a change', () => {
     })
   })
 
-  test('of nothing is refused, but for what the tree has beside its permissions', () => {
+  test('without effect is rejected, unless it removes stray fields from the stored role', () => {
     const stored = role(kv(['/a'], []))
     expect(updateRole(stored, role(NONE, { revoke: kv(['/none'], null) }))).toMatchObject({
       kind: 'refused',
@@ -87,7 +87,7 @@ describe('a change', () => {
     expect(updateRole(odd, role(NONE))).toEqual({ kind: 'role', role: stored })
   })
 
-  test('roles are the same only when their lists are, missing ones apart from empty ones', () => {
+  test('role equality compares all lists, and distinguishes missing from empty', () => {
     const one = role(kv(['/a'], null), { grant: kv([], null) })
     expect(sameRole(one, { ...one, grant: kv([], null) })).toBe(true)
     for (const other of [
@@ -102,7 +102,7 @@ describe('a change', () => {
       expect(sameRole(one, other)).toBe(false)
   })
 
-  test('permissions are empty when they name nothing', () => {
+  test('permissions without any pattern are empty', () => {
     for (const none of [undefined, NONE, kv([], []), kv(null, [])])
       expect(isEmptyPermissions(none)).toBe(true)
     expect(isEmptyPermissions(kv(['/a'], null))).toBe(false)
@@ -114,7 +114,7 @@ describe('access', () => {
   const may = (patterns: readonly string[], key: string, isRecursive = false): boolean =>
     allows(role(kv(patterns, null)), { key, isRecursive, isWrite: false })
 
-  test('a pattern is a key, or with a star at its end a beginning', () => {
+  test('a pattern matches one key, or a prefix if it ends in *', () => {
     expect(may(['/a'], '/a')).toBe(true)
     expect(may(['/a'], '/a/')).toBe(false)
     expect(may(['/a'], '/ab')).toBe(false)
@@ -128,7 +128,7 @@ describe('access', () => {
     expect(may([], '/a')).toBe(false)
   })
 
-  test('what is recursive needs a star', () => {
+  test('recursive access requires a pattern that ends in *', () => {
     expect(may(['/a'], '/a', true)).toBe(false)
     expect(may(['/a*'], '/a', true)).toBe(true)
     expect(may(['/a/*'], '/a', true)).toBe(false)
@@ -139,7 +139,7 @@ describe('access', () => {
     expect(may([''], '/a', true)).toBe(false)
   })
 
-  test('reading is not writing, and the root role may do both', () => {
+  test('read and write permissions are independent, and the root role has both', () => {
     const access = { key: '/a', isRecursive: false }
     const reader = role(kv(['/a'], null))
     expect(allows(reader, { ...access, isWrite: true })).toBe(false)
@@ -149,7 +149,7 @@ describe('access', () => {
     expect(allows(root, { key: '', isRecursive: true, isWrite: true })).toBe(true)
   })
 
-  test('is what a naive twin says', () => {
+  test('matches a reference implementation', () => {
     const text = fc.string({ unit: fc.constantFrom('/', 'a', '*'), maxLength: 5 })
     fc.assert(
       fc.property(fc.array(text), text, fc.boolean(), (patterns, key, isRecursive) => {

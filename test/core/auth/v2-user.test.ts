@@ -47,7 +47,7 @@ describe('a change', () => {
     expect(updated(user(['a']), {}, '##')).toEqual({ ...user(['a']), password: '##' })
   })
 
-  test('of a role that is there, or is not, is refused', () => {
+  test('that grants a held role or revokes a missing one is rejected', () => {
     expect(updated(user(['a']), { grant: ['a'] })).toBe(
       'auth: Granting duplicate role a for user u',
     )
@@ -59,7 +59,7 @@ describe('a change', () => {
     )
   })
 
-  test('of nothing is refused, unless the roles were missing or not in order', () => {
+  test('without effect is rejected, unless the roles were missing or unsorted', () => {
     const text = 'auth: User not updated. Use grant/revoke/password to update the user.'
     expect(updated(user(['a']), {})).toBe(text)
     expect(updated(user([]), { grant: ['n'], revoke: ['n'] })).toBe(text)

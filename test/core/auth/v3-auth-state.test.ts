@@ -1,5 +1,5 @@
-// Goal: users, roles and permissions change, count and are refused as on etcd, with its rows byte for byte. Method:
-// operations on a state over a map of rows; the hexadecimal rows are from the database of an etcd 3.4.
+// Goal: users, roles and permissions have etcd's behaviour, auth revisions and row bytes. Method:
+// operations on a state backed by a map; the hexadecimal rows are from an etcd 3.4 database.
 
 import { beforeEach, describe, expect, test } from 'vitest'
 import { type DeferredBytes, encodedNow } from '../../../src/base/bytes/deferred-bytes.js'
@@ -69,7 +69,7 @@ function enabled(): void {
   expect(auth.enable()).toBeUndefined()
 }
 
-test('rows are those of etcd', () => {
+test("stored rows match etcd's byte for byte", () => {
   enabled()
   expect(rows.hex('auth', 'authEnabled')).toBe('01')
   expect(rows.hex('auth', 'authRevision')).toBe('0000000000000004')
@@ -82,13 +82,13 @@ test('rows are those of etcd', () => {
   expect(again.user('root')).toEqual({ passwordHash: HASH, noPassword: false })
 })
 
-test('a new store counts from 1, and says so in a row for other members', () => {
+test('a new auth store starts at revision 1, and persists it', () => {
   expect([auth.revision, rows.hex('auth', 'authRevision')]).toEqual([1, '0000000000000001'])
   expect(rows.buckets.auth.size).toBe(1)
 })
 
 describe('users', () => {
-  test('need a name of their own', () => {
+  test('need a unique, non-empty name', () => {
     expect(addUser('')).toBe('USER_EMPTY')
     expect(addUser('ann')).toBeUndefined()
     expect(addUser('ann')).toBe('USER_EXISTS')
@@ -104,7 +104,7 @@ describe('users', () => {
     expect(auth.user('cert')?.passwordHash).toBe('')
   })
 
-  test('keep their roles with another password, and are gone once deleted', () => {
+  test('keep their roles after a password change, and lose their row when deleted', () => {
     addUser('ann')
     auth.addRole('r')
     auth.grantRole('ann', 'r')
@@ -124,7 +124,7 @@ describe('users', () => {
     )
   })
 
-  test('are others once they are made anew, and signed in only since', () => {
+  test('get a new account when recreated, which invalidates earlier logins', () => {
     addUser('ann')
     const [account, known] = [auth.accountOf('ann'), auth.revision]
     auth.addRole('r')
@@ -145,7 +145,7 @@ describe('users', () => {
     expect(auth.isAuthenticationValid('ann', auth.revision)).toBe(true)
   })
 
-  test('stay as long as they are needed: root while authentication is on', () => {
+  test('include root, which cannot be deleted while authentication is enabled', () => {
     enabled()
     addUser('ann')
     expect(auth.deleteUser('root')).toBe('INVALID_AUTH_MANAGEMENT')
@@ -154,7 +154,7 @@ describe('users', () => {
     expect(auth.deleteUser('root')).toBeUndefined()
   })
 
-  test('a hash that is no Base64 sets nothing', () => {
+  test('reject a password hash that is not base64', () => {
     addUser('ann')
     const change = { name: 'ann', password: '', hashedPassword: '%' }
     expect(auth.changePassword(change)).toBe('NO_PASSWORD_USER')
@@ -164,7 +164,7 @@ describe('users', () => {
 })
 
 describe('roles', () => {
-  test('are listed in order, without permissions of a type that no etcd has', () => {
+  test('are listed in order, and permissions of an unknown type are dropped', () => {
     for (const role of ['z', 'b']) auth.addRole(role)
     expect(auth.roleNames()).toEqual(['b', 'z'])
     expect(auth.permissionsOf('none')).toBeUndefined()
@@ -178,7 +178,7 @@ describe('roles', () => {
     ])
   })
 
-  test('are granted once, in order, and taken back', () => {
+  test('are granted idempotently, kept sorted, and revoked', () => {
     addUser('ann')
     expect(auth.grantRole('bob', 'r')).toBe('USER_NOT_FOUND')
     expect(auth.grantRole('ann', 'r')).toBe('ROLE_NOT_FOUND')
@@ -197,7 +197,7 @@ describe('roles', () => {
     expect(auth.revokeRole('bob', 'b')).toBe('USER_NOT_FOUND')
   })
 
-  test('leave their users when they are deleted, under one revision', () => {
+  test('are revoked from all users in one revision when deleted', () => {
     for (const name of ['ann', 'bob']) addUser(name)
     auth.addRole('r')
     auth.grantRole('ann', 'r')
@@ -215,7 +215,7 @@ describe('roles', () => {
     expect(auth.deleteRole('r')).toBe('ROLE_NOT_FOUND')
   })
 
-  test('need a name of their own', () => {
+  test('need a unique, non-empty name', () => {
     expect(auth.addRole('')).toBe('ROLE_EMPTY')
     auth.addRole('r')
     expect(auth.addRole('r')).toBe('ROLE_EXISTS')
@@ -231,7 +231,7 @@ describe('permissions', () => {
         ({ key, rangeEnd, permType }) => `${permType} ${Buffer.from(key)}-${Buffer.from(rangeEnd)}`,
       )
 
-  test('are checked before their role', () => {
+  test('are validated before their role is looked up', () => {
     expect(grant('r')).toBe('PERMISSION_NOT_GIVEN')
     expect(grant('r', permission('b', 'a'))).toBe('INVALID_AUTH_MANAGEMENT')
     expect(grant('r', permission(''))).toBe('INVALID_AUTH_MANAGEMENT')
@@ -253,7 +253,7 @@ describe('permissions', () => {
     expect(revoke('r', 'm')).toBe('PERMISSION_NOT_GRANTED')
   })
 
-  test('open keys to those who have the role, at once and until they are taken back', () => {
+  test("apply to the role's users from the grant until the revocation", () => {
     addUser('ann')
     auth.addRole('r')
     expect(auth.mayTouchKey('ann', 'a', 'read')).toBe(false)
@@ -271,7 +271,7 @@ describe('permissions', () => {
 })
 
 describe('authentication', () => {
-  test('is on only with a root user who has the root role', () => {
+  test('can be enabled only if the root user has the root role', () => {
     expect(auth.enable()).toBe('ROOT_USER_NOT_EXIST')
     addUser('root')
     expect(auth.enable()).toBe('ROOT_ROLE_NOT_EXIST')
@@ -280,7 +280,7 @@ describe('authentication', () => {
     expect([auth.enable(), auth.isEnabled, auth.revision]).toEqual([undefined, true, 3])
   })
 
-  test('cannot lose its root while it is on, and counts when it goes off', () => {
+  test('protects the root user and role while enabled, and disabling it increments the revision', () => {
     enabled()
     expect(auth.deleteUser('root')).toBe('INVALID_AUTH_MANAGEMENT')
     expect(auth.deleteRole('root')).toBe('INVALID_AUTH_MANAGEMENT')

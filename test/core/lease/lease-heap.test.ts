@@ -16,7 +16,7 @@ const access = {
   },
 }
 
-test('the soonest item is always in front, whatever was put, moved and removed before', () => {
+test('the top of the heap is the earliest item after any inserts, updates and removals', () => {
   const step = fc.record({
     at: fc.nat({ max: 60 }),
     dueMs: fc.nat({ max: 200 }),

@@ -1,7 +1,6 @@
 /**
- * Random operations on a lessor and on a naive twin that looks at every lease each time. Also: what
- * follows from the log is equal on a member that never leads, and the same inputs give the same
- * outputs.
+ * Compares a lessor with a linear-scan model under random operations. Also checks that replicated
+ * state is the same on a member that never leads, and that results are deterministic.
  */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -165,7 +164,7 @@ function compare(lessor: Lessor, twins: ReadonlyMap<number, Twin>, nowMs: number
   }
 }
 
-test('a lessor does what a naive twin does', () => {
+test('a lessor matches a reference model, deterministically', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 120, size: 'max' }), (steps) => {
       expect(play(steps)).toEqual(play(steps))

@@ -1,4 +1,4 @@
-/** The rules of leases one by one; time is whatever the test says it is. */
+/** Tests each lease rule separately, with explicit times. */
 import { describe, expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
 import { leaseRowKey, parseLeaseRow } from '../../../src/core/lease/lease-row.js'
@@ -29,7 +29,7 @@ describe('granting', () => {
     expect([lessor.size, lessor.grantedCount]).toEqual([5, 5])
   })
 
-  test('refuses an id in use, no id, and a TTL beyond the maximum', () => {
+  test('rejects a duplicate id, id 0, and a TTL above the maximum', () => {
     const lessor = primary()
     lessor.grant(id(1), 60, 0)
     const codeOf = (value: number, ttl: number): string => {
@@ -42,13 +42,13 @@ describe('granting', () => {
     expect(lessor.size).toBe(1)
   })
 
-  test('has a minimum of one and a half election timeouts, in whole seconds upwards', () => {
+  test('has a minimum TTL of 1.5 election timeouts, rounded up to whole seconds', () => {
     expect([1_000, 100, 2_000, 50_000].map(minimumLeaseTtl)).toEqual([2, 1, 3, 75])
   })
 })
 
 describe('keys', () => {
-  test('hang on one lease at a time and are listed bytewise', () => {
+  test('are attached to one lease at a time, and listed in byte order', () => {
     const lessor = primary()
     lessor.grant(id(1), 60, 0)
     lessor.grant(id(2), 60, 0)
@@ -70,13 +70,13 @@ describe('keys', () => {
     ])
   })
 
-  test('do not hang on leases that do not exist', () => {
+  test('are not attached to an unknown lease', () => {
     const lessor = primary()
     lessor.attach(id(9), 'a')
     expect([lessor.leaseOf('a'), lessor.keysOf(id(9))]).toEqual([0n, []])
   })
 
-  test('are free after a revoke', () => {
+  test('are detached when their lease is revoked', () => {
     const lessor = primary()
     lessor.grant(id(1), 60, 0)
     lessor.attach(id(1), 'a')
@@ -92,7 +92,7 @@ describe('keys', () => {
 })
 
 describe('keep-alive', () => {
-  test('fills the lease up; the heap follows by itself', () => {
+  test('resets the TTL and postpones the expiry', () => {
     const lessor = primary()
     lessor.grant(id(1), 10, 0)
     for (let nowMs = 5_000; nowMs <= 50_000; nowMs += 5_000) {
@@ -106,7 +106,7 @@ describe('keep-alive', () => {
     expect(lessor.renewedCount).toBe(10)
   })
 
-  test('of an ended lease waits for its revoke', () => {
+  test('of an expired lease waits for its revocation', () => {
     const lessor = primary()
     lessor.grant(id(1), 10, 0)
     expect(lessor.renew(id(1), 10_000)).toBe('awaiting-revoke')
@@ -144,7 +144,7 @@ describe('keep-alive', () => {
 })
 
 describe('expiry', () => {
-  test('hands out those that ended first, at most so many, and again when still there', () => {
+  test('returns the earliest leases up to a limit, and repeats those not yet revoked', () => {
     const lessor = primary()
     for (let at = 10; at >= 1; at--) lessor.grant(id(at), at + 1, 0)
     expect(lessor.expired(2_500, 3)).toEqual([1n])
@@ -155,13 +155,13 @@ describe('expiry', () => {
     expect(lessor.expired(6_000 + REVOKE_RETRY_MS).sort()).toEqual([1n, 3n, 4n, 5n, 6n, 7n, 8n])
   })
 
-  test('is unlimited only by the caller: 500 a pass', () => {
+  test('returns at most 500 leases per pass by default', () => {
     const lessor = primary()
     for (let at = 1; at <= 1_200; at++) lessor.grant(id(at), 2, 0)
     expect([1, 2, 3, 4].map(() => lessor.expired(5_000).length)).toEqual([500, 500, 200, 0])
   })
 
-  test('is the leader’s business alone', () => {
+  test('happens only on the leader', () => {
     const lessor = new Lessor({ minimumTtl: 2 })
     lessor.grant(id(1), 2, 0)
     expect([lessor.expired(1e12), lessor.nextExpiryInMs(0)]).toEqual([[], Number.POSITIVE_INFINITY])
@@ -173,7 +173,7 @@ describe('expiry', () => {
     expect([lessor.expired(1e12), lessor.isPrimary]).toEqual([[], false])
   })
 
-  test('lists leases by their end, then by id; by id alone on a follower', () => {
+  test('lists leases by expiry and id, and by id alone on a follower', () => {
     const lessor = primary()
     lessor.grant(id(3), 10, 0)
     lessor.grant(id(1), 20, 0)
@@ -186,7 +186,7 @@ describe('expiry', () => {
 })
 
 describe('a new leader', () => {
-  test('spreads ends that piled up, to 750 in any second, and shortens none', () => {
+  test('spreads expiries to at most 750 per second, and shortens no lease', () => {
     const lessor = new Lessor({ minimumTtl: 2 })
     for (let at = 1; at <= 4_000; at++) lessor.grant(id(at), at % 10 === 0 ? 60 : 10, 0)
     lessor.promote(1_000, 0)
@@ -206,7 +206,7 @@ describe('a new leader', () => {
     expect(ends.at(-1)).toBe(61_000)
   })
 
-  test('leaves up to 1,000 leases alone', () => {
+  test('does not spread the expiries of up to 1,000 leases', () => {
     const lessor = new Lessor({ minimumTtl: 2 })
     for (let at = 1; at <= 1_000; at++) lessor.grant(id(at), 10, 0)
     lessor.promote(0, 0)
@@ -226,7 +226,7 @@ describe('a new leader', () => {
 })
 
 describe('checkpoints', () => {
-  test('come every five minutes for leases with more than that left', () => {
+  test('are due every five minutes for leases with more than five minutes left', () => {
     const lessor = primary({ checkpoints: true })
     lessor.grant(id(1), 1_000, 0)
     lessor.grant(id(2), 300, 0)
@@ -242,7 +242,7 @@ describe('checkpoints', () => {
     expect(lessor.dueCheckpoints(10_000_000)).toEqual([])
   })
 
-  test('are taken back by the next keep-alive, also one that is still under way', () => {
+  test('are cleared by the next keep-alive, even while still in flight', () => {
     const lessor = primary({ checkpoints: true })
     lessor.grant(id(1), 1_000, 0)
     expect(lessor.renew(id(1), 1_000)).toBe('renewed')
@@ -255,7 +255,7 @@ describe('checkpoints', () => {
     expect(lessor.timeToLive(id(1), 303_000)?.remaining).toBe(1_000)
   })
 
-  test('are put off for a lease that is full, and left out for one that ended', () => {
+  test('are postponed for a just renewed lease, and skipped for an expired one', () => {
     const lessor = primary({ checkpoints: true })
     lessor.grant(id(1), 1_000, 0)
     lessor.grant(id(2), 301, 0)
@@ -267,7 +267,7 @@ describe('checkpoints', () => {
     expect(lessor.dueCheckpoints(5_000_000)).toEqual([])
   })
 
-  test('come in batches, and not at all on a follower or when they are off', () => {
+  test('are batched, and never due on a follower or when disabled', () => {
     const lessor = primary({ checkpoints: true })
     for (let at = 1; at <= 1_500; at++) lessor.grant(id(at), 1_000, 0)
     expect([1, 2, 3].map(() => lessor.dueCheckpoints(300_000).length)).toEqual([1_000, 500, 0])
@@ -294,7 +294,7 @@ describe('rows', () => {
     expect(lessor.rowOf(id(6))).toBeUndefined()
   })
 
-  test('restore the leases; keys come from the store', () => {
+  test('restore the leases without their keys', () => {
     const lessor = primary()
     lessor.grant(id(1), 60, 0)
     lessor.attach(id(1), 'a')

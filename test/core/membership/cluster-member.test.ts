@@ -1,4 +1,5 @@
-// Goal: members cross JSON with all 64 bits of their ids. Method: etcd's texts, and a round trip for any member.
+// Goal: member ids keep all 64 bits in JSON. Method: etcd's encodings, and round trips of random
+// members.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { memberId } from '../../../src/base/ids.js'
@@ -52,7 +53,7 @@ describe('JSON', () => {
     )
   })
 
-  test('gives back any member and list', () => {
+  test('round-trips any member and member list', () => {
     fc.assert(
       fc.property(anyMember, anyMember, (a, b) => {
         expect(parseMember(encodeMember(a))).toEqual(a)
@@ -80,13 +81,13 @@ describe('JSON', () => {
     '{"id":1,"peerURLs":[1]}',
     '{"id":1,"name":1}',
     '{"id":1,"clientURLs":{}}',
-  ])('%s is no member', (text) => {
+  ])('%s is rejected as a member', (text) => {
     expect(parseMember(text)).toBeUndefined()
     expect(parseConfChangeContext(text)).toBeUndefined()
     expect(parseMembers(`[${text}]`)).toBeUndefined()
   })
 
-  test('attributes are read apart', () => {
+  test('attributes and Raft attributes are parsed separately', () => {
     expect(parseAttributes('{"name":"a"}')).toEqual({ name: 'a', clientUrls: [] })
     expect(parseRaftAttributes('{"peerURLs":["u"]}')).toEqual({ peerUrls: ['u'], isLearner: false })
     expect([parseAttributes('x'), parseRaftAttributes('x'), parseMembers('{}')]).toEqual([
@@ -124,7 +125,7 @@ describe('joining a running cluster', () => {
     expect(remotePeerUrls(local, 'b')).toEqual(['http://a:1', 'http://a:2'])
   })
 
-  test('is refused with the texts of etcd', () => {
+  test("is rejected with etcd's error texts if the member lists differ", () => {
     const local = [member(1n, 'a', 'http://a:1')]
     const refuse = (existing: readonly ClusterMember[]) => {
       const result = validateClusterAndAssignIds(local, existing, compareUrlTexts)

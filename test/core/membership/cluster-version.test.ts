@@ -1,4 +1,4 @@
-// Goal: who may run beside whom. Method: pairs of versions with the answer that etcd gives.
+// Goal: version compatibility follows etcd's rules. Method: pairs of versions with etcd's result.
 import { describe, expect, test } from 'vitest'
 import {
   compareVersions,
@@ -27,7 +27,7 @@ const shown = (value: Version | undefined): string | undefined =>
 
 const OWN = { server: version('3.7.4'), minimum: version('3.0.0') }
 
-test('versions are read and written', () => {
+test('versions are parsed and formatted', () => {
   for (const text of ['3.5.33', '3.6.0-rc.1', '0.0.0']) expect(shown(version(text))).toBe(text)
   expect(shown(version('3.4.0+git'))).toBe('3.4.0')
   expect(shortVersion(version('3.5.0'))).toBe('3.5')
@@ -48,7 +48,7 @@ test('versions are ordered by the rules of semantic versions', () => {
   }
 })
 
-test('the version is that of the lowest server, and unknown while one does not answer', () => {
+test('the cluster version is the lowest server version, and unknown while a member does not respond', () => {
   expect(shown(decideClusterVersion(['3.5.33', '3.4.23', '3.6.0'].map(version)))).toBe('3.4.0')
   expect(decideClusterVersion([version('3.5.0'), undefined])).toBeUndefined()
   expect(decideClusterVersion([])).toBeUndefined()
@@ -94,7 +94,7 @@ describe('an invalid downgrade', () => {
       server,
     })
 
-  test('is a server below its cluster', () => {
+  test('is detected if the server version is below the cluster version', () => {
     expect([detect(undefined), detect('3.4.0'), detect('3.5.0')]).toEqual([
       undefined,
       undefined,
@@ -120,11 +120,11 @@ describe('joining', () => {
     [['2.3.0'], false],
     [['not_decided'], false],
     [[], false],
-  ])('beside %j is possible: %s', (others, expected) => {
+  ])('a cluster with versions %j is allowed: %s', (others, expected) => {
     expect(isCompatibleWithCluster(others, range(false))).toBe(expected)
   })
 
-  test('a cluster that comes down is possible from one minor above', () => {
+  test('during a downgrade also accepts a cluster one minor version higher', () => {
     for (const [cluster, expected] of [
       ['3.9.0', false],
       ['3.8.0', true],

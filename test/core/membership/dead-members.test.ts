@@ -1,5 +1,6 @@
-// Goal: a dead member goes only when no one has heard of it, the others are whole and a successor votes already. Method: the
-// decision for clusters as their leader sees them; m1 leads.
+// Goal: a dead member is removed only if no member has heard from it, the others are healthy, and a
+// replacement is already a voter. Method: the decision function on the leader's view of a cluster;
+// m1 is the leader.
 import { expect, test } from 'vitest'
 import { type MemberId, memberId } from '../../../src/base/ids.js'
 import type { ClusterMember } from '../../../src/core/membership/cluster-member.js'
@@ -130,7 +131,7 @@ test.each([
   expect(decided).toBe(expected)
 })
 
-test('the last one that heard a member counts, and else the longest memory', () => {
+test('combined reports use the most recent contact, or else the longest observation', () => {
   const joint = (...silences: readonly Silence[]): Silence | undefined =>
     combineSilences(
       id(2),
@@ -143,7 +144,7 @@ test('the last one that heard a member counts, and else the longest memory', () 
   )
 })
 
-test('a report as JSON', () => {
+test('a silence report round-trips through JSON, and malformed ones are rejected', () => {
   const full = report({ 2: heard(12.5, 3), 3: neverHeard(0, 4) }, true)
   expect(parseSilenceReport(encodeSilenceReport(full))).toEqual(full)
   const broken = [

@@ -1,5 +1,6 @@
-// Goal: a cluster goes down one minor version at a time, and only when every member lives on. Method: clusters with a
-// downgrade under way or none, beside servers of etcd and of this program.
+// Goal: a cluster is downgraded one minor version at a time, and only if every member supports the
+// target. Method: clusters with and without a downgrade in progress, with members of etcd and of
+// this server.
 import { describe, expect, test } from 'vitest'
 import { SERVER_VERSION } from '../../../src/base/version.js'
 import {
@@ -47,7 +48,7 @@ test.each<[at: string, beside: readonly string[], to: string | undefined]>([
   ['3.5 -> 3.4', ['ours', '3.5.33'], undefined],
   ['3.5 -> 3.4', ['ours', 'ours'], '3.4.0'],
   ['3.7 -> 3.6', ['down', 'ours'], undefined],
-])('the leader of a cluster at %s beside %j goes to %s', (at, beside, to) => {
+])('the leader of a cluster at %s with peers %j proposes version %s', (at, beside, to) => {
   const next = nextDowngradeVersion(cluster(at), others(...beside))
   expect(next === undefined ? undefined : formatVersion(next)).toBe(to)
 })
@@ -58,11 +59,11 @@ test.each<[at: string, beside: readonly string[], isOver: boolean]>([
   ['3.6 -> 3.6', ['ours', '3.6.1'], true],
   ['3.6 -> 3.6', ['3.7.4', '3.6.1'], false],
   ['3.6 -> 3.6', ['down', '3.6.1'], false],
-])('a downgrade of %s beside %j is over: %s', (at, beside, isOver) => {
+])('a downgrade of %s with peers %j is complete: %s', (at, beside, isOver) => {
   expect(isDowngraded(cluster(at), others(...beside))).toBe(isOver)
 })
 
-describe('an operator', () => {
+describe('a downgrade request', () => {
   test.each<[at: string, target: string, beside: readonly string[], refusal: string | undefined]>([
     ['3.7', '3.6', ['ours', '3.7.1'], undefined],
     ['3.7', '3.5', [], 'INVALID_DOWNGRADE_TARGET'],
@@ -72,13 +73,13 @@ describe('an operator', () => {
     // Members of ours alone are ready for the next step.
     ['3.6 -> 3.6', '3.5', ['ours', 'ours'], undefined],
     ['3.6 -> 3.6', '3.5', ['ours', '3.7.1'], 'DOWNGRADE_IN_PROGRESS'],
-  ])('takes a cluster at %s to %s beside %j: %s', (at, target, beside, refusal) => {
+  ])('from %s to %s with peers %j gives %s', (at, target, beside, refusal) => {
     const to = version(`${target}.0`)
     expect(checkDowngrade(cluster(at), to, others(...beside))).toBe(refusal)
   })
 })
 
-test('members claim the target once the cluster is there', () => {
+test('members report the target version once the cluster has reached it', () => {
   const claims = ['3.7', '3.7 -> 3.6', '3.6 -> 3.6', '3.6'].map(cluster)
   expect(claims.map(claimedVersion)).toEqual([
     SERVER_VERSION,

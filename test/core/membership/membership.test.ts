@@ -1,4 +1,5 @@
-// Goal: the rules of membership, and tree and rows in step with memory. Method: ConfChanges one at a time.
+// Goal: membership changes are validated, and the v2 store and backend rows stay consistent with
+// memory. Method: apply ConfChanges one at a time.
 import { describe, expect, test } from 'vitest'
 import { clusterId, type MemberId, memberId } from '../../../src/base/ids.js'
 import { bootstrapEntries } from '../../../src/core/membership/bootstrap.js'
@@ -109,8 +110,8 @@ function expectInStep({ membership, tree, rows }: ReturnType<typeof setUp>): voi
   }
 }
 
-describe('a change is refused with the text of etcd', () => {
-  test('when the member is there, was removed, or is not known', () => {
+describe("a change is rejected with etcd's error text", () => {
+  test('when the member exists, was removed, or is unknown', () => {
     const { apply, errorOf } = setUp()
     apply(add(member(C)))
     apply(remove(C))
@@ -161,7 +162,7 @@ describe('a change is refused with the text of etcd', () => {
     )
   })
 
-  test('when it cannot be read or names two members', () => {
+  test('when its context is malformed or has a different member id', () => {
     const { errorOf } = setUp()
     expect(errorOf(change('ConfChangeAddNode', C, '{'))).toBe(
       'failed to unmarshal confChangeContext',
@@ -177,7 +178,7 @@ describe('a change is refused with the text of etcd', () => {
   })
 })
 
-describe('tree and rows', () => {
+describe('the v2 store and backend rows', () => {
   test('follow every change', () => {
     const all = setUp()
     const { membership, apply, sinks, rows, tree } = all
@@ -228,7 +229,7 @@ describe('tree and rows', () => {
     )
   })
 
-  test('written out whole say the same', () => {
+  test('match memory after a full rewrite', () => {
     const { membership, apply, sinks } = setUp()
     apply(add(member(C, { name: 'c', clientUrls: ['http://c:2379'] })))
     apply(remove(B))
@@ -243,7 +244,7 @@ describe('tree and rows', () => {
     expect(rows.text('cluster').downgrade).toBe('{"target-version":"3.4.0","enabled":true}')
   })
 
-  test('lose the members that only the rows name, once entries go to them', () => {
+  test('drop members that exist only in the backend, once changes are written to it', () => {
     const rows = new Rows()
     for (const id of [A, B]) putMember(rows, member(id))
     const stored = { members: [member(A)], removed: [], version: undefined }
@@ -260,7 +261,7 @@ describe('tree and rows', () => {
     expect(rows.text('members_removed')).toEqual({ 2: 'removed' })
   })
 
-  test('that are damaged are said to be', () => {
+  test('are reported as unreadable if corrupt', () => {
     const rows = new Rows()
     rows.put('members', '2', bytes(encodeMember(member(C))))
     expect(readMembershipRows(rows).kind).toBe('unreadable')
@@ -290,7 +291,7 @@ test('attributes of a removed member are ignored, those of an unknown one are re
   expect(tree.index).toBe(index)
 })
 
-test('lists are sorted by id, and learners are apart', () => {
+test('member lists are sorted by id, and separate learners from voters', () => {
   const { membership, sinks } = setUp()
   membership.setAttributes(A, { name: 'a', clientUrls: ['http://z', 'http://b'] }, sinks)
   expect(membership.memberIds()).toEqual([B, A])
@@ -307,7 +308,7 @@ test('lists are sorted by id, and learners are apart', () => {
   )
 })
 
-describe('a static start', () => {
+describe('static bootstrap', () => {
   const start = (urls: Record<string, readonly string[]>) =>
     Membership.fromInitialCluster({
       urlsByName: new Map(Object.entries(urls)),
@@ -326,7 +327,7 @@ describe('a static start', () => {
     )
   })
 
-  test('makes entries by ascending id that apply as any others', () => {
+  test('creates ordinary ConfChange entries in id order', () => {
     const initial = start({ a: ['http://a:1'], b: ['http://b:1', 'http://b:2'], c: ['http://c:1'] })
     if (initial.kind !== 'membership') throw new Error(initial.reason)
     const applied = new Membership({ clusterId: initial.membership.clusterId })
@@ -344,7 +345,7 @@ describe('a static start', () => {
     expect(applied.members()).toEqual(initial.membership.members())
   })
 
-  test('refuses two names with the same URLs', () => {
+  test('rejects two names with the same URLs', () => {
     const initial = start({ a: ['http://a:1'], b: ['http://a:1'] })
     expect(initial.kind === 'refused' && initial.reason).toMatch(
       /^member exists with identical ID &\{ID:[0-9a-f]+ RaftAttributes/,

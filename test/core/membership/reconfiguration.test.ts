@@ -1,4 +1,5 @@
-// Goal: the strict checks. Method: clusters of a few members, counted by hand from etcd's rules.
+// Goal: the strict reconfiguration checks match etcd's. Method: small clusters, with expected
+// results derived from etcd's rules.
 import { describe, expect, test } from 'vitest'
 import { memberId } from '../../../src/base/ids.js'
 import type { ClusterMember } from '../../../src/core/membership/cluster-member.js'
@@ -25,7 +26,7 @@ const cluster = (shape: string): readonly ClusterMember[] =>
   }))
 const id = (place: number) => memberId(BigInt(place))
 
-test('quorums', () => {
+test('computes the quorum size and the number of started voters', () => {
   expect([0, 1, 2, 3, 4, 5].map(quorumOf)).toEqual([1, 1, 2, 2, 3, 3])
   expect(startedVoterCount(cluster('SuLS'))).toBe(2)
 })
@@ -72,7 +73,7 @@ describe('with connections', () => {
   })
   const voter = { isLearner: false }
 
-  test('adding needs a quorum with one voter more that is down, connected for longer than 5 s', () => {
+  test('adding a member requires that a quorum, connected for over 5 s, survives one more failed voter', () => {
     const learner = { isLearner: true }
     const adding = (shape: string, since: Readonly<Record<number, number>>, who = learner) =>
       checkAdd(cluster(shape), who, connections(since))
@@ -89,7 +90,7 @@ describe('with connections', () => {
     expect(adding('Su', {}, voter)).toBe('NOT_ENOUGH_STARTED_MEMBERS')
   })
 
-  test('removing needs a healthy quorum to stay, unless who goes is down or a learner', () => {
+  test('removing a member requires a healthy remaining quorum, unless it is down or a learner', () => {
     const members = cluster('SSS')
     expect(checkRemove(members, id(2), connections({ 2: 0, 3: 0 }))).toBeUndefined()
     expect(checkRemove(members, id(2), connections({ 2: 0 }))).toBe('UNHEALTHY_CLUSTER')
@@ -100,7 +101,7 @@ describe('with connections', () => {
   })
 })
 
-test('promoting needs nine tenths of the log', () => {
+test("promotion requires 90% of the leader's Raft log", () => {
   expect([isLearnerCaughtUp(89, 100), isLearnerCaughtUp(90, 100)]).toEqual([false, true])
   const near = { learnerMatch: 95, leaderMatch: 100 }
   expect(checkPromote(cluster('SL'), near)).toBeUndefined()

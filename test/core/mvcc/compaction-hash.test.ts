@@ -1,5 +1,6 @@
-// Goal: the hash that a compaction leaves behind is etcd's, or its leader accuses a sound member. Method: what etcd 3.5.33
-// logged as `storing new hash` in a cluster that went through the same puts, deletions of everything and compactions.
+// Goal: compaction hashes equal etcd's, or an etcd leader would report a healthy member as corrupt.
+// Method: compare with the `storing new hash` lines that etcd 3.5.33 logged for the same puts,
+// deletions and compactions.
 import { expect, test } from 'vitest'
 import {
   compacted,
@@ -47,7 +48,7 @@ test('compaction hashes are those of etcd, also where no key is left', async () 
   expect(hashes).toEqual(OF_ETCD)
 })
 
-test('where no key is left, only what a compaction left behind can be compared', async () => {
+test('without live keys, only the hash of a compacted revision is comparable', async () => {
   const { store } = await openFixture()
   expect(store.isHashComparable(0)).toBe(true)
   put(store, 'a', 'x')
@@ -59,7 +60,7 @@ test('where no key is left, only what a compaction left behind can be compared',
   expect(store.isHashComparable(3)).toBe(true)
 })
 
-test('the hash of all rows does not depend on how far a compaction got', async () => {
+test('HashKV does not depend on the progress of a compaction', async () => {
   const { backend, store } = await openFixture()
   for (const key of ['a', 'b', 'c']) put(store, key, 'x')
   remove(store, 'a', 'c')

@@ -1,5 +1,5 @@
-// Goal: a compaction works in bounded slices, past etcd's failpoints in their order, and leaves the last ten hashes. Method:
-// small stores, compacted slice by slice.
+// Goal: a compaction works in bounded batches, passes etcd's failpoints in order, and keeps the
+// last ten hashes. Method: compact small stores batch by batch.
 import { expect, test, vi } from 'vitest'
 import {
   armFailpoint,
@@ -23,7 +23,7 @@ function slices(store: MvccStore, rowsMax: number): number[] {
   return freed
 }
 
-test('failpoints stand where etcd has them', async () => {
+test("a compaction passes etcd's failpoints in order", async () => {
   const store = await unhashed()
   put(store, 'a', '1')
   const passed: string[] = []
@@ -45,21 +45,21 @@ test('failpoints stand where etcd has them', async () => {
   ])
 })
 
-test('a slice counts rows that go and rows that stay, and a full one is never the last', async () => {
+test('a batch counts both freed and kept rows, and a full batch is never the last', async () => {
   const store = await unhashed()
   for (const key of 'aabbccdd') put(store, key, 'v')
   store.compact(store.currentRevision)
   expect(slices(store, 4)).toEqual([2, 2, 0])
 })
 
-test('a slice passes over sixteen newer keys for each row that it may look at', async () => {
+test('a batch may skip sixteen newer keys for each row of its limit', async () => {
   const store = await unhashed()
   for (let at = 0; at < 65; at++) put(store, `${at}`, 'v')
   store.compact(1)
   expect(slices(store, 2)).toEqual([0, 0, 0])
 })
 
-test('one that comes during another follows it, and is pending until then', async () => {
+test('a compaction requested during another stays pending until the first completes', async () => {
   const store = await unhashed()
   for (const key of 'aabbaa') put(store, key, 'v')
   expect([store.isCompacting, store.compactSome(9)]).toEqual([false, 'done'])
@@ -91,7 +91,7 @@ test('nothing is freed before its hash is known', async () => {
 test.each([
   ['one by one', true, 14],
   ['at once', false, 11],
-])('of 14 that come %s the last ten hashes are kept, newest first', async (_, waits, scans) => {
+])('of 14 compactions requested %s, the last ten hashes are kept, newest first', async (_, waits, scans) => {
   const { store, backend } = await openFixture()
   for (let at = 0; at < 14; at++) put(store, 'a', `${at}`)
   const walks = vi.spyOn(backend.rows, 'rowHasher')
@@ -115,7 +115,7 @@ test.each([
   await expect(hashKvOf(store, 16)).rejects.toThrow('FUTURE_REVISION')
 })
 
-test('a tombstone at the compacted revision is in no hash, before and after the rows go', async () => {
+test('hashes exclude a tombstone at the compacted revision, before and after rows are freed', async () => {
   const hashes: number[] = []
   for (const keepsTombstoneAtRevision of [true, false]) {
     const { store } = await openFixture({ keepsTombstoneAtRevision, hashesCompactions: false })
@@ -129,7 +129,7 @@ test('a tombstone at the compacted revision is in no hash, before and after the 
   expect(new Set(hashes).size).toBe(1)
 })
 
-test('events below a compaction are refused at once, without a read', async () => {
+test('a request for compacted events fails at once, without a read', async () => {
   const { store, backend } = await openFixture({ hashesCompactions: false })
   for (const value of '12') put(store, 'a', value)
   store.compact(3)
@@ -141,14 +141,14 @@ test('events below a compaction are refused at once, without a read', async () =
   ])
 })
 
-test.each([-1, 0, 1])('an empty store has a hash that can be compared at %i', async (at) => {
+test.each([-1, 0, 1])('the hash of an empty store is comparable at revision %i', async (at) => {
   const store = await unhashed()
   expect(store.isHashComparable(at)).toBe(true)
   put(store, 'a', 'v')
   expect(store.isHashComparable(at)).toBe(at <= 0)
 })
 
-test('what is due and what is finished are noted as etcd notes them', async () => {
+test("the scheduled and finished compaction revisions are stored in etcd's format", async () => {
   const { store, backend } = await openFixture({ hashesCompactions: false })
   const noted = () =>
     ['scheduledCompactRev', 'finishedCompactRev'].map((name) =>

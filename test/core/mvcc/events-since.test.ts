@@ -1,5 +1,5 @@
-// Goal: who watches from a past revision gets each change once, whole revisions at a time, and learns when they are gone.
-// Method: a store with a few revisions, read in pieces.
+// Goal: a watcher that starts at a past revision gets each event once, in whole revisions, or a
+// compaction error. Method: read a small store in batches.
 import { expect, test } from 'vitest'
 import type { EventsOutcome } from '../../../src/core/mvcc/events-since.js'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
@@ -35,7 +35,7 @@ async function filled(): Promise<MvccStore> {
   return store
 }
 
-test('limits count whole revisions, and each piece has one at least', async () => {
+test('a batch has whole revisions, and at least one regardless of its limits', async () => {
   const store = await filled()
   const all = ['2 a', '3 b', '3 c', '4 b', '5 d']
   expect(await pieces(store, { revisionsMax: 10 })).toEqual([all])
@@ -48,7 +48,7 @@ test('limits count whole revisions, and each piece has one at least', async () =
   ])
 })
 
-test('revisions below a compaction are gone, its own is not', async () => {
+test('events below the compacted revision are unavailable, and those at it are readable', async () => {
   const store = await filled()
   store.compact(4)
   const wanted = { to: 5, revisionsMax: 10 }
@@ -59,7 +59,7 @@ test('revisions below a compaction are gone, its own is not', async () => {
   expect(await read(store, { from: 4, ...wanted })).toMatchObject({ kind: 'events' })
 })
 
-test('a compaction while the events are read counts too', async () => {
+test('a compaction during the read fails it', async () => {
   const store = await filled()
   const outcome = read(store, { from: 2, to: 5, revisionsMax: 10 })
   store.compact(5)

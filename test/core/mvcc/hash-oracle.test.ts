@@ -1,5 +1,6 @@
-// Goal: HashKV equals etcd's. Method: one history done to our store, and the answers that etcd gave to the same one.
-// UPDATE_GOLDEN=1 records them anew from the daemon of the machine, through its JSON gateway.
+// Goal: HashKV equals etcd's. Method: replay a history on our store, and compare with etcd's
+// recorded hashes. UPDATE_GOLDEN=1 records them again from the installed etcd, through its JSON
+// gateway.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'

@@ -1,8 +1,9 @@
-// Goal: HashKV of one revision is computed once for all who ask at the same time. Method: count the walks over the rows.
+// Goal: concurrent HashKV calls for one revision share one computation. Method: count the row
+// scans.
 import { expect, test, vi } from 'vitest'
 import { compacted, hashKvOf, openFixture, put } from '../../store/backend/store-fixture.js'
 
-test('callers that ask for the same revision share one walk', async () => {
+test('concurrent calls for the same revision share one scan', async () => {
   const { backend, store } = await openFixture()
   const first = put(store, 'a', '1')
   const walks = vi.spyOn(backend.rows, 'rowHasher')

@@ -1,4 +1,5 @@
-// Goal: an interval map finds exactly the items whose interval covers a key. Method: a naive list beside it.
+// Goal: an interval map finds exactly the items whose interval covers a key. Method: compare with a
+// plain list.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { IntervalMap } from '../../../src/core/mvcc/interval-map.js'
@@ -23,7 +24,7 @@ const entries = fc.record({
   isRemoval: fc.boolean(),
 })
 
-test('matches what a list of all intervals matches, while items come and go', () => {
+test('matches a plain list under random additions and removals', () => {
   fc.assert(
     fc.property(fc.array(entries, { maxLength: 60 }), fc.array(keys), (steps, probes) => {
       const map = new IntervalMap<number>()
@@ -64,7 +65,7 @@ test('finds one match among many intervals without visiting the others', () => {
   expect(found).toEqual([12345])
 })
 
-test('intervals that go leave the others to be found', () => {
+test('the remaining intervals are found after each removal', () => {
   const map = new IntervalMap<number>()
   const intervals = Array.from({ length: 60 }, (_, at) => {
     const start = (at * 7) % 20
@@ -91,7 +92,7 @@ test('intervals that go leave the others to be found', () => {
   }
 })
 
-test('one of several items under a key goes alone', () => {
+test('removing one item keeps the others under the same key', () => {
   const map = new IntervalMap<number>()
   expect([1, 2, 2, 3].map((item) => map.add('a', '', item))).toEqual([true, true, false, true])
   expect([4, 2, 1].map((item) => map.remove('a', '', item))).toEqual([false, true, true])
@@ -105,7 +106,7 @@ test('one of several items under a key goes alone', () => {
 test.each([
   ['rising', (at: number) => at],
   ['falling', (at: number) => 999 - at],
-])('a key is compared with few of 1,000 intervals that came in %s order, or went', (_, placeOf) => {
+])('a lookup needs few comparisons among 1,000 intervals added in %s order, also after removals', (_, placeOf) => {
   const map = new IntervalMap<number>()
   const name = (at: number): string => `k${1000 + at}`
   const places = Array.from({ length: 1000 }, (_, at) => placeOf(at))

@@ -1,4 +1,5 @@
-// Goal: what living keys take is known without a look at their rows. Method: the rows themselves beside it.
+// Goal: the size of live keys is known without reading their rows. Method: compare with the actual
+// row sizes.
 
 import { beforeEach, expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
@@ -18,7 +19,7 @@ const rowBytes = (key: string, revision = 0): number => {
   return range.kind === 'range' ? (range.kvs[0]?.length ?? 0) : 0
 }
 
-test('of one key, and of ranges in steps', () => {
+test('reports the live bytes of one key, and of a range in steps', () => {
   const { liveBytes } = store
   const [a, b, d, e] = ['a', 'b', 'd', 'e'].map((key) => rowBytes(key)) as [
     number,
@@ -35,7 +36,7 @@ test('of one key, and of ranges in steps', () => {
   expect(liveBytes.within('a', '\0', 3)).toEqual({ bytes: a + b, keys: 2, next: 'd' })
 })
 
-test('with another value or lease', () => {
+test('predicts the row size for another value or lease', () => {
   const lease = leaseId(0x7f00_0000_0000_0000n)
   for (const length of [0, 1, 127, 128, 20_000]) {
     const expected = store.liveBytes.ifReplaced('b', length, undefined)
@@ -46,7 +47,7 @@ test('with another value or lease', () => {
   expect(store.liveBytes.ifReplaced('c', 1, undefined)).toBe(0)
 })
 
-test('before a change, also where one transaction changes a key twice', () => {
+test('reports the size before each event, also if a transaction changes a key twice', () => {
   const { liveBytes } = store
   const before = store.currentRevision
   const transaction = store.begin()
@@ -64,7 +65,7 @@ test('before a change, also where one transaction changes a key twice', () => {
   ])
 })
 
-test('before a change of a key that one transaction writes again and again', () => {
+test('reports the size before each of several puts of one key in a transaction', () => {
   const before = rowBytes('e')
   const transaction = store.begin()
   for (const value of ['1', '22', '333']) transaction.put(bytes('e'), bytes(value), NO_LEASE)
@@ -75,7 +76,7 @@ test('before a change of a key that one transaction writes again and again', () 
   expect(events.map((event) => store.liveBytes.before(event))).toEqual(expected)
 })
 
-test('nothing was there before a key came back', () => {
+test('reports 0 bytes before the put that recreates a deleted key', () => {
   const transaction = store.begin()
   transaction.put(bytes('c'), bytes('back'), NO_LEASE)
   expect([...transaction.end().events].map((event) => store.liveBytes.before(event))).toEqual([0])

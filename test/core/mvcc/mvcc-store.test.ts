@@ -1,5 +1,5 @@
-// Goal: the store answers as a naive list of all revisions would, through compactions, flushes and restarts.
-// Method: random histories on few keys, done to both; every readable revision is compared.
+// Goal: the MVCC store matches a list of all revisions, across compactions, flushes and restarts.
+// Method: run random histories on a few keys against both, and compare every readable revision.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
@@ -185,7 +185,7 @@ const steps = fc.oneof(
   { weight: 1, arbitrary: fc.constant({ kind: 'restart' as const }) },
 )
 
-test('equals a list of all states through any history', async () => {
+test('matches a reference model for any history', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(steps, { maxLength: 40 }), async (history) => {
       const twin = new Twin()
@@ -238,7 +238,7 @@ test('equals a list of all states through any history', async () => {
 })
 
 describe('leases', () => {
-  test('a put hangs the key on its lease, another put or a deletion takes it off', async () => {
+  test('a put attaches the key to its lease, and a put without a lease or a deletion detaches it', async () => {
     const { store, attachments } = await openFixture()
     const lease = leaseId(7n)
     put(store, 'a', '1', lease)
@@ -252,7 +252,7 @@ describe('leases', () => {
     expect([...attachments.leases]).toEqual([])
   })
 
-  test('a restart hangs living keys on the lease of their newest revision', async () => {
+  test('a restart attaches live keys to the lease of their newest revision', async () => {
     const { engines, backend, store } = await openFixture()
     put(store, 'a', '1', leaseId(7n))
     put(store, 'b', '1', leaseId(7n))
@@ -267,7 +267,7 @@ describe('leases', () => {
 })
 
 describe('compaction', () => {
-  test('waits for a range that is being read below it', async () => {
+  test('waits for an open range read at an older revision', async () => {
     const { store } = await openFixture({ hashesCompactions: false })
     for (const value of ['1', '2']) for (const key of ['a', 'b', 'c']) put(store, key, value)
     const cursor = store.openRange({ key: 'a', end: '\0', revision: 4 })
@@ -285,7 +285,7 @@ describe('compaction', () => {
     expect(store.finishedCompactRevision).toBe(7)
   })
 
-  test('looks at no more rows in one go than it may, those that stay too', async () => {
+  test('visits a limited number of rows per batch, including those that it keeps', async () => {
     const { store } = await openFixture({ hashesCompactions: false })
     for (const key of ['a', 'b', 'c', 'd']) put(store, key, '1')
     put(store, 'a', '2')
@@ -295,7 +295,7 @@ describe('compaction', () => {
     expect(goes).toEqual(['more', 'more', 'done'])
   })
 
-  test('that has ended does not begin again with a restart', async () => {
+  test('is not repeated after a restart once it has finished', async () => {
     const { engines, backend, store } = await openFixture()
     for (const key of ['a', 'b']) put(store, key, '1')
     expect(store.compact(3)).toBeUndefined()
@@ -305,7 +305,7 @@ describe('compaction', () => {
     expect([again.store.compactedRevision, again.store.isCompacting]).toEqual([3, false])
   })
 
-  test('goes on after a restart that cut it off', async () => {
+  test('resumes after a restart that interrupted it', async () => {
     const { engines, backend, store } = await openFixture()
     for (const value of ['1', '2', '3']) put(store, 'a', value)
     expect(store.compact(4)).toBeUndefined()
@@ -318,7 +318,7 @@ describe('compaction', () => {
     expect(again.store.revisionCount).toBe(1)
   })
 
-  test('that a restart cut off leaves no hash: what it would cover may be gone', async () => {
+  test('records no hash if a restart interrupted it', async () => {
     const { engines, backend, store } = await openFixture()
     for (const key of ['a', 'b']) for (const value of ['1', '2']) put(store, key, value)
     expect(store.compact(5)).toBeUndefined()
@@ -343,7 +343,7 @@ describe('compaction', () => {
     expect(store.revisionCount).toBe(left)
   })
 
-  test('takes rows out of HashKV at once, also where nothing lives and they are not written', async () => {
+  test('removes rows from HashKV at once, even without live keys and before a flush', async () => {
     const first = await openFixture()
     const { engines } = first
     put(first.store, 'a', '1')
@@ -359,7 +359,7 @@ describe('compaction', () => {
     expect(await hashKvOf(again.store, 0)).toEqual(before)
   })
 
-  test('answers HashKV at its revision with the hash from before it', async () => {
+  test('keeps the pre-compaction hash for HashKV at its revision', async () => {
     const { store } = await openFixture()
     for (const value of ['1', '2', '3']) put(store, 'a', value)
     const before = await hashKvOf(store, 4)
@@ -371,7 +371,7 @@ describe('compaction', () => {
     await expect(hashKvOf(store, 5)).rejects.toThrow('FUTURE_REVISION')
   })
 
-  test('of which many come at once are hashed one after the other', async () => {
+  test('hashes a burst of requests one at a time', async () => {
     const { store, backend } = await openFixture()
     const count = 30
     for (let value = 0; value < count; value++) put(store, 'a', String(value))
@@ -386,7 +386,7 @@ describe('compaction', () => {
   })
 })
 
-test('finds any of many revisions of one key, and forgets the compacted ones', async () => {
+test('finds any of many revisions of one key, and drops the compacted ones', async () => {
   const { store } = await openFixture({ hashesCompactions: false })
   const count = 3000
   for (let at = 0; at < count; at++) put(store, 'hot', `v${at}`)
@@ -403,7 +403,7 @@ test('finds any of many revisions of one key, and forgets the compacted ones', a
   }
 })
 
-test('keys alone come in slices too, of the past from their rows', async () => {
+test('keys-only ranges are read in chunks, at current and past revisions', async () => {
   const { store } = await openFixture({ hashesCompactions: false })
   for (const value of ['1', '2']) for (const key of ['a', 'b', 'c']) put(store, key, value)
   remove(store, 'b')
@@ -430,7 +430,7 @@ test('keys alone come in slices too, of the past from their rows', async () => {
   expect(await read(0, 1)).toEqual(['a5', 2, 'a5', 2])
 })
 
-test('reads that may give only so many bytes give nothing when they have more', async () => {
+test('a range that exceeds its byte or key allowance returns no result', async () => {
   const { store } = await openFixture()
   for (const key of ['a', 'b', 'c']) put(store, key, 'x'.repeat(100))
   const read = (bytes: number, keys: number, more = {}): number | undefined => {
@@ -447,7 +447,7 @@ test('reads that may give only so many bytes give nothing when they have more', 
   expect(store.range({ key: 'a', end: '\0' })).toEqual(all)
 })
 
-test('events end behind so many revisions or bytes, never within a revision', async () => {
+test('an event batch ends at its revision or byte limit, never within a revision', async () => {
   const { store } = await openFixture()
   for (const value of ['1', '2', '3', '4']) {
     const transaction = store.begin()
@@ -465,7 +465,7 @@ test('events end behind so many revisions or bytes, never within a revision', as
   expect(await read({ revisionsMax: 4, bytesMax: 1 })).toEqual([2, 3])
 })
 
-test('events are given from the compacted revision on', async () => {
+test('events are available from the compacted revision on', async () => {
   const { store } = await openFixture({ hashesCompactions: false })
   for (const value of ['1', '2', '3']) put(store, 'a', value)
   store.compact(3)

@@ -1,4 +1,5 @@
-// Goal: range and transaction requests come out as etcd's do. Method: examples on a small store.
+// Goal: range and transaction requests have the same results as in etcd. Method: examples on a
+// small store.
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { leaseId, type Revision, revision } from '../../../src/base/ids.js'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
@@ -83,7 +84,7 @@ describe('range request', () => {
     }
   })
 
-  test('cuts at the limit, says that there is more, and counts everything', () => {
+  test('stops at the limit, sets more, and counts all keys', () => {
     expect(ask({})).toBe('a b c d of 4')
     expect(ask({ limit: 3 })).toBe('a b c+ of 4')
     expect(ask({ limit: 4 })).toBe('a b c d of 4')
@@ -92,7 +93,7 @@ describe('range request', () => {
     expect(ask({ keysOnly: true, limit: 1 })).toBe('a-+ of 4')
   })
 
-  test('sorts by every target, and cuts afterwards', () => {
+  test('sorts by every target before it applies the limit', () => {
     expect(ask({ sortOrder: 'DESCEND', limit: 2 })).toBe('d c+ of 4')
     expect(ask({ sortOrder: 'ASCEND', sortTarget: 'MOD' })).toBe('b c d a of 4')
     expect(ask({ sortOrder: 'DESCEND', sortTarget: 'CREATE' })).toBe('d c b a of 4')
@@ -101,13 +102,13 @@ describe('range request', () => {
     expect(ask({ sortOrder: 'ASCEND', sortTarget: 'KEY', limit: 1 })).toBe('a+ of 4')
   })
 
-  test('sorts only what the limit let through when a target has no order', () => {
+  test('applies the limit before sorting if a sort target has no order', () => {
     expect(ask({ sortTarget: 'MOD' })).toBe('b c d a of 4')
     expect(ask({ sortTarget: 'MOD', limit: 2 })).toBe('b c+ of 4')
     expect(ask({ sortTarget: 'MOD', limit: 1 })).toBe('b+ of 4')
   })
 
-  test('filters by revisions before the limit, and counts as if it did not', () => {
+  test('filters by revision before the limit, and counts the unfiltered keys', () => {
     const at = (value: number): Revision => revision(value)
     expect(ask({ minModRevision: at(4) })).toBe('a c d of 4')
     expect(ask({ maxModRevision: at(4) })).toBe('b c of 4')
@@ -123,7 +124,7 @@ describe('range request', () => {
     expect(ask({ key: bytes('b'), rangeEnd: bytes(''), countOnly: true })).toBe(' of 1')
   })
 
-  test('reads the past, not what was compacted and not the future', () => {
+  test('reads past revisions, and rejects compacted and future ones', () => {
     expect(ask({ revision: revision(3) })).toBe('a b of 2')
     expect(ask({ revision: revision(7) })).toBe('FUTURE_REVISION')
     expect(store.compact(4)).toBeUndefined()
@@ -131,7 +132,7 @@ describe('range request', () => {
     expect(ask({ revision: revision(3) })).toBe('COMPACTED')
   })
 
-  describe('for keys alone', () => {
+  describe('with keysOnly', () => {
     const answer = (init: Encodable<typeof RangeRequest>): RangeResponse => {
       const request = RangeRequest.create({ key: bytes('\0'), rangeEnd: bytes('\0'), ...init })
       const evaluation = evaluateRange(request, (query) => store.range(query))
@@ -154,13 +155,13 @@ describe('range request', () => {
       ['a sort by value', { sortTarget: 'VALUE', sortOrder: 'DESCEND', limit: 3 }],
       ['a sort by version', { sortTarget: 'VERSION', sortOrder: 'DESCEND', limit: 3 }],
       ['filters', { minModRevision: revision(5), maxCreateRevision: revision(5) }],
-    ])('%s: gives all but the values', (_, init) => {
+    ])('%s: returns everything but the values', (_, init) => {
       const whole = answer(init)
       const kvs = whole.kvs.map((kv) => ({ ...kv, value: bytes('') }))
       expect(answer({ ...init, keysOnly: true })).toEqual({ ...whole, kvs })
     })
 
-    test('reads no row that is current, nor does a count', () => {
+    test('reads no row for current keys, or for a count', () => {
       const getRow = vi.spyOn(backend.rows, 'getRow')
       expect(answer({ keysOnly: true, limit: 3 }).kvs).toHaveLength(3)
       expect(answer({ keysOnly: true, sortOrder: 'DESCEND', sortTarget: 'MOD' }).count).toBe(5)
@@ -169,7 +170,7 @@ describe('range request', () => {
     })
   })
 
-  test('is refused without a key or with an unknown target; an unknown order is none', () => {
+  test('is rejected without a key or with an unknown sort target, and ignores an unknown order', () => {
     expect(checkRangeRequest(RangeRequest.create())).toBe('EMPTY_KEY')
     const odd = RangeRequest.create({ key: bytes('a'), sortTarget: 'UNKNOWN' })
     expect(checkRangeRequest(odd)).toBe('INVALID_SORT_OPTION')
@@ -189,7 +190,7 @@ describe('put and delete requests', () => {
     return `${header?.revision} was ${prevKv && text(prevKv.value)}`
   }
 
-  test('give back what was there, and keep value or lease when asked to', () => {
+  test('return the previous key-value, and honour ignoreValue and ignoreLease', () => {
     expect(apply('a', { value: bytes('1'), prevKv: true })).toBe('2 was undefined')
     expect(apply('a', { value: bytes('2'), prevKv: true })).toBe('3 was 1')
     expect(apply('a', { ignoreValue: true, lease: LEASE })).toBe('4 was undefined')
@@ -202,7 +203,7 @@ describe('put and delete requests', () => {
     expect(store.currentRevision).toBe(5)
   })
 
-  test('delete what lives, and use no revision for nothing', () => {
+  test('delete live keys, and create no revision if none matches', () => {
     for (const key of ['a', 'b', 'c']) put(store, key, key)
     const ask = (key: string, rangeEnd: string): DeleteRangeResponse => {
       const request = { key: bytes(key), rangeEnd: bytes(rangeEnd), prevKv: true }
@@ -217,7 +218,7 @@ describe('put and delete requests', () => {
     expect(ask('b', '\0')).toMatchObject({ deleted: 0, header: { revision: 5 } })
   })
 
-  test('are refused when they contradict themselves', () => {
+  test('are rejected if their fields conflict', () => {
     const check = (init: Encodable<typeof PutRequest>): unknown =>
       checkPutRequest(PutRequest.create(init))
     expect(check({})).toBe('EMPTY_KEY')
@@ -233,7 +234,7 @@ describe('transaction checks', () => {
     checkTxnRequest(TxnRequest.create(init), operationsMax)
   const compare = Compare.create({ key: bytes('a') })
 
-  test('count the longest list, and give nested ones the rest', () => {
+  test('limit the longest operation list, and give nested transactions the remainder', () => {
     expect(check({ compare: [compare, compare] }, 2)).toBeUndefined()
     expect(check({ compare: [compare, compare, compare] }, 2)).toBe('TOO_MANY_OPS')
     const nested = txnOp({ success: [putOp('a'), putOp('b')] })
@@ -241,7 +242,7 @@ describe('transaction checks', () => {
     expect(check({ success: [nested] }, 2)).toBe('TOO_MANY_OPS')
   })
 
-  test('refuse empty keys and empty operations', () => {
+  test('reject empty keys and empty operations', () => {
     expect(check({ compare: [Compare.create()] })).toBe('EMPTY_KEY')
     expect(check({ failure: [putOp('')] })).toBe('EMPTY_KEY')
     expect(check({ success: [deleteOp('')] })).toBe('EMPTY_KEY')
@@ -336,7 +337,7 @@ describe('transaction', () => {
     })
   })
 
-  test('is refused as a whole before anything changed', () => {
+  test('is rejected as a whole before any change', () => {
     put(store, 'a', '1')
     const first = putOp('b')
     const keeping = putOp('c', '', { ignoreValue: true, lease: leaseId(9n) })
@@ -362,7 +363,7 @@ describe('transaction', () => {
     expect(store.currentRevision).toBe(3)
   })
 
-  test('compares every target of keys that are there', () => {
+  test('compares existing keys by every target', () => {
     put(store, 'a', 'm', LEASE)
     put(store, 'a', 'n', LEASE)
     const key = bytes('a')
@@ -378,7 +379,7 @@ describe('transaction', () => {
     expect(succeeds({ key, target: 'LEASE', result: 'LESS', lease: leaseId(6n) })).toBe(true)
   })
 
-  test('takes an absent key for zero, and its value for nothing', () => {
+  test('compares a missing key as zero, and fails any comparison of its value', () => {
     const key = bytes('x')
     expect(succeeds({ key, target: 'CREATE', createRevision: revision(0) })).toBe(true)
     expect(succeeds({ key, target: 'VERSION' })).toBe(true)
@@ -386,14 +387,14 @@ describe('transaction', () => {
     expect(succeeds({ key, target: 'VALUE', result: 'NOT_EQUAL', value: bytes('v') })).toBe(false)
   })
 
-  test('takes a target that it does not know for equal', () => {
+  test('treats an unknown comparison target as equal', () => {
     put(store, 'a', 'm')
     const unknown = { key: bytes('a'), target: 'UNKNOWN' } as const
     expect(succeeds(unknown)).toBe(true)
     expect(succeeds({ ...unknown, result: 'NOT_EQUAL' })).toBe(false)
   })
 
-  test('keeps value or lease, whichever it is asked to', () => {
+  test('honours ignoreValue and ignoreLease', () => {
     put(store, 'a', 'old', LEASE)
     const kept = (more: Encodable<typeof PutRequest>): unknown => {
       const outcome = run({ success: [putOp('a', 'new', more), rangeOp('a')] })
@@ -430,7 +431,7 @@ describe('transaction', () => {
     expect(succeeds(range)).toBe(false)
   })
 
-  test('decides nested comparisons on the state before', () => {
+  test('evaluates nested comparisons on the state before the transaction', () => {
     const isMissing = Compare.create({ key: bytes('a'), target: 'VERSION', version: 0 })
     const outcome = run({
       success: [putOp('a'), txnOp({ compare: [isMissing], success: [putOp('b')] })],
@@ -439,7 +440,7 @@ describe('transaction', () => {
     expect(outcome.responses[1]?.responseTxn?.succeeded).toBe(true)
   })
 
-  test('is found to write or only to read', () => {
+  test('is classified as read-only and as serializable', () => {
     const is = (init: Encodable<typeof TxnRequest>): readonly [boolean, boolean] => {
       const request = TxnRequest.create(init)
       return [isReadOnlyTxn(request), isSerializableTxn(request)]

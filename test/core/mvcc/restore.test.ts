@@ -57,7 +57,11 @@ test('keys, revisions and leases are restored from sealed and open segments', as
   expect(again.backend.inUseBytes).toBe(fixture.backend.inUseBytes)
 })
 
-test.each([2 ** 31 - 4, 2 ** 32 - 4, 2 ** 40])('goes on behind revision %i', async (start) => {
+test.each([
+  2 ** 31 - 4,
+  2 ** 32 - 4,
+  2 ** 40,
+])('a store restored at revision %i continues with the next revisions', async (start) => {
   const old = await openFixture()
   const at = revision(start)
   const first = { key: bytes('first'), createRevision: at, modRevision: at, version: 1 }

@@ -1,5 +1,5 @@
-// Goal: what the metrics call puts, ranges, deletes and transactions is what etcd counts, inside of transactions too.
-// Method: requests one after the other; the figures are those of an etcd 3.5.33 that was asked the same.
+// Goal: the put, range, delete and transaction metrics count as in etcd, also inside transactions.
+// Method: a sequence of requests, compared with the counts of etcd 3.5.33.
 import { expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
 import { applyDeleteRange, applyPut, applyTxn } from '../../../src/core/mvcc/txn/txn-request.js'
@@ -65,7 +65,7 @@ test('operations are counted as etcd counts them', async () => {
   expect(txn({ success: gets('b') })).toEqual([0, 1, 0, 0, 0])
 })
 
-test('the counts of a store go on in the one that replaces it', async () => {
+test('a replacement store continues the counters of the old one', async () => {
   const [old, next] = [(await openFixture()).store, (await openFixture()).store]
   applyPut(old, putOf('a', { prevKv: true }), () => false)
   applyDeleteRange(next, deletion('a'))

@@ -1,4 +1,5 @@
-// Goal: what a row says is read without its value, also where fields are missing. Method: beside the codec of key-values.
+// Goal: a row's metadata is read without its value, also if fields are missing. Method: compare
+// with the KeyValue codec.
 import { expect, test } from 'vitest'
 import { leaseId, revision } from '../../../src/base/ids.js'
 import {
@@ -20,7 +21,7 @@ const HEAD = {
 }
 const [key, value] = [bytes('k\xff'), bytes('value')]
 
-test('all but the value is read of a row', () => {
+test('reads the key and metadata of a row without its value', () => {
   const row = encodeKeyValue({ ...HEAD, key, value })
   expect([readStoredMetadata(row), readStoredKey(row)]).toEqual([
     { ...HEAD, key: 'k\xff' },
@@ -29,21 +30,23 @@ test('all but the value is read of a row', () => {
   expect(text(withoutValue(row))).toBe(text(KeyValue.encode({ ...HEAD, key })))
 })
 
-test('a row without a key has the empty one, and zeros for its numbers', () => {
+test('missing fields read as an empty key and zeros', () => {
   const row = encodeKeyValue({ value })
   const zeros = { createRevision: 0, modRevision: 0, version: 0, lease: 0n }
   expect([readStoredMetadata(row), readStoredKey(row)]).toEqual([{ ...zeros, key: '' }, ''])
 })
 
-test('the key is found behind other fields', () => {
+test('the key is found after other fields', () => {
   expect(readStoredKey(Buffer.concat([KeyValue.encode({ value }), encodeTombstone('k')]))).toBe('k')
 })
 
-test.each([1, 127, 128, 16_383, 16_384])('the tombstone of a key of %i bytes is foreseen', (n) => {
+test.each([
+  1, 127, 128, 16_383, 16_384,
+])('predicts the tombstone size for a key of %i bytes', (n) => {
   expect(tombstoneBytes('k'.repeat(n))).toBe(encodeTombstone('k'.repeat(n)).length)
 })
 
-test('large keys and values are encoded whole, and leave earlier rows as they are', () => {
+test('encoding large keys and values does not overwrite earlier rows', () => {
   const large = new Uint8Array(200_000).fill(7)
   const all = [
     { key, value },

@@ -1,5 +1,5 @@
-// Goal: a follower saves the answer to an append that only names a commit, and a leader that needs one still gets it.
-// Method: cores whose messages are carried by hand.
+// Goal: a follower omits the response to a commit-only MsgApp, but a leader that needs a response
+// still gets one. Method: Raft cores with manual message delivery.
 import { expect, test } from 'vitest'
 import { HandGroup } from './hand-group.js'
 import { bytes, ONE, THREE, TWO } from './one-core.js'
@@ -10,14 +10,14 @@ const led = (responds: boolean): HandGroup =>
 test.each([
   [true, 4],
   [false, 2],
-])('with commit-only responses %s a write takes %i answers', (responds, count) => {
+])('with commit-only responses %s, a write takes %i MsgAppResp messages', (responds, count) => {
   const group = led(responds)
   group.core(ONE).propose([bytes('a')])
   expect(group.settle().filter(({ type }) => type === 'MsgAppResp')).toHaveLength(count)
   expect([ONE, TWO, THREE].map((id) => group.core(id).committed)).toEqual([3, 3, 3])
 })
 
-test('an acknowledgement that was lost comes again behind the next heartbeat', () => {
+test('a lost acknowledgement is repeated after the next heartbeat', () => {
   const group = led(false)
   group.core(ONE).propose([bytes('a')])
   group.deliver(group.take(ONE))
@@ -30,7 +30,7 @@ test('an acknowledgement that was lost comes again behind the next heartbeat', (
   expect(matchOfThree()).toBe(3)
 })
 
-test('a follower that is probed while commits go on is found again', () => {
+test('a probed follower returns to the replicate state while commits continue', () => {
   const group = led(false)
   group.core(ONE).propose([bytes('a')])
   group.deliver(group.take(ONE))

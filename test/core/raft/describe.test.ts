@@ -1,4 +1,4 @@
-// Goal: the text forms are etcd's where the transcripts do not show them. Method: by example.
+// Goal: the text formats match etcd's in cases that the transcripts do not cover. Method: examples.
 import { expect, test } from 'vitest'
 import { logIndex, memberId, term } from '../../../src/base/ids.js'
 import {
@@ -18,12 +18,12 @@ test('payload bytes that are not printable are escaped', () => {
   expect(describeEntry(entry)).toBe('2/3 EntryNormal "a\\n\\"\\\\\\x00\\xff"')
 })
 
-test('no member is printed as None, others by their hexadecimal number', () => {
+test('member id 0 is printed as None, and others in hexadecimal', () => {
   const message = createMessage({ type: 'MsgHup', to: memberId(0xabcn) })
   expect(describeMessage(message)).toBe('None->abc MsgHup Term:0 Log:0/0')
 })
 
-test('the progress of a member is shown with all that is unusual about it', () => {
+test('a Progress is printed with all its flags', () => {
   const progressOf = (isLearner: boolean): Progress => {
     const inflights = new Inflights({ countMax: 1, bytesMax: 1000 })
     return new Progress({ id: memberId(1n), next: logIndex(1), isLearner, inflights })
@@ -38,13 +38,13 @@ test('the progress of a member is shown with all that is unusual about it', () =
   )
 })
 
-test('varints have the size that protobuf gives them', () => {
+test('varintSize matches the protobuf encoding', () => {
   const sizes = [0, 2 ** 7, 2 ** 14, 2 ** 21, 2 ** 28, 2 ** 35, 2 ** 42, 2 ** 49].map(varintSize)
   expect(sizes).toEqual([1, 2, 3, 4, 5, 6, 7, 8])
   expect(varintSize(Number.MAX_SAFE_INTEGER)).toBe(8)
 })
 
-test('nothing is sent to a member that waits for a snapshot', () => {
+test('sending entries to a member with a pending snapshot is an invariant violation', () => {
   const inflights = new Inflights({ countMax: 1, bytesMax: 1 })
   const next = logIndex(1)
   const progress = new Progress({ id: memberId(1n), next, isLearner: false, inflights })
@@ -53,6 +53,6 @@ test('nothing is sent to a member that waits for a snapshot', () => {
   expect(() => progress.onEntriesSent({ count: 1, bytes: 1 })).toThrow('snapshot is pending')
 })
 
-test('a read that is not in the queue is not answered', () => {
+test('an unknown read context releases no read', () => {
   expect(new ReadOnlyQueue().takeUpTo(Uint8Array.of(1))).toEqual([])
 })

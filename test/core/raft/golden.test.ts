@@ -1,5 +1,5 @@
-// Goal: what the core does where etcd's own transcripts do not look. Method: transcripts in the same language,
-// rewritten with UPDATE_GOLDEN=1 and read before they are committed.
+// Goal: pin the core's behaviour where etcd's transcripts do not cover it. Method: transcripts in
+// the same format; UPDATE_GOLDEN=1 rewrites them, and the diff must be reviewed.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'

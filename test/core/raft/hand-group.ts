@@ -1,4 +1,4 @@
-/** Cores whose messages a test takes and delivers by hand, in any order. */
+/** Raft cores whose messages a test delivers manually, in any order. */
 import type { MemberId } from '../../../src/base/ids.js'
 import type { MemoryStorage } from '../../../src/core/raft/memory-storage.js'
 import { type RaftConfig, type RaftMessage, RawNode } from '../../../src/core/raft/raw-node.js'

@@ -1,5 +1,6 @@
-// Goal: a leader that added a voter leads on until that one is there, as long as no other member can be elected meanwhile.
-// Method: one core driven by hand; ticks pass, and the new voter says nothing, or stops saying anything.
+// Goal: a leader that added a voter stays leader until that voter starts, provided that no other
+// leader can be elected. Method: tick one core while the new voter never responds, or stops
+// responding.
 import { expect, test } from 'vitest'
 import { logIndex, type MemberId, memberId, term } from '../../../src/base/ids.js'
 import { MemoryStorage } from '../../../src/core/raft/memory-storage.js'
@@ -61,7 +62,7 @@ function leadsAfter(checks: number, { core, storage }: ReturnType<typeof leaderO
   return core.basicStatus().softState.role === 'leader'
 }
 
-test('leads on while the second voter has not shown up, and commits when it does', () => {
+test('stays leader until a new second voter starts, and then commits', () => {
   const leader = leaderOfOne()
   const { core, storage } = leader
   add(core, TWO)
@@ -75,13 +76,13 @@ test('leads on while the second voter has not shown up, and commits when it does
   expect(core.committed).toBe(index)
 })
 
-test('steps down when the second voter does not come for too long', () => {
+test('steps down if the second voter does not start in time', () => {
   const leader = leaderOfOne()
   add(leader.core, TWO)
   expect(leadsAfter(5, leader)).toBe(false)
 })
 
-test('steps down as ever when the second voter was there and went', () => {
+test('steps down as usual if the second voter responded once and then failed', () => {
   const leader = leaderOfOne()
   const { core, storage } = leader
   add(core, TWO)

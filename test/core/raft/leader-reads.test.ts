@@ -1,5 +1,5 @@
-// Goal: a leader answers a read only when a quorum has followed it since the read began, whatever arrives late or twice.
-// Method: cores whose messages are carried by hand.
+// Goal: a leader serves a read only after a quorum has confirmed it since the read began, despite
+// late or duplicate messages. Method: Raft cores with manual message delivery.
 import { describe, expect, test } from 'vitest'
 import { type MemberId, memberId } from '../../../src/base/ids.js'
 import type { RaftConfig } from '../../../src/core/raft/raw-node.js'
@@ -9,8 +9,8 @@ import { bytes, ONE, THREE, TWO } from './one-core.js'
 const FOUR = memberId(4n)
 const FIVE = memberId(5n)
 
-describe('a question that is asked again', () => {
-  test('lets no late answer to its first round confirm a newer read', () => {
+describe('a repeated ReadIndex request', () => {
+  test('does not let a late response to its first round confirm a newer read', () => {
     const group = HandGroup.led({ voters: [ONE, TWO, THREE] })
     group.core(TWO).readIndex(bytes('old'))
     const question = group.take(TWO)
@@ -27,7 +27,7 @@ describe('a question that is asked again', () => {
     expect(group.reads(ONE)).toEqual([])
   })
 
-  test('is answered when only its second round is confirmed', () => {
+  test('is served if only its second round is confirmed', () => {
     const group = HandGroup.led({ voters: [ONE, TWO, THREE] })
     group.core(ONE).readIndex(bytes('read'))
     group.take(ONE)
@@ -37,7 +37,7 @@ describe('a question that is asked again', () => {
   })
 })
 
-describe('a follower that asks counts as a confirmation', () => {
+describe('the ReadIndex request of a follower counts as a confirmation', () => {
   const options: Partial<RaftConfig> = { requesterConfirmsRead: true }
   const typesAfterQuestion = (group: HandGroup, asker: MemberId) => {
     group.core(asker).readIndex(bytes('read'))
@@ -45,12 +45,12 @@ describe('a follower that asks counts as a confirmation', () => {
     return [...new Set(group.take(ONE).map(({ type }) => type))]
   }
 
-  test('among three voters: the answer leaves at once', () => {
+  test('with three voters, so that the response is immediate', () => {
     const group = HandGroup.led({ voters: [ONE, TWO, THREE], options })
     expect(typesAfterQuestion(group, TWO)).toEqual(['MsgReadIndexResp'])
   })
 
-  test('not where two are no quorum, nor as a learner, nor as the leader itself', () => {
+  test('but not with five voters, from a learner, or from the leader itself', () => {
     const five = HandGroup.led({ voters: [ONE, TWO, THREE, FOUR, FIVE], options })
     expect(typesAfterQuestion(five, TWO)).toEqual(['MsgHeartbeat'])
     const three = HandGroup.led({ voters: [ONE, TWO, THREE], learners: [FOUR], options })
@@ -60,7 +60,7 @@ describe('a follower that asks counts as a confirmation', () => {
     expect(three.reads(ONE)).toEqual([])
   })
 
-  test('of its own read only', () => {
+  test('only for its own read', () => {
     const group = HandGroup.led({ voters: [ONE, TWO, THREE], options })
     group.core(ONE).readIndex(bytes('own'))
     group.take(ONE)
@@ -68,7 +68,7 @@ describe('a follower that asks counts as a confirmation', () => {
     expect(group.reads(ONE)).toEqual([])
   })
 
-  test('and takes no answer of a leader that it has helped to depose', () => {
+  test('but the follower ignores the response of a leader that it helped to depose', () => {
     const group = HandGroup.led({ voters: [ONE, TWO, THREE], options })
     group.core(TWO).readIndex(bytes('read'))
     const question = group.take(TWO)

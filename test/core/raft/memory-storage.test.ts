@@ -1,4 +1,5 @@
-// Goal: the chunked log behaves as a plain array would. Method: random operations against one.
+// Goal: the chunked Raft log behaves like a plain array. Method: compare both under random
+// operations.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { logIndex, memberId, term } from '../../../src/base/ids.js'
@@ -88,7 +89,7 @@ describe('MemoryStorage', () => {
     )
   })
 
-  test('answers out of bounds with what is wrong', () => {
+  test('reports out-of-range indexes as compacted or unavailable', () => {
     const storage = new MemoryStorage()
     expect(storage.entries(logIndex(1), logIndex(2), NO_LIMIT)).toBe('unavailable')
     storage.append(entriesFrom(1, 10))
@@ -101,7 +102,7 @@ describe('MemoryStorage', () => {
     expect(storage.entries(logIndex(6), logIndex(6), NO_LIMIT)).toEqual([])
   })
 
-  test('cuts what it returns to the limit, but returns at least one entry', () => {
+  test('limits results by size, but returns at least one entry', () => {
     const storage = new MemoryStorage()
     storage.append(entriesFrom(1, 5))
     const one = entrySize(entryAt(1))
@@ -113,7 +114,7 @@ describe('MemoryStorage', () => {
     expect(count(one * 9)).toBe(5)
   })
 
-  test('knows the bytes of its payloads, and where to cut for fewer', () => {
+  test('tracks its payload bytes, and finds the compaction index for a byte limit', () => {
     const storage = new MemoryStorage()
     const entryOf = (index: number, bytes: number): Entry =>
       Entry.create({ index: logIndex(index), term: term(1), data: new Uint8Array(bytes) })
@@ -129,7 +130,7 @@ describe('MemoryStorage', () => {
     expect(storage.compactionIndexFor(5)).toBe(2)
   })
 
-  test('refuses a gap, and a compaction beyond its end, as programmer errors', () => {
+  test('throws for a gap, and for a compaction or snapshot beyond its last index', () => {
     const storage = new MemoryStorage()
     storage.append(entriesFrom(1, 3))
     expect(() => storage.append([entryAt(5)])).toThrow(InvariantViolation)

@@ -1,4 +1,4 @@
-/** A core driven by hand. */
+/** Helpers that drive one Raft core manually. */
 import { logIndex, type MemberId, memberId, term } from '../../../src/base/ids.js'
 import { MemoryStorage } from '../../../src/core/raft/memory-storage.js'
 import type { RaftConfig, RawNode } from '../../../src/core/raft/raw-node.js'

@@ -1,5 +1,6 @@
-// Goal: messages of other terms and of other members move no one who has a leader, and move all others. Method: one member
-// of three, messages made by hand, and what it sends.
+// Goal: messages from other terms and members do not disrupt a member that has a leader, and update
+// any other member. Method: step one member of three with constructed messages, and check its
+// output.
 import { describe, expect, test } from 'vitest'
 import { logIndex, type MemberId, term } from '../../../src/base/ids.js'
 import {
@@ -63,7 +64,7 @@ describe('a vote', () => {
     expect(where()).toEqual([5, 0n, 'follower'])
   })
 
-  test('of an earlier term is refused where it is a pre-vote, and else ignored', () => {
+  test('of an earlier term is rejected if it is a pre-vote, and otherwise ignored', () => {
     const { take, where } = memberInTerm5()
     expect(take('MsgPreVote', THREE, 4, upToDate)).toEqual(['MsgPreVoteResp to 3 in 5 refused'])
     expect(take('MsgVote', THREE, 4, upToDate)).toEqual([])
@@ -75,7 +76,7 @@ test.each([
   [{}, []],
   [{ checkQuorum: true }, ['MsgAppResp to 3 in 5']],
   [{ preVote: true }, ['MsgAppResp to 3 in 5']],
-])('a leader of an earlier term learns the later one with %j', (config, answer) => {
+])('a stale leader is told the newer term, depending on %j', (config, answer) => {
   const { take, where } = memberInTerm5(config)
   for (const type of ['MsgApp', 'MsgHeartbeat'] as const)
     expect(take(type, THREE, 4)).toEqual(answer)
@@ -87,7 +88,7 @@ test.each<[MessageType, boolean]>([
   ['MsgHeartbeat', true],
   ['MsgSnap', true],
   ['MsgAppResp', false],
-])('%s of a later term is followed; only a leader sends it: %s', (type, isLeader) => {
+])('%s of a later term advances the term; its sender becomes the leader: %s', (type, isLeader) => {
   const { take, where } = memberInTerm5()
   take(type, THREE, 7)
   expect(where()).toEqual([7, isLeader ? THREE : 0n, 'follower'])
@@ -97,7 +98,7 @@ test.each<[MessageType, MessageType]>([
   ['MsgApp', 'MsgAppResp'],
   ['MsgHeartbeat', 'MsgHeartbeatResp'],
   ['MsgSnap', 'MsgAppResp'],
-])('a candidate follows who won its term, and answers: %s', (type, answer) => {
+])('a candidate follows the winner of its term, and responds to %s', (type, answer) => {
   const { core, storage, take, where } = memberInTerm5({}, true)
   core.campaign()
   run(core, storage)
@@ -108,7 +109,7 @@ test.each<[MessageType, MessageType]>([
   expect(where()).toEqual([6, THREE, 'follower'])
 })
 
-test('what is ignored is in the log, with the reason', () => {
+test('ignored messages are logged with the reason', () => {
   const lines: string[] = []
   const write = (text: () => string): void => void lines.push(text())
   const logger = { debug: write, info: write, warning: write, error: write }
@@ -128,13 +129,13 @@ test('what is ignored is in the log, with the reason', () => {
   ])
 })
 
-test('a leader is not forgotten where its lease serves reads', () => {
+test('forgetLeader is ignored with lease-based reads', () => {
   const { core, where } = memberInTerm5({ checkQuorum: true, readOnlyOption: 'lease-based' })
   core.forgetLeader()
   expect(where()).toEqual([5, TWO, 'follower'])
 })
 
-test('a snapshot counts as installed though a later term began meanwhile', () => {
+test('a snapshot counts as installed even if the term changed during the write', () => {
   const storage = storageWith([ONE, TWO, THREE])
   const core = new RawNode(configOf(storage, { asyncStorageWrites: true }))
   const { confState } = storage.initialState()
@@ -148,7 +149,7 @@ test('a snapshot counts as installed though a later term began meanwhile', () =>
   expect(core.status().applied).toBe(10)
 })
 
-test('an empty snapshot is none', () => {
+test('a missing snapshot and one at index 0 are empty', () => {
   const { confState } = { confState: storageWith([ONE]).initialState().confState }
   const at = (index: number) => ({
     data: bytes(''),
@@ -157,7 +158,7 @@ test('an empty snapshot is none', () => {
   expect([undefined, at(0), at(1)].map(isEmptySnapshot)).toEqual([true, true, false])
 })
 
-describe('reads that wait for a round of heartbeats', () => {
+describe('reads that wait for a heartbeat round', () => {
   const read = (context: string): RaftMessage =>
     createMessage({
       type: 'MsgReadIndex',
@@ -169,7 +170,7 @@ describe('reads that wait for a round of heartbeats', () => {
     return queue.lastPendingContext()
   }
 
-  test('are taken out up to the one whose round was confirmed', () => {
+  test('are released up to the one whose round was confirmed', () => {
     const queue = new ReadOnlyQueue()
     const [, second, third] = [add(queue, 1), add(queue, 2), add(queue, 3)]
     expect(queue.acknowledge(TWO, bytes('same'))).toBeUndefined()

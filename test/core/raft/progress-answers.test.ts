@@ -1,5 +1,5 @@
-// Goal: answers that bring no news do what they should and no more. Method: the leader of three, or a follower, messages made by
-// hand, and what the core sends.
+// Goal: responses without new information have only their intended effect. Method: step a leader or
+// follower of three with constructed messages, and check its output.
 import { expect, test } from 'vitest'
 import { logIndex, type MemberId, memberId, term } from '../../../src/base/ids.js'
 import { createMessage, type MessageType } from '../../../src/core/raft/message.js'
@@ -42,14 +42,14 @@ function leaderOfThree() {
   return member
 }
 
-test('an answer that commits nothing is answered to its sender alone', () => {
+test('a MsgAppResp that commits nothing triggers a MsgApp to its sender only', () => {
   const { core, take } = leaderOfThree()
   expect(core.committed).toBe(2)
   expect(take('MsgAppResp', THREE, { index: logIndex(2) })).toEqual(['MsgApp to 3 at 2'])
   expect(take('MsgAppResp', THREE, { index: logIndex(2) })).toEqual([])
 })
 
-test('a member that could not be reached gets entries as they come once it answers', () => {
+test('an unreachable member returns to the replicate state when it responds', () => {
   const { core, take } = leaderOfThree()
   const stateOfTwo = () => core.status().progress.get(TWO)?.state
   core.reportUnreachable(TWO)
@@ -58,7 +58,7 @@ test('a member that could not be reached gets entries as they come once it answe
   expect(stateOfTwo()).toBe('replicate')
 })
 
-test('a snapshot of a cluster without this member is not taken, and not acknowledged', () => {
+test('a snapshot whose configuration lacks this member is neither installed nor acknowledged', () => {
   const { core, take } = memberOfThree()
   const entry = {
     type: 'EntryNormal',
@@ -75,7 +75,7 @@ test('a snapshot of a cluster without this member is not taken, and not acknowle
   expect(core.committed).toBe(1)
 })
 
-test('a member is refused until it is added, and then gets entries at once', () => {
+test('messages from an unknown member are rejected, and it gets entries as soon as it is added', () => {
   const { core, sent } = leaderOfThree()
   const four = memberId(4n)
   const answer = createMessage({ type: 'MsgHeartbeatResp', from: four, to: ONE, term: core.term })

@@ -1,4 +1,5 @@
-// Goal: the log over storage and its unstable tail behaves as one list. Method: small logs built by hand.
+// Goal: stable storage and the unstable tail behave as one Raft log. Method: small constructed
+// logs.
 import { describe, expect, test } from 'vitest'
 import { logIndex, memberId, term } from '../../../src/base/ids.js'
 import { entrySize } from '../../../src/core/raft/entry-size.js'
@@ -55,13 +56,13 @@ describe('UnstableLog', () => {
       .slice(unstable.offset, logIndex(unstable.offset + unstable.count), NO_LIMIT)
       .map((entry) => entry.term)
 
-  test('entries behind the end are added', () => {
+  test('entries after the last index are appended', () => {
     const unstable = unstableOf(5, 2)
     unstable.truncateAndAppend(entriesFrom(7, 2, 2))
     expect(termsOf(unstable)).toEqual([1, 1, 2, 2])
   })
 
-  test('entries in the middle replace the rest, which is no longer under way', () => {
+  test('entries in the middle replace the tail, which is then no longer in flight', () => {
     const unstable = unstableOf(5, 4)
     unstable.acceptInProgress()
     expect(unstable.nextEntries()).toEqual([])
@@ -79,11 +80,11 @@ describe('UnstableLog', () => {
     expect(termsOf(unstable)).toEqual([2, 2])
   })
 
-  test('a gap is a programmer error', () => {
+  test('a gap is an invariant violation', () => {
     expect(() => unstableOf(5, 1).truncateAndAppend(entriesFrom(7, 1))).toThrow('gap')
   })
 
-  test('acknowledged entries go, in any portions; those of another term stay', () => {
+  test('acknowledged entries are removed, unless the term differs', () => {
     const unstable = unstableOf(5, 10)
     unstable.stableTo(position(6, 2))
     expect(unstable.offset).toBe(5)
@@ -115,7 +116,7 @@ describe('UnstableLog', () => {
 describe('RaftLog', () => {
   const one = entrySize(entryAt(1))
 
-  test('slices cross from storage into the unstable part, within the limit', () => {
+  test('slices span storage and unstable entries, within the size limit', () => {
     const { log } = logOf(4, 8)
     const count = (bytesMax: number): number => log.slice(logIndex(3), logIndex(8), bytesMax).length
     expect(count(NO_LIMIT)).toBe(5)
@@ -128,7 +129,7 @@ describe('RaftLog', () => {
     expect(() => log.slice(logIndex(3), logIndex(10), NO_LIMIT)).toThrow('ends within the Raft log')
   })
 
-  test('compacted entries are said to be, unknown terms are 0', () => {
+  test('compacted entries are reported as such, and unknown terms are 0', () => {
     const { log, storage } = logOf(4, 8)
     storage.compact(logIndex(3))
     expect(log.slice(logIndex(2), logIndex(4), NO_LIMIT)).toBe('compacted')
@@ -138,7 +139,7 @@ describe('RaftLog', () => {
     expect(log.findConflictByTerm(logIndex(8), term(0))).toEqual(position(2, 0))
   })
 
-  test('what comes in conflict above the commit index is replaced, below it is a programmer error', () => {
+  test('a conflict above the commit index replaces entries, and one below it throws', () => {
     const { log } = logOf(4, 8)
     log.commitTo(logIndex(6))
     const slice = { previous: position(6, 1), entries: entriesFrom(7, 1, 2) }
@@ -167,7 +168,7 @@ describe('RaftLog', () => {
     expect(log.nextCommittedEntries(true)).toHaveLength(5)
   })
 
-  test('no more is handed out for applying while as many bytes are under way as may be', () => {
+  test('returns no committed entries while the limit of bytes being applied is reached', () => {
     const storage = new MemoryStorage()
     storage.append(entriesFrom(1, 5))
     const bytes = 2 * entrySize(entryAt(1))
@@ -181,7 +182,7 @@ describe('RaftLog', () => {
     expect(log.nextCommittedEntries(true).map(({ index }) => index)).toEqual([3, 4])
   })
 
-  test('an earlier term is not committed, nor term 0', () => {
+  test('maybeCommit ignores a mismatched term and term 0', () => {
     const { log } = logOf(4, 8)
     expect(log.maybeCommit(position(8, 2))).toBe(false)
     expect(log.maybeCommit(position(9, 0))).toBe(false)

@@ -1,5 +1,5 @@
-// Goal: the face of the core refuses what it must, and reports what it knows. Method: one or two cores driven
-// by hand.
+// Goal: RawNode rejects invalid input and reports its status. Method: drive one or two cores
+// manually.
 import { describe, expect, test } from 'vitest'
 import { logIndex, type MemberId, memberId, term } from '../../../src/base/ids.js'
 import { MemoryStorage } from '../../../src/core/raft/memory-storage.js'
@@ -34,18 +34,18 @@ describe('configuration', () => {
     ['lease-based reads require checkQuorum', { readOnlyOption: 'lease-based' }],
   ]
   for (const [message, part] of refused) {
-    test(`refused: ${message}`, () => {
+    test(`rejected: ${message}`, () => {
       expect(() => new RawNode(configOf(storage, part))).toThrow(message)
     })
   }
 
-  test('a hard state beyond the log is a programmer error', () => {
+  test('a commit index beyond the Raft log is an invariant violation', () => {
     const broken = storageWith([ONE])
     broken.setHardState({ term: term(1), vote: ONE, commit: logIndex(9) })
     expect(() => new RawNode(configOf(broken))).toThrow('1 state.commit 9 is out of range [1, 1]')
   })
 
-  test('a configuration that no changes can reach is a programmer error', () => {
+  test('an invalid stored configuration is an invariant violation', () => {
     expect(() => new RawNode(configOf(storageWith([ONE], [ONE])))).toThrow(
       'a stored configuration is valid',
     )
@@ -65,7 +65,7 @@ describe('step', () => {
     'MsgStorageApplyResp',
   ]
   for (const type of local) {
-    test(`refuses ${type} from the network`, () => {
+    test(`rejects ${type} from the network`, () => {
       const core = new RawNode(configOf(storageWith([ONE, TWO])))
       const result = core.step(createMessage({ type, from: TWO, to: ONE, term: term(1) }))
       expect(result).toEqual({ kind: 'refused', reason: 'local-message' })
@@ -75,13 +75,13 @@ describe('step', () => {
     })
   }
 
-  test('refuses the answer of somebody unknown', () => {
+  test('rejects a response from an unknown member', () => {
     const core = new RawNode(configOf(storageWith([ONE, TWO])))
     const answer = createMessage({ type: 'MsgAppResp', from: THREE, to: ONE, term: term(1) })
     expect(core.step(answer)).toEqual({ kind: 'refused', reason: 'peer-not-found' })
   })
 
-  test('ignores message types from the future, in every role', () => {
+  test('ignores unknown message types in every role', () => {
     const storage = storageWith([ONE, TWO])
     const core = new RawNode(configOf(storage))
     const unknown = createMessage({ type: 'UNKNOWN', from: TWO, to: ONE })
@@ -96,7 +96,7 @@ describe('step', () => {
     expect(core.basicStatus().softState.lead).toBe(ONE)
   })
 
-  test('a read answer without exactly one entry is ignored', () => {
+  test('ignores a MsgReadIndexResp without exactly one entry', () => {
     const lines: string[] = []
     const ignore = (): void => undefined
     const logger = {
@@ -113,7 +113,7 @@ describe('step', () => {
     expect(core.hasReady()).toBe(false)
   })
 
-  test('a candidate that is asked to campaign goes on as it is', () => {
+  test('a candidate ignores MsgTimeoutNow', () => {
     const core = new RawNode(configOf(storageWith([ONE, TWO])))
     core.campaign()
     core.step(createMessage({ type: 'MsgTimeoutNow', from: TWO, to: ONE, term: term(1) }))
@@ -121,7 +121,7 @@ describe('step', () => {
     expect(core.basicStatus().softState.role).toBe('candidate')
   })
 
-  test('leader transfer without a leader goes nowhere; remote ones are passed on', () => {
+  test('a leadership transfer is dropped without a leader, and otherwise forwarded to it', () => {
     const core = new RawNode(configOf(storageWith([ONE, TWO, THREE])))
     core.transferLeader(ONE)
     expect(core.hasReady()).toBe(false)
@@ -142,7 +142,7 @@ describe('proposals', () => {
     expect(core.basicStatus().applied).toBe(4)
   })
 
-  test('an acknowledgement of nothing, and a campaign of a leader, change nothing', () => {
+  test('an empty apply response, and a campaign by the leader, change nothing', () => {
     const { core } = leaderOfOne()
     const before = core.basicStatus()
     core.step(createMessage({ type: 'MsgStorageApplyResp', from: LOCAL_APPLY_THREAD, to: ONE }))
@@ -151,12 +151,12 @@ describe('proposals', () => {
     expect(core.hasReady()).toBe(false)
   })
 
-  test('an empty proposal is a programmer error', () => {
+  test('an empty proposal is an invariant violation', () => {
     const { core } = leaderOfOne()
     expect(() => core.propose([])).toThrow('a proposal has at least one entry')
   })
 
-  test('a refused change is applied as one without a member', () => {
+  test('a configuration change with member id 0 is applied as a no-op', () => {
     const { core, storage } = leaderOfOne()
     const change = { id: 1n, type: 'ConfChangeAddNode', nodeId: TWO, context: bytes('') } as const
     expect(core.proposeConfChange(change)).toBe('ok')
@@ -165,7 +165,7 @@ describe('proposals', () => {
     expect(state.voters).toEqual([ONE])
   })
 
-  test('a committed change that cannot follow the configuration is a programmer error', () => {
+  test('an invalid committed configuration change is an invariant violation', () => {
     const { core } = leaderOfOne()
     const remove = { type: 'ConfChangeRemoveNode', nodeId: ONE } as const
     expect(() => core.applyConfChange({ id: 0n, context: bytes(''), ...remove })).toThrow(
@@ -183,19 +183,19 @@ describe('proposals', () => {
 })
 
 describe('modes', () => {
-  test('advance belongs to the plain mode', () => {
+  test('advance() throws with asynchronous storage writes', () => {
     const core = new RawNode(configOf(storageWith([ONE]), { asyncStorageWrites: true }))
     expect(() => core.advance()).toThrow('advance() is only for synchronous storage writes')
   })
 
-  test('plain mode: a second Ready without advance is a programmer error', () => {
+  test('synchronous mode: a second Ready without advance() throws', () => {
     const core = new RawNode(configOf(storageWith([ONE])))
     core.campaign()
     core.ready()
     expect(() => core.ready()).toThrow('advance() is called before the next Ready is accepted')
   })
 
-  test('asynchronous mode: several appends may be under way', () => {
+  test('asynchronous mode: several appends may be in flight', () => {
     const storage = storageWith([ONE])
     const core = new RawNode(configOf(storage, { asyncStorageWrites: true }))
     core.campaign()
@@ -219,7 +219,7 @@ describe('modes', () => {
 })
 
 describe('status', () => {
-  test('a leader shows the progress of all members, a follower that of none', () => {
+  test('only a leader reports the progress of members', () => {
     const storage = storageWith([ONE], [TWO])
     const core = new RawNode(configOf(storage))
     expect(core.status().progress.size).toBe(0)
@@ -254,7 +254,7 @@ describe('a leader of three', () => {
   const remove = (nodeId: MemberId) =>
     ({ id: 0n, type: 'ConfChangeRemoveNode', nodeId, context: bytes('') }) as const
 
-  test('sends no snapshot to who was not heard from, nor one that is not there yet', () => {
+  test('sends no snapshot to an inactive member, or while the snapshot is unavailable', () => {
     class SlowStorage extends MemoryStorage {
       override snapshot(): ReturnType<MemoryStorage['snapshot']> {
         return this.lastIndex() < 3 ? super.snapshot() : 'snapshot-temporarily-unavailable'
@@ -282,7 +282,7 @@ describe('a leader of three', () => {
     expect(core.status().progress.get(THREE)?.state).toBe('probe')
   })
 
-  test('sends no snapshot to who went silent since the last quorum check', () => {
+  test('sends no snapshot to a member that has been silent since the last quorum check', () => {
     const { core, storage } = leaderOfThree({ checkQuorum: true })
     answer(core, THREE, 2)
     core.propose([bytes('a'), bytes('b')])
@@ -298,7 +298,7 @@ describe('a leader of three', () => {
     expect(sent.every(({ type }) => type === 'MsgHeartbeat')).toBe(true)
   })
 
-  test('commits what fewer voters suffice for, as soon as it applies that', () => {
+  test('advances the commit index as soon as a removal shrinks the quorum', () => {
     const { core, storage } = leaderOfThree()
     answer(core, TWO, 2)
     run(core, storage)
@@ -310,7 +310,7 @@ describe('a leader of three', () => {
     expect(core.basicStatus().hardState.commit).toBe(3)
   })
 
-  test('gives up handing over to somebody who is removed', () => {
+  test('aborts a leadership transfer when the transferee is removed', () => {
     const { core, storage } = leaderOfThree()
     answer(core, TWO, 2)
     run(core, storage)
@@ -320,7 +320,7 @@ describe('a leader of three', () => {
     expect(core.basicStatus().leadTransferee).toBe(0n)
   })
 
-  test('a confirmation that comes twice answers its read once', () => {
+  test('serves a read once despite a duplicate confirmation', () => {
     const { core, storage } = leaderOfThree()
     answer(core, TWO, 2)
     run(core, storage)
@@ -368,7 +368,7 @@ test('a candidate that gets the snapshot of a leader of its term follows it', ()
   expect(core.ready().snapshot).toEqual(snapshot)
 })
 
-test('a snapshot for others is not installed', () => {
+test('a snapshot whose configuration lacks this member is not installed', () => {
   const core = new RawNode(configOf(storageWith([ONE, TWO])))
   const taken = storageWith([TWO]).snapshot()
   if (typeof taken === 'string') throw new Error(taken)

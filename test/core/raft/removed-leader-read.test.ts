@@ -1,11 +1,11 @@
-// Goal: a leader that has removed itself is no quorum, even where one voter is. Method: cores whose messages are carried by
-// hand.
+// Goal: a leader that has removed itself does not count as a quorum, even if only one voter
+// remains. Method: Raft cores with manual message delivery.
 import { expect, test } from 'vitest'
 import { ConfChange } from '../../../src/wire/raftpb.js'
 import { HandGroup } from './hand-group.js'
 import { bytes, ONE, TWO } from './one-core.js'
 
-test('a leader that has removed itself answers no read without the voter that stays', () => {
+test('a leader that has removed itself serves no read without the remaining voter', () => {
   const group = HandGroup.led({ voters: [ONE, TWO] })
   const removal = ConfChange.create({ type: 'ConfChangeRemoveNode', nodeId: ONE })
   for (const id of [ONE, TWO]) group.core(id).applyConfChange(removal)

@@ -1,5 +1,5 @@
-// Goal: Raft's safety properties hold on any schedule, and its liveness once trouble ends. Method: random
-// schedules from a seed over real cores; a failing seed is printed and can be run alone.
+// Goal: Raft is safe under any schedule, and live once faults stop. Method: seeded random schedules
+// on real cores; a failing seed is printed and can be rerun.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type GroupOptions, SimulatedGroup } from './simulated-group.js'
@@ -14,7 +14,7 @@ const options = (changesMembership: boolean): fc.Arbitrary<GroupOptions> =>
     changesMembership: fc.constant(changesMembership),
   })
 
-test('fixed membership: safe on any schedule, and live when trouble ends', () => {
+test('fixed membership: safe under any schedule, and live once faults stop', () => {
   fc.assert(
     fc.property(options(false), (chosen) => {
       const group = new SimulatedGroup(chosen)
@@ -38,7 +38,7 @@ test('changing membership: safe on any schedule', () => {
   )
 })
 
-test('schedules get work done: entries are committed along the way', () => {
+test('random schedules make progress and commit entries', () => {
   const group = new SimulatedGroup({
     seed: 7,
     memberCount: 3,

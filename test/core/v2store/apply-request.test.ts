@@ -1,4 +1,5 @@
-// Goal: a log entry reaches the operation that etcd chooses. Method: one request of each form.
+// Goal: each v2 request maps to the same store operation as in etcd. Method: one request of each
+// form.
 import { describe, expect, test } from 'vitest'
 import { memberId } from '../../../src/base/ids.js'
 import { applyV2Request, type V2ApplyResult } from '../../../src/core/v2store/apply-request.js'
@@ -79,7 +80,7 @@ describe('the update of a directory in a cluster of version', () => {
   })
 })
 
-test('the end comes with the entry, and a SYNC removes what it says is over', () => {
+test('an entry carries the expiration time, and SYNC removes expired keys', () => {
   const store = new V2Store()
   const end = BigInt(NOW + 5000) * 1_000_000n
   applyV2Request(store, request({ Method: 'PUT', Path: '/1/t', Expiration: end }), NOW)
@@ -89,7 +90,7 @@ test('the end comes with the entry, and a SYNC removes what it says is over', ()
   expect(late.kind === 'synced' && late.expired.map((event) => event.node.key)).toEqual(['/1/t'])
 })
 
-test('what a member publishes and the cluster version go to membership and leave the tree alone', () => {
+test('member attributes and the cluster version go to the membership, not into the v2 store', () => {
   const store = new V2Store()
   const attributes = '{"name":"n1"}'
   const path = '/0/members/c9f751f0b0b4fa5a/attributes'

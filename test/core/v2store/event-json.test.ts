@@ -1,5 +1,5 @@
-// Goal: the JSON of an event has its members in etcd's order, and leaves out those that are zero.
-// Method: random trees of nodes against a naive twin that fills an object and prints it.
+// Goal: event JSON has etcd's field order, and omits zero values. Method: compare random node trees
+// with JSON.stringify of a reference object.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { isPlainText, Quoter } from '../../../src/base/format/go-json.js'
@@ -62,7 +62,7 @@ function shown(view: V2NodeView, prefix: string): object {
   }
 }
 
-test('an event is encoded as its twin is', () => {
+test('an event is encoded like the reference object', () => {
   fc.assert(
     fc.property(event, fc.constantFrom('', '/1'), (drawn, prefix) => {
       const { action, prevNode } = drawn
@@ -80,7 +80,7 @@ test('an event is encoded as its twin is', () => {
   )
 })
 
-test('an event in pieces has the same text', () => {
+test('chunked encoding gives the same JSON', () => {
   fc.assert(
     fc.property(event, fc.integer({ min: 1, max: 200 }), ({ action, node }, lengthMin) => {
       const pieces = new V2EventChunks({ action, node }, '/1')
@@ -93,7 +93,7 @@ test('an event in pieces has the same text', () => {
   )
 })
 
-test('a node may have nothing but its indexes', () => {
+test('a node with only its indexes omits all other fields', () => {
   const node = { key: '/1', dir: false, ttlSeconds: 0, modifiedIndex: 5, createdIndex: 4 }
   const encoded = encodeV2Event({ action: 'get', node, etcdIndex: 5, refresh: false }, '/1')
   expect(encoded).toBe('{"action":"get","node":{"modifiedIndex":5,"createdIndex":4}}')

@@ -1,5 +1,6 @@
-// Goal: our JSON is etcd's, byte for byte. Method: the log of an etcd 3.4.23 and the snapshot it made of it
-// (both written by test/interop/v2/store-snapshot.test.ts with UPDATE_GOLDEN=1) are replayed and compared.
+// Goal: v2 snapshot JSON equals etcd's byte for byte. Method: replay the Raft log of etcd 3.4.23
+// and compare with its snapshot. test/interop/v2/store-snapshot.test.ts records both with
+// UPDATE_GOLDEN=1.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
@@ -17,20 +18,20 @@ const entries = readFileSync(join(folder, 'etcd-3.4-entries.txt'), 'utf8')
 const bytes = new TextEncoder().encode(expected)
 
 describe('the snapshot of a real etcd 3.4', () => {
-  test('is what our store makes of the same log', () => {
+  test('equals ours after replaying the same Raft log', () => {
     const { store } = replay(entries, [100, 200, 1, 300])
     makeReads(store, expected)
     expect(firstDifference(savedText(store), expected)).toBeUndefined()
   })
 
-  test('is read and written back unchanged, also by a copy', () => {
+  test('round-trips unchanged, also through a clone', () => {
     const store = new V2Store()
     expect(store.recover(bytes)).toEqual({ kind: 'recovered' })
     expect(firstDifference(savedText(store), expected)).toBeUndefined()
     expect(firstDifference(savedText(store.clone()), expected)).toBeUndefined()
   })
 
-  test('has the history as it is, whatever snapshots were made before', () => {
+  test('has the same event history regardless of earlier snapshots', () => {
     const [often, once] = [new V2Store(), new V2Store()]
     for (let count = 0; count < 2 * EVENT_HISTORY_MAX + 3; count++) {
       const value = count % 7 === 0 ? 'x'.repeat(2000) : String(count)
@@ -46,7 +47,7 @@ describe('the snapshot of a real etcd 3.4', () => {
     expect(savedText(often)).toBe(savedText(once))
   })
 
-  test('goes on after recovery as the store that never stopped', () => {
+  test('recovers to a store that behaves like one that never restarted', () => {
     const [ran] = [replay(entries, [100, 200, 1, 300]).store]
     makeReads(ran, expected)
     const recovered = new V2Store()
@@ -77,7 +78,7 @@ describe('recovery', () => {
     expect(node?.expirationNs).toBe(BigInt(Date.UTC(2026, 10, 21, 9)) * 1_000_000n + 500_000_000n)
   })
 
-  test('adds the top directories that a snapshot lacks', () => {
+  test('adds the top-level directories that a snapshot lacks', () => {
     const bare = empty.replace(/"Children":\{.*?\}\}\},"WatcherHub"/, '"Children":{}},"WatcherHub"')
     const store = new V2Store()
     expect(store.recover(new TextEncoder().encode(bare)).kind).toBe('recovered')
@@ -97,7 +98,7 @@ describe('recovery', () => {
     ['an unknown action', empty.replace('null,', '{"action":"jump","node":{}},')],
     ['a value that is no text', empty.replace('null,', '{"action":"set","node":{"value":1}},')],
     ['a path that is no text', empty.replace('"Path":"/1"', '"Path":1')],
-  ])('refuses %s and changes nothing', (_name, text) => {
+  ])('rejects %s and changes nothing', (_name, text) => {
     expect(text).not.toBe(empty)
     expect(recover(text)).toBe('unreadable')
     expect(recover(empty)).toBe('recovered')

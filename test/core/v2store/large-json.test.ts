@@ -1,5 +1,5 @@
-// Goal: JSON that is read value by value gives what JSON.parse gives, and is refused where that refuses it. Method: random
-// documents with long, equal and awkward strings, whole and with one byte changed.
+// Goal: the incremental JSON parser accepts, rejects and returns the same as JSON.parse. Method:
+// random documents with long, repeated and unusual strings, intact and with one byte changed.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseLargeJson } from '../../../src/core/v2store/large-json.js'
@@ -44,7 +44,7 @@ test('any document is read as JSON.parse reads it', () => {
   )
 })
 
-test('so is one that is cut off, or has another byte', () => {
+test('a truncated or corrupt document gives the same result as with JSON.parse', () => {
   const byte = fc.constantFrom(0, 0x22, 0x3a, 0x5c, 0xc3, 0xff)
   fc.assert(
     fc.property(json, fc.nat(), byte, (value, place, other) => {

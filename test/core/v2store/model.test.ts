@@ -1,6 +1,6 @@
-// Goal: the tree agrees with a naïve twin. Method: random operations on a few nested keys; the twin keeps a flat
-// map of paths and answers by scanning it. Also: the JSON survives a round trip, and members that applied the
-// same operations agree.
+// Goal: the v2 store matches a reference model, its JSON round-trips, and members with the same
+// operations agree. Method: random operations on a few nested keys; the model scans a flat map of
+// paths.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { V2Result } from '../../../src/core/v2store/operations.js'
@@ -201,7 +201,7 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
 const history = fc.array(operation, { maxLength: 40 })
 
 describe('any history', () => {
-  test('gives the answers and the nodes of the naïve twin', () => {
+  test('gives the same responses and nodes as the reference model', () => {
     fc.assert(
       fc.property(history, (operations) => {
         const [store, twin] = [new V2Store(), new Twin()]
@@ -217,7 +217,7 @@ describe('any history', () => {
     )
   })
 
-  test('is continued by a recovered store as by the one that never stopped', () => {
+  test('continues identically after a snapshot and recovery', () => {
     fc.assert(
       fc.property(history, history, (before, after) => {
         const [store, recovered] = [new V2Store(), new V2Store()]

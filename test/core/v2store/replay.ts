@@ -1,4 +1,4 @@
-/** Replays the log of an etcd 3.4 into our own state machines, for golden and live comparisons. */
+/** Replays the Raft log of etcd 3.4 into our state machines, for golden and live comparisons. */
 import { clusterId } from '../../../src/base/ids.js'
 import { parseAttributes } from '../../../src/core/membership/cluster-member.js'
 import { parseVersion } from '../../../src/core/membership/cluster-version.js'

@@ -1,5 +1,5 @@
-// Goal: a snapshot of the v2 store that cannot be read is refused with the reason, and changes nothing. Method: the JSON of a
-// small store, with one value of a wrong type each.
+// Goal: an unreadable v2 snapshot is rejected with the reason, and changes nothing. Method: the
+// JSON of a small store, with one value of the wrong type in each case.
 import { beforeEach, expect, test } from 'vitest'
 import { V2Store } from '../../../src/core/v2store/store.js'
 import { savedText } from './replay.js'
@@ -27,12 +27,12 @@ const recover = (changed: unknown) => {
   return result.kind === 'unreadable' ? result.reason : result.kind
 }
 
-test('a directory has no value, whatever was given', () => {
+test('a directory is saved with an empty value', () => {
   expect(json.Root?.Children?.['1']?.Children?.d?.Value).toBe('')
   expect(recover(json)).toBe('recovered')
 })
 
-test('a snapshot is an object', () => {
+test('a snapshot that is not an object is rejected', () => {
   expect([recover(7), recover([])]).toEqual([
     'the store is not an object',
     'the store is not an object',
@@ -84,7 +84,7 @@ test.each<[path: readonly string[], value: unknown, reason: string]>([
   expect(recover(json)).toContain(reason)
 })
 
-test('changes of users and roles are counted, also by a snapshot that has some', () => {
+test('auth changes are counted, including the recovery of a snapshot with users', () => {
   const counts: number[] = []
   const note = () => counts.push(store.authChanges)
   note()

@@ -1,4 +1,5 @@
-// Goal: the rules of the v2 API. Method: one operation at a time; answers and errors as etcd 3.4.23 gave them.
+// Goal: the v2 store follows the rules of the v2 API. Method: single operations, compared with the
+// responses and errors of etcd 3.4.23.
 import { describe, expect, test } from 'vitest'
 import { encodeV2Error } from '../../../src/base/v2/errors.js'
 import { encodeV2Event, isCreation } from '../../../src/core/v2store/event.js'
@@ -32,7 +33,7 @@ describe('set', () => {
     expect(store.index).toBe(2)
   })
 
-  test('makes the directories above, at the index of the write', () => {
+  test('creates parent directories at the index of the write', () => {
     const store = new V2Store()
     set(store, '/a/b/c', 'x')
     expect(get(store, '/a', true)).toBe(
@@ -42,7 +43,7 @@ describe('set', () => {
     )
   })
 
-  test('refuses a directory, a file in the way and the root', () => {
+  test('rejects a directory, a path through a file, and the root', () => {
     const store = new V2Store()
     mkdir(store, '/d')
     set(store, '/f', 'x')
@@ -69,7 +70,7 @@ describe('set', () => {
     )
   })
 
-  test('an end shows as expiration and ttl, and a later set without one removes it', () => {
+  test('reports expiration and ttl, which a later set without a TTL removes', () => {
     const store = new V2Store()
     const end = seconds(100) + 5n
     expect(set(store, '/t', 'x', { expirationNs: end })).toContain(
@@ -80,7 +81,7 @@ describe('set', () => {
     expect(store.hasTtlKeys).toBe(false)
   })
 
-  test('an end before the year 2000 means none for a new node', () => {
+  test('ignores an expiration before the year 2000 for a new node', () => {
     const store = new V2Store()
     set(store, '/t', 'x', { expirationNs: 5n })
     expect(store.hasTtlKeys).toBe(false)
@@ -112,7 +113,7 @@ describe('set', () => {
   })
 })
 
-test('what makes a node where there was none is a creation', () => {
+test('an event counts as a creation only if the node did not exist', () => {
   const store = new V2Store()
   const change = { ...at('/f'), value: 'x', prevValue: 'x', prevIndex: 0, isDirectory: false }
   const results = [
@@ -128,7 +129,7 @@ test('what makes a node where there was none is a creation', () => {
 })
 
 describe('create', () => {
-  test('refuses what exists and names in-order children by the next index', () => {
+  test('rejects an existing key, and names in-order keys after the next index', () => {
     const store = new V2Store()
     const options = { value: 'x', isDirectory: false, isUnique: false }
     const first = store.create({ ...at('/a'), ...options })
@@ -155,7 +156,7 @@ describe('update', () => {
     expect(store.hasTtlKeys).toBe(false)
   })
 
-  test('gives a directory an end, whose own modified index stays', () => {
+  test('sets the TTL of a directory without changing its modified index', () => {
     const store = new V2Store()
     mkdir(store, '/d')
     const options = { ...at('/d'), expirationNs: seconds(50) }
@@ -199,7 +200,7 @@ describe('compare and swap, compare and delete', () => {
     )
   })
 
-  test('directories, missing keys and the root are refused', () => {
+  test('directories, missing keys and the root are rejected', () => {
     const store = new V2Store()
     mkdir(store, '/d')
     const compared = { prevValue: '', prevIndex: 1 }
@@ -223,7 +224,7 @@ describe('delete', () => {
   const remove = (store: V2Store, key: string, isDirectory: boolean, isRecursive: boolean) =>
     shown(store.delete({ ...at(key), isDirectory, isRecursive }))
 
-  test('a directory needs dir, a full one needs recursive', () => {
+  test('a directory requires dir, and a non-empty one requires recursive', () => {
     const store = new V2Store()
     set(store, '/d/f', 'x', { expirationNs: seconds(5) })
     expect(remove(store, '/d', false, false)).toBe(
@@ -242,7 +243,7 @@ describe('delete', () => {
     )
   })
 
-  test('an empty directory goes with dir, a file goes with any flag', () => {
+  test('dir deletes an empty directory, and a file is deleted with any flag', () => {
     const store = new V2Store()
     mkdir(store, '/d')
     set(store, '/f', 'x')
@@ -254,7 +255,7 @@ describe('delete', () => {
 })
 
 describe('get', () => {
-  test('gives the nodes of a directory, also of an empty one, and none of a file', () => {
+  test('returns a node list for a directory, even an empty one, but not for a file', () => {
     const store = new V2Store()
     set(store, '/f', 'x')
     mkdir(store, '/d')
@@ -287,7 +288,7 @@ describe('get', () => {
 })
 
 describe('expiry', () => {
-  test('removes what ended by the cutoff, soonest first, one index each, directories whole', () => {
+  test('removes expired keys and directories, earliest first, with one index each', () => {
     const store = new V2Store()
     set(store, '/late', 'x', { expirationNs: seconds(30) })
     set(store, '/soon', 'x', { expirationNs: seconds(10) })
@@ -306,7 +307,7 @@ describe('expiry', () => {
     expect(store.statisticsJson()).toContain('"expireCount":3')
   })
 
-  test('an update moves the end', () => {
+  test('an update changes the expiration', () => {
     const store = new V2Store()
     set(store, '/k', 'x', { expirationNs: seconds(10) })
     store.update({ ...at('/k'), value: 'x', expirationNs: seconds(20) })
@@ -314,7 +315,7 @@ describe('expiry', () => {
     expect(store.deleteExpiredKeys(seconds(20), NOW)).toHaveLength(1)
   })
 
-  test('a TTL that is over shows negative', () => {
+  test('an expired key has a negative TTL', () => {
     const store = new V2Store()
     set(store, '/k', 'x', { expirationNs: seconds(-3) })
     expect(get(store, '/k')).toContain('"ttl":-3')
@@ -359,7 +360,7 @@ test('a deep tree that etcd can read keeps all its paths', () => {
   expect(Buffer.compare(loaded.saveNoCopy(), snapshot)).toBe(0)
 })
 
-test('a store knows whether it holds more than the data of the cluster', () => {
+test('holdsOnlyClusterData is false once a user key exists', () => {
   const store = new V2Store()
   store.set({ path: '/0/version', nowMs: NOW, value: '3.5.0', isDirectory: false })
   store.set({ path: '/file', nowMs: NOW, value: 'x', isDirectory: false })
@@ -368,7 +369,7 @@ test('a store knows whether it holds more than the data of the cluster', () => {
   expect(store.holdsOnlyClusterData).toBe(false)
 })
 
-test('what the last user and role leave behind is not more', () => {
+test('empty auth directories count as cluster data, but a user does not', () => {
   const store = new V2Store()
   for (const path of ['/2/users', '/2/roles'])
     store.set({ path, nowMs: NOW, value: '', isDirectory: true })

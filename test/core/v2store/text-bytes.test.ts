@@ -1,5 +1,5 @@
-// Goal: a text that is written in pieces has the bytes of the whole, in an array of just that length. Method: texts around the
-// size up to which one pass is enough, with characters of one to four bytes across it.
+// Goal: a string written in chunks is encoded into an array of exactly its byte length. Method:
+// strings around the single-pass size limit, with characters of one to four bytes at the boundary.
 import { expect, test } from 'vitest'
 import { Quoter } from '../../../src/base/format/go-json.js'
 import { encodeV2Event, type V2NodeView, writeFileEvent } from '../../../src/core/v2store/event.js'
@@ -17,7 +17,7 @@ test.each(
     [SMALL, 'a'],
     [3 * SMALL, '€😀'.repeat(SMALL)],
   ].map(([length, end]) => ({ length: Number(length), end: String(end) })),
-)('$length letters and what follows them', ({ length, end }) => {
+)('$length letters and a suffix are encoded into an array of the exact size', ({ length, end }) => {
   const pieces = [...('a'.repeat(length).match(/.{1,999}/g) ?? []), end]
   const wanted = Buffer.from(pieces.join(''))
   const rooms: number[] = []
@@ -31,7 +31,7 @@ test.each(
   expect(rooms).toEqual(wanted.length > SMALL ? [wanted.length] : [])
 })
 
-test('a large store is the same after it was saved and read', () => {
+test('a large store round-trips through a snapshot', () => {
   const store = new V2Store()
   for (let at = 0; at < 60; at++) {
     const value = `${at}<"é\\😀\udc80`.repeat(1000)
@@ -43,7 +43,7 @@ test('a large store is the same after it was saved and read', () => {
   expect(Buffer.compare(read.saveNoCopy(), saved)).toBe(0)
 })
 
-test('an event whose values are written by themselves has the same JSON', () => {
+test('an event whose values are written separately has the same JSON', () => {
   const file = { key: '/1/<a>', dir: false, ttlSeconds: 0, modifiedIndex: 3, createdIndex: 2 }
   const long = { ...file, value: 'v'.repeat(20_000) }
   const nodes: readonly V2NodeView[] = [

@@ -1,4 +1,5 @@
-// Goal: nodes end in the order of their ends, whatever left before. Method: many ends in several orders, beside a sorted list.
+// Goal: nodes expire in order, regardless of earlier removals. Method: several insertion orders,
+// compared with a sorted list.
 import { expect, test } from 'vitest'
 import { TreeNode } from '../../../src/core/v2store/node.js'
 import { TtlHeap } from '../../../src/core/v2store/ttl-heap.js'
@@ -13,7 +14,7 @@ const nodeAt = (end: number): TreeNode =>
 
 test.each([
   1, 7, 11, 36,
-])('ends that come in steps of %i, of which every third leaves early', (step) => {
+])('expirations inserted with stride %i stay sorted when every third is removed', (step) => {
   const heap = new TtlHeap()
   const nodes = Array.from({ length: 37 }, (_, at) => nodeAt((at * step) % 37))
   for (const node of nodes) heap.push(node)
@@ -31,7 +32,7 @@ test.each([
   expect([heap.size, heap.soonest]).toEqual([0, undefined])
 })
 
-test('nodes that end together leave as they do from the heap of Go', () => {
+test("nodes with equal expirations leave in the order of Go's heap", () => {
   const heap = new TtlHeap()
   const nodes = [1, 2, 3, 4, 5].map(() => nodeAt(9))
   for (const node of nodes) heap.push(node)

@@ -1,4 +1,5 @@
-// Goal: each watcher gets the changes that it asked for. Method: a watcher, then changes; events as on etcd 3.4.23.
+// Goal: each v2 watcher gets the events that it asked for. Method: create a watcher, make changes,
+// and compare with the events of etcd 3.4.23.
 import { describe, expect, test } from 'vitest'
 import { EVENT_HISTORY_MAX } from '../../../src/core/v2store/event-history.js'
 import type { V2WatchOptions } from '../../../src/core/v2store/operations.js'
@@ -35,8 +36,8 @@ function taken(watcher: V2Watcher): readonly string[] {
   return out
 }
 
-describe('a watcher that waits', () => {
-  test('hears the next change of its own path, once, and is then counted out', () => {
+describe('a waiting watcher', () => {
+  test('gets the next event of its own path, and is then removed', () => {
     const store = new V2Store()
     let called = 0
     const watcher = watch(store, '/a', { onReadable: () => called++ })
@@ -50,7 +51,7 @@ describe('a watcher that waits', () => {
     expect([called, watcher.isEnded, store.watcherCount]).toEqual([1, true, 0])
   })
 
-  test('that is recursive hears all below, but not below hidden names', () => {
+  test('that is recursive gets all events below its path, except under hidden names', () => {
     const store = new V2Store()
     const all = watch(store, '', { isRecursive: true, isStream: true })
     const hidden = watch(store, '/d/_h', { isRecursive: true, isStream: true })
@@ -61,7 +62,7 @@ describe('a watcher that waits', () => {
     expect(taken(hidden)).toEqual(['set d/_h/x 2'])
   })
 
-  test('hears that a directory above it went, under the name of the directory', () => {
+  test('gets the deletion of a parent directory, with the key of that directory', () => {
     const store = new V2Store()
     set(store, '/d/x')
     const below = watch(store, '/d/x')
@@ -71,14 +72,14 @@ describe('a watcher that waits', () => {
     expect(taken(exact)).toEqual(['delete d 2', 'delete d 2'])
   })
 
-  test('for a later index sleeps until then', () => {
+  test('for a future index skips earlier events', () => {
     const store = new V2Store()
     const watcher = watch(store, '/a', { sinceIndex: 3 })
     for (let at = 0; at < 3; at++) set(store, '/a')
     expect(taken(watcher)).toEqual(['set a 3'])
   })
 
-  test('hears nothing after it is removed, and may be removed twice', () => {
+  test('gets no event after its removal, which is idempotent', () => {
     const store = new V2Store()
     const [first, second] = [watch(store, '/a', { isStream: true }), watch(store, '/a')]
     first.remove()
@@ -89,7 +90,7 @@ describe('a watcher that waits', () => {
     expect(taken(second)).toEqual(['set a 1'])
   })
 
-  test('that takes nothing loses its place when its queue is full, and keeps what it has', () => {
+  test('is ended when its queue overflows, and keeps its queued events', () => {
     const store = new V2Store()
     const watcher = watch(store, '/a', { isStream: true })
     for (let at = 0; at < WATCHER_QUEUE_MAX; at++) set(store, '/a')
@@ -99,7 +100,7 @@ describe('a watcher that waits', () => {
     expect(taken(watcher)).toHaveLength(WATCHER_QUEUE_MAX)
   })
 
-  test('a snapshot keeps keys apart that are no text, and their events', () => {
+  test('a snapshot keeps keys with invalid UTF-8 distinct, also in events', () => {
     const store = new V2Store()
     const keys = ['r\udcff', 'r\udcfe', 'r\ufffd']
     for (const value of keys) {
@@ -114,7 +115,7 @@ describe('a watcher that waits', () => {
     }
   })
 
-  test('stays through a recovery', () => {
+  test('survives a recovery', () => {
     const store = new V2Store()
     const state = store.saveNoCopy()
     const watcher = watch(store, '/a')
@@ -124,8 +125,8 @@ describe('a watcher that waits', () => {
   })
 })
 
-describe('a watcher with an index of the past', () => {
-  test('is served the first event from there at once; a stream then hears nothing more', () => {
+describe('a watcher with a past index', () => {
+  test('gets the first matching event at once, and a stream then gets no more', () => {
     const store = new V2Store()
     for (const key of ['/a', '/b', '/a', '/a']) set(store, key)
     expect(taken(watch(store, '/a', { sinceIndex: 2 }))).toEqual(['set a 3'])
@@ -135,7 +136,7 @@ describe('a watcher with an index of the past', () => {
     expect([stream.isEnded, store.watcherCount]).toEqual([false, 0])
   })
 
-  test('gets hidden events and removals of directories above, which the history does not hide', () => {
+  test('gets hidden events and deletions of parent directories from the history', () => {
     const store = new V2Store()
     set(store, '/d/_h')
     set(store, '/foo/x')
@@ -144,7 +145,7 @@ describe('a watcher with an index of the past', () => {
     expect(taken(watch(store, '/foo/x/y', { sinceIndex: 3 }))).toEqual(['delete foo 3'])
   })
 
-  test('sees all when it watches the root', () => {
+  test('on the root gets events below it only if it is recursive', () => {
     const store = new V2Store()
     set(store, '/a')
     const options = { path: '/', isStream: false, sinceIndex: 1, onReadable: () => undefined }
@@ -153,7 +154,7 @@ describe('a watcher with an index of the past', () => {
     expect(events).toEqual([['set a 1'], []])
   })
 
-  test('is not served the removal of a file that its path begins with', () => {
+  test('does not get the deletion of a file whose name is a prefix of its path', () => {
     const store = new V2Store()
     set(store, '/foo')
     remove(store, '/foo')
@@ -171,7 +172,7 @@ describe('a watcher with an index of the past', () => {
     expect(taken(watcher)).toEqual(['set a 3'])
   })
 
-  test('is refused when the history no longer has it', () => {
+  test('is rejected if the index is no longer in the history', () => {
     const store = new V2Store()
     for (let at = 0; at <= EVENT_HISTORY_MAX; at++) set(store, '/a')
     const asked = { path: '/1/a', isRecursive: false, isStream: false, onReadable: () => undefined }
@@ -189,11 +190,11 @@ describe('a watcher with an index of the past', () => {
   })
 })
 
-describe('a watcher of a store that another one takes the place of', () => {
+describe('a watcher that moves to a replacement store', () => {
   const followed = (watcher: V2Watcher, from: V2Store, to: V2Store): unknown =>
     to.adopt(watcher, from.index + 1)
 
-  test('hears what happened meanwhile behind what it has, and what comes', () => {
+  test('gets its queued, missed and new events in order', () => {
     const before = new V2Store()
     const stream = watch(before, '/a', { isStream: true, isRecursive: true })
     set(before, '/a/1')
@@ -210,7 +211,7 @@ describe('a watcher of a store that another one takes the place of', () => {
     expect(after.watcherCount).toBe(0)
   })
 
-  test('hears of a hidden key that it asked for', () => {
+  test('gets the events of a hidden key that it watches', () => {
     const before = new V2Store()
     const hidden = watch(before, '/a/_hidden', { isRecursive: true })
     const after = new V2Store()
@@ -219,7 +220,7 @@ describe('a watcher of a store that another one takes the place of', () => {
     expect(taken(hidden)).toEqual(['set a/_hidden 1'])
   })
 
-  test('hears once when it waits for one event, or later when none was meanwhile', () => {
+  test('for one event gets the missed event, or else the next one', () => {
     const before = new V2Store()
     const [early, late] = [watch(before, '/a'), watch(before, '/b')]
     const after = new V2Store()
@@ -232,7 +233,7 @@ describe('a watcher of a store that another one takes the place of', () => {
     expect([before.watcherCount, after.watcherCount]).toEqual([0, 0])
   })
 
-  test('is no longer known when it missed more than is kept, or more than may wait', () => {
+  test('is ended if it missed more events than the history or its queue holds', () => {
     const before = new V2Store()
     const stale = watch(before, '/a')
     const crowded = watch(before, '/b', { isStream: true })

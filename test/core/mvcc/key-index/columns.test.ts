@@ -1,4 +1,5 @@
-// Goal: a column keeps numbers at any place, and has zeros elsewhere. Method: places around the ends of its chunks.
+// Goal: a column stores numbers at any index, and returns 0 elsewhere. Method: indexes around its
+// chunk boundaries.
 import { expect, test } from 'vitest'
 import { CounterColumn, WordColumn } from '../../../../src/core/mvcc/key-index/columns.js'
 

@@ -1,5 +1,5 @@
-// Goal: the index knows which keys live and since when, however it learnt of them, and forgets those that are gone. Method:
-// a few keys that are written, restored and compacted.
+// Goal: the key index tracks live keys and their create revisions, from writes and from restored
+// rows, and drops compacted keys. Method: write, restore and compact a few keys.
 import { expect, test, vi } from 'vitest'
 import { KeyIndex, NO_SLOT } from '../../../../src/core/mvcc/key-index/key-index.js'
 
@@ -28,7 +28,7 @@ const row = (main: number, version: number) => ({
   bytes: 9,
 })
 
-test('a key that comes back begins a new life', () => {
+test('a recreated key gets a new create revision and version 1', () => {
   const index = emptyIndex()
   const slot = index.put('a', 2, 0)
   index.put('a', 3, 0)
@@ -41,7 +41,7 @@ test('a key that comes back begins a new life', () => {
   expect([1, 2, 4].map((main) => index.hasRowAt(slot, main))).toEqual([false, true, true])
 })
 
-test('a key without a revision is forgotten, and its slot serves the next one', () => {
+test('a fully compacted key is removed, and its slot is reused', () => {
   const index = emptyIndex()
   const [gone = 0, stays = 0] = ['a', 'b'].map((key, sub) => index.put(key, 2, sub))
   index.delete(gone, 3, 0)

@@ -1,4 +1,5 @@
-// Goal: the tree of keys stays in order and counts right. Method: random inserts, removals and marks beside a sorted list.
+// Goal: the key tree stays sorted and has correct counts. Method: random inserts, removals and
+// marks, compared with a sorted list.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { KeyTree } from '../../../../src/core/mvcc/key-index/key-tree.js'

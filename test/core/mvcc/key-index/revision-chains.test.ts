@@ -1,5 +1,5 @@
-// Goal: a chain finds, lists and drops the revisions of a key, in few steps however long it is. Method: chains with known
-// revisions; steps are counted as looks at links.
+// Goal: a chain finds, lists and drops the revisions of a key in few steps at any length. Method:
+// chains with known revisions; a step is one access to a link.
 import { describe, expect, test, vi } from 'vitest'
 import { RevisionChains } from '../../../../src/core/mvcc/key-index/revision-chains.js'
 
@@ -18,7 +18,7 @@ function chainOf(revisions: string) {
   return { chains, head, show, showAll }
 }
 
-test('links beyond the first 32,768 keep all that they know', () => {
+test('links beyond the first 32,768 keep all their fields', () => {
   const chains = new RevisionChains()
   let head = 0
   for (let at = 1; at <= 40_000; at++) {
@@ -32,7 +32,7 @@ test('links beyond the first 32,768 keep all that they know', () => {
   }
 })
 
-test('a link is before a later main revision, and before a later change of its own', () => {
+test('links are ordered by main revision, then by sub-revision', () => {
   const { chains, head } = chainOf('5.2')
   const asked = [
     [4, 9],
@@ -51,7 +51,7 @@ test('a link is before a later main revision, and before a later change of its o
 describe('in a chain of 4,000 revisions', () => {
   const long = () => chainOf(Array.from({ length: 4000 }, (_, at) => `${at + 1}.0`).join(' '))
 
-  test('any is found in a few dozen steps, also behind a cut', () => {
+  test('a lookup takes a few dozen steps, also after a truncation', () => {
     const { chains, head } = long()
     const looks = vi.spyOn(chains, 'main')
     for (const oldest of [1, 1000]) {
@@ -74,21 +74,21 @@ test.each([
   [4, false, '6.0 7.0t', '4.1t 3.0 2.0'],
   [5, true, '6.0 7.0t', '4.1t 3.0 2.0'],
   [8, true, '', '7.0t 6.0 4.1t 3.0 2.0'],
-])('a cut at %i (keeping its tombstone: %s) leaves "%s"', (main, keepsTombstone, left, dropped) => {
+])('truncating at %i (keeping its tombstone: %s) leaves "%s"', (main, keepsTombstone, left, dropped) => {
   const { chains, head, show, showAll } = chainOf('2.0 3.0 4.1t 6.0 7.0t')
   const gone: string[] = []
   const rest = chains.truncate(head, { main, keepsTombstone }, (link) => gone.push(show(link)))
   expect([showAll(rest), gone.join(' '), chains.count]).toEqual([left, dropped, 5 - gone.length])
 })
 
-test('a cut that drops nothing does not walk the chain', () => {
+test('a truncation that drops nothing does not walk the chain', () => {
   const { chains, head } = chainOf('5.0 6.0 7.0 8.0 9.0')
   const steps = vi.spyOn(chains, 'previous')
   for (const main of [4, 5]) chains.truncate(head, { main, keepsTombstone: true }, () => undefined)
   expect(steps.mock.calls.length).toBeLessThanOrEqual(1)
 })
 
-test('links that were dropped are used again before new ones', () => {
+test('dropped links are reused before new ones are allocated', () => {
   const { chains, head } = chainOf('2.0 3.0 4.0')
   const gone: number[] = []
   chains.truncate(head, { main: 4, keepsTombstone: true }, (link) => gone.push(link))

@@ -1,4 +1,5 @@
-// Goal: the table finds what was added and nothing else. Method: random additions and removals beside a map; a seed.
+// Goal: the table finds exactly the keys that were added. Method: seeded random additions and
+// removals, compared with a Map.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type HashSeed, SlotTable } from '../../../../src/core/mvcc/key-index/slot-table.js'
@@ -16,7 +17,7 @@ test.each([
   undefined,
   { low: 0, high: 0 },
   { low: 0x89ab_cdef, high: -1 },
-])('finds the keys that are present, whatever came and went, with seed %o', (seed) => {
+])('matches a Map under random additions and removals, with seed %o', (seed) => {
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat({ max: 400 }), fc.boolean())), (steps) => {
       const keys: string[] = []

@@ -1,4 +1,5 @@
-// Goal: slots come in the order of their keys. Method: random keys and shapes that radix sorts stumble over, beside sort.
+// Goal: slots are sorted by key. Method: random keys and worst cases for radix sort, compared with
+// Array.sort.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { sortedSlots } from '../../../../src/core/mvcc/key-index/sorted-slots.js'
@@ -17,7 +18,7 @@ test('sorts any keys', () => {
   }
 })
 
-test('sorts keys of which each begins the next one, and keys that share much', () => {
+test('sorts keys that are prefixes of each other, and keys with long common prefixes', () => {
   check(Array.from({ length: 200 }, (_, at) => 'a'.repeat((at * 7) % 200)))
   check(Array.from({ length: 200 }, (_, at) => `${'x'.repeat(50)}${at}${'\0'.repeat(at % 5)}`))
   const names = Array.from({ length: 1000 }, (_, at) => `/registry/${at % 7}/${at % 31}/${at}`)
@@ -26,7 +27,7 @@ test('sorts keys of which each begins the next one, and keys that share much', (
   check([''])
 })
 
-test('looks at each key a few times, however much the keys share', () => {
+test('reads each key only a few times, despite long common prefixes', () => {
   const keys = Array.from(
     { length: 2000 },
     (_, at) => `${'x'.repeat(90)}${1000 + ((at * 7) % 2000)}`,

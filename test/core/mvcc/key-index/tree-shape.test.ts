@@ -1,5 +1,5 @@
-// Goal: the tree of keys stays shallow and dense, and a question about a range looks at little else. Method: the nodes of a
-// tree that was built at once, after keys came and went; looks at keys are counted.
+// Goal: the key tree stays shallow and dense, and a range query touches few other keys. Method:
+// inspect the nodes of a bulk-loaded tree after inserts and removals, and count key accesses.
 import { expect, test } from 'vitest'
 import { KeyTree } from '../../../../src/core/mvcc/key-index/key-tree.js'
 import { KeyTreeBuilder, type Node } from '../../../../src/core/mvcc/key-index/key-tree-builder.js'
@@ -46,7 +46,7 @@ const childrenOf = (node: Node | undefined) => (node?.kind === 'inner' ? node.ch
 const widths = (node: Node | undefined): number[] =>
   childrenOf(node).map((child) => (child.kind === 'leaf' ? child.keys : child.children).length)
 
-test('a tree that is built at once leaves room in each node, and has no empty one', () => {
+test('a bulk-loaded tree leaves free space in each node, and has no empty node', () => {
   expect([built(0).root.kind, built(56).root.kind]).toEqual(['leaf', 'leaf'])
   expect([57, 112].map((count) => widths(built(count).root))).toEqual([
     [56, 1],
@@ -56,7 +56,7 @@ test('a tree that is built at once leaves room in each node, and has no empty on
   expect(widths(built(56 * 56 + 1).root)).toEqual([56, 1])
 })
 
-test('keys that come in order leave full leaves behind, others leave halves', () => {
+test('ascending inserts fill leaves completely, and other inserts split them in half', () => {
   const { root, addBehind } = built(112)
   addBehind(0, 8)
   addBehind(111, 8)
@@ -81,7 +81,7 @@ test('inner nodes are split in the same way', () => {
 test.each([
   ['right', 56, 0],
   ['left', 0, 56],
-])('a leaf of 20 keys joins its %s neighbour when both together have 40', (_, first, second) => {
+])('a leaf of 20 keys merges with its %s neighbour when they have 40 keys together', (_, first, second) => {
   const { root, tree, remove } = built(168)
   remove(first, first + 35)
   remove(second, second + 36)
@@ -90,13 +90,13 @@ test.each([
   expect([widths(root), tree.liveSlots('', undefined, 1000).length]).toEqual([[40, 56], 96])
 })
 
-test('a leaf of more than 20 keys stays, however small its neighbour is', () => {
+test('a leaf of more than 20 keys is not merged, however small its neighbour is', () => {
   const { root, remove } = built(57)
   remove(0, 35)
   expect(widths(root)).toEqual([21, 1])
 })
 
-test('inner nodes join too, and keep their keys apart', () => {
+test('inner nodes merge too, and lookups stay correct', () => {
   const { root, tree, remove } = built(3 * 56 * 56)
   remove(56 * 10, 56 * 102)
   expect(widths(root)).toHaveLength(2)
@@ -118,7 +118,7 @@ test('live keys of a range are listed in order up to a limit', () => {
   expect(listed(198, undefined, 99)).toEqual([198, 199])
 })
 
-test('a question about a few keys touches no leaf behind them', () => {
+test('a small range query touches no leaf after the range', () => {
   const { root, tree, seen } = built(200)
   Object.defineProperty(childrenOf(root)[2], 'keys', {
     get: () => expect.unreachable('a leaf behind the range was looked at'),

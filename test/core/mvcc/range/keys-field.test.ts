@@ -1,5 +1,5 @@
-// Goal: keys that are encoded straight from the index are the bytes that the codec makes of their rows without values.
-// Method: random histories, read both ways as of every revision; and rows with numbers of every length.
+// Goal: keys encoded directly from the key index equal their rows encoded without values. Method:
+// read random histories both ways at every revision, and rows with varints of every length.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type LeaseId, leaseId, revision } from '../../../../src/base/ids.js'
@@ -44,7 +44,7 @@ const keys = fc.constantFrom('a', 'b\xff', 'c'.repeat(30), 'd'.repeat(110), 'e'.
 const leases = fc.constantFrom(0n, 0n, 5n, 2n ** 62n, -7n).map(leaseId)
 const changes = fc.array(fc.tuple(keys, fc.option(leases)), { maxLength: 12 })
 
-test('pages are those of the rows, whatever was written', async () => {
+test('keys-only pages from the index equal those from the rows, for any history', async () => {
   await fc.assert(
     fc.asyncProperty(changes, async (history) => {
       const { store } = await openFixture({ hashesCompactions: false })
@@ -68,7 +68,7 @@ test('pages are those of the rows, whatever was written', async () => {
   )
 })
 
-test('numbers of every length, and a page that is too large', () => {
+test('encodes varints of every length, and detects a page that is too large', () => {
   const rows = new Map<number, Uint8Array>()
   const attachments = new PlainAttachments()
   const store = new MvccStore({

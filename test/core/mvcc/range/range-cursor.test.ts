@@ -1,4 +1,5 @@
-// Goal: a large range is read in slices that each look at a bounded number of keys, as of one revision. Method: 2,500 keys.
+// Goal: a large range is read at one revision, in chunks that each visit a bounded number of keys.
+// Method: 2,500 keys.
 import { expect, test, vi } from 'vitest'
 import type { MvccStore } from '../../../../src/core/mvcc/mvcc-store.js'
 import { RangeCursor } from '../../../../src/core/mvcc/range/range-cursor.js'
@@ -50,7 +51,7 @@ const shown = (kv: Uint8Array): string => {
   return `${text(key)}=${text(value)}/${version}`
 }
 
-test('a slice ends behind 2,000 keys, or at the limit where the count is known', async () => {
+test('a chunk ends after 2,000 keys, or at the limit if the count is known', async () => {
   const { store } = await filled(2100)
   expect(await sizes(open(store, {}), 9999)).toEqual([2000, 100])
   // The past has to be counted to its end.
@@ -63,9 +64,7 @@ test('a slice ends behind 2,000 keys, or at the limit where the count is known',
   }
 })
 
-test.each([
-  2, 3,
-])('revision %i is read again after a rewind, whatever is written', async (revision) => {
+test.each([2, 3])('a rewind reads revision %i again, despite later writes', async (revision) => {
   const { store } = await filled(6)
   const cursor = open(store, { key: '1001', limit: 3, revision })
   remove(store, '1002')
@@ -81,7 +80,7 @@ test.each([
   expect(() => cursor.next(1, () => undefined)).toThrow('closed')
 })
 
-test('keys alone cost a row only where the key has changed since', async () => {
+test('a keys-only cursor reads a row only if its key has changed since the revision', async () => {
   const { store, backend } = await filled(3)
   const reads = vi.spyOn(backend.rows, 'getRows')
   const [kvs = []] = await slices(open(store, { revision: 2, isKeysOnly: true }), 9)
@@ -89,7 +88,7 @@ test('keys alone cost a row only where the key has changed since', async () => {
   expect(reads.mock.calls.map(([mains, subs]) => [mains, subs])).toEqual([[[2], [1]]])
 })
 
-test('no cursor reads the future or what was compacted', async () => {
+test('a cursor cannot be opened at a future or compacted revision', async () => {
   const { store } = await filled(1)
   store.compact(3)
   expect([2, 4].map((revision) => store.openRange({ key: 'a', end: 'b', revision }))).toEqual([

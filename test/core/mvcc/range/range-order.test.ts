@@ -1,5 +1,5 @@
-// Goal: an answer that is put in order piece by piece is the one that is sorted as a whole.
-// Method: random key-values, cut into random slices, beside a stable sort of all of them.
+// Goal: sorting a range incrementally gives the same result as sorting it at once. Method: random
+// key-values in random chunks, compared with a stable sort.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NO_LEASE, revision } from '../../../../src/base/ids.js'
@@ -44,9 +44,7 @@ const compare = (a: number | Buffer, b: number | Buffer): number =>
 const ORDERS = ['NONE', 'ASCEND', 'DESCEND'] as const
 const sorts = TARGETS.flatMap((target) => ORDERS.map((order) => [target, order] as const))
 
-test.each(
-  sorts,
-)('by %s, %s: equals a sort of the whole, whatever the slices and the steps', (...sort) => {
+test.each(sorts)('by %s, %s: equals a full sort for any chunk and step sizes', (...sort) => {
   const [sortTarget, sortOrder] = sort
   const request = fc.record({
     limit: fc.integer({ min: 0, max: 30 }),

@@ -1,4 +1,5 @@
-// Goal: no more is read, decoded and kept for a range than its answer needs. Method: examples, and a store that counts its reads.
+// Goal: a range reads, decodes and retains only what its response needs. Method: examples, and a
+// store that counts its reads.
 import { expect, test, vi } from 'vitest'
 import { leaseId, revision } from '../../../../src/base/ids.js'
 import { RangeOrder } from '../../../../src/core/mvcc/range/range-order.js'
@@ -51,7 +52,7 @@ test.each<[Asked, boolean]>([
   [{ sortTarget: 'MOD' }, true],
   [{ sortTarget: 'VALUE' }, false],
   [{ sortTarget: 'VALUE', sortOrder: 'UNKNOWN' }, true],
-])('keys alone, %j, are read without values: %s', (asked, isKeysOnly) => {
+])('a keys-only range with %j is read without values: %s', (asked, isKeysOnly) => {
   expect(queryOf(RangeRequest.create({ keysOnly: true, ...asked })).isKeysOnly).toBe(isKeysOnly)
 })
 
@@ -68,7 +69,7 @@ test.each<[Asked, string]>([
   expect(ordered(asked)).toBe(expected)
 })
 
-test('of a slice no more is kept than the limit, and the bytes of that are reported', () => {
+test('retains at most the limit from a chunk, and reports the retained bytes', () => {
   const kept = (asked: Asked): number => new RangeOrder(RangeRequest.create(asked)).add(KVS)
   const each = KVS[0]?.length ?? 0
   expect([{}, { limit: 2 }, { minModRevision: at(9) }].map(kept)).toEqual([3 * each, 2 * each, 0])
@@ -89,7 +90,7 @@ test.each([
   })
 })
 
-test('a count is of living keys, now or in the past, and a limit does not change it', async () => {
+test('the count covers the keys that are live at the revision, regardless of the limit', async () => {
   const { store } = await openFixture()
   for (const key of ['a', 'b', 'c', 'd']) put(store, key, 'v')
   remove(store, 'b')
@@ -123,7 +124,7 @@ test('a count is of living keys, now or in the past, and a limit does not change
 test.each([
   false,
   true,
-])('a read that exceeds its allowance reads no row (keys alone: %s)', async (isKeysOnly) => {
+])('a read that exceeds its allowance reads no row (keys only: %s)', async (isKeysOnly) => {
   const { store, backend } = await openFixture()
   for (const key of ['a', 'b', 'c', 'd']) put(store, key, 'v')
   const read = (bytes: number) =>
@@ -133,7 +134,7 @@ test.each([
   expect(read(100)).toHaveProperty('kvs.length', 4)
 })
 
-test('a key that is longer than any buffer so far comes whole without its value', async () => {
+test('a keys-only range returns a key that is larger than the encoding buffer', async () => {
   const { store } = await openFixture()
   const key = 'k'.repeat(300_000)
   put(store, key, 'v', leaseId(-1n))
@@ -143,7 +144,7 @@ test('a key that is longer than any buffer so far comes whole without its value'
   expect(Buffer.concat(kvs).equals(KeyValue.encode({ key: bytes(key), ...head }))).toBe(true)
 })
 
-test('a sorted answer has more only when the limit leaves some out', () => {
+test('a sorted response sets more only if the limit omits keys', () => {
   const result = { kind: 'range', kvs: KVS, count: 3, revision: 7 } as const
   const more = (limit: number) =>
     shapeRange(RangeRequest.create({ limit, sortOrder: 'DESCEND' }), result).more

@@ -1,5 +1,6 @@
-// Goal: a deletion of thousands of keys, whose rows are prepared in pieces, is the same as that of each key in turn.
-// Method: two stores with the same history; one deletes the range, the other key by key in one transaction.
+// Goal: a bulk deletion of thousands of keys, whose rows are prepared in chunks, equals deleting
+// each key. Method: two stores with the same history; one deletes the range, the other each key in
+// one transaction.
 import { expect, test } from 'vitest'
 import { leaseId } from '../../../../src/base/ids.js'
 import type { MvccStore } from '../../../../src/core/mvcc/mvcc-store.js'
@@ -69,7 +70,7 @@ const past = (store: MvccStore): Promise<readonly StoreEvent[]> =>
     })
   })
 
-test('gives the same events, counts, leases, past and hash, before it is written and after', async () => {
+test('a bulk deletion equals single deletions in events, counts, leases, history and hash', async () => {
   const [many, each] = [await openFilled(), await openFilled()]
   expect(shown(deleteMany(many.store))).toEqual(shown(deleteEach(each.store)))
   for (const { store } of [many, each]) put(store, keyOf(FIRST + 1), 'new')
@@ -93,7 +94,7 @@ test('gives the same events, counts, leases, past and hash, before it is written
   await compare()
 })
 
-test('is written whole, and later changes go into the next batch', async () => {
+test('a bulk deletion is flushed in one batch, and later changes go into the next', async () => {
   const { backend, engines, store } = await openFilled()
   await flushed(backend)
   const before = store.currentRevision
@@ -115,7 +116,7 @@ test('is written whole, and later changes go into the next batch', async () => {
   expect(again.store.countNow(keyOf(FIRST), keyOf(END))).toBe(0)
 })
 
-test('can be compacted before it is written, and no row comes back', async () => {
+test('a bulk deletion can be compacted before its flush, and no row reappears', async () => {
   const { backend, engines, store } = await openFilled()
   deleteMany(store)
   put(store, 'behind', 'x')

@@ -1,5 +1,5 @@
-// Goal: a transaction reports each change once, and touches leases only where they change. Method: its events, and what it
-// asks of the leases.
+// Goal: a transaction reports each change once, and updates lease attachments only if they change.
+// Method: record its events and its lessor calls.
 import { expect, test, vi } from 'vitest'
 import { leaseId, revision } from '../../../../src/base/ids.js'
 import { MvccStore } from '../../../../src/core/mvcc/mvcc-store.js'
@@ -34,7 +34,7 @@ async function withRuns() {
   return { store, attachments, runs }
 }
 
-test('a lease is asked to take or let go of a key only when that changes', async () => {
+test('a key is attached or detached only when its lease changes', async () => {
   const { store, attachments } = await openFixture()
   const asked: string[] = []
   for (const name of ['attach', 'detach'] as const) {
@@ -50,7 +50,7 @@ test('a lease is asked to take or let go of a key only when that changes', async
   expect(asked).toEqual(['attach 1', 'detach 1', 'attach 2', 'detach 2', 'attach 3', 'detach 3'])
 })
 
-test('changes in front of, between and behind runs of deletions keep their order', async () => {
+test('changes before, between and after bulk deletions keep their order', async () => {
   const { store, attachments, runs } = await withRuns()
   for (const key of 'abcdefgh') put(store, key, 'v', key === 'b' ? leaseId(1n) : NO_LEASE)
   const transaction = store.begin()
@@ -69,13 +69,13 @@ test('changes in front of, between and behind runs of deletions keep their order
   expect(runs.map(({ keys }) => keys.join(''))).toEqual(['abc', 'fgh'])
 })
 
-test('a transaction that has ended does nothing more', async () => {
+test('a transaction throws if it is used after its end', async () => {
   const transaction = (await openFixture()).store.begin()
   transaction.end()
   expect(() => transaction.deleteRange('a', '')).toThrow('ended')
 })
 
-test('events that are read again are those that were reported, with the value before', async () => {
+test('events read from history equal the live events, including previous values', async () => {
   const { store, backend } = await openFixture({ hashesCompactions: false })
   const live = ['1', '2', undefined, '3'].flatMap((value) => {
     const transaction = store.begin()
@@ -101,7 +101,7 @@ test('events that are read again are those that were reported, with the value be
   expect([before(), reads.mock.calls]).toEqual([[undefined, undefined, '2', undefined], [[3, 0]]])
 })
 
-test('a comparison of an unknown kind holds', async () => {
+test('a comparison with an unknown operator succeeds', async () => {
   const { store } = await openFixture()
   put(store, 'a', 'v')
   const compare = Compare.create({ key: bytes('a'), target: 'MOD', modRevision: revision(9) })

@@ -1,4 +1,5 @@
-// Goal: an unsound membership is found out before it is put in force. Method: one broken rule at a time.
+// Goal: an invalid configuration is rejected before it takes effect. Method: violate one rule at a
+// time.
 import { expect, test } from 'vitest'
 import { logIndex, type MemberId, memberId } from '../../../../src/base/ids.js'
 import { ConfChanger, checkInvariants } from '../../../../src/core/raft/confchange/changer.js'
@@ -44,14 +45,14 @@ for (const [text, part, progress] of cases) {
   })
 }
 
-test('a joint change that removes everybody is refused', () => {
+test('a joint change that removes all voters is rejected', () => {
   const membership = { config: { ...EMPTY_CONFIG, incoming: ids(1) }, progress: progressOf([1]) }
   const changer = new ConfChanger(tracker, logIndex(1), membership)
   const remove = { type: 'ConfChangeRemoveNode', nodeId: memberId(1n) } as const
   expect(changer.enterJoint(false, [remove])).toBe('removed all voters')
 })
 
-test('a simple change is of one voter at most, and of any number of learners', () => {
+test('a simple change may affect one voter and any number of learners', () => {
   const membership = { config: { ...EMPTY_CONFIG, incoming: ids(1) }, progress: progressOf([1]) }
   const changer = new ConfChanger(tracker, logIndex(1), membership)
   const adding = (type: 'ConfChangeAddNode' | 'ConfChangeAddLearnerNode', ...added: number[]) =>
@@ -64,7 +65,7 @@ test('a simple change is of one voter at most, and of any number of learners', (
   })
 })
 
-test('changes take the path that their transition and number ask for', () => {
+test('the transition and the number of changes select simple or joint consensus', () => {
   const change = { type: 'ConfChangeAddNode', nodeId: memberId(1n) } as const
   const context = new Uint8Array(0)
   const auto = 'ConfChangeTransitionAuto'

@@ -1,5 +1,5 @@
-// Goal: the core prints, step by step, what etcd's own core prints. Method: play the transcripts of the
-// etcd-io/raft project, which lie beside the checkout and are not part of it.
+// Goal: the Raft core prints the same output as etcd-io/raft at every step. Method: replay that
+// project's test transcripts, which are kept outside the repository.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -24,7 +24,7 @@ for (const [name, createDriver] of Object.entries(drivers)) {
   const path = join(folder, name)
   describe(`conformance: ${name}`, () => {
     if (!existsSync(path)) {
-      test.skip(`transcripts are not beside the checkout: ${path}`, () => undefined)
+      test.skip(`transcripts not found: ${path}`, () => undefined)
       return
     }
     for (const file of readdirSync(path).filter((entry) => entry.endsWith('.txt'))) {

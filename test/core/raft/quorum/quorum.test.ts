@@ -1,5 +1,5 @@
-// Goal: commit indexes and votes are what the definition says. Method: against a naive twin that tries every
-// index and counts.
+// Goal: commit indexes and vote results match their definitions. Method: compare with a brute-force
+// implementation.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type LogIndex, logIndex, type MemberId, memberId } from '../../../../src/base/ids.js'
@@ -61,7 +61,7 @@ test('the commit index is the highest index that a majority has', () => {
   )
 })
 
-test('a vote is decided when the missing ones cannot change it', () => {
+test('a vote is decided once the missing votes cannot change it', () => {
   const votes = fc.array(fc.option(fc.boolean(), { nil: undefined }), {
     minLength: 10,
     maxLength: 10,
@@ -86,7 +86,7 @@ test('a vote is decided when the missing ones cannot change it', () => {
   )
 })
 
-test('no voters commit everything and win every vote', () => {
+test('an empty voter set commits everything and wins every vote', () => {
   expect(majorityCommittedIndex(new Set(), () => undefined)).toBe(UNBOUNDED_INDEX)
   expect(majorityVoteResult(new Set(), new Map())).toBe('won')
 })

@@ -1,4 +1,4 @@
-// Goal: the ring counts what is under way. Method: against a plain list.
+// Goal: the ring buffer tracks in-flight messages. Method: compare with a plain list.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { logIndex } from '../../../../src/base/ids.js'
@@ -41,13 +41,13 @@ test('equals a list of messages under random sends and acknowledgements', () => 
   )
 })
 
-test('adding to a full window is a programmer error', () => {
+test('adding to a full window is an invariant violation', () => {
   const inflights = new Inflights({ countMax: 1, bytesMax: 10 })
   inflights.add(logIndex(1), 1)
   expect(() => inflights.add(logIndex(2), 1)).toThrow('the in-flight window has a free slot')
 })
 
-test('the ring grows in order, wherever its oldest message lies', () => {
+test('the ring buffer keeps its order when it grows after wrapping around', () => {
   const inflights = new Inflights({ countMax: 100, bytesMax: Number.POSITIVE_INFINITY })
   for (let index = 1; index <= 8; index++) inflights.add(logIndex(index), 1)
   inflights.freeUpTo(logIndex(5))
