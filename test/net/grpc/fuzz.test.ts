@@ -1,4 +1,7 @@
-/** Mutated input of a printed seed: the server neither throws nor grows, and still answers what is right. */
+/**
+ * Fuzzes the server with mutated input from a printed seed. It must not throw or grow, and must
+ * still serve valid requests.
+ */
 import { expect, test } from 'vitest'
 import { fuzzHttp2 } from '../../support/fuzz-http2.js'
 import { testSeed } from '../../support/test-seed.mjs'
@@ -7,7 +10,7 @@ import { EchoState, echoMethods } from './echo-service.js'
 const cases = Number(process.env.FUZZ_CASES ?? 4000)
 const seed = testSeed()
 
-test(`${cases} mutated pieces of seed ${seed} harm no other client`, {
+test(`${cases} mutated inputs from seed ${seed} do not affect other clients`, {
   timeout: 3_600_000,
 }, async () => {
   const methods = echoMethods(new EchoState()).filter(({ path }) => !path.endsWith('Count'))

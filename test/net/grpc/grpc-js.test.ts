@@ -80,12 +80,12 @@ const failure = (promise: Promise<unknown>): Promise<ServiceError> =>
   )
 
 describe('unary calls', () => {
-  test('a request is answered', async () => {
+  test('a request gets a response', async () => {
     const answer = await unary({ text: 'hello', count: 42 })
     expect(answer).toMatchObject({ text: 'hello', count: 42 })
   })
 
-  test('hundreds of calls at once each get their own answer', async () => {
+  test('hundreds of concurrent calls each get their own response', async () => {
     const answers = await Promise.all(
       Array.from({ length: 300 }, (_, at) => unary({ text: `n${at}`, count: at })),
     )
@@ -94,11 +94,11 @@ describe('unary calls', () => {
     )
   })
 
-  test('a reply may come in a later turn', async () => {
+  test('a handler may reply asynchronously', async () => {
     expect(await unary({ text: 'later', count: 20 })).toMatchObject({ text: 'later' })
   })
 
-  test('an empty message is a message', async () => {
+  test('an empty message is valid', async () => {
     expect(await unary({})).toMatchObject({ text: '', count: 0 })
   })
 
@@ -108,14 +108,14 @@ describe('unary calls', () => {
     expect(error.details).toBe('no such note: ä%\n')
   })
 
-  test('a handler that throws answers INTERNAL and the error is reported', async () => {
+  test('a handler that throws gives INTERNAL, and the error is reported', async () => {
     const error = await failure(unary({ text: 'throw' }))
     expect(error.code).toBe(13)
     expect(server.errors).toEqual([new Error('handler broke')])
     expect(await unary({ text: 'still' })).toMatchObject({ text: 'still' })
   })
 
-  test('unknown methods and services are refused as grpc-go does', async () => {
+  test('unknown methods and services are rejected as by grpc-go', async () => {
     const method = await failure(unary({}, { method: 'Nothing' }))
     expect(method).toMatchObject({
       code: 12,
@@ -133,7 +133,7 @@ describe('unary calls', () => {
     expect(answer.text).toBe('plain|\u0000\u0001\u00ff')
   })
 
-  test('a deadline that passes ends the call and notifies the handler', async () => {
+  test('an expired deadline ends the call and notifies the handler', async () => {
     // A busy machine lets the deadline of a call pass before it has left: then it is made again.
     while (server.state.lastCall === undefined) {
       const error = await failure(unary({ text: 'wait' }, { deadlineMs: 200 }))
@@ -144,7 +144,7 @@ describe('unary calls', () => {
     expect(server.grpc.deadlines.count).toBe(0)
   })
 
-  test('a deadline that is kept is forgotten', async () => {
+  test('the deadline of a completed call is removed', async () => {
     await unary({ text: 'x' }, { deadlineMs: 60_000 })
     expect(server.grpc.deadlines.count).toBe(0)
     expect(server.state.lastCall?.deadlineMs).toBeLessThan(performance.now() + 60_001)
@@ -156,7 +156,7 @@ describe('unary calls', () => {
     expect(Buffer.compare(answer.blob ?? new Uint8Array(0), blob)).toBe(0)
   })
 
-  test('a request over the limit is refused in grpc-go words', async () => {
+  test("an oversized request is rejected with grpc-go's message", async () => {
     const error = await failure(unary({ blob: new Uint8Array(4 << 20) }))
     expect(error.code).toBe(8)
     expect(error.details).toBe('grpc: received message larger than max (4194309 vs. 4194304)')
@@ -198,7 +198,7 @@ describe('streams', () => {
     expect(error).toMatchObject({ code: 9, details: 'counted too far' })
   })
 
-  test('a client that does not read stops the handler until it does', async () => {
+  test('a client that does not read applies backpressure to the handler', async () => {
     const stream = count({ count: 2_000, blob: new Uint8Array(10_000) })
     stream.pause()
     await until(() => server.state.drained > 0)
@@ -229,7 +229,7 @@ describe('streams', () => {
     expect(answer.count).toBe(5050 + 100 * 50_000)
   })
 
-  test('both sides talk in turn, with shared encodings of any size', async () => {
+  test('a bidirectional stream carries pre-encoded responses of any size', async () => {
     const stream = chat()
     const seen: NoteValue[] = []
     stream.on('data', (note: NoteValue) => {
@@ -288,7 +288,7 @@ describe('streams', () => {
 })
 
 describe('drain', () => {
-  test('calls under way finish, then the connection ends', async () => {
+  test('in-flight calls finish before the connection closes', async () => {
     const answer = unary({ text: 'later', count: 60 })
     await until(() => server.state.lastCall !== undefined)
     await server.grpc.drain(5_000)
@@ -296,7 +296,7 @@ describe('drain', () => {
     expect(server.grpc.connectionCount).toBe(0)
   })
 
-  test('what does not finish in time is cut off', async () => {
+  test('calls that exceed the drain timeout are cancelled', async () => {
     const answer = failure(unary({ text: 'wait' }))
     await until(() => server.state.lastCall !== undefined)
     await server.grpc.drain(30)

@@ -1,4 +1,4 @@
-/** The two services that every gRPC tool knows: what they answer, seen by a real client. */
+/** Tests the standard gRPC health and reflection services with a real client. */
 import type { Client } from '@grpc/grpc-js'
 import { credentials, loadPackageDefinition, type ServiceError } from '@grpc/grpc-js'
 import { loadSync } from '@grpc/proto-loader'
@@ -73,7 +73,7 @@ const check = (client: HealthClient, service: string): Promise<{ status: string 
     client.Check({ service }, (error, value) => (error ? reject(error) : resolve(value)))
   })
 
-test('Check answers what was set, and NOT_FOUND for an unknown service', async () => {
+test('Check returns the current status, and NOT_FOUND for an unknown service', async () => {
   const client = healthClient()
   expect(await check(client, '')).toEqual({ status: 'NOT_SERVING' })
   health.setStatus('', 'SERVING')
@@ -175,7 +175,7 @@ test('reflection gives the file of a symbol, with full type names', async () => 
   expect(filesOf(again).map((each) => each.name)).toEqual([file?.name])
 })
 
-test('reflection sends what a file needs along with it, each file once a stream', async () => {
+test('reflection sends a file with its dependencies, each once per stream', async () => {
   const [first, second] = await reflect(
     'v1',
     { file_containing_symbol: 'etcdserverpb.KV' },
@@ -192,7 +192,7 @@ test('reflection sends what a file needs along with it, each file once a stream'
   expect(filesOf(byName).map((file) => file.package)).toEqual(['mvccpb'])
 })
 
-test('reflection says what it does not have', async () => {
+test('reflection returns errors for unknown symbols, files and requests', async () => {
   const replies = await reflect(
     'v1',
     { file_containing_symbol: 'no.Such' },

@@ -1,5 +1,5 @@
-// Goal: a call within the process goes as one over a socket does: all kinds of calls, metadata, failures, cancellation,
-// deadlines, and no side sends faster than the other one reads. Method: the echo service, called without sockets.
+// Goal: an in-process call behaves like one over a socket, in all call kinds, metadata, failures,
+// cancellation, deadlines and backpressure. Method: call the echo service without sockets.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { MemoryChannel } from '../../../src/net/grpc/memory-channel.js'
 import type { GrpcStatus } from '../../../src/ports/rpc.js'
@@ -45,7 +45,7 @@ async function countsOf(responses: AsyncIterable<NoteValue>): Promise<(number | 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 describe('unary', () => {
-  test('a request is answered, and metadata arrives', async () => {
+  test('a request gets a response, and metadata reaches the handler', async () => {
     expect(await channel.unary(UNARY, { text: 'x', count: 3 })).toMatchObject({
       text: 'x',
       count: 3,
@@ -96,7 +96,7 @@ describe('unary', () => {
 })
 
 describe('streams', () => {
-  test('responses come in order, and end as the handler says', async () => {
+  test("responses arrive in order, followed by the handler's status", async () => {
     const stream = channel.stream(COUNT)
     await stream.send({ count: 3 })
     expect(await countsOf(stream.responses)).toEqual([1, 2, 3])
@@ -106,7 +106,7 @@ describe('streams', () => {
     await expect(failing.responses.next()).rejects.toMatchObject({ status: 9 })
   })
 
-  test('requests go in, one response comes back', async () => {
+  test('a client stream gets one response', async () => {
     const stream = channel.stream(called('Sum'))
     for (const count of [1, 2, 3]) await stream.send({ count })
     await stream.end()
@@ -138,7 +138,7 @@ describe('streams', () => {
     expect((await stream.responses.next()).done).toBe(true)
   })
 
-  test('a client that stops reading responses cancels the call, and neither side waits any more', async () => {
+  test('leaving the response iterator cancels the call and unblocks both sides', async () => {
     const stream = channel.stream(CHAT)
     await stream.send({ text: 'big', blob: new Uint8Array(2000) })
     const held = stream.send({ text: 'never' })

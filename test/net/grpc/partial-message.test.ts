@@ -16,7 +16,7 @@ class Account {
 const bytesOf = (length: number, ...body: number[]): Uint8Array =>
   Uint8Array.of(0, length >>> 24, length >>> 16, length >>> 8, length, ...body)
 
-test('a message takes its own bytes and leaves those of the next one', () => {
+test('a message consumes only its own bytes', () => {
   const budget = new Account()
   const message = new PartialMessage(DEFAULT_GRPC_LIMITS, budget)
   const bytes = bytesOf(3, 7, 8, 9, 1, 2)
@@ -30,7 +30,7 @@ test('a message takes its own bytes and leaves those of the next one', () => {
   expect(budget.bytes).toBe(0)
 })
 
-test('a length alone holds no memory, and one over the limit ends the call', () => {
+test('a length prefix alone reserves no memory, and an oversized one fails the call', () => {
   const budget = new Account()
   const limits = { ...DEFAULT_GRPC_LIMITS, receiveBytesMax: 1_000_000 }
   const message = new PartialMessage(limits, budget)
@@ -42,7 +42,7 @@ test('a length alone holds no memory, and one over the limit ends the call', () 
   })
 })
 
-test('a message of which a sixteenth has come has a buffer of its size', () => {
+test('the full buffer is allocated once a sixteenth of the message has arrived', () => {
   const budget = new Account()
   const message = new PartialMessage(DEFAULT_GRPC_LIMITS, budget)
   const length = 131_100

@@ -1,11 +1,11 @@
-// Goal: a handler knows its client by the name that Go would take from the certificate. Method: a call over TLS by a client
-// whose certificate has two common names.
+// Goal: a handler gets the same client name that Go would read from the certificate. Method: a TLS
+// call with a certificate that has two common names.
 import { credentials } from '@grpc/grpc-js'
 import { expect, test } from 'vitest'
 import { issue } from '../../platform/tls/issuer.js'
 import { echoClient, echoDefinition, startEchoServer } from './echo-service.js'
 
-test('of several common names the last one counts', async () => {
+test('the last of several common names identifies the client', async () => {
   const root = await issue('root', { authority: true })
   const own = await issue('server', {}, root)
   const shown = await issue('client', { commonName: 'eve, CN=ann' }, root)

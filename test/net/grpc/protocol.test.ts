@@ -1,4 +1,6 @@
-/** gRPC over raw frames: what real clients never send, and the small parts of the protocol by themselves. */
+/**
+ * Tests gRPC with raw frames that real clients never send, and the protocol helpers in isolation.
+ */
 import { once } from 'node:events'
 import { connect } from 'node:http2'
 import { gzipSync } from 'node:zlib'
@@ -77,12 +79,12 @@ describe('metadata', () => {
     ['2,000 fields', 2_000, 10],
     ['one field of 200 kB', 1, 200_000],
     ['1 MB in ten fields', 10, 100_000],
-  ])('%s are taken, as by grpc-go', async (_what, count, bytes) => {
+  ])('%s are accepted, as by grpc-go', async (_what, count, bytes) => {
     await start()
     expect(await answer(1, fieldsOf(count, bytes))).toEqual(['0', undefined])
   })
 
-  test('what is over a limit is refused with a status that names it, and the connection lives', async () => {
+  test('metadata over a limit is rejected with a status that names it, and the connection stays open', async () => {
     await start({ http2Limits: { headerListBytesMax: 10_000, headerCountMax: 20 } })
     expect(await answer(1, fieldsOf(2, 10_000))).toEqual([
       '8',
@@ -96,7 +98,7 @@ describe('metadata', () => {
     expect(await answer(5, [])).toEqual(['0', undefined])
   })
 
-  test('the refusal is gRPC also when the content type comes behind the metadata', async () => {
+  test('oversized metadata gets a gRPC error even if content-type comes after it', async () => {
     await start({ http2Limits: { headerListBytesMax: 10_000 } })
     const fields = [...pseudo('/test.Echo/Unary'), ...fieldsOf(2, 10_000), ...GRPC]
     client.send(largeHeaders(1, END, block(...fields)))
@@ -127,7 +129,7 @@ describe("the client's SETTINGS", () => {
     session.close()
   })
 
-  test('a message is cut to the list of fields that the client reads', async () => {
+  test("a status message is truncated to the client's maximum header list size", async () => {
     server = await startEchoServer()
     client = RawClient.open(server.port, [6, 240])
     client.send(headers(1, END, call('Missing')))
@@ -135,7 +137,7 @@ describe("the client's SETTINGS", () => {
   })
 })
 
-describe('requests that are refused', () => {
+describe('rejected requests', () => {
   test.each<readonly [string, Uint8Array, string, string, string]>([
     [
       'another content-type',
@@ -283,7 +285,7 @@ describe('requests that are refused', () => {
     expect(client.bodyBytes(1)).toBe(0)
   })
 
-  test('too many unfinished messages', async () => {
+  test('unfinished messages beyond the memory budget', async () => {
     await start({ memory: callMemoryOf(new MemoryBudget(30_000), 128) })
     client.send(headers(1, OPEN, call('Unary')), frame(FRAME.DATA, 0, 1, message(hello, 0, 40_000)))
     client.send(headers(3, OPEN, call('Unary')), frame(FRAME.DATA, 0, 3, message(hello, 0, 40_000)))
@@ -295,7 +297,7 @@ describe('requests that are refused', () => {
 })
 
 describe('messages', () => {
-  test('a message arrives however its frames cut it, byte by byte too', async () => {
+  test('a message is reassembled from frames of one byte', async () => {
     await start()
     const bytes = message(Note.encode({ text: 'abc', count: 300 }))
     client.send(headers(1, OPEN, call('Unary')))
@@ -305,7 +307,7 @@ describe('messages', () => {
     expect(answer?.payload.equals(bytes)).toBe(true)
   })
 
-  test('requests that came in one large read stay as they were when the next is read', async () => {
+  test('requests from one large read are not overwritten by the next read', async () => {
     await start()
     const note = (fill: number): Buffer =>
       message(Note.encode({ text: 'later', count: 50, blob: new Uint8Array(12_000).fill(fill) }))
@@ -324,7 +326,7 @@ describe('messages', () => {
     }
   })
 
-  test('many messages in one frame', async () => {
+  test('many messages in one frame are all delivered', async () => {
     await start()
     const many = Buffer.concat(
       Array.from({ length: 100 }, (_, at) => message(Note.encode({ count: at }))),
@@ -335,7 +337,7 @@ describe('messages', () => {
     expect(Note.decode(answer?.payload.subarray(5) ?? new Uint8Array(0)).count).toBe(4950)
   })
 
-  test('gzip that is broken is refused', async () => {
+  test('corrupt gzip data is rejected', async () => {
     await start()
     const zipped = gzipSync(hello)
     client.send(headers(1, OPEN, call('Unary', 'grpc-encoding', 'gzip')), send(message(zipped, 1)))
@@ -345,7 +347,7 @@ describe('messages', () => {
     expect((await status(3))[0]).toBe('13')
   })
 
-  test('all replies of a turn leave in one write', async () => {
+  test('all replies of one event-loop iteration are sent in one write', async () => {
     const state = new EchoState()
     await start({ methods: echoMethods(state) })
     const later = message(Note.encode({ text: 'later', count: 30 }))
@@ -367,7 +369,7 @@ describe('messages', () => {
     expect(writes).toHaveLength(2)
   })
 
-  test('a client that asks on and never reads is not read any more', async () => {
+  test('a client that sends without reading gets no more flow-control credit', async () => {
     await start({
       limits: { sendQueueBytesMax: 5_000 },
       http2Limits: { streamWindowBytes: 20_000 },
@@ -389,7 +391,7 @@ describe('messages', () => {
 })
 
 describe('the server', () => {
-  test('an InvariantViolation of a handler ends the process, outside of every catch', async () => {
+  test('an InvariantViolation in a handler is rethrown as an uncaught exception', async () => {
     const [unary] = echoMethods(new EchoState())
     if (unary === undefined) throw new Error('no method')
     const broken = {
@@ -410,7 +412,7 @@ describe('the server', () => {
     expect(server.errors).toEqual([])
   })
 
-  test('a connection that comes during a drain gets GOAWAY and ends', async () => {
+  test('a connection accepted during a drain gets GOAWAY and is closed', async () => {
     await start()
     client.send(headers(1, OPEN, call('Chat')))
     await client.sync()
@@ -423,7 +425,7 @@ describe('the server', () => {
     await drained
   })
 
-  test('the observer hears of every call once', async () => {
+  test('the observer is notified once for every call', async () => {
     const heard: string[] = []
     await start({
       observer: {
@@ -456,7 +458,7 @@ function throwsInvariant(run: () => void): boolean {
   }
 }
 
-describe('small parts', () => {
+describe('helpers', () => {
   test.each([
     ['1H', 3_600_000],
     ['2M', 120_000],
@@ -468,7 +470,7 @@ describe('small parts', () => {
     ['123456789S', 'transport: timeout string is too long: "123456789S"'],
     ['12x', 'transport: timeout unit is not recognized: "12x"'],
     ['aS', 'strconv.ParseInt: parsing "a": invalid syntax'],
-  ])('the timeout %s', (text, expected) => {
+  ])('parses the timeout %s', (text, expected) => {
     expect(parseTimeout(text)).toBe(expected)
   })
 
@@ -478,7 +480,7 @@ describe('small parts', () => {
     expect(goQuote('a"b\\\n\x01ä')).toBe('"a\\"b\\\\\\n\\x01\\xe4"')
   })
 
-  test('deadlines are called in time, once, and not when removed', async () => {
+  test('deadlines fire on time and once, unless they are removed', async () => {
     const wheel = new DeadlineWheel(() => performance.now())
     const called: number[] = []
     const entry = (name: number): DeadlineEntry => ({

@@ -1,5 +1,5 @@
-// Goal: Node's server keeps the manners of Go's where the comparison with etcd
-// (test/interop/api/http-headers.test.ts) cannot look. Method: raw bytes to a server of its own.
+// Goal: Node's HTTP server behaves like Go's in cases that test/interop/api/http-headers.test.ts
+// cannot compare with etcd. Method: send raw bytes to a test server.
 import { once } from 'node:events'
 import type { Server } from 'node:http'
 import { type AddressInfo, connect, createServer, type Server as SocketServer } from 'node:net'
@@ -39,7 +39,7 @@ async function exchange(text: string): Promise<string> {
 const get = (path: string, ...headers: readonly string[]): string =>
   [`GET ${path} HTTP/1.1`, ...headers, 'Connection: close', '', ''].join('\r\n')
 
-test('names of headers are written as Go writes them, but in lists as they are', async () => {
+test('header names are canonicalized as in Go, unless they are given as a raw list', async () => {
   const host = 'Host: x'
   expect(await exchange(get('/object', host))).toMatch(/\r\nX-Etcd-Index: 1\r\nContent-Type: a\r\n/)
   expect(await exchange(get('/reason', host))).toMatch(/^HTTP\/1\.1 200 Fine\r\nX-A: 1\r\n/)
@@ -47,18 +47,18 @@ test('names of headers are written as Go writes them, but in lists as they are',
   expect(await exchange(get('/none', host))).toMatch(/^HTTP\/1\.1 200 OK\r\n/)
 })
 
-test('a connection that stays open is not spoken of', async () => {
+test('a persistent connection gets no keep-alive header', async () => {
   const kept = ['GET /object HTTP/1.1', 'Host: x', '', ''].join('\r\n')
   expect(await exchange(kept + get('/list', 'Host: x'))).not.toMatch(/keep-alive/i)
 })
 
-test('an empty expectation is as none', async () => {
+test('an empty Expect header is ignored', async () => {
   expect(await exchange(get('/asked', 'Host: x', 'Expect:'))).toMatch(/^HTTP\/1\.1 200 OK\r\n/)
   expect(await exchange(get('/other', 'Host: x', 'Expect: y'))).toMatch(/^HTTP\/1\.1 417 /)
   expect(served).toEqual(['/asked'])
 })
 
-test('a client that has closed its side gets the answer that is still to come', async () => {
+test('a half-closed client gets its pending response', async () => {
   const socket = connect((sockets.address() as AddressInfo).port, '127.0.0.1')
   socket.setEncoding('latin1').end('GET /slow HTTP/1.1\r\nHost: x\r\n\r\n')
   let received = ''
@@ -66,7 +66,7 @@ test('a client that has closed its side gets the answer that is still to come', 
   expect(received).toContain('late')
 })
 
-test('no handler sees a request whose host is missing, double or malformed', async () => {
+test('no handler sees a request whose Host header is missing, duplicated or malformed', async () => {
   const texts = await Promise.all(
     [[], ['Host: a', 'Host: b'], ['Host: a/b']].map((hosts) => exchange(get('/', ...hosts))),
   )
@@ -81,7 +81,7 @@ test('no handler sees a request whose host is missing, double or malformed', asy
   expect(served).toEqual(['/old'])
 })
 
-test('what is read after the end of a connection does not cut its last words off', async () => {
+test('further input does not truncate the error response on a closing connection', async () => {
   const twice = `${get('/', 'Host: a', 'Host: b')}\x00nonsense\r\n\r\n`
   expect(await exchange(twice)).toMatch(/400 Bad Request$/)
   expect(await exchange('\x00nonsense\r\n\r\n')).toMatch(/400 Bad Request$/)

@@ -1,5 +1,5 @@
-// Goal: health, version, metrics and access control answer as etcd's do. Method: requests injected into fastify, with
-// a member made of switches behind it; the texts were read from a running etcd.
+// Goal: the health, version and metrics endpoints and access control respond as in etcd. Method:
+// fastify's inject with a fake member; the texts were recorded from etcd.
 import { once } from 'node:events'
 import { gunzipSync } from 'node:zlib'
 import fastify, { type FastifyInstance, type InjectOptions } from 'fastify'
@@ -74,7 +74,7 @@ async function ask(
   return { status: statusCode, body, headers }
 }
 
-test('/ shows a browser what this is, and is unknown to others, as on etcd', async () => {
+test('/ serves a front page to browsers, and 404 to other clients as etcd does', async () => {
   registerFrontPage(app, source, { hasGateway: true, hasConsole: true, hasV2: false })
   const page = await ask({ url: '/', headers: { accept: 'text/html,*/*;q=0.8' } })
   expect(page).toMatchObject({
@@ -93,7 +93,7 @@ test.each([
   ['deflate, GZIP;q=0.5', 'gzip'],
   ['gzip;q=0, identity', undefined],
   ['', undefined],
-])('/metrics for a client that takes %j', async (accepted, coding) => {
+])('/metrics honours Accept-Encoding %j', async (accepted, coding) => {
   const answer = await app.inject({ url: '/metrics', headers: { 'accept-encoding': accepted } })
   expect(answer.headers['content-encoding']).toBe(coding)
   const { rawPayload } = answer
@@ -126,7 +126,7 @@ describe('/health', () => {
     expect(member.reasons).toEqual([[line, { alarm: kind }]])
   })
 
-  test('is false without a leader, unless only this member is asked', async () => {
+  test('is false without a leader, unless the check is serializable', async () => {
     member.hasLeader = false
     expect(await ask('/health')).toMatchObject({
       status: 503,
@@ -155,7 +155,7 @@ describe('/health', () => {
     expect((await ask('/health?serializable=true')).status).toBe(200)
   })
 
-  test('knows GET only', async () => {
+  test('allows only GET', async () => {
     for (const method of ['PUT', 'POST', 'DELETE', 'HEAD'] as const) {
       expect(await ask({ method, url: '/health' })).toMatchObject({
         status: 405,
@@ -167,7 +167,7 @@ describe('/health', () => {
 })
 
 describe('/livez and /readyz', () => {
-  test('say ok, or each check when asked for more', async () => {
+  test('return ok, and list each check with ?verbose', async () => {
     expect(await ask('/livez')).toMatchObject({ status: 200, body: 'ok\n' })
     expect((await ask('/livez?verbose')).body).toBe('[+]serializable_read ok\nok\n')
     expect((await ask('/readyz?verbose')).body).toBe(
@@ -198,14 +198,14 @@ describe('/livez and /readyz', () => {
     expect((await ask('/livez')).status).toBe(503)
   })
 
-  test('leave out what is excluded, and do not fail for want of space', async () => {
+  test('skip excluded checks, and ignore the NOSPACE alarm', async () => {
     member.failing = { linearizable: 'NO_LEADER' }
     member.alarms = ['NOSPACE']
     expect((await ask('/readyz?exclude=linearizable_read')).status).toBe(200)
     expect((await ask('/readyz?exclude=linearizable_read&exclude=non_learner')).body).toBe('ok\n')
   })
 
-  test('have a page for each check', async () => {
+  test('have an endpoint for each check', async () => {
     member.isLearner = true
     expect(await ask('/readyz/non_learner')).toMatchObject({ status: 503 })
     expect(await ask('/readyz/linearizable_read')).toMatchObject({ status: 200, body: 'ok\n' })
@@ -215,8 +215,8 @@ describe('/livez and /readyz', () => {
   })
 })
 
-describe('the other pages', () => {
-  test('/version names server and cluster', async () => {
+describe('other endpoints', () => {
+  test('/version reports the server, cluster and storage versions', async () => {
     expect(await ask('/version')).toMatchObject({
       status: 200,
       body: '{"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"}',
@@ -234,7 +234,7 @@ describe('the other pages', () => {
     })
   })
 
-  test('/debug/vars holds the command line and the figures of the member', async () => {
+  test('/debug/vars has the command line and the Raft status', async () => {
     const vars: unknown = JSON.parse((await ask('/debug/vars')).body)
     expect(vars).toMatchObject({ 'raft.status': { id: '1' } })
     expect(vars).toHaveProperty('cmdline')
@@ -256,7 +256,7 @@ describe('access control', () => {
   }
   const from = (headers: Record<string, string>): InjectOptions => ({ url: '/health', headers })
 
-  test('lets every origin read when none is named, or all are', async () => {
+  test('allows every origin if the CORS list is empty or contains *', async () => {
     for (const corsOrigins of [[], ['*'], ['http://a', '*']]) {
       guard({ corsOrigins })
       expect((await ask('/health')).headers).toMatchObject({
@@ -267,7 +267,7 @@ describe('access control', () => {
     }
   })
 
-  test('names the origin that is allowed, and no other', async () => {
+  test('sends CORS headers only for an allowed origin', async () => {
     guard({ corsOrigins: ['http://a', 'http://b'] })
     const allowed = await ask(from({ origin: 'http://b' }))
     expect(allowed.headers['access-control-allow-origin']).toBe('http://b')
@@ -278,7 +278,7 @@ describe('access control', () => {
     }
   })
 
-  test('answers OPTIONS on any path with nothing', async () => {
+  test('responds to OPTIONS on any path with an empty 200', async () => {
     guard({})
     expect(await ask({ method: 'OPTIONS', url: '/health' })).toMatchObject({
       status: 200,
@@ -287,7 +287,7 @@ describe('access control', () => {
     expect(await ask({ method: 'OPTIONS', url: '/none' })).toMatchObject({ status: 200, body: '' })
   })
 
-  test('refuses a plain request that was addressed to another host', async () => {
+  test('rejects a plaintext request for an unlisted host', async () => {
     guard({ hostWhitelist: ['localhost', '::1'] })
     const answer = await ask(from({ host: '127.0.0.1:2379' }))
     expect(answer.status).toBe(421)
@@ -313,7 +313,7 @@ This requirement has been added to help prevent "DNS Rebinding" attacks (CVE-201
     expect((await ask(from({ host: '[::1]:2379' }))).status).toBe(200)
   })
 
-  test('takes the host as Go does: without its port, with or without brackets', async () => {
+  test('parses the host as Go does: without its port, with or without brackets', async () => {
     guard({ hostWhitelist: ['good.test', '::1'] })
     for (const host of ['good.test', 'good.test:', 'good.test:1', '::1', '[::1]', '[::1]:']) {
       expect(await ask(from({ host })), host).toMatchObject({ status: 200 })
@@ -334,20 +334,20 @@ This requirement has been added to help prevent "DNS Rebinding" attacks (CVE-201
     return String(bytes).slice(9, 12)
   }
 
-  test('a host in the target counts before the header', async () => {
+  test('prefers the host of an absolute target to the Host header', async () => {
     guard({ hostWhitelist: ['good.test'] })
     expect(await statusOver(false, 'http://evil.test/health', 'good.test')).toBe('421')
     expect(await statusOver(false, 'http://good.test@evil.test:1/health', 'good.test')).toBe('421')
     expect(await statusOver(false, 'http://good.test:2379/health', 'evil.test')).not.toBe('421')
   })
 
-  test('looks at the host of each connection that is not over TLS', async () => {
+  test('checks the host only on plaintext connections', async () => {
     guard({ hostWhitelist: ['good.test'] })
     expect(await statusOver(true, '/health', 'evil.test')).toBe('200')
     expect(await statusOver(false, '/health', 'evil.test')).toBe('421')
   })
 
-  test('does not look at the host when all are allowed', async () => {
+  test('skips the host check if all hosts are allowed', async () => {
     for (const hostWhitelist of [[], ['*']]) {
       guard({ hostWhitelist })
       expect((await ask(from({ host: 'evil' }))).status).toBe(200)

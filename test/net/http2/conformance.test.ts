@@ -1,6 +1,6 @@
 /**
- * RFC 9113's MUSTs, walked with a client that sends raw bytes: what is right is answered, what breaks a rule
- * of the connection ends it with the right code, what breaks a rule of a stream ends the stream alone.
+ * Checks the MUST rules of RFC 9113 with a raw client. Valid input gets a response, a connection
+ * error closes the connection with the right code, and a stream error resets only its stream.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type HelloServer, startHelloServer } from './hello-server.js'
@@ -187,7 +187,7 @@ const connectionErrors: readonly Rule[] = [
   ],
 ]
 
-describe('errors of the connection', () => {
+describe('connection errors', () => {
   test.each(connectionErrors)('%s', async (_rule, bytes, code) => {
     const client = new RawClient(server.port)
     client.send(PREFACE, ...bytes())
@@ -196,14 +196,14 @@ describe('errors of the connection', () => {
     expect(client.isClosed).toBe(true)
   })
 
-  test('3.4 bytes that are no preface', async () => {
+  test('3.4 an invalid preface', async () => {
     const client = new RawClient(server.port)
     client.send(Buffer.from('GET / HTTP/1.1\r\nhost: localhost\r\n\r\n'))
     expect(codeName((await client.goAway())?.code)).toBe('PROTOCOL_ERROR')
     await client.until(() => false)
   })
 
-  test('5.2.1 the window of the connection is granted again as it is used', async () => {
+  test('5.2.1 the connection window is replenished as it is used', async () => {
     const small = await startHelloServer({
       connectionWindowBytes: 65_535,
       streamWindowBytes: 1 << 20,
@@ -323,7 +323,7 @@ const streamErrors: readonly Rule[] = [
   ],
 ]
 
-describe('errors of a stream', () => {
+describe('stream errors', () => {
   test.each(streamErrors)('%s', async (_rule, bytes, code) => {
     const client = RawClient.open(server.port)
     client.send(...bytes())
@@ -340,7 +340,7 @@ describe('errors of a stream', () => {
     client.close()
   })
 
-  test('5.2.1 more DATA than the window of the stream', async () => {
+  test('5.2.1 DATA beyond the stream window', async () => {
     const small = await startHelloServer({ streamWindowBytes: 10_000 })
     const client = RawClient.open(small.port)
     client.send(headers(1, OPEN, request('/wait')), data(1, 10_001))
@@ -350,7 +350,7 @@ describe('errors of a stream', () => {
   })
 })
 
-describe('what is right', () => {
+describe('valid input', () => {
   test.each<[string, () => readonly Uint8Array[]]>([
     [
       '4.1 reserved bit of the stream id is ignored',
@@ -414,7 +414,7 @@ describe('what is right', () => {
     client.close()
   })
 
-  test('6.7 a ping is answered with its own bytes, an acknowledgement is not', async () => {
+  test('6.7 a PING is echoed, and a PING acknowledgement is not', async () => {
     const client = RawClient.open(server.port)
     client.send(frame(FRAME.PING, FLAG.ACK, 0, '1111111111111111'))
     client.send(frame(FRAME.PING, 0, 0, '0102030405060708'))
@@ -424,7 +424,7 @@ describe('what is right', () => {
     client.close()
   })
 
-  test('6.9 a response waits for both windows and goes on with each update', async () => {
+  test('6.9 a response waits for both windows, and resumes with each update', async () => {
     const client = RawClient.open(server.port, [4, 10])
     client.send(headers(1, END, request('/big')))
     await client.sync()
@@ -441,7 +441,7 @@ describe('what is right', () => {
     client.close()
   })
 
-  test('6.9.2 a window that was made smaller may be negative until updates make up for it', async () => {
+  test('6.9.2 a reduced window may be negative until updates compensate', async () => {
     const client = RawClient.open(server.port, [4, 100])
     client.send(headers(1, END, request('/size/5000')))
     await client.sync()
@@ -454,7 +454,7 @@ describe('what is right', () => {
     client.close()
   })
 
-  test('frames of streams that wait for the connection take turns', async () => {
+  test('streams blocked on the connection window are served round-robin', async () => {
     const client = RawClient.open(server.port, [4, 1 << 20])
     client.send(headers(1, END, request('/big')), headers(3, END, request('/big')))
     await client.sync()
@@ -464,7 +464,7 @@ describe('what is right', () => {
     client.close()
   })
 
-  test('turns go on with the next update: a small answer does not wait for the large ones', async () => {
+  test('round-robin continues across window updates, so that a small response is not starved', async () => {
     const client = RawClient.open(server.port, [4, 1_000_000])
     for (const [id, size] of [
       [1, 500_000],
@@ -481,7 +481,7 @@ describe('what is right', () => {
     client.close()
   })
 
-  test('an answer before the end of the request is followed by RST_STREAM NO_ERROR', async () => {
+  test('a response before the end of the request is followed by RST_STREAM NO_ERROR', async () => {
     const client = RawClient.open(server.port)
     client.send(headers(1, OPEN, request('/')), data(1, 10))
     await client.sync()
@@ -495,7 +495,7 @@ describe('what is right', () => {
     client.close()
   })
 
-  test('6.8 a drained connection answers what it has, refuses what is new and ends', async () => {
+  test('6.8 a draining connection finishes open streams, refuses new ones, and closes', async () => {
     const client = RawClient.open(server.port)
     client.send(headers(1, OPEN))
     await client.sync()

@@ -1,4 +1,7 @@
-/** However a connection's bytes are cut into chunks, the same frames come out; and what caches remember. */
+/**
+ * Tests that frames are parsed the same for any chunking of the input, and the per-connection
+ * caches.
+ */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { FlushQueue } from '../../../src/net/http2/framing/flush-queue.js'
@@ -42,7 +45,7 @@ const anyFrame = fc.record({
 })
 
 describe('frames', () => {
-  test('any cut gives the same frames', () => {
+  test('any chunking gives the same frames', () => {
     fc.assert(
       fc.property(
         fc.array(anyFrame, { maxLength: 8 }),
@@ -73,7 +76,7 @@ describe('frames', () => {
     )
   })
 
-  test('byte by byte, and cut off at every place', () => {
+  test('are parsed byte by byte, and from input truncated at any offset', () => {
     const bytes = Buffer.concat([
       PREFACE,
       frame(0, 1, 3, '010203'),
@@ -92,7 +95,7 @@ describe('frames', () => {
     }
   })
 
-  test('a frame over the maximum and a wrong preface stop the reading', () => {
+  test('an oversized frame or an invalid preface stops the reader', () => {
     const large = Buffer.from('004001000000000005', 'hex')
     const rest = frame(6, 0, 0)
     for (const chunks of [
@@ -107,8 +110,8 @@ describe('frames', () => {
   })
 })
 
-describe('what is remembered', () => {
-  test('a header block is known again under the same generation only', () => {
+describe('caches and queues', () => {
+  test('a cached header block is found only under the same table generation', () => {
     const cache = new HeaderBlockCache<string>()
     const block = Uint8Array.of(9, 0x82, 0x86, 0xbe, 9)
     cache.put(block, 1, 4, { generation: 5, value: 'known' })
@@ -119,13 +122,13 @@ describe('what is remembered', () => {
     expect(cache.get(Uint8Array.of(0x82, 0x86, 0xbe), 0, 3, 5)).toBe('known')
   })
 
-  test('large blocks are not kept', () => {
+  test('large header blocks are not cached', () => {
     const cache = new HeaderBlockCache<string>()
     cache.put(new Uint8Array(600), 0, 600, { generation: 1, value: 'large' })
     expect(cache.get(new Uint8Array(600), 0, 600, 1)).toBeUndefined()
   })
 
-  test('the streams closed last, and how', () => {
+  test('recently closed streams are remembered as ended or reset', () => {
     const closed = new ClosedStreams()
     expect(closed.find(1)).toBeUndefined()
     for (let id = 1; id < 200; id += 2) closed.add(id, id % 3 === 0)
@@ -135,7 +138,7 @@ describe('what is remembered', () => {
     expect(closed.find(3)).toBe('reset')
   })
 
-  test('each connection is flushed once, at the end of the turn or on request', async () => {
+  test('each connection is flushed once, in a microtask or on request', async () => {
     const queue = new FlushQueue()
     const flushed: string[] = []
     const connection = (name: string) => ({ flush: () => flushed.push(name) })

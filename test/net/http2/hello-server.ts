@@ -1,4 +1,4 @@
-/** The engine with the smallest application: every request is answered 200 and `hello` once it is whole. */
+/** A minimal HTTP/2 server that responds to every complete request with 200 and `hello`. */
 import { type AddressInfo, createServer } from 'node:net'
 import { FlushQueue } from '../../../src/net/http2/framing/flush-queue.js'
 import { writeField } from '../../../src/net/http2/hpack/encoder.js'

@@ -120,7 +120,7 @@ describe('examples of RFC 7541', () => {
 })
 
 describe('the dynamic table', () => {
-  test('the generation changes with the table only', () => {
+  test('has a generation that changes only when the table does', () => {
     const decoder = create()
     decode(decoder, '82')
     expect(decoder.generation).toBe(0)
@@ -134,7 +134,7 @@ describe('the dynamic table', () => {
     expect(() => decode(decoder, 'be')).toThrow('beyond the table')
   })
 
-  test('it may be made smaller and larger again within the limit', () => {
+  test('can shrink and grow again within the limit', () => {
     const decoder = create(4096)
     decode(decoder, '4003 6162 6301 64')
     expect(decode(decoder, '20 3f e1 1f 82')).toEqual([':method', 'GET'])
@@ -151,7 +151,7 @@ describe('the dynamic table', () => {
     expect(decoder.tableBytes).toBe(0)
   })
 
-  test('it stays the same as a naive table over any sequence of fields', () => {
+  test('matches a reference table for any sequence of fields', () => {
     const field = fc.record({
       name: fc.constantFrom('a', 'bb', 'accept', 'x'.repeat(60)),
       value: fc.string({ unit: fc.constantFrom('a', 'b', 'é', '\u0001', ' '), maxLength: 90 }),
@@ -184,7 +184,7 @@ describe('the dynamic table', () => {
   })
 })
 
-describe('what is not valid', () => {
+describe('invalid input', () => {
   test.each([
     ['index 0', '80', 'index 0'],
     ['an index beyond the table', 'be', 'beyond the table'],
@@ -201,7 +201,7 @@ describe('what is not valid', () => {
     expect(() => decode(create(), bytes)).toThrow(text)
   })
 
-  test('lists over the limit are read to their end but not kept', () => {
+  test('header lists over the limit are decoded to their end, but truncated', () => {
     const decoder = new HpackDecoder({ listBytesMax: 100, fieldCountMax: 256 })
     decode(decoder, '82 82 82')
     expect(decoder.isTruncated).toBe(true)
@@ -219,7 +219,7 @@ describe('Huffman code', () => {
     .array(fc.nat({ max: 255 }), { maxLength: 300 })
     .map((codes) => String.fromCharCode(...codes))
 
-  test('what is encoded is decoded', () => {
+  test('round-trips any string', () => {
     fc.assert(
       fc.property(latin1, (text) => {
         const coded = encodeHuffman(text)
@@ -229,7 +229,7 @@ describe('Huffman code', () => {
     )
   })
 
-  test('what decodes is the only encoding of its text', () => {
+  test('has only one valid encoding for each string', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 24 }), (bytes) => {
         const text = decodeHuffman(bytes, 0, bytes.length)
@@ -239,7 +239,7 @@ describe('Huffman code', () => {
     )
   })
 
-  test('each symbol survives alone', () => {
+  test('round-trips each single symbol', () => {
     for (let code = 0; code < 256; code++) {
       const coded = encodeHuffman(String.fromCharCode(code))
       expect(decodeHuffman(coded, 0, coded.length)).toBe(String.fromCharCode(code))

@@ -1,4 +1,7 @@
-/** Hostile and broken clients: each kind of flood ends its connection, memory stays bounded, others go on. */
+/**
+ * Tests hostile and broken clients: each kind of flood closes its connection, memory stays bounded,
+ * and other clients are unaffected.
+ */
 import type { Socket } from 'node:net'
 import { afterEach, describe, expect, test } from 'vitest'
 import type { Http2Limits } from '../../../src/net/http2/limits.js'
@@ -114,7 +117,7 @@ describe('floods', () => {
     ],
   ]
 
-  test.each(floods)('%s end the connection, and no other', async (_kind, limits, bytes, text) => {
+  test.each(floods)('%s close only their own connection', async (_kind, limits, bytes, text) => {
     await start(limits)
     const other = RawClient.open(server.port)
     const client = RawClient.open(server.port)
@@ -130,7 +133,7 @@ describe('floods', () => {
     other.close()
   })
 
-  test('the same over a longer time is no flood', async () => {
+  test('the same number of pings over a longer time is not a flood', async () => {
     await start({ pingsMax: 50 })
     const client = RawClient.open(server.port)
     for (let round = 0; round < 4; round++) {
@@ -141,7 +144,7 @@ describe('floods', () => {
     client.close()
   })
 
-  test('window updates that answer our own DATA are no flood', async () => {
+  test('window updates for DATA that we sent are not a flood', async () => {
     await start({ windowUpdatesMax: 5 })
     const client = RawClient.open(server.port, [4, 1])
     client.send(headers(1, END, request('/size/60')))
@@ -155,21 +158,21 @@ describe('floods', () => {
 })
 
 /** What ordinary clients send because of what we sent them, or at the end of calls that went well. */
-describe('answers to our own traffic are no flood', () => {
+describe('reactions to our own traffic are not a flood', () => {
   const isWhole = async (client: RawClient): Promise<void> => {
     expect(await client.sync()).toBe(true)
     expect(server.limitEnds).toEqual([])
     client.close()
   }
 
-  test('a ping for each DATA frame, as grpc-go measures its path', async () => {
+  test("a ping for each DATA frame, as in grpc-go's bandwidth estimation", async () => {
     await start({ pingsMax: 5 })
     const client = RawClient.open(server.port)
     client.send(repeat(200, (at) => Buffer.concat([headers(at * 2 + 1), PING])))
     await isWhole(client)
   })
 
-  test('what was earned is spent: pings beyond it are a flood again', async () => {
+  test('pings beyond the earned credit are a flood again', async () => {
     await start({ pingsMax: 5 })
     const client = RawClient.open(server.port)
     client.send(
@@ -179,7 +182,7 @@ describe('answers to our own traffic are no flood', () => {
     expect((await client.goAway())?.text).toBe('too_many_pings')
   })
 
-  test('resets of calls that had an answer, as keep-alives of leases end', async () => {
+  test('resets of calls that had a response, such as lease keep-alives', async () => {
     await start({ resetsMax: 5 })
     const client = RawClient.open(server.port)
     for (let at = 0; at < 50; at++) client.send(headers(at * 2 + 1, END, request('/events')))
@@ -190,7 +193,7 @@ describe('answers to our own traffic are no flood', () => {
     await isWhole(client)
   })
 
-  test('resets of calls that waited long for an answer', async () => {
+  test('resets of calls that waited long for a response', async () => {
     await start({ resetsMax: 5 })
     const client = RawClient.open(server.port)
     for (let at = 0; at < 50; at++) client.send(headers(at * 2 + 1, END, request('/wait')))
@@ -201,7 +204,7 @@ describe('answers to our own traffic are no flood', () => {
     await isWhole(client)
   })
 
-  test('resets that cross our answers, and as many early ones as there were answers', async () => {
+  test('resets that cross our responses, and one early reset per response', async () => {
     await start({ resetsMax: 5, ignoredFramesMax: 5 })
     const client = RawClient.open(server.port)
     const reset = (id: number): Buffer => frame(FRAME.RST_STREAM, 0, id, uint32(8))
@@ -215,7 +218,7 @@ describe('answers to our own traffic are no flood', () => {
     await isWhole(client)
   })
 
-  test('an empty DATA frame behind each piece of a body', async () => {
+  test('an empty DATA frame after each body chunk', async () => {
     await start({ emptyFramesMax: 5 })
     const client = RawClient.open(server.port)
     client.send(
@@ -240,7 +243,7 @@ describe('answers to our own traffic are no flood', () => {
   })
 })
 
-test('late DATA of calls that we ended early is ignored, however many they were', async () => {
+test('late DATA for any number of streams that we reset is ignored', async () => {
   await start({ resetsMax: 5 })
   const client = RawClient.open(server.port)
   const ids = Array.from({ length: 200 }, (_, at) => at * 2 + 1)
@@ -254,7 +257,7 @@ test('late DATA of calls that we ended early is ignored, however many they were'
 })
 
 describe('header limits', () => {
-  test('a list over the limit is answered 431 and leaves the connection whole', async () => {
+  test('an oversized header list gets 431, and the connection stays open', async () => {
     await start({ headerListBytesMax: 2_000 })
     const client = RawClient.open(server.port)
     client.send(headers(1, END, request('/', 'x-large', 'y'.repeat(2_000))), headers(3))
@@ -265,7 +268,7 @@ describe('header limits', () => {
     client.close()
   })
 
-  test('too many fields are answered 431', async () => {
+  test('too many header fields get 431', async () => {
     await start({ headerCountMax: 20 })
     const client = RawClient.open(server.port)
     client.send(headers(1, END, block(...pseudo(), ...Array(40).fill('a'))))
@@ -274,7 +277,7 @@ describe('header limits', () => {
     client.close()
   })
 
-  test('a table that is referred to thousands of times costs no memory', async () => {
+  test('thousands of references to one table entry get 431', async () => {
     await start()
     const client = RawClient.open(server.port)
     const entry = Buffer.concat([Buffer.from('4001617fa11e', 'hex'), Buffer.alloc(4000, 'v')])
@@ -286,7 +289,7 @@ describe('header limits', () => {
 })
 
 describe('time limits', () => {
-  test('a client that sends no preface is cut off', async () => {
+  test('a client that does not complete the preface is disconnected', async () => {
     await start()
     const client = new RawClient(server.port)
     client.send(PREFACE.subarray(0, 10))
@@ -299,7 +302,7 @@ describe('time limits', () => {
   test.each([
     ['a frame that is never finished', () => data(1, 100).subarray(0, 50)],
     ['a header block that is never finished', () => headers(1, 0)],
-  ])('%s is cut off', async (_kind, bytes) => {
+  ])('%s times out', async (_kind, bytes) => {
     await start()
     const client = RawClient.open(server.port)
     await client.sync()
@@ -314,7 +317,7 @@ describe('time limits', () => {
     expect((await client.goAway())?.text).toBe('too_slow')
   })
 
-  test('a connection without requests ends gracefully when a limit is set', async () => {
+  test('an idle connection is closed gracefully after the idle timeout', async () => {
     await start({ idleTimeoutMs: 60_000 })
     const client = RawClient.open(server.port)
     client.send(headers(1, END, request('/wait')))
@@ -328,7 +331,7 @@ describe('time limits', () => {
     client.close()
   })
 
-  test('a client that never answers the ping of a drain is ended all the same', async () => {
+  test('a drain completes even if the client never acknowledges its ping', async () => {
     await start()
     const client = RawClient.open(server.port)
     await client.sync()
@@ -341,7 +344,7 @@ describe('time limits', () => {
     expect(client.frames.filter((each) => each.type === FRAME.GOAWAY)).toHaveLength(2)
   })
 
-  test('a silent client is pinged, and closed when it does not answer', async () => {
+  test('a silent client is pinged, and disconnected if it does not respond', async () => {
     await start({ keepaliveIntervalMs: 7_000, keepaliveTimeoutMs: 3_000 })
     const client = RawClient.open(server.port)
     await client.sync()
@@ -357,7 +360,7 @@ describe('time limits', () => {
     expect(client.isClosed).toBe(true)
   })
 
-  test('a finished reply that is never read is given up', async () => {
+  test('a complete response that is never read is reset', async () => {
     await start({ stallTimeoutMs: 30_000 })
     const client = RawClient.open(server.port, [4, 0])
     client.send(headers(1))
@@ -381,7 +384,7 @@ describe('keep-alive pings', () => {
     }
   }
 
-  test('without requests more than two within two hours are too many', async () => {
+  test('without open streams, more than two in two hours are rejected', async () => {
     await start({ keepaliveMinTimeMs: 5_000 })
     const client = RawClient.open(server.port)
     await pingTwice(client, 60_000, 4)
@@ -391,7 +394,7 @@ describe('keep-alive pings', () => {
     })
   })
 
-  test('with a request they may come at the minimum time apart', async () => {
+  test('with an open stream, are allowed at the minimum interval', async () => {
     await start({ keepaliveMinTimeMs: 5_000 })
     const client = RawClient.open(server.port)
     client.send(headers(1, END, request('/wait')))
@@ -401,7 +404,7 @@ describe('keep-alive pings', () => {
     expect((await client.goAway())?.text).toBe('too_many_pings')
   })
 
-  test('answers that were sent between them forgive', async () => {
+  test('are not counted if a response was sent between them', async () => {
     await start({ keepaliveMinTimeMs: 5_000 })
     const client = RawClient.open(server.port)
     for (let at = 0; at < 10; at++) {
@@ -415,7 +418,7 @@ describe('keep-alive pings', () => {
 })
 
 describe('slow readers', () => {
-  test('what waits for windows is bounded: new requests are refused', async () => {
+  test('new requests are refused while too much output waits for flow control', async () => {
     await start({ queuedBytesMax: 1_000_000 })
     const client = RawClient.open(server.port, [4, 0])
     for (let at = 0; at < 10; at++) client.send(headers(at * 2 + 1, END, request('/big')))
@@ -424,7 +427,7 @@ describe('slow readers', () => {
     client.close()
   })
 
-  test('a client that reads nothing stops being read, and is cut off in the end', async () => {
+  test('a client that reads nothing is paused, and eventually disconnected', async () => {
     await start({ stallTimeoutMs: 30_000, outputBacklogBytesMax: 100_000, pingsMax: 1e9 })
     const client = RawClient.open(server.port, [4, 0x7fff_ffff])
     client.send(frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(0x7000_0000)))
@@ -452,7 +455,7 @@ describe('slow readers', () => {
     client.close()
   })
 
-  test('once it reads again it gets everything', async () => {
+  test('a client that resumes reading gets all responses', async () => {
     await start({ outputBacklogBytesMax: 100_000 })
     const client = RawClient.open(server.port, [4, 0x7fff_ffff])
     client.send(frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(0x7000_0000)))

@@ -1,5 +1,6 @@
-// Goal: the buffer of a lent part is used again when the kernel has its bytes, and never sooner. Method: a stream over a real
-// socket whose other end does not read at first; each part has a byte of its own, which overwrites whatever was returned.
+// Goal: a pooled buffer is reused only after the kernel has copied its bytes. Method: a real socket
+// whose peer does not read at first; each chunk is filled with its own byte value, so that early
+// reuse corrupts the output.
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -52,7 +53,7 @@ function payloadOf(frames: Buffer): Buffer {
   return Buffer.concat(payloads)
 }
 
-test('a client that reads late gets the bytes that were meant for it', async () => {
+test('a slow reader gets intact data although buffers are reused', async () => {
   const { client, socket, sender, stream } = await openStream()
   const sent: Buffer[] = []
   const buffers: ArrayBufferLike[] = []

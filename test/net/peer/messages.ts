@@ -1,4 +1,4 @@
-/** Messages and entries to send about. */
+/** Factories for test messages and entries. */
 import { logIndex, type MemberId, memberId, term } from '../../../src/base/ids.js'
 import type { Encodable as EncodableOf } from '../../../src/wire/codec.js'
 import { Entry, Message, Snapshot, SnapshotMetadata } from '../../../src/wire/raftpb.js'

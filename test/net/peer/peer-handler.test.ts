@@ -1,4 +1,7 @@
-/** Goal: every check of the peer port answers with etcd's status, headers and body. Method: raw HTTP requests. */
+/**
+ * Goal: every check on the peer port fails with etcd's status, headers and body. Method: raw HTTP
+ * requests.
+ */
 import { request } from 'node:http'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { SERVER_VERSION } from '../../../src/base/version.js'
@@ -69,7 +72,10 @@ const streams = ['/raft/stream/message/1', '/raft/stream/msgapp/1']
 const posts = ['/raft', '/raft/snapshot']
 
 describe('all endpoints', () => {
-  test.each([...streams, ...posts])('%s refuses other versions and clusters', async (path) => {
+  test.each([
+    ...streams,
+    ...posts,
+  ])('%s rejects incompatible versions and other clusters', async (path) => {
     const method = posts.includes(path) ? 'POST' : 'GET'
     const cases: [Record<string, string | undefined>, string][] = [
       [{ 'X-Server-Version': '2.3.8' }, 'incompatible version\n'],
@@ -87,14 +93,17 @@ describe('all endpoints', () => {
     }
   })
 
-  test.each([...streams, ...posts])('%s refuses other methods before all else', async (path) => {
+  test.each([
+    ...streams,
+    ...posts,
+  ])('%s rejects other methods before any other check', async (path) => {
     const isPost = posts.includes(path)
     const answer = await ask(isPost ? 'GET' : 'POST', path, { 'X-Etcd-Cluster-ID': '1' })
     expect([answer.status, answer.body]).toEqual([405, 'Method Not Allowed\n'])
     expect(answer.headers.allow).toBe(isPost ? 'POST' : 'GET')
   })
 
-  test('leave other paths to others', async () => {
+  test('do not handle other paths', async () => {
     for (const path of ['/', '/members', '/version', '/raft/', '/raft/other', '/raftx']) {
       expect((await ask('GET', path)).body).toBe('404 page not found\n')
     }
@@ -111,7 +120,7 @@ describe('streams', () => {
     ['a stranger', '/raft/stream/message/77', {}, 404, 'error sender not found\n'],
     ['another target', '/raft/stream/msgapp/1', { 'X-Raft-To': '3' }, 412, 'to field mismatch\n'],
     ['no target', '/raft/stream/msgapp/1', { 'X-Raft-To': undefined }, 412, 'to field mismatch\n'],
-  ])('are refused to %s', async (_, path, headers, status, body) => {
+  ])('are rejected for %s', async (_, path, headers, status, body) => {
     const answer = await ask('GET', path, headers)
     expect([answer.status, answer.body]).toEqual([status, body])
     expect(answer.headers['x-server-version']).toBe(SERVER_VERSION)
@@ -129,7 +138,7 @@ describe('streams', () => {
     })
   })
 
-  test('a stranger with peer URLs can be answered from then on', async () => {
+  test('an unknown member that sends its peer URLs is added as a remote', async () => {
     await ask('GET', '/raft/stream/message/78', { 'X-PeerURLs': 'nonsense,http://127.0.0.1:1' })
     expect(member.log.has('added new remote peer')).toBe(true)
     member.transport.send([append({ from: 2, to: 0x78, index: 0, entries: [] })])
@@ -140,7 +149,7 @@ describe('streams', () => {
 describe('posted messages', () => {
   const toUs = append({ from: 1, to: 2, index: 0, entries: entries(1, 3) })
 
-  test('are delivered and answered with 204 and nothing', async () => {
+  test('are delivered, and get an empty 204', async () => {
     const answer = await ask('POST', '/raft', {}, Message.encode(toUs))
     expect([answer.status, answer.body]).toEqual([204, ''])
     expect(member.events.delivered).toMatchObject([{ type: 'MsgApp', from: 1n, entries: [{}, {}] }])
@@ -160,7 +169,7 @@ describe('posted messages', () => {
       403,
       '{"message":"cannot process message to mismatch member"}',
     ],
-  ])('%s are refused', async (_, body, status, text) => {
+  ])('%s are rejected', async (_, body, status, text) => {
     const answer = await ask('POST', '/raft', { 'X-Server-From': '9' }, body)
     expect([answer.status, answer.body]).toEqual([status, text])
     expect(answer.headers['content-type']).toBe(
@@ -169,13 +178,13 @@ describe('posted messages', () => {
     expect(member.events.delivered).toEqual([])
   })
 
-  test('of a removed member that another passes on are answered but go nowhere', async () => {
+  test('forwarded on behalf of a removed member get 204, but are dropped', async () => {
     const passedOn = Message.encode(message({ type: 'MsgReadIndex', from: id(9), to: id(2) }))
     expect((await ask('POST', '/raft', { 'X-Server-From': '1' }, passedOn)).status).toBe(204)
     expect(member.events.delivered).toEqual([])
   })
 
-  test('of local types are answered but go nowhere', async () => {
+  test('of local types get 204, but are dropped', async () => {
     const hup = Message.encode({ type: 'MsgHup', from: id(1), to: id(2) })
     expect((await ask('POST', '/raft', {}, hup)).status).toBe(204)
     expect(member.events.delivered).toEqual([])
@@ -229,14 +238,14 @@ describe('posted snapshots', () => {
       500,
       'failed to save KV snapshot (no snapshots here)\n',
     ],
-  ])('with %s are refused', async (_, body, status, text) => {
+  ])('with %s are rejected', async (_, body, status, text) => {
     const answer = await ask('POST', '/raft/snapshot', {}, body)
     expect([answer.status, answer.body]).toEqual([status, text])
     expect(member.events.delivered).toEqual([])
   })
 })
 
-test('a probe is answered with our time', async () => {
+test("a probe response has the member's current time", async () => {
   const before = Date.now()
   const answer = await ask('GET', '/raft/probing')
   expect(answer.status).toBe(200)

@@ -1,4 +1,4 @@
-/** Goal: the small rules of the transport. Method: examples. */
+/** Goal: the helpers of the peer transport follow etcd's rules. Method: examples. */
 import { describe, expect, test } from 'vitest'
 import { goDuration } from '../../../src/base/format/go-duration.js'
 import { isPeerUrl, UrlPicker } from '../../../src/net/peer/context/url-picker.js'
@@ -24,14 +24,14 @@ describe('compatibility', () => {
     expect(incompatibility({ ...local, ...change }, 'abc')).toBe(expected)
   })
 
-  test('streams exist since 2.1', () => {
+  test('streams are supported from version 2.1 on', () => {
     const versions = [undefined, '2.0.13', '2.1.0', '3.5.33', '4.0.0', 'x']
     expect(versions.map(supportsStreams)).toEqual([false, false, true, true, true, false])
   })
 })
 
 describe('the URL picker', () => {
-  test('stays until its URL fails, and moves once however many saw it fail', () => {
+  test('keeps a URL until it fails, and advances only once for repeated reports', () => {
     const picker = new UrlPicker(['http://a:1', 'http://b:1'])
     const first = picker.pick()
     expect(picker.pick().host).toBe('a:1')
@@ -42,7 +42,7 @@ describe('the URL picker', () => {
     expect(picker.pick().host).toBe('a:1')
   })
 
-  test('begins anew with other URLs, and a failure of an old one moves nothing', () => {
+  test('restarts after an update, and ignores failures of old URLs', () => {
     const picker = new UrlPicker(['http://a:1', 'http://b:1'])
     const old = picker.pick()
     picker.update(['http://c:1', 'http://d:1'])
@@ -50,7 +50,7 @@ describe('the URL picker', () => {
     expect(picker.pick().host).toBe('c:1')
   })
 
-  test('takes only URLs that can be dialled for peer URLs', () => {
+  test('accepts only dialable URLs as peer URLs', () => {
     const urls = [
       'http://a:1',
       'https://[::1]:2380',
@@ -75,7 +75,7 @@ test.each([
   [90_000, '1m30s'],
   [3_723_500, '1h2m3.5s'],
   [-2000, '-2s'],
-])('%d ms read %s in Go', (milliseconds, text) => {
+])('%d ms is formatted as the Go duration %s', (milliseconds, text) => {
   expect(goDuration(milliseconds)).toBe(text)
 })
 
@@ -97,6 +97,6 @@ test.each([
   ],
   [{ code: 'ETIMEDOUT' }, 'i/o timeout'],
   [{ code: 'EWHATEVER', message: 'what happened' }, 'what happened'],
-])('%o reads %s', (fields, text) => {
+])('%o is formatted as %s', (fields, text) => {
   expect(networkErrorText(Object.assign(new Error(), fields))).toBe(text)
 })

@@ -1,4 +1,7 @@
-/** Goal: the whole transport works over TLS, with options asked anew at each dial. Method: self-signed peers. */
+/**
+ * Goal: the whole transport works over TLS, and reloads its TLS options at each dial. Method:
+ * self-signed peers.
+ */
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
@@ -77,7 +80,7 @@ test('a peer whose certificate we do not trust stays inactive', async () => {
   await Promise.all([one.stop(), second.stop()])
 })
 
-test('TLS options that cannot be had fail the dial, not the process', async () => {
+test('a failure to load TLS options fails the dial, not the process', async () => {
   const tlsClientOptions = (): ConnectionOptions => {
     throw new Error('the key file is gone')
   }

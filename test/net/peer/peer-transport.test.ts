@@ -83,7 +83,7 @@ describe('streams', () => {
     expect(one.events.refusals).toEqual([two.id])
   })
 
-  test('keep the order of messages, also across many turns', async () => {
+  test('keep messages in order across many event-loop iterations', async () => {
     const [one, two] = await pair()
     for (let turn = 0; turn < 50; turn++) {
       const batch = [0, 1, 2, 3].map((at) =>
@@ -105,7 +105,7 @@ describe('streams', () => {
     expect(texts.slice(0, 2)).toEqual(['value 1', 'value 2'])
   })
 
-  test('bring the same entries to two followers, and a large batch whole', async () => {
+  test('deliver the same large batch intact to two followers', async () => {
     const [one, two, three] = (await cluster(3)) as [TestMember, TestMember, TestMember]
     const big = entries(1, 4)
     const large = big.map((entry) => ({
@@ -142,7 +142,7 @@ describe('streams', () => {
     await until(() => again.events.delivered.length === 1)
   })
 
-  test('drop and report what finds no room, and carry on behind it', async () => {
+  test('drop and report messages beyond the queue limit, and keep working', async () => {
     const [one, two] = await pair()
     const count = 10_000
     const batch = Array.from({ length: count }, (_, at) =>
@@ -158,7 +158,7 @@ describe('streams', () => {
     await until(() => two.events.delivered.length === STREAM_MESSAGES_MAX + 1)
   })
 
-  test('bound what waits for a peer that does not read, and give it up (--raft-write-timeout)', async () => {
+  test('bound the queue for a peer that does not read, and close at --raft-write-timeout', async () => {
     const one = await startMember(1, {
       timings: { ...QUICK, streamIdleMs: 400, streamStuckMs: 400 },
     })
@@ -216,7 +216,7 @@ describe('streams', () => {
     silent.close()
   })
 
-  test('from a peer that talks nonsense are closed with the reason', async () => {
+  test('with malformed data are closed, and the reason is logged', async () => {
     const one = await startMember(1)
     const liar = createServer((socket) => {
       socket.on('error', () => undefined)
@@ -238,7 +238,7 @@ describe('streams', () => {
     liar.close()
   })
 
-  test('of a peer too old to write them are not used', async () => {
+  test('are not used with a peer that is too old to support them', async () => {
     const one = await startMember(1)
     let dials = 0
     const old = createHttpServer((_, response) => {
@@ -266,7 +266,7 @@ describe('streams', () => {
 })
 
 describe('a removed member', () => {
-  test('learns it once from the streams it dials', async () => {
+  test('is notified once when it dials a stream', async () => {
     const one = await startMember(1)
     const two = await startMember(2)
     members = [one, two]
@@ -277,7 +277,7 @@ describe('a removed member', () => {
     expect(one.events.removals).toBe(1)
   })
 
-  test('learns it from a message it posts', async () => {
+  test('is notified when it posts a message', async () => {
     const one = await startMember(1)
     const two = await startMember(2)
     members = [one, two]
@@ -291,7 +291,7 @@ describe('a removed member', () => {
   test.each([
     ['of a removed member that it passes on', 9, 'cannot process message from removed member'],
     ['to the one before at that address', 1, 'cannot process message to mismatch member'],
-  ])('is not what a member takes itself for when a message %s is refused', async (_, from, body) => {
+  ])('is not assumed when a message %s gets 403', async (_, from, body) => {
     const server = createHttpServer((request, response) => {
       request.resume()
       response.writeHead(403, { 'Content-Type': 'application/json' })
@@ -312,7 +312,7 @@ describe('a removed member', () => {
     }
   })
 
-  test('still gets what was sent just before it was removed here', async () => {
+  test('still gets messages that were sent just before its removal', async () => {
     const [one, two] = await pair()
     one.transport.send([append({ from: 1, to: 2, index: 0, entries: entries(1, 2) })])
     one.transport.removePeer(two.id)
@@ -320,7 +320,7 @@ describe('a removed member', () => {
     expect(one.transport.activeSinceMs(two.id)).toBeUndefined()
   })
 
-  test('is refused when its messages come over the stream of another', async () => {
+  test("is rejected if its messages arrive over another member's stream", async () => {
     const [one, two] = await pair()
     two.events.removed.add(id(3))
     one.transport.send([message({ type: 'MsgHeartbeat', from: id(3), to: two.id })])
@@ -328,7 +328,7 @@ describe('a removed member', () => {
     expect(two.events.delivered).toEqual([])
   })
 
-  test('loses the streams that stood before', async () => {
+  test('loses its existing streams', async () => {
     const [one, two] = await pair()
     two.events.removed.add(one.id)
     two.transport.removePeer(one.id)
@@ -407,7 +407,7 @@ describe('the pipeline', () => {
   })
 })
 
-test('the version of a peer is known while a stream from it stands', async () => {
+test("a peer's version is known while its stream is open", async () => {
   const [one, two] = await pair()
   await until(() => one.transport.versionOf(two.id) === SERVER_VERSION)
   await two.stop()
@@ -415,7 +415,7 @@ test('the version of a peer is known while a stream from it stands', async () =>
 })
 
 describe('probes', () => {
-  test('measure the way to a peer and warn of a clock that is off', async () => {
+  test('measure the round-trip time, and warn of clock drift', async () => {
     const seconds: number[] = []
     const one = await startMember(1, {
       observer: { ...SILENT, roundTrip: (_, s) => seconds.push(s) },
@@ -434,7 +434,7 @@ describe('probes', () => {
     await until(() => isMeasured() && seconds.some((s) => s > 0))
   })
 
-  test('are made only before a look at them once they are answered', async () => {
+  test('of a healthy peer are sent only shortly before each report', async () => {
     const timings = { ...QUICK, probeMs: 10, probeReportHealthyMs: 400 }
     let looks = 0
     const one = await startMember(1, {
@@ -455,7 +455,7 @@ describe('probes', () => {
     expect(probes - before).toBeLessThan(10)
   })
 
-  test('warn of a peer that does not answer', async () => {
+  test('warn of a peer that does not respond', async () => {
     const one = await startMember(1)
     members = [one]
     one.transport.addPeer(id(2), ['http://127.0.0.1:1'])
@@ -495,7 +495,7 @@ test('an observer sees traffic and activity', async () => {
   expect(seen.active).toEqual([true, false])
 })
 
-test('stopping leaves no connection and no timer behind', async () => {
+test('stopping leaks no connection or timer', async () => {
   const [one, two] = await pair()
   one.transport.send([append({ from: 1, to: 2, index: 0, entries: entries(1, 2) })])
   const servers = members.map(({ server }) => server)

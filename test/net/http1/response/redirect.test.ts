@@ -1,5 +1,5 @@
-// Goal: a path that is not clean is redirected as etcd does it, and always to the same host. Method: targets and the
-// answer of Go's multiplexer; random ones read as a browser reads a Location.
+// Goal: a non-canonical path is redirected as in etcd, and never to another host. Method: examples
+// from Go's ServeMux, and random targets whose Location is resolved as a browser would.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { redirectOfUrl } from '../../../../src/net/http1/response/redirect.js'
@@ -20,7 +20,7 @@ test.each([
   ['///evil.test', '/evil.test'],
   ['*', undefined],
   ['/%zz//', undefined],
-])('%s is sent to %s', (url, location) => {
+])('%s redirects to %s', (url, location) => {
   expect(redirectOfUrl('GET', url)?.location).toBe(location)
 })
 
@@ -52,7 +52,7 @@ test('no redirect leaves the host', () => {
   )
 })
 
-test('the page links there, escaped, for those who read', () => {
+test('only a GET gets an HTML body, with the link escaped', () => {
   const page = '<a href="/a?b=1&amp;c=&#34;">Temporary Redirect</a>.\n\n'
   expect(redirectOfUrl('GET', '//a?b=1&c="')).toMatchObject({ page })
   expect(redirectOfUrl('HEAD', '//a')).toMatchObject({

@@ -1,5 +1,5 @@
-// Goal: the client's side of HTTP/2 gets on with servers that are not ours, and with what they may do. Method: requests
-// to a server of node:http2, and to one that sends frames written by hand.
+// Goal: the HTTP/2 client works with other servers and everything that they may legally do. Method:
+// requests to a node:http2 server, and to one that sends raw frames.
 import { once } from 'node:events'
 import { createServer, type Http2Server, type ServerHttp2Stream } from 'node:http2'
 import { type AddressInfo, connect, createServer as createTcpServer, type Socket } from 'node:net'
@@ -112,7 +112,7 @@ function ask(
   return { stream, answer }
 }
 
-test('a body larger than all windows goes there and back whole', async () => {
+test('a body larger than all windows is echoed intact', async () => {
   const session = await serve((stream) => {
     stream.respond({ ':status': 200 }, { waitForTrailers: true })
     stream.on('wantTrailers', () => stream.sendTrailers({ done: 'yes' }))
@@ -125,7 +125,7 @@ test('a body larger than all windows goes there and back whole', async () => {
   expect(fields.slice(-2)).toEqual(['done', 'yes'])
 })
 
-test('a server that is not read from stops, and goes on when it is', async () => {
+test('pausing a stream applies backpressure to the server until it resumes', async () => {
   let sent = 0
   const session = await serve((stream) => {
     stream.respond({ ':status': 200 })
@@ -148,7 +148,7 @@ test('a server that is not read from stops, and goes on when it is', async () =>
   expect((await answer).body.length).toBe(8_000_000)
 })
 
-test('more streams than the server takes wait for their turn', async () => {
+test("streams beyond the server's concurrency limit are queued", async () => {
   let open = 0
   let most = 0
   const session = await serve(
@@ -166,14 +166,14 @@ test('more streams than the server takes wait for their turn', async () => {
   expect(most).toBe(2)
 })
 
-test('a reset has its code, a lost connection has none', async () => {
+test('a reset reports its error code, and a lost connection reports none', async () => {
   const session = await serve((stream) => stream.close(ERROR.ENHANCE_YOUR_CALM))
   expect((await ask(session).answer).ending).toBe(ERROR.ENHANCE_YOUR_CALM)
   const other = await serve((stream) => stream.session?.destroy())
   expect((await ask(other).answer).ending).toBe('lost')
 })
 
-test('a server that says goodbye answers what is under way, and gets nothing new', async () => {
+test('after GOAWAY, in-flight requests complete and the session accepts no new ones', async () => {
   const session = await serve((stream) => {
     stream.session?.close()
     setTimeout(() => stream.respond({ ':status': 200 }, { endStream: true }), 20)
@@ -184,7 +184,7 @@ test('a server that says goodbye answers what is under way, and gets nothing new
   expect((await answer).ending).toBe('complete')
 })
 
-test('what waits for its turn is not sent to a server that has said goodbye', async () => {
+test('queued requests are not sent after GOAWAY', async () => {
   const oneAtATime = Buffer.from('000300000001', 'hex')
   const session = await serveSettings(oneAtATime, frame(FRAME.GOAWAY, 0, 0, Buffer.alloc(8)))
   const answers = await Promise.all([ask(session).answer, ask(session).answer])
@@ -206,7 +206,7 @@ test('a reset from this side reaches the server', async () => {
   expect(session.streamCount).toBe(0)
 })
 
-test('the server is asked for a sign of life, and asks for one', async () => {
+test('pings work in both directions', async () => {
   let asked = false
   const session = await serve((stream) => {
     stream.session?.ping(() => {
@@ -219,7 +219,7 @@ test('the server is asked for a sign of life, and asks for one', async () => {
   expect(asked).toBe(true)
 })
 
-test('fields in parts, padding, priorities and unknown frames are read', async () => {
+test('handles CONTINUATION, padding, priorities and unknown frames', async () => {
   const status = Buffer.from([0x88]) // :status 200
   const name = Buffer.from('\0\x01a\x01b', 'latin1') // a: b
   const padded = (bytes: Buffer): Buffer => Buffer.concat([Buffer.of(3), bytes, Buffer.alloc(3)])
@@ -257,7 +257,7 @@ test.each([
   expect(session.isReady).toBe(false)
 })
 
-test('a field that no header can have is refused before it is sent', () => {
+test('an invalid header value is rejected before it is sent', () => {
   expect(() => requestBlock({}, { token: 'a\nb' })).toThrow('metadata')
   // Its lower byte is a line feed.
   expect(() => requestBlock({}, { token: 'a\u010ab' })).toThrow('metadata')

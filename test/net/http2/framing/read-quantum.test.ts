@@ -1,4 +1,4 @@
-// Goal: a client that sends as quickly as it can leaves others their turns. Method: a socket that is only paused.
+// Goal: a fast sender does not starve other connections. Method: a fake socket that records pauses.
 import { expect, test } from 'vitest'
 import { ReadQuantum } from '../../../../src/net/http2/framing/read-quantum.js'
 
@@ -13,7 +13,7 @@ function client(): { turns: ReadQuantum; isPaused: () => boolean } {
   return { turns: new ReadQuantum(socket), isPaused: () => isPaused }
 }
 
-test('one that sends much is read on in the next turn', async () => {
+test('a connection that exceeds its read quantum is paused until the next event-loop iteration', async () => {
   const { turns, isPaused } = client()
   turns.onRead(1000)
   expect(isPaused()).toBe(false)
@@ -23,7 +23,7 @@ test('one that sends much is read on in the next turn', async () => {
   expect(isPaused()).toBe(false)
 })
 
-test('one that is held is not read on for a new turn, nor in the middle of one', async () => {
+test('reading resumes only when the connection is neither held nor over its quantum', async () => {
   const { turns, isPaused } = client()
   turns.onRead(MUCH)
   turns.hold(true)

@@ -1,5 +1,5 @@
-// Goal: a client that reads as quickly as it is written leaves others their turns, and still gets everything.
-// Method: a socket that takes whatever it is given, and one stream with a megabyte for it.
+// Goal: a fast reader does not starve other connections, and still gets all its data. Method: a
+// socket that accepts every write, and one stream with a megabyte to send.
 import { expect, test } from 'vitest'
 import { FlushQueue } from '../../../../src/net/http2/framing/flush-queue.js'
 import { Sender, type SenderOptions } from '../../../../src/net/http2/framing/sender.js'
@@ -48,7 +48,7 @@ function streaming(): { socket: Socket; sender: Sender } {
   return { socket, sender }
 }
 
-test('a megabyte takes several turns', async () => {
+test('a megabyte is written over several event-loop iterations', async () => {
   const { socket, sender } = streaming()
   sender.pump()
   expect(socket.bytes).toBeGreaterThan(0)
@@ -60,7 +60,7 @@ test('a megabyte takes several turns', async () => {
   }
 })
 
-test('a socket that is full by then says itself when it has room', async () => {
+test('a full socket resumes on its drain event', async () => {
   const { socket, sender } = streaming()
   sender.pump()
   const { bytes } = socket
@@ -72,7 +72,7 @@ test('a socket that is full by then says itself when it has room', async () => {
   expect(socket.bytes).toBeGreaterThan(bytes)
 })
 
-test('room in the socket does not shorten the turn of others', async () => {
+test('a drain event does not bypass the write quantum', async () => {
   const { socket, sender } = streaming()
   sender.pump()
   const { bytes } = socket

@@ -1,5 +1,5 @@
-// Goal: grpc-go's probes cost nothing beside small responses, and are answered at once beside large ones. Method: a client
-// that writes frames by hand, and a server whose ticks the test gives.
+// Goal: grpc-go's bandwidth probes are deferred with small responses, and acknowledged at once with
+// large ones. Method: a raw client, and a server with manual ticks.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { PROBE_PING, PROBED_BYTES_MIN } from '../../../../src/net/http2/server/bandwidth-probe.js'
 import { type HelloServer, startHelloServer } from '../hello-server.js'
@@ -31,7 +31,7 @@ async function ask(id: number, bytes: number): Promise<void> {
   expect(await client.streamEnd(id)).toBe('end')
 }
 
-test('beside small responses the answer waits for the next tick', async () => {
+test('with small responses, the acknowledgement waits for a tick', async () => {
   await ask(1, 100)
   client.send(PROBE)
   await ask(3, 100)
@@ -41,7 +41,7 @@ test('beside small responses the answer waits for the next tick', async () => {
   expect(await answerCount()).toBe(1)
 })
 
-test('it leaves with a large response, and the probe behind that is answered at once', async () => {
+test('a large response flushes the acknowledgement, and the next probe is acknowledged at once', async () => {
   client.send(PROBE)
   await ask(1, PROBED_BYTES_MIN)
   expect(await answerCount()).toBe(1)
@@ -51,7 +51,7 @@ test('it leaves with a large response, and the probe behind that is answered at 
   expect(await answerCount()).toBe(2)
 })
 
-test('a client that does not wait gets an answer for each earlier probe', async () => {
+test('a new probe flushes the acknowledgement of the previous one', async () => {
   client.send(PROBE, PROBE, PROBE)
   expect(await answerCount()).toBe(2)
 })

@@ -1,7 +1,7 @@
 /**
- * Goal: over TLS, requests that are not gRPC reach the HTTP/1 handlers as if they had come over HTTP/1, beside gRPC on
- * the same connection. Method: Node's own http2 client and grpc-js against a GrpcServer whose HTTP requests go to a
- * plain http.Server; the raw client for what neither sends.
+ * Goal: over TLS, non-gRPC requests reach the HTTP/1 handlers, alongside gRPC calls on the same
+ * connection. Method: Node's http2 client, grpc-js and a raw client against a GrpcServer that is
+ * bridged to an http.Server.
  */
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
@@ -269,7 +269,7 @@ describe('plain requests', () => {
     await until(isIdle)
   })
 
-  test('a body has the length that was declared, or none', async () => {
+  test('bodies arrive with or without a declared length', async () => {
     dial()
     for (const declared of [{}, { 'content-length': 4 }]) {
       const { headers } = await ask({ ':path': '/echo', ':method': 'PUT', ...declared }, 'four')
@@ -281,7 +281,7 @@ describe('plain requests', () => {
     }
   })
 
-  test('HEAD and responses without a body end with their fields', async () => {
+  test('HEAD and empty responses have no body', async () => {
     dial()
     const head = await ask({ ':path': '/hello', ':method': 'HEAD' })
     expect(head.headers).toMatchObject({ ':status': 200, 'content-length': '5' })
@@ -328,7 +328,7 @@ describe('plain requests', () => {
     expect((await answer).body.toString()).toBe('now')
   })
 
-  test('many at once are answered each with its own', async () => {
+  test('concurrent requests each get their own response', async () => {
     dial()
     const bodies = Array.from({ length: 200 }, (_, at) => `body ${at}`)
     const answers = await Promise.all(
@@ -340,7 +340,7 @@ describe('plain requests', () => {
 })
 
 describe('streaming', () => {
-  test('what a handler sends comes before its response ends; a cancel reaches the handler', async () => {
+  test('a response is streamed before it ends, and a cancel reaches the handler', async () => {
     dial()
     const stream = session.request({ ':path': '/wait' })
     const [headers] = (await once(stream, 'response')) as [IncomingHttpHeaders]
@@ -355,7 +355,7 @@ describe('streaming', () => {
     await until(isIdle)
   })
 
-  test('the end of the connection reaches every handler', async () => {
+  test('closing the connection notifies every handler', async () => {
     dial()
     const streams = Array.from({ length: 5 }, (_, at) =>
       session.request({ ':path': at % 2 === 0 ? '/wait' : '/mute' }),
@@ -367,7 +367,7 @@ describe('streaming', () => {
     await until(isIdle)
   })
 
-  test('requests that are cancelled at once, body and all, leave nothing behind', async () => {
+  test('immediately cancelled requests leak nothing', async () => {
     dial()
     await echo('connected')
     for (let turn = 0; turn < 50; turn++) {
@@ -424,8 +424,8 @@ describe('streaming', () => {
   })
 })
 
-describe('what goes wrong', () => {
-  test('a body that the handler refuses is answered before it is whole', async () => {
+describe('failures', () => {
+  test('a handler can reject a body before it has fully arrived', async () => {
     dial()
     const stream = session.request(
       { ':path': '/too-large', ':method': 'POST' },
@@ -439,7 +439,7 @@ describe('what goes wrong', () => {
     await until(isIdle)
   })
 
-  test('a response that breaks off resets its stream and nothing else', async () => {
+  test('an aborted response resets only its stream', async () => {
     dial()
     for (const path of ['/break', '/hang-up']) {
       const stream = session.request({ ':path': path })
@@ -453,14 +453,14 @@ describe('what goes wrong', () => {
     ['CONNECT', { ':method': 'CONNECT', ':authority': 'a:1' }],
     ['a method that HTTP/1.1 does not know', { ':method': 'FROB', ':path': '/hello' }],
     ['a path with a blank', { ':path': '/hello HTTP/1.1\tX: y' }],
-  ])('%s is answered 400', async (_what, headers) => {
+  ])('%s gets 400', async (_what, headers) => {
     dial()
     expect((await ask(headers)).headers[':status']).toBe(400)
     expect(seen.requests).toEqual([])
     await until(isIdle)
   })
 
-  test('a body cannot carry another request', async () => {
+  test('a body cannot smuggle another request', async () => {
     dial()
     const hidden = 'GET /hello HTTP/1.1\r\nHost: x\r\n\r\n'
     for (const method of ['GET', 'DELETE', 'POST']) {
@@ -470,7 +470,7 @@ describe('what goes wrong', () => {
     expect(seen.requests.map(({ url }) => url)).toEqual(['/echo', '/echo', '/echo'])
   })
 
-  test('bodies that no handler reads are held up to the maximum only', async () => {
+  test('an unread body is buffered only up to the limit', async () => {
     limits = { unreadBytesMax: 300_000 }
     dial()
     const stream = session.request({ ':path': '/mute', ':method': 'POST' }, { endStream: false })
@@ -481,7 +481,7 @@ describe('what goes wrong', () => {
     await until(isIdle)
   })
 
-  test('without a handler, and for content types that only begin like gRPC, it is 415', async () => {
+  test("a request gets 415 without a handler, or if its content type only resembles gRPC's", async () => {
     dial()
     const odd = await ask({
       ':path': '/hello',

@@ -1,4 +1,7 @@
-/** Goal: calls to other members read etcd's answers and name its errors. Method: a server with fixed answers. */
+/**
+ * Goal: peer calls parse etcd's responses and map its errors. Method: a server with fixed
+ * responses.
+ */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
@@ -68,7 +71,7 @@ const text =
   }
 
 describe('discovery', () => {
-  test('fetches members with ids that no number holds, from the first URL that answers', async () => {
+  test('fetches members with 64-bit ids from the first URL that responds', async () => {
     const json =
       '[{"id":14553190815069698650,"peerURLs":["http://a:1"],"name":"n","clientURLs":[]}]\n'
     respond = text(200, json, { 'X-Etcd-Cluster-ID': 'cdf818194e3a8c32' })
@@ -88,7 +91,7 @@ describe('discovery', () => {
     ['with a failure', text(404, 'x', { 'X-Etcd-Cluster-ID': '1' })],
     ['that never end', (response: ServerResponse) => void response.writeHead(200).flushHeaders()],
     ['that are endless', text(200, `[${' '.repeat(2 << 20)}]`, { 'X-Etcd-Cluster-ID': '1' })],
-  ])('does not take members %s', async (_, answer) => {
+  ])('rejects members %s', async (_, answer) => {
     respond = answer
     const failures: UrlFailure[] = []
     const found = await fetchMembers([url], impatient, (failure) => failures.push(failure))
@@ -107,7 +110,7 @@ describe('discovery', () => {
     expect(await fetchVersion([url], options)).toBeUndefined()
   })
 
-  test('fetches whether a downgrade is on; a member before 3.5 does not know', async () => {
+  test('fetches the downgrade status, which is unknown before etcd 3.5', async () => {
     respond = text(200, 'true')
     expect(await fetchDowngradeEnabled([url], options)).toBe(true)
     respond = text(200, 'false')
@@ -117,10 +120,10 @@ describe('discovery', () => {
   })
 })
 
-describe('a lease kept alive at the leader', () => {
+describe('a lease call to the leader', () => {
   const lease = leaseId(0x7000000000000001n)
 
-  test('gives the new TTL, by the first URL that answers', async () => {
+  test('returns the renewed TTL from the first URL that responds', async () => {
     respond = text(200, LeaseKeepAliveResponse.encode({ ID: lease, TTL: 60 }))
     expect(await postLeaseKeepAlive([DEAD, url], lease, options)).toBe(60)
     expect(seen?.request).toMatchObject({ method: 'POST', url: '/leases' })
@@ -161,7 +164,7 @@ describe('a lease kept alive at the leader', () => {
     })
   })
 
-  test('is asked for what is left of it', async () => {
+  test('returns the remaining TTL', async () => {
     const response = LeaseTimeToLiveResponse.create({ ID: lease, TTL: 5, grantedTTL: 10 })
     respond = text(200, LeaseInternalResponse.encode({ response }))
     const left = await postLeaseTimeToLive([url], { ID: lease, keys: true }, options)
@@ -175,14 +178,14 @@ describe('a lease kept alive at the leader', () => {
 describe('a promotion at the leader', () => {
   const learner = memberId(14553190815069698650n)
 
-  test('names the learner in decimal and gives the members as text', async () => {
+  test('sends the learner id in decimal, and returns the member list as JSON', async () => {
     respond = text(200, '[{"id":14553190815069698650}]')
     expect(await postPromote([url], learner, options)).toBe('[{"id":14553190815069698650}]')
     expect(seen?.request.url).toBe('/members/promote/14553190815069698650')
     expect(seen?.request.headers).not.toHaveProperty('authorization')
   })
 
-  test('brings the token of the caller', async () => {
+  test("forwards the caller's token", async () => {
     respond = text(200, '[]')
     await postPromote([url], learner, { ...options, token: 'abc.7' })
     expect(seen?.request.headers.authorization).toBe('abc.7')
@@ -206,7 +209,7 @@ describe('a promotion at the leader', () => {
 describe('the hash of another member', () => {
   const asked = { ...options, clusterIdText: 'abc' }
 
-  test('is asked with a body in the GET', async () => {
+  test('is requested by a GET with a body', async () => {
     respond = text(
       200,
       '{"header":{"cluster_id":14553190815069698650,"revision":9},"hash":4294967295,"compact_revision":3,"hash_revision":8}',
@@ -221,7 +224,7 @@ describe('the hash of another member', () => {
     expect(seen?.request.headers['x-etcd-cluster-id']).toBe('abc')
   })
 
-  test('leaves out what is zero', async () => {
+  test('has zeros for omitted fields', async () => {
     respond = text(200, '{"header":{"revision":1},"hash":7}')
     expect(await getHashKV([url], 0, asked)).toMatchObject({ compactRevision: 0, hashRevision: 0 })
   })

@@ -1,4 +1,7 @@
-/** Goal: frames equal etcd's byte for byte, and any cut of them decodes the same. Method: golden hex, twins. */
+/**
+ * Goal: frames equal etcd's byte for byte, and decode the same for any chunking. Method: golden hex
+ * strings and round trips.
+ */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { logIndex, memberId, term } from '../../../../src/base/ids.js'
@@ -81,7 +84,7 @@ const STORY: readonly (Message | 'heartbeat')[] = [
 ]
 
 describe('the append stream', () => {
-  test('writes the first append whole, those that continue as entries, and one byte as heartbeat', () => {
+  test('writes the first append in full, continuations as entries, and a heartbeat as one byte', () => {
     const out = encoded(new AppendFrameEncoder(new SharedEntries()), [
       append({ from: 1, to: 2, index: 4, entries: [entry(5, 'ab', 1)], commit: 4 }),
       append({ from: 1, to: 2, index: 5, entries: [entry(6, 'c', 1), entry(7, '', 1)], commit: 5 }),
@@ -118,7 +121,7 @@ describe('the append stream', () => {
     expect(second?.entries).toMatchObject([{ index: 5, term: 5, type: 'EntryNormal' }])
   })
 
-  test('a new term, a gap and a log term of its own are written whole', () => {
+  test('writes a full message for a new term, a gap, or a different log term', () => {
     const encoder = new AppendFrameEncoder(new SharedEntries())
     const kinds = [
       append({ from: 1, to: 2, index: 4, entries: entries(5, 6) }),
@@ -159,11 +162,11 @@ describe('the append stream', () => {
     ['a message beyond the limit', '02 0000000020000001'],
     ['an entry beyond the limit', '01 0000000000000001 0000000020000001'],
     ['a count beyond all numbers', '01 ffffffffffffffff'],
-  ])('refuses %s', (_, text) => {
+  ])('rejects %s', (_, text) => {
     expect(() => decoded('append', [bytesOf(text)])).toThrow(StreamFormatError)
   })
 
-  test('names the unknown kind as etcd does', () => {
+  test("reports an unknown frame type with etcd's message", () => {
     expect(() => decoded('append', [bytesOf('07')])).toThrow(
       'failed to parse type 7 in msgappv2 stream',
     )
@@ -191,7 +194,7 @@ describe('the message stream', () => {
     )
   })
 
-  test('knows link heartbeats of any version by value', () => {
+  test('recognizes link heartbeats in the encoding of any version', () => {
     const terse = bytesOf('0000000000000002 0808')
     const wordy = bytesOf('0000000000000014 0808 1000 1800 2000 2800 3000 4000 4a00 5000 5800')
     const real = encoded(new MessageFrameEncoder(), [{ ...vote, type: 'MsgHeartbeat' }]).view()
@@ -199,7 +202,7 @@ describe('the message stream', () => {
     expect(seen.map((text) => text === 'heartbeat')).toEqual([true, true, false])
   })
 
-  test('refuses a frame beyond the limit before its content', () => {
+  test('rejects an oversized frame before reading its content', () => {
     expect(() => decoded('message', [bytesOf('0000000020000001')])).toThrow(
       'rafthttp: error limit exceeded',
     )
@@ -220,7 +223,7 @@ describe('decoders', () => {
     expect(decoded(kind, cut(bytes, [...bytes.keys()]))).toEqual(expected)
   })
 
-  test.each(kinds)('read the %s stream in any cuts', (kind) => {
+  test.each(kinds)('read the %s stream in any chunking', (kind) => {
     fc.assert(
       fc.property(fc.array(fc.nat(20_000), { maxLength: 40 }), (cuts) => {
         expect(decoded(kind, cut(streams[kind], cuts))).toEqual(expected)
@@ -229,7 +232,7 @@ describe('decoders', () => {
     )
   })
 
-  test.each(kinds)('deliver of a truncated %s stream only what is complete', (kind) => {
+  test.each(kinds)('deliver only the complete frames of a truncated %s stream', (kind) => {
     const bytes = streams[kind]
     for (let end = 0; end < bytes.length; end += 7) {
       const seen = decoded(kind, [bytes.slice(0, end)])
@@ -238,9 +241,7 @@ describe('decoders', () => {
     }
   })
 
-  test.each(
-    kinds,
-  )('survive garbage on the %s stream: an error or nothing, never a hang', (kind) => {
+  test.each(kinds)('either accept garbage on the %s stream or throw StreamFormatError', (kind) => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (garbage) => {
         try {
@@ -253,7 +254,7 @@ describe('decoders', () => {
     )
   })
 
-  test('stop at once when the callback says so', () => {
+  test('stop at once when the callback calls stop()', () => {
     const seen: string[] = []
     const decoder: MessageFrameDecoder = new MessageFrameDecoder({
       onFrame: () => {
@@ -266,7 +267,7 @@ describe('decoders', () => {
   })
 })
 
-test('heartbeats that say the same are written and read as if each were the first', () => {
+test('repeated heartbeats are encoded and decoded like the first', () => {
   const heartbeat = (fields: Partial<Message>): Message =>
     Message.create({ type: 'MsgHeartbeat', to: id(2), from: id(1), term: term(3), ...fields })
   const context = Uint8Array.of(7)
@@ -289,7 +290,7 @@ test('heartbeats that say the same are written and read as if each were the firs
   expect(decoded('message', [out.view()])).toEqual(expected)
 })
 
-test('frames of all sizes stay as they came while later ones arrive', () => {
+test('later input does not overwrite decoded frames of any size', () => {
   const sizes = [10, 5000, 100_000, 130_000, 140_000, 300_000, 20, ...Array(12).fill(90_000)]
   const messages = sizes.map((size, at) => ({
     ...append({ from: 1, to: 2, index: at, entries: [], term: 3, commit: at }),

@@ -87,7 +87,7 @@ describe('a snapshot', () => {
     expect(one.log.has('sent database snapshot')).toBe(true)
   })
 
-  test('is read no faster than the peer takes it', async () => {
+  test('is read no faster than the peer consumes it', async () => {
     const [one, two] = await pair()
     let release = (): void => undefined
     const gate = new Promise<void>((resolve) => {
@@ -112,7 +112,7 @@ describe('a snapshot', () => {
     expect(one.events.snapshots).toEqual([['finish', 2n]])
   })
 
-  test('whose receiver refuses it fails with its reason, and the sender stops reading', async () => {
+  test('that the receiver rejects fails with the reason, and the sender stops reading', async () => {
     const [one, two] = await pair()
     two.events.onSnapshot = async (_, body) => {
       for await (const _chunk of body) throw new Error('not in a form that we know')
@@ -146,7 +146,7 @@ describe('a snapshot', () => {
     expect(two.events.delivered).toEqual([])
   })
 
-  test('whose body breaks fails at both ends', async () => {
+  test('whose body throws fails at both ends', async () => {
     const [one, two] = await pair()
     let failure: unknown
     two.events.onSnapshot = async (_, body) => {
@@ -177,7 +177,7 @@ describe('a snapshot', () => {
     expect(body.closes).toBe(1)
   })
 
-  test('that moves nowhere is given up', async () => {
+  test('that makes no progress times out', async () => {
     const one = await startMember(1, { timings: { snapshotIdleMs: 100 } })
     members = [one]
     const sleeper = createServer((request) => request.pause())
@@ -193,7 +193,7 @@ describe('a snapshot', () => {
     sleeper.closeAllConnections()
   })
 
-  test('whose sender falls silent is given up by its receiver', async () => {
+  test('whose sender stalls times out at the receiver', async () => {
     const one = await startMember(1)
     const two = await startMember(2, { timings: { snapshotIdleMs: 100 } })
     members = [one, two]
@@ -238,7 +238,7 @@ describe('a snapshot', () => {
     expect(one.events.snapshots.at(-1)).toEqual(['failure', 77n])
   })
 
-  test('under way when we stop ends, and is not reported', async () => {
+  test('in flight at shutdown is closed, and not reported', async () => {
     const [one, two] = await pair()
     two.events.onSnapshot = async (_, body) => {
       for await (const _chunk of body) await new Promise((resolve) => setTimeout(resolve, 5))

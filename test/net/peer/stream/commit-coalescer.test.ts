@@ -1,5 +1,5 @@
-// Goal: a follower always learns of every commit in order, and costs no message of its own while appends follow each
-// other closely. Method: the keeper alone, on fake timers whose clock is also the clock it asks.
+// Goal: a follower gets every commit-index update in order, and needs no extra message for it
+// during steady writes. Method: the coalescer alone, with fake timers.
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { NODE_TIMERS } from '../../../../src/net/peer/http/peer-timers.js'
 import {
@@ -43,8 +43,8 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-describe('notices of commits', () => {
-  test('leave at once while writes are far apart', () => {
+describe('commit-index updates', () => {
+  test('are sent at once while writes are infrequent', () => {
     for (let index = 0; index < 3; index++) {
       notices.offer(write(index, index), performance.now())
       notices.offer(notice(index + 1, index + 1), performance.now())
@@ -61,7 +61,7 @@ describe('notices of commits', () => {
     expect(vi.getTimerCount()).toBe(0)
   })
 
-  test('are replaced by the next write while writes follow closely', () => {
+  test('are replaced by the next append during steady writes', () => {
     becomeSteady()
     notices.offer(notice(2, 2), performance.now())
     expect(sent).toEqual([])
@@ -71,7 +71,7 @@ describe('notices of commits', () => {
     expect(sent).toEqual(['2+1 commit 2', '3+1 commit 3'])
   })
 
-  test('leave when the next write does not come, and then wait no more', () => {
+  test('are sent after the delay if no append follows, and later ones are not delayed', () => {
     becomeSteady()
     notices.offer(notice(2, 2), performance.now())
     vi.advanceTimersByTime(COMMIT_DELAY_MS)
@@ -81,7 +81,7 @@ describe('notices of commits', () => {
     expect(vi.getTimerCount()).toBe(0)
   })
 
-  test('are each held for their own time, though the timer was set for an earlier one', () => {
+  test('each get their full delay, even if the timer was set for an earlier one', () => {
     becomeSteady()
     notices.offer(notice(2, 2), performance.now())
     vi.advanceTimersByTime(COMMIT_DELAY_MS / 2)
@@ -93,7 +93,7 @@ describe('notices of commits', () => {
     expect(sent).toEqual(['2+1 commit 2', '3+0 commit 3'])
   })
 
-  test('go ahead of an append that does not say the same', () => {
+  test('are sent before an append that does not supersede them', () => {
     becomeSteady()
     notices.offer(notice(2, 2), performance.now())
     notices.offer(write(1, 1), performance.now())
@@ -104,7 +104,7 @@ describe('notices of commits', () => {
     expect(sent).toEqual(['2+0 commit 2', 'term 2 2+1 commit 2'])
   })
 
-  test('a later notice replaces an earlier one', () => {
+  test('are replaced by a later update', () => {
     becomeSteady()
     notices.offer(notice(2, 2), performance.now())
     notices.offer(notice(2, 3), performance.now())
@@ -112,7 +112,7 @@ describe('notices of commits', () => {
     expect(sent).toEqual(['2+0 commit 3'])
   })
 
-  test('are kept back again only after many that were not', () => {
+  test('are delayed again only after UNDELAYED_UPDATES immediate ones', () => {
     becomeSteady()
     notices.offer(notice(2, 2), performance.now())
     vi.advanceTimersByTime(COMMIT_DELAY_MS)
@@ -127,7 +127,7 @@ describe('notices of commits', () => {
   test.each([
     { burst: 20, sentMin: 0, sentMax: 60 },
     { burst: 3, sentMin: 950, sentMax: 1000 },
-  ])('of 1,000 writes that pause after each $burst, $sentMin to $sentMax leave', (given) => {
+  ])('number $sentMin to $sentMax for 1,000 writes in bursts of $burst', (given) => {
     becomeSteady()
     for (let index = 2; index < 1002; index++) {
       notices.offer(write(index, index), performance.now())
@@ -139,7 +139,7 @@ describe('notices of commits', () => {
     expect(length).toBeLessThanOrEqual(given.sentMax)
   })
 
-  test('leave at once to a follower until what it proposed is committed', () => {
+  test('are sent at once to a follower until its proposal is committed', () => {
     becomeSteady()
     notices.onProposal()
     notices.offer(notice(2, 2), performance.now())
@@ -158,7 +158,7 @@ describe('notices of commits', () => {
     expect(sent).toEqual(['4+1 commit 4'])
   })
 
-  test('leave when the peer is given up', () => {
+  test('are flushed when the peer is stopped', () => {
     becomeSteady()
     notices.offer(notice(2, 2), performance.now())
     notices.stop()

@@ -1,4 +1,7 @@
-/** Goal: any well-formed response is read in any cuts, anything else is refused. Method: fixed texts, a twin. */
+/**
+ * Goal: a well-formed response is parsed for any chunking, and anything else is rejected. Method:
+ * fixed responses, split at random.
+ */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { StreamFormatError } from '../../../../src/net/peer/frames/frame-decoder.js'
@@ -44,7 +47,7 @@ describe('a response', () => {
     })
   })
 
-  test('is read the same in any cuts', () => {
+  test('is parsed the same for any chunking', () => {
     const whole = parse([bytes(CHUNKED)])
     fc.assert(
       fc.property(fc.array(fc.nat(CHUNKED.length)), (cuts) => {
@@ -67,13 +70,13 @@ describe('a response', () => {
     expect(parse([bytes(open)])).toMatchObject({ status: 404, body: 'abc', isEnded: false })
   })
 
-  test('with nothing in it ends at its head', () => {
+  test('without a body ends after its header', () => {
     expect(parse([bytes('HTTP/1.1 204 No Content\r\n\r\n')])).toMatchObject({ isEnded: true })
     const empty = 'HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n'
     expect(parse([bytes(empty)])).toMatchObject({ status: 404, isEnded: true })
   })
 
-  test('may be announced by interim ones', () => {
+  test('may follow interim responses', () => {
     const text = 'HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\nx'
     expect(parse([bytes(text)])).toMatchObject({ status: 200, body: 'x', isEnded: true })
   })
@@ -89,7 +92,7 @@ describe('a response', () => {
     ['a chunk longer than its size', `${head}1\r\nab\r\n`],
     ['an extension without end', `${head}1;${'x'.repeat(2000)}`],
     ['a trailer line without end', `${head}0\r\n${'x'.repeat(2000)}`],
-  ])('is refused when it is %s', (_, text) => {
+  ])('is rejected when it is %s', (_, text) => {
     expect(() => parse([bytes(text)])).toThrow(StreamFormatError)
   })
 })
