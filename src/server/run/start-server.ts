@@ -83,6 +83,7 @@ export async function startServer(server: ServerParts, startup: StartupAbort): P
   const copyProtection = createCopyProtection(config, services)
   const shared = { config, log: server.log, metrics: server.metrics, clock: server.clock }
   const snapshots = prepareDirectories({ ...shared, disk: copyProtection.disk })
+  server.closers.add('snapshot files', () => snapshots.close())
   const identities = await createIdentities(config, server.log)
   server.peerPort.open(identities.peer)
   const context: StartupContext = {

@@ -37,6 +37,7 @@ export class SnapshotFiles {
   readonly #observer: SnapshotFileObserver | undefined
   readonly #spare: SpareSnapshot | undefined
   #isSaving = false
+  #onIdle: (() => void) | undefined
 
   constructor(options: SnapshotFilesOptions) {
     this.#disk = options.disk
@@ -86,6 +87,7 @@ export class SnapshotFiles {
         this.writeSpare(snapshot)
       }
       done(failure)
+      if (!this.#isSaving) this.#onIdle?.()
     }
     writeParts(file, parts, 0, (writeError) => {
       let failure = writeError
@@ -100,6 +102,14 @@ export class SnapshotFiles {
         this.#removeUnfinished(unfinished)
         finish(failure)
       }
+    })
+  }
+
+  /** Resolves once no save is in flight. A shutdown must leave no write to the directory pending. */
+  close(): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#isSaving) this.#onIdle = resolve
+      else resolve()
     })
   }
 

@@ -71,6 +71,27 @@ test('commands that read change no file', async () => {
   }
 })
 
+test('a shutdown waits for a snapshot file that is being saved', async () => {
+  const data = new DirectoryUnderTest()
+  const sync = nodeDisk.syncDirectoryAsync.bind(nodeDisk)
+  const saves = { started: 0, finished: 0 }
+  vi.spyOn(nodeDisk, 'syncDirectoryAsync').mockImplementation((path, done) => {
+    if (path !== data.path('snap')) return sync(path, done)
+    saves.started++
+    setTimeout(() => {
+      saves.finished++
+      done(undefined)
+    }, 500)
+  })
+  await data.run(
+    async (member) => {
+      while (saves.started === saves.finished) await countUp(member, 'a', 1)
+    },
+    { snapshotCount: 5 },
+  )
+  expect(saves.finished).toBe(saves.started)
+})
+
 test('a segment that is absent for a while costs nothing', async () => {
   const data = await filled()
   // The WAL of an export begins at the newest snapshot, as a purged WAL does.
