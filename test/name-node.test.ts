@@ -1,5 +1,5 @@
-// Goal: an installation runs its daemon under the name etcd, however that is started. Method: the tool on a copy of the
-// launcher, with a program in place of Node.js that says how it was called.
+// Goal: an installed server has the process name etcd, however it is started. Method: run the tool
+// on a copy of the launcher, with a stand-in for Node.js that prints how it was called.
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
