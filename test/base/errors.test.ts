@@ -1,5 +1,6 @@
-// Goal: clients match on our texts and codes, so they are etcd's. Method: the catalogue is held beside the table of
-// the fact sheets when those lie beside this repository, and beside docs/reference/errors.md always.
+// Goal: error texts and codes are etcd's, because clients match on them. Method: compare the
+// catalogue with docs/reference/errors.md, and with etcd's error table if it is available outside
+// the repository.
 import { existsSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { DaemonError, type ErrorCode, type ErrorDefinition, errors } from '../../src/base/errors.js'
@@ -22,12 +23,12 @@ const BESIDE_THE_TABLE: readonly ErrorCode[] = [
 ]
 
 describe('the catalogue', () => {
-  test('is what docs/reference/errors.md says', () => {
+  test('matches docs/reference/errors.md', () => {
     const page = errorsPage()
     expect(golden('docs/reference/errors.md', page)).toBe(page)
   })
 
-  test('has one code a text, and statuses that gRPC knows', () => {
+  test('has unique messages and valid gRPC status codes', () => {
     expect(new Set(catalogue.map(([, { message }]) => message)).size).toBe(catalogue.length)
     for (const [code, { grpc, message }] of catalogue) {
       expect(code).toMatch(/^[A-Z][A-Z_]+$/)
@@ -37,7 +38,7 @@ describe('the catalogue', () => {
     }
   })
 
-  test('calls an error of the client never retryable', () => {
+  test('never marks a client error as retryable', () => {
     const own = catalogue.filter(([code]) => code !== 'AUTH_OLD_REVISION')
     for (const [, { grpc, retryable }] of own)
       if (grpc === 3 || grpc === 5) expect(retryable).toBe(false)
@@ -45,7 +46,7 @@ describe('the catalogue', () => {
 
   const facts = new URL('../../../shared/facts/v3-api.md', import.meta.url)
   test.skipIf(!existsSync(facts))(
-    'has every text and status of the fact sheet, and no other',
+    "has exactly the texts and statuses of etcd's error table",
     () => {
       const text = readFileSync(facts, 'utf8')
       const section = text.slice(
@@ -83,7 +84,7 @@ describe('DaemonError', () => {
     expect(error.cause).toBeUndefined()
   })
 
-  test('keeps the cause of what was thrown elsewhere, and does not show it', () => {
+  test('keeps the cause of a foreign error, but not in its message', () => {
     const cause = new Error('EIO')
     const error = DaemonError.from(cause)
     expect(error.code).toBe('INTERNAL')

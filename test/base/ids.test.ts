@@ -24,7 +24,7 @@ describe('ids in hex', () => {
     expect(idToHex(leaseId(-1n))).toBe('ffffffffffffffff')
   })
 
-  test('are read back', () => {
+  test('round-trip in either case', () => {
     fc.assert(
       fc.property(fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }), (id) => {
         expect(parseHexId(idToHex(id))).toBe(id)
@@ -33,12 +33,12 @@ describe('ids in hex', () => {
     )
   })
 
-  test.each(['', 'g', '0x1', '-1', ' 1', '10000000000000000'])('are not %j', (text) => {
+  test.each(['', 'g', '0x1', '-1', ' 1', '10000000000000000'])('reject %j', (text) => {
     expect(parseHexId(text)).toBeUndefined()
   })
 })
 
-test('arithmetic on counters stays in their type', () => {
+test('index, term and revision helpers compute the expected values', () => {
   expect(nextIndex(logIndex(4))).toBe(5)
   expect(previousIndex(logIndex(4))).toBe(3)
   expect(addIndex(logIndex(4), -4)).toBe(0)

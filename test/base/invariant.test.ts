@@ -1,9 +1,10 @@
-// Goal: a broken assumption ends in one kind of error with a text that helps. Method: both outcomes of each.
+// Goal: a violated assumption throws InvariantViolation with a useful message. Method: both
+// outcomes of each helper.
 import { describe, expect, test } from 'vitest'
 import { exhaustive, InvariantViolation, invariant, possibly } from '../../src/base/invariant.js'
 
 describe('invariant', () => {
-  test('is silent and makes no text while it holds', () => {
+  test('does not evaluate the detail while the condition holds', () => {
     expect(() =>
       invariant(true, 'unused', () => {
         throw new Error('the detail was made')
@@ -17,7 +18,7 @@ describe('invariant', () => {
   })
 })
 
-test('possibly accepts both', () => {
+test('possibly() accepts true and false', () => {
   expect(possibly(true)).toBeUndefined()
   expect(possibly(false)).toBeUndefined()
 })

@@ -1,4 +1,5 @@
-// Goal: the end of a prefix is right above all its keys. Method: the cases that etcd's own client has.
+// Goal: the range end of a prefix sorts directly after all its keys. Method: the same cases as in
+// etcd's client.
 import { expect, test } from 'vitest'
 import { prefixEnd } from '../../src/base/prefix-end.js'
 

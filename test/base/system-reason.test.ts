@@ -1,8 +1,9 @@
-// Goal: failures of the system read as etcd's. Method: what Go says of the same codes, and failures without one.
+// Goal: system errors have the same text as in etcd. Method: Go's text for the same codes, and
+// errors without a code.
 import { expect, test } from 'vitest'
 import { systemReason } from '../../src/base/system-reason.js'
 
-test('a known code has its words, anything else none', () => {
+test("a known error code has Go's text, and anything else has none", () => {
   const reasons = ['ENOSPC', 'EACCES', 'EWHAT', 28].map((code) =>
     systemReason(Object.assign(new Error('x'), { code })),
   )

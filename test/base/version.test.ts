@@ -9,14 +9,14 @@ import {
 } from '../../src/base/version.js'
 import { golden } from '../config/golden.js'
 
-test('the API is that of the server version, and not older than what we can join', () => {
+test('the API version matches the server version, which is above the minimum cluster version', () => {
   expect(SERVER_VERSION).toMatch(/^3\.\d\.\d+$/)
   expect(SERVER_VERSION.startsWith(`${API_VERSION}.`)).toBe(true)
   expect(API_VERSION).toMatch(/^3\.\d$/)
   expect(MIN_CLUSTER_VERSION < SERVER_VERSION).toBe(true)
 })
 
-test("this project's version is that of its package", () => {
+test('PROJECT_VERSION matches package.json', () => {
   const manifest = readFileSync(new URL('../../package.json', import.meta.url), 'utf8')
   expect(PROJECT_VERSION).toBe((JSON.parse(manifest) as { version: string }).version)
 })

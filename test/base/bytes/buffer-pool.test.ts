@@ -1,4 +1,5 @@
-// Goal: memory serves another part only after it was returned, and only once. Method: where parts lie.
+// Goal: a pooled buffer is reused only after its release, and by one caller at a time. Method:
+// check buffers for overlap.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import {
   acquireBuffer,
@@ -20,7 +21,7 @@ const reused = (parts: readonly Uint8Array[], earlier: readonly Uint8Array[]) =>
 beforeEach(clearBufferPool)
 afterEach(clearBufferPool)
 
-test('a part that is returned twice serves one other', () => {
+test('a buffer that is released twice is reused only once', () => {
   const part = acquireBuffer(BYTES)
   expect(overlap(acquireBuffer(BYTES), part)).toBe(false)
   releaseBuffers([part, part])
@@ -30,13 +31,13 @@ test('a part that is returned twice serves one other', () => {
   expect(overlap(acquireBuffer(BYTES), part)).toBe(false)
 })
 
-test('the largest parts do not overlap, also where smaller ones were', () => {
+test('the largest buffers do not overlap, even when they reuse smaller ones', () => {
   releaseBuffers(many())
   const parts = many(69 * 1024)
   expect(reused(parts, parts)).toHaveLength(0)
 })
 
-test('what was not lent is not taken', () => {
+test('foreign buffers are not added to the pool', () => {
   const others = [
     new Uint8Array(BYTES),
     acquireBuffer(BYTES).subarray(1),
@@ -47,7 +48,7 @@ test('what was not lent is not taken', () => {
   expect(reused(many(), others)).toHaveLength(0)
 })
 
-test('few buffers are kept, and none after a rest', () => {
+test('the pool keeps at most 128 buffers, and none after it is cleared', () => {
   const first = many()
   releaseBuffers(first)
   const second = many()
@@ -57,7 +58,7 @@ test('few buffers are kept, and none after a rest', () => {
   expect(reused(many(), first)).toHaveLength(0)
 })
 
-test('those that are kept lie in memory that goes back to the system, after each rest', () => {
+test('pooled buffers use allocations large enough to be returned to the OS, also after a clear', () => {
   const returnable = () => many().filter(({ buffer }) => buffer.byteLength >= 128 * 1024)
   expect(returnable()).toHaveLength(128)
   expect(returnable()).toHaveLength(0)

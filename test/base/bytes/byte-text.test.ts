@@ -1,5 +1,5 @@
-// Goal: any bytes become a string and come back. Method: random bytes, with pieces of UTF-8 among them, and Node's own
-// decoder as the twin for what is UTF-8.
+// Goal: any bytes round-trip through a string. Method: random bytes mixed with valid UTF-8,
+// compared with Node's decoder where they are valid.
 import { isUtf8 } from 'node:buffer'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -21,7 +21,7 @@ const piece = fc.oneof(
 )
 const bytes = fc.array(piece, { maxLength: 6 }).map((pieces) => Buffer.concat(pieces))
 
-test('bytes are the same after a way as text', () => {
+test('any bytes round-trip through a string', () => {
   fc.assert(
     fc.property(bytes, (given) => {
       const text = textFromBytes(given)
@@ -31,12 +31,12 @@ test('bytes are the same after a way as text', () => {
   )
 })
 
-test('long texts too', () => {
+test('long input round-trips too', () => {
   const given = Buffer.alloc(20_000, Buffer.from([0xf0, 0x9f, 0x98, 0x80, 0xff, 0x41]))
   expect(Buffer.from(bytesFromText(textFromBytes(given))).equals(given)).toBe(true)
 })
 
-test('each byte that is not UTF-8 is one sign, as in Go', () => {
+test('each invalid UTF-8 byte becomes one character, as in Go', () => {
   expect(textFromBytes(Uint8Array.of(0x61, 0xe2, 0x82, 0x62))).toBe('a\udce2\udc82b')
   expect(Buffer.from(bytesFromText('\ud800\udc00\udc41\ud800')).toString('hex')).toBe(
     'f0908080efbfbdefbfbd',
@@ -56,7 +56,7 @@ function signs(given: Buffer): string {
   return text
 }
 
-test('the border between characters and other bytes is that of UTF-8', () => {
+test('valid and invalid sequences are distinguished exactly as UTF-8 defines', () => {
   const first = [0x7f, 0x80, 0xc1, 0xc2, 0xdf, 0xe0, 0xe1, 0xec, 0xed, 0xee, 0xef, 0xf0, 0xf1]
   const second = [0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc0]
   const third = [0x7f, 0x80, 0xbf, 0xc0]
@@ -70,7 +70,7 @@ test('the border between characters and other bytes is that of UTF-8', () => {
   expect(given.map(textFromBytes)).toEqual(given.map(signs))
 })
 
-test('texts are ordered by their bytes', () => {
+test('strings are ordered by their bytes', () => {
   const texts = ['', 'a', 'é', '\uffff', '😀'].flatMap((text) => [
     Buffer.from(text),
     ...[[0xff], [0xc3], [0xff, 0x61], [0xff, 0xff]].map((end) =>
@@ -87,7 +87,7 @@ test('texts are ordered by their bytes', () => {
   )
 })
 
-test('JSON shows a sign, or keeps the byte for who knows it', () => {
+test('quoteGo replaces an invalid byte, and quoteExact preserves it', () => {
   const text = textFromBytes(Uint8Array.of(0x3c, 0xff))
   expect(quoteGo(text)).toBe('"\\u003c\\ufffd"')
   expect(quoteExact(text)).toBe('"\\u003c\\udcff"')

@@ -1,4 +1,5 @@
-// Goal: strings stand for bytes without loss and in the same order. Method: Buffer as the twin.
+// Goal: latin1 strings represent bytes losslessly and in the same order. Method: compare with
+// Buffer.
 import fc from 'fast-check'
 import { afterAll, describe, expect, test } from 'vitest'
 import {
@@ -21,7 +22,7 @@ describe('latin1 strings', () => {
     }
   })
 
-  test('order as their bytes do', () => {
+  test('sort in the order of their bytes', () => {
     const bytes = fc.uint8Array({ maxLength: 6 })
     fc.assert(
       fc.property(bytes, bytes, (a, b) => {
@@ -31,7 +32,7 @@ describe('latin1 strings', () => {
     )
   })
 
-  test('come from the decoder that the platform put in place', () => {
+  test('are decoded by the installed native decoder', () => {
     useLatin1Decoder(() => 'native')
     expect(latin1FromBytes(new Uint8Array(3))).toBe('native')
   })

@@ -1,4 +1,5 @@
-// Goal: our SHA-1 is SHA-1. Method: the host's as the twin, over all lengths around the block border.
+// Goal: our SHA-1 is correct. Method: compare with Node's for all lengths around the block
+// boundaries.
 import { createHash } from 'node:crypto'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'

@@ -1,4 +1,5 @@
-// Goal: a copy stays as it was made, whatever else is copied or changed. Method: copies of all sizes over several slabs.
+// Goal: a slab copy is unaffected by later copies and by changes to its source. Method: copies of
+// all sizes across several slabs.
 import { expect, test } from 'vitest'
 import { copyToSlab } from '../../../src/base/bytes/slab.js'
 

@@ -1,5 +1,5 @@
-// Goal: what stands in the program for simulations does nothing outside them. Method: one site and one mark without a seam,
-// with one, and without again; names are looked for in the sources.
+// Goal: simulation hooks do nothing outside a simulation. Method: call buggify and mark before,
+// during and after a simulation, and search the sources for their names.
 import { readFileSync } from 'node:fs'
 import { afterEach, describe, expect, test } from 'vitest'
 import {
@@ -13,13 +13,13 @@ import { sourceFiles } from '../../../tools/check/imports.js'
 
 afterEach(() => setSimulationSeam(undefined))
 
-describe('the seam for simulations', () => {
-  test('is closed in production', () => {
+describe('simulation hooks', () => {
+  test('are inactive in production', () => {
     expect(buggify('wal/small-segment')).toBe(false)
     expect(() => mark('wal/torn-tail-cut')).not.toThrow()
   })
 
-  test('lets a simulation decide and count, until it leaves', () => {
+  test('are delegated to a simulation while it is installed', () => {
     const marks: string[] = []
     setSimulationSeam({
       buggify: (site) => site === 'wal/small-segment',
@@ -33,7 +33,10 @@ describe('the seam for simulations', () => {
     expect(buggify('wal/small-segment')).toBe(false)
   })
 
-  test.each([...BUGGIFY_SITES, ...COVERAGE_MARKS])('%s stands in its folder', (name) => {
+  test.each([
+    ...BUGGIFY_SITES,
+    ...COVERAGE_MARKS,
+  ])('%s is used in the directory that it names', (name) => {
     const [folder = ''] = name.split('/')
     const text = sourceFiles('src')
       .filter((file) => file.includes(`/${folder}/`))

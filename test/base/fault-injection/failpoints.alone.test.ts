@@ -1,5 +1,5 @@
-// Goal: failpoints are named and driven as etcd's are, and do nothing until they are enabled and armed. Method: the
-// language term by term, then points with effects that are written down instead of carried out.
+// Goal: failpoints have etcd's names and syntax, and do nothing until they are enabled and armed.
+// Method: parse each kind of term, then run failpoints with recorded effects.
 import { afterEach, describe, expect, test } from 'vitest'
 import {
   durationMs,
@@ -17,7 +17,7 @@ import {
   passFailpoint,
 } from '../../../src/base/fault-injection/failpoints.js'
 
-describe('the language of terms', () => {
+describe('the term parser', () => {
   test.each([
     ['panic', { modifiers: [], action: 'panic', value: undefined }],
     ['panic("x")', { modifiers: [], action: 'panic', value: 'x' }],
@@ -41,11 +41,11 @@ describe('the language of terms', () => {
         value: undefined,
       },
     ],
-  ])('reads %s', (text, term) => {
+  ])('parses %s', (text, term) => {
     expect(parseTerms(text)).toEqual([term])
   })
 
-  test('reads a chain', () => {
+  test('parses a chain', () => {
     expect(parseTerms('1*off->2*sleep(5)->panic')?.map(({ action }) => action)).toEqual([
       'off',
       'sleep',
@@ -64,11 +64,11 @@ describe('the language of terms', () => {
     'panic(x)',
     'panic->>off',
     '->off',
-  ])('refuses %j', (text) => {
+  ])('rejects %j', (text) => {
     expect(parseTerms(text)).toBeUndefined()
   })
 
-  test('refuses a text without end', () => {
+  test('rejects overlong input', () => {
     expect(parseTerms('off->'.repeat(TERMS_CHARACTERS_MAX))).toBeUndefined()
   })
 
@@ -131,7 +131,7 @@ describe('a failpoint', () => {
     expect(seen).toEqual(['failpoint panic: why', 'failpoint panic: {}'])
   })
 
-  test('is one of many: another that is armed does not set it off', () => {
+  test('is not triggered by arming another failpoint', () => {
     enable()
     arm('return')
     expect(failpoint('walAfterSync')).toBe(false)
@@ -147,7 +147,7 @@ describe('a failpoint', () => {
     expect(failpointStatus('walBeforeSync')).toMatchObject({ count: 3 })
   })
 
-  test('that blocks the thread does so until it is set anew', () => {
+  test('that blocks the thread does so until it is armed again', () => {
     enable()
     arm('sleep(70000)')
     failpoint('walBeforeSync')
@@ -156,7 +156,7 @@ describe('a failpoint', () => {
     expect(sleepsOn()).toBe(false)
   })
 
-  test('is looked at only while one is armed', () => {
+  test('is evaluated only while some failpoint is armed', () => {
     enable()
     expect(failpoints.areArmed).toBe(false)
     arm('off')
@@ -167,7 +167,7 @@ describe('a failpoint', () => {
     expect(failpoints.areArmed).toBe(false)
   })
 
-  test('with a percentage follows the dice', () => {
+  test('with a percentage triggers according to the random source', () => {
     enable(0.49)
     arm('50.0%print')
     failpoint('walBeforeSync')
@@ -176,7 +176,7 @@ describe('a failpoint', () => {
     expect(seen).toEqual(['failpoint print: walBeforeSync'])
   })
 
-  test('says what it cannot do, and goes on', () => {
+  test('reports an invalid action and continues', () => {
     enable()
     const wrong = ['sleep("x")', 'sleep', 'sleep(true)', 'return(5)', 'break', 'off']
     for (const terms of wrong) {
@@ -192,7 +192,7 @@ describe('a failpoint', () => {
     ])
   })
 
-  test('holds up what can go on later, and nothing else', () => {
+  test('delays only the asynchronous caller that triggered it', () => {
     enable()
     arm('1*sleep(7)->off')
     const pass = (text: string) => passFailpoint('walBeforeSync', () => seen.push(text))
@@ -203,7 +203,7 @@ describe('a failpoint', () => {
     expect(seen).toEqual(['next', 'held'])
   })
 
-  test('lets go of what it holds, in a later turn, when it is disarmed', () => {
+  test('releases delayed callers asynchronously when it is disarmed', () => {
     enable()
     arm('sleep(70000)')
     passFailpoint('walBeforeSync', () => seen.push('held'))
@@ -214,7 +214,7 @@ describe('a failpoint', () => {
     expect([seen, delays]).toEqual([['held'], []])
   })
 
-  test('gives the text that it is armed to return', () => {
+  test('returns the string that it is armed with', () => {
     enable()
     expect(failpointText('walBeforeSync')).toBeUndefined()
     arm('return("no space")')
@@ -225,7 +225,7 @@ describe('a failpoint', () => {
     expect(failpointText('walBeforeSync')).toBeUndefined()
   })
 
-  test('answers for what is not there', () => {
+  test('reports unknown names, invalid terms and disabled failpoints', () => {
     expect(armFailpoint('nowhere', 'off')).toBe('NO_EXIST')
     expect(armFailpoint('walBeforeSync', 'boom')).toBe('BAD_PARSE')
     expect(disarmFailpoint('nowhere')).toBe('NO_EXIST')

@@ -1,4 +1,5 @@
-// Goal: spans read as in etcd's log. Method: what Go prints for time.Duration.
+// Goal: durations are formatted as in etcd's server log. Method: compare with Go's time.Duration
+// output.
 import { expect, test } from 'vitest'
 import { goDuration } from '../../../src/base/format/go-duration.js'
 
@@ -19,6 +20,6 @@ test.each([
   [3_599_000, '59m59s'],
   [3_600_000, '1h0m0s'],
   [90_061_001, '25h1m1.001s'],
-])('%d ms are %s', (milliseconds, text) => {
+])('%d ms is formatted as %s', (milliseconds, text) => {
   expect(goDuration(milliseconds)).toBe(text)
 })

@@ -1,4 +1,5 @@
-// Goal: texts and ids cross JSON as Go's encoding/json has them. Method: examples, and JSON.parse as the twin.
+// Goal: strings and ids are encoded and parsed as by Go's encoding/json. Method: examples, and
+// comparison with JSON.parse.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
@@ -51,7 +52,7 @@ describe('Quoter', () => {
     )
   })
 
-  test('plain is what has one byte a character and needs no escape', () => {
+  test('isPlainText accepts only ASCII that needs no escaping', () => {
     fc.assert(
       fc.property(text, (one) => {
         const isPlain = quoteGo(one) === `"${one}"` && /^[ -~]*$/.test(one)
@@ -63,7 +64,7 @@ describe('Quoter', () => {
   })
 })
 
-test('compareGo orders as the bytes of UTF-8 do', () => {
+test('compareGo orders strings by their UTF-8 bytes', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary' }), fc.string({ unit: 'binary' }), (a, b) => {
       expect(compareGo(a, b)).toBe(Buffer.compare(Buffer.from(a), Buffer.from(b)))
@@ -112,7 +113,7 @@ describe('parseExactJson', () => {
     '1 2',
     '01',
     '[1 2]',
-  ])('refuses %j', (text) => {
+  ])('rejects %j', (text) => {
     expect(parseExactJson(text)).toBeUndefined()
   })
 
@@ -121,7 +122,7 @@ describe('parseExactJson', () => {
     expect(['', '}', '[1'].map(parseFirstExactJson)).toEqual([undefined, undefined, undefined])
   })
 
-  test('refuses what nests deeper than it may', () => {
+  test('rejects nesting beyond JSON_DEPTH_MAX', () => {
     const nested = (depth: number) => '['.repeat(depth) + ']'.repeat(depth)
     expect(parseExactJson(nested(JSON_DEPTH_MAX + 1))).toBeDefined()
     expect(parseExactJson(nested(JSON_DEPTH_MAX + 2))).toBeUndefined()

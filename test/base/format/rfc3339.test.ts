@@ -1,4 +1,4 @@
-// Goal: times as Go writes them. Method: the host's calendar as the twin.
+// Goal: times are formatted as in Go. Method: compare with JavaScript's Date.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { formatRfc3339Nano, parseRfc3339 } from '../../../src/base/format/rfc3339.js'
@@ -6,7 +6,7 @@ import { formatRfc3339Nano, parseRfc3339 } from '../../../src/base/format/rfc333
 const nanos = fc.bigInt({ min: -62_135_596_800_000_000_000n, max: 9_000_000_000_000_000_000n })
 
 describe('times', () => {
-  test('agree with the calendar of the host', () => {
+  test("agree with JavaScript's Date, and round-trip", () => {
     fc.assert(
       fc.property(nanos, (ns) => {
         const text = formatRfc3339Nano(ns)
@@ -18,7 +18,7 @@ describe('times', () => {
     )
   })
 
-  test('lose the zeros at the end of the fraction', () => {
+  test('have no trailing zeros in the fraction', () => {
     expect(formatRfc3339Nano(0n)).toBe('1970-01-01T00:00:00Z')
     expect(formatRfc3339Nano(1_500_000_000n)).toBe('1970-01-01T00:00:01.5Z')
     expect(formatRfc3339Nano(-62_135_596_800_000_000_000n)).toBe('0001-01-01T00:00:00Z')
@@ -29,7 +29,7 @@ describe('times', () => {
     expect(parseRfc3339('1969-12-31T23:30:00-00:30')).toBe(0n)
   })
 
-  test('have a leap second at most', () => {
+  test('may have a leap second', () => {
     expect(parseRfc3339('1969-12-31T23:59:60Z')).toBe(0n)
   })
 
@@ -43,7 +43,7 @@ describe('times', () => {
     '1970-01-01T24:00:00Z',
     '1970-01-01T23:60:00Z',
     '1970-01-01T23:59:61Z',
-  ])('refuse %j', (text) => {
+  ])('reject %j', (text) => {
     expect(parseRfc3339(text)).toBeUndefined()
   })
 })

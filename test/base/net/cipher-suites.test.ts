@@ -1,4 +1,4 @@
-// Goal: suites by the names that etcd's flags take, and no others. Method: names of both worlds.
+// Goal: exactly the cipher suite names of etcd's flags are accepted. Method: Go and OpenSSL names.
 import { expect, test } from 'vitest'
 import { opensslCipherName } from '../../../src/base/net/cipher-suites.js'
 

@@ -1,4 +1,5 @@
-// Goal: browsers and rebound names get as far as etcd lets them. Method: requests beside the settings that decide on them.
+// Goal: CORS and the DNS rebinding protection behave as in etcd. Method: requests with different
+// settings.
 import { expect, test } from 'vitest'
 import { createHttpAccess, withoutPort } from '../../../src/base/net/http-access.js'
 
@@ -8,7 +9,7 @@ const ALLOWED = [
 ]
 const open = { corsOrigins: [], hostWhitelist: [], isSecure: false }
 
-test('an origin that is allowed is named to the browser', () => {
+test('an allowed origin gets CORS headers', () => {
   const one = 'https://one.test'
   const forAll = [...ALLOWED, 'Access-Control-Allow-Origin', '*']
   for (const corsOrigins of [[], ['*'], [one, '*']]) {
@@ -20,7 +21,7 @@ test('an origin that is allowed is named to the browser', () => {
   expect([access('any', 'https://three.test'), access('any', undefined)]).toEqual([[], []])
 })
 
-test('a plain request must name a host of the list', () => {
+test('a plaintext request must name a whitelisted host', () => {
   const settings = { ...open, hostWhitelist: ['one.test', '::1'] }
   const access = createHttpAccess(settings)
   const isServed = (host: string | undefined) => access(host, undefined) !== undefined

@@ -1,4 +1,4 @@
-// Goal: a client has one name, whichever family its socket is of.
+// Goal: a client has the same address on IPv4 and dual-stack sockets.
 import { expect, test } from 'vitest'
 import { unmapIpv4 } from '../../../src/base/net/unmap-ipv4.js'
 

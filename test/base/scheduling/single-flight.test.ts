@@ -1,8 +1,9 @@
-// Goal: many callers cost one run more, and none gets a result that was begun before it asked.
+// Goal: concurrent callers share one further run, and none gets a result from a run that began
+// before its request.
 import { expect, test } from 'vitest'
 import { SingleFlight } from '../../../src/base/scheduling/single-flight.js'
 
-test('who asks during a run shares the next one', () => {
+test('callers that arrive during a run share the next one', () => {
   const ends: ((result: number) => void)[] = []
   const shared = new SingleFlight<number>((done) => ends.push(done))
   const heard: string[] = []

@@ -1,8 +1,8 @@
-// Goal: refusals about users and roles have etcd's texts. Method: texts seen on etcd 3.4.23.
+// Goal: v2 auth errors have etcd's texts. Method: texts observed on etcd 3.4.23.
 import { expect, test } from 'vitest'
 import { createV2AuthError, v2AuthErrors } from '../../../src/base/v2/auth-errors.js'
 
-test('names go where the text has a place for them, whatever is in them', () => {
+test('names are inserted into the message literally', () => {
   expect(createV2AuthError('ROLE_GRANTED', '%s$&', 'u')).toEqual({
     code: 'ROLE_GRANTED',
     httpStatus: 409,
@@ -12,7 +12,7 @@ test('names go where the text has a place for them, whatever is in them', () => 
   expect(createV2AuthError('USER_EXISTS').message).toBe('auth: User  already exists.')
 })
 
-test('each text is there once', () => {
+test('all messages are unique', () => {
   const texts = Object.values(v2AuthErrors).map(({ message }) => message)
   expect(new Set(texts).size).toBe(texts.length)
 })

@@ -23,7 +23,7 @@ test('an empty cause is left out', () => {
   )
 })
 
-test('the paths of members are made and recognised', () => {
+test('member paths are built and parsed', () => {
   const id = memberId(0xabn)
   expect(memberAttributesPath(id)).toBe('/0/members/ab/attributes')
   expect(parseMemberAttributesPath(memberAttributesPath(id))).toBe(id)

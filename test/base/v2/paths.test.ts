@@ -1,4 +1,4 @@
-// Goal: what the v2 tree says about members is found again. Method: each path written and parsed.
+// Goal: the member paths of the v2 store round-trip. Method: build and parse each path.
 import { expect, test } from 'vitest'
 import { memberId } from '../../../src/base/ids.js'
 import {
@@ -12,7 +12,7 @@ import {
 
 const id = memberId(0xc9f751f0b0b4fa5an)
 
-test('paths of a member carry its id in hex and give it back', () => {
+test('member paths contain the id in hex, and parse back to it', () => {
   expect(memberPath(id)).toBe('/0/members/c9f751f0b0b4fa5a')
   expect(raftAttributesPath(id)).toBe('/0/members/c9f751f0b0b4fa5a/raftAttributes')
   expect(removedMemberPath(id)).toBe('/0/removed_members/c9f751f0b0b4fa5a')
@@ -26,10 +26,10 @@ test.each([
   '/0/members/xyz/attributes',
   '/1/0/members/1/attributes',
   '/0/members/11111111111111111/attributes',
-])('%s holds the attributes of nobody', (path) => {
+])('%s is not a member attributes path', (path) => {
   expect(parseMemberAttributesPath(path)).toBeUndefined()
 })
 
-test('a node whose name is no id is about no member', () => {
+test('a path without a valid id names no member', () => {
   expect(parseMemberPath('/0/members/attributes')).toBeUndefined()
 })
