@@ -1,4 +1,5 @@
-// Goal: who has the Node.js of an old distribution reads what is wrong. Method: each program under a process that says it is older.
+// Goal: an outdated Node.js gets a clear error. Method: run each program in a process that reports
+// an older version.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -24,7 +25,7 @@ test.each([
   'bin/etcd',
   'bin/etcdctl',
   'bin/etcdutl',
-])('%s names the version that it needs', (program) => {
+])('%s names the required Node.js version', (program) => {
   for (const old of ['18.19.1', '20.18.3']) {
     const { status, stderr } = runAs(old, program)
     expect(stderr).toBe(`This needs Node.js ${needed} or later: ${process.execPath} is ${old}\n`)

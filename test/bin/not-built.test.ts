@@ -1,4 +1,5 @@
-// Goal: who starts a program that was never built reads what helps there. Method: a checkout, and an installed package.
+// Goal: starting an unbuilt program explains how to fix it. Method: a checkout and an installed
+// package.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -6,7 +7,7 @@ import { expect, test } from 'vitest'
 
 const { waysToBuild } = createRequire(import.meta.url)('../../bin/load-bundle.js')
 
-test('a checkout can be built, a package has to be installed again', () => {
+test('the hint is to build a checkout, and to reinstall a package', () => {
   mkdirSync('.tmp', { recursive: true })
   const root = mkdtempSync(join('.tmp', 'not-built-'))
   try {

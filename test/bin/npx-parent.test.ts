@@ -1,5 +1,5 @@
-// Goal: a member ends with the npx that runs it, and with no other program that npx runs. Method: the variables that npm
-// sets for each.
+// Goal: a member exits with the npx process that started it, but not when npx runs another program.
+// Method: the environment variables that npm sets in each case.
 import { createRequire } from 'node:module'
 import { expect, test } from 'vitest'
 

@@ -1,6 +1,6 @@
-// Goal: a service manager that listens only to the process that it started hears when the member serves, and sees how a
-// start ends. Method: the launcher with small programs in the member's place, and a `systemd-notify` that writes down who
-// called it and how.
+// Goal: a service manager that accepts notifications only from its child learns when the member is
+// ready, or how its start failed. Method: run the launcher with stand-in programs, and a
+// `systemd-notify` that records its caller and arguments.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -61,12 +61,12 @@ test('gives the member its arguments, standard input and output', async () => {
   expect(await end).toEqual([3, null])
 })
 
-test('ends by the signal that ended the member', async () => {
+test('exits with the signal that killed the member', async () => {
   expect(await launch('kill -s KILL $$').end).toEqual([null, 'SIGKILL'])
   expect(await launch('kill -s TERM $$').end).toEqual([null, 'SIGTERM'])
 })
 
-test('hands signals on during the start, and waits for what the member makes of them', async () => {
+test('forwards signals during startup, and waits for the member to exit', async () => {
   const launched = launch(
     'trap "echo in order; exit 5" TERM; echo started; while :; do sleep 0.1; done',
   )
