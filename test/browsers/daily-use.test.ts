@@ -1,4 +1,5 @@
-// Goal: what unit tests prove of values, finding and moving keys also reaches the page. Method: Chromium on one member.
+// Goal: value rendering, key search and key moves, which unit tests cover, also work in the page.
+// Method: Chromium with one member.
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startBrowser } from '../interop/support/clients/browser.js'
@@ -42,7 +43,7 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'the console in daily use', () =
     keepPicture(`value ${name}`, await page.screenshot())
   })
 
-  test('says where a value is cut, in Watch and on its page', async () => {
+  test("indicates a truncated value, in Watch and on the key's page", async () => {
     await open('watch?prefix=long&on=1')
     await see('Watching since revision')
     await cluster.ctl(['put', 'long', 'word '.repeat(20_000)])
@@ -50,7 +51,7 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'the console in daily use', () =
     await see('These are the first 65,536 of 100,000 characters.')
   })
 
-  test('goes to a key by its name, and keeps its pin', async () => {
+  test('jumps to a key by name, and keeps its pin across a reload', async () => {
     await open('keys')
     await page.getByLabel('Key or prefix').fill('app/00004')
     await page.locator('datalist [value="app/00004"]').waitFor({ state: 'attached' })
@@ -62,7 +63,7 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'the console in daily use', () =
     await page.getByRole('list', { name: 'Pinned' }).getByText('app/00004').waitFor()
   })
 
-  test('sorts by what changed last, and moves a prefix', async () => {
+  test('sorts by last modification, and moves a prefix', async () => {
     await cluster.ctl(['put', 'app/00006', 'newest'])
     await open('keys?prefix=app/')
     await page.getByLabel('Sort').selectOption('changed')

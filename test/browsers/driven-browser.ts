@@ -1,6 +1,6 @@
 /**
- * Firefox and WebKit as Debian has them. Playwright drives only its own builds of these, so the few
- * commands of WebDriver that a test needs go by Firefox's Marionette and by WebKit's driver.
+ * Drives Debian's Firefox and WebKit. Playwright supports only its own builds, so the few WebDriver
+ * commands that the tests need go through Marionette and WebKit's driver.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'

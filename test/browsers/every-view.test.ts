@@ -1,5 +1,6 @@
-// Goal: every view of the console holds in every state of a cluster. Method: Chromium on three members, with 0, 10 and 50,000
-// keys, then with one member down, then with users. Each view is opened wide and on a telephone, and walked with the Tab key.
+// Goal: every console view works in every cluster state. Method: Chromium with three members and 0,
+// 10 and 50,000 keys, then with one member down, then with authentication. Each view is opened at
+// desktop and phone widths, and traversed with the Tab key.
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startBrowser } from '../interop/support/clients/browser.js'
@@ -86,12 +87,12 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'every view of the console', () 
     await cluster?.destroy()
   })
 
-  test.each([0, 10, 50_000])('with %i keys', async (count) => {
+  test.each([0, 10, 50_000])('every view works with %i keys', async (count) => {
     await putMany(cluster, { prefix: 'app/', count })
     await visitAll(`${count} keys`)
   })
 
-  test('with one member down', async () => {
+  test('every view works with one member down', async () => {
     await cluster.members[2]?.kill()
     await cluster.healthy()
     await page.goto(`${url()}/console/#/cluster`)
@@ -99,7 +100,7 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'every view of the console', () 
     await visitAll('one down')
   })
 
-  test('with users on, after a sign-in by keyboard', async () => {
+  test('every view works with authentication, after a login by keyboard', async () => {
     await cluster.ctl(['user', 'add', 'root:secret'])
     await cluster.ctl(['auth', 'enable'])
     await page.reload()

@@ -1,5 +1,6 @@
-// Goal: the console works in Firefox and WebKit too. Method: each opens every view of a real member, and does once what depends
-// on the browser: dialogs, keys of the keyboard, web sockets, streams and files.
+// Goal: the console also works in Firefox and WebKit. Method: each opens every view of a real
+// member, and exercises the browser-dependent features once: dialogs, keyboard input, WebSockets,
+// streams and files.
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Cluster } from '../interop/support/cluster.js'
@@ -113,7 +114,7 @@ for (const { name, needs, start } of BROWSERS) {
       }
     })
 
-    test('goes through the tree by keyboard, and creates a key in a dialog', async () => {
+    test('navigates the tree by keyboard, and creates a key in a dialog', async () => {
       await open('keys?prefix=app/')
       await click("//*[@role = 'treeitem'][. = '00001']")
       await see('"number": 1')
@@ -138,7 +139,7 @@ for (const { name, needs, start } of BROWSERS) {
       await press('Cancel')
     })
 
-    test('watches over a web socket', async () => {
+    test('watches over a WebSocket', async () => {
       await open('watch?prefix=live/&on=1')
       await see('Watching since revision')
       await cluster.ctl(['put', 'live/one', 'it has come'])
@@ -158,7 +159,7 @@ for (const { name, needs, start } of BROWSERS) {
       expect(await cluster.ctl(['get', '--print-value-only', 'copy/00007'])).toBe('{"number":7}')
     })
 
-    test('asks for a user, and has failed nowhere', async () => {
+    test('logs in when authentication is enabled, and has recorded no page errors', async () => {
       await cluster.ctl(['user', 'add', 'root:secret'])
       await cluster.ctl(['auth', 'enable'])
       await open('keys?key=app/00005')
