@@ -1,5 +1,5 @@
-// Goal: a shell offers what fits. Method: lines as they are typed, up to the word under the cursor; and bash itself with
-// its script, on a program that prints two candidates.
+// Goal: shell completion offers the right candidates. Method: command lines up to the word under
+// the cursor, and bash itself with a program that prints two candidates.
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { completionScript, offerFor } from '../../src/cli/completion.js'
@@ -27,7 +27,7 @@ test.each([
   expect(offered(line)).toEqual(words)
 })
 
-test('bash takes the words, quoted where they need it', () => {
+test('bash receives the candidates, quoted where needed', () => {
   const script = `
     etcdctl() { printf 'a b\\thelp\\nab\\t\\n'; }
     ${completionScript('etcdctl', 'bash')}
@@ -37,7 +37,7 @@ test('bash takes the words, quoted where they need it', () => {
   expect(spawnSync('bash', ['-c', script], { encoding: 'utf8' }).stdout).toBe('a\\ b\nab\n')
 })
 
-test('PowerShell gets a script that asks the program by its name', () => {
+test('the PowerShell script calls the program for candidates', () => {
   const script = completionScript('etcdutl', 'powershell')
   expect(script).toContain("Register-ArgumentCompleter -Native -CommandName 'etcdutl'")
   expect(script).toContain('& $typed[0] __complete @rest')
@@ -45,7 +45,7 @@ test('PowerShell gets a script that asks the program by its name', () => {
   expect(script).toContain('-split "`t", 2')
 })
 
-test('a script that etcd made earlier gets words alone, and what to do with them', () => {
+test('a completion script from etcd gets bare words and a directive', () => {
   const found = [{ word: 'get', help: 'gets' }]
   const lines = (words: typeof found, variables: NodeJS.ProcessEnv, hasHelp: boolean): string =>
     candidateLines(words, { program: 'etcdctl', environment: variables, hasHelp })

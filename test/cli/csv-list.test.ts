@@ -1,4 +1,4 @@
-// Goal: lists are read as Go's library for flags reads them. Method: texts, and what etcdctl 3.5 makes of them.
+// Goal: list flags are parsed as by Go's pflag. Method: compare with the results of etcdctl 3.5.
 import { expect, test } from 'vitest'
 import { parseCsvList } from '../../src/cli/csv-list.js'
 
@@ -25,6 +25,6 @@ test.each([
   ['x,a"b', 'parse error on line 1, column 4: bare " in non-quoted field'],
   ['"a', 'parse error on line 1, column 3: extraneous or missing " in quoted-field'],
   ['"a"b', 'parse error on line 1, column 3: extraneous or missing " in quoted-field'],
-])('%j is refused', (text, reason) => {
+])('%j is rejected', (text, reason) => {
   expect(parseCsvList(text)).toEqual({ kind: 'refused', reason })
 })

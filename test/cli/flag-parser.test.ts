@@ -1,5 +1,5 @@
-// Goal: one reader has the spellings and error texts of Go's `flag` and of `pflag`. Method: the same lines in both dialects,
-// and generated values in every spelling that a dialect has.
+// Goal: one parser has the syntax and error texts of both Go's `flag` and `pflag`. Method: the same
+// command lines in both dialects, and random values in every supported notation.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
@@ -74,7 +74,7 @@ test.each([
   expect(read(PFLAG, line.split(' '))).toEqual(inPflag)
 })
 
-test('a value arrives as it was typed, in every spelling', () => {
+test('a value is parsed unchanged in every notation', () => {
   const piece = fc.constantFrom('-', '=', '"', "'", '\n', ' ', '1', 'p', 'true', '__proto__', '😀')
   fc.assert(
     fc.property(fc.string({ unit: piece, maxLength: 4 }), (text) => {

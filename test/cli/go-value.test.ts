@@ -21,7 +21,7 @@ test.each([
   ['1us', 0.001],
   ['1\u00b5s', 0.001],
   ['250ns', 0.00025],
-])('duration %s', (text, durationMs) => {
+])('parses the duration %s', (text, durationMs) => {
   expect(parseDurationMs(text)).toEqual({ kind: 'value', value: durationMs })
 })
 
@@ -34,7 +34,7 @@ test.each([
   ['5x', 'time: unknown unit "x" in duration "5x"'],
   ['1h-1m', 'time: unknown unit "h-" in duration "1h-1m"'],
   ['99999999999h', 'time: invalid duration "99999999999h"'],
-])('no duration: %j', (text, reason) => {
+])('rejects the duration %j', (text, reason) => {
   expect(parseDurationMs(text)).toEqual({ kind: 'refused', reason })
 })
 
@@ -49,7 +49,7 @@ test.each([
   expect(goDuration(durationMs)).toBe(text)
 })
 
-test('what is printed reads back', () => {
+test('a formatted duration parses back to its value', () => {
   fc.assert(
     fc.property(fc.integer({ min: -1e9, max: 1e9 }), (durationMs) => {
       const read = parseDurationMs(goDuration(durationMs))
@@ -71,6 +71,6 @@ test('integers of any safe size read back in base 10 and 16', () => {
   expect(parseUint32('08').kind).toBe('refused')
 })
 
-test('quotes escape as %q does', () => {
+test("goQuote escapes like Go's %q", () => {
   expect(goQuote('a"b\\c\n\u0001\u00e9')).toBe('"a\\"b\\\\c\\n\\x01\u00e9"')
 })

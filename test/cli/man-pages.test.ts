@@ -7,7 +7,7 @@ import { manPages } from '../../tools/generate/man-pages.js'
 
 const folder = join(resolve(import.meta.dirname, '../..'), 'docs/man')
 
-test.each(Object.keys(manPages))('%s is made from the commands', (name) => {
+test.each(Object.keys(manPages))('%s is up to date with the command definitions', (name) => {
   if (process.env.UPDATE_GOLDEN === '1') {
     mkdirSync(folder, { recursive: true })
     writeFileSync(join(folder, name), manPages[name] ?? '')
@@ -15,7 +15,7 @@ test.each(Object.keys(manPages))('%s is made from the commands', (name) => {
   expect(readFileSync(join(folder, name), 'utf8')).toBe(manPages[name])
 })
 
-test('npm installs them', () => {
+test('package.json lists every man page', () => {
   const { man } = JSON.parse(readFileSync(join(folder, '../../package.json'), 'utf8'))
   expect(man).toEqual(Object.keys(manPages).map((name) => `docs/man/${name}`))
 })

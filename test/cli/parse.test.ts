@@ -1,5 +1,5 @@
-// Goal: a tree of commands takes its words as etcd's tools do. Method: word by word against what etcdctl and etcdutl say
-// of their own trees.
+// Goal: a command tree parses arguments as etcd's tools do. Method: compare with the output of
+// etcdctl and etcdutl for their own commands.
 import { expect, test } from 'vitest'
 import { pathOf } from '../../src/cli/command.js'
 import { editDistance } from '../../src/cli/edit-distance.js'
@@ -77,7 +77,7 @@ test.each([
   expect([pathOf(asked.commandPath), asked.read.args]).toEqual([path, args])
 })
 
-test('knows which words stood before the dashes', () => {
+test('counts the arguments before --', () => {
   const asked = ask('get a -- b c')
   expect(asked).toMatchObject({ read: { args: ['a', 'b', 'c'], argsBeforeDashes: 1 } })
 })
@@ -105,23 +105,23 @@ test.each([
     'Error: unknown command "gt" for "tool"\n\nDid you mean this?\n\tget\n\tput\n\n' +
       "Run 'tool --help' for usage.\n",
   ],
-])('%s is a mistake', (line, text) => {
+])('%s is a usage error', (line, text) => {
   const asked = ask(line)
   if (asked.kind !== 'mistake' && asked.kind !== 'unknown-command') throw new Error(asked.kind)
   expect(usageErrorText(asked)).toBe(text)
 })
 
-test('help about nothing that there is names it', () => {
+test('help for an unknown topic names the topic', () => {
   expect(ask('help bogus x')).toMatchObject({ kind: 'unknown-topic', topic: ['bogus', 'x'] })
 })
 
-test('a flag on its way out works, with a word about it', () => {
+test('a deprecated flag works, with a warning', () => {
   expect(ask('defrag --data-dir=x --old')).toMatchObject({
     read: { warnings: 'Flag --old has been deprecated, it does nothing\n' },
   })
 })
 
-test('usage of a command and of the program', () => {
+test('prints the usage of a command and of the program', () => {
   expect(usageText(ask('defrag -h').commandPath)).toBe(`Usage:
   tool defrag [flags]
 
@@ -156,7 +156,7 @@ test.each([
   ['gt', 'get', 1],
   ['', 'abc', 3],
   ['elect', 'e', 4],
-])('the distance from %j to %j', (from, to, distance) => {
+])('the edit distance from %j to %j', (from, to, distance) => {
   expect(editDistance(from, to)).toBe(distance)
 })
 
@@ -165,7 +165,7 @@ test.each([
   ['--help x get', 'tool get'],
   ['-h x get', 'tool get'],
   ['get --help', 'tool get'],
-])('%s is about %s: before the command is found, every flag takes a word', (line, path) => {
+])('%s shows help for %s, because every flag before the command consumes an argument', (line, path) => {
   const asked = parseCommandLine(tool, line.split(' '))
   expect(asked.kind).toBe('help')
   if (asked.kind === 'help') expect(pathOf(asked.commandPath)).toBe(path)

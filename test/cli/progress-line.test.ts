@@ -1,10 +1,11 @@
-// Goal: a terminal gets a line of progress only for work that takes time. Method: standard error is said to be a terminal.
+// Goal: a terminal shows a progress line only for slow work. Method: standard error is faked as a
+// TTY.
 import { afterEach, expect, test, vi } from 'vitest'
 import { progressLine } from '../../src/cli/progress-line.js'
 
 afterEach(() => vi.restoreAllMocks())
 
-test('quick work writes nothing, long work a line that is taken away', () => {
+test('fast work prints nothing, and slow work prints a line that is erased at the end', () => {
   const { stderr } = process
   const was = Object.getOwnPropertyDescriptor(stderr, 'isTTY')
   Object.defineProperty(stderr, 'isTTY', { value: true, configurable: true })

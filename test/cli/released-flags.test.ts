@@ -1,5 +1,5 @@
-// Goal: scripts that call the sub-commands of a release keep working. Method: the flags that its help named, looked up in the
-// tables of today.
+// Goal: scripts that use the subcommands of a release keep working. Method: look up the flags from
+// its help in the current tables.
 import { expect, test } from 'vitest'
 import { migrateCommand } from '../../src/cmd/etcd/migrate-v2/options.js'
 import { discoveryCommand } from '../../src/discovery/service-flags.js'
@@ -79,7 +79,7 @@ test.each([
   ['etcd migrate-v2', migrateCommand, MIGRATION],
   ['etcd gateway start', gatewayCommand.commands?.[0], GATEWAY],
   ['etcd grpc-proxy start', grpcProxyCommand.commands?.[0], GRPC_PROXY],
-])('%s has all flags that it had', (_path, command, released) => {
+])('%s still has all its released flags', (_path, command, released) => {
   const flags = (command?.flags ?? []).filter(({ isHidden }) => isHidden !== true)
   expect(flags.map(({ name }) => name)).toEqual(expect.arrayContaining(released))
 })

@@ -1,5 +1,5 @@
-// Goal: sub-commands take their words as etcd's do, and say the same when they cannot. Method: word by word against the
-// outputs of etcd 3.4.23, which its own test compares again on the real thing (interop).
+// Goal: subcommands parse arguments and report errors as etcd's do. Method: compare with the output
+// of etcd 3.4.23; an interop test repeats this with the real program.
 import { describe, expect, test } from 'vitest'
 import type { Command } from '../../src/cli/command.js'
 import {
@@ -74,7 +74,7 @@ describe('values', () => {
     expect(values.number('big')).toBe(4_294_967_295)
   })
 
-  test('come behind a blank or an equals sign; a switch takes no word', () => {
+  test('follow a space or an equals sign, and a boolean flag consumes no argument', () => {
     const values = run(
       '--text',
       'one',
@@ -93,12 +93,12 @@ describe('values', () => {
     expect(run('--on=false').isOn('on')).toBe(false)
   })
 
-  test('of lists grow with each flag, and the default goes', () => {
+  test('of repeated list flags accumulate, and replace the default', () => {
     expect(run('--list', 'a,b', '--list=c').list('list')).toEqual(['a', 'b', 'c'])
     expect(run('--list', '').list('list')).toEqual([])
   })
 
-  test('end at two dashes', () => {
+  test('are not parsed after --', () => {
     expect(run('--', '--text', 'x').text('text')).toBe('a b')
   })
 })
@@ -126,7 +126,7 @@ test.each([
     ['--on=maybe'],
     'invalid argument "maybe" for "--on" flag: strconv.ParseBool: parsing "maybe": invalid syntax',
   ],
-])('%j is refused', (words, text) => {
+])('%j is rejected', (words, text) => {
   expect(parseSubCommand(group, ['start', ...words])).toEqual({
     kind: 'print',
     stdout: '',
@@ -157,12 +157,12 @@ const before: readonly (readonly [readonly string[], string | undefined])[] = [
   [['--', 'start'], undefined],
   [['other', 'start'], undefined],
 ]
-test.each(before)('flags may stand before the command: %j', (words, text) => {
+test.each(before)('flags may precede the command: %j', (words, text) => {
   const outcome = parseSubCommand(group, words)
   expect(outcome.kind === 'run' ? outcome.values.text('text') : undefined).toBe(text)
 })
 
-test('a mistake before the command is reported with the usage of the group', () => {
+test('an invalid flag before the command is reported with the usage of the group', () => {
   expect(parseSubCommand(group, ['--foo'])).toMatchObject({
     stderr: `Error: unknown flag: --foo\n${TOOL}\nunknown flag: --foo`,
     exitCode: 1,
