@@ -21,13 +21,13 @@ afterAll(async () => {
 })
 
 describe('a call', () => {
-  test('brings its answer', async () => {
+  test('returns its response', async () => {
     await client.call(METHODS.put, { key: utf8('a'), value: utf8('1') })
     const { kvs } = await client.call(METHODS.range, { key: utf8('a') })
     expect(kvs.map(({ value }) => Buffer.from(value).toString())).toEqual(['1'])
   })
 
-  test('rejects with the server’s words when it is refused', async () => {
+  test("rejects with the server's status and message", async () => {
     const refused = client.call(METHODS.put, { value: utf8('1') })
     await expect(refused).rejects.toMatchObject({
       name: 'ClientError',
@@ -37,7 +37,7 @@ describe('a call', () => {
     })
   })
 
-  test('brings an answer of many megabytes whole', async () => {
+  test('returns a response of many megabytes intact', async () => {
     const value = Buffer.alloc(1_000_000, 7)
     const keys = Array.from({ length: 12 }, (_, index) => utf8(`big/${index}`))
     await Promise.all(keys.map((key) => client.call(METHODS.put, { key, value })))
@@ -46,7 +46,7 @@ describe('a call', () => {
     expect(kvs.every((kv) => value.equals(kv.value))).toBe(true)
   })
 
-  test('ends when its time is over, and when it is aborted', async () => {
+  test('fails when it times out or is aborted', async () => {
     const { ID: lease } = await client.call(METHODS.leaseGrant, { TTL: 60 })
     await client.call(METHODS.lock, { name: utf8('held'), lease })
     const other = await client.call(METHODS.leaseGrant, { TTL: 60 })
@@ -72,7 +72,7 @@ describe('a call', () => {
 })
 
 describe('a stream', () => {
-  test('takes requests and gives responses until it is left', async () => {
+  test('sends requests and yields responses until the loop exits', async () => {
     const stream = client.stream(METHODS.watch)
     await stream.send({ createRequest: WatchCreateRequest.create({ key: utf8('w') }) })
     const values: string[] = []

@@ -13,7 +13,7 @@ test('a joined signal aborts with the first, unless it was released', () => {
   expect(joinSignals(sources).signal.aborted).toBe(true)
 })
 
-test('calls leave nothing behind in a signal that outlives them', () => {
+test('calls leak no listener or reference in a long-lived signal', () => {
   const [one, other] = [new AbortController().signal, new AbortController().signal]
   for (let at = 0; at < 20; at += 1) joinSignals([one, other]).release()
   expect(getEventListeners(one, 'abort')).toHaveLength(1)
@@ -24,7 +24,7 @@ test('calls leave nothing behind in a signal that outlives them', () => {
   }
 })
 
-test('thousands of calls under one signal cost it one listener', () => {
+test('many calls with one signal share one listener', () => {
   const source = new AbortController()
   const patience = { untilMs: Number.POSITIVE_INFINITY, signal: source.signal }
   const ended: string[] = []

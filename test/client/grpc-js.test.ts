@@ -1,4 +1,4 @@
-/** The client over `@grpc/grpc-js` gives what it gives over its own connections. */
+/** The client behaves the same over `@grpc/grpc-js` as over its own transport. */
 import { Client, credentials } from '@grpc/grpc-js'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { overGrpcJs } from '../../src/client/grpc-js.js'
@@ -32,7 +32,7 @@ test('puts, gets and watches', async () => {
   }
 })
 
-test('rejects with the server’s words, and when its time is over', async () => {
+test("rejects with the server's error, and on timeout", async () => {
   const refused = etcd.rpc.call(METHODS.put, { value: Buffer.from('1') })
   const text = 'etcdserver: key is not provided'
   await expect(refused).rejects.toMatchObject({ name: 'ClientError', status: 3, goText: text })
@@ -46,7 +46,7 @@ test('rejects with the server’s words, and when its time is over', async () =>
   await lock.release()
 })
 
-test('the error shows whether a call found no server, or may have come through', async () => {
+test('a call that reached no server is marked as unsent', async () => {
   const closed = new Client('127.0.0.1:1', credentials.createInsecure())
   const call = overGrpcJs(closed).unary(METHODS.range, { key: Buffer.from('a') })
   await expect(call).rejects.toMatchObject({ status: 14, isUnsent: true })

@@ -1,4 +1,4 @@
-/** What goes on over lost connections: watches and leases, through a relay that cuts them. */
+/** Tests that watches and leases survive lost connections, with a relay that cuts them. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { revision } from '../../src/base/ids.js'
 import { EtcdClient } from '../../src/client/client.js'
@@ -31,7 +31,7 @@ afterAll(async () => {
 const put = (key: string, value: string) =>
   direct.call(METHODS.put, { key: utf8(key), value: utf8(value) })
 
-test('a watch has no hole and no repetition when its connection is cut again and again', async () => {
+test('a watch has no gaps or duplicates across repeated disconnects', async () => {
   const watch = client.watch({ key: utf8('cut'), prevKv: true })
   await watch.created()
   const count = 40
@@ -51,7 +51,7 @@ test('a watch has no hole and no repetition when its connection is cut again and
   expect(seen).toEqual(Array.from({ length: count }, (_, at) => String(at)))
 })
 
-test('a change is seen that was made while no connection stood, also the first one', async () => {
+test('a watch gets an event that occurred while it was disconnected, even its first', async () => {
   const watch = client.watch({ key: utf8('dark') })
   await watch.created()
   await relay.setOpen(false)
@@ -63,7 +63,7 @@ test('a change is seen that was made while no connection stood, also the first o
   }
 })
 
-test('a watch from a compacted revision ends by saying so', async () => {
+test('a watch from a compacted revision is cancelled with the compact revision', async () => {
   await put('old', '1')
   const { header } = await put('old', '2')
   await direct.call(METHODS.compact, { revision: revision(header?.revision ?? 0) })
@@ -84,7 +84,7 @@ test('a watch reports its progress on request', async () => {
   }
 })
 
-test('a watch ends when it is cancelled, and by an error when its signal is aborted', async () => {
+test('a watch ends normally when cancelled, and throws when its signal is aborted', async () => {
   const watch = client.watch({ key: utf8('x') })
   await watch.created()
   setTimeout(() => watch.cancel(), 20)
@@ -101,7 +101,7 @@ test('a watch ends when it is cancelled, and by an error when its signal is abor
 
 /** Both wait for the time that a lease has: side by side, with a relay for each. */
 describe.concurrent('a lease is kept alive', () => {
-  test('over a cut connection, and no longer than it is there', async () => {
+  test('across a disconnect, until it is revoked', async () => {
     const { ID: lease } = await direct.call(METHODS.leaseGrant, { TTL: 2 })
     const alive = client.keepAlive(lease)
     await sleep(1000)
@@ -118,7 +118,7 @@ describe.concurrent('a lease is kept alive', () => {
     expect(renewals).toBeGreaterThanOrEqual(4)
   })
 
-  test('by another try when a server has hung', async () => {
+  test('by a retry after the server hung', async () => {
     const hanging = await startTcpRelay(member.url)
     const other = new EtcdClient({ endpoints: [hanging.url] })
     const { ID: lease } = await direct.call(METHODS.leaseGrant, { TTL: 4 })

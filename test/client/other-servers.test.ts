@@ -1,5 +1,5 @@
-// Goal: a call that reached something else than a gRPC server says so, in the words of Go's client. Method: servers of
-// node:http2 and node:net that answer as web servers and broken proxies do.
+// Goal: a call to something other than a gRPC server fails with the message of Go's client. Method:
+// node:http2 and node:net servers that respond like web servers and broken proxies.
 import { once } from 'node:events'
 import { createServer, type ServerHttp2Stream } from 'node:http2'
 import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net'
@@ -59,7 +59,7 @@ test.each<[string, (stream: ServerHttp2Stream) => void, object]>([
 test.each([
   ['HTTP/1.1 400 Bad Request\r\n\r\n', 'frame too large, note that the frame header looked like'],
   ['SSH-2.0-OpenSSH_9.2\r\n', 'error reading server preface: http2: frame too large'],
-])('a server that begins with %j is said to speak something else', async (greeting, text) => {
+])('a server that begins with %j is reported as using another protocol', async (greeting, text) => {
   const server = createTcpServer((socket) => {
     socket.on('error', () => undefined)
     socket.end(greeting)
@@ -67,7 +67,7 @@ test.each([
   expect(await failureAt(server)).toMatchObject({ message: expect.stringContaining(text) })
 })
 
-test('a proxy that ends its connection after each call is called again at once', async () => {
+test('the client reconnects without backoff to a proxy that closes after each call', async () => {
   const server = createServer().on('stream', (stream) => {
     stream.respond(GRPC, { waitForTrailers: true })
     stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }))

@@ -1,4 +1,4 @@
-/** A client whose only member is stopped and started again under it. */
+/** Tests a client whose only member is restarted. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { connect, type SimpleClient } from '../../src/client/simple-client.js'
 import { startMember, type TestMember } from './test-member.js'
@@ -15,7 +15,7 @@ afterAll(async () => {
   await member.stop()
 })
 
-test('calls wait, watches go on, leases stay', async () => {
+test('across a restart, calls wait, watches resume and leases survive', async () => {
   const changes = client.watch('a')
   await changes.ready()
   const lease = await client.lease(30)

@@ -1,4 +1,4 @@
-/** Which calls are made again, and with which token: against servers whose answers are scripted. */
+/** Tests which calls are retried, and with which token, against scripted servers. */
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
 import { EtcdClient } from '../../src/client/client.js'
@@ -55,7 +55,7 @@ function clientOf(endpoints: readonly string[]): EtcdClient {
 
 const gone = fail(14, 'etcdserver: leader changed')
 
-test('a read is made again when the cluster cannot answer, a write is not', async () => {
+test('a read is retried when the cluster is unavailable, and a write is not', async () => {
   const { calls, endpoint } = await serve({ range: [gone, gone, succeed], put: [gone, succeed] })
   const client = clientOf([endpoint])
   await client.call(METHODS.range, { key })
@@ -78,21 +78,21 @@ test.each([
   expect(calls).toHaveLength(count)
 })
 
-test('a refused read is not made again', async () => {
+test('a rejected read is not retried', async () => {
   const refused = fail(11, 'etcdserver: mvcc: required revision has been compacted')
   const { calls, endpoint } = await serve({ range: [refused] })
   await expect(clientOf([endpoint]).call(METHODS.range, { key })).rejects.toThrow('compacted')
   expect(calls.length).toBe(1)
 })
 
-test('a write goes to the server that stands', async () => {
+test('a write goes to the reachable endpoint', async () => {
   const { calls, endpoint } = await serve({ put: [succeed] })
   const client = clientOf(['127.0.0.1:1', endpoint, '127.0.0.1:2'])
   for (let count = 0; count < 3; count += 1) await client.call(METHODS.put, { key })
   expect(calls.length).toBe(3)
 })
 
-test('calls go to the connected servers in turn', async () => {
+test('calls are distributed round-robin over the connected servers', async () => {
   const servers = await Promise.all([0, 1, 2].map(() => serve({ put: [succeed] })))
   const client = clientOf(servers.map(({ endpoint }) => endpoint))
   await expect
@@ -106,7 +106,7 @@ test('calls go to the connected servers in turn', async () => {
   expect(servers.map(({ calls }, at) => calls.length - (before[at] ?? 0))).toEqual([3, 3, 3])
 })
 
-test('a server that says goodbye finishes its calls, and gets no new ones', async () => {
+test('a draining server finishes its calls, and gets no new ones', async () => {
   let reply = (): void => undefined
   const late: Answer = (call) => {
     reply = () => call.reply({})
@@ -132,7 +132,7 @@ test('a server that says goodbye finishes its calls, and gets no new ones', asyn
   await drained
 })
 
-test('a failed attempt is logged in the words of etcd’s client', async () => {
+test("a failed attempt is logged with the message of etcd's client", async () => {
   const { endpoint } = await serve({ range: [gone, succeed] })
   const lines: unknown[] = []
   const ignore = (): void => undefined
@@ -161,7 +161,7 @@ const token =
   (call) =>
     call.reply({ token: text })
 
-test('a token is fetched once, and again when it is refused', async () => {
+test('a token is fetched once, and again when it is rejected', async () => {
   const stale = fail(16, 'etcdserver: invalid auth token')
   const { calls, client } = userOf({
     authenticate: [token('one'), token('two')],
@@ -172,7 +172,7 @@ test('a token is fetched once, and again when it is refused', async () => {
   expect(calls).toEqual(['authenticate -', 'put one', 'put one', 'authenticate -', 'put two'])
 })
 
-test('a cluster without authentication is asked without a token', async () => {
+test('calls carry no token if authentication is disabled', async () => {
   const off = fail(9, 'etcdserver: authentication is not enabled')
   const { calls, client } = userOf({ authenticate: [off], put: [succeed] })
   await client.call(METHODS.put, { key })
@@ -180,7 +180,7 @@ test('a cluster without authentication is asked without a token', async () => {
   expect(calls).toEqual(['authenticate -', 'put -', 'put -'])
 })
 
-test('a wrong password fails each call, with the server’s words', async () => {
+test("a wrong password fails each call with the server's message", async () => {
   const wrong = 'etcdserver: authentication failed, invalid user ID or password'
   const { calls, client } = userOf({ authenticate: [fail(3, wrong)], put: [succeed] })
   const failed = await client.call(METHODS.put, { key }).catch((error: ClientError) => error)
@@ -208,14 +208,14 @@ function watcherOf(stale: (token: string) => boolean) {
   return { calls, client: new EtcdClient({ transport, user: 'root', password: 'secret' }) }
 }
 
-test('a watch that is refused for its token begins again with a new one', async () => {
+test('a watch whose token is rejected restarts with a new token', async () => {
   const { calls, client } = watcherOf((given) => given === 'one')
   await client.watch({ key }).created()
   expect(calls).toEqual(['authenticate -', 'watch one', 'authenticate -', 'watch two'])
   await client.close()
 })
 
-test('a watch whose tokens are all refused asks less and less often', async () => {
+test('a watch backs off while all its tokens are rejected', async () => {
   const { calls, client } = watcherOf(() => true)
   client.watch({ key })
   await sleep(300)
@@ -224,7 +224,7 @@ test('a watch whose tokens are all refused asks less and less often', async () =
   await client.close()
 })
 
-test('a client that is closed leaves nothing behind, also while it connects', async () => {
+test('closing a client fails its calls and closes a connection that is being established', async () => {
   // It takes connections and says nothing.
   const silent = createServer((socket) => socket.resume())
   await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve))
@@ -239,7 +239,7 @@ test('a client that is closed leaves nothing behind, also while it connects', as
   await expect.poll(connections).toBe(0)
 })
 
-test('a token that the caller gave is not renewed here: the caller gets the refusal at once', async () => {
+test('a token supplied by the caller is not renewed, and its rejection is returned at once', async () => {
   const old = 'etcdserver: revision of auth store is old'
   const { path, request, response } = METHODS.watch
   const watches = {

@@ -37,7 +37,7 @@ describe('keys', () => {
     expect(await client.count({ prefix: 'k/' })).toBe(0)
   })
 
-  test('are scanned as they were when that began, however many there are', async () => {
+  test('are scanned at the revision of the first page', async () => {
     const names = Array.from({ length: 1203 }, (_, at) => `s/${String(at).padStart(5, '0')}`)
     for (let at = 0; at < names.length; at += 100)
       await client.txn({ do: names.slice(at, at + 100).map((put) => ({ put, value: '' })) })
@@ -49,14 +49,14 @@ describe('keys', () => {
     expect(seen).toEqual(names)
   })
 
-  test('all of them are a range too', async () => {
+  test('are all matched by an empty prefix or an empty start key', async () => {
     await client.put('a', '')
     expect(await client.count({ prefix: '' })).toBe(await client.count({ from: '' }))
     expect(await client.count({ prefix: '' })).toBeGreaterThan(0)
   })
 })
 
-test('a transaction does one of two things', async () => {
+test('a transaction runs the branch that its conditions select', async () => {
   const swap = {
     if: [
       { key: 't', value: '1' },
@@ -75,7 +75,7 @@ test('a transaction does one of two things', async () => {
   expect(asked.succeeded).toBe(false)
 })
 
-test('a watch brings each change, and what was there before', async () => {
+test('a watch yields each event with the previous value', async () => {
   const changes = client.watch({ prefix: 'w/' }, { previous: true })
   await changes.ready()
   await client.put('w/1', 'one')
@@ -93,7 +93,7 @@ test('a watch brings each change, and what was there before', async () => {
   ])
 })
 
-test('a watch from a compacted revision fails in etcd’s words', async () => {
+test("a watch from a compacted revision fails with etcd's message", async () => {
   const compacted = await client.put('c', '1')
   await client.rpc.call(METHODS.compact, { revision: revision(compacted) })
   const reading = async () => {
@@ -102,7 +102,7 @@ test('a watch from a compacted revision fails in etcd’s words', async () => {
   await expect(reading()).rejects.toThrow('etcdserver: mvcc: required revision has been compacted')
 })
 
-test('keys go with their lease, and its holder is notified', async () => {
+test('revoking a lease deletes its keys, and does not report it as lost', async () => {
   const lease = await client.lease(2)
   await client.put('l', 'here', { lease })
   expect((await client.get('l'))?.lease).toBe(lease.id)
@@ -121,7 +121,7 @@ test('a lock has one holder at a time', async () => {
   await second.release()
 })
 
-test('what is released was not lost, also where no server can be asked', async () => {
+test('a released lock is not reported as lost, even if the server is unreachable', async () => {
   const other = await startMember()
   const away = connect({ endpoints: [other.url], timeoutMs: 300 })
   const [first, second] = [await away.lock('a'), await away.lock('b')]
@@ -132,7 +132,7 @@ test('what is released was not lost, also where no server can be asked', async (
   await away.close()
 })
 
-test('a member in this process is asked without a network', async () => {
+test('an in-process client works without a network', async () => {
   const inside = member.etcd().client()
   const changes = inside.watch('in')
   await changes.ready()
@@ -149,7 +149,7 @@ test('a member in this process is asked without a network', async () => {
   await inside.close()
 })
 
-test('a client in memory ends with its member, and so do its loops', async () => {
+test('an in-process client closes with its member, which ends its watches and leases', async () => {
   const other = await startMember()
   const inside = other.etcd().client()
   const changes = inside.watch('a')
@@ -161,7 +161,7 @@ test('a client in memory ends with its member, and so do its loops', async () =>
   await expect(inside.get('a')).rejects.toThrow('the client connection is closing')
 })
 
-test('one signal may end many calls', async () => {
+test('one signal aborts many calls without a listener warning', async () => {
   const warnings: Error[] = []
   const onWarning = (warning: Error): void => void warnings.push(warning)
   process.on('warning', onWarning)

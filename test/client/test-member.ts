@@ -1,4 +1,4 @@
-/** A member in this process, with its data in a temporary folder. */
+/** An in-process member with a temporary data directory. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

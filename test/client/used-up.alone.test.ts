@@ -1,5 +1,5 @@
-// Goal: a client outlives the 2^30 calls that one HTTP/2 session has numbers for. Method: its first session begins near
-// the last number.
+// Goal: a client outlives the 2^30 stream ids of one HTTP/2 session. Method: its first session
+// starts near the last id.
 import { beforeEach, expect, test, vi } from 'vitest'
 import { connect } from '../../src/client/simple-client.js'
 import type { ClientSessionOptions } from '../../src/net/http2/client/session.js'
@@ -22,7 +22,7 @@ vi.mock('../../src/net/http2/client/session.js', async (importOriginal) => {
   }
 })
 
-test('a client goes on when the numbers of its connection are used up', async () => {
+test('a client reconnects when its stream ids are exhausted', async () => {
   const member = await startMember()
   const client = connect({ endpoints: [member.url] })
   for (let at = 0; at < 6; at += 1) await client.put('a', String(at))
@@ -32,7 +32,7 @@ test('a client goes on when the numbers of its connection are used up', async ()
   await member.stop()
 })
 
-test('calls that are under way together share what is left of the numbers', async () => {
+test('concurrent calls succeed while the stream ids run out', async () => {
   const member = await startMember()
   const client = connect({ endpoints: [member.url] })
   await client.get('a')

@@ -18,7 +18,7 @@ afterAll(async () => {
   await member.stop()
 })
 
-test('one leads at a time, and the next one when it resigns', async () => {
+test('an election has one leader at a time, and the next candidate takes over after a resignation', async () => {
   const election = client.election('chief')
   expect(await election.leader()).toBeUndefined()
   const first = await election.campaign('one')
@@ -42,7 +42,7 @@ test('one leads at a time, and the next one when it resigns', async () => {
   expect(await election.leader()).toBeUndefined()
 })
 
-test('who observes an election without a leader sees the first one', async () => {
+test('an observer of an election without a leader sees the first leader', async () => {
   const election = client.election('later')
   const first = election.observe()[Symbol.asyncIterator]().next()
   const leading = await election.campaign('at last')
@@ -50,7 +50,7 @@ test('who observes an election without a leader sees the first one', async () =>
   await leading.resign()
 })
 
-test('a campaign that is called off leaves no one behind', async () => {
+test('a cancelled campaign leaves no key', async () => {
   const election = client.election('crowded')
   const leading = await election.campaign('one')
   await expect(election.campaign('two', { timeoutMs: 100 })).rejects.toMatchObject({ status: 4 })
@@ -63,7 +63,7 @@ test('a campaign that is called off leaves no one behind', async () => {
   await leading.resign()
 })
 
-test('the queue is that of the server’s own lock, which Go’s clients share', async () => {
+test("locks interoperate with the server's Lock service, which Go clients use", async () => {
   const lock = await client.lock('shared')
   const { id } = await client.lease(10)
   const request = { name: utf8('shared'), lease: id as never }
@@ -79,7 +79,7 @@ test('the queue is that of the server’s own lock, which Go’s clients share',
   await again?.release()
 })
 
-test('locks can share a lease, and each is released by itself', async () => {
+test('locks can share a lease, and are released independently', async () => {
   const lease = await client.lease(10)
   const [one, two] = await Promise.all([
     client.lock('a', { lease }),
@@ -97,7 +97,7 @@ test('locks can share a lease, and each is released by itself', async () => {
   expect(await client.count({ prefix: 'b/' })).toBe(0)
 })
 
-test('who waits for a lock hears when its own lease is gone', async () => {
+test('a lock waiter fails when its own lease is revoked', async () => {
   const held = await client.lock('gone')
   const lease = await client.lease(1)
   const waiting = client.lock('gone', { lease })

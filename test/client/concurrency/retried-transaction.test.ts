@@ -1,4 +1,4 @@
-/** Transactions that are tried until no one interferes, against a member in this process. */
+/** Tests optimistic transactions, which retry on conflict, against an in-process member. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { revision } from '../../../src/base/ids.js'
 import { METHODS } from '../../../src/client/methods.js'
@@ -17,7 +17,7 @@ afterAll(async () => {
   await member.stop()
 })
 
-test('no change is lost when many change the same key', async () => {
+test('concurrent transactions on one key lose no update', async () => {
   await client.put('sum', '0')
   const adding = Array.from({ length: 20 }, () =>
     client.transact(async (store) => {
@@ -31,7 +31,7 @@ test('no change is lost when many change the same key', async () => {
   expect((await client.get('sum'))?.value).toBe('20')
 })
 
-test('it sees its own writes, and the store as it was at its first read', async () => {
+test('a transaction sees its own writes, and the revision of its first read', async () => {
   await client.txn({
     do: [
       { put: 'one', value: '1' },
@@ -56,7 +56,7 @@ test('it sees its own writes, and the store as it was at its first read', async 
 test.each([
   ['serializable-snapshot', 2],
   ['serializable', 1],
-] as const)('what is only written counts too: %s runs %i times', async (isolation, runs) => {
+] as const)('with a conflict on a key that is only written, %s runs %i times', async (isolation, runs) => {
   await client.put('read', '')
   let count = 0
   await client.transact(
@@ -71,7 +71,7 @@ test.each([
   expect(count).toBe(runs)
 })
 
-test('it begins anew when the store of its first read was compacted', async () => {
+test('a transaction restarts if the revision of its first read was compacted', async () => {
   let count = 0
   const value = await client.transact(async (store) => {
     count += 1
@@ -86,7 +86,7 @@ test('it begins anew when the store of its first read was compacted', async () =
   expect([count, value]).toEqual([2, 'newer'])
 })
 
-test('it gives up in the end, and passes errors of its work on', async () => {
+test('a transaction aborts after too many conflicts, and propagates errors of its callback', async () => {
   const work = client.transact(
     async (store) => {
       await store.get('busy')

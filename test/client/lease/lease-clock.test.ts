@@ -1,4 +1,4 @@
-/** How long a lease surely lives by its holder's clock. Method: clocks and moments in the test's hand. */
+/** Tests how long a lease is guaranteed to live by its holder's clock, with fake clocks. */
 import { expect, test } from 'vitest'
 import { LeaseClock } from '../../../src/client/lease/lease-clock.js'
 import { LeaseLife } from '../../../src/client/lease/lease-life.js'
@@ -23,7 +23,7 @@ function machine() {
   return { at, clock, pass, sleep }
 }
 
-test('the time in which a machine sleeps counts', () => {
+test('time spent in suspend counts as elapsed', () => {
   const { clock, pass, sleep } = machine()
   const sinceMs = clock.nowMs()
   pass(1000)
@@ -32,7 +32,7 @@ test('the time in which a machine sleeps counts', () => {
   expect(clock.nowMs() - sinceMs).toBe(61_500)
 })
 
-test('a wall clock that is set to another time changes nothing', () => {
+test('a step of the wall clock has no effect', () => {
   const { at, clock, pass } = machine()
   const sinceMs = clock.nowMs()
   at.wall -= 3_600_000
@@ -43,7 +43,7 @@ test('a wall clock that is set to another time changes nothing', () => {
   expect(clock.nowMs() - sinceMs).toBe(2000)
 })
 
-test('a lease is lost at the moment in which it is asked, though no timer has run', () => {
+test('reading the signal detects an expired lease before any timer runs', () => {
   let nowMs = 0
   const life = new LeaseLife(3000, () => nowMs)
   const { lost } = life
@@ -59,7 +59,7 @@ test('a lease is lost at the moment in which it is asked, though no timer has ru
   expect([lost.aborted, told]).toEqual([true, 1])
 })
 
-test('a renewal counts from when it was asked for, and none revives a lease that was lost', () => {
+test('a renewal counts from when it was sent, and cannot revive a lost lease', () => {
   let nowMs = 0
   const life = new LeaseLife(3000, () => nowMs)
   nowMs = 2500
@@ -71,7 +71,7 @@ test('a renewal counts from when it was asked for, and none revives a lease that
   expect(life.lost.aborted).toBe(true)
 })
 
-test('what was given back is not lost', () => {
+test('a released lease is not reported as lost', () => {
   let nowMs = 0
   const life = new LeaseLife(3000, () => nowMs)
   life.leave()

@@ -1,4 +1,7 @@
-/** Leases of one program, against a member in this process and a relay that cuts or counts. */
+/**
+ * Tests client leases against an in-process member, through a relay that cuts or counts
+ * connections.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { METHODS } from '../../../src/client/methods.js'
 import { connect, type SimpleClient } from '../../../src/client/simple-client.js'
@@ -24,7 +27,7 @@ afterAll(async () => {
 const lossOf = (lost: AbortSignal): Promise<void> =>
   new Promise((resolve) => lost.addEventListener('abort', () => resolve()))
 
-test('a lease is lost when not even its first renewal was answered', async () => {
+test('a lease is lost if its first renewal gets no response', async () => {
   const client = connect({ endpoints: [relay.url] })
   const lease = await client.lease(2)
   relay.setHung(true)
@@ -34,7 +37,7 @@ test('a lease is lost when not even its first renewal was answered', async () =>
   await client.close()
 })
 
-test('a lock is lost in the same way, and another program has it then', async () => {
+test('a lock is lost with its lease, and another client acquires it', async () => {
   const client = connect({ endpoints: [relay.url] })
   const one = await client.lock('cut off', { ttlSeconds: 2 })
   relay.setHung(true)
@@ -70,7 +73,7 @@ test('all leases of a client are renewed over one stream', async () => {
   await Promise.all([counted.close(), client.close()])
 })
 
-test('a lease that many renew once at the same time is one question', async () => {
+test('concurrent keepAliveOnce calls for one lease share one request', async () => {
   const { id } = await direct.lease(60)
   let questions = 0
   const counting: ClientChannel = {

@@ -1,4 +1,4 @@
-/** How a client gets to a server: names with several addresses, and proxies. Loopback only. */
+/** Tests dialing names with several addresses, and through proxies. Loopback only. */
 import type { LookupAddress } from 'node:dns'
 import { once } from 'node:events'
 import { createServer as createProxy } from 'node:http'
@@ -30,7 +30,7 @@ async function answerOf(socket: Socket): Promise<string> {
   return String(answer)
 }
 
-test('an address that does not answer does not keep the next one waiting', async () => {
+test('an unresponsive address does not block the next one', async () => {
   const silent: Socket[] = []
   const tried: string[] = []
   const socket = await dialAddress({ host: 'db.example', port }, forEver, {
@@ -53,7 +53,7 @@ test('an address that does not answer does not keep the next one waiting', async
   expect(await answerOf(socket)).toBe('hello')
 })
 
-test('after a failure another address of the name comes first', async () => {
+test('successive dials start at different addresses of the name', async () => {
   const tried: string[] = []
   const network = {
     lookup: (_: string, done: (error: null, found: LookupAddress[]) => void) =>
@@ -71,7 +71,7 @@ test('after a failure another address of the name comes first', async () => {
   expect(tried).toEqual(['127.0.0.1', '127.0.0.2', '127.0.0.1'])
 })
 
-test('a name whose addresses all refuse fails as the first one did', async () => {
+test('if all addresses refuse the connection, the first error is reported', async () => {
   const closed = createServer().listen(0, '127.0.0.1')
   await once(closed, 'listening')
   const { port: free } = closed.address() as AddressInfo
@@ -88,7 +88,7 @@ test('a name whose addresses all refuse fails as the first one did', async () =>
   await expect(dialling).rejects.toMatchObject({ code: 'ECONNREFUSED', address: '127.0.0.1' })
 })
 
-test('a server is reached through the proxy of the environment, or says why not', async () => {
+test('a connection goes through the proxy from the environment, or fails with the reason', async () => {
   const asked: (string | undefined)[] = []
   const proxy = createProxy().on('connect', ({ url, headers }, client) => {
     asked.push(url, headers['proxy-authorization'])
@@ -135,7 +135,7 @@ test.each([
     "cannot validate certificate for 127.0.0.1 because it doesn't contain any IP SANs",
   ],
   ['127.0.0.1', 'IP Address:10.0.0.1', 'certificate is valid for 10.0.0.1, not 127.0.0.1'],
-])('a certificate of the common name localhost is for %s with "%s": %s', (host, names, problem) => {
+])('a certificate with common name localhost, checked for %s with names "%s", gives %s', (host, names, problem) => {
   const subject = { CN: 'localhost' }
   const certificate = { subject, subjectaltname: names || undefined } as unknown as PeerCertificate
   const expected = problem === undefined ? undefined : `x509: ${problem}`

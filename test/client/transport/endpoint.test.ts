@@ -15,7 +15,7 @@ describe('an endpoint', () => {
     ['unixs:///run/etcd.sock', { path: '/run/etcd.sock' }, true],
     ['HTTPS://db.example:2379', { host: 'db.example', port: 2379 }, true],
     ['Unix:///run/etcd.sock', { path: '/run/etcd.sock' }, undefined],
-  ])('%s leads where it says', (text, address, isTls) => {
+  ])('%s is parsed into its address and TLS mode', (text, address, isTls) => {
     expect(parseEndpoint(text)).toMatchObject({ address, isTls })
   })
 
@@ -23,7 +23,7 @@ describe('an endpoint', () => {
     ['http://127.0.0.1:2379/', '127.0.0.1:2379'],
     ['unix://localhost:2379', 'localhost:2379'],
     ['unixs:///run/my etcd.sock', 'my%20etcd.sock'],
-  ])('a request to %s says that it is for %s', (text, authority) => {
+  ])('%s has the authority %s', (text, authority) => {
     expect(parseEndpoint(text)).toMatchObject({ authority })
   })
 
@@ -34,7 +34,7 @@ describe('an endpoint', () => {
     ['127.0.0.1:99999', 'port 99999 is above 65535'],
     ['ftp://db.example:21', 'unknown scheme "ftp"'],
     ['unix://', 'missing path of the socket'],
-  ])('%s is refused by a text that names it', (text, why) => {
+  ])('%s is rejected with an error that names it', (text, why) => {
     expect(() => parseEndpoint(text)).toThrow(`endpoint ${JSON.stringify(text)}: ${why}`)
   })
 })

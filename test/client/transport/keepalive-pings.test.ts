@@ -6,7 +6,7 @@ import { connect } from '../../../src/client/simple-client.js'
 
 afterEach(() => vi.useRealTimers())
 
-test('a server is asked for a sign of life while a watch waits for it', async () => {
+test('the client sends keepalive pings while a watch is open', async () => {
   vi.useFakeTimers({ toFake: ['setInterval'] })
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -23,7 +23,7 @@ test('a server is asked for a sign of life while a watch waits for it', async ()
   server.close()
 })
 
-test('a server that is pinged too often is pinged half as often from then on', async () => {
+test('the client doubles its ping interval after too_many_pings', async () => {
   vi.useFakeTimers({ toFake: ['setInterval'] })
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')

@@ -11,7 +11,7 @@ test.each([
   7,
   1000,
   whole.length,
-])('messages come whole from pieces of %i bytes', (size) => {
+])('messages are reassembled from chunks of %i bytes', (size) => {
   const reader = new MessageReader(10_000)
   const read: Uint8Array[] = []
   for (let at = 0; at < whole.length; at += size)
@@ -20,17 +20,17 @@ test.each([
   expect(reader.isInsideMessage).toBe(false)
 })
 
-test('a message does not hold the buffer that it came in', () => {
+test('a message does not retain its input buffer', () => {
   const [message] = new MessageReader(10).push(framed(Buffer.from('ab')))
   expect(message?.buffer.byteLength).toBe(2)
 })
 
-test('a message above the limit is refused before it is read', () => {
+test('an oversized message is rejected before its body is read', () => {
   const read = () => new MessageReader(4).push(framed(Buffer.from('12345')).subarray(0, 5))
   expect(read).toThrow('grpc: received message larger than max (5 vs. 4)')
 })
 
-test('a compressed message is refused', () => {
+test('a compressed message is rejected', () => {
   const frame = framed(Buffer.from('x'))
   frame[0] = 1
   expect(() => new MessageReader(4).push(frame)).toThrow('the server sent a compressed message')

@@ -1,4 +1,4 @@
-/** Which proxy leads to a server. Method: variables as gRPC for Go reads them, in a table. */
+/** Tests proxy selection, with a table of environment variables as grpc-go interprets them. */
 import { expect, test } from 'vitest'
 import { proxyTo } from '../../../src/client/transport/proxy-settings.js'
 
@@ -37,7 +37,7 @@ test.each([
   expect(proxied(target, environment) === undefined).toBe(isDirect)
 })
 
-test('a proxy that wants a user gets it, and one that cannot be read is refused', () => {
+test('proxy credentials are sent, and a malformed proxy URL is rejected', () => {
   const server = { host: 'db.example', port: 2379 }
   const proxy = proxyTo(server, { HTTPS_PROXY: 'http://ann:p%40ss@[fd00::1]:3128' })
   expect(proxy).toMatchObject({ host: 'fd00::1', port: 3128, name: '[fd00::1]:3128' })

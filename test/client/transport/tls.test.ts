@@ -1,4 +1,4 @@
-/** TLS of the client, against a member with a certificate that it made for itself. */
+/** Tests the client's TLS against a member with a self-signed certificate. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -34,7 +34,7 @@ async function statusOf(tls: ClientOptions['tls'], endpoint = member.url) {
   }
 }
 
-test('a server without a known authority is refused, and accepted when verification is off', async () => {
+test('a server with an unknown CA is rejected, unless verification is disabled', async () => {
   expect(await statusOf(undefined)).toContain(
     'authentication handshake failed: tls: failed to verify certificate: x509: ' +
       'certificate signed by unknown authority',
@@ -42,13 +42,13 @@ test('a server without a known authority is refused, and accepted when verificat
   expect(await statusOf({ skipVerify: true })).toBe(SERVER_VERSION)
 })
 
-test('an endpoint without a scheme is spoken to by TLS when there are certificates', async () => {
+test('an endpoint without a scheme uses TLS if TLS options are given', async () => {
   const { host } = new URL(member.url)
   expect(await statusOf({ skipVerify: true }, host)).toBe(SERVER_VERSION)
   expect(await statusOf(undefined, host)).toContain('this port is served over TLS')
 })
 
-test('a server that wants a certificate is quoted: it says so after the handshake', async () => {
+test('a "certificate required" alert after the handshake is reported', async () => {
   const { certFile, keyFile } = await selfSignedCertificate({
     directory: folder,
     hosts: ['127.0.0.1'],
@@ -72,7 +72,7 @@ test('a server that wants a certificate is quoted: it says so after the handshak
   }
 })
 
-test('a file that is not there is named at once', () => {
+test('a missing CA file is reported when the client is created', () => {
   const missing = join(folder, 'missing.pem')
   const create = () => new EtcdClient({ endpoints: [member.url], tls: { caFile: missing } })
   expect(create).toThrow(`open ${missing}: no such file or directory`)

@@ -1,5 +1,5 @@
-// Goal: the client of the v2 API finds an endpoint that serves, and fails in the words of Go's client. Method: servers of a
-// few lines on sockets, each with one fault.
+// Goal: the v2 client finds a working endpoint, and fails with the messages of Go's client. Method:
+// minimal servers, each with one fault.
 
 import dns from 'node:dns'
 import { createServer, type RequestListener, type Server } from 'node:http'
@@ -56,12 +56,12 @@ async function failureOf(asked: Promise<unknown>): Promise<V2Unavailable> {
   throw new Error(`not a V2Unavailable: ${String(failure)}`)
 }
 
-test('an endpoint without an address is one that gives no answer', async () => {
+test('an empty endpoint fails with "unsupported protocol scheme"', async () => {
   const { message } = await failureOf(clientOf(['']).send(GET))
   expect(message).toBe(`${misconfigured}; error #0: unsupported protocol scheme ""\n`)
 })
 
-test('endpoints that do not serve are passed over, and the one that does is asked first then', async () => {
+test('failing endpoints are skipped, and the working one is then tried first', async () => {
   let asked = 0
   const leaderless = await listen((_, response) => {
     asked += 1
@@ -73,14 +73,14 @@ test('endpoints that do not serve are passed over, and the one that does is aske
   expect(asked).toBeLessThan(2)
 })
 
-test('requests at the same time do not make each other miss the endpoint that serves', async () => {
+test('concurrent requests all find the working endpoint', async () => {
   const good = await listen((_, response) => response.end(KEY))
   const client = clientOf([AWAY, AWAY, good, AWAY])
   const asked = Array.from({ length: 50 }, () => requestKey(client, GET))
   for (const { node } of await Promise.all(asked)) expect(node.value).toBe('1')
 })
 
-test('when none serves, each says why', async () => {
+test('if all endpoints fail, the error lists each reason', async () => {
   const leaderless = await listen((_, response) => response.writeHead(500).end())
   const strange = await listen((_, response) => response.writeHead(502).end())
   const silent = await listen((_, response) => response.destroy())
@@ -94,7 +94,7 @@ test('when none serves, each says why', async () => {
   expect((await failureOf(clientOf([AWAY]).send(GET))).why).toBe('connection')
 })
 
-test('a write that must not happen twice is sent to one endpoint only', async () => {
+test('a one-shot write is sent to only one endpoint', async () => {
   const client = clientOf([AWAY, AWAY])
   const ask = { method: 'PUT', path: '/v2/keys/a', body: { value: '1' }, isOneShot: true } as const
   expect(await failureOf(client.send(ask))).toMatchObject({ message: refused, detail: '' })
@@ -122,7 +122,7 @@ test('a write fails over from endpoints that refuse the connection', async () =>
   }
 })
 
-test('the time for a header and the time for a call end it, but no wait', async () => {
+test('the header and total timeouts end a request, but not a watch', async () => {
   const slow = await listen((_, response) => void setTimeout(() => response.end(KEY), 300))
   const late = `client: endpoint ${slow} exceeded header timeout`
   expect((await failureOf(clientOf([slow], { timeoutMs: 20 }).send(GET))).message).toContain(late)
@@ -132,14 +132,14 @@ test('the time for a header and the time for a call end it, but no wait', async 
   expect((await nextEvent(hurried, wait)).node.key).toBe('/a')
 })
 
-test('a server that speaks no TLS is said to', async () => {
+test('an https endpoint without TLS is reported as such', async () => {
   const plain = (await listen((_, response) => response.end(KEY))).replace('http:', 'https:')
   const { message, why } = await failureOf(clientOf([plain]).send(GET))
   const reason = 'tls: first record does not look like a TLS handshake'
   expect([message, why]).toEqual([`${misconfigured}; error #0: ${reason}\n`, 'tls'])
 })
 
-test('what answers must be about keys', async () => {
+test('a response that is empty or not a key response is rejected', async () => {
   const answers = ['<html>', '[]', '{"node":{"value":5}}', '{"node":{"nodes":[null]}}']
   const page = await listen((_, response) => response.end(answers.shift()))
   const client = clientOf([page])
@@ -148,13 +148,13 @@ test('what answers must be about keys', async () => {
   await expect(requestKey(client, GET)).rejects.toThrow('response body is empty')
 })
 
-test('a longer answer than is taken fails', async () => {
+test('an oversized response is rejected', async () => {
   const long = await listen((_, response) => response.end('x'.repeat(100)))
   const { message } = await failureOf(clientOf([long], { responseBytesMax: 99 }).send(GET))
   expect(message).toContain('the body is too large')
 })
 
-test('servers are reached by the proxy that the environment names for them', async () => {
+test('requests use the proxy from the environment, where it applies', async () => {
   const asked: string[] = []
   const proxy = await listen((request, response) => {
     asked.push(request.url ?? '')
@@ -178,7 +178,7 @@ test('servers are reached by the proxy that the environment names for them', asy
   expect(asked).toHaveLength(1)
 })
 
-test('a unix socket is named as etcd names it', async () => {
+test('a unix socket URL is interpreted as in etcd', async () => {
   // Always in the working directory; it goes with its server.
   const name = `v2-${process.pid}.sock`
   await listen((request, response) => response.end(KEY.replace('1', request.url ?? '')), name)

@@ -1,4 +1,4 @@
-/** Many watches of one program. Method: against a member in this process that takes few streams. */
+/** Tests many watches of one client, against an in-process member with a low stream limit. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { revision } from '../../../src/base/ids.js'
 import { Calls } from '../../../src/client/calls.js'
@@ -59,7 +59,7 @@ function throughProxy(): { readonly channel: ClientChannel; readonly streams: ()
   return { channel, streams: () => streams }
 }
 
-test('more watches than a server takes streams leave room for calls', async () => {
+test("watches beyond the server's stream limit do not block other calls", async () => {
   const watches = Array.from({ length: 120 }, (_, at) => client.watch(`many/${at}`))
   await Promise.all(watches.map((watch) => watch.ready()))
   await client.txn({ do: watches.map((_, at) => ({ put: `many/${at}`, value: String(at) })) })
@@ -70,7 +70,7 @@ test('more watches than a server takes streams leave room for calls', async () =
   expect(await Promise.all(values)).toEqual(watches.map((_, at) => String(at)))
 })
 
-test('each watch gets its own changes where a proxy numbers them', async () => {
+test('each watch gets its own events if a proxy assigns the watch ids', async () => {
   const { channel, streams } = throughProxy()
   const behind = connect({ transport: channel })
   const names = Array.from({ length: 30 }, (_, at) => `numbered/${at}`)
@@ -87,7 +87,7 @@ test('each watch gets its own changes where a proxy numbers them', async () => {
   await behind.close()
 })
 
-test('a watch that is not read holds no other up, and misses nothing', async () => {
+test('an unread watch blocks no other watch, and misses no event', async () => {
   const slow = client.rpc.watch({ key: utf8('big/'), rangeEnd: utf8('big0') })
   const quick = client.rpc.watch({ key: utf8('big/'), rangeEnd: utf8('big0') })
   await Promise.all([slow.created(), quick.created()])
@@ -99,7 +99,7 @@ test('a watch that is not read holds no other up, and misses nothing', async () 
   expect(await keysOf(slow, names.length)).toEqual(names)
 })
 
-test('a response that comes in fragments is given whole, beside other watches', async () => {
+test('a fragmented response is reassembled, alongside other watches', async () => {
   const since = await client.put('torn/0', new Uint8Array(700_000))
   for (const at of [1, 2, 3]) await client.put(`torn/${at}`, new Uint8Array(700_000))
   const other = client.rpc.watch({ key: utf8('beside') })
@@ -117,7 +117,7 @@ test('a response that comes in fragments is given whole, beside other watches', 
   expect(await keysOf(other, 1)).toEqual(['beside'])
 })
 
-test('who asks how far a watch is hears of it, and no one else', async () => {
+test('a progress notification goes only to the watch that requested it', async () => {
   const [one, two] = [client.rpc.watch({ key: utf8('x') }), client.rpc.watch({ key: utf8('y') })]
   await one.requestProgress()
   for await (const { events, header } of one) {
@@ -129,7 +129,7 @@ test('who asks how far a watch is hears of it, and no one else', async () => {
   expect(await keysOf(two, 1)).toEqual(['y'])
 })
 
-test('what does not fit on one stream goes on another', async () => {
+test('watches beyond the per-stream limit use further streams', async () => {
   const { channel, streams } = throughProxy()
   const closing = new AbortController()
   const none = { user: undefined, token: undefined, loginTimeoutMs: undefined, log: undefined }
@@ -147,7 +147,7 @@ test('what does not fit on one stream goes on another', async () => {
   closing.abort()
 })
 
-test('a watch that is refused leaves the others', async () => {
+test('a rejected watch does not affect the others', async () => {
   const good = client.rpc.watch({ key: utf8('good') })
   const refused = client.rpc.watch({ key: utf8('b'), rangeEnd: utf8('a') })
   for await (const { canceled, created } of refused)
