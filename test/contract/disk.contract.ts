@@ -43,7 +43,7 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
 
   describe(`disk: ${name}`, () => {
     test(
-      'a completed write is read back, and completes after the call',
+      'a write completes asynchronously, and can be read back',
       onDisk(async ({ disk, root }) => {
         const file = disk.open(`${root}/a`, DURABLE)
         let hasReturned = false
@@ -62,7 +62,7 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
     )
 
     test(
-      'a part of a file is read as far as the file goes',
+      'a partial read ends at the end of the file',
       onDisk(({ disk, root }) => {
         const file = disk.open(`${root}/a`, DURABLE)
         file.writeSync(bytesOf('hello'), 0)
@@ -77,7 +77,7 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
     )
 
     test(
-      'a gap before a write reads as zeros, so do filled and extended parts',
+      'gaps, zero-filled ranges and extensions read as zeros',
       onDisk(async ({ disk, root }) => {
         const file = disk.open(`${root}/a`, DURABLE)
         expect(await written(file, 'x', 3)).toBeUndefined()
@@ -98,7 +98,7 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
     )
 
     test(
-      'opening keeps a file, creating empties it',
+      'opening keeps the content, and creating truncates it',
       onDisk(async ({ disk, root }) => {
         const first = disk.open(`${root}/a`, DURABLE)
         await written(first, 'kept', 0)
@@ -128,7 +128,7 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
     )
 
     test(
-      'directories are listed in order, made with their parents and removed with all they hold',
+      'directories are listed in order, created with their parents and removed recursively',
       onDisk(({ disk, root }) => {
         disk.makeDirectory(`${root}/d/e`)
         disk.makeDirectory(`${root}/d/e`)
@@ -163,7 +163,7 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
     )
 
     test(
-      'what does not exist is NOT_FOUND, with its path',
+      'a missing file gives NOT_FOUND with its path',
       onDisk(({ disk, root }) => {
         const path = `${root}/none`
         expect(disk.stat(path)).toBeUndefined()
@@ -204,7 +204,7 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
       }
 
     test(
-      'durable writes survive a power loss, names once their directory is synced',
+      'durable writes survive a power loss, and names do once their directory is synced',
       onPowerLoss(async ({ disk, root, powerLoss }) => {
         const file = disk.open(`${root}/a`, DURABLE)
         disk.syncDirectory(root)
@@ -220,7 +220,7 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
     )
 
     test(
-      'a rename takes place as a whole or not at all, and for good once its directory is synced',
+      'a rename is atomic, and durable once its directory is synced',
       onPowerLoss(async ({ disk, root, powerLoss }) => {
         const writeWhole = async (name: string, text: string): Promise<void> => {
           const file = disk.open(`${root}/${name}`, DURABLE)
@@ -243,7 +243,7 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
     )
 
     test(
-      'what is lost with the power takes nothing durable with it, and frees locks',
+      'a power loss keeps durable data, and releases locks',
       onPowerLoss(async ({ disk, root, powerLoss }) => {
         const file = disk.open(`${root}/a`, { create: true, isDurable: false })
         expect(file.tryLock()).toBe('locked')

@@ -1,4 +1,4 @@
-// Goal: the machine's disk, the simulator's and the one in memory keep the same contract.
+// Goal: the real, simulated and in-memory disks satisfy the same contract.
 import { fdatasync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { createNodeDisk, nodeDisk } from '../../src/platform/fs/disk.js'

@@ -118,7 +118,7 @@ export function keyValueEngineContract(name: string, create: () => EnginesUnderT
       expect(engine.get(bytes('k'))).toBeUndefined()
     })
 
-    test('walks a half-open range in unsigned byte order', async () => {
+    test('iterates a half-open range in unsigned byte order', async () => {
       await write(engine, { b: '2', a: '1', d: '4', ab: '3', é: '5' })
       expect(await drain(engine.iterator(ALL))).toBe('a=1 ab=3 b=2 d=4 é=5')
       const range = { start: bytes('ab'), end: bytes('d') }
@@ -143,7 +143,7 @@ export function keyValueEngineContract(name: string, create: () => EnginesUnderT
       expect(await drain(engine.iterator(ALL))).toBe('a=2 b=3')
     })
 
-    test('gives each completion once, and never from inside the call', async () => {
+    test('calls each callback once, and never synchronously', async () => {
       let calls = 0
       const ended = new Promise<void>((resolve) => {
         engine.compactRange(ALL, () => {
@@ -165,7 +165,7 @@ export function keyValueEngineContract(name: string, create: () => EnginesUnderT
       expect(text(engine.get(bytes('a')))).toBe('1')
     })
 
-    test('refuses to be read or written once it is closed', async () => {
+    test('rejects reads and writes once it is closed', async () => {
       await write(engine, { a: '1', b: '2' })
       const iterator = engine.iterator(ALL)
       await given<readonly EngineEntry[]>((done) => iterator.next(1, done))
