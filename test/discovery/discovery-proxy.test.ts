@@ -1,5 +1,6 @@
-// Goal: requests to a discovery service go straight or through a proxy, over TLS too, and failures tell the two apart.
-// Method: a proxy and an HTTPS service of a few lines, whose authority is named by the environment.
+// Goal: discovery requests go directly or through a proxy, also over TLS, and errors tell proxy
+// failures from service failures. Method: a minimal proxy and HTTPS service, whose CA is named in
+// the environment.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
@@ -88,14 +89,14 @@ function routeBy(text: string): Route {
   return parsed.value.route
 }
 
-test('a service over TLS is trusted by the authorities of the machine, and by no others', async () => {
+test('an HTTPS service is verified against the system CAs only', async () => {
   const port = await service()
   expect(await read(`https://127.0.0.1:${port}`, routeBy(''))).toBe('v')
   vi.stubEnv('SSL_CERT_FILE', '/dev/null')
   await expect(read(`https://127.0.0.1:${port}`, routeBy(''))).rejects.toThrow('self-signed')
 })
 
-test('a proxy gets plain requests whole, with its user', async () => {
+test('a proxy gets plain requests with an absolute URL and its credentials', async () => {
   const port = await proxy()
   expect(await read('http://service.test', routeBy(`http://u:p%40@127.0.0.1:${port}`))).toBe('v')
   const user = Buffer.from('u:p@').toString('base64')
@@ -109,7 +110,7 @@ test('requests over TLS go through a tunnel of the proxy', async () => {
   await expect.poll(() => open).toBe(0)
 })
 
-test('a proxy that refuses, or that is not there, gives another error than the service', async () => {
+test('a rejecting or unreachable proxy gives a different error than the service', async () => {
   const refusing = routeBy(`127.0.0.1:${await proxy(403)}`)
   const said = `asked for ${REFUSING_ADDRESS}: it answers 403 Forbidden`
   await expect(read(`https://${REFUSING_ADDRESS}`, refusing)).rejects.toThrow(said)
@@ -119,7 +120,7 @@ test('a proxy that refuses, or that is not there, gives another error than the s
   await expect(read('https://service.test', gone)).rejects.toThrow(text)
 })
 
-test('the text of a proxy is read as etcd reads it', () => {
+test('the proxy flag is parsed as in etcd', () => {
   expect(parseProxyRoute('')).toEqual({
     kind: 'value',
     value: { route: expect.any(Function), proxyUrl: undefined },

@@ -1,5 +1,6 @@
-// Goal: the pages of the discovery service: tokens, keys passed on with their waits, limits, and a cluster that is
-// away. Method: the service in front of a keys server of a few lines; requests as clients send them.
+// Goal: the discovery service creates tokens, proxies key requests and watches, enforces limits,
+// and handles an unavailable cluster. Method: client requests to the service, backed by a minimal
+// keys server.
 import {
   createServer,
   type IncomingMessage,
@@ -89,7 +90,7 @@ const put = (body: string): RequestInit => ({
 })
 
 describe('new tokens', () => {
-  test('are made with the size that is asked for, in the URL or in a form', async () => {
+  test('are created with the size from the query or form', async () => {
     await serve([keysUrl()])
     expect(await text('/new')).toBe(`200 ${url}/${TOKEN}`)
     expect(await text('/new?size=5')).toBe(`200 ${url}/${TOKEN}`)
@@ -98,7 +99,7 @@ describe('new tokens', () => {
     expect(asked).toEqual([3, 5, 7].map((size) => `PUT ${path} value=${size}`))
   })
 
-  test('have the prefix that the operator gave', async () => {
+  test('use the configured URL prefix', async () => {
     await serve([keysUrl()], { urlPrefix: 'https://discovery.test/' })
     expect(await text('/new')).toBe(`200 https://discovery.test/${TOKEN}`)
   })
@@ -107,13 +108,13 @@ describe('new tokens', () => {
     ['x', 'strconv.Atoi: parsing "x": invalid syntax'],
     ['0', 'the size must be from 1 to 1000, got 0'],
     ['1001', 'the size must be from 1 to 1000, got 1001'],
-  ])('of size %s are refused', async (size, why) => {
+  ])('of size %s are rejected', async (size, why) => {
     await serve([keysUrl()])
     expect(await text(`/new?size=${size}`)).toBe(`400 ${why}\n`)
     expect(asked).toEqual([])
   })
 
-  test('are kept by a cluster with TLS when its authority is known', async () => {
+  test('are stored in a TLS cluster only if its CA is trusted', async () => {
     const secure = createTlsServer({ cert: CERTIFICATE, key: KEY }, (_request, response) =>
       response.writeHead(201).end('{}'),
     )
@@ -131,7 +132,7 @@ describe('new tokens', () => {
     }
   })
 
-  test('are not handed out when the cluster does not take them', async () => {
+  test('are not issued if the backing cluster rejects the write', async () => {
     await serve([keysUrl()])
     answer = (_request, response) => response.writeHead(412).end('{}')
     expect(await text('/new')).toBe('503 Unable to generate token\n')
@@ -140,7 +141,7 @@ describe('new tokens', () => {
 })
 
 describe('keys', () => {
-  test('are passed on as they are, and so are their answers', async () => {
+  test('are proxied unchanged, and so are the responses', async () => {
     await serve([keysUrl()])
     answer = (request, response) => {
       expect(request.headers['content-type']).toBe('application/x-www-form-urlencoded')
@@ -152,7 +153,7 @@ describe('keys', () => {
     expect(asked).toEqual([`PUT /v2/keys/_etcd/registry/${TOKEN}/abc?prevExist=false value=a%3Db`])
   })
 
-  test('other pages and other ways to ask are refused', async () => {
+  test('reject other paths and methods', async () => {
     await serve([keysUrl()])
     expect(await text('/foo')).toBe('404 404 page not found\n')
     expect(await text(`/${TOKEN}/a/b`)).toBe('404 404 page not found\n')
@@ -173,7 +174,7 @@ describe('keys', () => {
     '_config%2Fsize%2Fx',
     'x%zz',
     'x%FF',
-  ])('no form of a path leads out of its token: %s', async (rest) => {
+  ])('cannot escape their token directory: %s', async (rest) => {
     await serve([keysUrl()])
     for (const method of ['GET', 'PUT', 'DELETE']) {
       for (const target of [`/${TOKEN}/${rest}`, `http://x/${TOKEN}/${rest}`]) {
@@ -183,13 +184,13 @@ describe('keys', () => {
     expect(asked).toEqual([])
   })
 
-  test('what a fragment hides is no path either', async () => {
+  test('cannot escape through a fragment', async () => {
     await serve([keysUrl()])
     expect(await statusOf('GET', `/${TOKEN}#%2F..%2F..%2Fsecret`)).toBe(404)
     expect(asked).toEqual([])
   })
 
-  test('the size of a cluster is read in any form, and changed in none', async () => {
+  test('allow reading the cluster size, but not changing it, in any path encoding', async () => {
     await serve([keysUrl()])
     for (const size of ['_config/size', '_config%2Fsize', '%5Fconfig%2fsize', '_config']) {
       expect(await statusOf('PUT', `/${TOKEN}/${size}`)).toBe(405)
@@ -200,7 +201,7 @@ describe('keys', () => {
     expect(asked).toEqual([...Array(3).fill(`GET ${base}/size `), `GET ${base} `])
   })
 
-  test('a member is asked for by the name that was checked, escaped anew', async () => {
+  test('forward the validated member name, escaped again', async () => {
     await serve([keysUrl()])
     for (const name of ['%61bc', '%252E%252E', 'a%3Fb%23c']) {
       expect(await statusOf('GET', `/${TOKEN}/${name}?quorum=true`)).toBe(201)
@@ -210,13 +211,13 @@ describe('keys', () => {
     expect(asked).toEqual(sent.map((name) => `GET ${base}/${name}?quorum=true `))
   })
 
-  test('a body beyond what a member has to say is refused', async () => {
+  test('reject an oversized body', async () => {
     await serve([keysUrl()])
     expect(await text(`/${TOKEN}/abc`, put('x'.repeat(65 * 1024)))).toMatch(/^413 /)
     expect(asked).toEqual([])
   })
 
-  test('a wait ends with its client, and only so many may be under way', async () => {
+  test('limit the requests in flight, and cancel a watch when its client disconnects', async () => {
     await serve([keysUrl()], { requestsMax: 1 })
     let isGone = false
     answer = (_request, response) => {
@@ -239,7 +240,7 @@ describe('keys', () => {
     await expect.poll(() => text(`/${TOKEN}`)).toBe('200 free')
   })
 
-  test('the next member is asked when one cannot be reached', async () => {
+  test('a request fails over when a member is unreachable', async () => {
     await serve([new URL(REFUSING_URL), keysUrl()])
     expect(await text(`/${TOKEN}`)).toBe('201 {"action":"create"}')
     await close()
@@ -249,14 +250,14 @@ describe('keys', () => {
     expect(await text('/new')).toBe('503 Unable to generate token\n')
   })
 
-  test('a request that may have arrived is not sent again', async () => {
+  test('a request that may have arrived is not retried', async () => {
     await serve([keysUrl(), keysUrl()])
     answer = (request) => request.socket.destroy()
     expect(await text(`/${TOKEN}/abc`, put('value=1'))).toMatch(/^502 /)
     expect(asked).toHaveLength(1)
   })
 
-  test('a healthy service has made a token and removed it', async () => {
+  test('/health creates and deletes a token', async () => {
     await serve([keysUrl()])
     answer = (request, response) => {
       response.writeHead(request.method === 'DELETE' ? 200 : 201).end('{}')

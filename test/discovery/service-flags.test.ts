@@ -1,8 +1,9 @@
-// Goal: the command line of `etcd discovery serve`. Method: words in, settings or a text out.
+// Goal: `etcd discovery serve` parses its command line. Method: compare the resulting settings or
+// output.
 import { expect, test } from 'vitest'
 import { parseServiceFlags } from '../../src/discovery/service-flags.js'
 
-test('defaults are a member of its own behind a local address', () => {
+test('by default, it runs an embedded member and listens on loopback', () => {
   expect(parseServiceFlags(['serve'])).toEqual({
     kind: 'run',
     flags: {
@@ -21,7 +22,7 @@ test('defaults are a member of its own behind a local address', () => {
   })
 })
 
-test('a cluster is named by its URLs, short or long', () => {
+test('short flags set the address, URL prefix and backing cluster', () => {
   const words = ['serve', '-a', ':80', '-h', 'https://d.test', '-e', 'http://a:1, https://b:2']
   const outcome = parseServiceFlags(words)
   expect(outcome).toMatchObject({
@@ -31,7 +32,7 @@ test('a cluster is named by its URLs, short or long', () => {
   expect(members.map(({ href }) => href)).toEqual(['http://a:1/', 'https://b:2/'])
 })
 
-test('flags may stand before the command', () => {
+test('flags may precede the command', () => {
   const outcome = parseServiceFlags([
     '--addr',
     ':80',
@@ -58,7 +59,7 @@ test.each([
   [['serve', '-a', '8087'], '--addr: Expected `host:port`, got "8087"'],
   [['serve', '--cert-file', 'c'], '--cert-file and --key-file belong together'],
   [['serve', '--etcd-key', 'k'], '--etcd-cert and --etcd-key belong together'],
-])('%j is refused', (words, why) => {
+])('%j is rejected', (words, why) => {
   const outcome = parseServiceFlags(words)
   expect(outcome).toMatchObject({ kind: 'print', stdout: '', exitCode: 1 })
   expect(outcome.kind === 'print' ? outcome.stderr : '').toContain(`Error: ${why}`)

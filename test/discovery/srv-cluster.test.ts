@@ -1,5 +1,5 @@
-// Goal: SRV records become the members of a cluster, named, ordered and refused as etcd does. Method: a DNS server on
-// loopback, asked over the wire; addresses of hosts come from a table; chance is a fixed number.
+// Goal: SRV records are turned into members with etcd's names, order and errors. Method: a DNS
+// server on loopback, a fixed host table and a fixed random number.
 import type { Answer } from 'dns-packet'
 import { afterEach, describe, expect, test } from 'vitest'
 import { parseServerUrls } from '../../src/config/urls/server-url.js'
@@ -64,7 +64,7 @@ async function find(zone: Zone, advertised: string, service = ''): Promise<Found
 }
 
 describe('members', () => {
-  test('are numbered in the order of priority; the own one is found by its address', async () => {
+  test('are numbered by priority, and this member is identified by its address', async () => {
     const zone = {
       [PLAIN]: [
         record(PLAIN, 'm3.example.test', 2380, 30),
@@ -110,7 +110,7 @@ describe('members', () => {
     ])
   })
 
-  test('of both services are joined; the suffix is part of the services’ names', async () => {
+  test('of the TLS and plain services are merged, with the suffix in both service names', async () => {
     const [secure, plain] = [
       '_etcd-server-ssl-x._tcp.example.test',
       '_etcd-server-x._tcp.example.test',
@@ -124,7 +124,7 @@ describe('members', () => {
     expect(failure).toBeUndefined()
   })
 
-  test('whose host is unknown are left out while others are found', async () => {
+  test('with an unresolvable host are skipped if others resolve', async () => {
     const zone = {
       [PLAIN]: [record(PLAIN, 'gone.example.test', 1, 1), record(PLAIN, 'm1.example.test', 2, 2)],
     }
@@ -132,8 +132,8 @@ describe('members', () => {
   })
 })
 
-describe('refusals', () => {
-  test('a record that leads here under another scheme', async () => {
+describe('discovery fails for', () => {
+  test('a record for this member with a different scheme', async () => {
     const zone = { [PLAIN]: [record(PLAIN, 'm1.example.test', 1)] }
     const { pairs, failure } = await find(zone, 'https://10.0.0.1:1')
     expect(pairs).toEqual([])
@@ -143,7 +143,7 @@ describe('refusals', () => {
     )
   })
 
-  test('unknown hosts, servers that fail, own addresses that cannot be found', async () => {
+  test('unknown hosts, DNS server failures and an unresolvable own address', async () => {
     const unknown = {
       [PLAIN]: [record(PLAIN, 'gone.example.test', 1)],
       [SECURE]: 'SERVFAIL',
@@ -170,7 +170,7 @@ describe('order', () => {
     port: 1,
   })
 
-  test('is by priority, and by chance within one, weighted', () => {
+  test('is by priority, and weighted random within one priority', () => {
     const records = [one('c', 2, 0), one('a', 1, 10), one('b', 1, 90)]
     const names = (random: number): string =>
       orderRecords(records, () => random)
@@ -190,7 +190,7 @@ describe('order', () => {
 })
 
 describe('short names', () => {
-  test('are completed as resolv.conf says; the last of search and domain counts', () => {
+  test('are expanded according to resolv.conf, where the last search or domain line wins', () => {
     const read = parseSearchDomains('domain a.test\nsearch b.test c.test.\noptions ndots:3 x', 'h')
     expect(read).toEqual({ suffixes: ['b.test.', 'c.test.'], dotsMin: 3 })
     expect(fullNames('_s._tcp.x', read)).toEqual([
@@ -207,7 +207,7 @@ describe('short names', () => {
     expect(many.suffixes).toHaveLength(32)
   })
 
-  test('are asked for one by one until one is known', async () => {
+  test('are queried in order until one resolves', async () => {
     const name = '_etcd-server._tcp.x.b.test'
     const dns = await serveDns({ [name]: [record(name, 'm1.example.test', 1)] })
     open.push(dns)

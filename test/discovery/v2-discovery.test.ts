@@ -1,5 +1,5 @@
-// Goal: how a member meets others under a v2 token when the service is slow, gone, broken or wrong. Method: a keys
-// service of a few lines that answers from a script; pauses are recorded instead of waited for.
+// Goal: v2 discovery copes with a slow, unavailable or misbehaving service. Method: a scripted keys
+// service; backoff delays are recorded instead of awaited.
 import { createServer, type RequestListener, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
@@ -87,7 +87,7 @@ const join = (): Promise<string> =>
 const refusal = (reason: string): string => `failed to join discovery cluster (${reason})`
 
 describe('joining', () => {
-  test('asks for the size, registers, sees itself, and waits for who is missing', async () => {
+  test('reads the size, registers, and waits for the missing members', async () => {
     script = [
       ...[size('2'), members()],
       ...[event('create', own), event('create', own)],
@@ -110,14 +110,14 @@ describe('joining', () => {
     expect(pauses).toEqual([])
   })
 
-  test('pauses double from 2 s to 256 s while the service is away', async () => {
+  test('backs off from 2 s to 256 s while the service is unavailable', async () => {
     const bad = { status: 503, body: 'x' }
     script = [HANG_UP, bad, { status: 502 }, HANG_UP, bad, bad, bad, bad, bad, size('x')]
     await expect(join()).rejects.toThrow(refusal('discovery: size key is bad'))
     expect(pauses.map((ms) => ms / 1000)).toEqual([2, 4, 8, 16, 32, 64, 128, 256, 256])
   })
 
-  test('a wait that breaks off begins anew from what is registered by then', async () => {
+  test('restarts from the current registrations after a watch fails', async () => {
     const other = node('def', 11, 'b=http://127.0.0.1:2')
     script = [
       ...[size('2'), members(), event('create', own), event('create', own)],
@@ -129,7 +129,7 @@ describe('joining', () => {
     expect(messages).toContain('error while waiting for peers')
   })
 
-  test('the first to register make the cluster; later ones are kept out', async () => {
+  test('admits the first members to register, and rejects later ones', async () => {
     const [first, second] = [node('1', 3), node('2', 4, 'b=http://127.0.0.1:2')]
     script = [size('2'), members(second, first)]
     await expect(join()).rejects.toMatchObject({ problem: 'full' })
@@ -175,12 +175,12 @@ describe('joining', () => {
       ],
       'discovery: invalid URL',
     ],
-  ] as const)('%s is refused in the words of etcd', async (_what, replies, reason) => {
+  ] as const)("%s is rejected with etcd's message", async (_what, replies, reason) => {
     script = [...replies]
     await expect(join()).rejects.toThrow(refusal(reason))
   })
 
-  test('a redirect is followed, and a circle of them is not', async () => {
+  test('follows a redirect, but not a redirect loop', async () => {
     const moved = { status: 307, headers: { Location: `${endpoint}/elsewhere` } }
     script = [moved, size('x')]
     await expect(join()).rejects.toThrow('size key is bad')
@@ -191,8 +191,8 @@ describe('joining', () => {
   })
 })
 
-describe('looking only', () => {
-  test('a full cluster is its members in their order, and nothing is written', async () => {
+describe('a read-only lookup', () => {
+  test('returns the members of a full cluster in order, and writes nothing', async () => {
     const nodes = [node('2', 4, 'b=http://127.0.0.1:2'), node('1', 3), node('3', 5, 'c=http://x:3')]
     script = [size('2'), members(...nodes)]
     expect(await clusterByV2Discovery(options())).toBe('a=http://127.0.0.1:1,b=http://127.0.0.1:2')

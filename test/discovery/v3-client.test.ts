@@ -1,5 +1,6 @@
-// Goal: a discovery service that says nothing is given up when the flags say so. Method: a server that takes connections and
-// is silent, from the start or after the greeting of HTTP/2; how long it keeps its connection is measured.
+// Goal: the discovery timeout flags end a connection to an unresponsive service. Method: measure
+// how long a connection lasts to a server that is silent from the start, or after the HTTP/2
+// preface.
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -39,11 +40,11 @@ async function lastedMs(
   return tookMs
 }
 
-test('--discovery-dial-timeout', async () => {
+test('--discovery-dial-timeout closes a connection that never completes its handshake', async () => {
   expect(await lastedMs(['--discovery-dial-timeout=50ms'], new Uint8Array())).toBeLessThan(1900)
 })
 
-test('--discovery-keepalive-time and --discovery-keepalive-timeout', async () => {
+test('--discovery-keepalive-time and --discovery-keepalive-timeout close a silent connection', async () => {
   vi.useFakeTimers({ toFake: ['setInterval'] })
   onTestFinished(() => void vi.useRealTimers())
   let seconds = 0

@@ -1,5 +1,5 @@
-// Goal: how a member meets others under a v3 token when they come at once, twice, broken or late. Method: a gRPC service
-// of a few lines that answers from a script; pauses are recorded instead of waited for.
+// Goal: v3 discovery copes with concurrent, duplicate, malformed and late registrations. Method: a
+// scripted gRPC service; backoff delays are recorded instead of awaited.
 import { Server, ServerCredentials } from '@grpc/grpc-js'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { V3DiscoveryConfig } from '../../src/config/server-config.js'
@@ -153,7 +153,7 @@ test('registers, waits, and takes the members in the order of their registration
   expect(messages.at(-1)).toBe('discovery joined cluster successfully')
 })
 
-test('a member that registers when all places are taken is kept out, before or after', async () => {
+test('a member is rejected if the cluster is full before or after its registration', async () => {
   ranges = [[member('a', 1), member('b', 2)]]
   await expect(join()).rejects.toMatchObject({ problem: 'full' })
   expect(puts).toEqual([])
@@ -162,7 +162,7 @@ test('a member that registers when all places are taken is kept out, before or a
   expect(messages.at(-1)).toBe('discovery failed to join cluster')
 })
 
-test('what is no member, or one twice, does not count', async () => {
+test('invalid and duplicate registrations are ignored', async () => {
   ranges = [[], [own]]
   watches = [[[member('x', 6, 'nonsense'), own], [member('b', 8)]]]
   expect(await join()).toBe(`${CONFIG},b=http://127.0.0.1:2`)
@@ -170,7 +170,7 @@ test('what is no member, or one twice, does not count', async () => {
   expect(messages).toContain('found duplicate peer from discovery service')
 })
 
-test('a watch that ends is begun anew, from what is there by then', async () => {
+test('a closed watch restarts from the current registrations', async () => {
   ranges = [[], [own], [own, member('b', 8)]]
   expect(await join()).toBe(`${CONFIG},b=http://127.0.0.1:2`)
   expect(pauses).toEqual([2000])
@@ -187,13 +187,13 @@ test.each([
     [own, member('b', 6, 'own=http://127.0.0.1:9')],
     'discovery: found duplicate name',
   ],
-] as const)('%s is refused', async (_what, given, found, reason) => {
+] as const)('%s is rejected', async (_what, given, found, reason) => {
   size = given
   ranges = [[...found]]
   await expect(join()).rejects.toThrow(`failed to join discovery cluster (${reason})`)
 })
 
-test('one that only looks gets a full cluster, and writes nothing', async () => {
+test('a read-only lookup returns the full cluster, and writes nothing', async () => {
   ranges = [[member('b', 2), member('a', 1), member('c', 3)]]
   const { service, log: to } = options()
   expect(await clusterByV3Discovery({ service, log: to })).toBe(
