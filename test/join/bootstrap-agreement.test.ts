@@ -115,7 +115,7 @@ test.each([1, 2, 3, 5])('%i members without data bootstrap under one new id', as
   expect(ids.size).toBe(20)
 })
 
-test('one that is emptied later joins, whichever other member is down', async () => {
+test('a member that later loses its data joins, whichever other member is down', async () => {
   for (const down of [undefined, 2, 3]) {
     const founders = new Founders(3, 1)
     await founders.startAll()
@@ -148,7 +148,7 @@ test.each([
   }
 })
 
-test('none bootstraps while one of them is missing, or has other flags', async () => {
+test('no member bootstraps while one is missing or has different flags', async () => {
   const founders = new Founders(3, 1)
   const alone = [founders.start(1), founders.start(2)]
   const other = { plannedId: clusterId(8n), agreedId: clusterId(8n), clientUrls: [] }
@@ -158,7 +158,9 @@ test('none bootstraps while one of them is missing, or has other flags', async (
   expect(founders.log.lines.filter((line) => line.endsWith('missing: m3'))).toHaveLength(2)
 })
 
-test.each([1, 2, 3])('none bootstraps once a member with data has dialed member %i', async (to) => {
+test.each([
+  1, 2, 3,
+])('no member bootstraps once a member with data has dialed member %i', async (to) => {
   const founders = new Founders(3, 1)
   founders.onSleep = () => {
     if ((founders.clocks.get(to) ?? 0) < 2000) return

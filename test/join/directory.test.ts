@@ -1,5 +1,5 @@
-// Goal: what a join leaves in the data directory is found again, and no data are ever deleted.
-// Method: the real disk, in a folder of its own; the start of the member is a function.
+// Goal: a join's marker file can be read back, and no data is ever deleted. Method: a temporary
+// directory on the real disk, with a fake member start.
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -22,7 +22,7 @@ function dataDirectory(name: string): { dataDir: string; walDir: string } {
 
 const JOIN = { urls: ['http://m1:2379'], token: '', user: '', password: '', hasFounders: false }
 
-test('a note is read back, and half of one is none', () => {
+test('the join marker round-trips, and a truncated one is ignored', () => {
   const { dataDir } = dataDirectory('note')
   expect(readJoinMarker(nodeDisk, dataDir)).toBeUndefined()
   writeJoinMarker(nodeDisk, dataDir, { clusterPeerUrls: ['http://m1:2380'] })
@@ -34,7 +34,7 @@ test('a note is read back, and half of one is none', () => {
   expect(readdirSync(join(dataDir, 'member'))).toEqual(['wal'])
 })
 
-test('data are set aside under a free name, a log elsewhere too, up to a maximum', () => {
+test('data and a separate WAL directory are set aside under a free name, up to a limit', () => {
   const place = dataDirectory('aside')
   const walDir = join(folder, 'own-log')
   mkdirSync(walDir)
@@ -51,7 +51,7 @@ test('data are set aside under a free name, a log elsewhere too, up to a maximum
   expect(existsSync(join(place.dataDir, 'member/wal/0.wal'))).toBe(true)
 })
 
-test('who was removed while it was down sets its data aside and starts once more', async () => {
+test('a member that was removed while it was down sets its data aside and restarts', async () => {
   const place = dataDirectory('removed')
   const ends: string[] = []
   const found: boolean[] = []
@@ -73,7 +73,7 @@ test('who was removed while it was down sets its data aside and starts once more
   expect(ends).toEqual(['removed'])
 })
 
-test('without --join, and for every other failure, the data stay', async () => {
+test('data stays in place without --join, and after any other failure', async () => {
   const place = dataDirectory('stays')
   const ends: string[] = []
   const start = (reason: 'failed' | 'removed', join: typeof JOIN | undefined) =>

@@ -1,5 +1,6 @@
-// Goal: a member without data gets exactly one place in a running cluster, and takes none from a member that lives.
-// Method: a cluster in memory that keeps etcd's rules, refuses, loses answers, and is found half changed.
+// Goal: a member without data is added to a running cluster exactly once, and never displaces a
+// live member. Method: an in-memory cluster with etcd's rules that rejects requests, loses
+// responses, and has half-completed changes.
 import { expect, test } from 'vitest'
 import { ATTEMPTS_MAX, joinAsLearner, type MemberSlot } from '../../src/join/join-cluster.js'
 import { JoinFailure } from '../../src/join/join-failure.js'
@@ -40,7 +41,7 @@ const refusalOf = async (cluster: TestCluster): Promise<string> => {
   return (error as JoinFailure).message
 }
 
-test('a new member is added once, as a learner, after it noted where the others are', async () => {
+test('a new member records the peer URLs, and is then added once as a learner', async () => {
   const cluster = new TestCluster([memberOf(1), memberOf(2)])
   const { entered, notes } = enter(cluster)
   const place = await entered
@@ -49,7 +50,7 @@ test('a new member is added once, as a learner, after it noted where the others 
   expect(notes).toEqual([['http://m1:2380', 'http://m2:2380']])
 })
 
-test('a lost member of that name goes first, once it was silent for a while', async () => {
+test('a dead member with the same name is removed first, after a period of silence', async () => {
   const cluster = new TestCluster([memberOf(1), memberOf(2), memberOf(3)])
   const { entered, pausesMs } = enter(cluster)
   await entered
@@ -57,14 +58,14 @@ test('a lost member of that name goes first, once it was silent for a while', as
   expect(pausesMs).toEqual([1000, 1000, 1000, 1000])
 })
 
-test('a member that only restarts is not taken for lost', async () => {
+test('a member that is only restarting is not treated as dead', async () => {
   const cluster = new TestCluster([memberOf(1), memberOf(2), memberOf(3)])
   const looks: number[] = []
   cluster.isAlive = async () => looks.push(1) === 3
   expect(await refusalOf(cluster)).toContain('the member m3 (3) at http://m3:2380 is alive')
 })
 
-test('the name and the peer URL of others are refused, with the way out', async () => {
+test("another member's name or peer URL is rejected with a hint", async () => {
   const other = new TestCluster([memberOf(1), memberOf(2, { peerUrls: ['http://m3:2380'] })])
   expect(await refusalOf(other)).toBe(
     'the peer URL http://m3:2380 belongs to the member m2 (2): give this one a URL of its own ' +
@@ -80,7 +81,7 @@ test('one of two voters cannot be replaced by the other alone', async () => {
   expect(await refusalOf(cluster)).toContain('the two still agree on a leader: it is alive')
 })
 
-test('without a leader nothing is changed, and the attempts end', async () => {
+test('without a leader, joining changes nothing and gives up after its retries', async () => {
   const cluster = new TestCluster([memberOf(1), memberOf(2)])
   cluster.hasQuorum = false
   const { entered, pausesMs, log } = enter(cluster)
@@ -92,7 +93,7 @@ test('without a leader nothing is changed, and the attempts end', async () => {
   expect(log.lines).toHaveLength(pausesMs.length)
 })
 
-test('while another one joins, it waits and says for what', async () => {
+test('a join waits while another member is joining, and logs the reason', async () => {
   const cluster = new TestCluster([memberOf(1), memberOf(2, { isLearner: true })])
   const { entered, log } = enter(cluster, undefined, () => {
     cluster.members = [memberOf(1), memberOf(2)]
@@ -102,7 +103,7 @@ test('while another one joins, it waits and says for what', async () => {
   expect(cluster.changes).toEqual(['add http://m3:2380'])
 })
 
-test('when the answer to the addition is lost, the place that it made is taken', async () => {
+test('if the MemberAdd response is lost, the added member is adopted', async () => {
   const cluster = new TestCluster([memberOf(1), memberOf(2)])
   cluster.losesAnswers = true
   const { id, remotes } = await enter(cluster).entered
@@ -111,7 +112,7 @@ test('when the answer to the addition is lost, the place that it made is taken',
   expect(cluster.changes).toEqual(['add http://m3:2380'])
 })
 
-test('after a kill the place that was made is taken with a note, and made anew without one', async () => {
+test('after a kill, an unstarted member is adopted with a join marker, and replaced without one', async () => {
   const unused = memberOf(9, { ...UNSTARTED, peerUrls: ['http://m3:2380'] })
   const noted = new TestCluster([memberOf(1), memberOf(2), unused])
   expect((await enter(noted, ['http://m1:2380']).entered).id).toBe(9n)
@@ -122,7 +123,7 @@ test('after a kill the place that was made is taken with a note, and made anew w
   expect(unknown.changes).toEqual(['remove 9', 'add http://m3:2380'])
 })
 
-test('a place with a note is left to the process that answers there', async () => {
+test('an unstarted member is not adopted if a process responds at its URL', async () => {
   const used = memberOf(9, { ...UNSTARTED, peerUrls: ['http://m3:2380'] })
   const cluster = new TestCluster([memberOf(1), memberOf(2), used])
   cluster.alive.add(used.id)
@@ -130,7 +131,7 @@ test('a place with a note is left to the process that answers there', async () =
   expect(cluster.changes).toEqual([])
 })
 
-test('what an operator has to change ends the start at once', async () => {
+test('an error that needs an operator fails the start at once', async () => {
   const cluster = new TestCluster([memberOf(1), memberOf(2)])
   cluster.failures.set('add', [new JoinFailure('refuse', 'needs the role root')])
   const { entered, pausesMs } = enter(cluster)
@@ -138,7 +139,7 @@ test('what an operator has to change ends the start at once', async () => {
   expect(pausesMs).toEqual([])
 })
 
-test('a failure that is none of the cluster is not waited for', async () => {
+test('an unexpected exception is not retried', async () => {
   const cluster = new TestCluster([memberOf(1)])
   cluster.failures.set('view', [new TypeError('a mistake')])
   await expect(enter(cluster).entered).rejects.toThrow(TypeError)

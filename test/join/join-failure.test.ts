@@ -1,4 +1,5 @@
-// Goal: who starts a member that cannot join reads why, and what to give it. Method: what servers and the client say.
+// Goal: a member that cannot join reports why, and what to configure. Method: error messages from
+// servers and from the client.
 import { expect, test } from 'vitest'
 import { type ErrorCode, errors } from '../../src/base/errors.js'
 import { ClientError } from '../../src/client/client-error.js'
@@ -7,7 +8,7 @@ import { type CredentialKind, failureOfCall } from '../../src/join/join-failure.
 const failureOf = (text: string, proof: CredentialKind = 'none') =>
   failureOfCall(new ClientError({ status: 14, message: text }), proof)
 
-test('without a connection the reason is that of the network', () => {
+test('a connection failure is retried, with the network error as the reason', () => {
   const refused = 'dial tcp 127.0.0.1:9: connect: connection refused'
   const failure = failureOf(`latest balancer error: ${refused}`)
   expect(failure).toMatchObject({ kind: 'wait', message: refused })
@@ -19,7 +20,7 @@ test.each<[ErrorCode, CredentialKind, string]>([
   ['PERMISSION_DENIED', 'user', 'needs the role root'],
   ['AUTH_FAILED', 'invite', 'Create a new one with `etcdctl member invite`'],
   ['AUTH_FAILED', 'user', 'the password is wrong'],
-])('%s ends the start of one that shows: %s', (code, proof, text) => {
+])('%s fails the start of a member with credentials: %s', (code, proof, text) => {
   const failure = failureOf(errors[code].message, proof)
   expect(failure.kind).toBe('refuse')
   expect(failure.message).toContain(text)
@@ -31,6 +32,6 @@ test.each<ErrorCode>([
   'NO_LEADER',
   'PEER_URL_EXISTS',
   'TIMEOUT',
-])('%s is waited for', (code) => {
+])('%s is retried', (code) => {
   expect(failureOf(errors[code].message).kind).toBe('wait')
 })

@@ -5,7 +5,7 @@ import { configOf, given } from '../config/given.js'
 
 const configWith = (...flags: string[]) => configOf(given(flags))
 
-test('a client endpoint', () => {
+test('a client endpoint without a scheme uses TLS only if client TLS is configured', () => {
   const peersOnly = configWith('--peer-trusted-ca-file=peer-ca')
   expect(clientTlsFor('a:1', peersOnly)).toBeUndefined()
   expect(clientTlsFor('unix://a:1', peersOnly)).toBeUndefined()
@@ -16,7 +16,7 @@ test('a client endpoint', () => {
   expect(clientTlsFor('a:1', configWith('--auto-tls'))).toMatchObject({ skipVerify: true })
 })
 
-test('a peer URL', () => {
+test('a peer URL without a scheme takes the scheme of the advertised peer URL', () => {
   const url = 'https://b:2'
   const secure = configWith(
     `--initial-advertise-peer-urls=${url}`,

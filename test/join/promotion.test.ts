@@ -1,5 +1,5 @@
-// Goal: a learner that joined asks to vote until it may, and then never again.
-// Method: a member whose answers are given; pauses are written down, not waited for.
+// Goal: a joined learner requests promotion until it succeeds, and then stops. Method: a member
+// with scripted responses; delays are recorded instead of awaited.
 import { expect, test } from 'vitest'
 import type { ErrorCode } from '../../src/base/errors.js'
 import { memberId } from '../../src/base/ids.js'
@@ -39,7 +39,7 @@ async function promote(
   return { asked, own, pausesMs, lines: log.lines }
 }
 
-test('it says once why it waits, and when it votes', async () => {
+test('a learner logs once why it waits, and logs its promotion', async () => {
   const { asked, pausesMs, lines } = await promote(['LEARNER_NOT_READY', 'LEARNER_NOT_READY'])
   expect(asked).toBe(3)
   expect(pausesMs).toEqual([500, 1000])
@@ -50,20 +50,20 @@ test('it says once why it waits, and when it votes', async () => {
   ])
 })
 
-test('pauses grow up to a maximum, and begin anew with another reason', async () => {
+test('the backoff grows to a maximum, and resets when the reason changes', async () => {
   const codes = Array<ErrorCode>(7).fill('LEARNER_NOT_READY')
   const { pausesMs } = await promote([...codes, 'NO_LEADER'])
   expect(pausesMs).toEqual([500, 1000, 2000, 4000, 8000, 10_000, 10_000, 500])
 })
 
-test('a leader that does not answer other members is passed over, once this one is in step', async () => {
+test('if forwarding to the leader times out, a caught-up learner proposes its own promotion', async () => {
   const { asked, own, lines } = await promote(['TIMEOUT', 'TIMEOUT'])
   expect(asked).toBe(2)
   expect(own).toEqual(['in step', 'in step', 'promoted'])
   expect(lines.at(-1)).toBe('learner has caught up with the leader and was promoted to voter')
 })
 
-test('a voter asks for nothing, and no one asks after the end', async () => {
+test('a voter requests no promotion, and requests stop at shutdown', async () => {
   expect((await promote([], { isLearner: false })).asked).toBe(0)
   expect((await promote(['NO_LEADER', 'NO_LEADER'], { endsAfter: 1 })).asked).toBe(1)
 })
