@@ -1,5 +1,6 @@
-// Goal: GOFAIL_HTTP and GOFAIL_FAILPOINTS work as with a gofail build of etcd, so that its tests can drive this daemon.
-// Method: the server in this process, asked over HTTP; a panic is tried on a daemon in test/crash.
+// Goal: GOFAIL_HTTP and GOFAIL_FAILPOINTS work as in a gofail build of etcd, so that etcd's tests
+// can drive this server. Method: HTTP requests to an in-process failpoint server; test/crash covers
+// panics.
 import { readdirSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -34,12 +35,12 @@ async function ask(url: string, method = 'GET', body?: string): Promise<readonly
   return [response.status, await response.text()]
 }
 
-test('without the variables there is nothing', async () => {
+test('no failpoint server starts without the variables', async () => {
   expect(await installFailpoints({})).toBeUndefined()
   expect(await installFailpoints({ GOFAIL_HTTP: '', GOFAIL_FAILPOINTS: '' })).toBeUndefined()
 })
 
-test('a failpoint is set, asked, counted and deleted', async () => {
+test('a failpoint is set, read, counted and deleted', async () => {
   const url = await started()
   const point = `${url}/raftDropHeartbeat`
   expect(await ask(point)).toEqual([404, 'failed to GET: failpoint: failpoint is disabled\n'])
@@ -58,7 +59,7 @@ test('a failpoint is set, asked, counted and deleted', async () => {
   ])
 })
 
-test('who sleeps is woken at once when the failpoint is deleted', async () => {
+test('deleting a failpoint wakes a sleeping thread at once', async () => {
   const url = await started('walBeforeSync=sleep("1h")')
   const remote = new Worker(
     `const { workerData: url } = require('node:worker_threads')
@@ -84,7 +85,7 @@ test('the list has every name, with its terms when it is armed', async () => {
   )
 })
 
-test('many are set at once, and what is wrong is said', async () => {
+test('several failpoints are set in one request, and errors are reported', async () => {
   const url = await started()
   expect(await ask(`${url}/failpoints`, 'PUT', 'walAfterSync=off;beforeCommit=print')).toEqual([
     204,
@@ -115,7 +116,7 @@ test('many are set at once, and what is wrong is said', async () => {
   expect([post.status, post.headers.get('allow')]).toEqual([405, 'PUT'])
 })
 
-test('what the environment cannot mean is refused', async () => {
+test('invalid GOFAIL variables are rejected', async () => {
   await expect(installFailpoints({ GOFAIL_FAILPOINTS: 'a=b=c' })).rejects.toThrow(
     'fail to parse failpoint: bad failpoint "a=b=c"',
   )
@@ -129,7 +130,7 @@ test('what the environment cannot mean is refused', async () => {
   taken.close()
 })
 
-test('every name stands somewhere in the source, and in the docs', () => {
+test('every failpoint name occurs in the source and in the docs', () => {
   const root = new URL('../../', import.meta.url).pathname
   const source = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts') && !name.endsWith('base/fault-injection/failpoints.ts'))

@@ -1,4 +1,4 @@
-// Goal: a timer of any length fires when it should, and not before. Method: a clock that the test moves.
+// Goal: a timer of any length fires on time, and not earlier. Method: fake timers.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { setInterval, setTimeout, sleep } from '../../src/platform/timers.js'
 
@@ -11,7 +11,7 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-test.each([1, 30, 400])('a timeout of %d days fires once, then', (days) => {
+test.each([1, 30, 400])('a timeout of %d days fires once, on time', (days) => {
   const work = vi.fn()
   setTimeout(work, days * DAY_MS)
   vi.advanceTimersByTime(days * DAY_MS - 10)
@@ -32,7 +32,7 @@ test.each([1, 30, 100])('an interval of %d days fires each time', (days) => {
   expect(work).toHaveBeenCalledTimes(2)
 })
 
-test('a long timeout can be ended after its first part, and an endless one does not fire', () => {
+test('a long timeout can be cleared after its first segment, and an infinite one never fires', () => {
   const work = vi.fn()
   const timer = setTimeout(work, 60 * DAY_MS)
   setTimeout(work, Number.POSITIVE_INFINITY)
@@ -42,7 +42,7 @@ test('a long timeout can be ended after its first part, and an endless one does 
   expect(work).not.toHaveBeenCalled()
 })
 
-test('a sleep ends with its time or its signal', async () => {
+test('a sleep ends when its time elapses or its signal aborts', async () => {
   const done = vi.fn()
   const ended = new AbortController()
   void sleep(1000).then(done)

@@ -1,11 +1,11 @@
-// Goal: a file is there whole or not at all. Method: a write that cannot end, over a file that is there.
+// Goal: a file is replaced atomically. Method: a failing write over an existing file.
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { writeFileAtomically } from '../../../src/platform/fs/atomic-write.js'
 
-test('a file is replaced at the end, and stays when that fails', () => {
+test('a successful write replaces the file, and a failed one leaves it unchanged', () => {
   const folder = mkdtempSync(join(tmpdir(), 'whole-file-'))
   const path = join(folder, 'page')
   writeFileAtomically(path, 'first', 0o600)

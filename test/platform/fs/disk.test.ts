@@ -1,4 +1,7 @@
-/** Goal: the machine's disk locks as other programs do. That it keeps the contract is in test/contract/disk.test.ts. */
+/**
+ * Goal: the real disk's locks, permissions and errors work as on the host.
+ * test/contract/disk.test.ts checks the Disk contract.
+ */
 import { spawnSync } from 'node:child_process'
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,7 +14,7 @@ const newRoot = (): string => {
   return mkdtempSync(join('.tmp', 'disk-'))
 }
 
-describe('the machine', () => {
+describe('the real disk', () => {
   let root: string
   beforeEach(() => {
     root = newRoot()
@@ -22,7 +25,7 @@ describe('the machine', () => {
 
   const hasPerl = spawnSync('perl', ['-v']).status === 0
 
-  test.skipIf(!hasPerl)('our lock keeps other processes out until the file is closed', () => {
+  test.skipIf(!hasPerl)('holds a lock against other processes until the file is closed', () => {
     const path = join(root, 'a')
     const file = nodeDisk.open(path, { create: true, isDurable: true })
     // Another process: F_OFD_SETLK (37) on an open file of its own, as etcd does it.
@@ -37,14 +40,14 @@ describe('the machine', () => {
     expect(otherLocks()).toBe(true)
   })
 
-  test('files and directories are for the owner alone', () => {
+  test('creates files and directories with owner-only permissions', () => {
     nodeDisk.makeDirectory(join(root, 'd'))
     nodeDisk.open(join(root, 'd', 'a'), { create: true, isDurable: false }).close()
     expect(statSync(join(root, 'd')).mode & 0o777).toBe(0o700)
     expect(statSync(join(root, 'd', 'a')).mode & 0o777).toBe(0o600)
   })
 
-  test('a full disk is NO_SPACE, in completions and in blocking writes', async () => {
+  test('reports a full disk as NO_SPACE, in asynchronous and synchronous writes', async () => {
     const full = nodeDisk.open('/dev/full', { create: false, isDurable: false })
     const error = await new Promise<DiskError | undefined>((resolve) =>
       full.write(new Uint8Array(10), 0, resolve),
@@ -54,14 +57,14 @@ describe('the machine', () => {
     full.close()
   })
 
-  test('a failure says once what was done to which file', () => {
+  test('names the operation and the path once in an error', () => {
     const path = join(root, 'file', 'below')
     nodeDisk.open(join(root, 'file'), { create: true, isDurable: false }).close()
     const text = `readdir ${path}: ENOTDIR: not a directory`
     expect(() => nodeDisk.list(path)).toThrow(expect.objectContaining({ message: text }))
   })
 
-  test('what exists and what is not allowed have codes of their own', () => {
+  test('has separate error codes for existing files and denied permissions', () => {
     nodeDisk.makeDirectory(join(root, 'd'))
     nodeDisk.makeDirectory(join(root, 'e', 'f'))
     const codeOf = (work: () => void): unknown => {
@@ -79,7 +82,7 @@ describe('the machine', () => {
     expect(codeOf(() => nodeDisk.makeDirectory(join(root, 'd', 'x')))).toBe('DENIED')
   })
 
-  test('a durable write is over once the system has synced it, where it needs to be asked', async () => {
+  test('completes a durable write only after an explicit sync, on platforms that need one', async () => {
     const synced: number[] = []
     let fail: NodeJS.ErrnoException | null = null
     const disk = createNodeDisk((descriptor, done) => {

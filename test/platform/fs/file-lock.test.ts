@@ -1,6 +1,6 @@
-// Goal: whatever flock a machine has, or none, a free file can be locked and a held one is recognised. Method: the
-// programs that PATH leads to are small scripts that answer as BusyBox's flock, as a broken one, or are missing; another
-// process holds the file.
+// Goal: a free file can be locked and a held one is detected, with any flock program or none.
+// Method: PATH has a script that acts like BusyBox's flock, a broken one, or none; another process
+// holds the file.
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -69,11 +69,14 @@ test.skipIf(process.platform !== 'linux' || FLOCK === '').each(FLOCKS)(
   },
 )
 
-test.skipIf(process.platform !== 'linux')('who only reads a file holds nobody up', async () => {
-  const child = spawn('sh', ['-c', `exec 3<"${join(root, 'wal')}"; echo open; exec sleep 60`], {
-    stdio: ['ignore', 'pipe', 'ignore'],
-  })
-  holder = child
-  await new Promise((done) => child.stdout.once('data', done))
-  expect(await lockWith(undefined)).toBe('locked')
-})
+test.skipIf(process.platform !== 'linux')(
+  'a process that only reads the file does not block the lock',
+  async () => {
+    const child = spawn('sh', ['-c', `exec 3<"${join(root, 'wal')}"; echo open; exec sleep 60`], {
+      stdio: ['ignore', 'pipe', 'ignore'],
+    })
+    holder = child
+    await new Promise((done) => child.stdout.once('data', done))
+    expect(await lockWith(undefined)).toBe('locked')
+  },
+)

@@ -1,4 +1,5 @@
-// Goal: who may not use a folder learns whose it is. Method: a folder of another user, and the system's own errors.
+// Goal: a permission error names the owner of the directory. Method: a directory of another user,
+// and real system errors.
 import { chownSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -14,7 +15,7 @@ class DiskFailure extends Error {
   readonly path = folder
 }
 
-test('a folder of another user is named with both numbers', () => {
+test("the hint names the directory's owner and the process's user", () => {
   const me = process.getuid?.() ?? 0
   // Only root can give a folder away; others find that / is not theirs.
   const theirs = me === 0 ? join(folder, 'theirs') : '/'

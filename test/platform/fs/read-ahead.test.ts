@@ -1,5 +1,5 @@
-// Goal: pieces of a file are what is there, however they are asked for. Method: random reads, many of them in a row,
-// against the file in memory; and reads beyond its end.
+// Goal: read-ahead returns the right bytes for any access pattern. Method: random and sequential
+// reads compared with the file's content, and reads beyond its end.
 import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
@@ -19,7 +19,7 @@ afterAll(() => {
 })
 const open = () => readAhead(descriptor, { path, bytes: content.length })
 
-test('any reads, in a row or not', () => {
+test("sequential and random reads return the file's bytes", () => {
   const step = fc.tuple(fc.boolean(), fc.nat(content.length - 1), fc.nat(9000))
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
@@ -39,7 +39,7 @@ test('any reads, in a row or not', () => {
   )
 })
 
-test('a read beyond the end fails, also behind others', () => {
+test('a read beyond the end fails, also after sequential reads', () => {
   const read = open()
   expect(() => read(content.length - 5, 10)).toThrow('is cut off')
   read(content.length - 200, 100)

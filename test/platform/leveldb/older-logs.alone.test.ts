@@ -1,5 +1,5 @@
-// Goal: a synced batch survives a power loss with all that was written before it. Method: a real store with logs from
-// before its newest one, and a record of what is synced beside LevelDB.
+// Goal: a synced batch, and everything written before it, survives a power loss. Method: a real
+// LevelDB with older log files, and a record of our own fsync calls.
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import type * as Files from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -27,7 +27,7 @@ mkdirSync(base, { recursive: true })
 const parent = mkdtempSync(join(base, 'former-logs-'))
 afterAll(() => rmSync(parent, { recursive: true, force: true }))
 
-test('a synced batch takes the logs before its own with it', async () => {
+test('a synced batch also syncs older LevelDB log files', async () => {
   const engine = await new Promise<KeyValueEngine>((resolve, reject) => {
     new LevelEngines(parent).open('store', (failure, opened) =>
       opened === undefined ? reject(failure) : resolve(opened),

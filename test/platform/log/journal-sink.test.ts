@@ -1,5 +1,5 @@
-// Goal: log lines reach the systemd journal in order, with their priority, also after it was restarted. Method: a server of
-// the test's own in the place of the journal's.
+// Goal: log lines reach the systemd journal in order and with their priority, also after the
+// journal restarts. Method: a fake journal server.
 import { once } from 'node:events'
 import { mkdirSync, rmSync } from 'node:fs'
 import { createServer, type Socket } from 'node:net'
@@ -42,7 +42,7 @@ async function startJournal() {
 
 const HEADER = 'etcd\n\n6\n1\n0\n0\n0\n'
 
-test('lines have the priority of their level, and wait while the journal is away', async () => {
+test('lines have the priority of their level, and are buffered while the journal is down', async () => {
   const first = await startJournal()
   const sink = new JournalSink(path)
   const write = (line: string): number => sink.write(Buffer.from(`${line}\n`))

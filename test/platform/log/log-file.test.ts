@@ -1,5 +1,5 @@
-// Goal: a log file is put aside by the rules of etcd's library, and no line is lost or cut by it. Method: files of a
-// megabyte in a folder of their own.
+// Goal: log files are rotated by the rules of etcd's library, without losing or splitting a line.
+// Method: 1 MB files in a temporary directory.
 import { mkdirSync, openSync, readdirSync, readFileSync, rmSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
@@ -37,7 +37,7 @@ async function fill(file: LogFile, halves: number): Promise<void> {
 }
 const aside = (): readonly string[] => readdirSync(folder).filter((name) => name !== 'etcd.log')
 
-test('a full file gets a name with the time, and a new one is begun', async () => {
+test('a full file is rotated to a name with a timestamp', async () => {
   await fill(create(), 5)
   expect(aside()).toHaveLength(2)
   for (const name of aside()) {
@@ -47,13 +47,13 @@ test('a full file gets a name with the time, and a new one is begun', async () =
   expect(readFileSync(path)).toHaveLength(HALF.length)
 })
 
-test('a file that is there already is gone on with', async () => {
+test('an existing file is appended to', async () => {
   await fill(create(), 1)
   await fill(create(), 2)
   expect(aside()).toHaveLength(1)
 })
 
-test('a line that was written in part is finished where it began', async () => {
+test('a partly written line is finished before the rotation', async () => {
   const file = create()
   await fill(file, 1)
   file.write(HALF.subarray(0, -1))
@@ -64,7 +64,7 @@ test('a line that was written in part is finished where it began', async () => {
   expect(readFileSync(path, 'utf8')).toBe('next\n')
 })
 
-test('only the newest are kept, and none that is too old', async () => {
+test('rotated files are pruned by count and by age', async () => {
   await fill(create({ filesMax: 2 }), 9)
   expect(aside()).toHaveLength(2)
   const [oldest = ''] = aside()
@@ -73,7 +73,7 @@ test('only the newest are kept, and none that is too old', async () => {
   expect(aside()).not.toContain(oldest)
 })
 
-test('files put aside are compressed whole', async () => {
+test('rotated files are compressed', async () => {
   await fill(create({ isCompressed: true }), 3)
   const [name = ''] = aside()
   expect(aside()).toHaveLength(1)
@@ -81,7 +81,7 @@ test('files put aside are compressed whole', async () => {
   expect(gunzipSync(readFileSync(join(folder, name)))).toHaveLength(2 * HALF.length)
 })
 
-test('a file that somebody else moved costs no line', async () => {
+test('no line is lost if another process removes the file', async () => {
   const file = create()
   await fill(file, 2)
   rmSync(path)
@@ -89,7 +89,7 @@ test('a file that somebody else moved costs no line', async () => {
   expect(readFileSync(path)).toHaveLength(HALF.length)
 })
 
-test('without rules it grows', () => {
+test('the file is not rotated without rotation settings', () => {
   const file = new LogFile(path, undefined, () => openSync(path, 'a'))
   for (let n = 0; n < 3; n++) file.write(HALF)
   expect(aside()).toHaveLength(0)

@@ -1,5 +1,5 @@
-// Goal: whatever happens to an output of the log, its writer goes on, and no line is lost without being counted.
-// Method: an output whose disk or reader is played by the test, under fake timers.
+// Goal: a failing log output never blocks or fails its writer, and every dropped line is counted.
+// Method: a fake disk or reader, with fake timers.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { LogOutput } from '../../../src/platform/log/log-output.js'
 
@@ -28,7 +28,7 @@ function limited(room: number, code: string) {
   return { world, output }
 }
 
-test('a full disk is reported once, and all is written when there is room', () => {
+test('a full disk is reported once, and buffered lines are written when space returns', () => {
   const { world, output } = limited(6, 'ENOSPC')
   for (const line of ['one\n', 'two\n', 'three\n']) output.write(line)
   vi.advanceTimersByTime(10_000)
@@ -42,7 +42,7 @@ test('a full disk is reported once, and all is written when there is room', () =
   expect(output.lostLines).toBe(0)
 })
 
-test('lines beyond what may wait are lost, in one gap, and counted', () => {
+test('lines beyond the buffer limit are dropped in one gap, and counted', () => {
   const { world, output } = limited(0, 'EAGAIN')
   const line = `${'x'.repeat(1023)}\n`
   for (let n = 0; n < 1024; n++) output.write(line)
@@ -68,7 +68,7 @@ test('a closed pipe never fails the writer', () => {
   expect(world.reports).toEqual(['EPIPE: it failed'])
 })
 
-test('a disk that is full on and off is reported once a minute', () => {
+test('an intermittently full disk is reported once a minute', () => {
   const { world, output } = limited(0, 'ENOSPC')
   const stalls = () => world.reports.filter((report) => typeof report === 'string').length
   for (let second = 0; second < 50; second++) {
@@ -84,7 +84,7 @@ test('a disk that is full on and off is reported once a minute', () => {
   expect(stalls()).toBe(2)
 })
 
-test('the end of the process waits for a reader that reads', () => {
+test('the flush at exit waits for a reader that makes progress', () => {
   const { world, output } = limited(0, 'EAGAIN')
   output.write('last words\n')
   const wait = vi.spyOn(Atomics, 'wait').mockImplementation(() => {

@@ -24,7 +24,7 @@ function lines(
 }
 
 describe('json', () => {
-  test('names the place that the build noted, once', () => {
+  test('has the call site that the build recorded, on one line only', () => {
     const written = lines({}, (log) => {
       log.info(callSite('member/member.ts:120') ?? 'first')
       log.info('second')
@@ -33,7 +33,7 @@ describe('json', () => {
     expect(written[1]).toMatch(/Z","msg":"second"\}$/)
   })
 
-  test('is level, time with microseconds, message, then the fields, in this order', () => {
+  test('has the level, a timestamp in microseconds, the message and then the fields', () => {
     const [line] = lines({}, (log) => log.info('ready to serve client requests', { id: 'a', n: 1 }))
     expect(line).toMatch(
       /^\{"level":"info","ts":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z","msg":"ready to serve client requests","id":"a","n":1\}$/,
@@ -53,7 +53,7 @@ describe('json', () => {
     expect(levels).toEqual(['debug', 'info', 'warn', 'error', 'fatal'])
   })
 
-  test('shows what an error says, and where it was thrown', () => {
+  test("includes an error's message and stack", () => {
     const [line] = lines({}, (log) => log.error('m', { error: new RangeError('too long') }))
     expect(JSON.parse(line ?? '').error).toMatch(/^RangeError: too long\n +at /)
   })
@@ -85,7 +85,7 @@ test('lines below the level are not written', () => {
     expect(lines({ level }, all)).toHaveLength(1)
 })
 
-test('console is one line with tabs', () => {
+test('the console format is one tab-separated line', () => {
   const written = lines({ format: 'console' }, (log) => {
     log.info('without fields')
     log.warn('with', { a: 1 })
@@ -103,17 +103,20 @@ test('every output gets every line', () => {
   expect(readFileSync(one, 'utf8')).toContain('"msg":"m"')
 })
 
-test.skipIf(!existsSync('/dev/full'))('a full disk under one output is told on the others', () => {
-  const file = join(folder, 'beside-full.log')
-  const log = createLog({ level: 'error', format: 'json', outputs: ['/dev/full', file] })
-  for (const message of ['one', 'two', 'three']) log.error(message)
-  log.flush()
-  const written = readFileSync(file, 'utf8').trimEnd().split('\n')
-  const messages = written.map((line) => (JSON.parse(line) as { msg: string }).msg)
-  expect(messages.filter((message) => /^failed to write the log/.test(message))).toHaveLength(1)
-  expect(messages).toEqual(expect.arrayContaining(['one', 'two', 'three']))
-  expect(messages).toHaveLength(4)
-})
+test.skipIf(!existsSync('/dev/full'))(
+  'a full disk under one output is reported on the other outputs',
+  () => {
+    const file = join(folder, 'beside-full.log')
+    const log = createLog({ level: 'error', format: 'json', outputs: ['/dev/full', file] })
+    for (const message of ['one', 'two', 'three']) log.error(message)
+    log.flush()
+    const written = readFileSync(file, 'utf8').trimEnd().split('\n')
+    const messages = written.map((line) => (JSON.parse(line) as { msg: string }).msg)
+    expect(messages.filter((message) => /^failed to write the log/.test(message))).toHaveLength(1)
+    expect(messages).toEqual(expect.arrayContaining(['one', 'two', 'three']))
+    expect(messages).toHaveLength(4)
+  },
+)
 
 test('an output that cannot be opened is named, with the reason', () => {
   const open = (output: string) => () =>
@@ -122,7 +125,7 @@ test('an output that cannot be opened is named, with the reason', () => {
   expect(open('/dev/null/log')).toThrow(/couldn't open sink "\/dev\/null\/log": .*/)
 })
 
-test('a file may be given as a URL, as etcd takes it', () => {
+test('an output may be a file URL, as in etcd', () => {
   const file = join(folder, 'by-url.log')
   createLog({ level: 'info', format: 'json', outputs: [`file://${file}`] }).info('m')
   expect(readFileSync(file, 'utf8')).toContain('"msg":"m"')
@@ -138,7 +141,7 @@ describe('levels per package', () => {
       log.info('of no known place')
     }).map((line) => (JSON.parse(line) as { msg: string }).msg)
 
-  test('decide alone about their lines', () => {
+  test('override the global level', () => {
     expect(written({ wal: 'debug', etcdserver: 'warn' })).toEqual([
       'wal debug',
       'added member',
@@ -146,7 +149,7 @@ describe('levels per package', () => {
     ])
   })
 
-  test('have * for the others', () => {
+  test('use * as the default', () => {
     expect(written({ '*': 'warn', 'etcdserver/membership': 'info' })).toEqual([
       'added member',
       'member warning',

@@ -1,4 +1,4 @@
-// Goal: a right password is known while it is in use, and no longer. Method: a clock of its own.
+// Goal: a correct password stays cached only while it is in use. Method: a fake clock.
 import { expect, test } from 'vitest'
 import {
   PASSWORD_CACHE_ENTRIES_MAX,
@@ -6,7 +6,7 @@ import {
   PasswordCache,
 } from '../../../src/platform/passwords/password-cache.js'
 
-test('use keeps a password known; without it the password is forgotten', () => {
+test('a cached password expires unless it is used', () => {
   let nowMs = 0
   const passwords = new PasswordCache(() => nowMs)
   const digest = passwords.digestOf('hash', 'password')
@@ -20,7 +20,7 @@ test('use keeps a password known; without it the password is forgotten', () => {
   expect(passwords.has(digest)).toBe(false)
 })
 
-test('of too many the one that was used longest ago is forgotten', () => {
+test('the least recently used password is evicted at capacity', () => {
   const passwords = new PasswordCache(() => 0)
   passwords.add('first')
   passwords.add('second')
@@ -29,7 +29,7 @@ test('of too many the one that was used longest ago is forgotten', () => {
   expect(['first', 'second'].map((digest) => passwords.has(digest))).toEqual([true, false])
 })
 
-test('another process has other digests', () => {
+test('each cache uses different digests', () => {
   const [one, other] = [new PasswordCache(), new PasswordCache()]
   expect(one.digestOf('hash', 'password')).toBe(one.digestOf('hash', 'password'))
   expect(one.digestOf('hash', 'password')).not.toBe(other.digestOf('hash', 'password'))

@@ -1,5 +1,5 @@
-// Goal: passwords are hashed aside from everything else, within bounds, and as Go's bcrypt has
-// them. Method: real threads of the built program at bcrypt's lowest cost, and programs that break.
+// Goal: passwords are hashed off the main thread, with bounded queues, compatibly with Go's bcrypt.
+// Method: real threads of the built program at bcrypt's lowest cost, and faulty thread programs.
 import { existsSync } from 'node:fs'
 import { afterEach, describe, expect, test } from 'vitest'
 import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
@@ -32,7 +32,7 @@ const check = (threads: PasswordThreads, text: string, password: string): Promis
 const program = (text: string): URL => new URL(`data:text/javascript,${encodeURIComponent(text)}`)
 
 describe.skipIf(!existsSync(PROGRAM))('hashing in threads', () => {
-  test('a hash has a salt of its own and is found right again', async () => {
+  test('each hash has its own salt, and verifies against its password', async () => {
     const threads = start({ threadsMax: 2 })
     const made = await Promise.all(['p', 'p', 'ä😀'].map((text) => hash(threads, text)))
     const texts = made.map((outcome) => (outcome.kind === 'hash' ? outcome.hash : outcome.kind))
@@ -48,7 +48,7 @@ describe.skipIf(!existsSync(PROGRAM))('hashing in threads', () => {
     expect(await check(threads, 'no hash', 'no hash')).toEqual({ ...right, isRight: false })
   })
 
-  test('more than 72 bytes are not hashed, as the rest would not count', async () => {
+  test('a password of more than 72 bytes is rejected, because bcrypt would truncate it', async () => {
     const threads = start()
     expect(await hash(threads, 'ä'.repeat(36))).toMatchObject({ kind: 'hash' })
     expect(await hash(threads, `${'ä'.repeat(36)}x`)).toEqual({ kind: 'too-long' })
@@ -69,7 +69,7 @@ describe('bounds and failures', () => {
     expect(outcomes).toEqual(['b failed'])
   })
 
-  test('as many wait as may; the next is refused, never at once', async () => {
+  test('a job beyond the queue limit is rejected asynchronously', async () => {
     const threads = start({
       program: program('setInterval(() => {}, 1e6)'),
       threadsMax: 1,
@@ -87,7 +87,7 @@ describe('bounds and failures', () => {
     expect(await check(threads, '', 'd')).toEqual({ kind: 'failed', reason: 'closed' })
   })
 
-  test('a right password is looked at once, however often it comes; a wrong one each time', async () => {
+  test('a correct password is checked only once, and a wrong one every time', async () => {
     // Each answer is whether the password was `right` and this the first job of its kind.
     const once =
       'import { parentPort as port } from "node:worker_threads"; let count = 0;' +
@@ -105,7 +105,7 @@ describe('bounds and failures', () => {
     expect(await check(threads, 'new hash', 'right')).toEqual({ ...right, isRight: false })
   })
 
-  test('there are as many threads as may be, and none when nothing has come for a while', async () => {
+  test('threads start up to the limit, and exit when idle', async () => {
     const echo =
       'import { parentPort as port } from "node:worker_threads";' +
       'port.on("message", (job) => port.postMessage(job.password))'
@@ -117,7 +117,7 @@ describe('bounds and failures', () => {
     expect(await hash(threads, 'd')).toEqual({ kind: 'hash', hash: 'd' })
   })
 
-  test('where there are users one thread stays, and is there before the first password', async () => {
+  test('with users, one thread is started in advance and kept', async () => {
     let hasUsers = false
     const threads = start({ threadsMax: 2, idleMs: 5, isKept: () => hasUsers })
     threads.prepare()
@@ -134,7 +134,7 @@ describe('bounds and failures', () => {
     while (threads.threadCount > 0) await new Promise((resolve) => setTimeout(resolve, 5))
   })
 
-  test('a thread that ends takes its job with it, and the next job gets another', async () => {
+  test('a thread that exits fails its job, and the next job gets a new thread', async () => {
     const threads = start({ program: program('throw new Error("broken")'), threadsMax: 1 })
     const both = await Promise.all([hash(threads, 'a'), hash(threads, 'b')])
     expect(both).toEqual([

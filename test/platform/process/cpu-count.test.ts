@@ -1,11 +1,11 @@
-// The processors of a container are those that its control group lets it use, in either version of the kernel's files.
+// A container's CPU count comes from its cgroup quota, in cgroup v1 and v2.
 import { expect, test } from 'vitest'
 import { cpuCount } from '../../../src/platform/process/cpu-count.js'
 
 const files = (texts: Record<string, string>) => (path: string) =>
   texts[path.split('/').at(-1) ?? '']
 
-test('the smaller of machine and container counts', () => {
+test("the CPU count is the smaller of the machine's and the container's", () => {
   expect(cpuCount(8, files({}))).toBe(8)
   expect(cpuCount(8, files({ 'cpu.max': 'max 100000' }))).toBe(8)
   expect(cpuCount(8, files({ 'cpu.max': '250000 100000' }))).toBe(2.5)

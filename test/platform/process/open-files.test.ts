@@ -1,4 +1,5 @@
-// Goal: figures about the process are those that the system has. Method: files as Linux writes them, and none.
+// Goal: process metrics match what the system reports. Method: files in Linux's format, and missing
+// files.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,7 +9,7 @@ import { networkBytes } from '../../../src/platform/process/open-files.js'
 const folder = mkdtempSync(join(tmpdir(), 'open-files-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-test('bytes of the network are found by their names', () => {
+test('network byte counters are found by their column names', () => {
   const path = join(folder, 'netstat')
   const tcp = 'TcpExt: SyncookiesSent InOctets\nTcpExt: 1 2\n'
   writeFileSync(path, `${tcp}IpExt: InNoRoutes InOctets OutOctets\nIpExt: 0 123 456\n`)

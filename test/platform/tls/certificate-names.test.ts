@@ -1,5 +1,5 @@
-// Goal: names in certificates are compared as Go compares them. Method: names and hosts that differ in one thing, and what
-// Node.js returns for a certificate.
+// Goal: certificate names are matched as in Go. Method: names and hosts that differ in one detail,
+// in the form that Node.js reports them.
 import type { PeerCertificate } from 'node:tls'
 import { expect, test } from 'vitest'
 import {
@@ -17,7 +17,7 @@ const names = (dnsNames: readonly string[], ipAddresses: readonly string[] = [],
   ipAddresses,
 })
 
-test('names are read out of what was shown', () => {
+test('names are extracted from a peer certificate', () => {
   expect(namesOf({} as PeerCertificate)).toBeUndefined()
   expect(namesOf(shown({ CN: 'one' }))).toEqual(names([], [], 'one'))
   const text = 'DNS:a.example, IP Address:10.0.0.1, DNS:*.b.example, IP Address:0:0:0:0:0:0:0:1'
@@ -37,11 +37,11 @@ test.each([
   [names([], ['::1']), '[0:0::1]', true],
   [names(['10.0.0.1']), '10.0.0.1', false],
   [names([], [], 'a.example'), 'a.example', false],
-])('%j is for %s: %s', (certificate, host, isSo) => {
+])('%j matches %s: %s', (certificate, host, isSo) => {
   expect(matchesHost(certificate, host)).toBe(isSo)
 })
 
-test('one of the allowed names must be there', () => {
+test('a certificate must have one of the allowed names', () => {
   const refused = 'client certificate authentication failed'
   const one = names(['a.example'], [], 'one')
   const allow = (allowedCommonNames: string[], allowedHostnames: string[]) =>
@@ -53,7 +53,7 @@ test('one of the allowed names must be there', () => {
   expect(allow([], ['one'])).toBe(refused)
 })
 
-test('a certificate with alternative names is for the address that it comes from', async () => {
+test('a certificate with alternative names must match the remote address', async () => {
   expect(await addressProblem(names([], [], 'any'), '10.9.9.9')).toBeUndefined()
   expect(await addressProblem(names([], ['127.0.0.1']), '::ffff:127.0.0.1')).toBeUndefined()
   expect(await addressProblem(names([], ['::1']), '::1')).toBeUndefined()

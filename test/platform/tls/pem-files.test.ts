@@ -1,5 +1,5 @@
-// Goal: files that are no certificate, no key, or no pair are refused in Go's words. Method: keys and certificates of the
-// kind that --auto-tls makes, put in each other's places, and files that are not there.
+// Goal: invalid certificates, keys and pairs are rejected with Go's messages. Method: swapped and
+// missing files of the kind that --auto-tls creates.
 import { generateKeyPairSync } from 'node:crypto'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -28,12 +28,12 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 const newKey = (pair: { readonly privateKey: import('node:crypto').KeyObject }): string =>
   pair.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
 
-test('a pair is a pair', () => {
+test('a matching certificate and key are accepted, also in one file', () => {
   expect(() => assertPair(cert, key)).not.toThrow()
   expect(() => assertPair(`${cert}${key}`, `${cert}${key}`)).not.toThrow()
 })
 
-test('every other fault has an error of its own', () => {
+test('each kind of invalid pair has its own error', () => {
   const sameKind = newKey(generateKeyPairSync('ec', { namedCurve: 'P-521' }))
   const otherKind = newKey(generateKeyPairSync('ed25519'))
   for (const [one, other, text] of [

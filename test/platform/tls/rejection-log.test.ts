@@ -1,11 +1,11 @@
-// Goal: the log says who was turned away, without a flood by one caller. Method: rejections of several callers at times
-// that the test sets.
+// Goal: rejected connections are logged, with a rate limit per client. Method: rejections of
+// several clients with a fake clock.
 
 import { expect, test } from 'vitest'
 import { RejectionLog } from '../../../src/platform/tls/rejection-log.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 
-test('one line a caller, reason and minute', () => {
+test('logs one line per client, reason and minute', () => {
   const log = new MemoryLog()
   let nowMs = 5
   const rejections = new RejectionLog(log, 'peer', () => nowMs)

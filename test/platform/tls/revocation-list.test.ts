@@ -1,5 +1,5 @@
-// Goal: lists of revoked certificates are read whole, long ones too, and a list that is being written does not count.
-// Method: lists in DER made here, of up to 100,000 entries, in PEM, cut off at each byte, deleted; a certificate beside.
+// Goal: CRLs of any length are read completely, and a partly written one is ignored. Method:
+// generated CRLs of up to 100,000 entries, in DER and PEM, truncated at each byte, and deleted.
 import { X509Certificate } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -41,7 +41,7 @@ function listWith(entries: Uint8Array): Buffer {
   return element(0x30, signed, algorithm, element(3, Buffer.from([0])))
 }
 
-test('a list of 100,000 is read whole', () => {
+test('a CRL with 100,000 entries is read completely', () => {
   const first = entryOf(Buffer.from('00100000', 'hex'))
   const entries = Buffer.alloc(100_000 * first.length, first)
   const serialAt = first.indexOf('00100000', 0, 'hex')
@@ -53,21 +53,21 @@ test('a list of 100,000 is read whole', () => {
   expect(revoked.has('1186a0')).toBe(false)
 })
 
-test('a list without entries, and one in PEM', () => {
+test('an empty CRL and a PEM-encoded one are read', () => {
   expect(revokedSerials(listOf([])).size).toBe(0)
   const text = listOf(['01', '00ff']).toString('base64')
   const pem = `-----BEGIN X509 CRL-----\n${text}\n-----END X509 CRL-----\n`
   expect([...revokedSerials(Buffer.from(pem))]).toEqual(['01', 'ff'])
 })
 
-test('a list that is cut off is none', () => {
+test('a truncated CRL, or one with trailing data, is rejected', () => {
   const whole = listOf(['0102', '0304'])
   for (let bytes = 0; bytes < whole.length; bytes++)
     expect(() => revokedSerials(whole.subarray(0, bytes))).toThrow(Error)
   expect(() => revokedSerials(Buffer.concat([whole, Buffer.from([0])]))).toThrow('trailing data')
 })
 
-test('the last good list stays in force, and without one every client is refused', async () => {
+test('the last valid CRL stays in force, and without one every client is rejected', async () => {
   const file = join(folder, 'list')
   const log = new MemoryLog()
   const list = new RevocationList(file, log)

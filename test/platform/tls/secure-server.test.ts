@@ -1,5 +1,6 @@
-// Goal: a TLS server accepts the clients that Go accepts, and sends the others its alert. Method: an authority with an
-// intermediate one, certificates of many kinds, real handshakes by both versions; the reason in the log and the alert.
+// Goal: the TLS server accepts the same clients as Go, and sends Go's alerts to the others. Method:
+// a root and an intermediate CA, many kinds of certificates, and real handshakes in both TLS
+// versions; check the logged reason and the alert.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -223,10 +224,10 @@ const noCertificate = (version: 'TLSv1.2' | 'TLSv1.3'): Row => [
   {},
 ]
 
-describe.each(['TLSv1.2', 'TLSv1.3'] as const)('by %s', (version) => {
+describe.each(['TLSv1.2', 'TLSv1.3'] as const)('with %s', (version) => {
   const by = { minVersion: version, maxVersion: version }
 
-  test('certificates of every kind get in, or their reason', async () => {
+  test('each kind of client certificate is accepted, or rejected with the right reason', async () => {
     const port = await listen()
     const rows = [...certificates, noCertificate(version)]
     for (const [name, answer, reason, options] of rows) {
@@ -242,7 +243,7 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('by %s', (version) => {
     }
   })
 
-  test('an intermediate authority is an anchor by itself', async () => {
+  test('an intermediate CA can be the trust anchor', async () => {
     const port = await listen({ trustedCaFile: join(folder, 'intermediate.pem') })
     const under = await issue('under', {}, intermediate)
     expect(await greeted(port, { ...by, ...shown(under) })).toBe('hello')
@@ -252,7 +253,7 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('by %s', (version) => {
     expect(await greeted(port, { ...dials, ...by, ...shown(under) })).toBe('hello')
   })
 
-  test('a name that is not allowed is refused', async () => {
+  test('a common name that is not allowed is rejected', async () => {
     const port = await listen({ allowedCommonNames: ['one'] })
     const [one, two] = [await issue('one', {}, root), await issue('two', {}, root)]
     expect(await greeted(port, { ...by, ...shown(one) })).toBe('hello')
@@ -260,7 +261,7 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('by %s', (version) => {
     expect(rejections[0]?.reason).toBe('client certificate authentication failed')
   })
 
-  test('no session is resumed where a certificate is asked for', async () => {
+  test('sessions are not resumed if client certificates are required', async () => {
     const port = await listen()
     const options = { ...by, ...shown(await issue('one', {}, root)) }
     const sessions: Buffer[] = []
@@ -288,7 +289,7 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('by %s', (version) => {
   })
 })
 
-test('no client gets a second handshake, where it could show another certificate', async () => {
+test('renegotiation is rejected, so that a client cannot switch certificates', async () => {
   const port = await listen({}, (socket) => socket.on('data', () => socket.end('hello')))
   const options = shown(await issue('one', {}, root))
   const socket = connect({
@@ -343,7 +344,7 @@ describe('a server that is dialled', () => {
     return [text, hasArrived]
   }
 
-  test('may have a certificate for any use, and no other fault', async () => {
+  test('may have a certificate with any extended key usage, but is otherwise verified', async () => {
     const any = { usages: [ANY_USAGE] }
     const names = [{ type: 'dns', value: 'a.test' }] as const
     expect(await dialled(await issue('a', {}, root))).toEqual(['hello', true])
@@ -365,7 +366,7 @@ describe('a server that is dialled', () => {
   })
 })
 
-test('who lasts is closed when its certificate ends (--certificate-recheck-interval)', async () => {
+test('a connection is closed when its certificate expires (--certificate-recheck-interval)', async () => {
   const port = await listen({ recheckIntervalMs: 20 }, (socket) => {
     // Two days later: by then it has ended.
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 2 * 24 * 3_600_000 })
@@ -380,13 +381,13 @@ test('who lasts is closed when its certificate ends (--certificate-recheck-inter
   expect(reasons.join()).toContain('x509: certificate has expired')
 })
 
-test('everybody is welcome where no certificate is asked for', async () => {
+test('any client is accepted if no certificate is required', async () => {
   const port = await listen({ trustedCaFile: '', clientCertAuth: false })
   expect(await greeted(port, {})).toBe('hello')
   expect(await greeted(port, shown(await issue('stranger', {})))).toBe('hello')
 })
 
-test('what is no TLS, and who hangs up, has its reason', async () => {
+test('a plaintext client and an early disconnect are logged with their reasons', async () => {
   const port = await listen()
   const { connect: connectPlain } = await import('node:net')
   const ended = (text: string): Promise<void> =>
@@ -404,7 +405,7 @@ test('what is no TLS, and who hangs up, has its reason', async () => {
     .toEqual(expect.arrayContaining(wanted))
 })
 
-test('authorities that replace others in their file count for new connections', async () => {
+test('a replaced CA file applies to new connections', async () => {
   const trustedCaFile = join(folder, 'changing.pem')
   writeFileSync(trustedCaFile, root.cert)
   const log = new MemoryLog()
@@ -430,7 +431,7 @@ test('authorities that replace others in their file count for new connections', 
   expect(await greetings()).toEqual(['SSL alert number 48', 'hello'])
 })
 
-test('a client whose authority is not trusted any more may be sent away', async () => {
+test('a connected client can be disconnected once its CA is no longer trusted', async () => {
   const trustedCaFile = join(folder, 'leaving.pem')
   writeFileSync(trustedCaFile, root.cert)
   let onInside = (): void => undefined

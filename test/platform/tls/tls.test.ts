@@ -1,5 +1,5 @@
-// Goal: listeners take up renewed certificates without a restart, and never a half-renewed pair. Method: self-signed
-// certificates written to files, replaced, broken and mixed; real handshakes with what comes out.
+// Goal: listeners reload renewed certificates without a restart, and never use a half-renewed pair.
+// Method: replace, corrupt and mismatch self-signed certificate files, and run real handshakes.
 import { X509Certificate } from 'node:crypto'
 import {
   copyFileSync,
@@ -57,7 +57,7 @@ const identity = (options: Partial<TlsOptions> = {}): TlsIdentity =>
 const serialOf = (pem: unknown): string => new X509Certificate(String(pem)).serialNumber
 
 describe('a self-signed certificate', () => {
-  test('is for the hosts given, of organisation etcd, on a curve of browsers, for the years given', async () => {
+  test('has the given hosts and validity, the organization etcd, and a curve that browsers support', async () => {
     const certificate = new X509Certificate(String(identity().clientOptions().cert))
     expect(certificate.subject).toBe('O=etcd')
     expect(certificate.issuer).toBe('O=etcd')
@@ -72,7 +72,7 @@ describe('a self-signed certificate', () => {
     expect(certificate.verify(certificate.publicKey)).toBe(true)
   })
 
-  test('is used again when it is there, and is readable by its owner only', async () => {
+  test('is reused if it exists, and its key is readable only by its owner', async () => {
     const before = statSync(first.certFile).mtimeMs
     expect(await make('first', ['elsewhere'])).toEqual(first)
     expect(statSync(first.certFile).mtimeMs).toBe(before)
@@ -92,7 +92,7 @@ describe('TlsIdentity', () => {
     expect(serialOf(tls.clientOptions().cert)).not.toBe(serialOf(cert))
   })
 
-  test('keeps the last good pair while certificate and key do not belong together', () => {
+  test('keeps the last valid pair while certificate and key do not match', () => {
     const log = new MemoryLog()
     const tls = identity({ log })
     const before = tls.serverContext()
@@ -107,7 +107,7 @@ describe('TlsIdentity', () => {
     expect(tls.serverContext()).not.toBe(before)
   })
 
-  test('takes up a certificate renewed while its key was out of sight', () => {
+  test('loads a certificate that was renewed while its key file was missing', () => {
     const tls = identity()
     const before = tls.serverContext()
     renameSync(used.key, `${used.key}.away`)
@@ -117,7 +117,7 @@ describe('TlsIdentity', () => {
     expect(tls.serverContext()).not.toBe(before)
   })
 
-  test('keeps the last good certificates at every byte of a file being written', () => {
+  test('keeps the last valid certificate at every byte of a partly written file', () => {
     const log = new MemoryLog()
     const tls = identity({ log })
     const before = tls.serverContext()
@@ -135,7 +135,7 @@ describe('TlsIdentity', () => {
     expect(tls.clientOptions().cert).toBe(whole)
   })
 
-  test('does not start with a pair that is missing or mixed', () => {
+  test('fails at startup if files are missing or do not match', () => {
     expect(() => identity({ certFile: join(folder, 'none.pem') })).toThrow(
       'no such file or directory',
     )
@@ -158,7 +158,7 @@ describe('TlsIdentity', () => {
     expect(tls.clientOptions().cert).toBe(readFileSync(second.certFile, 'utf8'))
   })
 
-  test('passes versions, suites and trust on', () => {
+  test('passes on TLS versions, cipher suites and trusted CAs', () => {
     const tls = identity({
       trustedCaFile: first.certFile,
       minVersion: 'TLS1.3',
@@ -174,7 +174,7 @@ describe('TlsIdentity', () => {
 })
 
 describe('cipher suites', () => {
-  test('have the names of OpenSSL, before them those of TLS 1.3', () => {
+  test('are mapped to OpenSSL names, after the TLS 1.3 suites', () => {
     expect(opensslCiphers([])).not.toMatch(/CBC|CCM|-SHA:|:AES|:DHE|PSK/)
     expect(opensslCiphers(['TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384'])).toBe(
       'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256:' +
@@ -202,7 +202,7 @@ describe('cipher suites', () => {
     'TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256',
     'TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305',
     'TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256',
-  ])('%s has the name that the configuration gives it, and OpenSSL knows it', (name) => {
+  ])('%s maps to a name that OpenSSL supports', (name) => {
     const ciphers = opensslCiphers([name])
     expect(ciphers?.split(':')[3]).toBe(opensslCipherName(name))
     expect(getCiphers()).toContain(opensslCipherName(name)?.toLowerCase())

@@ -1,5 +1,6 @@
-// Goal: a deleted row does not come back from LevelDB, whatever is read beside its deletion. Method: a store whose tables are
-// cut between the deletion of a key and its value, when a compaction keeps both; then a compaction of the first table alone.
+// Goal: a deleted row never reappears in LevelDB, whichever iterators were open during its
+// deletion. Method: a compaction keeps both the tombstone and the value, in different tables; then
+// only the first table is compacted.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { Level } from 'level'
@@ -104,13 +105,13 @@ const iteratorOfLevel = (): (() => Promise<void>) => {
   return () => iterator.close()
 }
 
-test('LevelDB brings a row back that was deleted beside an iterator of `level`', async () => {
+test('LevelDB resurrects a row that was deleted while a `level` iterator was open', async () => {
   // When this fails, LevelDB has the fix of its issue 320, and openIterator is needed no longer.
   await deleteBeside(iteratorOfLevel)
   expect(await valueAfterCompaction()).toBe('old')
 })
 
-test('a row that an earlier version left beside its deletion does not come back', async () => {
+test('opening the engine prevents the resurrection of a row that an earlier version deleted', async () => {
   await deleteBeside(iteratorOfLevel)
   await database.close()
   const engines = new LevelEngines(TMP)
@@ -120,7 +121,7 @@ test('a row that an earlier version left beside its deletion does not come back'
   expect(await valueAfterCompaction()).toBeUndefined()
 })
 
-test('a row that was deleted beside iterators of the engine stays deleted', async () => {
+test('a row that was deleted while our iterators were open stays deleted', async () => {
   const seen: string[] = []
   await deleteBeside(() => {
     const range = new LevelIterator(database, WHOLE)

@@ -117,7 +117,7 @@ test('the end of the copy frees the space without another write', async () => {
   expect(listed.filter((name) => name.endsWith('.log') && existsSync(live(name)))).toEqual([])
 })
 
-test('so does a defragmentation', async () => {
+test('a defragmentation frees the retained files', async () => {
   await listThenWrite()
   await promisedVoid((done) => engine.compactRange(WHOLE_RANGE, done))
   expect(tables()).toHaveLength(1)

@@ -1,5 +1,5 @@
-// Goal: a key that two tables of one level share is found, and no other. Method: the ends of tables as a manifest has them,
-// and a store that is written to once more.
+// Goal: exactly the keys that span two tables of one level are found. Method: table boundaries as
+// in a manifest, and a fake database that records the rewrite.
 import { expect, test } from 'vitest'
 import type { Database } from '../../../../src/platform/leveldb/binding/level-iterator.js'
 import type { TableEnds } from '../../../../src/platform/leveldb/format/manifest-reader.js'
@@ -13,7 +13,7 @@ const ends = (level: number, first: string, last: string): TableEnds => ({
   keys: [bytes(`${first}........`), bytes(`${last}........`)],
 })
 
-test('keys at the ends of two tables of one level are found', () => {
+test('a key on the boundary of two tables in one level is found', () => {
   const tables = [
     ends(0, 'a', 'c'),
     ends(0, 'c', 'd'),
@@ -28,7 +28,7 @@ test('keys at the ends of two tables of one level are found', () => {
   expect(split.map(text)).toEqual(['k'])
 })
 
-test('they are written once more as they are', async () => {
+test('split keys are rewritten with their current value or tombstone', async () => {
   const written: string[] = []
   const database = {
     getSync: (key: Uint8Array) => (text(key) === 'gone' ? undefined : bytes('value')),
