@@ -1,5 +1,5 @@
-// Goal: with an interval the proxy follows the cluster to members that no flag names, logs that once, and streams
-// that are open go on. Method: two members that the test plays, on sockets; the cluster moves from one to the other.
+// Goal: with auto-sync, the proxy follows the cluster to new members and logs that once, and open
+// streams continue. Method: two fake members on sockets; the cluster moves from one to the other.
 
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { afterEach, expect, test, vi } from 'vitest'
@@ -53,7 +53,7 @@ async function member(id: bigint, cluster: { urls: string[] }) {
   return { url: `127.0.0.1:${(server.address() as AddressInfo).port}`, watches }
 }
 
-test('calls go to the members that the cluster has now', async () => {
+test('calls go to the current members of the cluster', async () => {
   const cluster = { urls: [] as string[] }
   const [old, next] = [await member(1n, cluster), await member(2n, cluster)]
   cluster.urls = [old.url]

@@ -1,5 +1,5 @@
-// Goal: flags that contradict each other, or need what is not there, are reported before anything starts. Method: command
-// lines and the line that each ends with.
+// Goal: conflicting or incomplete flags are reported before anything starts. Method: command lines
+// and their error messages.
 import { expect, test } from 'vitest'
 import { parseSubCommand } from '../../../src/cli/sub-command.js'
 import { grpcProxyCommand, grpcProxyProblem } from '../../../src/proxy/grpc/grpc-proxy-settings.js'
@@ -10,7 +10,7 @@ function problem(...words: readonly string[]): string | undefined {
   return grpcProxyProblem(outcome.values)
 }
 
-test('the defaults are sound', () => {
+test('the defaults are valid', () => {
   expect(problem()).toBeUndefined()
 })
 
@@ -31,6 +31,6 @@ test.each([
   ],
   [['--cert', 'c'], 'KeyFile and CertFile must both be present[key: , cert: c]'],
   [['--key-file', 'k'], 'KeyFile and CertFile must both be present[key: k, cert: ]'],
-])('%j is refused', (words, line) => {
+])('%j is rejected', (words, line) => {
   expect(problem(...words)).toBe(line)
 })

@@ -1,5 +1,5 @@
-// Goal: what clients share at the members survives the loss of a member: watches go on with no event lost or repeated,
-// leases stay, keys that the proxy holds are up to date. Method: a member and a proxy in this process, real clients.
+// Goal: shared watches, leases and cached keys stay correct when a member is lost. Method: an
+// in-process member and proxy, with real clients.
 import { createHmac } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { type AddressInfo, createServer, type Server } from 'node:net'
@@ -74,7 +74,7 @@ async function valuesOf(changes: Changes, count: number): Promise<(string | unde
   return values
 }
 
-test('watches of many clients lose and repeat nothing while the member is away', async () => {
+test('the watches of many clients have no gaps or duplicates across a member outage', async () => {
   const { client, endpoints, stop } = await startProxy()
   ends.push(stop)
   const others = Array.from({ length: 30 }, () => connect({ endpoints }))
@@ -89,7 +89,7 @@ test('watches of many clients lose and repeat nothing while the member is away',
   await Promise.all(others.map((one) => one.close()))
 })
 
-test('a watch that begins where history was compacted ends with that reason', async () => {
+test('a watch from a compacted revision fails with a compaction error', async () => {
   const { client, stop } = await startProxy()
   ends.push(stop)
   const fromRevision = await direct.put('old', '1')
@@ -98,7 +98,7 @@ test('a watch that begins where history was compacted ends with that reason', as
   await expect(valuesOf(watch, 1)).rejects.toThrow('compacted')
 })
 
-test('leases are renewed through the proxy, also over a restart, and missing ones are said', async () => {
+test('leases are renewed through the proxy across a restart, and an unknown lease has TTL 0', async () => {
   const { client, stop } = await startProxy()
   ends.push(stop)
   const lease = await client.lease(3)
@@ -125,7 +125,7 @@ test('a proxy is registered as long as it runs', async () => {
   expect(await direct.get('proxies/a:1')).toBeUndefined()
 })
 
-test('a key that a proxy holds is given back to the one who writes it elsewhere', async () => {
+test('a leased key is released when another proxy writes it', async () => {
   const leasingPrefix = Buffer.from('leases/')
   const [one, two] = [await startProxy({ leasingPrefix }), await startProxy({ leasingPrefix })]
   ends.push(one.stop, two.stop)
@@ -147,7 +147,7 @@ test('a key that a proxy holds is given back to the one who writes it elsewhere'
   expect(await owner()).toBeUndefined()
 })
 
-test('a snapshot comes through whole', async () => {
+test('a snapshot is forwarded completely', async () => {
   const { client, stop } = await startProxy()
   ends.push(stop)
   const bytesOf = async (from: SimpleClient): Promise<number> => {
@@ -161,7 +161,7 @@ test('a snapshot comes through whole', async () => {
   expect(await bytesOf(client)).toBe(await bytesOf(direct))
 })
 
-test('a range comes in parts too, from the namespace of the proxy', async () => {
+test('RangeStream works through the proxy, within its namespace', async () => {
   const { client, stop } = await startProxy({ namespace: Buffer.from('my/') })
   ends.push(stop)
   const expected = Array.from({ length: 25 }, (_, at) => `key${String(at).padStart(2, '0')}`)

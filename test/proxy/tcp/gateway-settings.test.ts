@@ -1,5 +1,5 @@
-// Goal: a gateway goes where its flags say and never to itself. Method: endpoints and addresses as they are written, with
-// names that the test resolves.
+// Goal: the TCP gateway forwards to its configured endpoints, and never to itself. Method: endpoint
+// and address strings, with a fake resolver.
 import { expect, test } from 'vitest'
 import {
   bareEndpoint,
@@ -18,7 +18,7 @@ test.each([
   expect(bareEndpoint(given)).toBe(bare)
 })
 
-test('endpoints become remotes', () => {
+test('endpoints are parsed into hosts and ports', () => {
   expect(remotesOf(['a:1', 'http://[::1]:2', 'b:70000'])).toEqual({
     kind: 'value',
     value: [
@@ -48,17 +48,17 @@ test.each([
     'here:5',
     'SRV or endpoint (there:5->10.0.0.2:5) should not resolve to the gateway listen addr (here:5)\n',
   ],
-])('listening on %s is refused', async (address, line) => {
+])('listening on %s is rejected', async (address, line) => {
   const checked = await checkListenAddress(address, [remote('there', 5)], lookupHost)
   expect(checked).toEqual({ kind: 'refused', line })
 })
 
-test('an endpoint must have an address', async () => {
+test('an unresolvable endpoint is rejected', async () => {
   const checked = await checkListenAddress('here:5', [remote('gone', 6)], lookupHost)
   expect(checked).toEqual({ kind: 'refused', line: 'failed to resolve endpoint host: gone\n' })
 })
 
-test('another port of the same host is another place', async () => {
+test('an endpoint on another port of the same host is allowed', async () => {
   const checked = await checkListenAddress('here:5', [remote('there', 6)], lookupHost)
   expect(checked).toEqual({ kind: 'value', value: { host: 'here', port: 5 } })
 })

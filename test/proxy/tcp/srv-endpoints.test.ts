@@ -1,5 +1,5 @@
-// Goal: endpoints from SRV records are those that can be used. Method: records that the test gives, with listeners on
-// loopback behind them.
+// Goal: only usable endpoints are taken from SRV records. Method: fake records that point to
+// loopback listeners.
 import { type AddressInfo, createServer } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { SrvRecord } from '../../../src/discovery/dns-lookups.js'
@@ -49,7 +49,7 @@ const record = (at: number, priority = 0): SrvRecord => ({
   weight: 5,
 })
 
-test('all of both services are taken when that is wanted', async () => {
+test('insecure discovery uses the records of both services', async () => {
   const records = { 'etcd-client-ssl': [record(1, 2)], 'etcd-client': [record(2)] }
   expect(await discover(records, { isInsecure: true })).toEqual([
     { host: '127.0.0.1', port: 1, priority: 2, weight: 5, url: 'https://127.0.0.1:1' },
@@ -58,7 +58,7 @@ test('all of both services are taken when that is wanted', async () => {
   expect(said).toEqual(['discovered cluster from SRV'])
 })
 
-test('otherwise only those with TLS that accept a connection', async () => {
+test('secure discovery uses only TLS endpoints that accept a connection', async () => {
   const records = { 'etcd-client-ssl-x': [record(port)], 'etcd-client-x': [record(port)] }
   const found = await discover(records, { isInsecure: false, serviceName: 'x' })
   expect(found.map(({ url }) => url)).toEqual([`https://127.0.0.1:${port}`])
@@ -68,7 +68,7 @@ test('otherwise only those with TLS that accept a connection', async () => {
   expect(said.at(-1)).toBe('using validated discovered SRV endpoints')
 })
 
-test('no records of either service are an error', async () => {
+test('discovery fails if neither service has records', async () => {
   await expect(discover({}, { isInsecure: true })).rejects.toThrow(
     'dns lookup errors: lookup _etcd-client-ssl._tcp.d.test: no such host and ' +
       'lookup _etcd-client._tcp.d.test: no such host',

@@ -1,5 +1,6 @@
-// Goal: connections reach a remote that works, in turn or by weight, and bytes go both ways until both ends are through.
-// Method: the proxy and echoing remotes on loopback; picks alone with a chance that the test decides.
+// Goal: connections reach a working remote, round-robin or by weight, and data flows until both
+// directions are closed. Method: the proxy with echo servers on loopback, and the picker with a
+// fake random source.
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
 import type { Log, LogFields } from '../../../src/ports/log.js'
@@ -34,12 +35,12 @@ const remote = (host: string, priority = 0, weight = 0): TcpRemote => ({
 const picks = (proxy: TcpProxy, count: number): (string | undefined)[] =>
   Array.from({ length: count }, () => proxy.pick()?.host)
 
-test('remotes take turns', () => {
+test('remotes of the best priority are picked round-robin', () => {
   const proxy = proxyTo([remote('a'), remote('b'), remote('c', 1)])
   expect(picks(proxy, 4)).toEqual(['a', 'b', 'a', 'b'])
 })
 
-test('weights share what there is, and those without one get one in a hundred', () => {
+test('picks are proportional to weight, and unweighted remotes get 1%', () => {
   const proxy = proxyTo([remote('a', 0, 3), remote('b', 0, 1), remote('c')])
   const seen: (string | undefined)[] = []
   for (chance = 0; chance < 400; chance++) seen.push(proxy.pick()?.host)
@@ -90,7 +91,7 @@ function say1(port: number, text: string): Promise<string> {
 
 const at = (port: number): TcpRemote => ({ host: '127.0.0.1', port, priority: 0, weight: 0 })
 
-test('bytes go both ways, and each end ends by itself', async () => {
+test('data flows in both directions, which close independently', async () => {
   const proxy = proxyTo([at(await echo('a')), at(await echo('b'))])
   const port = await listen(proxy.server)
   const text = 'x'.repeat(300_000)
@@ -98,7 +99,7 @@ test('bytes go both ways, and each end ends by itself', async () => {
   expect(await say1(port, 'second')).toBe('b:second')
 })
 
-test('a remote that refuses is passed over until it is back', async () => {
+test('a remote that refuses connections is skipped until it recovers', async () => {
   // No other test gets it while it is free.
   const dead = await freePort()
   const proxy = proxyTo([at(dead), at(await echo('b'))], 20)
@@ -121,7 +122,7 @@ test('a remote that refuses is passed over until it is back', async () => {
   expect(new Set([await say1(port, ''), await say1(port, '')])).toEqual(new Set(['back', 'b:']))
 })
 
-test('without any remote the client is sent away', async () => {
+test('the client is disconnected if no remote is reachable', async () => {
   const dead = await freePort()
   const port = await listen(proxyTo([at(dead)]).server)
   expect(await say1(port, 'x')).toBe('')

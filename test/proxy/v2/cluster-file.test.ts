@@ -10,11 +10,11 @@ const folder = mkdtempSync('.tmp/cluster-file-')
 const file = new ClusterFile(nodeDisk, folder)
 afterAll(() => rmSync(folder, { recursive: true }))
 
-test('is not there at first', () => {
+test('the cluster file does not exist at first', () => {
   expect(file.read()).toBeUndefined()
 })
 
-test('holds what was written last, in the form of etcd, and leaves nothing beside it', () => {
+test("the cluster file has the last write in etcd's format, and no temporary file remains", () => {
   file.write(['http://a:1', 'http://b:1', 'http://c:1'])
   file.write(['http://a:1'])
   expect(readFileSync(join(folder, 'cluster'), 'utf8')).toBe('{"PeerURLs":["http://a:1"]}')
@@ -22,12 +22,12 @@ test('holds what was written last, in the form of etcd, and leaves nothing besid
   expect(readdirSync(folder)).toEqual(['cluster'])
 })
 
-test('an empty list is null to Go', () => {
+test('a null list is read as empty', () => {
   writeFileSync(file.path, '{"PeerURLs":null}')
   expect(file.read()).toEqual([])
 })
 
-test.each(['', '{', '{"PeerURLs":[1]}', '{"PeerURLs":"x"}'])('%j is refused', (text) => {
+test.each(['', '{', '{"PeerURLs":[1]}', '{"PeerURLs":"x"}'])('%j is rejected', (text) => {
   writeFileSync(file.path, text)
   expect(() => file.read()).toThrow()
 })

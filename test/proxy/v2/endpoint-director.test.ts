@@ -1,5 +1,5 @@
-// Goal: requests go to members that answer, and the list of members is kept fresh. Method: a director with a list that
-// the test changes, under a clock that the test moves.
+// Goal: requests go to responsive members, and the member list is refreshed. Method: a director
+// with a changing list and fake timers.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { Log, LogFields } from '../../../src/ports/log.js'
 import { EndpointDirector } from '../../../src/proxy/v2/endpoint-director.js'
@@ -41,13 +41,13 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-test('all members are available, in an order that chance decides', async () => {
+test('all members are available, in random order', async () => {
   await create().start()
   expect(texts()).toEqual(['http://c:1', 'http://a:1', 'http://b:1'])
   expect(lines).toEqual([['endpoints found', { endpoints: texts() }]])
 })
 
-test('a member that failed is left alone for a while', async () => {
+test('a failed member is skipped for 5 s', async () => {
   await create().start()
   const [first] = director.available()
   first?.markFailed()
@@ -64,7 +64,7 @@ test('a member that failed is left alone for a while', async () => {
   ])
 })
 
-test('the list is looked at again after the interval, with all available', async () => {
+test('the list is refreshed after the interval, which makes all members available', async () => {
   await create().start()
   director.available()[0]?.markFailed()
   urls = ['http://c:1']
@@ -75,7 +75,7 @@ test('the list is looked at again after the interval, with all available', async
   expect(texts()).toEqual(['http://c:1'])
 })
 
-test('while no member is known it is looked at every second', async () => {
+test('the list is refreshed every second while it is empty', async () => {
   urls = []
   await create().start()
   await vi.advanceTimersByTimeAsync(2000)
@@ -83,7 +83,7 @@ test('while no member is known it is looked at every second', async () => {
   expect(lines).toEqual([])
 })
 
-test('a shorter interval is kept then too, but never none at all', async () => {
+test('an empty list is refreshed at the configured retry interval, but at most every 100 ms', async () => {
   urls = []
   await create(5000).start()
   await vi.advanceTimersByTimeAsync(4999)
@@ -97,14 +97,14 @@ test('a shorter interval is kept then too, but never none at all', async () => {
   expect(asked).toBe(2)
 })
 
-test('what is no URL is left out', async () => {
+test('an invalid URL is skipped and logged', async () => {
   urls = ['http://a:1', 'nonsense']
   await create().start()
   expect(texts()).toEqual(['http://a:1'])
   expect(lines[0]?.[0]).toBe('upstream URL invalid')
 })
 
-test('after the stop nothing is asked any more', async () => {
+test('refreshes end after stop()', async () => {
   await create().start()
   director.stop()
   await vi.advanceTimersByTimeAsync(100_000)

@@ -1,6 +1,5 @@
-// Goal: a request goes to a member as it came and its answer comes back as the member gave it; what cannot be passed on
-// is answered in etcd's words. Method: the proxy between real HTTP connections on loopback, to members that the test
-// plays.
+// Goal: requests and responses are forwarded unchanged, and failures get etcd's error texts.
+// Method: the proxy between real HTTP connections on loopback, with fake members.
 import { once } from 'node:events'
 import {
   createServer,
@@ -130,8 +129,8 @@ const nowhere = async (): Promise<string> => `http://127.0.0.1:${await freePort(
 const valuesOf = (headers: readonly string[], name: string): string[] =>
   headers.filter((_, at) => headers[at - 1]?.toLowerCase() === name && at % 2 === 1)
 
-describe('what is passed on', () => {
-  test('the request: method, path, host, body and its own headers, with who sent it', async () => {
+describe('the proxy forwards', () => {
+  test("the method, path, host, body and headers of a request, with the client's address", async () => {
     let seen: IncomingMessage | undefined
     let got = ''
     const url = await member((request, response, body) => {
@@ -157,7 +156,7 @@ describe('what is passed on', () => {
     expect(valuesOf(headers, 'content-length')).toEqual(['7'])
   })
 
-  test('the answer: status, headers and body', async () => {
+  test('the status, headers and body of a response', async () => {
     const url = await member((_request, response) => {
       response.writeHead(412, ['X-Etcd-Index', '7', 'Set-Cookie', 'a', 'Set-Cookie', 'b'])
       response.end('{"errorCode":101}')
@@ -169,7 +168,7 @@ describe('what is passed on', () => {
     expect(valuesOf(answer.headers, 'date')).toHaveLength(1)
   })
 
-  test('headers for browsers come once, from the proxy', async () => {
+  test('only its own CORS headers', async () => {
     const url = await member((_request, response) => {
       response.writeHead(200, { 'Access-Control-Allow-Origin': 'http://other' }).end()
     })
@@ -180,7 +179,7 @@ describe('what is passed on', () => {
     expect(options).toMatchObject({ status: 200, body: '' })
   })
 
-  test('a body as it grows, and its end when the client goes', async () => {
+  test('a streamed body, and closes it upstream when the client disconnects', async () => {
     let hasMemberLost: (() => void) | undefined
     const lost = new Promise<void>((resolve) => {
       hasMemberLost = resolve
@@ -208,7 +207,7 @@ describe('what is passed on', () => {
     expect(lines.map(([message]) => message)).toContain('client closed request prematurely')
   })
 
-  test('a broken answer breaks off at the client too', async () => {
+  test('a truncated response as a truncated response', async () => {
     const url = await member((_request, response) => {
       response.writeHead(200, { 'Content-Length': '10' })
       response.write('half', () => response.destroy())
@@ -219,7 +218,7 @@ describe('what is passed on', () => {
 })
 
 describe('members that fail', () => {
-  test('are passed over, and left alone from then on', async () => {
+  test('are skipped, also by later requests', async () => {
     const dead = await nowhere()
     const url = await member((_request, response) => response.end('alive'))
     const proxy = await proxyTo([dead, url])
@@ -255,7 +254,7 @@ describe('members that fail', () => {
     expect(lines[1]).toMatchObject(['failed to direct request', { url: urls[0] }])
   })
 
-  test('all of them: 502 once, 503 while none is left', async () => {
+  test('give 502 when all have failed, and 503 from then on', async () => {
     const proxy = await proxyTo([await nowhere(), await nowhere()])
     expect(await ask(proxy, '/v2/keys/a')).toMatchObject({
       status: 502,
@@ -275,20 +274,20 @@ describe('members that fail', () => {
     ])
   })
 
-  test('one that cannot be dialled in time (--proxy-dial-timeout) is given up', async () => {
+  test('time out at --proxy-dial-timeout', async () => {
     const address = await silent()
     const proxy = await proxyTo([`https://${address}`], { dial: { dialTimeoutMs: 50 } })
     expect((await ask(proxy, '/v2/keys/a')).status).toBe(502)
   })
 
-  test('one that does not read in time (--proxy-write-timeout) is given up', async () => {
+  test('time out at --proxy-write-timeout', async () => {
     const proxy = await proxyTo([`http://${await silent()}`], { writeTimeoutMs: 50 })
     const body = 'x'.repeat(9 * 1024 * 1024)
     expect((await ask(proxy, '/v2/keys/a', { method: 'PUT', body })).status).toBe(502)
     expect(lines[1]).toMatchObject(['failed to direct request', { error: 'i/o timeout' }])
   })
 
-  test('one that is silent is given up when there is a read timeout (--proxy-read-timeout)', async () => {
+  test('time out at --proxy-read-timeout', async () => {
     const url = await member(() => undefined)
     const proxy = await proxyTo([url], { readTimeoutMs: 50 })
     expect((await ask(proxy, '/v2/keys/a')).status).toBe(502)
@@ -297,7 +296,7 @@ describe('members that fail', () => {
 })
 
 describe('the proxy itself', () => {
-  test('readonly takes GET only', async () => {
+  test('allows only GET in readonly mode', async () => {
     const url = await member((_request, response) => response.end('read'))
     const proxy = await proxyTo([url], { mode: 'readonly' })
     for (const method of ['PUT', 'POST', 'DELETE', 'HEAD', 'OPTIONS'])
@@ -305,13 +304,13 @@ describe('the proxy itself', () => {
     expect((await ask(proxy, '/v2/keys/a')).body).toBe('read')
   })
 
-  test('its page takes GET only', async () => {
+  test('allows only GET on its configuration endpoint', async () => {
     const answer = await ask(await proxyTo([]), '/v2/config/local/proxy', { method: 'PUT' })
     expect(answer).toMatchObject({ status: 405, body: 'Method Not Allowed\n' })
     expect(valuesOf(answer.headers, 'allow')).toEqual(['GET'])
   })
 
-  test('the member gets the path that was looked at, not another form of it', async () => {
+  test('forwards the same form of the path that it checked', async () => {
     const seen: (string | undefined)[] = []
     const url = await member((request, response) => {
       seen.push(request.url)
@@ -328,13 +327,13 @@ describe('the proxy itself', () => {
     expect(seen).toHaveLength(2)
   })
 
-  test('a path that is not clean is sent elsewhere', async () => {
+  test('redirects a non-canonical path', async () => {
     const answer = await ask(await proxyTo([]), '/v2//keys/../keys/a?wait=true')
     expect(answer.status).toBe(307)
     expect(valuesOf(answer.headers, 'location')).toEqual(['/v2/keys/a?wait=true'])
   })
 
-  test('a body beyond the limit is refused', async () => {
+  test('rejects an oversized body', async () => {
     const url = await member((_request, response) => response.end())
     const body = 'x'.repeat(10 * 1024 * 1024 + 1)
     expect(await ask(await proxyTo([url]), '/v2/keys/a', { method: 'PUT', body })).toMatchObject({

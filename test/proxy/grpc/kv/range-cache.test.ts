@@ -1,5 +1,5 @@
-// Goal: a cached answer is what a member said last, as far as the proxy can know. Method: entries, writes and compactions
-// in every order that matters; overlaps against a naive twin.
+// Goal: a cached response is as fresh as the proxy can know. Method: inserts, writes and
+// compactions in every relevant order; overlaps are compared with a brute-force check.
 import { describe, expect, test } from 'vitest'
 import { overlaps, RangeCache } from '../../../../src/proxy/grpc/kv/range-cache.js'
 
@@ -11,15 +11,15 @@ function add(cache: RangeCache, name: string, key: string, end = '', revision = 
 const kindOf = (cache: RangeCache, name: string, revision = 0): string =>
   cache.get(name, revision).kind
 
-describe('what is kept', () => {
-  test('is given again', () => {
+describe('a cached response', () => {
+  test('is returned for the same request', () => {
     const cache = new RangeCache()
     expect(kindOf(cache, 'a')).toBe('miss')
     add(cache, 'a', 'a')
     expect(cache.get('a', 0)).toEqual({ kind: 'hit', response: bytes('a') })
   })
 
-  test('goes with a write of one of its keys, and only then', () => {
+  test('is invalidated only by a write to one of its keys', () => {
     const cache = new RangeCache()
     add(cache, 'a', 'a')
     add(cache, 'b', 'b')
@@ -33,7 +33,7 @@ describe('what is kept', () => {
     expect(cache.size).toBe(0)
   })
 
-  test('stays when it is of a revision, until that is compacted', () => {
+  test('at a fixed revision survives writes, until that revision is compacted', () => {
     const cache = new RangeCache()
     add(cache, 'a@5', 'a', '', 5)
     cache.invalidate({ key: 'a', end: '' })
@@ -48,7 +48,7 @@ describe('what is kept', () => {
     expect(kindOf(cache, 'a')).toBe('hit')
   })
 
-  test('is not what was asked for before a write that came in between', () => {
+  test('is not stored if a write happened while it was in flight', () => {
     const cache = new RangeCache()
     const { generation } = cache
     cache.invalidate({ key: 'a', end: '' })
@@ -56,7 +56,7 @@ describe('what is kept', () => {
     expect(kindOf(cache, 'a')).toBe('miss')
   })
 
-  test('is bounded: the least recently used goes first', () => {
+  test('is evicted in LRU order at the entry limit', () => {
     const cache = new RangeCache()
     for (let at = 0; at < 2048; at++) add(cache, `k${at}`, `k${at}`)
     expect(kindOf(cache, 'k0')).toBe('hit')
@@ -67,7 +67,7 @@ describe('what is kept', () => {
     ])
   })
 
-  test('is bounded in bytes too, and a huge answer is not kept', () => {
+  test('is evicted at the byte limit, and not stored if it is too large', () => {
     const cache = new RangeCache()
     const large = new Uint8Array(4 * 1024 * 1024 - 10)
     for (let at = 0; at < 20; at++)
@@ -83,7 +83,7 @@ describe('what is kept', () => {
   })
 })
 
-test('ranges overlap where they have a key in common', () => {
+test('ranges overlap exactly if they have a key in common', () => {
   const keys = ['a', 'a\0', 'b', 'c', 'd']
   const ends = ['', '\0', 'b', 'c', 'd']
   const has = (range: { key: string; end: string }, key: string): boolean =>

@@ -1,5 +1,5 @@
-// Goal: what is known of a key answers as a member would. Method: single ranges and transactions over values that the test
-// makes up, and changes to them; what only a member can answer is left to it.
+// Goal: responses from the leasing cache equal a member's. Method: single-key ranges, transactions
+// and updates on constructed values; requests that the cache cannot serve must be left to a member.
 import { expect, test } from 'vitest'
 import type { LeaseId, Revision } from '../../../../src/base/ids.js'
 import {
@@ -38,7 +38,7 @@ const find = (key: string): CachedValue | undefined =>
 const ask = (init: Parameters<typeof rpc.RangeRequest.create>[0]) =>
   cachedRangeResponse(present, rpc.RangeRequest.create({ key: bytes('k'), ...init }))
 
-test('a key, no key, and what a request leaves out of it', () => {
+test('serves present and absent keys, and honours keysOnly and countOnly', () => {
   expect(ask({})).toMatchObject({ kvs: [present.kv], count: 1, more: false, header: at(9) })
   expect(ask({ keysOnly: true }).kvs[0]).toMatchObject({ value: new Uint8Array(0), version: 3 })
   expect(ask({ countOnly: true })).toMatchObject({ kvs: [], count: 1 })
@@ -56,7 +56,7 @@ test.each([
   [{ minCreateRevision: 6 }, 0],
   [{ maxCreateRevision: 4 }, 0],
   [{ minCreateRevision: 5, maxCreateRevision: 5 }, 1],
-])('%j shows %i', (bounds, shown) => {
+])('%j returns %i key-values', (bounds, shown) => {
   const answer = ask(bounds as Parameters<typeof ask>[0])
   expect(answer.kvs).toHaveLength(shown)
   expect(answer.count).toBe(1)
@@ -67,7 +67,7 @@ test.each([
   [{ key: bytes('') }, false],
   [{ key: bytes('k'), rangeEnd: bytes('l') }, false],
   [{ key: bytes('k'), revision: 3 as Revision }, false],
-])('%j is of one key at the newest revision: %s', (init, isSo) => {
+])('%j is a single-key read at the newest revision: %s', (init, isSo) => {
   expect(isSingleKeyRead(rpc.RangeRequest.create(init))).toBe(isSo)
 })
 
@@ -83,7 +83,7 @@ const txn = (...compares: readonly rpc.Compare[]) =>
     find,
   )
 
-test('a transaction that only reads what is known', () => {
+test('a read-only transaction on cached keys is served from the cache', () => {
   const equal = { result: 'EQUAL', target: 'VALUE' } as const
   const yes = txn(compare({ ...equal, key: bytes('k'), value: bytes('v') }))
   expect(yes).toMatchObject({ succeeded: true, header: at(9) })
@@ -96,7 +96,7 @@ test('a transaction that only reads what is known', () => {
   expect(txn(version)?.succeeded).toBe(true)
 })
 
-test('a member answers what is not known, or not a read', () => {
+test('a transaction with writes or uncached keys is left to a member', () => {
   const other = { result: 'EQUAL', target: 'VERSION', version: 0 } as const
   expect(txn(compare({ ...other, key: bytes('other') }))).toBeUndefined()
   expect(txn(compare({ ...other, key: bytes('k'), rangeEnd: bytes('l') }))).toBeUndefined()
@@ -112,7 +112,7 @@ test('a member answers what is not known, or not a read', () => {
   }
 })
 
-test('changes follow the branches that were taken, one within the other', () => {
+test('cache updates follow the executed branches of nested transactions', () => {
   const inner = rpc.TxnRequest.create({
     success: [put({ key: bytes('never') })],
     failure: [deletion({ key: bytes('gone') }), put({ key: bytes('k'), value: bytes('w') })],
@@ -141,13 +141,13 @@ test('changes follow the branches that were taken, one within the other', () => 
   expect(changed(absent, second, at(10)).kv).toMatchObject({ version: 1, createRevision: 10 })
 })
 
-test('a put that keeps the value keeps what is known of it', () => {
+test('a put with ignoreValue keeps the cached value', () => {
   const request = rpc.PutRequest.create({ key: bytes('k'), ignoreValue: true })
   const after = changed(present, { kind: 'put', request }, at(11)).kv
   expect(after).toMatchObject({ value: bytes('v'), version: 4, modRevision: 11 })
 })
 
-test('a lease key is ours until it is asked for, deleted, or under another lease', () => {
+test('a leasing key stays ours until it is revoked, deleted, or put under another lease', () => {
   const lease = 7n as LeaseId
   const kv = (value: string, id: bigint) =>
     KeyValue.create({ value: bytes(value), lease: id as LeaseId })

@@ -1,5 +1,5 @@
-// Goal: held keys are let go in the order of their use when there are too many, not taken again at once, and their writes
-// happen one after the other. Method: the real table; time is vitest's.
+// Goal: leased keys are evicted in LRU order, are not reacquired at once, and have their writes
+// serialized. Method: the real table with fake timers.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { Revision } from '../../../../src/base/ids.js'
 import {
@@ -22,14 +22,14 @@ const known = (revision: number, bytes = 0): CachedValue => ({
 })
 const key = (name: string, bytes = 0): LeasedKey => new LeasedKey(name, 5, known(5, bytes))
 
-test('the key that was used least lately makes room', () => {
+test('the least recently used key is evicted at capacity', () => {
   const keys = new LeasedKeys()
   for (let at = 0; at < KEYS_MAX; at++) expect(keys.add(key(`k${at}`))).toEqual([])
   keys.use('k0')
   expect(keys.add(key('one more')).map(({ name }) => name)).toEqual(['k1'])
 })
 
-test('large values make room by their size, as they grow too', () => {
+test('keys are evicted by total size, also after a value grows', () => {
   const keys = new LeasedKeys()
   const first = key('first', BYTES_MAX / 2)
   const second = key('second')
@@ -42,7 +42,7 @@ test('large values make room by their size, as they grow too', () => {
   expect(keys.add(key('fourth'))).toEqual([])
 })
 
-test('a key that was given back is not taken again for two seconds', () => {
+test('a released key is not reacquired for two seconds', () => {
   const keys = new LeasedKeys()
   const one = key('one')
   expect(keys.mayAcquire('one')).toBe(true)
@@ -54,7 +54,7 @@ test('a key that was given back is not taken again for two seconds', () => {
   expect(keys.mayAcquire('one')).toBe(true)
 })
 
-test('ranges of keys, with and without an end', () => {
+test('finds leased keys by single key, bounded range and open range', () => {
   const keys = new LeasedKeys()
   for (const name of ['a', 'b', 'c']) keys.add(key(name))
   const names = (range: { key: string; end: string }) => keys.within(range).map(({ name }) => name)
@@ -64,7 +64,7 @@ test('ranges of keys, with and without an end', () => {
   expect(names({ key: 'b', end: '\0' })).toEqual(['b', 'c'])
 })
 
-test('writes of a key wait for each other, reads for the writes before them', async () => {
+test('writes to a key are serialized, and reads wait for earlier writes', async () => {
   const one = key('one')
   const two = key('two')
   const order: string[] = []

@@ -1,5 +1,5 @@
-// Goal: behind a namespace no key of a client leaves its prefix, and none shows it. Method: every request and response
-// that carries keys, there and back; the ends of prefixes at their edges.
+// Goal: a namespace confines all keys to its prefix, and hides the prefix from clients. Method:
+// translate every request and response that has keys, including edge cases of range ends.
 import { expect, test } from 'vitest'
 import { KeyNamespace } from '../../../../src/proxy/grpc/upstream/key-namespace.js'
 import { Event, KeyValue } from '../../../../src/wire/mvccpb.js'
@@ -24,13 +24,13 @@ test.each([
 test.each([
   ['a\xff', 'b'],
   ['\xff\xff', '\0'],
-])('all keys from one on end behind the prefix %j at %j', (prefix, end) => {
+])('an open range under the prefix %j ends at %j', (prefix, end) => {
   const namespace = new KeyNamespace(bytes(prefix))
   const outer = namespace.outerRange({ key: bytes('k'), rangeEnd: bytes('\0') })
   expect(text(outer.rangeEnd)).toBe(end)
 })
 
-test('without a prefix keys are what they are, copied', () => {
+test('an empty prefix copies keys unchanged', () => {
   const none = new KeyNamespace(new Uint8Array(0))
   const key = bytes('k')
   const outer = none.outerRange({ key, rangeEnd: bytes('\0') })
@@ -38,7 +38,7 @@ test('without a prefix keys are what they are, copied', () => {
   expect([none.isEmpty, text(outer.key), text(outer.rangeEnd)]).toEqual([true, 'k', '\0'])
 })
 
-test('a transaction is turned at every level', () => {
+test('a transaction is prefixed at every nesting level', () => {
   const put = rpc.PutRequest.create({ key: bytes('p'), value: bytes('v') })
   const inner = { compare: [], success: [rpc.RequestOp.create({ requestPut: put })], failure: [] }
   const outer = app.outerTxn({
@@ -64,7 +64,7 @@ test('a transaction is turned at every level', () => {
   ]).toEqual(['app/c', 'app/d', 'app/r', 'app/x', 'app/y', 'app/p', 'v'])
 })
 
-test('answers and events lose the prefix', () => {
+test('the prefix is removed from responses and events', () => {
   const range = rpc.RangeResponse.create({ kvs: [pair('app/r')] })
   const put = rpc.PutResponse.create({ prevKv: pair('app/p') })
   const deletion = rpc.DeleteRangeResponse.create({ prevKvs: [pair('app/d')] })
@@ -89,7 +89,7 @@ test('answers and events lose the prefix', () => {
   expect(app.innerEvent(Event.create({ kv: pair('app/e') })).prevKv).toBeUndefined()
 })
 
-test('keys of others are not inside', () => {
+test('keys without the prefix are outside the namespace', () => {
   expect(['app/', 'app/x', 'app', 'apq/x'].map((key) => app.isInside(bytes(key)))).toEqual([
     ...[true, true, false, false],
   ])

@@ -1,5 +1,5 @@
-// Goal: clients that asked for a leader get an error when the cluster has lost it, and not when one member is gone. Method:
-// the watch over streams that the test ends.
+// Goal: clients that require a leader get an error when the cluster loses it, but not when one
+// member fails. Method: the test ends the watch's streams.
 import { expect, test, vi } from 'vitest'
 import { errors } from '../../../../src/base/errors.js'
 import type { EtcdClient } from '../../../../src/client/client.js'
@@ -9,7 +9,7 @@ import { STATUS } from '../../../../src/net/grpc/status.js'
 import type { CallContext } from '../../../../src/ports/rpc.js'
 import { LeaderWatch } from '../../../../src/proxy/grpc/upstream/leader-watch.js'
 
-test('only a lost leader is reported, once, and only to those who asked', async () => {
+test('only a lost leader is reported, once, and only to clients that require one', async () => {
   const streams: Feed<never>[] = []
   const stream = (): object => {
     const responses = new Feed<never>(1)

@@ -1,5 +1,5 @@
-// Goal: watches through the proxy go on after the client has sent its last request, as they do at a member. Method: the
-// proxy's method between a client and a cluster that the test plays.
+// Goal: watches through the proxy continue after a half-close, as on a member. Method: call the
+// proxy's handler with a fake client and cluster.
 import { expect, test } from 'vitest'
 import { revision } from '../../../../src/base/ids.js'
 import type { EtcdClient } from '../../../../src/client/client.js'
@@ -73,7 +73,7 @@ async function watch(init: Parameters<typeof rpc.WatchCreateRequest.create>[0] =
   return { call, listener, stream }
 }
 
-test('events go on after the end of the requests, and the member is let go at the cancellation', async () => {
+test('events continue after a half-close, and a cancel closes the upstream stream', async () => {
   const { call, listener, stream } = await watch()
   listener.onRequestsEnd()
   await turn()
@@ -85,7 +85,7 @@ test('events go on after the end of the requests, and the member is let go at th
   expect(stream.isCancelled).toBe(true)
 })
 
-test('a watch that begins later gets no progress before its start', async () => {
+test('a watch from a future revision gets no progress notification before that revision', async () => {
   const { call, stream } = await watch({ startRevision: revision(8), progressNotify: true })
   for (const at of [6, 7, 8]) await stream.respond(at, {})
   expect(call.responses.map(({ header }) => header?.revision)).toEqual([5, 8])
