@@ -1,5 +1,6 @@
-// Goal: lists that are larger than what is left of a small container arrive whole, and the member lives on. Method: a control
-// group of the kernel with 128 MB, ten values of a megabyte, and several lists of them at once, one of them taken slowly.
+// Goal: range responses larger than a small container's free memory arrive intact, and the member
+// survives. Method: a 128 MB cgroup, ten 1 MB values, and several concurrent ranges, one of which
+// is read slowly.
 import { afterEach, expect, test } from 'vitest'
 import { Cluster } from '../interop/support/cluster.js'
 import { logsOnFailure } from '../interop/support/logs-on-failure.js'
@@ -46,40 +47,49 @@ describeWith(['daemon'], why === undefined ? 'lists' : `lists (${why})`, () => {
     return Buffer.concat(parts).toString()
   }
 
-  test.skipIf(why !== undefined)('through the gateway', { timeout: 120_000 }, async () => {
-    const { url, killedCount } = await startMember()
-    const ask = (path: string, body: object): Promise<Response> =>
-      fetch(`${url}/v3/kv/${path}`, { method: 'POST', body: JSON.stringify(body) })
-    const value = btoa(VALUE)
-    for (let at = 0; at < VALUES; at++) {
-      const put = async (): Promise<boolean> =>
-        (await ask('put', { key: btoa(`k${at}`), value })).ok
-      while (!(await put())) await pause(200)
-    }
-    const list = async (pauseMs: number): Promise<number> => {
-      const answer = await ask('range', { key: btoa('k'), range_end: btoa('l') })
-      const { kvs } = JSON.parse(await read(answer, pauseMs)) as { kvs: { value: string }[] }
-      return kvs.filter((kv) => kv.value === value).length
-    }
-    expect(await Promise.all([0, 0, 5, 0].map(list))).toEqual([VALUES, VALUES, VALUES, VALUES])
-    expect(killedCount()).toBe(0)
-  })
-
-  test.skipIf(why !== undefined)('of the v2 API', { timeout: 120_000 }, async () => {
-    const { url, killedCount } = await startMember()
-    for (let at = 0; at < VALUES; at++) {
-      const body = new URLSearchParams({ value: VALUE })
-      const put = (): Promise<Response> => fetch(`${url}/v2/keys/d/${at}`, { method: 'PUT', body })
-      while (!(await put()).ok) await pause(200)
-    }
-    const list = async (pauseMs: number): Promise<number> => {
-      const answer = await fetch(`${url}/v2/keys/d`)
-      const { node } = JSON.parse(await read(answer, pauseMs)) as {
-        node: { nodes: { value: string }[] }
+  test.skipIf(why !== undefined)(
+    'concurrent large ranges through the JSON gateway fit in a small container',
+    { timeout: 120_000 },
+    async () => {
+      const { url, killedCount } = await startMember()
+      const ask = (path: string, body: object): Promise<Response> =>
+        fetch(`${url}/v3/kv/${path}`, { method: 'POST', body: JSON.stringify(body) })
+      const value = btoa(VALUE)
+      for (let at = 0; at < VALUES; at++) {
+        const put = async (): Promise<boolean> =>
+          (await ask('put', { key: btoa(`k${at}`), value })).ok
+        while (!(await put())) await pause(200)
       }
-      return node.nodes.filter((one) => one.value === VALUE).length
-    }
-    expect(await Promise.all([0, 0, 5, 0].map(list))).toEqual([VALUES, VALUES, VALUES, VALUES])
-    expect(killedCount()).toBe(0)
-  })
+      const list = async (pauseMs: number): Promise<number> => {
+        const answer = await ask('range', { key: btoa('k'), range_end: btoa('l') })
+        const { kvs } = JSON.parse(await read(answer, pauseMs)) as { kvs: { value: string }[] }
+        return kvs.filter((kv) => kv.value === value).length
+      }
+      expect(await Promise.all([0, 0, 5, 0].map(list))).toEqual([VALUES, VALUES, VALUES, VALUES])
+      expect(killedCount()).toBe(0)
+    },
+  )
+
+  test.skipIf(why !== undefined)(
+    'concurrent large v2 listings fit in a small container',
+    { timeout: 120_000 },
+    async () => {
+      const { url, killedCount } = await startMember()
+      for (let at = 0; at < VALUES; at++) {
+        const body = new URLSearchParams({ value: VALUE })
+        const put = (): Promise<Response> =>
+          fetch(`${url}/v2/keys/d/${at}`, { method: 'PUT', body })
+        while (!(await put()).ok) await pause(200)
+      }
+      const list = async (pauseMs: number): Promise<number> => {
+        const answer = await fetch(`${url}/v2/keys/d`)
+        const { node } = JSON.parse(await read(answer, pauseMs)) as {
+          node: { nodes: { value: string }[] }
+        }
+        return node.nodes.filter((one) => one.value === VALUE).length
+      }
+      expect(await Promise.all([0, 0, 5, 0].map(list))).toEqual([VALUES, VALUES, VALUES, VALUES])
+      expect(killedCount()).toBe(0)
+    },
+  )
 })

@@ -1,5 +1,5 @@
-// Goal: a member in a small container saves snapshots of many v2 values, and starts from them. Method: a control group of the
-// kernel with 128 MiB; 20 MB of values, which the history of events has once more; snapshots by the count of entries.
+// Goal: a member in a small container saves and loads snapshots of many v2 values. Method: a 128
+// MiB cgroup; 20 MB of values, which the event history doubles; snapshots triggered by entry count.
 import { afterEach, expect, test } from 'vitest'
 import { Cluster } from '../interop/support/cluster.js'
 import { logsOnFailure } from '../interop/support/logs-on-failure.js'
@@ -25,7 +25,7 @@ describeWith(
     })
 
     test.skipIf(why !== undefined).each([32_000, 200_000])(
-      '20 MB in values of %d bytes',
+      '20 MB of v2 values of %d bytes are snapshotted and loaded in a small container',
       { timeout: 120_000 },
       async (valueBytes) => {
         const small = new MemoryGroup('small-memory-v2', 128 * 1024 ** 2)

@@ -1,6 +1,6 @@
-// Goal: a member in a small container loses nothing and always starts again, however much it is given. Method: a control
-// group of the kernel with little memory; a mixed load for some seconds, an end by SIGKILL or SIGTERM in the middle of it, a
-// start on the same data, and a look at every key. `npm run memory` has more rounds, noted in .tmp/small-memory.txt.
+// Goal: a member in a small container loses nothing and always restarts, under any load. Method: in
+// a small cgroup, interrupt a mixed load with SIGKILL or SIGTERM, restart on the same data, and
+// check every key. `npm run memory` runs more rounds and records them in .tmp/small-memory.txt.
 import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
@@ -38,7 +38,7 @@ describeWith(['daemon'], why === undefined ? 'little memory' : `little memory ($
 
   const timeoutMs = ROUNDS * (LOAD_MS + 2 * RESTART_MS_MAX)
   test.skipIf(why !== undefined).each(cases)(
-    '%d MiB and values of %d bytes',
+    'a member with %d MiB survives load and restarts with values of %d bytes',
     { timeout: timeoutMs },
     async (mebibytes = 0, valueBytes = 0) => {
       const small = new MemoryGroup('small-memory', mebibytes * 1024 ** 2)
