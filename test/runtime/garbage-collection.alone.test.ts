@@ -1,6 +1,5 @@
-// Goal: a collection frees what it says, on each version of V8: some take every collection with options for a small one.
-// Method: V8's own report of each collection;
-// old objects of which few are left on each page.
+// Goal: each collection type has the intended effect on every V8 version, although some run a minor
+// GC whenever options are passed. Method: V8's GC profiler, and sparsely used old-space pages.
 import { setImmediate as turn } from 'node:timers/promises'
 import { GCProfiler, getHeapStatistics } from 'node:v8'
 import { expect, test } from 'vitest'
@@ -20,7 +19,7 @@ test.each([
   expect(new Set(types)).toEqual(new Set([gcType]))
 })
 
-test('a compacting collection returns the pages that have little left on them', async () => {
+test('a compacting collection releases sparsely used pages', async () => {
   const made = Array.from({ length: 400_000 }, (_, at) => ({ at, text: [at] }))
   for (let times = 0; times < 3; times++) {
     collectGarbage('minor')

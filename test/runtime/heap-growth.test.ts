@@ -1,4 +1,5 @@
-// Goal: a small heap gets more room while it is collected often, and only then. Method: collections as numbers.
+// Goal: a small heap gets more headroom only while it is collected often. Method: simulated
+// collection times.
 import { expect, test } from 'vitest'
 import { HeapGrowthTuner } from '../../src/runtime/heap-growth.js'
 
@@ -23,7 +24,7 @@ test('rare collections change nothing', () => {
   expect(percents).toEqual([])
 })
 
-test('frequent ones give room, which stays until the load has ended', () => {
+test('frequent collections add headroom, until the load ends', () => {
   const { percents, room, collectAt } = setup(18)
   collectAt(0, 200, 3000, 6000)
   expect(percents).toEqual([400])
@@ -32,7 +33,7 @@ test('frequent ones give room, which stays until the load has ended', () => {
   expect(percents).toEqual([400, 0])
 })
 
-test('the room does not grow with the heap', () => {
+test('the growth percentage falls as the heap grows', () => {
   const { heap, percents, collectAt } = setup(0)
   collectAt(0)
   for (const mebibytes of [8, 36, 72, 500]) {

@@ -20,8 +20,8 @@ async function connection() {
   return { client, served }
 }
 
-describe('a socket that is read', () => {
-  it('gives all bytes in order, which stay as they were', async () => {
+describe('readSocket', () => {
+  it('delivers all bytes in order, and does not overwrite them later', async () => {
     const { client, served } = await connection()
     const read: Buffer[] = []
     readSocket(served, (bytes) => read.push(bytes))
@@ -35,7 +35,7 @@ describe('a socket that is read', () => {
     expect(Buffer.concat(read).equals(sent)).toBe(true)
   })
 
-  it('lends a large read, of which one copy stays', async () => {
+  it('delivers a large read in a shared buffer, which keepRead copies once', async () => {
     const { client, served } = await connection()
     const lent: Buffer[] = []
     const kept: Uint8Array[] = []
@@ -59,7 +59,7 @@ describe('a socket that is read', () => {
     expect([lentRead.bytes, lentRead.copy]).toEqual([undefined, undefined])
   })
 
-  it('reads nothing while it is paused, and ends', async () => {
+  it('delivers nothing while paused, and resumes until the end', async () => {
     const { client, served } = await connection()
     const read: string[] = []
     readSocket(served, (bytes) => read.push(bytes.toString()))
@@ -75,7 +75,7 @@ describe('a socket that is read', () => {
     expect(read).toEqual(['first', 'second'])
   })
 
-  it('may be any other stream', async () => {
+  it('works with any other stream', async () => {
     const stream = new PassThrough()
     const read: string[] = []
     readSocket(stream, (bytes) => read.push(bytes.toString()))

@@ -1,5 +1,6 @@
-// Goal: an accepted connection goes on at the other end of a line, and this end has nothing more of it. Method: a line from
-// this thread to itself, real sockets, and an answer that only the receiver can give.
+// Goal: an accepted connection is transferred over a channel, and the sender keeps nothing of it.
+// Method: a channel from this thread to itself, real sockets, and a response that only the receiver
+// can send.
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
 import { receiveSockets, SocketChannel } from '../../src/runtime/socket-transfer.js'
@@ -50,7 +51,7 @@ async function askThrough(
   )
 }
 
-test('each socket arrives with its id and can be answered by the receiver', async () => {
+test('each socket arrives with its id, and the receiver can respond on it', async () => {
   const line = await openLine((id, socket) => {
     if (socket === undefined || id !== 0xffff_0000 + (socket.remotePort ?? 0)) {
       socket?.end('wrong id')
@@ -64,7 +65,7 @@ test('each socket arrives with its id and can be answered by the receiver', asyn
   expect(await askThrough(line, texts)).toEqual(texts.map((text) => `received ${text}`))
 })
 
-test('a line takes nothing once it is closed', async () => {
+test('a closed channel accepts no socket, and leaves it open', async () => {
   const line = await openLine(() => undefined)
   line.close()
   const server = createServer()
