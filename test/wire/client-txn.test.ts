@@ -1,5 +1,5 @@
-// Goal: however deep a client nests transactions, reading them ends, and what can be served is served. Method: levels
-// counted out, given to all that looks at a transaction.
+// Goal: decoding terminates for any transaction nesting depth, and every supported depth is served.
+// Method: pass transactions of exact depths to all code that inspects them.
 import { expect, test } from 'vitest'
 import { txnCost } from '../../src/core/apply/request-cost.js'
 import { checkTxnRequest } from '../../src/core/mvcc/txn/txn-checks.js'
@@ -13,7 +13,7 @@ import { nestedTxn } from './nested-txn.js'
 
 const requestPut = PutRequest.create({ key: Buffer.from('deep'), value: Buffer.from('v') })
 
-test('the deepest transaction that is read passes through everything that looks at it', async () => {
+test('a transaction at the maximum depth passes all checks', async () => {
   const request = ClientTxnRequest.decode(nestedTxn(TXN_NESTING_MAX, { requestPut }))
   expect(request).not.toBe(TOO_DEEP_TXN)
   expect(checkTxnRequest(request, TXN_NESTING_MAX - 1)).toBe('TOO_MANY_OPS')
@@ -29,19 +29,19 @@ test('the deepest transaction that is read passes through everything that looks 
   expect(TxnRequest.encode(namespace.outerTxn(request)).length).toBeGreaterThan(TXN_NESTING_MAX)
 })
 
-test.each([TXN_NESTING_MAX + 1, 3_000, 30_000])('%d levels are too many operations', (depth) => {
+test.each([TXN_NESTING_MAX + 1, 3_000, 30_000])('%d nesting levels give TOO_MANY_OPS', (depth) => {
   const request = ClientTxnRequest.decode(nestedTxn(depth, { requestPut }))
   expect(request).toBe(TOO_DEEP_TXN)
   expect(checkTxnRequest(request, Number.POSITIVE_INFINITY)).toBe('TOO_MANY_OPS')
 })
 
-test('the branch for a failed comparison is looked at too', () => {
+test('the depth limit also applies to the failure branch', () => {
   const deepest = preEncoded<TxnRequest>(nestedTxn(TXN_NESTING_MAX, { requestPut }))
   const request = TxnRequest.encode({ failure: [RequestOp.create({ requestTxn: deepest })] })
   expect(ClientTxnRequest.decode(request)).toBe(TOO_DEEP_TXN)
 })
 
-test('wide transactions and broken ones are read as ever', () => {
+test('wide transactions are decoded, and truncated ones fail as usual', () => {
   const wide = TxnRequest.encode({
     compare: [{ key: Buffer.from('deep') } as never],
     success: Array.from({ length: 2_000 }, () => ({ requestPut }) as never),

@@ -1,5 +1,5 @@
-// Goal: a request in the log reads as etcd shows it, and gives no secret away. Method: requests in, the text that etcd
-// 3.5.33 logged for them out.
+// Goal: requests are logged in etcd's text format, without secrets. Method: compare with the text
+// that etcd 3.5.33 logged.
 import { expect, test } from 'vitest'
 import { leaseId, memberId, revision } from '../../src/base/ids.js'
 import type { Encodable } from '../../src/wire/codec.js'
@@ -49,7 +49,7 @@ test.each([
   expect(entry(init as Encodable<typeof InternalRaftRequest>)).toBe(expected)
 })
 
-test('a request of thousands of keys is cut', () => {
+test('a request with thousands of keys is truncated', () => {
   const range = RangeRequest.decode(RangeRequest.encode({ key: text('key') }))
   const one = RequestOp.decode(RequestOp.encode({ requestRange: range }))
   const success = Array.from({ length: 5000 }, () => one)

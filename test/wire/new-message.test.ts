@@ -1,5 +1,6 @@
-// Goal: each kind of field is written, read and left out as protobuf says. Method: bytes by hand for a message that is
-// declared anew each time, since a codec keeps what it made of its table at the first use.
+// Goal: each field type is encoded, decoded and omitted as protobuf specifies. Method: literal
+// bytes for a message that is declared again in each test, because a codec caches its compiled
+// form.
 import { expect, test } from 'vitest'
 import {
   always,
@@ -45,11 +46,11 @@ const EMPTY = {
   far: new Uint8Array(0),
 }
 
-test('required fields are written although they are absent, others are not', () => {
+test('required fields are encoded even if absent, and other fields are not', () => {
   expect(Buffer.from(declare().encode({})).toString('hex')).toBe('08001200180022020800')
 })
 
-test('absent fields have their defaults, whether a message is made or read', () => {
+test('absent fields have their defaults after create and decode', () => {
   expect(declare().create()).toEqual(EMPTY)
   expect(declare().decode(new Uint8Array(0))).toEqual(EMPTY)
 })
@@ -61,7 +62,7 @@ test.each([
   ['38 01 3a 02 02 03', { numbers: [1, 2, 3] }],
   ['18 01 22 02 08 05 42 00', { kind: 'ONE', inner: { number: 5 }, maybe: { number: 0 } }],
   ['c2 0c 01 ff', { far: Uint8Array.of(0xff) }],
-])('%s is read', (text, fields) => {
+])('%s is decoded', (text, fields) => {
   expect(declare().decode(hex(text))).toEqual({ ...EMPTY, ...fields })
 })
 
@@ -69,7 +70,7 @@ test.each([
   ['0a 00', 'proto: wrong wireType = 2 for field 1 of test.Message'],
   ['3a 01 80 00', 'unexpected EOF'],
   ['22 01 08 05', 'unexpected EOF'],
-])('%s is refused with a reason', (text, reason) => {
+])('%s is rejected with a reason', (text, reason) => {
   const decode = (): unknown => (declare() as Codec<unknown>).decode(hex(text))
   expect(decode).toThrow(WireError)
   expect(decode).toThrow(reason)

@@ -1,4 +1,5 @@
-// Goal: numbers that are written one by one, outside of messages, are read again. Method: edges and random ones of each kind.
+// Goal: numbers written outside messages round-trip. Method: boundary and random values of each
+// type.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { preEncodedBytes } from '../../src/wire/codec.js'
@@ -9,7 +10,7 @@ const around = (bits: number): number[] => [2 ** bits - 1, 2 ** bits].filter(Num
 const EDGES = [0, 1, ...[7, 14, 21, 28, 31, 32, 35, 53].flatMap(around)]
 const counters = fc.oneof(fc.constantFrom(...EDGES), fc.maxSafeNat())
 
-test('counters, signed ones and ids', () => {
+test('counters, signed counters and ids round-trip', () => {
   fc.assert(
     fc.property(fc.array(counters, { minLength: 1, maxLength: 20 }), (values) => {
       const writer = new Writer(1)
@@ -35,7 +36,7 @@ test('counters, signed ones and ids', () => {
   )
 })
 
-test('positive ones, in one byte or more, are the same signed and unsigned', () => {
+test('positive numbers decode the same as signed and as unsigned', () => {
   for (const value of EDGES) {
     const writer = new Writer()
     writer.counter(value)
@@ -45,7 +46,7 @@ test('positive ones, in one byte or more, are the same signed and unsigned', () 
   }
 })
 
-test('messages that are encoded already are as long as their bytes', () => {
+test('preEncodedBytes sums the lengths of encoded messages', () => {
   expect(preEncodedBytes([new Uint8Array(3), new Uint8Array(4)])).toBe(7)
   expect(preEncodedBytes([])).toBe(0)
 })

@@ -1,4 +1,5 @@
-// Goal: a collector reads the spans that we hand over. Method: protobufjs with the published schema's fields.
+// Goal: a collector can decode our spans. Method: protobufjs with the fields of the published OTLP
+// schema.
 import protobuf from 'protobufjs'
 import { expect, test } from 'vitest'
 import { EXPORT_METHOD, exportRequest, type SpanRecord } from '../../src/wire/otlp.js'
@@ -35,7 +36,7 @@ const span: SpanRecord = {
 }
 const attribute = (key: string, value: object) => ({ key, value })
 
-test('spans come with their times, attributes and failures', () => {
+test('spans are encoded with their times, attributes and failures', () => {
   const failed = { ...span, kind: 'INTERNAL' as const, failure: 'too late', attributes: {} }
   const scope = { name: 'etcd', version: '1' }
   const request = exportRequest({ 'service.name': 'one' }, scope, [span, failed])

@@ -1,5 +1,6 @@
-// Goal: entries cross between us and a real etcd. Method: what etcd 3.4.23 wrote into its log (kept by
-// test/interop/storage/wire-entries.test.ts) is opened and written again; generated operations make the round trip.
+// Goal: Raft log entries are interoperable with etcd. Method: decode and re-encode entries from
+// etcd 3.4.23 (recorded by test/interop/storage/wire-entries.test.ts), and round-trip random
+// operations.
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -47,7 +48,7 @@ function shownPut(entry: EntryRequest): unknown {
 
 const KEY_CHANGES: readonly string[] = ['put', 'deleteRange', 'txn']
 
-test('changes of keys are known without decoding, behind an id too, and nothing else is', () => {
+test('isKeyChange detects exactly the key changes without decoding, also after an id field', () => {
   for (const { name } of operations) {
     const sealed = sealEncoded(name, new Uint8Array(0), RequestHeader.create({ ID: requestId(1n) }))
     const withId = Uint8Array.of(8, 0x81, 0x22, ...sealed)
@@ -59,19 +60,19 @@ test('changes of keys are known without decoding, behind an id too, and nothing 
   )
 })
 
-describe('the log of a real etcd 3.4.23', () => {
-  test('has changes of keys where they are found without decoding', () => {
+describe('the Raft log of etcd 3.4.23', () => {
+  test('has key changes exactly where isKeyChange reports them', () => {
     for (const { data } of normal) {
       const opened = openEntry(data)
       expect(isKeyChange(data)).toBe(opened.kind === 'v3' && KEY_CHANGES.includes(opened.operation))
     }
   })
 
-  test('holds entries that are written back to the same bytes', () => {
+  test('has entries that re-encode to the same bytes', () => {
     for (const data of entries) expect(hexOf(Entry.encode(Entry.decode(data)))).toBe(hexOf(data))
   })
 
-  test('opens as the requests that were made', () => {
+  test('decodes to the requests that were made', () => {
     const told = normal.map((entry) => {
       const opened = openEntry(entry.data)
       if (opened.kind === 'v2') return `v2 ${opened.request.Method}`
@@ -86,7 +87,7 @@ describe('the log of a real etcd 3.4.23', () => {
     ])
   })
 
-  test('is sealed by us to the same bytes, and its request ids are found without decoding', () => {
+  test('has the same envelopes as ours, whose request ids are found without decoding', () => {
     let sealed = 0
     for (const { data } of normal) {
       const opened = openEntry(data)
@@ -101,7 +102,7 @@ describe('the log of a real etcd 3.4.23', () => {
     expect(sealed).toBeGreaterThan(15)
   })
 
-  test('has v2 requests that are no envelope, so that their id is not peeked at', () => {
+  test('has bare v2 requests, for which peekRequestId returns 0', () => {
     for (const { data } of normal) {
       const opened = openEntry(data)
       if (opened.kind !== 'v2') continue
@@ -113,8 +114,8 @@ describe('the log of a real etcd 3.4.23', () => {
   })
 })
 
-describe('an envelope of ours', () => {
-  test('opens as what was sealed, for every operation', () => {
+describe('our envelope', () => {
+  test('round-trips for every operation', () => {
     fc.assert(
       fc.property(
         fc
@@ -136,7 +137,7 @@ describe('an envelope of ours', () => {
     )
   })
 
-  test('of a put is what its client sent, with key and value in the entry itself', () => {
+  test("of a put decodes to the client's request, with key and value as views into the entry", () => {
     const header = RequestHeader.create({ ID: requestId(7n), username: 'ann', authRevision: 3 })
     // A put without a key is refused before.
     const keySizes = fc.constantFrom(1, 100, 127, 128, 20_000)
@@ -158,7 +159,7 @@ describe('an envelope of ours', () => {
     )
   })
 
-  test('grows around a large operation that has room, once', () => {
+  test('is built in place around a large padded operation, at most once', () => {
     const request = { key: Buffer.from('key'), value: Buffer.alloc(40_000, 'v') }
     const sent = PutRequest.encode(request)
     for (const username of ['', 'ann', 'a'.repeat(64), 'ü'.repeat(64), 'a'.repeat(65)]) {
@@ -180,7 +181,7 @@ describe('an envelope of ours', () => {
     }
   })
 
-  test('holds no more memory than a large operation and its room', () => {
+  test('retains no more memory than a large operation and its padding', () => {
     const whole = allocatePadded(40_000)
     const part = whole.subarray(0, 20_000)
     const sealed = sealEncoded('put', part, RequestHeader.create({ ID: requestId(1n) }))
@@ -189,13 +190,13 @@ describe('an envelope of ours', () => {
     expect(whole.buffer.byteLength).toBeLessThan(41_000)
   })
 
-  test('of an operation without one is opened by its name', () => {
+  test('is not needed to decode an operation by name', () => {
     const request = PutRequest.create({ key: Buffer.from('a') })
     const opened = openOperation('put', PutRequest.encode(request))
     expect(opened).toEqual({ operation: 'put', request: { ...request, key: Uint8Array.of(97) } })
   })
 
-  test('is never taken for a v2 request, whatever that holds', () => {
+  test('is never confused with a v2 request of any content', () => {
     const methods = fc.constantFrom('GET', 'QGET', 'PUT', 'POST', 'DELETE', 'SYNC')
     fc.assert(
       fc.property(messageArbitrary(V2Request as AnyCodec), methods, (whole, Method) => {
@@ -249,11 +250,11 @@ describe('openEntry', () => {
     ['a header that is a number, then a cut field', 'a0060108'],
     ['an operation that is a number', '2001'],
     ['a v2 request that is a number, then a cut field', '100108'],
-  ])('refuses what is neither form: %s', (_what, text) => {
+  ])('rejects data that is neither an envelope nor a v2 request: %s', (_what, text) => {
     expect(() => openEntry(hex(text))).toThrow(WireError)
   })
 
-  test('looks for the request id only where it can be', () => {
+  test("peekRequestId reads an id only from the envelope's header", () => {
     expect(peekRequestId(hex('a2060412027573'))).toBe(0n)
     expect(peekRequestId(hex('2202ff'))).toBe(0n)
     expect(peekRequestId(hex('0809'))).toBe(0n)

@@ -1,5 +1,6 @@
-// Goal: the decoder refuses exactly what etcd's refuses, because its failure shows that a log entry is one of v2.
-// Method: hand-made bytes, every prefix of generated messages, and unknown fields put between known ones.
+// Goal: the decoder rejects exactly what etcd's rejects, because a decoding failure identifies a v2
+// entry. Method: literal bytes, every prefix of random messages, and unknown fields between known
+// ones.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
@@ -47,16 +48,16 @@ describe('strictness', () => {
     ['a fixed32 that is cut', '7d 00', 'unexpected EOF'],
     ['a group that does not end', '7b 08 01', 'unexpected EOF'],
     ['groups in groups without end', '7b'.repeat(100), 'nested too deeply'],
-  ])('refuses %s', (_what, text, reason) => {
+  ])('rejects %s', (_what, text, reason) => {
     expect(() => PutRequest.decode(hex(text))).toThrow(WireError)
     expect(() => PutRequest.decode(hex(text))).toThrow(reason)
   })
 
-  test('refuses a nested message that reaches beyond its own end', () => {
+  test('rejects a nested message that overruns its length', () => {
     expect(() => PutResponse.decode(hex('0a 02 08 80 01'))).toThrow('unexpected EOF')
   })
 
-  test('refuses packed values that reach beyond their own end', () => {
+  test('rejects packed values that overrun their length', () => {
     expect(() => WatchCreateRequest.decode(hex('2a 01 80 00'))).toThrow('unexpected EOF')
   })
 
@@ -92,10 +93,10 @@ describe('strictness', () => {
   })
 })
 
-describe('a cut message', () => {
+describe('a truncated message', () => {
   const sample = allCodecs.filter((codec) => Object.keys(codec.fields).length > 0)
 
-  test('is either refused or a message of its own, never anything else', () => {
+  test('either throws WireError or decodes to a valid message', () => {
     fc.assert(
       fc.property(
         fc
@@ -118,14 +119,14 @@ describe('a cut message', () => {
     )
   })
 
-  test('inside its only field is always refused', () => {
+  test('is always rejected if it ends inside its only field', () => {
     const encoded = PutRequest.encode({ value: new Uint8Array(300).fill(7) })
     for (let end = 1; end < encoded.length; end++) {
       expect(() => PutRequest.decode(encoded.subarray(0, end))).toThrow(WireError)
     }
   })
 
-  test('of random bytes gives WireError and nothing else', () => {
+  test('of random bytes throws nothing but WireError', () => {
     fc.assert(
       fc.property(fc.constantFrom(...sample), fc.uint8Array({ maxLength: 60 }), (codec, input) => {
         try {
@@ -170,7 +171,7 @@ describe('64-bit numbers', () => {
     expect(read(value).signedCounter()).toBe(expected)
   })
 
-  test('identities keep all 64 bits', () => {
+  test('ids keep all 64 bits', () => {
     expect(read(2n ** 64n - 1n).id()).toBe(2n ** 64n - 1n)
     expect(read(-(2n ** 63n)).signedId()).toBe(-(2n ** 63n))
     expect(StoredLease.decode(StoredLease.encode({ ID: -5n as never })).ID).toBe(-5n)
@@ -185,7 +186,7 @@ describe('64-bit numbers', () => {
     expect(writer.take()).toEqual(hex('ffffffffffffffffff01'))
   })
 
-  test('a counter that is no safe integer is not written', () => {
+  test('encoding a counter beyond the safe integer range throws', () => {
     expect(() => new Writer().counter(2 ** 53)).toThrow('a counter must be a safe integer')
     expect(() => new Writer().counter(0.5)).not.toThrow()
   })
@@ -206,12 +207,12 @@ describe('proto2 messages of raft', () => {
 })
 
 describe('codecs', () => {
-  test('create refuses a field that the message does not have', () => {
+  test('create rejects an unknown field', () => {
     expect(() => PutRequest.create({ kee: 1 } as never)).toThrow('etcdserverpb.PutRequest.kee')
     expect(PutRequest.create({ lease: undefined })).toEqual(PutRequest.create())
   })
 
-  test('bytes that already are a message stand where the message would', () => {
+  test('pre-encoded bytes can stand in for a nested message', () => {
     const inner = PutRequest.encode({ key: hex('6b'), value: hex('76') })
     const outer = TxnRequest.encode({
       success: [RequestOp.create({ requestPut: preEncoded(inner) })],
@@ -242,7 +243,7 @@ describe('codecs', () => {
 })
 
 describe('Writer', () => {
-  test('lends its bytes, and gives a large buffer back', () => {
+  test('exposes its bytes as a view, and drops a large buffer on reset', () => {
     const writer = new Writer(4)
     writer.raw(new Uint8Array(3 << 20))
     expect(writer.view().length).toBe(3 << 20)
@@ -251,7 +252,7 @@ describe('Writer', () => {
     expect(writer.buffer.length).toBe(1024)
   })
 
-  test('grows in few steps, and not at all while it has room', () => {
+  test('grows in few steps, and not while it has capacity', () => {
     const writer = new Writer(16)
     const buffers = new Set<Uint8Array>()
     for (let at = 0; at < 10_000; at++) {
@@ -264,7 +265,7 @@ describe('Writer', () => {
     expect(buffers).toContain(writer.buffer)
   })
 
-  test('cuts nothing, whatever room is left', () => {
+  test('writes the same bytes for any initial capacity', () => {
     const three = Uint8Array.of(1, 2, 3)
     const write = (writer: Writer): Uint8Array => {
       writer.byte(7)

@@ -93,7 +93,7 @@ describe.each(allCodecs.map((codec) => [codec.name, codec] as const))('%s', (nam
     }
   })
 
-  test('crosses in both directions unchanged', () => {
+  test('round-trips through protobufjs in both directions', () => {
     // Declared anew: what a codec compiles at its first use is kept.
     const { encode, decode } = freshCodec(codec)
     fc.assert(

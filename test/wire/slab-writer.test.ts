@@ -1,9 +1,10 @@
-// Goal: a piece keeps its bytes, whatever is written behind it. Method: random sizes, and what was written beside them.
+// Goal: a chunk keeps its bytes despite later writes. Method: chunks of random sizes, compared with
+// their input.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { SlabWriter } from '../../src/wire/slab-writer.js'
 
-test('pieces keep what was written into them', () => {
+test('chunks keep their content after later writes', () => {
   const sizes = fc.array(
     fc.oneof(fc.nat(300), fc.integer({ min: 16_000, max: 17_000 }), fc.constant(70_000)),
     { maxLength: 60 },
@@ -23,7 +24,7 @@ test('pieces keep what was written into them', () => {
   )
 })
 
-test('small pieces share memory, and a large one has its own', () => {
+test('small chunks share a slab, and a large one has its own buffer', () => {
   const pieces = new SlabWriter()
   const pieceOf = (length: number): Uint8Array => {
     pieces.begin(length).raw(new Uint8Array(length))

@@ -1,4 +1,5 @@
-// Goal: a server's wish when to be asked again is understood, anything else is none. Method: google.rpc.Status by hand.
+// Goal: a server's RetryInfo delay is parsed, and anything else gives no delay. Method: literal
+// google.rpc.Status messages.
 import { expect, test } from 'vitest'
 import { retryDelayMs } from '../../src/wire/status-details.js'
 

@@ -1,5 +1,5 @@
-// Goal: entries of the v2 API written by hand are those that the table of the message makes, to the byte.
-// Method: random operations through both encoders; long texts of every kind of character too.
+// Goal: the specialized encoder for v2 entries gives the same bytes as the generic codec. Method:
+// random operations through both encoders, including long strings with every kind of character.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { requestId } from '../../src/base/ids.js'
@@ -46,7 +46,7 @@ const nearlyPlain = fc
 const anyId = fc.bigInt({ min: 0n, max: (1n << 64n) - 1n }).map(requestId)
 
 describe('an entry of the v2 API', () => {
-  test('is what the general encoder makes', () => {
+  test('has the same bytes as with the generic encoder', () => {
     fc.assert(
       fc.property(fc.oneof(operation, nearlyPlain), anyId, (drawn, id) => {
         const data = encodeV2Operation(drawn, id)
@@ -56,7 +56,7 @@ describe('an entry of the v2 API', () => {
     )
   })
 
-  test('has each condition of a write, also when it is the only one', () => {
+  test('encodes each write condition, even if it is the only one', () => {
     const conditions: Partial<V2Operation>[] = [
       ...[{ Dir: true }, { PrevValue: 'a' }, { PrevIndex: 7 }, { PrevExist: false }],
       ...[{ Expiration: 7n }, { Wait: true }, { Since: 7 }, { Recursive: true }, { Sorted: true }],
@@ -69,7 +69,7 @@ describe('an entry of the v2 API', () => {
     }
   })
 
-  test('shows its id without being decoded; those of v3 and other bytes show none', () => {
+  test('reveals its id without decoding, unlike v3 entries and other bytes', () => {
     fc.assert(
       fc.property(operation, anyId, (drawn, id) => {
         expect(peekV2RequestId(encodeV2Operation(drawn, id))).toBe(id)
@@ -82,7 +82,7 @@ describe('an entry of the v2 API', () => {
   })
 })
 
-describe('texts', () => {
+describe('strings', () => {
   test('are written as UTF-8 whatever their length', () => {
     fc.assert(
       fc.property(fc.array(text, { maxLength: 5 }), (texts) => {
