@@ -1,6 +1,6 @@
-// Goal: no process ends because a caller does, at whatever moment and in whatever way. Method: every port of a member and
-// of each proxy gets callers that send a part of a request and then close, reset or half-close, while look-ups of names
-// take their time. The seed is in the title (TEST_SEED chooses another); afterwards all must serve.
+// Goal: no aborted request can crash a process. Method: every port of a member and of each proxy
+// gets partial requests followed by a close, reset or half-close, while DNS lookups are slow.
+// Afterwards all must still serve. The seed is in the title; TEST_SEED overrides it.
 import { once } from 'node:events'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect as connectHttp2 } from 'node:http2'
@@ -94,7 +94,7 @@ const PEER = [
   http('GET /members'),
 ]
 
-describeWith(['daemon', 'openssl'], `rude callers, seed ${SEED}`, () => {
+describeWith(['daemon', 'openssl'], `aborted requests, seed ${SEED}`, () => {
   const folder = temporaryFolder('rude-callers')
   const proxies: ProxyProcess[] = []
   const doors: Door[] = []
@@ -222,7 +222,7 @@ describeWith(['daemon', 'openssl'], `rude callers, seed ${SEED}`, () => {
     await closed
   }
 
-  test('end their own connections and nothing else', async () => {
+  test('close only their own connections, and crash no process', async () => {
     const calls = Array.from({ length: CALLS_PER_DOOR }, () => doors).flat()
     const work = async (): Promise<void> => {
       for (let door = calls.pop(); door !== undefined; door = calls.pop()) await call(door)

@@ -1,5 +1,6 @@
-// Goal: clients notice nothing of `--client-threads`, in plain text or over TLS, with gRPC or pages. Method: members with
-// two such threads, with threads on demand, and without; the same requests to both.
+// Goal: `--client-threads` is invisible to clients, with and without TLS, for gRPC and HTTP.
+// Method: the same requests to members with two client threads, with threads on demand, and with
+// none.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -106,7 +107,7 @@ describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', ()
 
   const threadsOf = ({ pid }: MemberProcess): number => readdirSync(`/proc/${pid}/task`).length
 
-  test('has as many threads more', () => {
+  test('starts the configured number of threads', () => {
     expect(threadsOf(memberOf('http 2'))).toBeGreaterThanOrEqual(threadsOf(memberOf('http 0')) + 2)
   })
 
@@ -130,13 +131,13 @@ describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', ()
     expect(member.log()).not.toContain('a client thread failed')
   })
 
-  test.each(SCHEMES)('answers over %s as one without', async (scheme) => {
+  test.each(SCHEMES)('responds over %s like a member without threads', async (scheme) => {
     const expected = await askAll(memberOf(`${scheme} 0`))
     expect(await askAll(memberOf(`${scheme} 2`))).toEqual(expected)
     expect(expected[0]).toBe('0 OK\n')
   })
 
-  test('ends in order beside a client that watches', async () => {
+  test('shuts down gracefully while a client is watching', async () => {
     const member = memberOf('https 2')
     const watched = watchUntil(member, 'seen')
     await ask(member, 'put', 'k', 'seen')

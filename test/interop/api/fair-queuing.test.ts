@@ -12,7 +12,7 @@ const VALUE = 'v'.repeat(32 * 1024)
 const STOPPED = '14 UNAVAILABLE: etcdserver: server stopped'
 const WAITING = { timeout: 20_000 }
 
-describeWith(['daemon'], 'a flood of large puts', () => {
+describeWith(['daemon'], 'a burst of large puts', () => {
   let cluster: Cluster | undefined
   let end = (): void => undefined
   logsOnFailure(() => cluster)
@@ -56,7 +56,7 @@ describeWith(['daemon'], 'a flood of large puts', () => {
     return { member, outcomes: Promise.all(puts), count }
   }
 
-  test.each([0, 2])('is written whole, with %i client threads', async (threads) => {
+  test.each([0, 2])('is applied completely, with %i client threads', async (threads) => {
     // The election timeout extends the request timeout, which a busy machine would reach.
     const flags = [`--client-threads=${threads}`, '--election-timeout=10000']
     const { outcomes, count } = await begin(flags)
@@ -64,7 +64,7 @@ describeWith(['daemon'], 'a flood of large puts', () => {
     expect(await count()).toBe(PUTS)
   })
 
-  test('gets an answer to each put when the member stops', async () => {
+  test('gets a response to every put when the member shuts down', async () => {
     const { member, outcomes, count } = await begin([])
     // A put that has not arrived is ended by its connection.
     const arrived = async (): Promise<number> => {

@@ -1,4 +1,4 @@
-/** The conformance suite h2spec, in full, where its binary is on the path (or named by H2SPEC). */
+/** Runs the whole h2spec conformance suite, if its binary is on PATH or named by H2SPEC. */
 import { spawn, spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { startHelloServer } from '../../net/http2/hello-server.js'

@@ -1,6 +1,6 @@
-// Goal: what is barely HTTP, or none, is answered on the client port as Go's server answers it. Method: the same bytes to
-// a single etcd with --enable-v2 and a single member of ours; the status line, headers and body that come back are
-// compared, dates and counters aside.
+// Goal: the client port responds to malformed HTTP as Go's server does. Method: send the same bytes
+// to etcd with --enable-v2 and to our member, and compare status line, headers and body, except
+// dates and counters.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { exchangeForAnswer } from '../support/clients/raw-http.js'
 import { Cluster } from '../support/cluster.js'
@@ -93,7 +93,7 @@ function comparable(text: string): unknown {
   return masked.split('\r\n\r\n').map((part) => part.split('\r\n').sort())
 }
 
-describeWith(['daemon', 'etcd'], 'heads and bodies as Go reads them', () => {
+describeWith(['daemon', 'etcd'], 'malformed HTTP headers and bodies', () => {
   const clusters: Cluster[] = []
 
   beforeAll(async () => {
@@ -106,7 +106,7 @@ describeWith(['daemon', 'etcd'], 'heads and bodies as Go reads them', () => {
     for (const cluster of clusters) await cluster.destroy()
   })
 
-  test('every one of them is answered alike', async () => {
+  test('get the same responses as from etcd', async () => {
     const urls = clusters.map(({ members }) => members[0]?.clientUrl ?? '')
     const [expected, actual] = await Promise.all(
       urls.map(async (url) => {

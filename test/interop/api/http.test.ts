@@ -1,5 +1,6 @@
-// Goal: what curl, Prometheus and orchestrators ask on the client and peer ports is answered as etcd answers. Method: the
-// same raw requests to a single etcd 3.7 and a single member of ours. Then the ports' manners: two protocols on one, garbage, ports that are taken, flags that are wrong.
+// Goal: HTTP requests of curl, Prometheus and orchestrators get etcd's responses on the client and
+// peer ports. Method: the same raw requests to etcd 3.7 and to our member; then two protocols on
+// one port, garbage input, ports in use and invalid flags.
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { createServer } from 'node:net'
@@ -89,7 +90,7 @@ const peerRequests: readonly (readonly [target: string, method?: string])[] = [
   ['/raft'],
 ]
 
-describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'HTTP as etcd speaks it', () => {
+describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'HTTP compatibility with etcd', () => {
   let theirs: Cluster
   let ours: Cluster
   logsOnFailure(() => ours)
@@ -197,7 +198,7 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'HTTP as etcd speaks it', () => 
     }
   })
 
-  test('garbage and half requests on a socket harm no other client', async () => {
+  test('garbage and partial requests do not affect other clients', async () => {
     const { clientUrl, options } = memberOf(ours)
     const client = new V3Client(clientUrl)
     try {
@@ -220,7 +221,7 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'HTTP as etcd speaks it', () => 
 })
 
 describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'the host whitelist', () => {
-  test('refuses other names with the page of etcd, and lets the named one through', async () => {
+  test("rejects unlisted hosts with etcd's response, and allows the listed one", async () => {
     const flags = ['--host-whitelist', 'good.example']
     const clusters: Cluster[] = []
     try {
@@ -249,7 +250,7 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'the host whitelist', () => {
   })
 })
 
-describeWith(['daemon'], 'a start that cannot succeed', () => {
+describeWith(['daemon'], 'a failed start', () => {
   const run = (flags: readonly string[]): { text: string; status: number | null } => {
     const [program, ...first] = OURS
     const cwd = temporaryFolder('refused')
@@ -263,7 +264,7 @@ describeWith(['daemon'], 'a start that cannot succeed', () => {
   }
 
   for (const which of ['client', 'peer'] as const) {
-    test(`a ${which} port that is taken ends it with code 1 and the reason`, async () => {
+    test(`exits with code 1 and the reason if the ${which} port is in use`, async () => {
       const holder = createServer()
       await new Promise<void>((resolve) => holder.listen(0, '127.0.0.1', resolve))
       try {
@@ -285,13 +286,13 @@ describeWith(['daemon'], 'a start that cannot succeed', () => {
     })
   }
 
-  test('an unknown flag ends it with code 2 and names the flag', () => {
+  test('exits with code 2 and names an unknown flag', () => {
     const { text, status } = run(['--no-such-flag'])
     expect(text).toContain('flag provided but not defined: -no-such-flag')
     expect(status).toBe(2)
   })
 
-  test('a conflict of flags ends it with code 1 and says which', () => {
+  test('exits with code 1 and explains conflicting flags', () => {
     const { text, status } = run(['--initial-cluster', 'other=http://127.0.0.1:1'])
     expect(text).toContain(`couldn't find local name`)
     expect(status).toBe(1)

@@ -1,6 +1,6 @@
-// Goal: whatever a client of the JSON gateway sends, it is answered as by etcd 3.7. Method: random requests made from
-// the description of the API, each to a single etcd 3.7 and to a single member of ours; status, headers and body are
-// compared, ids and terms aside. GATEWAY_REQUESTS=20000 explores other requests, from the test seed.
+// Goal: the JSON gateway responds to any request as etcd 3.7 does. Method: send random requests
+// generated from the API description to etcd 3.7 and to our member, and compare status, headers and
+// body, except ids and terms. GATEWAY_REQUESTS=20000 explores other requests, from the test seed.
 import { Agent, request as send } from 'node:http'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Prng } from '../../simulation/world/prng.js'
@@ -113,7 +113,7 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'random requests to the JSON gat
     for (const cluster of clusters) await cluster.destroy()
   })
 
-  test('are answered as by etcd 3.7', { timeout: 3_600_000 }, async () => {
+  test('get the same responses as from etcd 3.7', { timeout: 3_600_000 }, async () => {
     const urls = clusters.map(({ members }) => members[0]?.clientUrl ?? '')
     const api = (await (await fetch(`${urls[1]}/v3/openapi.json`)).json()) as OpenApi
     const requests = new GatewayRequests(api, new Prng(SEED))

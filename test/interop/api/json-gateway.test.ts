@@ -1,5 +1,6 @@
-// Goal: the v3 API as JSON over HTTP is answered as etcd 3.7's gateway answers it. Method: the same requests, one after the
-// other, to a single etcd 3.7 and a single member of ours; status, headers and body are compared, ids and terms aside.
+// Goal: the JSON gateway responds as that of etcd 3.7 does. Method: send the same sequence of
+// requests to etcd 3.7 and to our member, and compare status, headers and body, except ids and
+// terms.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
 import { plainJson } from '../support/plain-json.js'
@@ -167,7 +168,7 @@ describeWith(['daemon', 'etcd-3.7'], 'the JSON gateway', () => {
     for (const cluster of clusters) await cluster.destroy()
   })
 
-  test('every request is answered as by etcd 3.7', async () => {
+  test('responds to every request as etcd 3.7 does', async () => {
     const [expected, actual] = await Promise.all(
       clusters.map(async ({ members }) => {
         const url = members[0]?.clientUrl ?? ''

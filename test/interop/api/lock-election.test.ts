@@ -1,6 +1,6 @@
-// Goal: clients of the Lock and Election services cannot tell whose members they talk to. Method: the same session of
-// two clients that compete through different members, on three members of etcd 3.5, on three of ours, and on ours
-// through a gRPC proxy.
+// Goal: clients of the Lock and Election services cannot tell our members from etcd's. Method: two
+// clients compete through different members, on three members of etcd 3.5, on three of ours, and on
+// ours through a gRPC proxy.
 import * as grpc from '@grpc/grpc-js'
 import * as protoLoader from '@grpc/proto-loader'
 import { expect, test } from 'vitest'
@@ -128,7 +128,7 @@ async function sessionOn(kind: MemberKind, hasProxy = false): Promise<readonly s
 }
 
 describeWith(['daemon', 'etcd-3.5', 'etcdctl'], 'the Lock and Election services', () => {
-  test('answer as those of etcd 3.5, directly and through a gRPC proxy', async () => {
+  test('respond as in etcd 3.5, directly and through a gRPC proxy', async () => {
     const theirs = await sessionOn('etcd-3.5')
     expect(theirs).toContain('second lock: l/<lease> ')
     expect(await sessionOn('ours', true)).toEqual(theirs)

@@ -1,6 +1,6 @@
-// Goal: whatever is sent to a port that speaks something else, the member goes on, and where etcd answers, ours answers the
-// same. Method: bytes of several sorts on new connections to the client and peer ports, plain and TLS, of Debian's etcd and
-// of ours; then a write.
+// Goal: a member survives input in the wrong protocol, and responds as etcd does. Method: send
+// several kinds of bytes to the client and peer ports of Debian's etcd and of ours, with and
+// without TLS; then write a key.
 import { readFileSync, rmSync } from 'node:fs'
 import { connect as connectTls } from 'node:tls'
 import { expect, test } from 'vitest'
@@ -53,8 +53,8 @@ const ready = async (cluster: Cluster, flags: readonly string[] = []): Promise<v
   })
 }
 
-describeWith(['daemon', 'etcd', 'etcdctl'], 'bytes that nobody asked for', () => {
-  test('on plain ports', async () => {
+describeWith(['daemon', 'etcd', 'etcdctl'], 'unexpected bytes', () => {
+  test("on plaintext ports get etcd's responses, and the member keeps serving", async () => {
     const said: Record<string, string>[] = []
     for (const kind of ['etcd', 'ours'] as const) {
       const cluster = await Cluster.start({ name: 'garbage', kinds: [kind] })
@@ -83,7 +83,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'bytes that nobody asked for', () =>
     expect(said[1]).toEqual(said[0])
   })
 
-  test('on TLS ports, and inside TLS', async () => {
+  test('on TLS ports, and inside TLS, leave the member serving', async () => {
     const folder = temporaryFolder('garbage-tls')
     const authority = await Authority.create(folder)
     const { certFile, keyFile } = await authority.issue('server')

@@ -1,6 +1,7 @@
-// Goal: one watch stream says the same on ours and on etcd 3.5: progress that waits for every start, silence after a
-// compaction, catching up in one response or in fragments, and events after the client's last request. Method: the same
-// session on both; the responses of each watch are compared in their order. The last part goes through our gRPC proxy too.
+// Goal: a watch stream behaves as in etcd 3.5: progress notifications wait for all start revisions,
+// compacted watches go silent, catch-up arrives whole or in fragments, and events continue after a
+// half-close. Method: run one session on both, and compare each watch's responses in order. The
+// last part also runs through our gRPC proxy.
 import { Client, type ClientDuplexStream, credentials } from '@grpc/grpc-js'
 import { afterAll, expect, test } from 'vitest'
 import * as rpc from '../../../src/wire/rpc.js'
@@ -124,7 +125,7 @@ async function play(address: string): Promise<ReadonlyMap<number, string[]>> {
   }
 }
 
-describeWith(['etcd-3.5', 'daemon'], 'a session of watches', () => {
+describeWith(['etcd-3.5', 'daemon'], 'a watch session', () => {
   const clusters: Cluster[] = []
   const start = async (kind: MemberKind): Promise<string> => {
     const cluster = await Cluster.start({ name: `watch-session-${kind}`, kinds: [kind] })
@@ -133,13 +134,13 @@ describeWith(['etcd-3.5', 'daemon'], 'a session of watches', () => {
   }
   afterAll(() => Promise.all(clusters.map((cluster) => cluster.destroy())))
 
-  test('is the same on both', async () => {
+  test('gets the same responses as from etcd 3.5', async () => {
     const [theirs, ours] = [await play(await start('etcd-3.5')), await play(await start('ours'))]
     expect(ours.size).toBe(6)
     expect(ours).toEqual(theirs)
   })
 
-  test('goes on through our proxy after the last request', async () => {
+  test('continues through our proxy after a half-close', async () => {
     const [, cluster] = clusters
     const address = `127.0.0.1:${await freePort()}`
     const members = ['--endpoints', cluster?.endpoints.join() ?? '']

@@ -1,5 +1,6 @@
-// Goal: browsers reach the v3 API by web socket as they do with etcd 3.7. Method: the same sessions with a single etcd 3.7
-// and a single member of ours; what the client gets is compared. Then what only ours does, or must not.
+// Goal: browsers reach the v3 API over WebSockets as with etcd 3.7. Method: compare what the client
+// gets in the same sessions with etcd 3.7 and with our member; then test behaviour that only ours
+// has.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { OPCODE, WebSocketClient } from '../support/clients/web-socket.js'
 import { Cluster } from '../support/cluster.js'
@@ -82,7 +83,7 @@ const sessions: Readonly<Record<string, Session>> = {
   },
 }
 
-describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'web sockets', () => {
+describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'WebSockets', () => {
   let [ours, theirs]: (Cluster | undefined)[] = []
   beforeAll(async () => {
     ours = await Cluster.start({ name: 'ws-ours', kinds: ['ours'] })
@@ -110,21 +111,21 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'web sockets', () => {
   test.each([
     ['/health', {}],
     ['/v3/watch', { 'Sec-WebSocket-Version': '8' }],
-  ])('no upgrade: %s %j', async (path, headers) => {
+  ])('the upgrade is rejected as by etcd: %s %j', async (path, headers) => {
     const refusal = (of: Cluster | undefined): Promise<string> =>
       WebSocketClient.open(`${urlOf(of)}${path}`, headers).then(String, String)
     expect(await refusal(ours)).toBe(await refusal(theirs))
   })
 
-  describe('beyond etcd', () => {
-    test('a method with one request answers without waiting for the end', async () => {
+  describe("behaviour beyond etcd's", () => {
+    test('a unary method responds without waiting for the end of the input', async () => {
       const client = await WebSocketClient.open(`${urlOf(ours)}/v3/kv/put`)
       client.send('{"key":"Yg==","value":"YQ=="}')
       await until('the end', () => client.isEnded)
       expect(client.texts).toEqual([expect.stringContaining('"revision":')])
     })
 
-    test('a request that is no JSON ends the stream with the reason', async () => {
+    test('a request with invalid JSON ends the stream with the reason', async () => {
       const client = await WebSocketClient.open(`${urlOf(ours)}/v3/watch`)
       client.send('{"create_request":{"key":"YQ=="}')
       client.send('x')
@@ -132,7 +133,7 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'web sockets', () => {
       expect(client.texts.at(-1)).toContain("invalid character 'x' after object key:value pair")
     })
 
-    test('a snapshot comes in messages', async () => {
+    test('a snapshot arrives in several messages', async () => {
       const client = await WebSocketClient.open(`${urlOf(ours)}/v3/maintenance/snapshot`)
       client.send('{}')
       await until('the end', () => client.isEnded)
@@ -141,14 +142,14 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'web sockets', () => {
     })
   })
 
-  test('a message beyond the limit of requests ends the connection', async () => {
+  test('an oversized message closes the connection with status 1009', async () => {
     const client = await WebSocketClient.open(`${urlOf(ours)}/v3/watch`)
     client.frame(OPCODE.text, Buffer.alloc(10_000_000, ' '))
     await until('the end', () => client.isEnded)
     expect(client.closedWith).toBe(1009)
   })
 
-  test('a request that only offers another protocol is answered as it is', async () => {
+  test('an upgrade offer for another protocol is ignored', async () => {
     const { request } = await import('node:http')
     const headers = {
       Connection: 'Upgrade, HTTP2-Settings',
