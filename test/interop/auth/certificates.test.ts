@@ -1,5 +1,6 @@
-// Goal: with --client-cert-auth a certificate is its user, as on etcd. Method: one member of etcd 3.5 and one of ours, with
-// the same users, are asked by clients whose certificates name a user, a stranger and no one, with and without a token.
+// Goal: with --client-cert-auth, a certificate identifies its user as in etcd. Method: etcd 3.5 and
+// our member have the same users; client certificates name a user, an unknown user or nobody, with
+// and without a token.
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { request } from 'node:https'
 import { join } from 'node:path'
@@ -18,7 +19,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
 
 const A = { key: Buffer.from('a') }
 
-describeWith(['daemon', 'etcd-3.5'], 'certificates as users', () => {
+describeWith(['daemon', 'etcd-3.5'], 'certificate authentication', () => {
   /** The answer to each client, by who asks for what. */
   async function answersOf(kind: MemberKind, authority: Authority): Promise<readonly unknown[]> {
     const issue = (name: string) => authority.issue(`${kind}-${name}`, name, 'localhost')
@@ -112,7 +113,7 @@ describeWith(['daemon', 'etcd-3.5'], 'certificates as users', () => {
     }
   }
 
-  test('are answered as on etcd', async () => {
+  test('gives the same responses as etcd', async () => {
     const authority = await Authority.create(folder)
     const theirs = await answersOf('etcd-3.5', authority)
     expect(theirs[0]).toMatchObject({ count: '0' })

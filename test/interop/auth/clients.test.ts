@@ -1,6 +1,6 @@
-// Goal: programs that name a user once work on under it, whatever becomes of their tokens. Method: the clients of Go,
-// Node.js and Python on three members whose tokens end after a second without use, while users change and the leader
-// dies; once with simple tokens, once with JSON Web Tokens that all members can verify.
+// Goal: clients that are given credentials once keep working when their tokens expire. Method: Go,
+// Node.js and Python clients on three members whose tokens expire after one idle second, while
+// users change and the leader is killed; with simple tokens and with JWTs.
 import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
@@ -74,11 +74,11 @@ with ann.lock('a/python-lock', ttl=10):
 refused(lambda: client('ann', 'wrong'))
 `
 
-describeWith(['daemon', 'etcdctl'], 'clients with a user name', () => {
+describeWith(['daemon', 'etcdctl'], 'authenticated clients', () => {
   describe.each([
     ['simple', ['--auth-token-ttl', '2']],
     ['jwt', ['--auth-token', `jwt,sign-method=HS256,priv-key=${secretFile},ttl=2s`]],
-  ] as const)('and %s tokens', (title, flags) => {
+  ] as const)('with %s tokens', (title, flags) => {
     let cluster: Cluster
     logsOnFailure(() => cluster)
     const root = (line: string): Promise<string> =>
@@ -89,7 +89,7 @@ describeWith(['daemon', 'etcdctl'], 'clients with a user name', () => {
     })
     afterAll(() => cluster?.destroy())
 
-    test('etcd3 of npm', async () => {
+    test("npm's etcd3 authenticates, and is held to its permissions", async () => {
       const auth = { username: 'ann', password: 'hers' }
       const client = new Etcd3({ hosts: [...cluster.endpoints], auth })
       try {
@@ -110,7 +110,7 @@ describeWith(['daemon', 'etcdctl'], 'clients with a user name', () => {
     })
 
     describeWith(['go-client'], 'Go', () => {
-      test('clientv3 goes on over ended tokens, changed users and a dead leader', async () => {
+      test('clientv3 survives expired tokens, user changes and a killed leader', async () => {
         const addresses = cluster.endpoints.map((url) => new URL(url).host).join(',')
         const flags = ['-user=ann:hers', '-for=15s']
         // One writes all the time, the other lets its token end between two writes.
@@ -129,7 +129,7 @@ describeWith(['daemon', 'etcdctl'], 'clients with a user name', () => {
     })
   })
 
-  test('etcdctl through a gRPC proxy has the rights of its user', async () => {
+  test('etcdctl through a gRPC proxy has the permissions of its user', async () => {
     const cluster = await startProtected('auth-clients-proxy', ['ours'], [])
     const address = `127.0.0.1:${await freePort()}`
     const member = new URL(cluster.endpoints[0] ?? '').host
@@ -163,7 +163,7 @@ describeWith(['daemon', 'etcdctl'], 'clients with a user name', () => {
 
   // It does not get another token by itself, so its own must last, and it sends one over TLS only.
   describeWith(['python3-etcd3', 'openssl'], 'in Python', () => {
-    test('etcd3', async () => {
+    test('etcd3 authenticates, and is held to its permissions', async () => {
       const cluster = await startProtected('auth-clients-python', ['ours'], [])
       const authority = await Authority.create(cluster.folder)
       const { certFile, keyFile } = await authority.issue('localhost', 'localhost', 'localhost')

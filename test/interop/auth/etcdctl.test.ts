@@ -1,6 +1,6 @@
-// Goal: an operator who turns authentication on with etcdctl, and users who work under it, see what they see on etcd.
-// Method: one long session of each etcdctl from 3.4 to 3.7, each on an etcd 3.7 and on a member of ours at the same ports;
-// output and exit code of every command are compared. INTEROP_LONG=true adds those of 3.5 and 3.6.
+// Goal: enabling and using authentication with etcdctl looks the same as with etcd. Method: run one
+// long session against etcd 3.7 and against our member on the same ports, and compare the output
+// and exit code of every command. It uses etcdctl 3.4 and 3.7; INTEROP_LONG=true adds 3.5 and 3.6.
 import { beforeAll, expect, test } from 'vitest'
 import { ETCDCTL_35, ETCDCTL_36, ETCDCTL_37 } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
@@ -99,7 +99,7 @@ function compare(program: string | undefined, more: readonly Step[]): void {
     ours = await runTranscript('ours', place, all, program === undefined ? {} : { program })
   }, 400_000)
 
-  test('every command says what it says on etcd', () => {
+  test('every command has the same output as with etcd', () => {
     const differences = all.flatMap(({ line }, at) =>
       ours[at] === theirs[at] ? [] : [{ line, theirs: theirs[at], ours: ours[at] }],
     )

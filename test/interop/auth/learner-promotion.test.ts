@@ -1,16 +1,17 @@
-// Goal: with authentication on, a learner is promoted through a follower of ours while etcd leads. Method: etcdctl as root.
+// Goal: with authentication enabled, a learner can be promoted through our follower while etcd
+// leads. Method: etcdctl as root.
 import { afterAll, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { describeWith } from '../support/requirements.js'
 import { until } from '../support/until.js'
 
-describeWith(['etcd-3.7', 'etcdctl', 'daemon'], 'a leader of etcd with users', () => {
+describeWith(['etcd-3.7', 'etcdctl', 'daemon'], 'an etcd leader with authentication', () => {
   let cluster: Cluster
   logsOnFailure(() => cluster)
   afterAll(() => cluster?.destroy())
 
-  test('takes a promotion that a follower passes on', async () => {
+  test('accepts a promotion that our follower forwards', async () => {
     cluster = await Cluster.start({ name: 'promotion', kinds: ['etcd-3.7', 'ours'] })
     const [leader, at] = cluster.members
     if (leader === undefined || at === undefined) throw new Error('no members')

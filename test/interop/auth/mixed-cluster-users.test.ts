@@ -1,6 +1,6 @@
-// Goal: users and roles are one in a cluster of all kinds of members, whichever member is asked to change them, and what they
-// forbid is written by none. Method: a cluster of two versions of etcd and ours; each makes a user and a role, and all
-// tell the same; with authentication on, users write through each member; then HashKV must agree.
+// Goal: all members of a mixed cluster agree on users and roles, whichever member changes them, and
+// all enforce them. Method: in a cluster of two etcd versions and ours, each member creates a user
+// and a role; with authentication enabled, users write through each member; then HashKV must agree.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
@@ -8,11 +8,13 @@ import type { MemberKind, MemberProcess } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 import { until } from '../support/until.js'
 
-describeWith(['etcd', 'etcd-3.5', 'etcdctl', 'daemon'], 'users among members of all kinds', () =>
+describeWith(['etcd', 'etcd-3.5', 'etcdctl', 'daemon'], 'users in a mixed cluster', () =>
   users(['etcd', 'etcd-3.5', 'ours']),
 )
-describeWith(['etcd-3.5', 'etcd-3.6', 'etcdctl', 'daemon'], 'users beside 3.5 and 3.6', () =>
-  users(['etcd-3.5', 'etcd-3.6', 'ours']),
+describeWith(
+  ['etcd-3.5', 'etcd-3.6', 'etcdctl', 'daemon'],
+  'users in a cluster with etcd 3.5 and 3.6',
+  () => users(['etcd-3.5', 'etcd-3.6', 'ours']),
 )
 
 function users(kinds: readonly MemberKind[]): void {
@@ -23,7 +25,7 @@ function users(kinds: readonly MemberKind[]): void {
   })
   afterAll(() => cluster?.destroy())
 
-  test('each member makes users and roles, and all know them', async () => {
+  test('users and roles created through any member are visible on all', async () => {
     for (const at of cluster.members) {
       const [user, role, key] = [`of-${at.name}`, `r-${at.name}`, `${at.name}/`]
       await cluster.ctl(['user', 'add', `${user}:secret`], { at })
@@ -44,7 +46,7 @@ function users(kinds: readonly MemberKind[]): void {
     expect([...told][0]).toContain('KV Write:\n\t[ours3/, ours30) (prefix ours3/)')
   })
 
-  test('with authentication on, a user writes its own keys through each member, and no others', async () => {
+  test('with authentication enabled, a user can write only its own keys through each member', async () => {
     // A password that is given to 3.5 would not be known to all.
     for (const args of [
       ['user', 'add', 'root:root'],
@@ -75,7 +77,7 @@ function users(kinds: readonly MemberKind[]): void {
 }
 
 for (const theirs of ['etcd', 'etcd-3.5'] as const)
-  describeWith([theirs, 'etcdctl', 'daemon'], `tokens among ours and ${theirs}`, () => {
+  describeWith([theirs, 'etcdctl', 'daemon'], `tokens in a cluster with ${theirs}`, () => {
     let cluster: Cluster
     logsOnFailure(() => cluster)
     beforeAll(async () => {
@@ -90,7 +92,7 @@ for (const theirs of ['etcd', 'etcd-3.5'] as const)
       return (await response.json()) as object
     }
 
-    test('a token that one member gave is good at all, until its user goes', async () => {
+    test('a token from one member is valid on all, until its user is deleted', async () => {
       for (const args of ['user add root:r', 'user grant-role root root', 'user add ann:a'])
         await cluster.ctl(args.split(' '))
       await cluster.ctl(['user', 'grant-role', 'ann', 'root'])

@@ -1,6 +1,6 @@
-// Goal: who may do what, and the words in which others are refused, are those of etcd 3.7; where 3.4 answers otherwise is
-// known. Method: every caller of a table asks an etcd and a member of ours for the same, in the same order; answers must be
-// equal, ids, times and tokens aside. Once with simple tokens and once with JSON Web Tokens.
+// Goal: permissions and their error texts are those of etcd 3.7, with known differences from 3.4.
+// Method: every caller in a table sends the same requests to etcd and to our member; responses must
+// be equal except for ids, times and tokens. It runs with simple tokens and with JWTs.
 import { generateKeyPairSync } from 'node:crypto'
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -98,14 +98,14 @@ const isFor34 = ({ who, name, request }: AuthStep): boolean =>
     ? PREPARATION.some((step) => step.request === request)
     : !(name === 'KV/Compact' && who === 'no one')
 
-describe('the table', () => {
-  test('asks at least 250 times', () => {
+describe('the permission matrix', () => {
+  test('has at least 250 requests', () => {
     expect(AUTH_STEPS.length).toBeGreaterThanOrEqual(250)
   })
 })
 
 for (const kind of ['etcd-3.7', 'etcd'] as const)
-  describeWith(['daemon', kind], `who may do what beside ${kind}`, () => {
+  describeWith(['daemon', kind], `permissions compared with ${kind}`, () => {
     describe.each([
       ['simple', 'simple'],
       ['JSON Web', `jwt,sign-method=RS256,priv-key=${keyFile},ttl=1h`],
@@ -134,7 +134,7 @@ for (const kind of ['etcd-3.7', 'etcd'] as const)
         return found
       }
 
-      test('everyone is answered as on etcd', async () => {
+      test('every caller gets the same responses as from etcd', async () => {
         const found = [...(await differences(PREPARATION))]
         for (const side of sides) await side.logIn()
         found.push(...(await differences(AUTH_STEPS)), ...(await differences(CHANGES)))

@@ -1,5 +1,5 @@
-// Goal: what each port lets in is what etcd 3.5 lets in, before the member has joined and behind it. Method: the same
-// flags and the same client for both programs; what the client says must be equal.
+// Goal: each port accepts the same clients as in etcd 3.5, before and after the member has joined.
+// Method: the same flags and client for both programs; the client's output must be equal.
 import { execFile } from 'node:child_process'
 import { existsSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
@@ -60,7 +60,7 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl-3.5', 'openssl'], 'the ports of a m
   const serves = (member: MemberProcess): Promise<boolean> =>
     untilReady('it serves', async () => (await ask(member.clientUrl, ['put', 'a', 'b'])) === 'OK')
 
-  test('a client that comes before the member has joined gets a deadline', async () => {
+  test('a request times out until the member has joined', async () => {
     const others = `,gone=http://127.0.0.1:${await freePort()}`
     for (const kind of ['etcd-3.5', 'ours'] as const) {
       const member = await start(kind, { name: 'early', others })
@@ -71,7 +71,7 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl-3.5', 'openssl'], 'the ports of a m
     }
   })
 
-  test('the API is on a peer port in plain text, and not over TLS', async () => {
+  test('the peer port serves the client API in plaintext, but not over TLS', async () => {
     const { cert, key, ca } = files
     const flags = ['--peer-cert-file', cert, '--peer-key-file', key, '--peer-trusted-ca-file', ca]
     for (const kind of ['etcd-3.5', 'ours'] as const) {
@@ -86,7 +86,7 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl-3.5', 'openssl'], 'the ports of a m
     }
   })
 
-  test('http and https share an address for clients', async () => {
+  test('http and https client URLs can share an address', async () => {
     const shared = `127.0.0.1:${await freePort()}`
     const both = `http://${shared},https://${shared}`
     const certificate = ['--cert-file', files.cert, '--key-file', files.key]
@@ -99,7 +99,7 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl-3.5', 'openssl'], 'the ports of a m
     }
   })
 
-  test('a taken port ends the start before anything is written', async () => {
+  test('a port in use fails the start before anything is written', async () => {
     const sitting = createServer()
     const port = await freePort()
     await new Promise<void>((resolve) => sitting.listen(port, '127.0.0.1', resolve))

@@ -1,6 +1,6 @@
-// Goal: the same callers get in as with etcd 3.5, but for differences that are meant. Method: members of both kinds with the
-// same settings; certificates of every kind, hosts, users and paths at each of their ports. What differs must be in
-// docs/operate/security.md with its reason, and what is there must differ.
+// Goal: the same clients are accepted as by etcd 3.5, except for intended differences. Method: try
+// every kind of certificate, host, user and path on each port of both programs. The observed
+// differences must be exactly those that docs/operate/security.md explains.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -64,7 +64,7 @@ interface House {
   readonly urls: Readonly<Record<Door['side'], string>>
 }
 
-describeWith(['daemon', 'etcd-3.5'], 'who gets in', () => {
+describeWith(['daemon', 'etcd-3.5'], 'TLS client verification', () => {
   const folder = temporaryFolder('who-gets-in')
   const houses = new Map<string, House>()
   let visitors: Visitors
@@ -214,7 +214,7 @@ describeWith(['daemon', 'etcd-3.5'], 'who gets in', () => {
     return given
   }
 
-  test('as on etcd 3.5, but for what docs/operate/security.md says', async () => {
+  test('matches etcd 3.5, except as documented in docs/operate/security.md', async () => {
     const all = cases()
     expect(all.length).toBeGreaterThan(200)
     const [theirs, ours] = [await answers('etcd-3.5', all), await answers('ours', all)]

@@ -1,6 +1,6 @@
-// Goal: over TLS, a client that speaks HTTP/2 gets etcd's HTTP pages beside gRPC; in plain text it does not. Method:
-// the same curl commands to a single etcd and a single member of ours, each over HTTP/1.1 and HTTP/2; then gRPC and
-// pages on one connection, a long poll, and the ports that serve one of the two only.
+// Goal: HTTP/2 clients reach the HTTP endpoints alongside gRPC over TLS, but not in plaintext.
+// Method: the same curl commands to etcd and to our member over HTTP/1.1 and HTTP/2; then gRPC and
+// HTTP on one connection, a long poll, and single-protocol ports.
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { connect } from 'node:http2'
@@ -89,7 +89,7 @@ const comparable = ({ status, type, body }: Page, url: string): object => ({
     .join('\n'),
 })
 
-describeWith(['daemon', 'etcd'], `HTTP pages over TLS${hasCurl ? '' : ' (no curl)'}`, () => {
+describeWith(['daemon', 'etcd'], `HTTP endpoints over TLS${hasCurl ? '' : ' (no curl)'}`, () => {
   const folder = temporaryFolder('pages-certificates')
   let authority: Authority
   let server: CertificateFiles
@@ -127,7 +127,7 @@ describeWith(['daemon', 'etcd'], `HTTP pages over TLS${hasCurl ? '' : ' (no curl
     rmSync(folder, { recursive: true, force: true })
   })
 
-  test.runIf(hasCurl)('curl gets the pages over HTTP/2 without being told anything', async () => {
+  test.runIf(hasCurl)('curl negotiates HTTP/2 by default, and reaches the endpoints', async () => {
     const url = urlOf(ours)
     expect(await ask(`${url}/health`)).toEqual({
       version: '2',
@@ -142,7 +142,7 @@ describeWith(['daemon', 'etcd'], `HTTP pages over TLS${hasCurl ? '' : ' (no curl
   })
 
   test.runIf(hasCurl)(
-    'v2 and every other page are those of etcd, over either protocol',
+    'v2 and all other endpoints match etcd over HTTP/1.1 and HTTP/2',
     async () => {
       for (const protocol of ['--http2', '--http1.1']) {
         for (const [path, ...args] of requests) {
@@ -162,7 +162,7 @@ describeWith(['daemon', 'etcd'], `HTTP pages over TLS${hasCurl ? '' : ' (no curl
     },
   )
 
-  test.runIf(hasCurl)('a long poll over HTTP/2 ends with the change', async () => {
+  test.runIf(hasCurl)('a long poll over HTTP/2 returns the event', async () => {
     const url = `${urlOf(ours)}/v2/keys/polled`
     const poll = curl(['--cacert', authority.caFile, '-N', `${url}?wait=true`])
     let isThere = false
@@ -182,7 +182,7 @@ describeWith(['daemon', 'etcd'], `HTTP pages over TLS${hasCurl ? '' : ' (no curl
     })
   })
 
-  test('gRPC and pages share one connection', async () => {
+  test('gRPC and HTTP requests share one connection', async () => {
     const session = connect(urlOf(ours), { rejectUnauthorized: false })
     const read = (headers: Record<string, string>, body?: Buffer): Promise<string> =>
       new Promise((resolve, reject) => {
@@ -221,7 +221,7 @@ describeWith(['daemon', 'etcd'], `HTTP pages over TLS${hasCurl ? '' : ' (no curl
     }
   })
 
-  test.runIf(hasCurl)('in plain text HTTP/2 is gRPC alone, here as there', async () => {
+  test.runIf(hasCurl)('plaintext HTTP/2 serves only gRPC, as in etcd', async () => {
     for (const kind of ['etcd', 'ours'] as const) {
       const cluster = await Cluster.start({ name: `pages-plain-${kind}`, kinds: [kind] })
       try {
@@ -235,21 +235,24 @@ describeWith(['daemon', 'etcd'], `HTTP pages over TLS${hasCurl ? '' : ' (no curl
     }
   })
 
-  test.runIf(hasCurl)('a port for HTTP alone and one for gRPC alone keep apart', async () => {
-    const port = await freePort()
-    const pagesUrl = `https://127.0.0.1:${port}`
-    const split = new Cluster({
-      name: 'pages-split',
-      scheme: 'https',
-      flags: [...flags(), '--listen-client-http-urls', pagesUrl],
-    })
-    try {
-      await split.startAll(['ours'])
-      await answering(pagesUrl)
-      expect(await ask(`${pagesUrl}/health`)).toMatchObject({ status: 200 })
-      expect(await ask(`${urlOf(split)}/health`)).toMatchObject({ status: 415, version: '2' })
-    } finally {
-      await split.destroy()
-    }
-  })
+  test.runIf(hasCurl)(
+    'with a separate HTTP port, the gRPC port rejects HTTP requests',
+    async () => {
+      const port = await freePort()
+      const pagesUrl = `https://127.0.0.1:${port}`
+      const split = new Cluster({
+        name: 'pages-split',
+        scheme: 'https',
+        flags: [...flags(), '--listen-client-http-urls', pagesUrl],
+      })
+      try {
+        await split.startAll(['ours'])
+        await answering(pagesUrl)
+        expect(await ask(`${pagesUrl}/health`)).toMatchObject({ status: 200 })
+        expect(await ask(`${urlOf(split)}/health`)).toMatchObject({ status: 415, version: '2' })
+      } finally {
+        await split.destroy()
+      }
+    },
+  )
 })

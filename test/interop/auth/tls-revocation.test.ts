@@ -1,6 +1,7 @@
-// Goal: who shows a revoked certificate is refused, by clients' and peers' listeners and by the gRPC proxy, as etcd does it.
-// Method: an authority of openssl's; Debian's etcdctl with a good and a revoked certificate at a member or proxy of either
-// kind while the list is changed under it, the same table for both; then a cluster of both kinds with a revoked member.
+// Goal: client listeners, peer listeners and the gRPC proxy reject revoked certificates as etcd
+// does. Method: Debian's etcdctl connects with a valid and a revoked certificate while the CRL
+// changes, to both kinds of member and proxy; then a mixed cluster runs with a revoked member.
+// openssl provides the CA.
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
@@ -97,7 +98,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'certificate revocation',
   ]
 
   for (const kind of KINDS) {
-    test(`clients of ${kind}`, async () => {
+    test(`a member of ${kind} checks clients against the current CRL`, async () => {
       const own = join(folder, kind)
       const peerUrl = `http://127.0.0.1:${await freePort()}`
       const member = new MemberProcess({
@@ -118,7 +119,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'certificate revocation',
       }
     })
 
-    test(`clients of a gRPC proxy of ${kind}`, async () => {
+    test(`a gRPC proxy of ${kind} checks clients against the current CRL`, async () => {
       const cluster = await Cluster.start({ name: 'revocation-proxy', kinds: ['ours'] })
       const address = `127.0.0.1:${await freePort()}`
       const at = ['--listen-addr', address, '--endpoints', new URL(cluster.endpoints[0] ?? '').host]
@@ -135,7 +136,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'certificate revocation',
   }
 
   for (const revoked of KINDS) {
-    test(`what a member of ${revoked} with a revoked certificate dials is refused`, async () => {
+    test(`peers reject connections from a member of ${revoked} with a revoked certificate`, async () => {
       // Members of ours send the authority along, so its own number must not be in this list.
       const peerAuthority = new OpensslAuthority(join(folder, `peers-${revoked}`))
       const shown = ['first', 'second', 'third'].map((name) => peerAuthority.issue(name))

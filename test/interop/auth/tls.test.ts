@@ -90,7 +90,7 @@ for (const kinds of [['ours', 'ours', 'ours'] as const, ['etcd', 'ours', 'ours']
       expect(list.split('\n')).toHaveLength(3)
     })
 
-    test('etcdctl without a certificate, or with one of another CA, is refused', async () => {
+    test('etcdctl is rejected without a certificate, or with one from another CA', async () => {
       const without = await refused(['--cacert', authority.caFile, 'get', 'over'])
       expect(without).toMatchObject({ code: 1, stdout: '' })
       const stranger = await (await Authority.create(folder, 'other-ca')).issue('stranger')
@@ -120,7 +120,7 @@ for (const kinds of [['ours', 'ours', 'ours'] as const, ['etcd', 'ours', 'ours']
 }
 
 describeWith(['daemon', 'etcdctl'], '--auto-tls and --peer-auto-tls', () => {
-  test('three members with certificates of their own making are one cluster', async () => {
+  test('three members with self-signed certificates form a cluster', async () => {
     // Asking for certificates is without effect beside them.
     const flags = ['--auto-tls', '--peer-auto-tls', '--client-cert-auth', '--peer-client-cert-auth']
     const cluster = new Cluster({ name: 'auto-tls', scheme: 'https', flags })
