@@ -1,5 +1,6 @@
-// Goal: the examples of docs/develop/client.md are right. Method: they run as they stand there, but for the address of the member,
-// from files inside the package, where Node.js finds the package by its own name.
+// Goal: the examples in docs/develop/client.md are correct. Method: run them unchanged except for
+// the member's address, from files inside the package, where Node.js resolves the package by its
+// own name.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -13,14 +14,14 @@ import { describeWith } from '../support/requirements.js'
 
 const EXAMPLE_ADDRESS = '127.0.0.1:2379'
 
-describeWith(['daemon'], 'the manual on the client', () => {
+describeWith(['daemon'], 'the client manual', () => {
   let member: TestMember
   beforeAll(async () => {
     member = await startMember()
   })
   afterAll(() => member.stop())
 
-  test('has examples that run, and print what it says', async () => {
+  test('has examples that run and print the documented output', async () => {
     mkdirSync(join(ROOT, '.tmp'), { recursive: true })
     const folder = mkdtempSync(join(ROOT, '.tmp', 'client-'))
     const { host } = new URL(member.url)

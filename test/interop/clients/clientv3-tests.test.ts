@@ -1,8 +1,9 @@
 /**
- * Goal: etcd's own integration tests of clientv3 pass here as on etcd. Method: test/external/clientv3-tests.sh builds those of
- * 3.6 so that they start their members with any program; support/clientv3-tests.txt lists the ones that pass on etcd
- * 3.5.33 and on ours. INTEROP_LONG=true runs them all, else only those marked as quick.
- * CLIENTV3_PROGRAM=etcd-3.5 puts another program in the place of ours, to check the list.
+ * Goal: etcd's own clientv3 integration tests pass against this server. Method:
+ * test/external/clientv3-tests.sh builds the tests of 3.6 so that they can start any program;
+ * support/clientv3-tests.txt lists those that pass on both etcd 3.5.33 and ours. Only the tests
+ * marked as quick run unless INTEROP_LONG=true. CLIENTV3_PROGRAM=etcd-3.5 substitutes another
+ * program, to verify the list.
  */
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
-// Goal: the example of docs/develop/embedding.md is right. Method: it runs as it stands there, from a file inside the package, where
-// Node.js finds the package by its own name.
+// Goal: the example in docs/develop/embedding.md is correct. Method: run it unchanged from a file
+// inside the package, where Node.js resolves the package by its own name.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 import { ROOT } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 
-describeWith(['daemon'], 'the manual on embedding', () => {
+describeWith(['daemon'], 'the embedding manual', () => {
   test('has an example that runs', () => {
     const manual = readFileSync(join(ROOT, 'docs/develop/embedding.md'), 'utf8')
     const [, example = ''] = /```js\n(.*?)```/s.exec(manual) ?? []

@@ -1,7 +1,8 @@
 /**
- * Goal: ordinary clients under load keep their connection, and every watch on it. Method: test/external/go-client, which is Go's
- * clientv3 with default options, and Python's grpcio, straight and through proxies, each beside a watch that must see
- * every revision. INTEROP_LONG=true plays the long forms (`npm run clients`).
+ * Goal: ordinary clients under load keep their connection and all watches on it. Method: Go's
+ * clientv3 with default options (test/external/go-client) and Python's grpcio, directly and through
+ * proxies, each with a watch that must see every revision. INTEROP_LONG=true runs the long variants
+ * (`npm run clients`).
  */
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
@@ -63,7 +64,9 @@ describeWith(['daemon', 'go-client'], 'clients under load', () => {
   })
 
   describeWith(['python3-grpcio', 'python3-etcd3'], 'grpcio', () => {
-    test('calls and streams of one channel', { timeout: PATIENCE_MS }, async () => {
+    test('calls and streams on one channel survive the load', {
+      timeout: PATIENCE_MS,
+    }, async () => {
       const script = join(ROOT, 'test/interop/support/clients/grpcio_load.py')
       const printed = await run('/usr/bin/python3', script, upstream, isLong ? '20000' : '3000')
       expect(printed).toMatch(/^ok \d+ events/)
@@ -85,7 +88,7 @@ describeWith(['daemon', 'go-client'], 'clients under load', () => {
     })
   })
 
-  test('no limit ended a connection', () => {
+  test('no connection was closed for exceeding a limit', () => {
     expect(cluster.members[0]?.log()).not.toContain('exceeded a limit')
   })
 })

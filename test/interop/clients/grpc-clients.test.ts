@@ -1,6 +1,6 @@
 /**
- * Clients that are not ours, as far as they are installed: h2load, nghttp, curl, grpcurl, python's grpcio and grpc-js,
- * each over plain sockets and over TLS with a certificate of the moment. What is missing is skipped and says so.
+ * Tests third-party clients with and without TLS: h2load, nghttp, curl, grpcurl, Python's grpcio
+ * and grpc-js. A client that is not installed is reported as skipped.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -100,7 +100,7 @@ describe.each(['plain', 'TLS'] as const)('%s', (transport) => {
     expect(server.errors).toEqual([])
   })
 
-  test.skipIf(missing.h2load)(named('h2load', 'h2load has all its calls answered'), async () => {
+  test.skipIf(missing.h2load)(named('h2load', 'h2load gets a response to every call'), async () => {
     const out = await run(
       'h2load',
       ...['-n', '20000', '-c', '50', '-m', '10', '-d', message, ...GRPC, url],
@@ -142,13 +142,16 @@ describe.each(['plain', 'TLS'] as const)('%s', (transport) => {
     expect(await run('cmp', reply, message)).toBe('')
   })
 
-  test.skipIf(missing.curl)(named('curl', 'curl without gRPC is told so'), async () => {
-    const out = await run('curl', '-si', ...curlFlags(), url)
-    expect(out).toContain('HTTP/2 415')
-  })
+  test.skipIf(missing.curl)(
+    named('curl', 'curl gets an error for a request that is not gRPC'),
+    async () => {
+      const out = await run('curl', '-si', ...curlFlags(), url)
+      expect(out).toContain('HTTP/2 415')
+    },
+  )
 
   test.skipIf(missing.grpcurl)(
-    named('grpcurl', 'grpcurl (grpc-go) finds its way by reflection'),
+    named('grpcurl', 'grpcurl (grpc-go) discovers the service by reflection'),
     async () => {
       const ask = (...args: readonly string[]): Promise<string> =>
         run(grpcurl, ...(isPlain ? ['-plaintext'] : ['-cacert', authority.caFile]), ...args)
@@ -164,7 +167,7 @@ describe.each(['plain', 'TLS'] as const)('%s', (transport) => {
   )
 
   test.skipIf(missing.python)(
-    named('python', 'grpcio calls, streams, compresses and is refused'),
+    named('python', 'grpcio works with unary calls, streams, compression and errors'),
     async () => {
       const script = join(folder, 'client.py')
       writeFileSync(script, PYTHON_CLIENT)
@@ -180,7 +183,7 @@ describe.each(['plain', 'TLS'] as const)('%s', (transport) => {
     },
   )
 
-  test('grpc-js calls with large messages, and many at once', async () => {
+  test('grpc-js works with large messages and many concurrent calls', async () => {
     const client = echoClient(server.port, {}, isPlain ? undefined : channelWithCertificate())
     const method = echoDefinition.Unary
     if (method === undefined) throw new Error('no such method')
@@ -210,7 +213,7 @@ function channelWithCertificate(): ChannelCredentials {
   return credentials.createSsl(ca, key, cert)
 }
 
-test('a handler sees the name in the certificate of a client', async () => {
+test('a handler sees the common name of the client certificate', async () => {
   const [ca, key, cert] = [authority.caFile, files.keyFile, files.certFile].map((file) =>
     readFileSync(file, 'utf8'),
   )

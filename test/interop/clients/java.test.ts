@@ -1,5 +1,5 @@
-// Goal: jetcd, the Java client, finds an etcd. Method: test/external/jetcd, which uses every part of it: options of reads and writes,
-// transactions, watches, leases, locks, elections, maintenance and users.
+// Goal: jetcd, the Java client, works with this server. Method: test/external/jetcd uses read and
+// write options, transactions, watches, leases, locks, elections, maintenance and users.
 import { execFile } from 'node:child_process'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
@@ -19,7 +19,7 @@ describeWith(['daemon', 'etcdctl', 'jetcd-client'], 'jetcd', () => {
     await cluster?.destroy()
   })
 
-  test('every part of it', { timeout: PATIENCE_MS }, async () => {
+  test('works with every part of the API', { timeout: PATIENCE_MS }, async () => {
     const url = cluster.members[0]?.clientUrl ?? ''
     const printed = await new Promise<string>((resolve) => {
       execFile('jetcd-client', [url], { timeout: PATIENCE_MS }, (_error, stdout, stderr) =>

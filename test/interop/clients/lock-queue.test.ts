@@ -1,5 +1,5 @@
-// Goal: programs with this client and programs in Go stand in one queue for a lock and an election. Method: the client
-// beside etcdctl 3.5, which uses etcd's own package `concurrency`, on one member.
+// Goal: our client and Go clients share one queue for a lock or an election. Method: our client
+// competes on one member with etcdctl 3.5, which uses etcd's `concurrency` package.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -8,7 +8,7 @@ import { startMember, type TestMember } from '../../client/test-member.js'
 import { ETCDCTL_35 } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 
-describeWith(['etcdctl-3.5'], 'this client and one in Go', () => {
+describeWith(['etcdctl-3.5'], 'our client and a Go client', () => {
   let member: TestMember
   let client: SimpleClient
   beforeAll(async () => {
@@ -32,7 +32,7 @@ describeWith(['etcdctl-3.5'], 'this client and one in Go', () => {
     return { turn, end }
   }
 
-  test('have a lock in turn', async () => {
+  test('acquire the same lock one after the other', async () => {
     const ours = await client.lock('door')
     const theirs = run('lock', 'door')
     await expect.poll(() => client.count({ prefix: 'door/' })).toBe(2)
@@ -45,7 +45,7 @@ describeWith(['etcdctl-3.5'], 'this client and one in Go', () => {
     await (await again).release()
   })
 
-  test('lead in turn', async () => {
+  test('win the same election one after the other', async () => {
     const election = client.election('chief')
     const theirs = run('elect', 'chief', 'go')
     await theirs.turn

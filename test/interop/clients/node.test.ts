@@ -1,5 +1,6 @@
-// Goal: the etcd client of Node.js finds an etcd. Method: a session of etcd3 (npm) on a cluster of three: transactions,
-// leases it keeps alive by itself, watches that outlive a leader, locks, elections, and its software transactions.
+// Goal: etcd3 (npm) works with this server. Method: a session on three members with transactions,
+// automatic lease renewal, watches across a leader failure, locks, elections and software
+// transactions.
 import { Etcd3, type MultiRangeBuilder } from 'etcd3'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
@@ -39,7 +40,7 @@ describeWith(['daemon', 'etcdctl'], 'etcd3 of npm', () => {
     expect(await client.get('node/a').exists()).toBe(true)
   })
 
-  test('a transaction takes the branch its comparison says', async () => {
+  test('a transaction takes the branch that its comparison selects', async () => {
     await client.put('node/balance').value(100)
     const taken = await client
       .if('node/balance', 'Value', '==', '100')
@@ -57,7 +58,7 @@ describeWith(['daemon', 'etcdctl'], 'etcd3 of npm', () => {
     expect(await client.get('node/balance').number()).toBe(90)
   })
 
-  test('a lease lives while it is kept alive, and its keys go with it', async () => {
+  test('a lease lives while it is kept alive, and its keys are deleted with it', async () => {
     // Longer than the machine may stall between two of its signs of life.
     const lease = client.lease(5)
     await lease.put('node/leased').value('x')
@@ -97,7 +98,7 @@ describeWith(['daemon', 'etcdctl'], 'etcd3 of npm', () => {
     await watcher.cancel()
   })
 
-  test('a lock is held by one at a time', async () => {
+  test('a lock has one holder at a time', async () => {
     let inside = 0
     let most = 0
     const work = async (): Promise<void> => {

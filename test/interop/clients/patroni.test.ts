@@ -1,6 +1,6 @@
-// Goal: Patroni in its v3 mode, which speaks JSON to the gateway, holds a pair of PostgreSQL together on us. Method: as for
-// the v2 API in patroni.test.ts; each time first a member that follows is killed, then the one that leads, and
-// then the primary. The short suite has one PostgreSQL and kills our leader alone; PATRONI_KILLS=10 is the long form.
+// Goal: Patroni in v3 mode, which uses the JSON gateway, manages a PostgreSQL pair on this server.
+// Method: as in v2/patroni.test.ts; each round kills a follower, then the leader, then the primary.
+// The short suite has one PostgreSQL and kills only our leader; PATRONI_KILLS=10 runs the long one.
 import { rmSync } from 'node:fs'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { PatroniMember, postgresFolder, SCOPE, sql } from '../support/clients/patroni.js'

@@ -1,5 +1,5 @@
-// Goal: the etcd client of Python finds an etcd. Method: support/clients.py, a session of python3-etcd3 with Debian's
-// python3 (whose protobuf it was built for), on a cluster of three.
+// Goal: Python's etcd clients work with this server. Method: support/clients.py runs a
+// python3-etcd3 session on three members, with Debian's python3, whose protobuf it was built for.
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -30,7 +30,7 @@ describeWith(['daemon', 'etcdctl', 'python3-etcd3'], 'python3-etcd3', () => {
   afterAll(() => cluster?.destroy())
 
   for (const role of sampled(['leader', 'follower'])) {
-    test(`a realistic session through the ${role}`, async () => {
+    test(`completes a realistic session through the ${role}`, async () => {
       const leader = await cluster.leader()
       const follower = cluster.members.find((member) => member !== leader)
       const member = role === 'leader' ? leader : follower
@@ -42,7 +42,7 @@ describeWith(['daemon', 'etcdctl', 'python3-etcd3'], 'python3-etcd3', () => {
 })
 
 describeWith(['daemon', 'etcdctl', 'python3-etcd3gw'], 'etcd3gw, over the JSON gateway', () => {
-  test('a session', async () => {
+  test('completes a session', async () => {
     const cluster = await Cluster.start({ name: 'etcd3gw', kinds: ['ours'] })
     const printed = await session(cluster.endpoints[0] ?? '', 'gateway_clients.py')
     await cluster.destroy()
