@@ -1,5 +1,5 @@
-// Goal: three members of ours are a cluster that an operator takes for etcd's. Method: the etcdctl of Debian on three
-// processes that are killed, restarted, added, promoted, removed and stopped.
+// Goal: three of our members behave like an etcd cluster for an operator. Method: Debian's etcdctl
+// with three processes that are killed, restarted, added, promoted, removed and stopped.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { V3Client } from '../support/clients/v3-client.js'
 import { Cluster } from '../support/cluster.js'
@@ -19,7 +19,7 @@ describeWith(['daemon', 'etcdctl'], 'three members of ours', () => {
   })
   afterAll(() => cluster?.destroy())
 
-  test('each lists the three, and all agree on one leader', async () => {
+  test('every member lists all three, and they agree on the leader', async () => {
     // Each lists what it has applied: the name of the member that was ready last may still be on its way.
     const [list] = await until('one list', async () => {
       const lists = cluster.members.map((at) => cluster.ctl(['member', 'list'], { at }))
@@ -34,7 +34,7 @@ describeWith(['daemon', 'etcdctl'], 'three members of ours', () => {
     expect(table.match(/\| +false \| +false \|/g)).toHaveLength(2)
   })
 
-  test('what is put on one is read on each, linearizably', async () => {
+  test('a put on any member is read linearizably on all', async () => {
     for (const [at, from] of cluster.members.entries()) {
       await cluster.ctl(['put', `on-${at}`, `value ${at}`], { at: from })
       for (const to of cluster.members) {
@@ -44,7 +44,7 @@ describeWith(['daemon', 'etcdctl'], 'three members of ours', () => {
     }
   })
 
-  test('each member killed in turn under writes and restarted: nothing acknowledged is lost', async () => {
+  test('killing and restarting each member under load loses no acknowledged write', async () => {
     const writer = new LightWriter(cluster.members.map(({ clientUrl }) => clientUrl))
     writer.start()
     for (const member of cluster.members) {
@@ -59,7 +59,7 @@ describeWith(['daemon', 'etcdctl'], 'three members of ours', () => {
     expect((await cluster.hashes()).size).toBe(1)
   })
 
-  test('all three killed at once come back with everything', async () => {
+  test('killing all three at once loses no data', async () => {
     await cluster.ctl(['put', 'before', 'the end'])
     await Promise.all(cluster.members.map((member) => member.kill()))
     for (const member of cluster.members) member.start()
@@ -68,7 +68,7 @@ describeWith(['daemon', 'etcdctl'], 'three members of ours', () => {
     expect((await cluster.hashes()).size).toBe(1)
   })
 
-  test('a paused leader is replaced, and follows when it goes on', async () => {
+  test('a paused leader is replaced, and becomes a follower when it resumes', async () => {
     const old = await cluster.leader()
     const rest = cluster.members.filter((member) => member !== old)
     old.signal('SIGSTOP')
@@ -86,7 +86,7 @@ describeWith(['daemon', 'etcdctl'], 'three members of ours', () => {
     expect(rest).toContain(await cluster.leader())
   })
 
-  test('leadership moves to the member that is named, and writes through each go on', async () => {
+  test('a leadership transfer reaches the named member, and no write fails', async () => {
     let isMoving = true
     const failures: unknown[] = []
     const write = async ({ clientUrl }: MemberProcess, writer: number): Promise<void> => {
@@ -106,7 +106,7 @@ describeWith(['daemon', 'etcdctl'], 'three members of ours', () => {
     expect(failures).toEqual([])
   })
 
-  test('a learner is added, refused most calls, promoted, updated and removed', async () => {
+  test('a learner is added, rejects most calls, and is promoted, updated and removed', async () => {
     const learner = await cluster.add('ours', { isLearner: true })
     const local = ['get', 'before', '--consistency', 's', '--print-value-only']
     await until('the learner caught up', async () => {
@@ -136,7 +136,7 @@ describeWith(['daemon', 'etcdctl'], 'three members of ours', () => {
     await until('three are listed', async () => (await cluster.memberList()).length === 3)
   })
 
-  test('a member that is asked for its own removal says yes, stops, and does not serve again', async () => {
+  test('a member that removes itself responds, exits, and does not serve again', async () => {
     const member = await cluster.add('ours')
     const id = await cluster.idOf(member)
     cluster.members.splice(cluster.members.indexOf(member), 1)
@@ -154,7 +154,7 @@ describeWith(['daemon', 'etcdctl'], 'three members of ours', () => {
     }
   })
 
-  test('SIGTERM ends each soon, by that signal, with nothing lost', async () => {
+  test('SIGTERM stops each member promptly by that signal, and loses nothing', async () => {
     await cluster.ctl(['put', 'last', 'word'])
     for (const member of cluster.members) {
       const ending = await member.stop()

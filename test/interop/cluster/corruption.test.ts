@@ -1,6 +1,6 @@
-// Goal: a member whose data differ is found, and no other is accused, whichever member leads and whatever runs the others.
-// Method: a member is stopped, one value in its store changed below all checksums, and started again; then the checks of
-// etcd 3.4 and 3.5 run with short intervals.
+// Goal: corruption checks find a member with different data and accuse no other, in any mix of
+// leaders and programs. Method: change one value in a stopped member's store without breaking its
+// checksums, restart it, and run the checks of etcd 3.4 and 3.5 at short intervals.
 import { afterEach, expect, test } from 'vitest'
 import { sampled } from '../../support/sampled.js'
 import { Cluster } from '../support/cluster.js'
@@ -58,7 +58,7 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'corruption', () => {
       ],
       2,
     ),
-  ])('the leader finds the damaged member: %o', async ({ kinds, leader, damaged }) => {
+  ])('the leader finds the corrupt member: %o', async ({ kinds, leader, damaged }) => {
     const of = await started(kinds, PERIODIC)
     const [leading, bad] = [of.members[leader], of.members[damaged]]
     if (leading === undefined || bad === undefined) throw new Error('no such member')
@@ -85,7 +85,9 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'corruption', () => {
       { kinds: ['etcd', 'ours', 'ours'] },
       { kinds: ['ours', 'etcd-3.5', 'etcd-3.5'] },
     ]),
-  ])('no sound member is accused while keys come, go and are compacted: %o', async ({ kinds }) => {
+  ])('no healthy member is accused during writes, deletions and compactions: %o', async ({
+    kinds,
+  }) => {
     // Where no key is left, the hashes of all rows depend in etcd on how far a compaction got: a leader accuses itself,
     // also when it is alone. Those of compactions do not; Debian's 3.4 cannot compare them.
     const comparesAll = ['--experimental-corrupt-check-time', '100ms']
@@ -106,7 +108,7 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'corruption', () => {
   test.each<{ kinds: readonly MemberKind[] }>([
     { kinds: ['ours', 'ours', 'ours'] },
     { kinds: ['ours', 'etcd-3.5', 'etcd-3.5'] },
-  ])('hashes of compactions tell a damaged member too: %o', async ({ kinds }) => {
+  ])('compaction hashes also reveal a corrupt member: %o', async ({ kinds }) => {
     const of = await started(kinds, COMPACTIONS)
     const [leading, bad] = of.members
     if (leading === undefined || bad === undefined) throw new Error('no such member')
@@ -120,7 +122,7 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'corruption', () => {
     expect(leading.log()).toContain('Detected compaction hash mismatch')
   })
 
-  test('a member that compares at its start does not serve damaged data', async () => {
+  test('the initial corruption check stops a corrupt member from serving', async () => {
     const of = await started(['ours', 'etcd', 'etcd'], [])
     const [ours] = of.members
     if (ours === undefined) throw new Error('no such member')

@@ -1,5 +1,6 @@
-// Goal: a dead member gives its place to one that joins, also beside members of etcd; one that comes back learns of it. Method:
-// real processes with --replace-dead-members-after=5s, ended by SIGKILL; the member list says what became of them.
+// Goal: a joining member replaces a dead one, also in a cluster with etcd, and the dead one learns
+// of it when it returns. Method: kill real processes that have --replace-dead-members-after=5s, and
+// check the member list.
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -46,7 +47,7 @@ const vote = (endpoints: readonly string[], names: readonly string[]): Promise<u
 const endpointsOf = (members: readonly MemberProcess[]): readonly string[] =>
   members.map(({ clientUrl }) => clientUrl)
 
-describeWith(['daemon', 'etcdctl'], 'a dead member among our own', () => {
+describeWith(['daemon', 'etcdctl'], 'a dead member in a cluster of ours', () => {
   let cluster: Cluster
   logsOnFailure(() => cluster)
   beforeAll(async () => {
@@ -54,7 +55,7 @@ describeWith(['daemon', 'etcdctl'], 'a dead member among our own', () => {
   })
   afterAll(() => cluster?.destroy())
 
-  test('another one joins and takes its place; the dead one ends when it comes back', async () => {
+  test('is replaced by a joining member, and exits when it restarts', async () => {
     const [dead, one, other] = cluster.members
     if (dead === undefined || one === undefined || other === undefined)
       throw new Error('there are three')
@@ -74,7 +75,7 @@ describeWith(['daemon', 'etcdctl'], 'a dead member among our own', () => {
   })
 })
 
-describeWith(['daemon', 'etcdctl', 'etcd-3.7'], 'a dead member beside one of etcd', () => {
+describeWith(['daemon', 'etcdctl', 'etcd-3.7'], 'a dead member in a cluster with etcd', () => {
   let cluster: Cluster
   logsOnFailure(() => cluster)
   beforeAll(async () => {
@@ -82,7 +83,7 @@ describeWith(['daemon', 'etcdctl', 'etcd-3.7'], 'a dead member beside one of etc
   })
   afterAll(() => cluster?.destroy())
 
-  test('it goes while one of ours leads', async () => {
+  test('is removed while one of our members leads', async () => {
     const [one, other] = cluster.members
     if (one === undefined || other === undefined) throw new Error('there are two')
     const folder = join(cluster.folder, 'go')

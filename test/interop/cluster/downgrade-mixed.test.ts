@@ -1,6 +1,6 @@
-// Goal: a cluster of etcd 3.6 or 3.7 that is on its way down takes ours, and so do those that run beside ours. Method:
-// etcdctl asks each member of mixed clusters; then a cluster of 3.6 with a learner is taken down to 3.5 as its manual
-// says, by members of ours, which start on the directories of the others.
+// Goal: our members take part in the downgrade of an etcd 3.6 or 3.7 cluster. Method: etcdctl
+// queries each member of mixed clusters; then a 3.6 cluster with a learner is downgraded to 3.5 as
+// etcd's manual describes, with our members starting on etcd's directories.
 import { afterEach, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
 import { etcdctl } from '../support/etcdctl.js'
@@ -12,7 +12,7 @@ import { until, untilReady } from '../support/until.js'
 
 describeWith(
   ['daemon', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7', 'etcdctl-3.6', 'etcdctl-3.7'],
-  'downgrade beside other versions',
+  'downgrade in a mixed cluster',
   () => {
     let cluster: Cluster | undefined
     logsOnFailure(() => cluster)
@@ -41,7 +41,7 @@ describeWith(
     test.each<{ kinds: readonly MemberKind[]; by: '3.6' | '3.7'; at: string; to: string }>([
       { kinds: ['ours', 'etcd-3.5', 'etcd-3.6'], by: '3.6', at: '3.5', to: '3.4' },
       { kinds: ['ours', 'etcd-3.6', 'etcd-3.7'], by: '3.7', at: '3.6', to: '3.5' },
-    ])('$kinds answer etcdctl $by alike', async ({ kinds, by, at: version, to }) => {
+    ])('$kinds respond alike to etcdctl $by', async ({ kinds, by, at: version, to }) => {
       const of = await Cluster.start({ name: 'downgrade', kinds })
       cluster = of
       const [ours] = of.members
@@ -72,7 +72,7 @@ describeWith(
     test.each<'3.6' | '3.7'>([
       '3.6',
       ...onlyLong('3.7' as const),
-    ])('members of %s are taken over on the way', async (from) => {
+    ])('our members replace those of %s during a downgrade', async (from) => {
       const kind = `etcd-${from}` as const
       const to = from === '3.6' ? '3.5' : '3.6'
       const of = await Cluster.start({

@@ -1,5 +1,6 @@
-// Goal: a cluster of ours goes down to an earlier version as operators of etcd do it, members of that etcd take over one by
-// one, and it comes back. Method: the downgrade API through the JSON gateway, then new members in the place of ours.
+// Goal: our cluster can be downgraded as etcd's can, replaced member by member with that etcd
+// version, and upgraded again. Method: the downgrade API through the JSON gateway, then member
+// replacement.
 import { afterEach, expect, test } from 'vitest'
 import { API_VERSION } from '../../../src/base/version.js'
 import { Cluster } from '../support/cluster.js'
@@ -52,7 +53,7 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcd-3.6', 'etcdctl'], 'downgrade',
     ['3.6', 'etcd-3.6'],
     ['3.4', 'etcd'],
     ...onlyLong<[string, MemberKind]>(['3.5', 'etcd-3.5']),
-  ])('a cluster of ours goes to %s, takes members of it, and comes back', async (version, kind) => {
+  ])('our cluster is downgraded to %s, accepts members of that version, and upgrades again', async (version, kind) => {
     const of = await Cluster.start({ name: 'downgrade', kinds: ['ours', 'ours', 'ours'] })
     cluster = of
     const [first, second, third] = of.members

@@ -1,6 +1,6 @@
-// Goal: `etcd --join` alone makes a cluster of one into one of three, and brings back a member that lost its disk,
-// whenever it is killed on the way, whichever program the other members run. Method: real processes; a member is killed as soon
-// as its log says that it has come so far, and started again with the same command, with and without its disk.
+// Goal: `etcd --join` alone grows a cluster from one member to three, and restores a member that
+// lost its disk, despite a kill at any step and with any peers. Method: kill a real process as soon
+// as its log shows each step, and restart it with the same command, with and without its disk.
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -82,7 +82,7 @@ for (const [kind, needs] of kinds) {
     })
     afterAll(() => cluster?.destroy())
 
-    test('two at once come in one after the other, by a client URL and by a peer URL', async () => {
+    test('two concurrent joins, by client URL and by peer URL, complete one after the other', async () => {
       const [begun] = cluster.members
       if (begun === undefined) throw new Error('there is a member')
       await cluster.ctl(['put', 'a', 'before'])
@@ -97,7 +97,7 @@ for (const [kind, needs] of kinds) {
       expect(await cluster.ctl(['get', 'a', '--print-value-only'], { at: lost })).toBe('before')
     })
 
-    test('one that lost its disk comes back, killed at every step of the way', async () => {
+    test('a member that lost its disk rejoins, despite a kill at every step', async () => {
       const endpoints = cluster.endpoints.filter((url) => url !== lost.clientUrl)
       const before = await vote({ endpoints }, [first, 'm2', 'm3'])
       await lost.kill()
@@ -129,7 +129,7 @@ for (const [kind, needs] of kinds) {
       expect((await cluster.hashes()).size).toBe(1)
     })
 
-    test('the name of a member that is alive is refused', async () => {
+    test('the name of a live member is rejected', async () => {
       const twin = await joining(cluster, 'twin', [
         ...['--join', cluster.endpoints[0] ?? '', '--name', 'm2'],
       ])
@@ -141,72 +141,68 @@ for (const [kind, needs] of kinds) {
   })
 }
 
-describeWith(
-  ['daemon', 'etcdctl'],
-  'members that begin a cluster and members that come later',
-  () => {
-    let cluster: Cluster
-    const all = ['m1', 'm2', 'm3', 'm4']
-    const own = (...args: readonly string[]) =>
-      etcdctl({ endpoints: cluster.endpoints, args, program: join(ROOT, 'bin/etcdctl') })
-    logsOnFailure(() => cluster)
+describeWith(['daemon', 'etcdctl'], 'initial members and members that join later', () => {
+  let cluster: Cluster
+  const all = ['m1', 'm2', 'm3', 'm4']
+  const own = (...args: readonly string[]) =>
+    etcdctl({ endpoints: cluster.endpoints, args, program: join(ROOT, 'bin/etcdctl') })
+  logsOnFailure(() => cluster)
 
-    beforeAll(async () => {
-      cluster = new Cluster({ name: 'join-founders' })
-      for (const name of all) await joining(cluster, name, [])
-    })
-    afterAll(() => cluster?.destroy())
+  beforeAll(async () => {
+    cluster = new Cluster({ name: 'join-founders' })
+    for (const name of all) await joining(cluster, name, [])
+  })
+  afterAll(() => cluster?.destroy())
 
-    test('one command starts them all, and brings back a founder that lost its disk', async () => {
-      const [founder, ...rest] = cluster.members
-      if (founder === undefined) throw new Error('there are four')
-      const founders = cluster.members.slice(0, 3)
-      const initial = founders.map(({ name, options }) => `${name}=${options.peerUrl}`).join()
-      const urls = founders.map(({ clientUrl }) => clientUrl).join()
-      for (const member of cluster.members)
-        member.start(['--join', urls, '--initial-cluster', initial])
-      const endpoints = rest.slice(0, 2).map(({ clientUrl }) => clientUrl)
-      const before = await vote({ endpoints }, all)
-      await founder.kill()
-      founder.wipe()
-      founder.start()
-      await until(
-        'it has another id',
-        async () => {
-          const after = await vote({ endpoints }, all)
-          return after.filter((id) => before.includes(id)).length === 3
-        },
-        JOIN_MS,
-      )
-    })
+  test('one command starts all members, and restores an initial member that lost its disk', async () => {
+    const [founder, ...rest] = cluster.members
+    if (founder === undefined) throw new Error('there are four')
+    const founders = cluster.members.slice(0, 3)
+    const initial = founders.map(({ name, options }) => `${name}=${options.peerUrl}`).join()
+    const urls = founders.map(({ clientUrl }) => clientUrl).join()
+    for (const member of cluster.members)
+      member.start(['--join', urls, '--initial-cluster', initial])
+    const endpoints = rest.slice(0, 2).map(({ clientUrl }) => clientUrl)
+    const before = await vote({ endpoints }, all)
+    await founder.kill()
+    founder.wipe()
+    founder.start()
+    await until(
+      'it has another id',
+      async () => {
+        const after = await vote({ endpoints }, all)
+        return after.filter((id) => before.includes(id)).length === 3
+      },
+      JOIN_MS,
+    )
+  })
 
-    test('who leaves comes back when it is started again, with its old data set aside', async () => {
-      const leader = await cluster.leader()
-      expect(await own('member', 'leave', leader.name)).toMatchObject({ code: 0 })
-      expect(await leader.ended()).toMatchObject({ code: 0 })
-      const staying = all.filter((name) => name !== leader.name)
-      await vote(cluster, staying)
-      expect((await own('member', 'leave', leader.name)).stderr).toContain('no member is named')
-      leader.start()
-      await vote(cluster, all)
-      expect(existsSync(join(leader.dataDir, 'member-removed-1/wal'))).toBe(true)
-    })
+  test('a member that left rejoins when it is restarted, and sets its old data aside', async () => {
+    const leader = await cluster.leader()
+    expect(await own('member', 'leave', leader.name)).toMatchObject({ code: 0 })
+    expect(await leader.ended()).toMatchObject({ code: 0 })
+    const staying = all.filter((name) => name !== leader.name)
+    await vote(cluster, staying)
+    expect((await own('member', 'leave', leader.name)).stderr).toContain('no member is named')
+    leader.start()
+    await vote(cluster, all)
+    expect(existsSync(join(leader.dataDir, 'member-removed-1/wal'))).toBe(true)
+  })
 
-    test('a member that was removed before it saved its first entry joins again', async () => {
-      const { endpoints } = cluster
-      const late = await joining(cluster, 'late', ['--join', endpoints.join()])
-      late.start(undefined, { GOFAIL_FAILPOINTS: 'raftBeforeSave=panic' })
-      expect(await late.ended()).toMatchObject({ code: 2 })
-      const list = await mustEtcdctl({ endpoints, args: ['member', 'list'] })
-      const [, id = ''] = /^(\w+), unstarted/m.exec(list) ?? []
-      await mustEtcdctl({ endpoints, args: ['member', 'remove', id] })
-      late.start()
-      expect(await vote({ endpoints }, [...all, 'late'])).not.toContain(id)
-    })
-  },
-)
+  test('a member that was removed before it saved its first entry joins again', async () => {
+    const { endpoints } = cluster
+    const late = await joining(cluster, 'late', ['--join', endpoints.join()])
+    late.start(undefined, { GOFAIL_FAILPOINTS: 'raftBeforeSave=panic' })
+    expect(await late.ended()).toMatchObject({ code: 2 })
+    const list = await mustEtcdctl({ endpoints, args: ['member', 'list'] })
+    const [, id = ''] = /^(\w+), unstarted/m.exec(list) ?? []
+    await mustEtcdctl({ endpoints, args: ['member', 'remove', id] })
+    late.start()
+    expect(await vote({ endpoints }, [...all, 'late'])).not.toContain(id)
+  })
+})
 
-describeWith(['daemon', 'etcdctl'], 'a cluster with TLS on both ports, and users', () => {
+describeWith(['daemon', 'etcdctl'], 'a cluster with authentication and TLS on both ports', () => {
   let cluster: Cluster
   let tls: readonly string[]
   let secure: readonly string[]
@@ -226,7 +222,7 @@ describeWith(['daemon', 'etcdctl'], 'a cluster with TLS on both ports, and users
   })
   afterAll(() => cluster?.destroy())
 
-  test('an invite lets one member in, once', async () => {
+  test('an invite admits exactly one member', async () => {
     const [begun] = cluster.members
     if (begun === undefined) throw new Error('there is a member')
     const endpoints = [begun.clientUrl]

@@ -1,5 +1,6 @@
-// Goal: a cluster changes hands from etcd to ours and back without noticing. Method: one member of a kind; members of the
-// other kind join it as voter and as learner while its first entries are still in the log; then the founder is removed.
+// Goal: a cluster can move from etcd to our members and back without disruption. Method: members of
+// the other kind join a single member as voter and as learner while its first entries are still in
+// the Raft log; then the initial member is removed.
 import { expect, test } from 'vitest'
 import { API_VERSION } from '../../../src/base/version.js'
 import { sampled } from '../../support/sampled.js'
@@ -15,8 +16,8 @@ for (const [founders, second] of sampled([
   [['ours', 'etcd'], 'etcd'],
   [['etcd-3.7'], 'ours'],
 ])) {
-  describeWith(NEEDS, `a cluster founded by ${founders.join(' and ')}`, () => {
-    test(`takes in members of ${second} as voter and as learner, and is carried on by them`, async () => {
+  describeWith(NEEDS, `a cluster bootstrapped by ${founders.join(' and ')}`, () => {
+    test(`accepts ${second} members as voter and learner, and continues on them alone`, async () => {
       const cluster = await Cluster.start({ name: 'joined', kinds: founders })
       try {
         const [founder] = cluster.members
@@ -43,7 +44,7 @@ for (const [founders, second] of sampled([
 }
 
 describeWith(NEEDS, 'a cluster of ours alone', () => {
-  test('has a later version: a member of 3.4 logs that and does not start', async () => {
+  test('has a version that an etcd 3.4 member rejects at startup', async () => {
     const cluster = await Cluster.start({ name: 'refuses', kinds: ['ours'] })
     try {
       const joined = await cluster.add('etcd').catch((error: unknown) => String(error))

@@ -1,7 +1,7 @@
-// Goal: whatever clients change, a member of etcd has the same data as ours beside it. Method: clusters of two of ours and
-// one of each version, and in a long run the other way round; random writes, deletions, transactions, leases and compactions
-// through all members at once; between the rounds all are asked for the hash of their data. MIXED_ROUNDS of 5 s make a long
-// run longer.
+// Goal: etcd members and ours have the same data after any client operations. Method: two of our
+// members with one of each etcd version, and the reverse in a long run; random writes, deletions,
+// transactions, leases and compactions go through all members at once, and hashes are compared
+// after each round. MIXED_ROUNDS sets the number of 5 s rounds in a long run.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { connect, type SimpleClient } from '../../../src/client/index.js'
 import { createRandom, type Random } from '../../crash/random.js'

@@ -1,6 +1,6 @@
-// Goal: a real etcd member and ours sit in one cluster and neither notices. Method: clusters of both kinds with default
-// flags; leadership on either side; writes, leases and watches through each member; each member killed and restarted;
-// a member of the rarer kind added and removed.
+// Goal: etcd members and ours work together in one cluster. Method: mixed clusters with default
+// flags and either kind of leader; writes, leases and watches through each member; each member is
+// killed and restarted; a member of the minority kind is added and removed.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { sampled } from '../../support/sampled.js'
 import { prefixEnd, V3Client } from '../support/clients/v3-client.js'
@@ -114,7 +114,7 @@ for (const [title, kinds, added, version] of mixes) {
 
     const sides: readonly MemberKind[] = [...others, 'ours']
     for (const side of sides) {
-      test(`with the leader on the side of ${side}: writes, leases and watches through each`, async () => {
+      test(`with a leader of ${side}, writes, leases and watches work through each member`, async () => {
         const leader = cluster.members.find(({ options }) => options.kind === side)
         if (leader === undefined) throw new Error(`no member of ${side}`)
         await cluster.moveLeader(leader)
@@ -126,7 +126,7 @@ for (const [title, kinds, added, version] of mixes) {
       })
     }
 
-    test('all report the cluster version of the lower one, and the names of all', async () => {
+    test('all members report the lowest version as the cluster version, and list all names', async () => {
       // The leader asks all for their versions every five seconds, and is content with 3.0 while one is silent.
       for (const { clientUrl, name } of cluster.members)
         await until(`${name} reports it`, async () => {
@@ -142,7 +142,7 @@ for (const [title, kinds, added, version] of mixes) {
         })
     })
 
-    test('compaction on one is compaction on all, and HashKV still agrees', async () => {
+    test('a compaction applies to all members, and HashKV still agrees', async () => {
       const [{ revision = 0 } = {}] = await cluster.status()
       await cluster.ctl(['compaction', String(revision - 5)])
       for (const at of cluster.members) {
@@ -154,7 +154,7 @@ for (const [title, kinds, added, version] of mixes) {
 
     // The versions restart alike: once is enough.
     if (version === '3.4.0')
-      test('each is killed under writes and restarted: nothing lost, HashKV equal', async () => {
+      test('killing and restarting each member under load loses nothing, and HashKV agrees', async () => {
         await checkKills(cluster)
         expect((await cluster.hashes()).size).toBe(1)
       })

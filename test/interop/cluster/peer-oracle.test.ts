@@ -1,6 +1,6 @@
 /**
- * Goal: a real etcd takes our transport for a member's. Method: a cluster of two, one of them the etcd on this
- * machine, the other our transport with a hand-written follower that grants votes and acknowledges appends.
+ * Goal: a real etcd accepts our transport as a member. Method: a cluster of the installed etcd and
+ * our transport, with a stub follower that grants votes and acknowledges appends.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
@@ -135,14 +135,14 @@ describe.skipIf(!isPresent)('a real etcd as the other member', () => {
       .flatMap(({ fields }) => String(fields[`stream-${side}-type`] ?? []))
       .filter((name) => name !== '')
 
-  test('attaches to our streams and lets us attach to its', async () => {
+  test('establishes both streams in both directions', async () => {
     const both = ['stream Message', 'stream MsgApp v2']
     await until(() => established('writer').length >= 2 && established('reader').length >= 2)
     expect([...new Set(established('writer'))].sort()).toEqual(both)
     expect([...new Set(established('reader'))].sort()).toEqual(both)
   })
 
-  test('asks for our vote, becomes leader by it and sends us its log', async () => {
+  test('requests our vote, becomes leader and replicates its Raft log', async () => {
     await until(() => delivered('MsgApp').length > 0)
     const [vote] = delivered('MsgVote')
     expect(vote).toMatchObject({ from: realId, to: idOf(ours.url) })
@@ -186,7 +186,7 @@ describe.skipIf(!isPresent)('a real etcd as the other member', () => {
     expect(ours.transport.activeSinceMs(realId)).toBeGreaterThan(0)
   })
 
-  test('answers our questions about members, versions and hashes', async () => {
+  test('responds to our member, version and hash requests', async () => {
     const cluster = await fetchMembers([realPeerUrl], calls)
     expect(cluster?.clusterId).toBe(clusterIdOf([realId, idOf(ours.url)]))
     expect(cluster?.membersJson).toContain(`"id":${realId}`)
@@ -201,7 +201,7 @@ describe.skipIf(!isPresent)('a real etcd as the other member', () => {
     await expect(future).rejects.toMatchObject({ code: 'FUTURE_REVISION' })
   })
 
-  test('sends its database when we have lost what its log no longer holds', async () => {
+  test('sends its database when we need compacted entries', async () => {
     // 3.4 keeps 5,000 entries behind each snapshot, and here makes one every 100.
     const body = JSON.stringify({ key: 'a2V5', value: 'dmFsdWU=' })
     const put = async (count: number): Promise<void> => {
@@ -277,7 +277,7 @@ describe.skipIf(!isPresent)('a real etcd as the other member', () => {
     expect(failed).toBe(false)
   })
 
-  test('takes what we pipeline while no stream is attached', async () => {
+  test('accepts pipelined messages while no stream is attached', async () => {
     const beside = await startMember(0, {
       id: idOf(ours.url),
       clusterId: clusterIdOf([realId, idOf(ours.url)]),

@@ -1,6 +1,6 @@
-// Goal: the members of a cluster in use are changed over to ours and back, one at a time, and no one notices. Method: three
-// members of one kind of etcd; each in turn is stopped, ours starts on its directory, and later it goes back by an
-// export; a client writes all the time, and at every step all members have the same hash.
+// Goal: the members of a busy cluster can be replaced by ours and back, one at a time, without
+// disruption. Method: each of three etcd members is stopped and ours starts on its directory; later
+// it returns through an export. A client writes throughout, and hashes are compared at every step.
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -27,7 +27,7 @@ interface Place {
 
 describeWith(
   ['daemon', 'etcd', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7'],
-  'a cluster in use is changed over and back',
+  'rolling replacement under load',
   () => {
     const folder = temporaryFolder('rolling')
     const members: MemberProcess[] = []
@@ -71,7 +71,7 @@ describeWith(
         ['etcd-3.6', '3.6', 'etcd-3.7', '3.7'],
         ['etcd-3.5', '3.5', 'etcd-3.5', '3.5'],
       ),
-    ])('%s (%s) to ours, and to %s (%s)', async (kind, version, back, to) => {
+    ])('from %s (%s) to ours, and then to %s (%s), loses no write', async (kind, version, back, to) => {
       const places: readonly Place[] = await Promise.all(
         [1, 2, 3].map(async (id) => ({
           name: `n${id}`,

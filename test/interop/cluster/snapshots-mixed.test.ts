@@ -1,6 +1,7 @@
-// Goal: a member that has fallen behind the log is caught up by a leader of the other kind. Method: clusters of both
-// kinds; one member is down while the leader writes so much that its log no longer has what the other lacks, and cuts it;
-// then it comes back, and has the same store, users and v2 tree. etcd keeps 5,000 entries; ours keeps what its flag says.
+// Goal: a leader of either kind catches up a lagging member of the other kind by snapshot. Method:
+// one member is down until the leader has compacted the entries that it needs; after its restart it
+// must have the same keys, users and v2 store. etcd keeps 5,000 entries, and ours as many as its
+// flag says.
 import { afterEach, expect, test } from 'vitest'
 import { sampled } from '../../support/sampled.js'
 import { V3Client } from '../support/clients/v3-client.js'

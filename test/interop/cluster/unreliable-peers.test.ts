@@ -1,6 +1,6 @@
-// Goal: a member whose peers could not reach it for long, and then only through a network that drops and cuts what it
-// accepts, becomes part of its cluster once the network is calm. Method: three members behind ports that treat their
-// connections rudely; the third one starts late and needs a snapshot. The seed is in the title (TEST_SEED).
+// Goal: a member joins once the network recovers, after it was long unreachable and then had
+// connections dropped and cut. Method: three members behind faulty relays; the third starts late
+// and needs a snapshot. The seed is in the title (TEST_SEED).
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -23,7 +23,7 @@ const AT_ONCE = 300
 const DIALS = 50
 const RUDE_MS = 2500
 
-describeWith(['daemon', 'etcdctl'], `rude peers, seed ${SEED}`, () => {
+describeWith(['daemon', 'etcdctl'], `unreliable peer connections, seed ${SEED}`, () => {
   const folder = temporaryFolder('rude-peers')
   const members: MemberProcess[] = []
   const proxies: RudeProxy[] = []
@@ -35,7 +35,7 @@ describeWith(['daemon', 'etcdctl'], `rude peers, seed ${SEED}`, () => {
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
   })
 
-  test('a member that comes late and cannot be reached well joins in the end', async () => {
+  test('a late member with unreliable connections eventually joins', async () => {
     const random = createRandom(SEED)
     const advertised = new Map<string, string>()
     for (const name of NAMES) advertised.set(name, `http://127.0.0.1:${await freePort()}`)
