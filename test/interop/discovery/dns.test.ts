@@ -1,6 +1,7 @@
-// Goal: members find each other by SRV records, of both kinds and over TLS with certificates for the domain alone, and
-// a member that is not listed gets etcd's error. Method: a network namespace with dnsmasq as the only resolver, in
-// which all members run; etcd 3.4 has a fault that hides plain records, so those are for members of ours alone.
+// Goal: members of both kinds discover each other by SRV records, also over TLS with certificates
+// for the domain alone, and an unlisted member gets etcd's error. Method: all members run in a
+// network namespace with dnsmasq as the only resolver. A bug in etcd 3.4 hides plaintext records,
+// so only our members use those.
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Authority } from '../support/certificates.js'
@@ -90,7 +91,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'dnsmasq', 'unshare', 'ip'], 'discove
   const stopAll = (members: readonly MemberProcess[]) =>
     Promise.all(members.map((member) => member.kill()))
 
-  test('three members by plain records, with and without a name of the service', async () => {
+  test('three members bootstrap from plaintext records, with and without a service name', async () => {
     const domain = ['--discovery-srv', 'plain.test']
     const named = [...domain, '--discovery-srv-name', 'blue']
     const host = 'm.plain.test'
@@ -119,7 +120,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'dnsmasq', 'unshare', 'ip'], 'discove
     ...['--peer-key-file', files.keyFile, '--peer-client-cert-auth=false'],
   ]
 
-  test('members of both kinds over TLS, by certificates for the domain', async () => {
+  test('members of both kinds bootstrap over TLS with certificates for the domain', async () => {
     const flags = tlsFlags(await authority.issue('domain', 'domain', 'secure.test'))
     const members: MemberProcess[] = []
     const host = 'm.secure.test'
@@ -131,7 +132,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'dnsmasq', 'unshare', 'ip'], 'discove
     await stopAll(members)
   })
 
-  test('a certificate for another domain does not count', async () => {
+  test('a certificate for another domain is rejected', async () => {
     const flags = tlsFlags(await authority.issue('other', 'other', 'm.secure.test'))
     const members: MemberProcess[] = []
     for (const port of SECURE_PORTS.slice(0, 2)) {
@@ -164,7 +165,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'dnsmasq', 'unshare', 'ip'], 'discove
   const failure = (lines: readonly LogLine[]): string =>
     String(lines.find(({ msg }) => msg === 'discovery failed')?.error)
 
-  test('a member that is not listed is refused as etcd refuses it', async () => {
+  test("an unlisted member is rejected with etcd's error", async () => {
     const flags = tlsFlags(await authority.issue('domain', 'domain', 'secure.test'))
     const { theirs, ours } = await refusals(
       { scheme: 'https', host: 'm.secure.test', port: STRANGE_PORT },
@@ -187,7 +188,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'dnsmasq', 'unshare', 'ip'], 'discove
     expect(asked(ours)).toHaveLength(2)
   })
 
-  test('a domain without records, and one whose hosts are unknown, give the same error', async () => {
+  test("a domain without records or with unknown hosts gives etcd's error", async () => {
     // etcd 3.4 reports the failure of the first service only, later ones that of both.
     const peer = { scheme: 'http', host: '127.0.0.1', port: STRANGE_PORT } as const
     for (const domain of ['none.test', 'strange.test']) {

@@ -1,7 +1,7 @@
-// Goal: `etcd discovery serve` is a discovery service for members of both kinds, with a member of its own or in front of
-// a cluster, and Debian's service is one for members of ours. Method: real processes; tokens made over HTTP as users do;
-// the service killed and started again while a member waits; certificates from an authority that is named by the
-// environment.
+// Goal: `etcd discovery serve` works for members of both kinds, with an embedded member or a
+// backing cluster, and Debian's service works for our members. Method: real processes, with tokens
+// created over HTTP; the service is killed and restarted while a member waits; the CA is named in
+// the environment.
 import type { ChildProcess } from 'node:child_process'
 import { afterAll, expect, test } from 'vitest'
 import { Authority } from '../support/certificates.js'
@@ -33,7 +33,7 @@ describeWith(['daemon', 'etcd', 'etcd-discovery'], 'a discovery service', () => 
       return answer.status === 200 && (await answer.text())
     })
 
-  test('with a member of its own, which may go away while others wait', async () => {
+  test('with an embedded member survives a restart while members wait', async () => {
     const [port, client, peer] = [await freePort(), await freePort(), await freePort()]
     const command = [
       ...[...OURS, 'discovery', 'serve', '--addr', `127.0.0.1:${port}`, '--data-dir', 'service'],
@@ -73,7 +73,7 @@ describeWith(['daemon', 'etcd', 'etcd-discovery'], 'a discovery service', () => 
     await Promise.all(members.map((member) => member.kill()))
   })
 
-  test('in front of a cluster of etcd, over TLS', async () => {
+  test('works with a backing etcd cluster, over TLS', async () => {
     const authority = await Authority.create(company.folder)
     const { certFile, keyFile } = await authority.issue('service')
     const port = await freePort()
@@ -99,7 +99,7 @@ describeWith(['daemon', 'etcd', 'etcd-discovery'], 'a discovery service', () => 
     }
   })
 
-  test('of Debian, in front of a cluster of ours', async () => {
+  test('from Debian works with a backing cluster of ours', async () => {
     const port = await freePort()
     const cluster = await keysService(company, 'ours')
     const service = `http://127.0.0.1:${port}`

@@ -1,6 +1,6 @@
-// Goal: who has a token reaches the keys of that token and no others, whatever the cluster behind the service makes of a
-// path. Method: `etcd discovery serve` in front of etcd 2.3, which serves an escaped `..` as it is, and of 3.4, which
-// redirects; raw requests, and the keys looked at behind the service.
+// Goal: a token gives access to its own keys only, however the backing cluster interprets a path.
+// Method: raw requests to `etcd discovery serve` backed by etcd 2.3, which serves an escaped `..`
+// literally, and by 3.4, which redirects; then inspect the keys directly.
 import type { ChildProcess } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { afterAll, expect, test } from 'vitest'
@@ -13,7 +13,7 @@ import { until } from '../support/until.js'
 
 const ESCAPES = ['..%2F..%2F..%2F', '%2E%2E%2F%2e%2e%2F%2E%2E%2F', '%2F..%2F..%2F..%2F..%2F']
 
-describeWith(['daemon', 'etcd', 'etcd-2.3'], 'a discovery service in front of', () => {
+describeWith(['daemon', 'etcd', 'etcd-2.3'], 'the discovery service', () => {
   const folder = temporaryFolder('discovery-paths')
   const members: MemberProcess[] = []
   const services: ChildProcess[] = []
@@ -25,7 +25,7 @@ describeWith(['daemon', 'etcd', 'etcd-2.3'], 'a discovery service in front of', 
   test.each([
     ['etcd-2.3', []],
     ['etcd', ['--enable-v2']],
-  ] as const)('%s keeps to its tokens', async (kind, flags) => {
+  ] as const)('backed by %s confines requests to their token', async (kind, flags) => {
     const [clientUrl, peerUrl, port] = [
       `http://127.0.0.1:${await freePort()}`,
       `http://127.0.0.1:${await freePort()}`,

@@ -1,6 +1,6 @@
-// Goal: members of both kinds find each other under a token of a v2 keys service, ours or etcd's, and a member that
-// is refused logs etcd's reason. Method: real processes; the lines that etcd logs about discovery are compared with ours
-// under the same circumstances; the service is taken away while a member waits, and from members that have data.
+// Goal: members of both kinds bootstrap through a v2 discovery service, ours or etcd's, and a
+// rejected member logs etcd's reason. Method: compare the discovery log lines of real processes of
+// both kinds; the service is stopped while a member waits, and after members have data.
 import { createServer, request as httpRequest } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -101,7 +101,10 @@ describeWith(['daemon', 'etcd'], 'v2 discovery', () => {
   test.each([
     { on: 'ours', kinds: ['ours', 'ours', 'ours'] },
     { on: 'etcd', kinds: ['ours', 'etcd', 'ours'] },
-  ] as const)('three members meet on a service of kind $on: $kinds', async ({ on, kinds }) => {
+  ] as const)('three members bootstrap through a service of kind $on: $kinds', async ({
+    on,
+    kinds,
+  }) => {
     const flags = ['--discovery', await token(on, '3'), '--discovery-fallback=exit']
     const members: MemberProcess[] = []
     for (const kind of kinds) members.push(await company.start(kind, flags))
@@ -122,7 +125,7 @@ describeWith(['daemon', 'etcd'], 'v2 discovery', () => {
     await Promise.all(members.map((member) => member.kill()))
   })
 
-  test('a service without the token, or with a bad size, gives the error of etcd', async () => {
+  test("a missing token or an invalid size gives etcd's error", async () => {
     // The path in the first error names the deepest directory that exists: the registry has one by now.
     for (const on of KINDS) await token(on, '1')
     for (const on of KINDS) {
@@ -136,7 +139,7 @@ describeWith(['daemon', 'etcd'], 'v2 discovery', () => {
     await expectSame(() => ['--discovery', 'http://127.0.0.1:x/token'], hasEnded)
   })
 
-  test('a full cluster ends the start of one that is not to be a proxy', async () => {
+  test('a full cluster fails the start with --discovery-fallback=exit', async () => {
     for (const on of KINDS) {
       const url = await token(on, '1')
       const only = await company.start('ours', ['--discovery', url])
@@ -146,7 +149,7 @@ describeWith(['daemon', 'etcd'], 'v2 discovery', () => {
     }
   })
 
-  test('one beyond the size is a proxy unless a flag says otherwise, and stays one', async () => {
+  test('a surplus member falls back to a proxy by default, and stays one after a restart', async () => {
     for (const on of KINDS) {
       const flags = ['--discovery', await token(on, '1'), '--enable-v2']
       const only = await company.start('ours', flags)
@@ -166,7 +169,7 @@ describeWith(['daemon', 'etcd'], 'v2 discovery', () => {
     }
   })
 
-  test('a member that lost its data is not taken again', async () => {
+  test('a member that lost its data is rejected as by etcd', async () => {
     const ended: unknown[] = []
     for (const kind of KINDS) {
       const url = await token('etcd', '3')
@@ -182,7 +185,7 @@ describeWith(['daemon', 'etcd'], 'v2 discovery', () => {
     expect(ended[1]).toEqual(ended[0])
   })
 
-  test('two members of one name are refused with that reason', async () => {
+  test('two members with the same name are rejected as by etcd', async () => {
     const lines: unknown[] = []
     for (const kind of KINDS) {
       const flags = ['--discovery', await token('ours', '2')]
@@ -197,7 +200,7 @@ describeWith(['daemon', 'etcd'], 'v2 discovery', () => {
     expect(lines[1]).toEqual(lines[0])
   })
 
-  test('an unreachable service is tried again after two seconds, then four', async () => {
+  test('an unreachable service is retried after 2 s, then 4 s', async () => {
     const isSecond = (lines: readonly LogLine[]): boolean =>
       lines.filter(({ msg }) => msg.startsWith('retry')).length >= 2
     await expectSame(() => ['--discovery', `${REFUSING_URL}/token`], isSecond)

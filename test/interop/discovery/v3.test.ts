@@ -1,6 +1,7 @@
-// Goal: members find each other through the gRPC API of a cluster of ours or of etcd, and a refused member logs the reason
-// in etcd's words. Method: real processes; tokens made with etcdctl, one of them behind TLS with client certificates and a
-// password. The etcd at hand (3.4) cannot do this itself: its lines are from the source of 3.6.
+// Goal: members bootstrap through the gRPC API of our cluster or etcd's, and a rejected member logs
+// etcd's reason. Method: real processes, with tokens created by etcdctl, one of them protected by
+// client certificates and a password. etcd 3.4 lacks v3 discovery, so the expected log lines come
+// from the source of 3.6.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Authority, type CertificateFiles } from '../support/certificates.js'
 import { Company, linesOf } from '../support/discovery.js'
@@ -49,7 +50,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'v3 discovery', () => {
   test.each([
     ['ours', 3],
     ['etcd', 2],
-  ] as const)('members meet on a service of kind %s, %i of them', async (on, size) => {
+  ] as const)('a service of kind %s bootstraps %i members', async (on, size) => {
     await makeToken(on, 'meet', String(size))
     const members: MemberProcess[] = []
     // One endpoint of the list leads nowhere: the other one serves.
@@ -89,7 +90,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'v3 discovery', () => {
     await Promise.all(members.map((member) => member.kill()))
   })
 
-  test('a token without a size, or with a bad one, ends the start', async () => {
+  test('a missing or invalid cluster size fails the start', async () => {
     expect(await refusal(flagsFor('etcd', 'none'))).toBe(
       'failed to join discovery cluster (discovery: size key not found)',
     )
@@ -104,7 +105,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'v3 discovery', () => {
     }
   })
 
-  test('a member waits, and goes on when the service was away meanwhile', async () => {
+  test('a waiting member continues after the service restarts', async () => {
     const on = 'etcd'
     await makeToken(on, 'slow', '2')
     const member = await company.start('ours', flagsFor(on, 'slow'))
@@ -121,7 +122,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'v3 discovery', () => {
     await Promise.all([member.kill(), other.kill()])
   })
 
-  test('an unreachable service is tried again after two seconds, then four', async () => {
+  test('an unreachable service is retried after 2 s, then 4 s', async () => {
     const flags = [
       ...['--discovery-token', 't', '--discovery-endpoints', 'http://127.0.0.1:1'],
       // The refusal must come before it, on a machine that stalls too.
@@ -159,7 +160,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'v3 discovery', () => {
     await member.kill()
   })
 
-  test('the service may ask for certificates and a password', async () => {
+  test('the service may require client certificates and a password', async () => {
     const authority = await Authority.create(company.folder, 'service-ca')
     const files = await authority.issue('service')
     const clientUrl = `https://127.0.0.1:${await freePort()}`
