@@ -1,5 +1,6 @@
-// Goal: alerts made for etcd stay silent on a sound cluster of ours and fire at a fault, as beside etcd 3.5. Method: pages
-// of metrics are taken from a living cluster twice, drawn out into an hour of such traffic, and given to promtool.
+// Goal: etcd's alert rules stay silent on our healthy cluster and fire on a fault, as with etcd
+// 3.5. Method: scrape a running cluster twice, extrapolate that to one hour, and evaluate the rules
+// with promtool.
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -76,7 +77,10 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl', 'promtool'], 'alerts', () => {
     return `${stdout}${stderr}`
   }
 
-  test.each<MemberKind>(['ours', 'etcd-3.5'])('of a cluster of %s', async (kind) => {
+  test.each<MemberKind>([
+    'ours',
+    'etcd-3.5',
+  ])('on a cluster of %s stay silent while it is healthy, and fire on a fault', async (kind) => {
     const flags = ['--metrics=extensive']
     const of = await Cluster.start({ name: 'alerts', kinds: [kind, kind, kind], flags })
     cluster = of
@@ -123,8 +127,8 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl', 'promtool'], 'alerts', () => {
   })
 })
 
-describeWith(['promtool'], 'alerts of backups', () => {
-  test('fire when the newest is old, when they fail, and when the log behind them is late', () => {
+describeWith(['promtool'], 'backup alerts', () => {
+  test('fire for a stale backup, failing backups, and a lagging WAL archive', () => {
     const folder = temporaryFolder('alerts-backups')
     try {
       copyFileSync(join(ROOT, 'examples/prometheus-alerts.yml'), join(folder, 'alerts.yml'))

@@ -1,5 +1,5 @@
-// Goal: the daemon gives its heap room while large values pass, and takes it back. Method: a daemon that writes each
-// setting of V8 to its log, and a client with large puts.
+// Goal: the heap gets headroom during large writes, and loses it afterwards. Method: a server that
+// logs each V8 flag change, and a client with large puts.
 import { afterEach, expect, test } from 'vitest'
 import { V3Client } from '../support/clients/v3-client.js'
 import { Cluster } from '../support/cluster.js'
@@ -18,7 +18,7 @@ describeWith(['daemon'], 'the heap of a member', () => {
   logsOnFailure(() => cluster)
   afterEach(() => cluster?.destroy())
 
-  test('gets room under large puts, until they end', async () => {
+  test('gets headroom during large puts, and loses it when they end', async () => {
     const environment = { NODE_OPTIONS: `--import=data:text/javascript;base64,${btoa(REPORTER)}` }
     const adapt = async (plan: MemberOptions) => ({ ...plan, environment })
     cluster = new Cluster({ name: 'heap-room', adapt })

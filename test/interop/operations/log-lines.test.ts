@@ -1,5 +1,6 @@
-// Goal: what operators look for in the log of etcd 3.5 is in ours, with the same fields. Method: the same events happen to two
-// members of each kind; the lines about them are compared by level, message and names of fields.
+// Goal: our server log has the lines of etcd 3.5 that operators search for, with the same fields.
+// Method: run the same events on two members of each kind, and compare level, message and field
+// names.
 import { expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
 import type { MemberKind } from '../support/member-process.js'

@@ -1,5 +1,5 @@
-// Goal: a member serves whatever becomes of its log. Method: its standard error is a pipe that is full and has no room, or
-// whose reader goes away, or a full disk; then a client writes.
+// Goal: a member keeps serving whatever happens to its log output. Method: its standard error is a
+// full pipe, a closed pipe or a full disk; then a client writes.
 import { execFileSync, spawn } from 'node:child_process'
 import { closeSync, constants, openSync, readSync, rmSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
@@ -44,7 +44,7 @@ function readAll(pipe: number): string {
   }
 }
 
-describeWith(['daemon'], 'a member whose log has nowhere to go', () => {
+describeWith(['daemon'], 'a member with a failing log output', () => {
   const folder = temporaryFolder('log-outputs')
   afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
 
@@ -73,7 +73,7 @@ describeWith(['daemon'], 'a member whose log has nowhere to go', () => {
     }
   }
 
-  test('serves while the pipe has no reader, and a later reader gets all that was written', async () => {
+  test('serves while the pipe is full, and a later reader gets all lines', async () => {
     const { reader, writer } = pipeIn(folder, 'unread')
     fill(reader)
     await serve('unread', writer, async (isHealthy) => {
@@ -94,7 +94,7 @@ describeWith(['daemon'], 'a member whose log has nowhere to go', () => {
     closeSync(writer)
   })
 
-  test('serves when the reader of its pipe has gone', async () => {
+  test('serves after the pipe is closed', async () => {
     const { reader, writer } = pipeIn(folder, 'closed')
     closeSync(reader)
     await serve('closed', writer, (isHealthy) =>
@@ -103,7 +103,7 @@ describeWith(['daemon'], 'a member whose log has nowhere to go', () => {
     closeSync(writer)
   })
 
-  test('serves when the disk of its log is full', async () => {
+  test('serves while the disk of its log is full', async () => {
     const full = openSync('/dev/full', O_WRONLY)
     await serve('full', full, (isHealthy) =>
       until('a member with a full disk', isHealthy).then(() => undefined),

@@ -1,5 +1,6 @@
-// Goal: a member in a small container does not die of its data: it refuses more in time, and starts again on what it has.
-// Method: V8 as it is in 128 MB, a limit that is soon reached, and keys until they are refused; then kill -9 and a start.
+// Goal: a member in a small container rejects writes before it runs out of memory, and restarts on
+// its data. Method: V8 configured as for 128 MB, a low limit, and puts until they are rejected;
+// then kill -9 and a restart.
 import { afterEach, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'

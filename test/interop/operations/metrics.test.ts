@@ -1,5 +1,6 @@
-// Goal: dashboards made for etcd find here what they find there. Method: etcd 3.7 and ours live through the same session;
-// the families that each then shows differ by a list, and both pages are written by the same rules.
+// Goal: etcd's dashboards find their series here. Method: run the same session on etcd 3.7 and on
+// our member; their metric families may differ only as listed, and both must follow the same text
+// format.
 import { expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
 import type { MemberKind } from '../support/member-process.js'
@@ -63,7 +64,7 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl'], '/metrics after the same session
     }
   }
 
-  test('has the families of etcd 3.7 but for a list', async () => {
+  test('has the families of etcd 3.7, except for listed differences', async () => {
     const theirs = familiesOf(await pageAfterSession('etcd-3.7'))
     const page = await pageAfterSession('ours')
     const ours = familiesOf(page)

@@ -1,4 +1,4 @@
-// Goal: `go tool pprof` reads the profiles of a member. Method: Go's own tool on a member that works meanwhile.
+// Goal: `go tool pprof` reads a member's profiles. Method: run it against a member under load.
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -25,7 +25,7 @@ describeWith(['daemon', 'etcdctl', 'go'], 'profiles', () => {
     return (await run(PPROF[0], [...PPROF.slice(1), '-top', `${url}/${path}`], { env })).stdout
   }
 
-  test('of the processor', async () => {
+  test('of the CPU are readable by go tool pprof', async () => {
     let isOver = false
     const work = async (): Promise<void> => {
       const body = JSON.stringify({ key: 'YQ==', value: 'YQ==' })
@@ -41,13 +41,13 @@ describeWith(['daemon', 'etcdctl', 'go'], 'profiles', () => {
     expect(text).toMatch(/flat {2}flat%.*\n +\d+/)
   })
 
-  test('of the heap', async () => {
+  test('of the heap are readable by go tool pprof', async () => {
     const text = await top('heap')
     expect(text).toMatch(/Type: inuse_space/)
     expect(text).toMatch(/of \d.*[kM]B total/)
   })
 
-  test('a profile that V8 has not is refused with the reason', async () => {
+  test('that V8 lacks get 404 with the reason', async () => {
     const response = await fetch(`${url}/goroutine`)
     expect([response.status, await response.text()]).toEqual([
       404,

@@ -1,5 +1,5 @@
-// Goal: a collector gets the traces of a member as it gets those of etcd 3.5, and below each call what the member did for
-// it. Method: a collector of other packages, and the same calls to a member of each kind.
+// Goal: a collector gets the same call spans as from etcd 3.5, with child spans for the member's
+// work. Method: a third-party collector, and the same calls to a member of each kind.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
 import type { MemberKind } from '../support/member-process.js'
@@ -39,7 +39,7 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl'], 'traces', () => {
     return collector.spans.slice(before)
   }
 
-  test('name calls as etcd does, and what the member did for them', async () => {
+  test("name calls as etcd does, and have child spans for the member's work", async () => {
     const [theirs, ours] = [await spansOf('etcd-3.5'), await spansOf('ours')]
     const shown = (spans: readonly CollectedSpan[], name: string): unknown => {
       const span = spans.findLast((one) => one.name === name)
