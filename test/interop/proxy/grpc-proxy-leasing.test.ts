@@ -1,6 +1,7 @@
-// Goal: `etcd grpc-proxy --experimental-leasing-prefix` answers linearizable reads from memory and is never out of date,
-// beside proxies of ours and of etcd. Method: real clients at two or three proxies before one cluster, each write read at
-// once through the others; the member's own count of transactions and reads shows what was answered from memory.
+// Goal: `etcd grpc-proxy --experimental-leasing-prefix` serves linearizable reads from memory and
+// is never stale, alongside our proxies and etcd's. Method: each write through one of two or three
+// proxies is read at once through the others; the member's request counters show which reads came
+// from memory.
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { V3Client } from '../support/clients/v3-client.js'
 import { Cluster } from '../support/cluster.js'
@@ -58,7 +59,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'a leasing gRPC proxy', () => {
     })
   }
 
-  test('answers reads of a key it holds without a question, its own writes included', async () => {
+  test('serves reads of a leased key without contacting a member, including its own writes', async () => {
     const address = await start('ours')
     await ctl(address, 'put', 'a', '1')
     expect(await ctl(address, 'get', 'a', '-w', 'json')).toContain('"version":1')
@@ -94,7 +95,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'a leasing gRPC proxy', () => {
     expect(await asked()).toBe(after)
   })
 
-  test('reads that only a member can answer go there', async () => {
+  test('forwards reads that it cannot serve from the cache', async () => {
     const address = await start('ours')
     for (const key of ['r1', 'r2', 'r3']) await ctl(address, 'put', key, key)
     await held(address, 'r1')
@@ -109,7 +110,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'a leasing gRPC proxy', () => {
     expect(await ctl(address, 'get', 'r1')).toBe('')
   })
 
-  test('a key that goes with a lease of its client is not kept behind it', async () => {
+  test("does not serve a key after the client's lease on it is revoked", async () => {
     const address = await start('ours')
     await ctl(address, 'put', 'l', 'for ever')
     await held(address, 'l')
@@ -121,7 +122,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'a leasing gRPC proxy', () => {
   })
 
   for (const others of [['ours'], ['etcd', 'ours']] as const) {
-    test(`beside ${others.join(' and ')}, no proxy reads what was before a write`, async () => {
+    test(`alongside ${others.join(' and ')}, no proxy serves a stale read`, async () => {
       const addresses = [await start('ours')]
       for (const kind of others) addresses.push(await start(kind))
       const all = addresses.map((address) => new V3Client(`http://${address}`))
@@ -149,7 +150,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'a leasing gRPC proxy', () => {
     })
   }
 
-  test('what it held goes on when it ends, or loses its lease', async () => {
+  test('releases its keys when it stops or loses its lease', async () => {
     const first = await start('ours')
     const second = await start('ours', '--namespace', '')
     await ctl(first, 'put', 'left', 'behind')

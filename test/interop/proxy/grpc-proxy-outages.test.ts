@@ -1,6 +1,6 @@
-// Goal: clients of a gRPC proxy lose nothing while members are killed under load: each watch brings every event once and in
-// order, and leases stay. Method: three members of ours or of etcd 3.7, a proxy, many clients; each member is killed in turn,
-// and what the clients saw is compared with the history that the cluster has kept.
+// Goal: gRPC proxy clients lose no event or lease while members are killed under load. Method: kill
+// each of three members, ours or etcd 3.7, and compare what many clients saw with the cluster's
+// history.
 import { afterEach, expect, test } from 'vitest'
 import { connect, type SimpleClient } from '../../../src/client/simple-client.js'
 import { sampled } from '../../support/sampled.js'
@@ -31,51 +31,60 @@ async function historyOf(client: SimpleClient, fromRevision: number): Promise<re
 }
 
 for (const kind of sampled(['ours', 'etcd-3.7'])) {
-  describeWith(['daemon', 'etcdctl', kind === 'ours' ? 'daemon' : kind], `before ${kind}`, () => {
-    test('watches and leases of many clients survive the loss of each member', async () => {
-      const cluster = await Cluster.start({ name: 'proxy-outages', kinds: [kind, kind, kind] })
-      ends.push(() => cluster.destroy())
-      const address = `127.0.0.1:${await freePort()}`
-      const endpoints = cluster.endpoints.map((url) => new URL(url).host).join(',')
-      const args = ['grpc-proxy', 'start', '--endpoints', endpoints, '--listen-addr', address]
-      const proxy = new ProxyProcess({ kind: 'ours', name: 'proxy', folder: cluster.folder, args })
-      ends.push(() => proxy.stop())
-      await proxy.startUntil('started gRPC proxy')
-      const clientOf = (to: readonly string[]): SimpleClient => {
-        const client = connect({ endpoints: to, timeoutMs: 5000 })
-        ends.push(() => client.close())
-        return client
-      }
-
-      const direct = clientOf(cluster.endpoints)
-      const first = await direct.put('load/0', 'first')
-      const clients = Array.from({ length: CLIENTS }, () => clientOf([address]))
-      const histories = clients.map((client) => historyOf(client, first))
-      const leases = await Promise.all(clients.map((client) => client.lease(15)))
-      let isOver = false
-      let written = 0
-      const write = async (client: SimpleClient): Promise<void> => {
-        for (; !isOver; await pause(PAUSE_MS)) {
-          written += 1
-          // What fails may be written all the same: the history says.
-          await client.put(`load/${written % 7}`, String(written)).catch(() => undefined)
+  describeWith(
+    ['daemon', 'etcdctl', kind === 'ours' ? 'daemon' : kind],
+    `a gRPC proxy for a cluster of ${kind}`,
+    () => {
+      test('watches and leases of many clients survive the loss of each member', async () => {
+        const cluster = await Cluster.start({ name: 'proxy-outages', kinds: [kind, kind, kind] })
+        ends.push(() => cluster.destroy())
+        const address = `127.0.0.1:${await freePort()}`
+        const endpoints = cluster.endpoints.map((url) => new URL(url).host).join(',')
+        const args = ['grpc-proxy', 'start', '--endpoints', endpoints, '--listen-addr', address]
+        const proxy = new ProxyProcess({
+          kind: 'ours',
+          name: 'proxy',
+          folder: cluster.folder,
+          args,
+        })
+        ends.push(() => proxy.stop())
+        await proxy.startUntil('started gRPC proxy')
+        const clientOf = (to: readonly string[]): SimpleClient => {
+          const client = connect({ endpoints: to, timeoutMs: 5000 })
+          ends.push(() => client.close())
+          return client
         }
-      }
-      const writing = Promise.all([write(direct), ...clients.slice(0, 3).map(write)])
-      for (const member of cluster.members) {
-        await member.kill()
-        const before = written
-        await until('writes go on', () => written > before + 50)
-        member.start()
-        await cluster.healthy()
-      }
-      isOver = true
-      await writing
-      await direct.put('load/0', END)
-      const expected = await historyOf(direct, first)
-      expect(expected.length).toBeGreaterThan(150)
-      for (const history of await Promise.all(histories)) expect(history).toEqual(expected)
-      for (const lease of leases) expect(lease.lost.aborted).toBe(false)
-    })
-  })
+
+        const direct = clientOf(cluster.endpoints)
+        const first = await direct.put('load/0', 'first')
+        const clients = Array.from({ length: CLIENTS }, () => clientOf([address]))
+        const histories = clients.map((client) => historyOf(client, first))
+        const leases = await Promise.all(clients.map((client) => client.lease(15)))
+        let isOver = false
+        let written = 0
+        const write = async (client: SimpleClient): Promise<void> => {
+          for (; !isOver; await pause(PAUSE_MS)) {
+            written += 1
+            // What fails may be written all the same: the history says.
+            await client.put(`load/${written % 7}`, String(written)).catch(() => undefined)
+          }
+        }
+        const writing = Promise.all([write(direct), ...clients.slice(0, 3).map(write)])
+        for (const member of cluster.members) {
+          await member.kill()
+          const before = written
+          await until('writes go on', () => written > before + 50)
+          member.start()
+          await cluster.healthy()
+        }
+        isOver = true
+        await writing
+        await direct.put('load/0', END)
+        const expected = await historyOf(direct, first)
+        expect(expected.length).toBeGreaterThan(150)
+        for (const history of await Promise.all(histories)) expect(history).toEqual(expected)
+        for (const lease of leases) expect(lease.lost.aborted).toBe(false)
+      })
+    },
+  )
 }

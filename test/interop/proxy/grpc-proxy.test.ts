@@ -1,6 +1,6 @@
-// Goal: `etcd grpc-proxy` in front of a cluster answers clients like a member. Method: one session of
-// Debian's etcdctl directly at a member and through proxies of ours and of etcd, before members of either kind; then
-// watches, leases, caching, namespaces, pages and members that go away, with real clients.
+// Goal: `etcd grpc-proxy` responds like a member. Method: run one session of Debian's etcdctl
+// directly and through our proxy and etcd's, with members of either kind; then test watches,
+// leases, caching, namespaces, HTTP endpoints and member failures with real clients.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -80,7 +80,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'etcdctl through a gRPC proxy', () =
   }
 })
 
-describeWith(['etcd', 'daemon'], 'what etcd grpc-proxy prints', () => {
+describeWith(['etcd', 'daemon'], 'the output of etcd grpc-proxy', () => {
   const run = (command: readonly string[], args: readonly string[]) => {
     const [program = '', ...rest] = command
     const all = [...rest, 'grpc-proxy', ...args]
@@ -133,7 +133,7 @@ describeWith(['etcdctl', 'daemon'], 'a gRPC proxy of ours', () => {
     await cluster?.destroy()
   })
 
-  test('many watches of a key are one at the members, and all see every change in order', async () => {
+  test('coalesces many watches of a key into one, and delivers every event in order', async () => {
     const address = await start('watches', '--endpoints', endpoints())
     const seen = new Map<number, string[]>()
     const watches: WatchStream[] = []
@@ -177,7 +177,7 @@ describeWith(['etcdctl', 'daemon'], 'a gRPC proxy of ours', () => {
     )
   })
 
-  test('serializable reads come from the cache until the proxy writes', async () => {
+  test('serves serializable reads from the cache until it writes the key', async () => {
     const address = await start('cache', '--enable-pprof', '--endpoints', endpoints())
     const ctl = (args: readonly string[]) => etcdctl({ endpoints: [address], args })
     await ctl(['put', 'k', '1'])
@@ -193,7 +193,7 @@ describeWith(['etcdctl', 'daemon'], 'a gRPC proxy of ours', () => {
     })
   })
 
-  test('a namespace is all that its clients see, and a proxy registers in it', async () => {
+  test('confines clients to its namespace, and registers itself there', async () => {
     const flags = ['--namespace', 'app/', '--resolver-prefix', 'proxies', '--resolver-ttl', '2']
     const address = await start('namespace', '--endpoints', endpoints(), ...flags)
     const ctl = (args: readonly string[]) => etcdctl({ endpoints: [address], args })
@@ -226,7 +226,7 @@ describeWith(['etcdctl', 'daemon'], 'a gRPC proxy of ours', () => {
     )
   })
 
-  test('goes on while a member is down, leases, watches and pages included', async () => {
+  test('keeps serving leases, watches and HTTP endpoints while a member is down', async () => {
     const order = ['--experimental-serializable-ordering', '--advertise-client-url', '']
     const address = await start('failover', '--endpoints', endpoints(), ...order)
     const ctl = (args: readonly string[]) =>
@@ -270,7 +270,7 @@ describeWith(['etcdctl', 'daemon'], 'a gRPC proxy of ours', () => {
     client.close()
   })
 
-  test('TLS on both sides; a certificate with a name is not for members', async () => {
+  test('supports TLS on both sides, but rejects an upstream certificate with a common name', async () => {
     const authority = await Authority.create(cluster.folder)
     const server = await authority.issue('server')
     const secure = new Cluster({

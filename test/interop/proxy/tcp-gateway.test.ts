@@ -1,6 +1,6 @@
-// Goal: `etcd gateway` stands in front of a cluster for any client, while members come and go. Method: three members of
-// ours behind the gateway of ours and of etcd, used by etcdctl; one member killed and started again. What is printed is
-// compared with the machine's etcd.
+// Goal: `etcd gateway` forwards any client to a cluster while members fail and return. Method:
+// etcdctl through our gateway and etcd's to three of our members, one of which is killed and
+// restarted. Output is compared with the installed etcd.
 import { spawnSync } from 'node:child_process'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
@@ -12,7 +12,7 @@ import { ProxyProcess } from '../support/proxy-process.js'
 import { describeWith } from '../support/requirements.js'
 import { until } from '../support/until.js'
 
-describeWith(['etcd', 'daemon'], 'what etcd gateway prints', () => {
+describeWith(['etcd', 'daemon'], 'the output of etcd gateway', () => {
   const run = (command: readonly string[], args: readonly string[]) => {
     const [program = '', ...rest] = command
     const { stdout, stderr, status } = spawnSync(program, [...rest, ...args], { encoding: 'utf8' })
@@ -86,7 +86,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'etcd gateway', () => {
   const through = (args: readonly string[]) =>
     Promise.all(addresses.map((address) => etcdctl({ endpoints: [address], args })))
 
-  test('clients work through it, and not all at one member', async () => {
+  test('serves clients, and spreads them over the members', async () => {
     const [theirs, ours] = await through(['put', 'a', '1'])
     expect(ours).toEqual(theirs)
     const seen = new Set<string>()
@@ -98,7 +98,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'etcd gateway', () => {
     expect(seen.size).toBeGreaterThan(1)
   })
 
-  test('a member that is killed is left out, and taken in again', async () => {
+  test('deactivates a killed member, and reactivates it after a restart', async () => {
     const [member] = cluster.members
     await member?.kill()
     const [, gateway] = gateways
@@ -113,7 +113,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'etcd gateway', () => {
     await through(['get', 'a'])
   })
 
-  test('a signal ends it as it ends etcd', async () => {
+  test("exits on SIGTERM as etcd's does", async () => {
     const endings = await Promise.all(gateways.map((gateway) => gateway.stop()))
     expect(endings.map((ending) => [ending?.code, ending?.signal])).toEqual([
       [null, 'SIGTERM'],

@@ -1,6 +1,6 @@
-// Goal: `etcd --proxy` stands in front of a cluster as etcd's does. Method: one member of ours (and its peers' list);
-// the proxy of this machine's etcd and ours before it, asked the same, while the member runs, is killed and returns.
-// Then TLS on both sides, and restarts with what the data directory remembers.
+// Goal: `etcd --proxy` behaves like etcd's v2 proxy. Method: send the same requests through the
+// installed etcd's proxy and ours while our member runs, is killed and restarts. Then test TLS on
+// both sides, and restarts from the data directory.
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -85,7 +85,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'the v2 proxy', () => {
     return seen
   }
 
-  test('requests reach the member through either, with the same answers', async () => {
+  test("forwards requests with the same responses as etcd's proxy", async () => {
     await ask(member.clientUrl, '/v2/keys/a', setTo('first'))
     for (const path of ['/v2/keys/a', '/v2/keys/none', '/v2/members', '/health', '/version', '/x'])
       await both(path).then(([theirs, ours]) => expect(ours, path).toEqual(theirs))
@@ -97,7 +97,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'the v2 proxy', () => {
     expect((await ask(member.clientUrl, '/v2/keys/b')).body).toContain('"value":"through"')
   })
 
-  test('its own page and its refusals are the same', async () => {
+  test("has the same configuration endpoint and errors as etcd's proxy", async () => {
     for (const [path, init] of [
       ['/v2/config/local/proxy'],
       ['/v2/config/local/proxy', { method: 'POST' }],
@@ -109,7 +109,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'the v2 proxy', () => {
     }
   })
 
-  test('a long poll and a stream come through as they happen', async () => {
+  test('forwards long polls and streams without buffering', async () => {
     const { url } = proxies[1] as Placed
     const waiting = ask(url, '/v2/keys/poll?wait=true')
     const stream = await fetch(`${url}/v2/keys/poll?wait=true&stream=true`)
@@ -131,14 +131,14 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'the v2 proxy', () => {
     )
   })
 
-  test('the v2 etcdctl works through it', async () => {
+  test('works with the v2 etcdctl', async () => {
     const { url } = proxies[1] as Placed
     const args = [...V2_PATIENCE, 'set', '/tool', 'works']
     const said = await etcdctl({ endpoints: [url], args, api: '2' })
     expect(said).toMatchObject({ stdout: 'works\n', code: 0 })
   })
 
-  test('readonly takes GET only', async () => {
+  test('allows only GET in readonly mode', async () => {
     const theirs = await place('etcd', 'readonly')
     const ours = await place('ours', 'readonly')
     for (const init of [setTo('x'), { method: 'DELETE' }, { method: 'OPTIONS' }, {}]) {
@@ -148,7 +148,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'the v2 proxy', () => {
     expect(await ask(ours.url, '/v2/keys/a', setTo('x'))).toEqual({ status: 501, body: '' })
   })
 
-  test('a member that is killed is left alone for a while, and found again', async () => {
+  test('skips a killed member for a while, and uses it again after its restart', async () => {
     await member.kill()
     for (let round = 0; round < 2; round++) {
       const [theirs, ours] = await both('/v2/keys/a')
@@ -163,7 +163,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'the v2 proxy', () => {
     })
   })
 
-  test('the data directory remembers the cluster, and that it is a proxy', async () => {
+  test('remembers the cluster and the proxy role in its data directory', async () => {
     const { process, url } = proxies[1] as Placed
     const file = join(cluster.folder, 'ours-on', 'proxy', 'cluster')
     expect(readFileSync(file, 'utf8')).toBe(
@@ -203,7 +203,7 @@ describeWith(['etcdctl', 'daemon'], 'the v2 proxy over TLS', () => {
     rmSync(folder, { recursive: true, force: true })
   })
 
-  test('shows its certificate to members that ask for one, and asks its clients for theirs', async () => {
+  test('presents its certificate to members, and requires one from clients', async () => {
     const authority = await Authority.create(folder)
     const { certFile, keyFile } = await authority.issue('all')
     const side = (prefix: string): readonly string[] => [
