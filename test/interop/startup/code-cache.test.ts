@@ -1,5 +1,5 @@
-// Goal: a start does not compile what the build has compiled. Method: the launcher's own loader, on the built bundle,
-// in a process of its own; and once with the compiled form of other source, which must not be run.
+// Goal: a start uses the V8 code cache from the build, but never one for other source code. Method:
+// run the launcher's loader on the built bundle in a child process.
 import { spawnSync } from 'node:child_process'
 import {
   cpSync,
@@ -44,14 +44,14 @@ function smallProgram(folder: string): string {
   return join(bundle, 'compiled')
 }
 
-describeWith(['daemon'], 'the compiled form beside the bundle', () => {
+describeWith(['daemon'], 'the V8 code cache', () => {
   let folder = ''
   beforeEach(() => {
     folder = temporaryFolder('code-cache')
   })
   afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
-  test('is taken, whatever the number of its files', () => {
+  test('is used for every file of the bundle', () => {
     // A member that another test killed at its start has left none.
     keepCompiled(ROOT, 'program.optimizeEarly()')
     const [taken, all] = loaded(ROOT).split(' of ')
@@ -59,21 +59,21 @@ describeWith(['daemon'], 'the compiled form beside the bundle', () => {
     expect(taken).toBe(all)
   })
 
-  test('is left aside when the source is another', () => {
+  test('is ignored if the source has changed', () => {
     smallProgram(folder)
     expect(loaded(folder)).toBe('1 of 1')
     writeFileSync(join(folder, 'dist/bundle/etcd.cjs'), 'exports.main = async () => 1;;')
     expect(loaded(folder)).toBe('0 of 1')
   })
 
-  test('is left aside by any other version of Node.js', () => {
+  test('is ignored by any other Node.js version', () => {
     smallProgram(folder)
     const other = "Object.defineProperty(process, 'version', { value: 'v20.19.99' })"
     expect(loaded(folder, other)).toBe('0 of 1')
     expect(loaded(folder)).toBe('1 of 1')
   })
 
-  test('is not written while V8 has other settings than at a start', () => {
+  test('is not written while V8 flags differ from those at startup', () => {
     const compiled = smallProgram(folder)
     rmSync(compiled, { recursive: true })
     keepCompiled(folder, "require('node:v8').setFlagsFromString('--heap-growing-percent=400')")
@@ -82,7 +82,7 @@ describeWith(['daemon'], 'the compiled form beside the bundle', () => {
     expect(loaded(folder)).toBe('1 of 1')
   })
 
-  test('is not made where it cannot be kept', () => {
+  test('is not generated if it cannot be stored', () => {
     const compiled = smallProgram(folder)
     rmSync(compiled, { recursive: true })
     // A file in place of the folder stops root too.
@@ -97,7 +97,7 @@ describeWith(['daemon'], 'the compiled form beside the bundle', () => {
     expect(existsSync(made)).toBe(true)
   })
 
-  test('is not read again after a start that died while it read', () => {
+  test('is discarded after a start that crashed while reading it', () => {
     const compiled = smallProgram(folder)
     const [own = ''] = readdirSync(compiled)
     const { pid } = spawnSync(process.execPath, ['-e', ''])
@@ -106,7 +106,7 @@ describeWith(['daemon'], 'the compiled form beside the bundle', () => {
     expect(readdirSync(compiled)).toEqual([])
   })
 
-  test('a checkout without a build says how to make one', () => {
+  test('an unbuilt checkout explains how to build it', () => {
     smallProgram(folder)
     mkdirSync(join(folder, 'src'))
     rmSync(join(folder, 'dist'), { recursive: true })
@@ -115,12 +115,12 @@ describeWith(['daemon'], 'the compiled form beside the bundle', () => {
     expect(status).toBe(1)
   })
 
-  test('comes from a bundle that says where its sources are', () => {
+  test('comes from a bundle that has a source map URL', () => {
     const source = readFileSync(join(ROOT, 'dist/bundle/etcd.cjs'), 'utf8')
     expect(source.slice(-60)).toContain('sourceMappingURL=etcd.cjs.map')
   })
 
-  test('is found by the hash at the end of each file, which is ASCII', () => {
+  test('is keyed by the hash at the end of each file, and all files are ASCII', () => {
     const bundle = join(ROOT, 'dist/bundle')
     const files = readdirSync(bundle).filter((name) => name.endsWith('.cjs'))
     expect(files.length).toBeGreaterThan(0)
@@ -132,7 +132,7 @@ describeWith(['daemon'], 'the compiled form beside the bundle', () => {
   })
 })
 
-describeWith(['daemon'], 'the store in the bundle', () => {
+describeWith(['daemon'], 'the bundled LevelDB wrapper', () => {
   /** What a member loads of the installed package of the store, when that says it has this version. */
   function loadedOfStore(version: string): string {
     const script = `const about = require('classic-level/package.json')
@@ -144,7 +144,7 @@ describeWith(['daemon'], 'the store in the bundle', () => {
     return spawnSync(process.execPath, ['-e', script], { cwd: ROOT, encoding: 'utf8' }).stdout
   }
 
-  test('stands for the JavaScript of the installed package of its version only', () => {
+  test("replaces the installed package's JavaScript only if the versions match", () => {
     expect(loadedOfStore('about.version')).toBe('binding.js')
     expect(loadedOfStore('"3.99.0"')).toContain('index.js')
   })

@@ -1,5 +1,5 @@
-// Goal: a member really starts with the settings that distributions and samples give. Method: each form on free ports with
-// certificates made here, until the member says that it is healthy.
+// Goal: a member starts with the configurations that distributions and samples provide. Method:
+// start each on free ports with generated certificates, and wait until it is healthy.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { get as getPlain } from 'node:http'
 import { get as getSecure } from 'node:https'

@@ -1,6 +1,7 @@
-// Goal: our refusals are those of etcd 3.7. Method: the same bad command lines, environments and files for etcd and for
-// parseServerConfig; text and exit code must be equal. The first three lists end etcd before it opens a port; the last one
-// has it listen on ports of the system's choice on the loopback for a moment.
+// Goal: our configuration errors are those of etcd 3.7. Method: give the same invalid command
+// lines, environments and files to etcd and to parseServerConfig, and compare text and exit code.
+// The first three lists stop etcd before it opens a port; with the last, it listens briefly on
+// ephemeral loopback ports.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -205,7 +206,7 @@ async function ourStart(argv: readonly string[]): Promise<Ending> {
     : { text: 'runs', exitCode: null }
 }
 
-describeWith(['etcd-3.7'], 'same words and exit code as etcd 3.7', () => {
+describeWith(['etcd-3.7'], 'errors and exit codes match etcd 3.7', () => {
   test.each(lines.map((argv) => [argv]))('command line %j', (argv) => {
     expect(ourEnding(argv, {})).toEqual(etcdEnding(argv, {}))
   })
@@ -235,7 +236,7 @@ describeWith(['etcd-3.7'], 'same words and exit code as etcd 3.7', () => {
   })
 })
 
-describeWith(['etcd', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7'], 'the table of flags', () => {
+describeWith(['etcd', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7'], 'the flag table', () => {
   test.each([
     ETCD,
     ETCD_35,

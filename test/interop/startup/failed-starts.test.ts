@@ -1,6 +1,6 @@
-// Goal: an operator who makes a mistake reads the same error as from etcd. Method: the same command lines that cannot work
-// for Debian's etcd and for ours, as real processes; the exit code and the last line of the log (its level, text and
-// fields) must be equal. config-oracle.test.ts has those that are wrong by themselves.
+// Goal: a failed start gives the same error as in etcd. Method: run Debian's etcd and ours with the
+// same command lines, and compare the exit code and the level, message and fields of the last log
+// line. config-oracle.test.ts covers command lines that are invalid in themselves.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:net'
@@ -84,13 +84,13 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'a start that fails', () 
     expectSame(`--data-dir=${path}`)
   })
 
-  test('with a data directory of a member and a proxy', () => {
+  test('with a data directory of both a member and a proxy', () => {
     mkdirSync(join(folder, 'both', 'member'), { recursive: true })
     mkdirSync(join(folder, 'both', 'proxy'))
     expectSame('--data-dir=both')
   })
 
-  describe('with files for TLS among peers', () => {
+  describe('with invalid peer TLS files', () => {
     test.each([
       ['none.pem', 'one.key'],
       ['one.pem', 'none.key'],
@@ -107,7 +107,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'a start that fails', () 
         ...[`--peer-cert-file=${pem(cert)}`, `--peer-key-file=${pem(key)}`],
       )
     })
-    test('an authority that is not there', () => {
+    test('a missing CA file', () => {
       const url = `https://127.0.0.1:${ports.peer}`
       expectSame(
         ...[`--listen-peer-urls=${url}`, `--initial-advertise-peer-urls=${url}`],
@@ -117,7 +117,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'a start that fails', () 
     })
   })
 
-  test('into a cluster that it was not added to, or that is not there', async () => {
+  test('when joining a cluster that it was not added to, or that is unreachable', async () => {
     const cluster = await Cluster.start({ name: 'closed', kinds: ['ours'] })
     const [member] = cluster.members
     const joining = `${cluster.initialCluster()},n=http://127.0.0.1:${ports.peer}`

@@ -1,5 +1,5 @@
-// Goal: configuration files and URLs mean to us what they mean to etcd. Method: hundreds of documents and URLs, each read
-// by Go's own packages (test/external/go-reads) and by ours.
+// Goal: configuration files and URLs are parsed as in etcd. Method: parse hundreds of documents and
+// URLs with Go's packages (test/external/go-reads) and with ours.
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { parseGoUrl } from '../../../src/config/urls/server-url.js'
@@ -81,7 +81,7 @@ function plain(node: YamlNode): unknown {
     : (node as readonly YamlNode[]).map(plain)
 }
 
-describeWith(['go-reads'], 'Go and we read alike', () => {
+describeWith(['go-reads'], 'parsing compared with Go', () => {
   const ask = (): { documents: readonly Outcome[]; urls: readonly Outcome[] } => {
     const input = JSON.stringify({ documents, urls })
     const { stdout, stderr } = spawnSync(GO_READS, { input, encoding: 'utf8', maxBuffer: 2 ** 26 })
@@ -89,7 +89,7 @@ describeWith(['go-reads'], 'Go and we read alike', () => {
     return JSON.parse(stdout)
   }
 
-  test('documents', () => {
+  test('YAML documents give the same values, except for listed differences', () => {
     const theirs = ask().documents
     const differing = documents.filter((text, at) => {
       const ours = parseGoYaml(text)
@@ -105,7 +105,7 @@ describeWith(['go-reads'], 'Go and we read alike', () => {
     expect(differing).toEqual(OTHERWISE)
   })
 
-  test('URLs', () => {
+  test('URLs give the same results', () => {
     const theirs = ask().urls
     const ours = urls.map((text) => {
       const parsed = parseGoUrl(text)

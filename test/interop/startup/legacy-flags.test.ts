@@ -1,5 +1,5 @@
-// Goal: a start script of the times of etcd 2.x starts us as it started that. Method: members as real processes with the
-// flags and variables of 2.x, asked through Debian's etcdctl in API 2, and command lines that 2.3.8 refused.
+// Goal: start scripts for etcd 2.x still work. Method: start members with the flags and variables
+// of 2.x and query them with Debian's v2 etcdctl; also try command lines that 2.3.8 rejected.
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -39,7 +39,7 @@ describeWith(['daemon', 'etcdctl'], 'flags of etcd 2.x', () => {
   const etcdctl = (port: number, ...args: readonly string[]): Promise<string> =>
     mustEtcdctl({ endpoints: [`http://127.0.0.1:${port}`], args, api: '2' })
 
-  test('addresses instead of URLs, beside flags of 0.4 that mean nothing any more', async () => {
+  test('addresses work in place of URLs, and obsolete 0.4 flags are accepted', async () => {
     const [client, peer] = [await freePort(), await freePort()]
     await start(client, [
       ...['-name', 'old', '-data-dir', 'data', '-addr', `127.0.0.1:${client}`],
@@ -55,7 +55,7 @@ describeWith(['daemon', 'etcdctl'], 'flags of etcd 2.x', () => {
     )
   })
 
-  test('variables of 2.x leave the flags of today alone', async () => {
+  test('variables of 2.x do not override current flags', async () => {
     const [client, peer] = [await freePort(), await freePort()]
     const environment = [
       ...['ETCD_NAME=old', 'ETCD_DATA_DIR=data', 'ETCD_ADDR=etcd:2379', 'ETCD_BIND_ADDR=0.0.0.0'],
@@ -78,7 +78,7 @@ describeWith(['daemon', 'etcdctl'], 'flags of etcd 2.x', () => {
     )
   })
 
-  test('two ports for clients and two for peers, as 2379 with 4001 and 2380 with 7001 were', async () => {
+  test('two client ports and two peer ports work, like the former 4001 and 7001', async () => {
     const ports = [await freePort(), await freePort(), await freePort(), await freePort()]
     const [first = 0, second = 0, ...peers] = ports
     const urls = (list: readonly number[]): string =>
@@ -110,7 +110,7 @@ describeWith(['daemon', 'etcdctl'], 'flags of etcd 2.x', () => {
       1,
     ],
   ]
-  test.each(refused)('%j with %j is refused', (argv, environment, text, exitCode) => {
+  test.each(refused)('%j with %j is rejected', (argv, environment, text, exitCode) => {
     const [program = '', ...words] = [...environment, ...OURS, ...argv]
     const { status, stderr } = spawnSync('/usr/bin/env', [program, ...words], {
       cwd: folder,

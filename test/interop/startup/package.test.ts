@@ -1,5 +1,6 @@
-// Goal: what is published can be installed by a stranger and used. Method: the packed package, installed by npm in an
-// empty folder without install scripts; a member is started from there, asked through both APIs, and ended by SIGTERM.
+// Goal: the published package can be installed and used. Method: npm installs the tarball into an
+// empty directory without install scripts; a member is started from there, queried through both
+// APIs, and stopped by SIGTERM.
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -27,24 +28,24 @@ describeWith(['daemon'], 'the packed package', () => {
   })
   afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-  test('serves both APIs and ends on a signal', () => {
+  test('serves both APIs and exits on a signal', () => {
     const { stdout } = run(folder, process.execPath, useInstalled, folder, 'node_modules/.bin/etcd')
     expect(stdout).toBe('put, get, etcdctl, v2 and SIGTERM are right\n')
   })
 
-  test('started by npx it ends when npx gets a signal', () => {
+  test('exits when the npx process that started it gets a signal', () => {
     const { stdout } = run(folder, process.execPath, useInstalled, folder, 'npx', 'etcd')
     expect(stdout).toBe('put, get, etcdctl, v2 and SIGTERM are right\n')
   })
 
-  test('has etcdctl, of both APIs', () => {
+  test('has etcdctl for both APIs', () => {
     const ask = (api: string, ...words: string[]) =>
       run(folder, 'env', `ETCDCTL_API=${api}`, 'node_modules/.bin/etcdctl', ...words).stdout
     expect(ask('3', 'version')).toMatch(/^etcdctl version: [\d.]+\nAPI version: 3\.\d\n$/)
     expect(ask('2', '--version')).toMatch(/^etcdctl version: [\d.]+\nAPI version: 2\n$/)
   })
 
-  test('exports a member to run in a program, and a client, with their types', () => {
+  test('exports an embeddable member and a client, with their types', () => {
     const program = `import { Etcd, type EtcdOptions } from 'etcd-server'
       const options: EtcdOptions = { dataDir: 'd', listenClientUrls: ['http://127.0.0.1:0'] }
       export const url: Promise<string> = Etcd.start(options).then((etcd) => etcd.clientUrl)

@@ -1,5 +1,5 @@
-// Goal: a port that was handed out stays its owner's while no socket listens on it, so that a test beside does not take the
-// port of a member that is down, and talks to that member when it is back. Method: another process asks for it.
+// Goal: an allocated test port stays reserved while nothing listens on it, so that a concurrent
+// test cannot take the port of a stopped member. Method: another process tries to reserve it.
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { freePort, reservationOf } from '../support/ports.js'
@@ -18,9 +18,12 @@ const askElsewhere = (port: number): string =>
     encoding: 'utf8',
   }).trim()
 
-test.skipIf(process.platform !== 'linux')('a port is handed out once', async () => {
-  const [first, second] = [await freePort(), await freePort()]
-  expect(first).not.toBe(second)
-  expect([first, second].map(askElsewhere)).toEqual(['EADDRINUSE', 'EADDRINUSE'])
-  expect(askElsewhere(1)).toBe('free')
-})
+test.skipIf(process.platform !== 'linux')(
+  'a port is allocated only once, also across processes',
+  async () => {
+    const [first, second] = [await freePort(), await freePort()]
+    expect(first).not.toBe(second)
+    expect([first, second].map(askElsewhere)).toEqual(['EADDRINUSE', 'EADDRINUSE'])
+    expect(askElsewhere(1)).toBe('free')
+  },
+)

@@ -1,5 +1,5 @@
-// Goal: the Procfile starts a cluster of three as it is. Method: through foreman of npm and of Ruby, on free ports, until
-// Debian's etcdctl is content; then both are interrupted and must leave nothing behind.
+// Goal: the Procfile starts a cluster of three. Method: run it with npm's and Ruby's foreman on
+// free ports and check it with Debian's etcdctl; an interrupt must then leave no process behind.
 import { execFileSync } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -57,7 +57,7 @@ for (const [name, command, needs] of [
   ['ruby-foreman', '/usr/bin/foreman', ['ruby-foreman']],
 ] as const) {
   describeWith(['daemon', 'etcdctl', ...needs], `the Procfile through ${name}`, () => {
-    test('three members start, serve one cluster, and end with it', async () => {
+    test('three members start, form one cluster, and exit with foreman', async () => {
       const folder = temporaryFolder('procfile')
       const endpoints = await procfile(folder)
       const log = join(folder, 'log')
