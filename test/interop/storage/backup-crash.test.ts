@@ -1,5 +1,6 @@
-// Goal: a member that is killed while it archives its log loses none of its past. Method: writes without a pause, kill -9, a
-// start on the same data, several times; then restores at revisions all over are compared with the member's own history.
+// Goal: a member that is killed while it archives its WAL loses no history. Method: continuous
+// writes with repeated kill -9 and restarts; then restores at many revisions are compared with the
+// member's own history.
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
@@ -34,7 +35,7 @@ describeWith(['daemon'], 'a member that archives its log', () => {
     cluster = undefined
   })
 
-  test('has its whole past after kill -9', async () => {
+  test('can be restored to past revisions after repeated kill -9', async () => {
     const saved = '../saved'
     const flags = ['--snapshot-count=50', '--backup-log-interval=300ms', `--backup-dir=${saved}`]
     const of = await Cluster.start({

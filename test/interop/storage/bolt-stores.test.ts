@@ -1,5 +1,6 @@
-// Goal: bbolt accepts every database file that we write. Method: random stores, whose pages Go's etcdutl checks before it says
-// their hash and size; ours says the same. BOLT_STORES says how many, `npm run stores` makes 10,000.
+// Goal: bbolt accepts every database file that we write. Method: Go's etcdutl checks the pages of
+// random stores, and must report the same hash and size as ours. BOLT_STORES sets their number;
+// `npm run stores` uses 10,000.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
@@ -39,9 +40,9 @@ function randomStore(seed: number) {
   return Object.entries(content).map(([name, rows]) => ({ name, rows: () => rows }))
 }
 
-describeWith(['etcdutl-3.7'], 'files of random stores', () => {
+describeWith(['etcdutl-3.7'], 'bbolt files of random stores', () => {
   test(
-    'are sound for bbolt, and have the same hash here and there',
+    "pass bbolt's check, and have the same hash in both etcdutl programs",
     async () => {
       const base = new URL('../../../.tmp/', import.meta.url).pathname
       mkdirSync(base, { recursive: true })

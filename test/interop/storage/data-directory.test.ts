@@ -1,5 +1,6 @@
-// Goal: a member starts where others have put something. Method: the flags of Kubernetes' own tests, whose clients come through a socket in
-// the data directory; and a new volume as a user who may not look into its lost+found.
+// Goal: a member starts in a directory with foreign content. Method: the flags of Kubernetes'
+// tests, which put a client socket in the data directory; and a new volume whose lost+found the
+// user cannot read.
 import { chmodSync, chownSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -12,7 +13,7 @@ import { until, untilReady } from '../support/until.js'
 
 const NOBODY = 65_534
 
-describeWith(['daemon', 'etcd-3.7', 'etcdctl-3.5'], 'a data directory with more in it', () => {
+describeWith(['daemon', 'etcd-3.7', 'etcdctl-3.5'], 'a data directory with other content', () => {
   const folder = temporaryFolder('socket')
   let member: MemberProcess | undefined
   afterAll(async () => {
@@ -23,7 +24,7 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl-3.5'], 'a data directory with more 
   test.each<MemberKind>([
     'ours',
     'etcd-3.7',
-  ])('a socket serves clients, again after kill -9: %s', async (kind) => {
+  ])('may hold the client socket, also after kill -9: %s', async (kind) => {
     const own = join(folder, kind)
     const clientUrl = `unix://${own}/data/etcd.sock`
     mkdirSync(join(own, 'data'), { recursive: true })
@@ -41,34 +42,37 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl-3.5'], 'a data directory with more 
     expect((await member.stop()).signal).toBe('SIGTERM')
   })
 
-  test.skipIf(process.getuid?.() !== 0)('volumes whose lost+found belongs to root', async () => {
-    const own = join(folder, 'volume')
-    for (const volume of ['data', 'wal']) {
-      mkdirSync(join(own, volume, 'lost+found'), { recursive: true, mode: 0o700 })
-      chownSync(join(own, volume), NOBODY, NOBODY)
-    }
-    chmodSync(own, 0o755)
-    chmodSync(folder, 0o755)
-    const [clientUrl, peerUrl] = [await freePort(), await freePort()].map(
-      (port) => `http://127.0.0.1:${port}`,
-    ) as [string, string]
-    member = new MemberProcess({
-      kind: 'ours',
-      name: 'n',
-      folder: own,
-      clientUrl,
-      peerUrl,
-      flags: ['--initial-cluster', `n=${peerUrl}`, '--wal-dir', join(own, 'wal')],
-      within: ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups'],
-    })
-    member.start()
-    await untilReady('it serves', async () => (await fetch(`${clientUrl}/health`)).ok)
-    await member.stop()
-    chownSync(join(own, 'data', 'member'), 0, 0)
-    member.start()
-    expect((await member.ended()).code).toBe(1)
-    expect(member.log()).toContain(
-      `data/member belongs to user 0, group 0; this process runs as user`,
-    )
-  })
+  test.skipIf(process.getuid?.() !== 0)(
+    'may be a volume whose lost+found belongs to root',
+    async () => {
+      const own = join(folder, 'volume')
+      for (const volume of ['data', 'wal']) {
+        mkdirSync(join(own, volume, 'lost+found'), { recursive: true, mode: 0o700 })
+        chownSync(join(own, volume), NOBODY, NOBODY)
+      }
+      chmodSync(own, 0o755)
+      chmodSync(folder, 0o755)
+      const [clientUrl, peerUrl] = [await freePort(), await freePort()].map(
+        (port) => `http://127.0.0.1:${port}`,
+      ) as [string, string]
+      member = new MemberProcess({
+        kind: 'ours',
+        name: 'n',
+        folder: own,
+        clientUrl,
+        peerUrl,
+        flags: ['--initial-cluster', `n=${peerUrl}`, '--wal-dir', join(own, 'wal')],
+        within: ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups'],
+      })
+      member.start()
+      await untilReady('it serves', async () => (await fetch(`${clientUrl}/health`)).ok)
+      await member.stop()
+      chownSync(join(own, 'data', 'member'), 0, 0)
+      member.start()
+      expect((await member.ended()).code).toBe(1)
+      expect(member.log()).toContain(
+        `data/member belongs to user 0, group 0; this process runs as user`,
+      )
+    },
+  )
 })

@@ -1,7 +1,7 @@
-// Goal: what operators do after a disaster works with us. Method: as they do it. A backup by Debian's `etcdctl backup` of a
-// running and of a stopped member, ours and Debian's, is copied and started with --force-new-cluster; its peer URL is
-// changed, members are added by both APIs, and everything must be there. Then the data directory of a Debian member is
-// taken over as it is, and one whose store is lost is refused.
+// Goal: etcd's disaster recovery procedures work here. Method: back up running and stopped members
+// of both kinds with Debian's `etcdctl backup`, start the copy with --force-new-cluster, change its
+// peer URL, add members through both APIs, and check all data. Then import the directory of a
+// Debian member, and reject one that lost its backend.
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
@@ -158,7 +158,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
     expect(await ctl(member, '2', 'cluster-health')).toContain('cluster is healthy')
   })
 
-  test('a backup of a stopped member of ours has everything', async () => {
+  test('a backup of our stopped member has all v2 keys', async () => {
     const first = await begun('ours')
     const wanted = await v2Files(first)
     await first.stop()
@@ -186,7 +186,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
     return { first, held }
   }
 
-  test('the data directory of a Debian member is taken over with both kinds of keys', async () => {
+  test('the data directory of a Debian member is imported with its v2 and v3 keys', async () => {
     const { first, held } = await debian()
     const { clientUrl, peerUrl } = first.options
     const own = join(folder, 'first')
@@ -215,7 +215,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
     expect(member.log()).toContain('"msg":"imported the etcd database"')
   })
 
-  test('a backup with v3 keys, in whose log entries are missing, keeps both kinds', async () => {
+  test('a --with-v3 backup with missing Raft log entries keeps v2 and v3 keys', async () => {
     const { first, held } = await debian({ cutsLog: false })
     const member = await restored(first, '--with-v3')
     expect(await ctl(member, '3', 'get', '--prefix', '')).toBe(held.keys)
@@ -227,7 +227,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
     expect(await ctl(member, '3', 'get', 'v3/after', '--print-value-only')).toBe('y')
   })
 
-  test('a data directory whose store is gone is refused, not emptied', async () => {
+  test('a data directory without its backend is rejected, not served as empty', async () => {
     const { first } = await debian()
     rmSync(join(first.dataDir, 'member', 'snap', 'db'))
     const { clientUrl, peerUrl } = first.options

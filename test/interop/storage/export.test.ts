@@ -1,6 +1,6 @@
-// Goal: an operator can go back. Method: a member goes from etcd 3.5 to ours and back, to 3.5 and to 3.4, and each time
-// everything that can be asked for is as it was: keys at old revisions, hashes, leases, members, v2 keys.
-// rolling-replacement.test.ts has clusters.
+// Goal: an operator can return to etcd. Method: move a member from etcd 3.5 to ours and back to 3.5
+// and 3.4, and compare keys at old revisions, hashes, leases, members and v2 keys.
+// rolling-replacement.test.ts covers clusters.
 
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
@@ -75,7 +75,7 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl-3.5'], 'etcdutl export', ()
   test.each([
     ['3.5', 'etcd-3.5'],
     ['3.4', 'etcd'],
-  ] as const)('from etcd 3.5 to ours and back to %s', async (version, kind) => {
+  ] as const)('keeps all data from etcd 3.5 to ours and back to %s', async (version, kind) => {
     const at = {
       clientUrl: `http://127.0.0.1:${await freePort()}`,
       peerUrl: `http://127.0.0.1:${await freePort()}`,

@@ -1,6 +1,7 @@
-// Goal: what etcd 3.5 to 3.7 leaves behind is taken over, and its tools cannot tell us from it. Method: a real etcd (built
-// by test/external/etcd.sh) writes a data directory with snapshots, leases, deletions and a compaction, and a backup that its
-// etcdutl restores; ours starts on both. Then its etcdctl runs the same commands on either.
+// Goal: data from etcd 3.5 to 3.7 is imported, and etcd's tools see no difference. Method: a real
+// etcd (built by test/external/etcd.sh) writes a data directory with snapshots, leases, deletions
+// and a compaction, and a backup that its etcdutl restores. Our member starts on both, and etcdctl
+// runs the same commands against either program.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -59,7 +60,7 @@ function compare(version: Version): void {
     expect(life).toContain('attached keys([leased])')
   }
 
-  test('a data directory is taken over, and goes on', async () => {
+  test('its data directory is imported, and accepts further writes', async () => {
     const at = await freePlace()
     const theirs = await start(theirKind, 'taken', at)
     const lease = await fill(theirs)
@@ -87,7 +88,7 @@ function compare(version: Version): void {
     expect(restored.status, restored.stderr).toBe(0)
   }
 
-  test('a backup that etcdutl has restored is started with', async () => {
+  test('our member starts on a backup that its etcdutl restored', async () => {
     const theirs = await start(theirKind, 'saved', await freePlace())
     const lease = await fill(theirs)
     const file = join(folder, 'backup.db')
@@ -101,7 +102,7 @@ function compare(version: Version): void {
     expect(await ctl(ours, 'get', 'after')).toBe('after\nthe backup')
   })
 
-  test('a backup of ours is whole for both etcdctl, and starts members of either kind', async () => {
+  test('our backup is valid for both etcdctl programs, and restores to members of either kind', async () => {
     const saved = await start('ours', 'backed-up', await freePlace())
     const lease = await fill(saved)
     const hash = await hashOf(saved)

@@ -1,5 +1,6 @@
-// Goal: with the quorum gone, the newest directory that is left begins a new cluster with all that was acknowledged. Method: three
-// real members of each kind; one is behind, one loses its disk, and a member of ours starts on what `etcdutl rescue` makes.
+// Goal: after a loss of quorum, the newest surviving directory starts a new cluster with every
+// acknowledged write. Method: three real members of each kind; one lags, one loses its disk, and
+// our member starts on the output of `etcdutl rescue`.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -23,7 +24,7 @@ for (const [kind, needs] of kinds) {
     })
     afterAll(() => cluster?.destroy())
 
-    test('the member that was there for the last write goes on', async () => {
+    test('picks the member that has the last write, and starts a new cluster from it', async () => {
       const [newest, lost, behind] = cluster.members
       if (newest === undefined || lost === undefined || behind === undefined)
         throw new Error('three')

@@ -1,6 +1,7 @@
-// Goal: a backup goes from any etcd to any other. Method: each server, etcd 3.4 to 3.7 and ours, gets the same data and is
-// saved by each etcdctl; each tool reads and restores some of the files, so that it meets each server's and each client's;
-// what it made has the hash of the first member. INTEROP_LONG takes each file with each tool, and starts all of them.
+// Goal: a backup can move between any two servers. Method: etcd 3.4 to 3.7 and ours get the same
+// data and are saved by each etcdctl; each tool restores files of every server and every client,
+// and the result must have the original hash. INTEROP_LONG restores every file with every tool, and
+// starts all results.
 import { spawn } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -129,7 +130,7 @@ describeWith(
     const hashes = new Map<Version, number>()
 
     test.each(VERSIONS.map((version, turn) => [version, turn] as const))(
-      'what is saved of %s',
+      'backups of %s restore with the same hash across versions',
       async (version, turn) => {
         const peerUrl = `http://127.0.0.1:${await freePort()}`
         const member = await start(SERVERS[version], version, peerUrl)

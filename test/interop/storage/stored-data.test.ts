@@ -1,9 +1,9 @@
-// Goal: every later version opens what an earlier one stored, whole. Method: for each format of the store, data
-// directories written by the version that introduced it, after a clean stop and after a kill, are kept in
-// test/golden/stored-data with what clients read from them then; today's daemon starts on a copy and is asked the same.
-//
-// A new format adds directories, and so does a version that stores more: UPDATE_GOLDEN=1 STORE_FORMAT=2 npx vitest run
-// --project interop test/interop/storage/stored-data (INTEROP_OURS names the program of another version).
+// Goal: every later version opens an earlier version's data completely. Method:
+// test/golden/stored-data has data directories of each format, after a clean stop and after a kill,
+// with what clients read from them; the current server must give the same responses on a copy. Add
+// directories for a new format or new kinds of data with: UPDATE_GOLDEN=1 STORE_FORMAT=2 npx vitest
+// run --project interop test/interop/storage/stored-data (INTEROP_OURS names the program of another
+// version).
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -151,7 +151,7 @@ describeWith(['daemon', 'etcdctl'], 'data that an earlier version stored', () =>
   }
 
   const kept = readdirSync(golden).filter((name) => name.endsWith('.gz'))
-  test.each(kept)('%s is opened whole, twice', async (archive) => {
+  test.each(kept)('%s has all its data on the first and the second start', async (archive) => {
     const { lease, content } = JSON.parse(
       readFileSync(join(golden, archive.replace(/gz$/, 'json')), 'utf8'),
     )

@@ -1,6 +1,6 @@
 /**
- * Goal: etcd reads what we write and we read what it writes. Method: the etcd of this machine fills a data directory
- * and opens one of ours; `etcdctl backup` walks one of ours and writes a copy, which we read.
+ * Goal: etcd reads our WAL, and we read etcd's. Method: the installed etcd writes a data directory
+ * and opens one of ours; `etcdctl backup` copies one of ours, and we read the copy.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
@@ -111,7 +111,7 @@ describe.skipIf(!isPresent)('etcd on this machine', () => {
       .filter((key) => key !== undefined)
       .map((key) => new TextDecoder().decode(key))
 
-  test('its log and snapshots are read; ours goes on where it stopped; it goes on where we stopped', async () => {
+  test('we read and extend its WAL and snapshots, and it continues from ours', async () => {
     const ports = [await freePort(), await freePort()] as const
     const first = new RealEtcd(data, ports, ['--snapshot-count', '5'])
     await first.ready()
@@ -214,7 +214,7 @@ describe.skipIf(!isPresent)('etcd on this machine', () => {
     return { ports, lastIndex: 60 }
   }
 
-  test('etcdctl backup walks a log and a snapshot of ours, and we read its copy', async () => {
+  test('etcdctl backup reads our WAL and snapshot, and we read its copy', async () => {
     await writeOurs()
     const backup = join(root, 'backup')
     execFileSync(ETCDCTL, ['backup', '--data-dir', data, '--backup-dir', backup], {
@@ -233,7 +233,7 @@ describe.skipIf(!isPresent)('etcd on this machine', () => {
     expect(contents.entries).toEqual([])
   })
 
-  test('with the requests of the v3 API kept, the copy has our entries', async () => {
+  test('a backup that keeps v3 requests has our entries unchanged', async () => {
     await writeOurs()
     const backup = join(root, 'backup')
     const database = join(snap, 'db')

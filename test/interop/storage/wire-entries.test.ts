@@ -1,5 +1,6 @@
-// Goal: we can read the log entries that a real etcd writes. Method: etcd 3.4 serves one of each request; its log is
-// read back here, and with UPDATE_GOLDEN=1 kept for test/wire/raft-envelope.test.ts.
+// Goal: we can decode the Raft log entries that etcd writes. Method: etcd 3.4 serves one request of
+// each kind, and its WAL is read back; UPDATE_GOLDEN=1 records it for
+// test/wire/raft-envelope.test.ts.
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -84,25 +85,28 @@ async function record(): Promise<Uint8Array[]> {
   return entriesOf(join(folder, 'member/wal'))
 }
 
-test.skipIf(!existsSync(BINARY))('every entry of a real log opens as what it is', async () => {
-  rmSync(folder, { recursive: true, force: true })
-  mkdirSync(join(folder, '..'), { recursive: true })
-  const entries = await record()
-  const kinds = new Set<string>()
-  for (const data of entries) {
-    const entry = Entry.decode(data)
-    if (entry.type !== 'EntryNormal') continue
-    const opened = openEntry(entry.data)
-    kinds.add(opened.kind === 'v3' ? opened.operation : opened.kind)
-  }
-  expect(kinds).toContain('txn')
-  expect(kinds).toContain('v2')
-  expect(kinds).toContain('authenticate')
-  expect(kinds).not.toContain('unknown')
-  if (process.env.UPDATE_GOLDEN === '1') {
-    mkdirSync(join(golden, '..'), { recursive: true })
-    const lines = entries.map((data) => Buffer.from(data).toString('base64'))
-    writeFileSync(golden, `${lines.join('\n')}\n`)
-  }
-  rmSync(folder, { recursive: true, force: true })
-})
+test.skipIf(!existsSync(BINARY))(
+  "every entry in etcd's WAL decodes to a known request type",
+  async () => {
+    rmSync(folder, { recursive: true, force: true })
+    mkdirSync(join(folder, '..'), { recursive: true })
+    const entries = await record()
+    const kinds = new Set<string>()
+    for (const data of entries) {
+      const entry = Entry.decode(data)
+      if (entry.type !== 'EntryNormal') continue
+      const opened = openEntry(entry.data)
+      kinds.add(opened.kind === 'v3' ? opened.operation : opened.kind)
+    }
+    expect(kinds).toContain('txn')
+    expect(kinds).toContain('v2')
+    expect(kinds).toContain('authenticate')
+    expect(kinds).not.toContain('unknown')
+    if (process.env.UPDATE_GOLDEN === '1') {
+      mkdirSync(join(golden, '..'), { recursive: true })
+      const lines = entries.map((data) => Buffer.from(data).toString('base64'))
+      writeFileSync(golden, `${lines.join('\n')}\n`)
+    }
+    rmSync(folder, { recursive: true, force: true })
+  },
+)
