@@ -1,4 +1,4 @@
-/** A run that takes its time: every pair of versions, where CI has some of them. */
+/** Whether this is a long run, which tests every pair of versions; CI tests only some. */
 export const IS_LONG = process.env.INTEROP_LONG === 'true'
 
 /** These in a long run, otherwise none. */

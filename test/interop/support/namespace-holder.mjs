@@ -1,6 +1,7 @@
-// Runs inside a network namespace of its own and keeps it alive. Each `NAME=ADDRESS/BITS` becomes an interface with that
-// address; each `PORT` of 127.0.0.1 leads to the socket file `PORT` in the working folder, whose other end is outside:
-// files are shared where networks are not. Prints `ready`; ends when its standard input does.
+// Runs inside a network namespace and keeps it alive. Each `NAME=ADDRESS/BITS` becomes an interface
+// with that address. Each `PORT` on 127.0.0.1 is forwarded to the socket file `PORT` in the working
+// directory, which is reachable from outside the namespace. Prints `ready`, and exits when its
+// standard input closes.
 import { execFileSync } from 'node:child_process'
 import { connect, createServer } from 'node:net'
 

@@ -1,6 +1,6 @@
 /**
- * An answer of the JSON gateway without what Go's protojson makes different from build to build, and without what
- * ours says besides for older clients.
+ * Normalizes a JSON gateway response: removes what Go's protojson varies between builds, and the
+ * extra fields that we send for older clients.
  */
 export function plainJson(text: string): string {
   return (

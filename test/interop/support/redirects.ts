@@ -1,4 +1,7 @@
-/** Redirects to a clean path are 307 in programs of Go 1.26, and here; older ones say 301. */
+/**
+ * Redirects to a canonical path use 307 here and in programs built with Go 1.26; older ones use
+ * 301.
+ */
 export const asToday = <Page extends { readonly status: number; readonly body: string }>(
   page: Page,
 ): Page => ({

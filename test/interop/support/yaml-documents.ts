@@ -1,6 +1,6 @@
 /**
- * Documents to compare a reader of YAML by: each kind of word in each place where a configuration file
- * has one, and the forms of files that people, editors and templates write.
+ * Documents for comparing YAML parsers: each kind of scalar in each position of a configuration
+ * file, and the file styles that people, editors and templates produce.
  */
 const WORDS = [
   ...[

@@ -1,4 +1,7 @@
-/** What the table of v3 authentication asks, in order: what one caller changes, the next ones see. */
+/**
+ * The requests of the v3 permission matrix, in order: later callers see the changes of earlier
+ * ones.
+ */
 
 /** Who asks: a user with a fresh token, or one of the others. */
 export const USERS = ['root', 'reader', 'writer', 'one', 'none'] as const

@@ -1,4 +1,4 @@
-/** What the table of users and roles asks, in order: each step changes what later ones see. */
+/** The requests of the v2 auth table, in order: later steps see the changes of earlier ones. */
 import type { Step } from './v2-steps.js'
 
 /** `name:password`, sent as the Basic scheme; other values are sent as the header itself. */

@@ -1,6 +1,6 @@
 /**
- * What the v2 table asks, in order: each step changes what later ones see. Every path is used under /v2/keys
- * unless it begins with /v2 itself.
+ * The requests of the v2 table, in order: later steps see the changes of earlier ones. Paths are
+ * relative to /v2/keys unless they begin with /v2.
  */
 
 export interface Step {
