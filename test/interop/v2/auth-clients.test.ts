@@ -1,8 +1,8 @@
 /**
- * Goal: who uses etcdctl or certificates with the v2 API's users cannot tell which daemon answers, and members of
- * both kinds agree on them. Method: one etcdctl session on the etcd of this machine with --enable-v2 and on ours,
- * standard output, standard error and exit codes compared; a cluster of both where each change is made through one
- * member and seen through the others; client certificates as names, shown to both over HTTP/1.1 and HTTP/2.
+ * Goal: v2 auth behaves as in etcd for etcdctl and client certificates, and mixed clusters agree on
+ * it. Method: compare the output and exit codes of one etcdctl session on the installed etcd and on
+ * ours; in a mixed cluster, make each change through one member and check the others; present
+ * client certificates to both over HTTP/1.1 and HTTP/2.
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { connect as connectHttp2 } from 'node:http2'
@@ -139,7 +139,7 @@ function session(needs: readonly Requirement[], title: string, client: Client): 
       for (const cluster of clusters) await cluster.destroy()
     })
 
-    test('every command says the same', async () => {
+    test('every etcdctl command has the same output as with etcd', async () => {
       const [etcd, ours] = clusters.flatMap(({ members }) => members)
       if (etcd === undefined || ours === undefined) throw new Error('both run')
       const seen: { expected: string; actual: string }[] = []
@@ -161,7 +161,7 @@ session(['daemon', 'etcd', 'etcdctl-2.3'], 'users and roles with the etcdctl of 
 })
 
 describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () => {
-  describe('in a cluster of both', () => {
+  describe('in a mixed cluster', () => {
     let cluster: Cluster
     beforeAll(async () => {
       cluster = await startCluster('v2-auth-mixed', ['etcd', 'etcd', 'ours'])
@@ -184,7 +184,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () 
     const DENIED =
       'Error:  110: The request requires user authentication (Insufficient credentials) [0]'
 
-    test('what one member is asked to change, all enforce', async () => {
+    test('all members enforce a change made through any one', async () => {
       const [first, second] = cluster.members
       const ours = cluster.members.find(({ options }) => options.kind === 'ours')
       if (first === undefined || second === undefined || ours === undefined)
@@ -212,7 +212,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () 
       await allSay('-u u:wrong get /a', DENIED)
     })
 
-    test('a backup of theirs is a member of ours that enforces the same', async () => {
+    test("our member enforces the same permissions after restoring etcd's backup", async () => {
       const [first] = cluster.members
       const folder = join(cluster.folder, 'restored')
       const restored = new MemberProcess({
@@ -236,7 +236,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () 
       }
     })
 
-    test('ours has it all again after a crash, and changes through it count everywhere', async () => {
+    test('our member recovers users and roles after a crash, and its changes apply everywhere', async () => {
       const ours = cluster.members.find(({ options }) => options.kind === 'ours')
       if (ours === undefined) throw new Error('one is ours')
       await ours.restart()
@@ -396,7 +396,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () 
       { as: 'root', method: 'DELETE', path: '/v2/auth/enable' },
     ]
 
-    test('the name in a certificate is the user, unless a password says another', async () => {
+    test('the certificate identifies the user, unless a password names another', async () => {
       const [theirs, ours] = clusters
       if (theirs === undefined || ours === undefined) throw new Error('both run')
       const seen: { expected: unknown; actual: unknown }[] = []

@@ -1,7 +1,7 @@
 /**
- * Goal: users and roles of the v2 API are managed and enforced as etcd does it. Method: the same requests, one
- * after the other, to the etcd on this machine with --enable-v2 and to ours, both freshly made clusters of one;
- * status, headers and bodies must be equal, times, ids and addresses aside.
+ * Goal: v2 users and roles are managed and enforced as in etcd. Method: send the same sequence of
+ * requests to the installed etcd with --enable-v2 and to our member, both new; status, headers and
+ * bodies must be equal except for times, ids and addresses.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { ask, type Seen, type Server, serverOf } from '../support/clients/v2-request.js'
@@ -9,7 +9,7 @@ import { Cluster } from '../support/cluster.js'
 import { describeWith } from '../support/requirements.js'
 import { AUTH_STEPS } from '../support/scenarios/v2-auth-steps.js'
 
-describeWith(['daemon', 'etcd'], 'users and roles of the v2 API beside etcd', () => {
+describeWith(['daemon', 'etcd'], 'v2 users and roles compared with etcd', () => {
   const clusters: Cluster[] = []
   const servers: Server[] = []
 
@@ -30,7 +30,7 @@ describeWith(['daemon', 'etcd'], 'users and roles of the v2 API beside etcd', ()
     expect(AUTH_STEPS.length).toBeGreaterThanOrEqual(200)
   })
 
-  test('answers every request of the table as etcd does', async () => {
+  test('responds to every request in the table as etcd does', async () => {
     const [theirs, ours] = servers
     if (theirs === undefined || ours === undefined) throw new Error('both run')
     const differences: unknown[] = []

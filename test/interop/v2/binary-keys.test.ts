@@ -1,6 +1,7 @@
-// Goal: keys and values of the v2 API are bytes, and every member of a mixed cluster has the same ones. Method: random
-// bytes, mostly no UTF-8, written, compared and deleted through Debian's etcd 3.4 and ours in turns; each key and the
-// whole tree asked of all members, and again once ours came back from a snapshot.
+// Goal: v2 keys and values are bytes, identical on all members of a mixed cluster. Method: write,
+// compare and delete random bytes, mostly invalid UTF-8, alternately through Debian's etcd 3.4 and
+// ours; compare each key and the whole tree on all members, also after ours restarts from a
+// snapshot.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
@@ -25,7 +26,7 @@ function numbers(): (bound: number) => number {
 const escaped = (bytes: readonly number[]): string =>
   bytes.map((byte) => `%${byte.toString(16).padStart(2, '0')}`).join('')
 
-describeWith(['etcd', 'etcdctl', 'daemon'], 'v2 keys of any bytes', () => {
+describeWith(['etcd', 'etcdctl', 'daemon'], 'binary v2 keys and values', () => {
   let cluster: Cluster
   const keys = new Set<string>()
   logsOnFailure(() => cluster)
@@ -51,7 +52,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'v2 keys of any bytes', () => {
     expect(told[2]).toBe(told[0])
   }
 
-  test('are the same on all members, whichever took the request', async () => {
+  test('are the same on all members, whichever handled the request', async () => {
     const below = numbers()
     const bytes = (from: number): number[] =>
       Array.from({ length: 1 + below(3) }, () => from + below(256 - from))
@@ -79,7 +80,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'v2 keys of any bytes', () => {
     await expectEqual()
   })
 
-  test('and after a restart of ours from its snapshot', async () => {
+  test('are the same after our member restarts from its snapshot', async () => {
     const [, ours] = cluster.members
     if (ours === undefined) throw new Error('no member of ours')
     await ours.kill()

@@ -1,5 +1,6 @@
-// Goal: updating a directory does on every member what it does in the cluster's version, whichever took the request. Method:
-// etcd 3.5, which cannot, beside members of ours, which alone can; requests through each, and the trees of all.
+// Goal: a directory update has the same effect on every member, determined by the cluster version.
+// Method: etcd 3.5 cannot update directories, but our members can; send requests through each
+// member, and compare all v2 stores.
 import { afterEach, expect, test } from 'vitest'
 import { API_VERSION } from '../../../src/base/version.js'
 import { Cluster } from '../support/cluster.js'
@@ -42,7 +43,7 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'updating a directory', 
     expect(new Set(trees).size).toBe(1)
   }
 
-  test('fails beside etcd 3.5, and nowhere changes anything', async () => {
+  test('fails in a cluster with etcd 3.5, and changes nothing on any member', async () => {
     const members = await start(['ours', 'etcd-3.5', 'ours'], '3.5.0')
     const [ours, theirs] = members
     if (ours === undefined || theirs === undefined) throw new Error('no members')

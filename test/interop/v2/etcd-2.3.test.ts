@@ -1,8 +1,8 @@
 /**
- * Goal: our server can replace etcd 2.3. Method: real members of 2.3.8 get keys, ends, history,
- * users and changes of membership, and are stopped; members of ours start on their data directories, and what clients
- * see is compared with what 2.3 showed, or with what Debian's 3.4 shows on a copy where it starts on one. Then backups by
- * the etcdctl of 2.3, and what becomes of a member of ours among running ones of 2.3, and when they follow one by one.
+ * Goal: our server can replace etcd 2.3. Method: real 2.3.8 members get keys, TTLs, history, users
+ * and membership changes, and are stopped. Our members start on their directories, and are compared
+ * with 2.3, or with Debian's 3.4 where it can start on a copy. Also covers backups by etcdctl 2.3,
+ * joining a running 2.3 cluster, and replacing its members one by one.
  */
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -110,7 +110,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
     return member
   }
 
-  test('a member with snapshots goes on where it stopped, whatever ended meanwhile', async () => {
+  test('a member with snapshots resumes, and expires keys whose TTL passed meanwhile', async () => {
     const old = await alone(...SNAPSHOTS)
     const index = await fillV2(old)
     await enableV2Auth(old)
@@ -153,7 +153,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
         ...['--experimental-gRPC-addr', `127.0.0.1:${await freePort()}`],
       ],
     ],
-  ])('a member %s becomes what it becomes with etcd 3.4', async (_, flags) => {
+  ])('a member %s gives the same state as with etcd 3.4', async (_, flags) => {
     const more = await flags()
     const old = await alone(...more)
     const index = await fillV2(old)
@@ -181,7 +181,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
     expect(seen[1]).toEqual(seen[0])
   })
 
-  test('a cluster with a removed, an added and a lagging member, and a backup of it', async () => {
+  test('a cluster with a removed, an added and a lagging member is imported, and so is its backup', async () => {
     const [first, removed, lagging] = await begun(['one', 'two', 'three'], ...SNAPSHOTS)
     if (first === undefined || removed === undefined || lagging === undefined)
       throw new Error('three')
@@ -224,7 +224,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
     expect((await ctl(restored, 'member', 'list')).split('\n')).toHaveLength(1)
   })
 
-  test('running members of 2.3 and ours refuse each other, and the data stays of use to 2.3', async () => {
+  test('running 2.3 members and ours reject each other, and 2.3 can still use its data', async () => {
     const [first, second, third] = await begun(['first', 'second', 'third'])
     if (first === undefined || second === undefined || third === undefined) throw new Error('three')
     await third.stop()
@@ -254,7 +254,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
     expect(joining.log()).toContain('cluster version of remote member is not compatible; too low')
   })
 
-  test('members are changed one by one, and nothing that was acknowledged is lost', async () => {
+  test('members are replaced one by one without losing an acknowledged write', async () => {
     // The leader comes last, and in the end has entries that no other member acknowledged.
     const old = (await begun(['first', 'second', 'third'], ...SNAPSHOTS)).reverse()
     const heirs = old.map((member) => heirOf(member, 'ours'))

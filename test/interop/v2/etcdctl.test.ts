@@ -1,8 +1,8 @@
 /**
- * Goal: `ETCDCTL_API=2 etcdctl` and the etcdctl of etcd 2.3 print the same with our daemon as with etcd. Method: one
- * session on the etcd of this machine with --enable-v2 and on ours, side by side, with each of these clients; standard
- * output, standard error and exit code of every command are compared, ids and addresses aside. Our own client runs the
- * same session, and what only clients answer, beside that of this machine, each on an etcd.
+ * Goal: `ETCDCTL_API=2 etcdctl` and etcdctl 2.3 print the same with our server as with etcd.
+ * Method: each client runs one session on the installed etcd and on ours; output and exit codes
+ * must be equal except for ids and addresses. Our own client runs the same session and the
+ * client-only commands, and is compared with the installed client, each on an etcd.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -340,7 +340,7 @@ function session(needs: readonly Requirement[], title: string, compared: Compare
       for (const cluster of clusters) await cluster.destroy()
     })
 
-    test('every command says the same', async () => {
+    test('every command has the same output', async () => {
       const [etcd, ours] = members
       if (etcd === undefined || ours === undefined) throw new Error('both run')
       const seen: { expected: string; actual: string }[] = []

@@ -1,6 +1,6 @@
-// Goal: `etcd migrate-v2` works where certificates and users are demanded. Method: sources and targets of either kind that
-// want client certificates of an authority of openssl's, users of the v2 API switched on at the source; then every way of
-// not having the right certificate or password.
+// Goal: `etcd migrate-v2` works with required client certificates and users. Method: sources and
+// targets of either kind require certificates from an openssl CA, and the source has v2 auth
+// enabled; then try every wrong certificate or password.
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -106,7 +106,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'migrate-v2 over TLS', ()
     })
   }
 
-  test('a user who may not read the tree gets that error at once', () => {
+  test('a user without read permission gets 401 at once', () => {
     const words = ['--prefix', '/app', '--strip', ...files(client)]
     for (const user of ['reader:pass', 'root:wrong', 'nobody:pass']) {
       for (const from of ['etcd', 'ours'] as const) {
@@ -118,7 +118,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'migrate-v2 over TLS', ()
     }
   })
 
-  test('without the right files it does not begin', () => {
+  test('fails at startup without valid certificate files', () => {
     const words = ['--prefix', '/app', '--from-user', 'root:pass']
     const [none, cert] = [join(folder, 'none.pem'), client.certFile]
     expect(migrate('etcd', 'ours', ...words, '--cacert', none)).toMatchObject({

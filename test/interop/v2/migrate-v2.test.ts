@@ -1,7 +1,7 @@
-// Goal: `etcd migrate-v2` copies a v2 tree into v3 keys and says so truthfully. Method: the real command between clusters of
-// ours and of Debian's etcd: what it leaves is compared with the tree, times to live are read from the target, a run is
-// killed in the middle and gone on with while the source changed, a dry run must change nothing, and a run that follows
-// must bring over every kind of change.
+// Goal: `etcd migrate-v2` copies a v2 tree into v3 keys, and reports the result accurately. Method:
+// run it between our clusters and Debian's etcd, and compare keys and TTLs; kill and resume a run
+// while the source changes; check that a dry run changes nothing, and that following copies every
+// kind of change.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -97,7 +97,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
   const from = (cluster: Cluster): string[] => ['--from', cluster.endpoints.join(',')]
   const to = (cluster: Cluster): string[] => ['--to', cluster.endpoints.join(',')]
 
-  test('keys that are no text are named', async () => {
+  test('reports keys whose values are not valid UTF-8', async () => {
     for (const cluster of [ours, debian]) {
       await v2(cluster, 'PUT', '/bytes/text', { value: '\ufffd \\ufffd' })
       await fetch(`${cluster.endpoints[0]}/v2/keys/bytes/raw?value=%FF`, { method: 'PUT' })
@@ -140,7 +140,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
     await b.ctl(['del', '--prefix', '/er/'])
   })
 
-  test('times to live become leases, which keys that end together share', async () => {
+  test('TTLs become leases, which keys with the same expiry share', async () => {
     await v2(debian, 'PUT', '/ttl/a', { value: '1', ttl: '300' })
     await v2(debian, 'PUT', '/ttl/dir', { dir: 'true', ttl: '500' })
     await v2(debian, 'PUT', '/ttl/dir/c', { value: '3' })
@@ -174,7 +174,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
     await expectLeased('/ttl/dir/c', '/ttl/dir')
   })
 
-  test('a dry run says what it would do and changes nothing', async () => {
+  test('a dry run prints its plan and changes nothing', async () => {
     await v2(ours, 'PUT', '/dry/a', { value: 'abc', ttl: '100' })
     await v2(ours, 'PUT', '/dry/b', { dir: 'true' })
     // By a read through the leader: a member's own status may be behind.
@@ -197,7 +197,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
     expect(existsSync(state)).toBe(false)
   })
 
-  test('killed in the middle, it goes on with what changed meanwhile', async () => {
+  test('resumes after a kill, including changes made meanwhile', async () => {
     await fill(debian, '/big', KEYS)
     const state = join(ours.folder, 'state')
     const words = [...from(debian), ...to(ours), '--prefix', '/big', '--state', state]
@@ -248,7 +248,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
     expect(other.stderr).toContain('is the state of another migration')
   })
 
-  test('following brings every kind of change over, and a refreshed key stays', async () => {
+  test('follow mode copies every kind of change, and a refreshed key stays alive', async () => {
     await v2(debian, 'PUT', '/live/a', { value: '1' })
     await v2(debian, 'PUT', '/live/b', { value: '1' })
     await v2(debian, 'PUT', '/live/presence', { value: 'here', ttl: '60' })
@@ -282,7 +282,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
     expect(await run.ended).toMatchObject({ code: 0 })
   })
 
-  test('a user of the target logs in, and again when the token has ended', async () => {
+  test('logs in to the target, and again when its token expires', async () => {
     const flags = ['--auth-token-ttl', '1']
     const guarded = await Cluster.start({ name: 'migrate-users', kinds: ['etcd'], flags })
     try {
@@ -308,7 +308,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
     }
   })
 
-  test('refusals: no such tree, a key that is to be stripped, no server', async () => {
+  test('fails for a missing tree, stripping a plain key, and an unreachable server', async () => {
     await v2(ours, 'PUT', '/file', { value: 'x' })
     const missing = await migrate(...from(ours), ...to(ours), '--prefix', '/nope').ended
     expect(missing).toMatchObject({ code: 1, stderr: 'migrate-v2: the source has no /nope\n' })

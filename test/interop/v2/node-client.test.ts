@@ -1,6 +1,6 @@
-// Goal: the v2 client of Node.js finds an etcd. Method: a session of node-etcd (npm) on a cluster of three: keys, compare
-// and swap, directories, and watchers that must see every change, in order, while the members they are connected to
-// are killed one after the other. INTEROP_OURS=/usr/bin/etcd checks the expectations on the real thing.
+// Goal: node-etcd (npm), the v2 client, works with this server. Method: a session on three members
+// with keys, compare-and-swap and directories; watchers must see every change in order while their
+// members are killed. INTEROP_OURS=/usr/bin/etcd verifies the expectations against etcd.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import {
   answer,
@@ -56,7 +56,7 @@ describeWith(['daemon', 'etcdctl'], 'node-etcd of npm', () => {
     expect(await deleted('v2')).toMatchObject({ action: 'compareAndDelete' })
   })
 
-  test('makes, lists and removes directories', async () => {
+  test('creates, lists and removes directories', async () => {
     const made = await answer<V2Body>((done) => client.mkdir('node/dir', {}, done))
     expect(made.node).toMatchObject({ key: '/node/dir', dir: true })
     for (const name of ['b', 'a', 'sub/c']) await set(`node/dir/${name}`, name)
@@ -101,7 +101,7 @@ describeWith(['daemon', 'etcdctl'], 'node-etcd of npm', () => {
     expect(version.etcdserver).toMatch(/^3\.\d+\.\d+$/)
   })
 
-  test('watchers miss nothing while members are killed under them', async () => {
+  test('watchers miss no event while their members are killed', async () => {
     const { modifiedIndex = 0 } = (await set('node/watched/start', '')).node
     const follow = (
       by: NodeEtcd,

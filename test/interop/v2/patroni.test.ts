@@ -1,7 +1,8 @@
-// Goal: Patroni, which keeps its leader key in the v2 API, holds a pair of PostgreSQL together on us. Method: two Patronis
-// with synchronous replication on a cluster of three; the primary (Patroni and PostgreSQL) is killed, our leader is
-// killed, the roles are switched, PATRONI_KILLS times; beside it one row after the other is inserted, the leader key
-// is watched, and both PostgreSQL are asked whether they take writes. PATRONI_KILLS=10 is the long one.
+// Goal: Patroni, which keeps its leader key in the v2 API, manages a PostgreSQL pair on this
+// server. Method: two Patronis with synchronous replication use three members. The primary and our
+// leader are each killed PATRONI_KILLS times (10 in the long run), and the roles are switched.
+// Meanwhile rows are inserted, the leader key is watched, and both databases are probed for
+// accepting writes.
 import { rmSync } from 'node:fs'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { PatroniMember, postgresFolder, sql } from '../support/clients/patroni.js'
@@ -81,7 +82,7 @@ describeWith(['daemon', 'etcdctl', 'patroni', 'postgresql-15'], 'Patroni on the 
   })
 
   test(
-    `the primary is killed ${KILLS} times: the standby takes over, and nobody before the key is gone`,
+    `the primary is killed ${KILLS} times: the standby takes over only after the leader key expires`,
     async () => {
       for (let at = 0; at < KILLS; at += 1) {
         const before = await primary()
@@ -130,7 +131,7 @@ describeWith(['daemon', 'etcdctl', 'patroni', 'postgresql-15'], 'Patroni on the 
     KILLS * ROUND_MAX_MS,
   )
 
-  test('the roles are switched in order', async () => {
+  test('a switchover swaps the roles', async () => {
     const before = await primary()
     const after = otherOf(before)
     await synchronous(after)
@@ -140,7 +141,7 @@ describeWith(['daemon', 'etcdctl', 'patroni', 'postgresql-15'], 'Patroni on the 
     await moreRows()
   })
 
-  test('at no time there were two primaries, and no acknowledged row is lost', async () => {
+  test('there were never two primaries, and no acknowledged row is lost', async () => {
     await rows.stop()
     await split.stop()
     expect(split.looks).toBeGreaterThan(10)

@@ -1,6 +1,7 @@
-// Goal: the v2 client of Python finds an etcd. Method: support/v2_clients.py, a session of python3-etcd, on a cluster of
-// three through a follower: keys, compare and swap, directories, presence keys that are
-// refreshed, watches, locks; at its end the member it speaks to is killed. INTEROP_OURS=/usr/bin/etcd checks the session.
+// Goal: python3-etcd, the v2 client, works with this server. Method: support/v2_clients.py runs a
+// session through a follower of three members, with keys, compare-and-swap, directories, refreshed
+// keys, watches and locks; finally that follower is killed. INTEROP_OURS=/usr/bin/etcd verifies the
+// session.
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -59,7 +60,7 @@ describeWith(['daemon', 'etcdctl', 'python3-etcd'], 'python3-etcd', () => {
   })
   afterAll(() => cluster?.destroy())
 
-  test('a realistic session through a follower, which is killed in the end', async () => {
+  test('completes a realistic session through a follower, and fails over when it is killed', async () => {
     const leader = await cluster.leader()
     const [first = leader, ...others] = cluster.members.filter((member) => member !== leader)
     const printed = await session(first, [...others, leader])

@@ -1,8 +1,8 @@
 /**
- * Goal: clients of the v2 API cannot tell our daemon from etcd. Method: the same requests, one after the other,
- * to the etcd on this machine with --enable-v2 and to ours, both freshly made clusters of one; status, headers
- * and bodies must be equal, times, ids and addresses aside. Without a built daemon the API runs in this process
- * over a store without raft.
+ * Goal: v2 clients cannot tell our server from etcd. Method: send the same sequence of requests to
+ * the installed etcd with --enable-v2 and to our member, both new; status, headers and bodies must
+ * be equal except for times, ids and addresses. Without a build, the API runs in this process on a
+ * store without Raft.
  */
 import { existsSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
@@ -15,7 +15,7 @@ import { STEPS } from '../support/scenarios/v2-steps.js'
 
 const isInProcess = process.env.V2_TABLE === 'in-process' || !existsSync(DAEMON_BUILT)
 
-describe.skipIf(!existsSync(ETCD))('the v2 API beside etcd', () => {
+describe.skipIf(!existsSync(ETCD))('the v2 API compared with etcd', () => {
   const clusters: Cluster[] = []
   let local: LocalServer | undefined
   let timer: NodeJS.Timeout | undefined
@@ -60,7 +60,7 @@ describe.skipIf(!existsSync(ETCD))('the v2 API beside etcd', () => {
     expect(STEPS.length).toBeGreaterThanOrEqual(300)
   })
 
-  test('answers every request of the table as etcd does', async () => {
+  test('responds to every request in the table as etcd does', async () => {
     const differences: unknown[] = []
     for (const step of STEPS) {
       const [expected, actual] = await Promise.all([ask(theirs, step), ask(ours, step)])

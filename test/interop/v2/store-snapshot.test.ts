@@ -1,5 +1,5 @@
-// Goal: our v2 tree and membership give the bytes that a real etcd put into its snapshot.
-// Method: a real etcd 3.4 serves v2 requests and snapshots; its WAL is replayed into our state machines.
+// Goal: our v2 store and membership produce the same snapshot bytes as etcd. Method: etcd 3.4
+// serves v2 requests and takes snapshots; its WAL is replayed into our state machines.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -170,8 +170,8 @@ async function record(folder: string): Promise<Recorded> {
 
 if (!hasBinary) console.warn(`skipped: ${BINARY} is missing, so there is nothing to compare with`)
 
-describe.skipIf(!hasBinary)('beside a real etcd', () => {
-  test('the log replayed gives the bytes of its snapshots', async () => {
+describe.skipIf(!hasBinary)('compared with a real etcd', () => {
+  test('replaying its WAL gives the bytes of its snapshots', async () => {
     const folder = join(root, `v2store-snap-${process.pid}`)
     try {
       const { entries, names, differences } = await record(folder)

@@ -1,6 +1,7 @@
-// Goal: Debian's vip-manager moves an address as a leader key says. Method: two of them, for two hosts, in a network
-// namespace, each with an interface of its own; the key of a cluster of three is set, moved, expired and deleted
-// through the v2 API, and the addresses of the interfaces are looked at. Needs root, as vip-manager does.
+// Goal: Debian's vip-manager moves an address according to a leader key. Method: two instances run
+// in a network namespace, each with its own interface; the key is set, changed, expired and deleted
+// through the v2 API of three members, and the interface addresses are checked. Needs root, as
+// vip-manager does.
 import type { ChildProcess } from 'node:child_process'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
@@ -64,14 +65,14 @@ describeWith(['daemon', 'etcdctl', 'vip-manager', 'iproute2'], 'vip-manager', ()
     await heldBy()
   })
 
-  test('the host that the key names takes it, and leaves it to the next', async () => {
+  test('the host that the key names acquires the address, and releases it when the key changes', async () => {
     expect(await ask('PUT', 'value=one&prevExist=false')).toBe(201)
     await heldBy('one')
     expect(await ask('PUT', 'value=two&prevValue=one')).toBe(200)
     await heldBy('two')
   })
 
-  test('the address stays and moves when the leader of the cluster is killed', async () => {
+  test('the address stays assigned, and can still move, after the cluster leader is killed', async () => {
     const leader = await cluster.leader()
     await leader.kill()
     await until('a new leader', async () => (await ask('PUT', 'value=two&prevValue=two')) === 200)
@@ -82,7 +83,7 @@ describeWith(['daemon', 'etcdctl', 'vip-manager', 'iproute2'], 'vip-manager', ()
     await cluster.healthy()
   })
 
-  test('a key whose time is over, or that is deleted, takes the address along', async () => {
+  test('the address is released when the key expires or is deleted', async () => {
     expect(await ask('PUT', 'value=one&ttl=1')).toBe(200)
     // It gives the address up for an error, too, while the key may still be there.
     await until('the key is gone', async () => (await ask('GET', '')) === 404)
