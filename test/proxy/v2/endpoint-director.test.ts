@@ -83,7 +83,7 @@ test('the list is refreshed every second while it is empty', async () => {
   expect(lines).toEqual([])
 })
 
-test('an empty list is refreshed at the configured retry interval, but at most every 100 ms', async () => {
+test('a short refresh interval also applies to an empty list, with a minimum of 100 ms', async () => {
   urls = []
   await create(5000).start()
   await vi.advanceTimersByTimeAsync(4999)
