@@ -6,7 +6,7 @@ fullnameOverride: ''
 # The number of members. It must be odd.
 replicas: 3
 
-# Remove members from the cluster before `helm upgrade` or `helm rollback` deletes their pods.
+# Run a hook before `helm upgrade` and `helm rollback`. It checks that the change is safe, and removes surplus members.
 # While this is true, `kubectl scale` cannot add members.
 removeMembersOnScaleDown: true
 
@@ -33,6 +33,10 @@ persistence:
 resources:
   requests: { cpu: 200m, memory: 512Mi }
   limits: { memory: 1Gi }
+
+# The resources of the upgrade hook and of `helm test`.
+# Empty: requests of 50m and 128Mi, a memory limit of 256Mi, and a CPU limit of 500m if the members have one.
+hookResources: {}
 
 autoCompaction:
   # periodic or revision.
@@ -81,6 +85,10 @@ backup:
   retention: 7
   # The maximum lag of the WAL archive. 0s disables the archive.
   logInterval: 1m
+  # none or gzip. Empty: none.
+  compression: ''
+  # The age public keys (age1...) to encrypt backups for. Empty: no encryption.
+  encryptionRecipients: []
   # Used unless s3.bucket is set.
   volume:
     # A ReadWriteMany claim for all members. Empty: each member gets a claim, backup-NAME-N.
@@ -108,6 +116,8 @@ restore:
     secretName: ''
   # A backup directory, such as etcd-0, or a snapshot file. It is relative to the volume or to s3.prefix.
   path: ''
+  # For encrypted backups: a Secret with the age identity file under `identity`.
+  identitySecretName: ''
   # The point to restore. Empty and 0: the newest state.
   toTime: ''
   toRevision: 0

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { given } from '../../config/given.js'
 import { golden } from '../../config/golden.js'
-import { CHART, helm, render } from '../support/helm.js'
+import { CHART, containerOf, helm, render } from '../support/helm.js'
 import { ROOT } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 
@@ -32,7 +32,7 @@ const EVERYTHING = {
   tls: { enabled: true, peerSecretName: 'peer', certManager: ON },
   auth: { secretName: 'null' },
   backup: { enabled: true, interval: '1h30m', s3: S3 },
-  restore: { s3: S3, path: 'old-0', toRevision: 12_345_678_901 },
+  restore: { s3: S3, path: 'old-0', identitySecretName: 'age', toRevision: 12_345_678_901 },
   antiAffinity: { type: 'required' },
   networkPolicy: ON,
   monitoring: { serviceMonitor: ON, alerts: ON, dashboard: ON },
@@ -60,15 +60,6 @@ const MANIFESTS = {
 `,
 }
 
-interface Container {
-  readonly args: readonly string[]
-  readonly env: readonly { readonly name: string; readonly value?: string }[]
-}
-
-const containerOf = (workload: unknown): Container =>
-  (workload as { spec: { template: { spec: { containers: [Container] } } } }).spec.template.spec
-    .containers[0]
-
 describeWith(['helm'], 'the Helm chart', () => {
   test('has the version of the package', () => {
     const { version } = JSON.parse(read('package.json'))
@@ -79,7 +70,7 @@ describeWith(['helm'], 'the Helm chart', () => {
   test('passes helm lint, and its scripts parse', async () => {
     for (const values of [{}, EVERYTHING])
       expect(await helm(['lint', '--strict', CHART], values)).toContain('0 chart(s) failed')
-    for (const script of ['start-member', 'remove-members', 'test-cluster'])
+    for (const script of ['start-member', 'prepare-release', 'test-cluster'])
       expect(spawnSync('bash', ['-n', join(CHART, `files/${script}.sh`)]).status).toBe(0)
   })
 
@@ -116,7 +107,11 @@ describeWith(['helm'], 'the Helm chart', () => {
       ]),
     })
     expect(containerOf(objects.get('Job/db-restore'))).toMatchObject({
-      args: expect.arrayContaining([location('old-0'), '--to-revision=12345678901']),
+      args: expect.arrayContaining([
+        location('old-0'),
+        '--identity-file=/identity/identity',
+        '--to-revision=12345678901',
+      ]),
     })
     expect(objects.get('ConfigMap/db-members')).toMatchObject({
       data: { REPLICAS: '7', ETCD_INITIAL_CLUSTER_STATE: 'existing' },
@@ -151,6 +146,42 @@ describeWith(['helm'], 'the Helm chart', () => {
     expect(three?.get('Certificate/db')).toEqual(five?.get('Certificate/db'))
   })
 
+  test('passes the backup compression and encryption flags only if they are set', async () => {
+    const flagsOf = async (backup: object) => {
+      const objects = await render({ backup: { ...ON, ...backup } })
+      const { args } = containerOf(objects.get('StatefulSet/db'))
+      return args.filter((flag) => /^--backup-(compression|encryption)/.test(flag))
+    }
+    expect(await flagsOf({})).toEqual([])
+    expect(
+      await flagsOf({ compression: 'gzip', encryptionRecipients: ['age1a', 'age1b'] }),
+    ).toEqual(['--backup-compression=gzip', '--backup-encryption-recipients=age1a,age1b'])
+  })
+
+  test('renders without the values added after 0.10.3, as --reuse-values requires', async () => {
+    const backup = { ...EVERYTHING.backup, compression: null, encryptionRecipients: null }
+    const restore = { ...EVERYTHING.restore, identitySecretName: null }
+    const objects = await render({ ...EVERYTHING, hookResources: null, backup, restore })
+    expect(objects.has('StatefulSet/db')).toBe(true)
+  })
+
+  test.each<[object, object]>([
+    [{ resources: null }, { memory: '256Mi' }],
+    [{ resources: { limits: { cpu: 2 } } }, { memory: '256Mi', cpu: '500m' }],
+    [{ hookResources: { limits: { cpu: 1 } } }, { cpu: 1 }],
+  ])('with %j, gives the hook and the test pod the limits %j', async (values, limits) => {
+    const objects = await render(values)
+    expect(containerOf(objects.get('Job/db-scale-down'))).toHaveProperty('resources.limits', limits)
+    expect(objects.get('Pod/db-test')).toHaveProperty('spec.containers.0.resources.limits', limits)
+  })
+
+  test('names the dashboard after the namespace and the release', async () => {
+    const objects = await render({ monitoring: { dashboard: ON } })
+    expect(objects.get('ConfigMap/db-dashboard')).toHaveProperty('data', {
+      'etcd-server_apps_db.json': expect.stringContaining('"title": "etcd (apps/db)"'),
+    })
+  })
+
   test('never renders a network rule that admits everyone', async () => {
     const objects = await render({ networkPolicy: { enabled: true, clients: [], metrics: [] } })
     expect(objects.get('NetworkPolicy/db')).toHaveProperty('spec.ingress', [
@@ -171,6 +202,8 @@ describeWith(['helm'], 'the Helm chart', () => {
     [{ backup: { enabled: true, interval: '1d' } }, 'interval'],
     [{ backup: { s3: S3 } }, 'set backup.enabled=true'],
     [{ backup: { enabled: true, s3: S3, volume: { existingClaim: 'c' } } }, 'one destination'],
+    [{ backup: { enabled: true, compression: 'zip' } }, 'compression'],
+    [{ backup: { enabled: true, encryptionRecipients: ['AGE-SECRET-KEY-1A'] } }, 'Recipients'],
     [{ restore: { path: 'etcd-0' } }, 'has no source'],
     [{ restore: { existingClaim: 'c' } }, 'Set restore.path'],
     [{ restore: { existingClaim: 'c', path: 'p', toTime: '2026-01-01T00:00:00' } }, 'toTime'],

@@ -19,14 +19,16 @@ interface Dashboard {
   readonly panels: readonly { readonly targets: readonly { readonly expr: string }[] }[]
 }
 
+const FILE = 'etcd-server_apps_db.json'
+
 async function renderQueries(): Promise<{ rules: RuleFile; panels: readonly string[] }> {
   const objects = await render({
     monitoring: { alerts: { enabled: true }, dashboard: { enabled: true } },
   })
   const { spec: rules } = objects.get('PrometheusRule/db') as { spec: RuleFile }
-  const { data } = objects.get('ConfigMap/db-dashboard') as { data: { 'etcd.json': string } }
+  const { data } = objects.get('ConfigMap/db-dashboard') as { data: { [FILE]: string } }
   const dashboard: Dashboard = JSON.parse(
-    data['etcd.json']
+    data[FILE]
       .replaceAll('$job', 'db')
       .replaceAll('$namespace', 'apps')
       .replaceAll('$__rate_interval', '5m'),

@@ -20,8 +20,11 @@ export function helm(args: readonly string[], values: object = {}): Promise<stri
 }
 
 /** The objects of the release `db` in the namespace `apps`, by `Kind/name`. */
-export async function render(values: object): Promise<ReadonlyMap<string, unknown>> {
-  const text = await helm(['template', 'db', CHART, '--namespace=apps'], values)
+export async function render(
+  values: object,
+  flags: readonly string[] = [],
+): Promise<ReadonlyMap<string, unknown>> {
+  const text = await helm(['template', 'db', CHART, '--namespace=apps', ...flags], values)
   const objects = new Map<string, unknown>()
   for (const document of parseAllDocuments(text)) {
     // Helm accepts duplicate keys, but the API server does not.
@@ -30,3 +33,15 @@ export async function render(values: object): Promise<ReadonlyMap<string, unknow
   }
   return objects
 }
+
+/** The fields of a container that the tests read. */
+export interface Container {
+  readonly command: readonly string[]
+  readonly args: readonly string[]
+  readonly env: readonly { readonly name: string; readonly value?: string }[]
+}
+
+/** The first container of a rendered StatefulSet or Job. */
+export const containerOf = (workload: unknown): Container =>
+  (workload as { spec: { template: { spec: { containers: [Container] } } } }).spec.template.spec
+    .containers[0]

@@ -1,8 +1,18 @@
-# Starts the member, unless the release is being scaled down to exclude it. Its container restarts after the member was
-# removed, and would otherwise join the cluster again.
-replicas=${SCALING_TO:-$REPLICAS}
-if [ "${POD##*-}" -lt "$replicas" ]; then exec /opt/etcd-server/entrypoint "$@"; fi
-echo "$POD does not start, because the release has $replicas members. To change that, use helm upgrade --set replicas=N."
+# Starts the member. The container of a removed member restarts, and must not rejoin just before its pod is deleted.
 trap 'exit 0' TERM
-sleep 60 &
-wait
+ordinal=${POD##*-}
+if [ "$ordinal" -ge "$REPLICAS" ]; then
+  echo "$POD does not start, because the release has $REPLICAS members. To change that, use helm upgrade --set replicas=N."
+  sleep 60 &
+  wait
+  exit
+fi
+# An interrupted scale-down leaves SCALING_TO behind. It therefore never stops a member, and only delays a join.
+if [ "$ordinal" -ge "${SCALING_TO:-$REPLICAS}" ] &&
+  members=$(ETCDCTL_ENDPOINTS=$FIRST_MEMBER_URL etcdctl member list 2>/dev/null) &&
+  [ "${members#*"//$POD."}" = "$members" ]; then
+  echo "$POD was removed by a scale-down to $SCALING_TO members. Unless its pod is deleted, it rejoins in $REJOIN_DELAY_SECONDS seconds."
+  sleep "$REJOIN_DELAY_SECONDS" &
+  wait
+fi
+exec /opt/etcd-server/entrypoint "$@"

@@ -134,9 +134,14 @@ containers:
       {{- with include "etcd.etcdctlEnv" (dict "Values" .root.Values "optional" true) }}
       {{- trim . | nindent 6 }}
       {{- end }}
+    {{- with .root.Values.hookResources }}
+    resources: {{- toYaml . | nindent 6 }}
+    {{- else }}
+    {{- /* A ResourceQuota on CPU limits rejects every pod that has none. */}}
     resources:
       requests: { cpu: 50m, memory: 128Mi }
-      limits: { memory: 256Mi }
+      limits: { memory: 256Mi{{ if ((.root.Values.resources).limits).cpu }}, cpu: 500m{{ end }} }
+    {{- end }}
     {{- if .root.Values.tls.enabled }}
     volumeMounts:
       - { name: tls, mountPath: /tls, readOnly: true }

@@ -8,5 +8,7 @@ metadata:
   labels: {{- include "etcd.labels" . | nindent 4 }}
 data:
   REPLICAS: {{ int .Values.replicas | quote }}
+  # Read by the hook of the next upgrade or rollback.
+  HAS_JOIN_USER: {{ empty .Values.auth.secretName | not | quote }}
   {{- include "etcd.memberSettings" (list . (printf "%s.%s.svc" $name .Release.Namespace)) | nindent 2 }}
 {{- end }}

@@ -52,6 +52,9 @@ metadata:
   name: {{ $name }}-dashboard
   labels: {{- merge (dict) .labels $labels | toYaml | nindent 4 }}
 data:
-  etcd.json: | {{- $.Files.Get "files/dashboard.json" | trim | nindent 4 }}
+  {{- /* The sidecar writes all dashboards to one folder, where file names and titles must be unique. */}}
+  {{- $title := printf `"title": "etcd (%s/%s)"` $.Release.Namespace $name }}
+  etcd-server_{{ $.Release.Namespace }}_{{ $name }}.json: |
+    {{- $.Files.Get "files/dashboard.json" | replace `"title": "etcd"` $title | trim | nindent 4 }}
 {{- end }}
 {{- end }}

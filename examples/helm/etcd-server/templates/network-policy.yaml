@@ -16,11 +16,12 @@ spec:
     - from:
         - podSelector:
             matchLabels: { {{ include "etcd.hookLabels" . }} }
-        {{- with .Values.networkPolicy.clients }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-      ports: [{ port: 2379 }]
+      ports: [{ port: 2379 }, { port: 2381 }]
     {{- /* A rule with an empty `from` would admit everyone. */}}
+    {{- with .Values.networkPolicy.clients }}
+    - from: {{- toYaml . | nindent 8 }}
+      ports: [{ port: 2379 }]
+    {{- end }}
     {{- with .Values.networkPolicy.metrics }}
     - from: {{- toYaml . | nindent 8 }}
       ports: [{ port: 2381 }]

@@ -50,6 +50,9 @@ spec:
             - --initial-advertise-peer-urls={{ $peerUrl }}
             # Gives the cluster an id that no other cluster has.
             - --initial-cluster-token=$(POD_UID)
+            {{- if $restore.identitySecretName }}
+            - --identity-file=/identity/identity
+            {{- end }}
             {{- with $restore.toTime }}
             - {{ printf "--to-time=%s" . | quote }}
             {{- end }}
@@ -78,11 +81,18 @@ spec:
             {{- if $restore.existingClaim }}
             - { name: backup, mountPath: /backup }
             {{- end }}
+            {{- if $restore.identitySecretName }}
+            - { name: identity, mountPath: /identity, readOnly: true }
+            {{- end }}
       volumes:
         - name: data
           persistentVolumeClaim: { claimName: data-{{ $name }}-0 }
         {{- with $restore.existingClaim }}
         - name: backup
           persistentVolumeClaim: { claimName: {{ quote . }} }
+        {{- end }}
+        {{- with $restore.identitySecretName }}
+        - name: identity
+          secret: { secretName: {{ quote . }}, defaultMode: 0440 }
         {{- end }}
 {{- end }}

@@ -103,6 +103,12 @@ spec:
             - --backup-interval={{ $backup.interval }}
             - --backup-retention={{ int64 $backup.retention }}
             - --backup-log-interval={{ $backup.logInterval }}
+            {{- with $backup.compression }}
+            - --backup-compression={{ . }}
+            {{- end }}
+            {{- with $backup.encryptionRecipients }}
+            - --backup-encryption-recipients={{ join "," . }}
+            {{- end }}
             {{- end }}
             {{- range .Values.extraArgs }}
             - {{ quote . }}
@@ -123,7 +129,10 @@ spec:
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
             {{- include "etcd.namespaceEnv" . | nindent 12 }}
-            {{- if not .Values.removeMembersOnScaleDown }}
+            {{- if .Values.removeMembersOnScaleDown }}
+            - { name: FIRST_MEMBER_URL, value: "{{ $scheme }}://{{ $name }}-0.{{ $domain }}:2379" }
+            - { name: REJOIN_DELAY_SECONDS, value: "180" }
+            {{- else }}
             # These members bootstrap the cluster if there is none. A member without data joins it. Once the cluster runs,
             # add --initial-cluster-state=existing: then no loss of volumes can lead to a second bootstrap.
             {{- range $variable, $value := include "etcd.memberSettings" (list . $domain) | fromYaml }}

@@ -31,7 +31,7 @@
 {{- if and $restore.existingClaim $restore.s3.bucket }}
 {{- fail "A restore has one source: set either restore.existingClaim or restore.s3.bucket." }}
 {{- end }}
-{{- if and (not $restores) (or $restore.path $restore.toTime $restore.toRevision) }}
+{{- if and (not $restores) (or $restore.path $restore.toTime $restore.toRevision $restore.identitySecretName) }}
 {{- fail "The restore has no source: set restore.existingClaim or restore.s3.bucket." }}
 {{- end }}
 {{- if and $restores (not $restore.path) }}
@@ -47,15 +47,9 @@
 {{- end }}
 
 {{- /* The remaining checks compare with the cluster. `helm template` skips them. */}}
-{{- if and $restores .Release.IsInstall }}
-{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
-{{- if regexMatch (printf "^data-%s-[0-9]+$" $name) .metadata.name }}
-{{- fail (printf "A restore needs empty volumes, but the claim %s exists. Choose another release name, or delete the claim if its data is no longer needed." .metadata.name) }}
-{{- end }}
-{{- end }}
-{{- end }}
 {{- $orphan := printf "Run `kubectl delete statefulset %s --namespace %s --cascade=orphan`, which keeps the pods running" $name .Release.Namespace }}
-{{- with (lookup "apps/v1" "StatefulSet" .Release.Namespace $name).spec }}
+{{- $statefulSet := (lookup "apps/v1" "StatefulSet" .Release.Namespace $name).spec }}
+{{- with $statefulSet }}
 {{- if $.Release.IsInstall }}
 {{- /* An adopted StatefulSet would keep fields that the chart does not set, and Helm could not change those that kubectl set. */}}
 {{- fail (printf "The StatefulSet %s exists. %s, and try again to adopt its members." $name $orphan) }}
@@ -67,8 +61,50 @@
 {{- if and .Release.IsInstall (lookup "v1" "Pod" .Release.Namespace (printf "%s-%d" $name $replicas)) }}
 {{- fail (printf "The running cluster has more members than replicas=%d. Install with its current number, then scale down with helm upgrade." $replicas) }}
 {{- end }}
+{{- if .Release.IsInstall }}
+{{- $surplus := list }}
+{{- $count := $replicas }}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+{{- if regexMatch (printf "^data-%s-[0-9]+$" $name) .metadata.name }}
+{{- if $restores }}
+{{- fail (printf "A restore needs empty volumes, but the claim %s exists. Choose another release name, or delete the claim if its data is no longer needed." .metadata.name) }}
+{{- end }}
+{{- $ordinal := regexFind "[0-9]+$" .metadata.name | atoi }}
+{{- if ge $ordinal $replicas }}
+{{- $surplus = append $surplus .metadata.name }}
+{{- $count = max $count (add $ordinal 1 (mod $ordinal 2)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- with $surplus }}
+{{- fail (printf "The existing volumes are those of a cluster with more members than replicas=%d, and members without a pod would count toward the quorum. Install with replicas=%d, then scale down with helm upgrade. If an earlier scale-down removed those members, delete their claims instead: %s." $replicas $count (join " " .)) }}
+{{- end }}
+{{- end }}
 {{- with (lookup "v1" "Pod" .Release.Namespace (printf "%s-0" $name)).spec }}
 {{- if ne (contains "--listen-peer-urls=https" (toJson .containers)) $tls.enabled }}
 {{- fail "tls.enabled cannot be changed in a running cluster, because the members would no longer reach each other. Restore a backup into a new release instead." }}
+{{- end }}
+{{- end }}
+
+{{- /*
+A StatefulSet replaces its pods from the highest ordinal down, and ignores the state of those with lower ordinals. The hook
+repeats this check for rollbacks, which render no templates.
+*/}}
+{{- $unready := "" }}
+{{- range $ordinal := until (int (max $replicas ($statefulSet).replicas)) }}
+{{- $podName := printf "%s-%d" $name $ordinal }}
+{{- $pod := lookup "v1" "Pod" $.Release.Namespace $podName }}
+{{- $isReady := false }}
+{{- range ($pod.status).conditions }}
+{{- if and (eq .type "Ready") (eq .status "True") (not $pod.metadata.deletionTimestamp) }}{{ $isReady = true }}{{ end }}
+{{- end }}
+{{- if not $isReady }}
+{{- $unready = $unready | default $podName }}
+{{- else if ge $ordinal $replicas }}
+{{- if not $.Values.removeMembersOnScaleDown }}
+{{- fail (printf "%s is still a member, and would count toward the quorum without its pod. Set removeMembersOnScaleDown=true, or remove the member first." $podName) }}
+{{- end }}
+{{- else if and $unready (ne (toString (($statefulSet).updateStrategy).type) "OnDelete") }}
+{{- fail (printf "%s is not ready, and a rolling update would stop %s as well. Wait for the pod or repair it. If the repair needs this upgrade, see \"Upgrade while a member is down\" in docs/operate/kubernetes.md." $unready $podName) }}
 {{- end }}
 {{- end }}

@@ -1,6 +1,6 @@
 {{- /*
 The hooks are rendered for every upgrade, because a rollback runs the hooks that were stored with its target revision. They run
-before NAME-members is updated, so that ConfigMap still has the previous number of members.
+before NAME-members is updated, so that ConfigMap still describes the current release.
 */}}
 {{- if .Values.removeMembersOnScaleDown }}
 {{- $name := include "etcd.name" . }}
@@ -10,14 +10,22 @@ before NAME-members is updated, so that ConfigMap still has the previous number 
 {{- range until $replicas }}
 {{- $remaining = append $remaining (printf "%s://%s-%d.%s:2379" (include "etcd.scheme" $) $name . $domain) }}
 {{- end }}
-{{- $previous := dict "name" (printf "%s-members" $name) "key" "REPLICAS" "optional" true }}
+{{- $current := dict "name" (printf "%s-members" $name) "optional" true }}
+{{- $hasJoinUser := dict "name" "HAS_JOIN_USER" "valueFrom" (dict "configMapKeyRef" (merge (dict "key" "HAS_JOIN_USER") $current)) }}
+{{- /* Charts up to 0.10.3 do not write that key. */}}
+{{- if and (not .Values.auth.secretName) (contains "ETCD_ROOT_PASSWORD" (lookup "apps/v1" "StatefulSet" .Release.Namespace $name | toJson)) (not (contains "ETCD_ROOT_PASSWORD" (toJson .Values.extraEnv))) }}
+{{- $hasJoinUser = dict "name" "HAS_JOIN_USER" "value" "true" }}
+{{- end }}
 {{- $env := list
   (dict "name" "NAME" "value" $name)
   (dict "name" "SERVICE" "value" $domain)
-  (dict "name" "REPLICAS" "valueFrom" (dict "configMapKeyRef" $previous))
+  (dict "name" "REPLICAS" "valueFrom" (dict "configMapKeyRef" (merge (dict "key" "REPLICAS") $current)))
+  $hasJoinUser
+  (dict "name" "SETTLE_SECONDS" "value" "20")
+  (dict "name" "TIMEOUT_SECONDS" "value" "90")
   (dict "name" "SCALING_TO" "value" (toString $replicas))
   (dict "name" "ETCDCTL_ENDPOINTS" "value" (join "," $remaining)) -}}
-# Keeps a removed member from joining again before its pod is deleted.
+# Delays the rejoin of a removed member, so that its pod is deleted first. See start-member.sh.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -33,11 +41,13 @@ data:
 apiVersion: batch/v1
 kind: Job
 metadata:
+  # Every revision uses this name, so that a new hook replaces one that an interrupted command left running.
   name: {{ $name }}-scale-down
   labels: {{- include "etcd.hookLabels" . | nindent 4 }}
   annotations:
     helm.sh/hook: pre-upgrade,pre-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
 spec:
   backoffLimit: 0
   # A job that could not start in time must not remove members long after its upgrade has failed.
@@ -47,5 +57,5 @@ spec:
       labels: {{- include "etcd.hookLabels" . | nindent 8 }}
     spec:
       {{- include "etcd.hookPodSettings" . | nindent 6 }}
-      {{- include "etcd.etcdctlPod" (dict "root" . "script" "files/remove-members.sh" "env" $env) | nindent 6 }}
+      {{- include "etcd.etcdctlPod" (dict "root" . "script" "files/prepare-release.sh" "env" $env) | nindent 6 }}
 {{- end }}
