@@ -20,7 +20,7 @@ const BY_NODE = { 'Grpc-Metadata-A': 'b' }
 const post = (path: string, init: RequestInit = {}): Promise<Response> =>
   fetch(`http://localhost:${gateway.port}/v3/${path}`, { method: 'POST', body: BODY, ...init })
 
-/** Takes the only place until the result is called. */
+/** Occupies the only slot until the returned function is called. */
 async function takePlace(): Promise<() => void> {
   const hangUp = new AbortController()
   const watch = await post('watch', { body: WATCH, signal: hangUp.signal })

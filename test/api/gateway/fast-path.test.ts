@@ -15,7 +15,7 @@ beforeAll(async () => {
 })
 afterAll(() => gateway.stop())
 
-/** The whole answer to a request that is sent in these pieces. */
+/** Sends a request in these chunks, and returns the complete response. */
 async function answerTo(...pieces: readonly string[]): Promise<string> {
   const socket = connect(gateway.port, '127.0.0.1')
   let text = ''
@@ -30,12 +30,12 @@ async function answerTo(...pieces: readonly string[]): Promise<string> {
   })
   for (const piece of pieces) {
     socket.write(piece)
-    // Each must have been seen alone.
+    // Lets the server read each chunk separately.
     await new Promise((resolve) => setTimeout(resolve, 5))
   }
   await answered
   socket.destroy()
-  // Where the date stands differs, and the case of names: neither means anything.
+  // The position of the Date header and the case of header names are irrelevant.
   return text.replace(/^date: .*\r\n/im, '').replace(/^[a-z-]+:/gim, (name) => name.toLowerCase())
 }
 

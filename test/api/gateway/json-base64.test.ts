@@ -40,7 +40,7 @@ test.each([
   ['Y Q=', 'byte 1', undefined],
   ['-_-_', 'byte 0', '\xfb\xff\xbf'],
   ['-_-+', 'byte 0', undefined],
-  // The last byte of this one's code is that of `a`.
+  // The low byte of the first character's code is that of `a`.
   ['šWJj', 'byte 0', undefined],
 ])('%j is %j in a header and %j in a request', (text, header, request) => {
   expect([inHeader(text), inRequest(text)]).toEqual([header, request])

@@ -201,7 +201,7 @@ test('the request size limits are the same as for gRPC', async () => {
   expect(tooLarge.text).toContain('received message larger than max (2200008 vs. 2097152)')
 })
 
-/** The lines of a stream as they come. */
+/** Yields the lines of a stream as they arrive. */
 async function* linesOf(response: Response): AsyncGenerator<string> {
   let text = ''
   for await (const chunk of response.body ?? []) {
@@ -259,7 +259,7 @@ test('a snapshot is streamed as a bbolt file', async () => {
   const { text } = await ask('/v3/maintenance/snapshot', '{}')
   const lines = text.trimEnd().split('\n')
   const blobs = lines.map((line) => Buffer.from(JSON.parse(line).result.blob ?? '', 'base64'))
-  // The magic number of a database file of etcd, behind the head of its first page.
+  // The bbolt magic number, after the header of the first page.
   expect(Buffer.concat(blobs).readUInt32LE(16)).toBe(0xed0cdaed)
 })
 
@@ -274,7 +274,7 @@ test('responses match the OpenAPI document', async () => {
   const paths = Object.keys(document.paths)
   const ids = Object.values(document.paths).map(({ post }) => post.operationId)
   expect(new Set(ids).size).toBe(paths.length)
-  // fastify's own validator: OpenAPI 3.1 has the schemas of JSON Schema.
+  // fastify's own validator works here, because OpenAPI 3.1 uses JSON Schema.
   const { default: Ajv } = createRequire(import.meta.url)('ajv/dist/2020.js') as {
     default: typeof import('ajv/dist/2020.js').default
   }

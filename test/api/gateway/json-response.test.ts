@@ -14,7 +14,7 @@ test('fields with zero values are omitted', () => {
   expect(textOf(rpc.RangeResponse, { header: rpc.ResponseHeader.create(), count: 0 })).toBe(
     '{"header":{}}',
   )
-  // What an encoder of another kind writes.
+  // Another encoder may write zero values explicitly.
   expect(messageText(rpc.RangeResponse, Uint8Array.of(3 * 8, 0, 4 * 8, 7))).toBe('{"count":"7"}')
 })
 

@@ -19,7 +19,7 @@ const RULES = { corsOrigins: ['http://a.example'], hostWhitelist: ['localhost'] 
 export interface LocalGateway {
   readonly local: LocalMember
   readonly port: number
-  /** Connections that the lane has left to Node. */
+  /** The number of connections that the fast path has handed to Node. */
   readonly toNode: number
   stop(): Promise<void>
 }

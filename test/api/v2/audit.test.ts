@@ -26,7 +26,7 @@ async function start(level: AuditLevel, isBlocked = () => false) {
   server.sockets.listen(0, '127.0.0.1')
   await once(server.sockets, 'listening')
   const { port } = server.sockets.address() as AddressInfo
-  /** The status of the answer. */
+  /** Returns the status of the response. */
   const ask = async (method: string, path: string, more: { who?: string; body?: string } = {}) => {
     const { who, body } = more
     const isForm = path.startsWith('/v2/keys')

@@ -152,7 +152,7 @@ describe('failures', () => {
       },
     ])
     expect((await put('/users/u', { user: 'u', grant: ['r'] })).status).toBe(500)
-    // To who wants to turn it on, a root user that cannot be seen is none.
+    // A root user that cannot be read counts as missing when auth is enabled.
     expect((await put('/enable')).status).toBe(409)
   })
 
@@ -207,7 +207,7 @@ describe('enforcement', () => {
     await ask('PUT', '/v2/keys/a', { body: 'value=1' })
     const { current } = server.source
     expect(current.authChanges).toBe(0)
-    // As with etcd each look at whether it is on would be counted.
+    // As in etcd, each check of whether auth is enabled would count as a get.
     expect(JSON.parse(current.statisticsJson())).toMatchObject({ getsSuccess: 0, getsFail: 0 })
   })
 
@@ -419,6 +419,6 @@ test("Etcd-Authorization takes precedence over a proxy's Authorization header", 
   }
   expect(await read({})).toBe(401)
   expect(await read({ 'etcd-authorization': basic('root:pr') })).toBe(200)
-  // A browser would take a 401 as the proxy's.
+  // A browser would attribute a 401 to the proxy.
   expect(await read({ 'etcd-authorization': basic('root:wrong') })).toBe(403)
 })

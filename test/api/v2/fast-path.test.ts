@@ -31,7 +31,7 @@ function open(port: number): Socket {
   return socket.on('error', () => undefined)
 }
 
-/** Sends pieces one after the other, and reads until `answers` complete answers are there. */
+/** Sends the chunks in order, and reads until `answers` complete responses have arrived. */
 async function exchange(port: number, pieces: readonly string[], answers: number): Promise<string> {
   const socket = open(port)
   let text = ''
@@ -60,7 +60,7 @@ function countAnswers(text: string): number {
   }
 }
 
-/** Status lines, headers without order and connection, and bodies. */
+/** Normalizes responses: ignores header order and the Connection header. */
 const normal = (text: string): string =>
   text
     .split('\r\n')
@@ -298,7 +298,7 @@ describe('the fast path', () => {
       await new Promise((resolve) => setTimeout(resolve, 5))
     }
     current.set({ path: '/1/w', nowMs: 0, value, isDirectory: false })
-    // Node.js 24 makes one chunk of what is written in one turn.
+    // Node.js 24 merges the writes of one event-loop iteration into one chunk.
     await new Promise((resolve) => setTimeout(resolve, 5))
     current.set({ path: '/1/w', nowMs: 0, value: 'last', isDirectory: false })
     await new Promise((resolve) => setTimeout(resolve, 50))
@@ -358,8 +358,8 @@ describe('the fast path', () => {
     half.setEncoding('latin1').on('data', (chunk: string) => {
       text += chunk
     })
-    // The last one is for Node's server, which gets it after the client has closed its side, and
-    // takes no target as it was typed.
+    // The last request goes to Node's server after the half-close; Node rejects its unescaped
+    // target.
     const machines = 'GET /v2/machines?ä HTTP/1.1\r\nHost: x\r\n\r\n'
     half.end(put('/a', 'value=1') + read('/a') + machines)
     while (waiting.length === 0) await new Promise((resolve) => setTimeout(resolve, 5))
@@ -408,7 +408,7 @@ test.each([
   expect(node.nodes.map((one) => one.value)).toEqual(Array.from({ length: 100 }, () => value))
 })
 
-/** The body of an answer whose length was not known (RFC 9112 7.1). */
+/** Decodes a chunked body (RFC 9112 7.1). */
 function withoutChunks(body: Buffer): Buffer {
   const parts: Buffer[] = []
   for (let at = 0; ; ) {

@@ -14,7 +14,7 @@ import { cleanMuxPath, escapePath, parseTarget } from '../../../src/net/http1/re
 import { parseMediaType } from '../../../src/net/http1/request/media-type.js'
 import { redirectPage } from '../../../src/net/http1/response/redirect.js'
 
-/** A form that also keeps what was put into it. */
+/** A form that also records its fields. */
 class ShownForm extends Form {
   readonly shown: Record<string, string> = {}
 

@@ -59,7 +59,7 @@ describe('keys', () => {
 
   test('HEAD has the headers of GET and no body', async () => {
     await ask('PUT', '/foo', 'value=bar')
-    // Through a socket: what inject gives for HEAD hangs on its version.
+    // Uses a socket, because inject's result for HEAD depends on its version.
     const { port } = new URL(await server.app.listen({ host: '127.0.0.1', port: 0 }))
     const socket = connect(Number(port), '127.0.0.1')
     socket.write('HEAD /v2/keys/foo HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n')

@@ -22,7 +22,7 @@ const basic = (who: string): string => `Basic ${Buffer.from(who).toString('base6
 const set = (key: string, value: string) =>
   server.source.current.set({ path: `/1${key}`, nowMs: 0, value, isDirectory: false })
 
-/** A client that takes one write, and the next only after `read`. */
+/** A client that accepts one write, and the next only after `read`. */
 function get(key: string, query = '', authorization = '') {
   let listener: ChunkListener | undefined
   const socket = Object.assign(new EventEmitter(), {

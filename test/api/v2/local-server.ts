@@ -17,11 +17,14 @@ export interface LocalServer {
   readonly source: LocalSource
   readonly log: MemoryLog
   readonly passwords: QuickPasswords
-  /** The sockets' server: connections begin on the fast path, as in the daemon. */
+  /** The TCP server. Connections start on the fast path, as in production. */
   readonly sockets: Server
 }
 
-/** The v2 API over a store without raft, as the daemon composes it. Listens only when `listen` is called. */
+/**
+ * The v2 API on a store without Raft, composed as in production. It listens only when `listen` is
+ * called.
+ */
 export async function createLocalServer(
   options: Pick<V2HandlerOptions, 'audit' | 'memoryBudget'> = {},
 ): Promise<LocalServer> {

@@ -14,7 +14,7 @@ const SELF: ClusterMember = {
   isLearner: false,
 }
 
-/** A member without raft: every request is applied at once to a real store. */
+/** A member without Raft: every request is applied at once to a real store. */
 export class LocalSource implements V2Source {
   readonly idText = idToHex(SELF.id)
   readonly clusterIdText = '534a021c215e0774'
@@ -27,10 +27,10 @@ export class LocalSource implements V2Source {
   leader: MemberId = SELF.id
   now: number | undefined
   index = 4
-  /** What proposals come to instead of being applied. */
+  /** If set, proposals fail with this reason instead of being applied. */
   failure: string | undefined
   isDecided = true
-  /** Whether there is no member of etcd's. */
+  /** Whether the cluster has no etcd member. */
   isAlone = true
   hasV3Auth = false
   membershipFailure: string | undefined
@@ -76,7 +76,7 @@ export class LocalSource implements V2Source {
     done({ kind: 'applied', result: applyV2Request(this.current, request, this.nowMs()) })
   }
 
-  /** What the leader's SYNC does. */
+  /** Deletes expired keys, as the leader's SYNC does. */
   expire(): void {
     this.current.deleteExpiredKeys(BigInt(this.nowMs()) * 1_000_000n, this.nowMs())
   }
@@ -157,7 +157,7 @@ export class LocalSource implements V2Source {
   }
 }
 
-/** A tree as a new cluster of one has it: three writes about the cluster. */
+/** The v2 store of a new single-member cluster, which has had three membership writes. */
 export function createStore(): V2Store {
   const store = new V2Store()
   const rest = { nowMs: 0, value: '', isDirectory: false }

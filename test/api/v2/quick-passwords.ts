@@ -1,9 +1,9 @@
 import { compareSync, hashSync } from 'bcryptjs'
 import type { CheckOutcome, HashOutcome, Passwords } from '../../../src/ports/passwords.js'
 
-/** Real hashes at the lowest cost, made on this thread: what tests check does not depend on it. */
+/** Real hashes at the lowest cost, computed on this thread. */
 export class QuickPasswords implements Passwords {
-  /** Whether nothing is taken now. */
+  /** Whether new jobs are rejected. */
   isBusy = false
 
   hash(password: string, done: (outcome: HashOutcome) => void): void {

@@ -18,7 +18,7 @@ const TXN = called('KV/Txn', rpc.TxnRequest, rpc.TxnResponse)
 const GRANT = called('Lease/LeaseGrant', rpc.LeaseGrantRequest, rpc.LeaseGrantResponse)
 const WATCH = called('Watch/Watch', rpc.WatchRequest, rpc.WatchResponse)
 
-/** The response, or the text of the refusal. */
+/** Returns the response, or the error message. */
 async function ask<Request, Response>(
   method: CalledMethod<Request, Response>,
   request: Request,
@@ -35,7 +35,7 @@ async function ask<Request, Response>(
   }
 }
 
-/** `ann` may read `a` and write `w`; the lease 8 holds a key of others. */
+/** `ann` may read `a` and write `w`; lease 8 has a key that she may not access. */
 beforeEach(async () => {
   local = await startLocalMember()
   await until('the member leads', () => local.member.isLeader)

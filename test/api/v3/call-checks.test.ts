@@ -14,16 +14,16 @@ import { called } from './local-member.js'
 const KINDS = ['Unary', 'Download', 'Chat'] as const
 const codecs = { request: StatusRequest, response: StatusResponse }
 
-/** What one call passed, and how it ended. */
+/** Returns the checks that one call passed, and its outcome. */
 async function pass(
   kind: (typeof KINDS)[number],
   refusing: {
     authentication?: ErrorCode
     authorisation?: ErrorCode
     isStopped?: boolean
-    /** The caller's token is known once the member is in step. */
+    /** The caller's token is known once the member has caught up. */
     isAhead?: boolean
-    /** The client leaves at once. */
+    /** The client cancels at once. */
     isLeft?: boolean
   } = {},
 ): Promise<string[]> {
@@ -92,7 +92,10 @@ async function pass(
   return story
 }
 
-/** Their callers are known before they are handled; a stream's are asked for with each of its requests. */
+/**
+ * These are authenticated once, before the handler runs; a request stream is authenticated with
+ * each request.
+ */
 const OF_ONE_REQUEST = ['Unary', 'Download'] as const
 
 test.each(KINDS)('%s: authenticated, authorised, handled, measured', async (kind) => {

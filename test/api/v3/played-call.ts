@@ -36,7 +36,7 @@ export class PlayedCall<Response> {
   }
   send(response: unknown): boolean {
     const codec = this.#codec as unknown as Codec<unknown, unknown>
-    // What only passes messages on gives them as bytes.
+    // A handler that only forwards messages passes them as bytes.
     return this.sendEncoded([response instanceof Uint8Array ? response : codec.encode(response)])
   }
   sendEncoded(parts: readonly Uint8Array[]): boolean {

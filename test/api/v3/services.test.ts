@@ -157,7 +157,7 @@ test('Maintenance: status, hash, alarms, defragmentation and snapshot respond', 
   await stream.send({})
   const blobs: Uint8Array[] = []
   for await (const { blob } of stream.responses) blobs.push(blob)
-  // Pages, and the checksum of all of them.
+  // The last chunk is the checksum of all pages.
   expect(blobs.at(-1)).toHaveLength(32)
   expect(blobs.reduce((sum, blob) => sum + blob.length, 0) % 4096).toBe(32)
 })

@@ -17,7 +17,7 @@ afterEach(() => local.stop())
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const DENIED = 'etcdserver: permission denied'
 
-/** The response without its header, or the text of the refusal. */
+/** Returns the response without its header, or the error message. */
 async function ask(name: string, request: object = {}, user?: string): Promise<unknown> {
   const [service = '', method = ''] = name.split('/')
   const stem = service === 'Auth' ? `Auth${method}`.replace('AuthAuth', 'Auth') : method

@@ -40,7 +40,7 @@ const codecs = rpc as unknown as Readonly<Record<string, Codec<object, object>>>
 const add = (name: string) =>
   call('Auth/UserAdd', { name, password: `${name}'s` }, { user: 'root' })
 
-/** The response, or the text of the refusal. */
+/** Returns the response, or the error message. */
 async function call(
   name: string,
   request: object,

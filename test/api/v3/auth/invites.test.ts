@@ -35,7 +35,7 @@ beforeEach(async () => {
 })
 afterEach(() => local.stop())
 
-/** `done`, or the text of the refusal. */
+/** Returns `done`, or the error message. */
 async function ask(name: keyof typeof calls, request: object = {}, user = 'root'): Promise<string> {
   try {
     await local.channel.unary(calls[name] as never, request as never, { metadata: { user } })

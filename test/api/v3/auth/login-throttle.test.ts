@@ -8,7 +8,7 @@ const GUESS = { password: 'guess', passwordHash: '$2a$' }
 function start(firstMs = 100) {
   const state = { nowMs: 0 }
   const logins = new LoginThrottle(firstMs, () => state.nowMs)
-  /** Waits for the delay that it gets, then gives a wrong password. */
+  /** Waits for the imposed delay, then tries a wrong password. */
   const guess = (address = '10.0.0.1:1'): number | undefined => {
     const waitMs = logins.waitMs('ann', address)
     state.nowMs += waitMs ?? 0

@@ -18,7 +18,7 @@ import { worksUntil } from '../local-member.js'
 const KEYS = 40
 const keyOf = (at: number): string => `key${String(at).padStart(4, '0')}`
 
-/** Takes one response at a time, and asks for the next. */
+/** Accepts one response at a time, and applies backpressure until it is read. */
 class SlowCall {
   readonly keys: string[] = []
   readonly parts: RangeStreamResponse[] = []

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { ResponseScheduler } from '../../../../src/api/v3/kv/response-scheduler.js'
 
-/** Turns whose pieces take `tookMs` each. */
+/** A scheduler whose chunks take `tookMs` each. */
 function turnsOf(tookMs: number): ResponseScheduler {
   let nowMs = 0
   return new ResponseScheduler(() => (nowMs += tookMs))

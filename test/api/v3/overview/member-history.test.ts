@@ -30,9 +30,9 @@ test('starts empty, and keeps the last hour in order', () => {
 
 test('unmeasured values and samples missed during a suspend are unknown, not zero', () => {
   const history = new MemberHistory()
-  // The first sample has no past, whatever the clock says.
+  // No gap precedes the first sample, whatever the clock says.
   history.add(sample(1), 70 * SAMPLE_INTERVAL_MS)
-  // Timers are a little late, and that is no gap.
+  // A slightly late timer does not count as a gap.
   history.add(sample(2), 71.4 * SAMPLE_INTERVAL_MS)
   history.add(sample(3), 74.4 * SAMPLE_INTERVAL_MS)
   expect(history.samples(75 * SAMPLE_INTERVAL_MS)).toMatchObject({

@@ -17,7 +17,10 @@ import { invariant } from '../../../../src/base/invariant.js'
 
 const START_MS = 1_700_000_000_000
 const ANN = { username: 'ann "é"', authRevision: 7 }
-/** As many as the longest signature needs; one of 2048 takes several times as long to make. */
+/**
+ * The smallest key that fits the longest signature; generating 2048 bits takes several times as
+ * long.
+ */
 const RSA_BITS = 1280
 const rsa = generateKeyPairSync('rsa', { modulusLength: RSA_BITS }).privateKey
 
@@ -92,7 +95,7 @@ test('the alg header of a token cannot change the verification algorithm', () =>
   const [, payload = ''] = token.split('.')
   const part = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url')
   expect(reader.read(`${part({ alg: 'none' })}.${payload}.AAAA`)).toEqual({ kind: 'invalid' })
-  // Signed with the public key, which is known to all, as if it were a secret.
+  // Signed with the public key as if it were an HMAC secret.
   const publicPem = createPublicKey(rsa).export({ type: 'spki', format: 'pem' })
   const signed = `${part({ alg: 'HS256', typ: 'JWT' })}.${payload}`
   const signature = createHmac('sha256', publicPem).update(signed).digest('base64url')
