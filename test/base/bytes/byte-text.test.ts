@@ -43,7 +43,9 @@ test('each invalid UTF-8 byte becomes one character, as in Go', () => {
   )
 })
 
-/** By the host's own rules: the shortest beginning that is UTF-8 is a character, any other byte is a sign. */
+/**
+ * Reference decoder: the shortest valid UTF-8 prefix is a character, and any other byte is escaped.
+ */
 function signs(given: Buffer): string {
   let text = ''
   for (let at = 0; at < given.length; ) {

@@ -19,7 +19,7 @@ test('copies keep their bytes, small ones share memory and large ones have their
     expect(copy.every((byte) => byte === at % 251)).toBe(true)
     expect(copy.buffer.byteLength).toBe(isLarge ? copy.length : SLAB_BYTES)
   }
-  // Each of them is filled before the next one.
+  // Each slab is filled before the next is allocated.
   expect(new Set(copies.map(({ buffer }) => buffer)).size).toBeLessThanOrEqual(6 + 4)
   expect(copyToSlab(Uint8Array.of(1, 2, 3))).toEqual(Uint8Array.of(1, 2, 3))
   expect(copyToSlab(Uint8Array.of(1, 2, 3), 1)).toEqual(Uint8Array.of(2, 3))

@@ -88,7 +88,7 @@ describe('the term parser', () => {
 
 describe('a failpoint', () => {
   const seen: string[] = []
-  /** Whether what blocks the thread should go on doing so. */
+  /** Whether a blocking sleep should continue. */
   let sleepsOn = (): boolean => false
   const delays: { readonly ms: number; readonly done: () => void }[] = []
   const arm = (terms: string): void => {
