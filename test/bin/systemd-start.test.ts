@@ -12,7 +12,7 @@ const ROOT = resolve(import.meta.dirname, '..', '..')
 const SHELL = '/bin/sh'
 const LAUNCHER = join(ROOT, 'bin', 'systemd-start.sh')
 const SCRIPT = `. "${LAUNCHER}"; start_member "$@"; echo "in this process"; exec "$@"`
-/** Says its word as the member does, then waits for its end. */
+/** Signals readiness as the member does, then waits for its input to end. */
 const SERVES = 'kill -s USR1 "$NOTIFY_LAUNCHER"; read -r line'
 
 let folder = ''
@@ -33,7 +33,10 @@ interface Launched {
   readonly end: Promise<unknown[]>
 }
 
-/** The launcher with a program of one line of shell. `input` is all that its standard input has; without, it stays open. */
+/**
+ * Runs the launcher with a one-line shell program. `input` is its whole standard input, which
+ * otherwise stays open.
+ */
 function launch(program: string, environment: NodeJS.ProcessEnv = {}, input?: string): Launched {
   const path = environment.PATH ?? `${folder}:${process.env.PATH}`
   const { container: _, SYSTEMD_EXEC_PID: __, ...outer } = process.env
