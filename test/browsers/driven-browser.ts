@@ -26,11 +26,11 @@ const COMMANDS = {
 type Parameters = Readonly<Record<string, unknown>>
 
 export interface DrivenBrowser {
-  /** Rejects with the browser's own words. `id` among the parameters names an element. */
+  /** Rejects with the browser's error message. The parameter `id` names an element. */
   send(command: keyof typeof COMMANDS, parameters?: Parameters): Promise<unknown>
 }
 
-/** The processes of one browser, each with its children, and with its files in one folder. */
+/** The processes of one browser and their children, with their files in one directory. */
 export class BrowserProcesses {
   readonly folder: string
   readonly #started: ChildProcess[] = []
@@ -63,7 +63,7 @@ export class BrowserProcesses {
 
 const START_MS = 90_000
 
-/** Firefox without a window. It resolves no names, so it calls no other host. */
+/** Headless Firefox. Name resolution is disabled, so it contacts no other host. */
 export async function startFirefox(processes: BrowserProcesses): Promise<DrivenBrowser> {
   const port = await freePort()
   const preferences = {
@@ -101,7 +101,7 @@ function marionette(socket: Socket): (command: string, parameters: Parameters) =
       if (received.length < end) return
       const answer = JSON.parse(received.toString('utf8', colon + 1, end)) as Answer
       received = received.subarray(end)
-      // The greeting is no list, and no one waits for it.
+      // The greeting is not a list, and nothing waits for it.
       waiting.get(answer[1])?.(answer)
       waiting.delete(answer[1])
     }
@@ -116,7 +116,7 @@ function marionette(socket: Socket): (command: string, parameters: Parameters) =
   }
 }
 
-/** WebKit's own small browser, on a screen in memory. */
+/** WebKit's MiniBrowser on a virtual display. */
 export async function startWebKit(processes: BrowserProcesses): Promise<DrivenBrowser> {
   const screenWords = ['-displayfd', '1', '-nolisten', 'tcp', '-screen', '0', '1400x1000x24']
   let display = ''

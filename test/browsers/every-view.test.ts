@@ -26,10 +26,10 @@ const VIEWS = {
 }
 const WIDTHS = [1280, 400]
 const TAB_STOPS_MAX = 60
-/** What a mouse can use. A tree is one stop, whatever it holds. */
+/** The controls that a mouse can use. A tree is one tab stop, regardless of its content. */
 const CONTROLS = `[...document.querySelectorAll('a[href], button, input, select, textarea, summary')]
   .filter((one) => one.checkVisibility() && !one.disabled && !one.closest('[role=tree]'))`
-/** Views draw themselves anew, so a control is known by its words. */
+/** Views are re-rendered, so a control is identified by its text. */
 const NAME_OF = "((one) => [one.tagName, one.id, one.ariaLabel ?? one.textContent].join(' '))"
 
 describeWith(['daemon', 'chromium', 'etcdctl'], 'every view of the console', () => {
@@ -42,7 +42,7 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'every view of the console', () 
   const see = (text: string | RegExp) =>
     page.locator('main').getByText(text).filter({ visible: true }).first().waitFor()
 
-  /** The controls that the Tab key does not reach in one round through the page. */
+  /** The controls that one cycle of the Tab key does not reach. */
   const unreached = async (): Promise<string[]> => {
     const left = new Set(await page.evaluate<string[]>(`${CONTROLS}.map(${NAME_OF})`))
     await page.locator('.skip').focus()

@@ -33,7 +33,7 @@ const VIEWS = {
   'space?on=1': '10 keys take',
   import: 'Preview',
 }
-/** As WebDriver writes these keys. */
+/** WebDriver's codes for these keys. */
 const [ENTER, ARROW_DOWN] = ['\uE007', '\uE015']
 const WAIT_MS = 60_000
 const NOTE_FAILURES = `window.failures = []
@@ -62,7 +62,7 @@ for (const { name, needs, start } of BROWSERS) {
       const ask = () => browser.send('FindElement', { using: 'xpath', value })
       return Object.values((await until(value, ask, WAIT_MS)) as object)[0]
     }
-    /** Tries again where the element was drawn anew between the two commands. */
+    /** Retries if the element was re-rendered between the two commands. */
     const click = (path: string) =>
       until(
         `a click on ${path}`,
@@ -101,7 +101,7 @@ for (const { name, needs, start } of BROWSERS) {
       for (const [view, text] of Object.entries(VIEWS)) {
         await open(view)
         await see(text)
-        // WebKit's picture is that of the last frame.
+        // WebKit's screenshot shows the last painted frame.
         await run(
           'return new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn, 200)))',
         )
