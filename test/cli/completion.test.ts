@@ -41,7 +41,7 @@ test('the PowerShell script calls the program for candidates', () => {
   const script = completionScript('etcdutl', 'powershell')
   expect(script).toContain("Register-ArgumentCompleter -Native -CommandName 'etcdutl'")
   expect(script).toContain('& $typed[0] __complete @rest')
-  // The sign in front of the t is PowerShell's own escape.
+  // The backtick before the t is PowerShell's escape character.
   expect(script).toContain('-split "`t", 2')
 })
 

@@ -15,7 +15,10 @@ const FLAGS = [
   { name: 'write-out', letter: 'w', isSwitch: false },
 ]
 
-/** What was set and then the arguments, or the error text. The value `bad` is refused. */
+/**
+ * Returns the flags that were set and then the arguments, or the error text. The value `bad` is
+ * rejected.
+ */
 function read(dialect: Dialect, words: readonly string[]): readonly string[] | string {
   const set: string[] = []
   try {

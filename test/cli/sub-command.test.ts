@@ -150,7 +150,8 @@ const before: readonly (readonly [readonly string[], string | undefined])[] = [
   [['--text', 'x', 'start'], 'x'],
   [['--text', 'x', 'start', '--text=y'], 'y'],
   [['--list=a', '--on=true', 'start', '--text', 'start'], 'start'],
-  // A flag takes the next word while another one follows, a switch too: etcd's library cannot know.
+  // Before the command is known, etcd's library lets even a boolean flag consume the next argument,
+  // unless that is the last one.
   [['--text', 'start'], undefined],
   [['--on', 'start', '--text=x'], undefined],
   [['--on', 'x', 'start', '--text=x'], 'x'],
