@@ -12,7 +12,7 @@ const textOf = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? [
 
 let member: TestMember
 let relay: TcpRelay
-/** Through the relay, and past it. */
+/** One client connects through the relay, the other directly. */
 let client: EtcdClient
 let direct: EtcdClient
 
@@ -99,7 +99,7 @@ test('a watch ends normally when cancelled, and throws when its signal is aborte
   await expect(reading()).rejects.toMatchObject({ name: 'ClientError', status: 1 })
 })
 
-/** Both wait for the time that a lease has: side by side, with a relay for each. */
+/** Both tests wait for a lease TTL, so they run concurrently with a relay each. */
 describe.concurrent('a lease is kept alive', () => {
   test('across a disconnect, until it is revoked', async () => {
     const { ID: lease } = await direct.call(METHODS.leaseGrant, { TTL: 2 })
@@ -127,7 +127,7 @@ describe.concurrent('a lease is kept alive', () => {
       renewals += 1
       if (renewals === 2) break
       hanging.setHung(true)
-      // The next renewal is asked for after a third of the lease's life, and given up after another.
+      // The next renewal is sent after a third of the TTL, and times out after another third.
       await sleep(2900)
       hanging.setHung(false)
     }

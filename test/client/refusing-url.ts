@@ -2,8 +2,8 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 
 /**
- * A port of 127.0.0.1 that refuses connections. It is the client's end of a connection of this process to itself: no one
- * else can listen there while the process lives, so what a test sends there reaches no one.
+ * A loopback port that refuses connections. It is the client end of a connection from this process
+ * to itself, so nothing else can listen there or receive a test's requests.
  */
 async function holdPort(): Promise<number> {
   const server = createServer((socket) => void socket.unref())

@@ -18,7 +18,7 @@ const fail =
   (call) =>
     call.fail({ status, message })
 
-/** Methods that answer each call with the next of their answers, and in the end with the last. */
+/** Methods that return their scripted responses in order, and then repeat the last one. */
 function scripted(answers: Readonly<Record<string, readonly Answer[]>>) {
   const calls: string[] = []
   const methods = Object.entries(answers).map(([name, [...left]]) => {
@@ -150,7 +150,7 @@ test("a failed attempt is logged with the message of etcd's client", async () =>
   ])
 })
 
-/** A client with a user, of scripted methods in memory. */
+/** A client with credentials, connected to scripted in-memory methods. */
 function userOf(answers: Readonly<Record<string, readonly Answer[]>>) {
   const { calls, methods } = scripted(answers)
   const transport = new MemoryChannel({ methods })
@@ -189,7 +189,7 @@ test("a wrong password fails each call with the server's message", async () => {
   expect(calls).toEqual(['authenticate -', 'authenticate -'])
 })
 
-/** A client with a user, whose streams are refused while their token is among `stale`. */
+/** A client with credentials whose streams are rejected while `stale` is true of their token. */
 function watcherOf(stale: (token: string) => boolean) {
   const reason = 'rpc error: code = Unauthenticated desc = etcdserver: invalid auth token'
   const { calls, methods } = scripted({ authenticate: [token('one'), token('two')] })
@@ -225,7 +225,7 @@ test('a watch backs off while all its tokens are rejected', async () => {
 })
 
 test('closing a client fails its calls and closes a connection that is being established', async () => {
-  // It takes connections and says nothing.
+  // It accepts connections and never responds.
   const silent = createServer((socket) => socket.resume())
   await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve))
   open.push(silent)

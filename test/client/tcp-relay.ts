@@ -1,11 +1,11 @@
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 
-/** Stands between a client and a member on loopback, and can cut them off from each other. */
+/** A loopback relay between a client and a member, which can disconnect them. */
 export interface TcpRelay {
   readonly url: string
-  /** Ends every connection; new ones are taken. */
+  /** Closes all connections, but accepts new ones. */
   readonly cut: () => void
-  /** While hung, connections stand and nothing that clients send arrives. */
+  /** While hung, connections stay open but client data is not forwarded. */
   readonly setHung: (isHung: boolean) => void
   /** While closed, new connections are refused. */
   readonly setOpen: (isOpen: boolean) => Promise<void>

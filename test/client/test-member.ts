@@ -7,7 +7,7 @@ import { Etcd, type EtcdOptions } from '../../src/server/etcd.js'
 export interface TestMember {
   readonly url: string
   readonly etcd: () => Etcd
-  /** Stops it and starts it again on its data and its port, after `whileDown`. */
+  /** Stops the member, runs `whileDown`, and restarts it with the same data and port. */
   readonly restart: (whileDown?: () => Promise<void>) => Promise<void>
   readonly stop: () => Promise<void>
 }

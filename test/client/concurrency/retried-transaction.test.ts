@@ -47,7 +47,7 @@ test('a transaction sees its own writes, and the revision of its first read', as
     store.delete('two')
     seen.push([await store.get('one'), await store.get('two'), (await store.entry('one'))?.value])
   })
-  // The first time another has changed what it read.
+  // During the first attempt, another client changed a key that it had read.
   const own = ['own', undefined, '1']
   expect(seen).toEqual([['1', '1'], own, ['1', '2'], own])
   expect(await client.get('two')).toBeUndefined()

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { LeaseClock } from '../../../src/client/lease/lease-clock.js'
 import { LeaseLife } from '../../../src/client/lease/lease-life.js'
 
-/** A machine whose three clocks can part. */
+/** A machine whose three clocks can diverge. */
 function machine() {
   const at = { monotonic: 5000, wall: 1_700_000_000_000, sinceBoot: 90_000 }
   const clock = new LeaseClock({

@@ -45,7 +45,7 @@ test('a lock is lost with its lease, and another client acquires it', async () =
   expect(one.lost.aborted).toBe(true)
   expect(two.lost.aborted).toBe(false)
   relay.setHung(false)
-  // What is gone needs no release; who does it in a `finally` gets no error.
+  // Releasing a lost lock does not throw, so it is safe in a `finally`.
   await one.release()
   await Promise.all([two.release(), client.close()])
 })

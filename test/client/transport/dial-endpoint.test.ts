@@ -22,7 +22,7 @@ beforeAll(async () => {
 })
 afterAll(() => echo.close())
 
-/** What comes back for a word. */
+/** Writes `hello` and returns the response. */
 async function answerOf(socket: Socket): Promise<string> {
   socket.write('hello')
   const [answer] = await once(socket, 'data')

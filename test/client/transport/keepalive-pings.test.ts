@@ -56,7 +56,7 @@ test('the client doubles its ping interval after too_many_pings', async () => {
   const next = once(pinged, 'ping')
   vi.advanceTimersByTime(60_000)
   await next
-  // A ping more would have come before that.
+  // Any further ping would have arrived before the close.
   const closed = once(watch?.session ?? pinged, 'close')
   await client.close()
   await closed

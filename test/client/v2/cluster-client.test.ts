@@ -49,7 +49,7 @@ const KEY = '{"action":"get","node":{"key":"/a","value":"1"}}'
 const refused = `dial tcp ${REFUSING_ADDRESS}: connect: connection refused`
 const misconfigured = 'client: etcd cluster is unavailable or misconfigured'
 
-/** Why nothing answers. */
+/** Returns the error of a request that no endpoint serves. */
 async function failureOf(asked: Promise<unknown>): Promise<V2Unavailable> {
   const failure = await asked.catch((error: unknown) => error)
   if (failure instanceof V2Unavailable) return failure
@@ -179,7 +179,7 @@ test('requests use the proxy from the environment, where it applies', async () =
 })
 
 test('a unix socket URL is interpreted as in etcd', async () => {
-  // Always in the working directory; it goes with its server.
+  // Always in the working directory; the file is removed with its server.
   const name = `v2-${process.pid}.sock`
   await listen((request, response) => response.end(KEY.replace('1', request.url ?? '')), name)
   expect((await requestKey(clientOf([`unix://${name}`]), GET)).node.value).toBe('/v2/keys/a')

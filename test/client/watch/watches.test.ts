@@ -25,7 +25,7 @@ afterAll(async () => {
   await member.stop()
 })
 
-/** The keys of the first changes that a watch brings. */
+/** The keys of a watch's first events. */
 async function keysOf(watch: Watch, count: number): Promise<string[]> {
   const keys: string[] = []
   for await (const { events } of watch) {
@@ -36,8 +36,7 @@ async function keysOf(watch: Watch, count: number): Promise<string[]> {
 }
 
 /**
- * The member behind something that counts streams of watches, and gives each watch a number of its
- * own, as etcd's gRPC proxy does.
+ * Wraps the member to count watch streams and assign its own watch ids, as etcd's gRPC proxy does.
  */
 function throughProxy(): { readonly channel: ClientChannel; readonly streams: () => number } {
   const { rpc } = client
@@ -75,7 +74,7 @@ test('each watch gets its own events if a proxy assigns the watch ids', async ()
   const behind = connect({ transport: channel })
   const names = Array.from({ length: 30 }, (_, at) => `numbered/${at}`)
   const watches = names.map((name) => behind.rpc.watch({ key: utf8(name) }))
-  // One that leaves before its answer comes does not shift the others.
+  // Cancelling a watch before its creation response must not shift the ids of the others.
   watches[7]?.cancel()
   const left = names.filter((_, at) => at !== 7)
   const staying = watches.filter((_, at) => at !== 7)
@@ -93,7 +92,7 @@ test('an unread watch blocks no other watch, and misses no event', async () => {
   await Promise.all([slow.created(), quick.created()])
   const names = Array.from({ length: 24 }, (_, at) => `big/${String(at).padStart(2, '0')}`)
   const reading = keysOf(quick, names.length)
-  // More than a client keeps for one that does not read.
+  // More than the client buffers for an unread watch.
   for (const name of names) await client.put(name, new Uint8Array(1 << 19))
   expect(await reading).toEqual(names)
   expect(await keysOf(slow, names.length)).toEqual(names)
