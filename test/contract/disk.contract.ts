@@ -11,7 +11,7 @@ export interface DiskUnderTest {
   readonly root: string
   /** Loses everything that is not durable; open files are gone. */
   readonly powerLoss?: () => void
-  /** Takes back what the test made. */
+  /** Removes what the test created. */
   readonly cleanUp: () => void
 }
 

@@ -24,7 +24,7 @@ diskContract('in memory', () => {
   return { disk, root: 'root', cleanUp: () => undefined }
 })
 
-// What a power loss leaves is drawn anew with each seed.
+// Each seed decides differently what survives a power loss.
 for (let seed = 1; seed <= 10; seed++) {
   diskContract(`the simulated one, seed ${seed}`, () => {
     const complete = (_delayUs: number, task: () => void): void => void setImmediate(task)

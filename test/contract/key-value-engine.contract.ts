@@ -11,7 +11,10 @@ import type {
 
 export interface EnginesUnderTest {
   readonly engines: KeyValueEngines
-  /** Loses power, with all unsynced batches but the first `keep`; absent where it cannot be provoked. */
+  /**
+   * Simulates a power loss that keeps only the first `keep` unsynced batches; absent if
+   * unsupported.
+   */
   readonly powerLoss?: (keep: number) => void
   readonly cleanUp: () => Promise<void>
 }
