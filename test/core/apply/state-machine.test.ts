@@ -143,7 +143,7 @@ beforeEach(() => {
   parts = new Parts()
 })
 
-/** An entry of a request that is encoded already. */
+/** An entry for an already encoded request. */
 const opened = (operation: Operation, encoded: Uint8Array): V3Request => {
   const request = openEntry(sealEncoded(operation, encoded, RequestHeader.create({})))
   if (request.kind !== 'v3') throw new Error('an entry of v3 was sealed')
@@ -423,7 +423,7 @@ describe('the quota', () => {
     const failed = parts.put('b', 'v', 9n)
     expect([codeOf(failed), failed.isOverQuota]).toEqual(['LEASE_NOT_FOUND', false])
     expect(codeOf(parts.apply('deleteRange', { key: bytes('a') }))).toBe('applied')
-    // It may be over its quota already: what writes nothing goes on.
+    // The backend may already exceed its quota: requests that write nothing still succeed.
     parts.freeBytes = -1
     expect(codeOf(parts.apply('txn', {}))).toBe('applied')
   })

@@ -16,7 +16,7 @@ const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'la
 const text = (value: Uint8Array): string => Buffer.from(value).toString('latin1')
 
 type Right = 'READ' | 'WRITE'
-/** What a request does: a right to a key alone (`end` undefined) or to a range. */
+/** The permission that a request needs, for one key (`end` undefined) or for a range. */
 interface Need {
   readonly right: Right
   readonly key: string
@@ -54,7 +54,7 @@ class World {
       )
   }
 
-  /** One to three of few characters, the first and the last byte among them. */
+  /** One to three characters from a small alphabet that includes the lowest and highest byte. */
   key(): string {
     const length = this.prng.between(1, 3)
     return Array.from({ length }, () => this.prng.pick(['\0', 'a', 'b', 'c', '\xff'])).join('')
@@ -65,7 +65,7 @@ class World {
     return kind === 0 ? '' : kind === 1 ? '\0' : this.key()
   }
 
-  /** Every permission is asked about every key where a gap could begin. */
+  /** Checks every permission against every key at which a gap could begin. */
   has({ right, key, end }: Need): boolean {
     const held = this.permissions
       .filter(({ permType }) => permType === right || permType === 'READWRITE')

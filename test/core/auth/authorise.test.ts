@@ -42,7 +42,7 @@ beforeEach(() => {
   }
 })
 
-/** The answers to root, ann, an unknown user and a caller without a name; `ok` = allowed. */
+/** The results for root, ann, an unknown user and an anonymous caller; `ok` = allowed. */
 const told = (asked: GuardedRequest): string =>
   ['root', 'ann', 'eve', '']
     .map((username) =>

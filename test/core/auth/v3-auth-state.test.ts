@@ -188,7 +188,7 @@ describe('roles', () => {
     }
     const { revision } = auth
     expect([auth.grantRole('ann', 'b'), auth.revision]).toEqual([undefined, revision])
-    // etcd asks for no role of that name.
+    // etcd does not require the root role to exist.
     expect(auth.grantRole('ann', 'root')).toBeUndefined()
     expect(auth.rolesOf('ann')).toEqual(['b', 'root', 'z'])
     expect(auth.revokeRole('ann', 'b')).toBeUndefined()

@@ -12,7 +12,7 @@ interface Twin {
   ttl: number
   remainingTtl: number
   expiryMs: number
-  /** Not handed out before. */
+  /** The lease is not reported as expired again before this time. */
   retryMs: number
   readonly keys: Set<string>
 }
@@ -33,7 +33,7 @@ const step = fc.oneof(
 )
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never
 
-/** Plays the steps; returns all that the lessor answered. */
+/** Runs the steps, and returns all results of the lessor. */
 function play(steps: readonly Step[]): string[] {
   const lessor = new Lessor({ minimumTtl: 2 })
   const follower = new Lessor({ minimumTtl: 2 })

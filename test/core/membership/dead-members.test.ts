@@ -39,7 +39,7 @@ const report = (silences: Record<number, Silence>, isJoinWaiting = false): Silen
   isJoinWaiting,
 })
 
-/** What the leader decides, as a short text; `away` are not connected to it. */
+/** The leader's decision as a short string; the members in `away` are not connected to it. */
 function decide(
   all: readonly ClusterMember[],
   away: readonly number[],

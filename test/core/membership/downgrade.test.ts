@@ -22,7 +22,7 @@ function version(text: string): Version {
   if (parsed === undefined) throw new Error(text)
   return parsed
 }
-/** `3.7 -> 3.6`: at 3.7, on its way to 3.6. */
+/** `3.7 -> 3.6` is a cluster at 3.7 that is being downgraded to 3.6. */
 function cluster(text: string) {
   const [at = '', target] = text.split(' -> ')
   const downgrade =
@@ -31,7 +31,7 @@ function cluster(text: string) {
       : { isEnabled: true, targetVersion: `${target}.0` }
   return { version: parseVersion(`${at}.0`), downgrade }
 }
-/** `ours`, or the version of an etcd; `down` = one that does not answer. */
+/** `ours`, an etcd version, or `down` for a member that does not respond. */
 const others = (...texts: readonly string[]): readonly OtherServer[] =>
   texts.map((text) => ({
     version: parseVersion(text === 'ours' ? SERVER_VERSION : text),
@@ -44,7 +44,7 @@ test.each<[at: string, beside: readonly string[], to: string | undefined]>([
   ['3.7 -> 3.6', ['ours', '3.7.1'], '3.6.0'],
   ['3.6 -> 3.5', ['3.6.1', '3.6.1'], '3.5.0'],
   ['3.6 -> 3.6', ['ours'], undefined],
-  // A member of etcd 3.5 ends when its cluster goes down.
+  // An etcd 3.5 member exits when its cluster version is lowered.
   ['3.5 -> 3.4', ['ours', '3.5.33'], undefined],
   ['3.5 -> 3.4', ['ours', 'ours'], '3.4.0'],
   ['3.7 -> 3.6', ['down', 'ours'], undefined],
@@ -70,7 +70,7 @@ describe('a downgrade request', () => {
     ['3.7', '3.7', [], 'INVALID_DOWNGRADE_TARGET'],
     ['none', '3.6', [], 'CLUSTER_VERSION_UNAVAILABLE'],
     ['3.7 -> 3.6', '3.6', ['ours'], 'DOWNGRADE_IN_PROGRESS'],
-    // Members of ours alone are ready for the next step.
+    // Only our members are ready for the next downgrade step.
     ['3.6 -> 3.6', '3.5', ['ours', 'ours'], undefined],
     ['3.6 -> 3.6', '3.5', ['ours', '3.7.1'], 'DOWNGRADE_IN_PROGRESS'],
   ])('from %s to %s with peers %j gives %s', (at, target, beside, refusal) => {

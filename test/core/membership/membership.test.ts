@@ -95,7 +95,7 @@ function setUp() {
   return { ...sinks, membership, apply, errorOf, sinks }
 }
 
-/** Tree and rows say what memory says. */
+/** Asserts that the v2 store and the backend rows match memory. */
 function expectInStep({ membership, tree, rows }: ReturnType<typeof setUp>): void {
   const { version } = membership
   const stored = { members: membership.members(), removed: membership.removedIds(), version }
@@ -201,7 +201,7 @@ describe('the v2 store and backend rows', () => {
     })
     expect(rows.text('members_removed')).toEqual({ '2': 'removed' })
     expect(rows.text('cluster')).toEqual({ clusterVersion: '3.5.0' })
-    // etcd notes for which version a store is since 3.6.
+    // etcd records the storage version from 3.6 on.
     expect(rows.text('meta')).toEqual({})
     membership.setVersion({ major: 3, minor: 7, patch: 0, preRelease: '' }, { rows })
     expect(rows.text('meta')).toEqual({ storageVersion: '3.7.0' })
@@ -254,7 +254,7 @@ describe('the v2 store and backend rows', () => {
     const attributes = { name: 'a', clientUrls: [] }
     membership.setAttributes(A, attributes, { tree })
     expect(Object.keys(rows.text('members'))).toHaveLength(2)
-    // What was added after the rows were read is a member.
+    // A member that was added after the rows were read is kept.
     membership.apply({ kind: 'add', member: member(C) }, { tree, rows })
     membership.setAttributes(A, attributes, { tree, rows })
     expect(Object.keys(rows.text('members'))).toEqual(['3', 'c9f751f0b0b4fa5a'])

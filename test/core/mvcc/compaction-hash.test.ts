@@ -74,7 +74,7 @@ test('HashKV does not depend on the progress of a compaction', async () => {
   const after = await hashKvOf(store, 0)
   expect([before, amid].map(({ hash }) => hash)).toEqual([after.hash, after.hash])
   await flushed(backend)
-  // Nothing lives any more: what is left is hashed, but the deletions that the compaction was at.
+  // No key is live: the remaining rows are hashed, except tombstones up to the compacted revision.
   const left = (await rowsOf({ backend })).filter((row) => row.main > compact || !row.isTombstone)
   expect(after.hash).toBe(plainHash(left))
 })

@@ -12,7 +12,7 @@ import { compacted, hashKvOf, openFixture, put, remove } from '../../store/backe
 
 const unhashed = async () => (await openFixture({ hashesCompactions: false })).store
 
-/** The rows that each slice freed. */
+/** The number of rows that each batch freed. */
 function slices(store: MvccStore, rowsMax: number): number[] {
   const freed: number[] = []
   for (let outcome = 'more'; outcome === 'more'; ) {

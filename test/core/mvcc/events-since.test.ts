@@ -10,7 +10,7 @@ type Wanted = Parameters<MvccStore['eventsSince']>[0]
 const read = (store: MvccStore, wanted: Wanted): Promise<EventsOutcome> =>
   new Promise((resolve) => store.eventsSince(wanted, resolve))
 
-/** Each event as `revision key`, in pieces as they were read, to the end. */
+/** All events as `revision key`, grouped by the batch that returned them. */
 async function pieces(store: MvccStore, limits: Omit<Wanted, 'from' | 'to'>): Promise<string[][]> {
   const all: string[][] = []
   const to = store.currentRevision

@@ -39,7 +39,7 @@ interface Answer {
   readonly compactRevision: number
 }
 
-/** A little of everything, on few keys so that they meet often. Deterministic. */
+/** A deterministic mix of all operations, on few keys so that they often collide. */
 function history(): Step[] {
   const steps: Step[] = [{ kind: 'hash', revision: 0 }]
   let seed = 12345
@@ -76,7 +76,7 @@ function history(): Step[] {
       steps.push({ kind: 'txn', puts, deletes })
       revision++
     } else if (dice < 17 && revision > compactedAt + 5) {
-      // Now and then exactly at the newest revision, which may be that of a tombstone.
+      // Sometimes exactly at the newest revision, which may be a tombstone.
       compactedAt = revision - (below(2) === 0 ? 0 : below(5))
       steps.push({ kind: 'compact', revision: compactedAt })
       steps.push({ kind: 'hash', revision: 0 })

@@ -18,7 +18,7 @@ test('concurrent calls for the same revision share one scan', async () => {
   expect(two).toEqual(one)
   expect(same).toEqual(other)
   expect(other?.hash).not.toBe(one?.hash)
-  // Alone, and behind a compaction, it is computed anew.
+  // A later call, and one after a compaction, computes the hash again.
   expect(await hashKvOf(store, 0)).toEqual(other)
   expect(walks).toHaveBeenCalledTimes(3)
   store.compact(first)

@@ -127,7 +127,7 @@ test.each([
   }
   for (const at of places) map.add(name(at), `${name(at)}m`, at)
   expect(comparisons()).toBeLessThan(100)
-  // Wide intervals that have gone keep no part of the tree in the search.
+  // Removed wide intervals must not keep subtrees in the search.
   for (const at of places) map.add(name(at), at % 2 === 0 ? 'z' : '\0', at)
   for (const at of places) map.remove(name(at), at % 2 === 0 ? 'z' : '\0', at)
   expect(comparisons()).toBeLessThan(100)

@@ -32,7 +32,7 @@ test('reports the live bytes of one key, and of a range in steps', () => {
   expect(liveBytes.within('a', '\0', 100)).toEqual(all)
   expect(liveBytes.within('a', '\0', 5)).toEqual(all)
   expect(liveBytes.within('a', 'e', 100)).toEqual({ bytes: a + b + d, keys: 3, next: undefined })
-  // A deleted key that is still known counts as one that was looked at.
+  // A deleted key that is still indexed counts as visited.
   expect(liveBytes.within('a', '\0', 3)).toEqual({ bytes: a + b, keys: 2, next: 'd' })
 })
 

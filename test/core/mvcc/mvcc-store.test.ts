@@ -30,7 +30,7 @@ interface TwinKey {
   readonly version: number
 }
 
-/** Every state that the store ever had. */
+/** The reference model: every state that the store has had. */
 class Twin {
   readonly states: TwinKey[][] = [[], []]
   readonly events: string[][] = [[], []]
@@ -229,7 +229,7 @@ test('matches a reference model for any history', async () => {
       await closed(fixture.backend)
       fixture = await openFixture({ engines })
       await compare(fixture, twin)
-      // Without a living key it depends on how far the compaction came, as in etcd.
+      // Without a live key, the hash depends on the compaction's progress, as in etcd.
       if (fixture.store.liveKeyCount > 0) expect(await hashKvOf(fixture.store, 0)).toEqual(before)
       await closed(fixture.backend)
     }),
@@ -277,7 +277,7 @@ describe('compaction', () => {
     const slice = await nextSlice(cursor, 10)
     expect(slice.kvs.map((kv) => decoded(kv).value)).toEqual(['1', '1', '1'])
     cursor.close()
-    // Who reads at the compacted revision loses nothing by it.
+    // A read at the compacted revision is unaffected.
     const atIt = store.openRange({ key: 'a', end: '\0' })
     expect([store.openReadCount, store.compactSome(100)]).toEqual([1, 'done'])
     if (!('kind' in atIt)) expect([atIt.count, atIt.close()]).toEqual([3, undefined])
@@ -290,7 +290,7 @@ describe('compaction', () => {
     for (const key of ['a', 'b', 'c', 'd']) put(store, key, '1')
     put(store, 'a', '2')
     expect(store.compact(5)).toBeUndefined()
-    // The row at revision 6 is newer. A go that was full is never the last, as in etcd.
+    // The row at revision 6 is newer. As in etcd, a full batch is never the last.
     const goes = [store.compactSome(2), store.compactSome(2), store.compactSome(2)]
     expect(goes).toEqual(['more', 'more', 'done'])
   })

@@ -61,7 +61,7 @@ const txnOp = (init: Encodable<typeof TxnRequest>): RequestOp =>
   RequestOp.create({ requestTxn: TxnRequest.create(init) })
 
 describe('range request', () => {
-  /** Keys of the answer, with `+` when there is more, and the count. */
+  /** The keys of the response, `+` if there are more, and the count. */
   const ask = (init: Encodable<typeof RangeRequest>): string => {
     const request = RangeRequest.create({ key: bytes('\0'), rangeEnd: bytes('\0'), ...init })
     const evaluation = evaluateRange(request, (query) => store.range(query))
@@ -354,7 +354,7 @@ describe('transaction', () => {
     )
     const nested = txnOp({ success: [putOp('c', 'v', { lease: leaseId(9n) })] })
     expect(run({ success: [first, nested] })).toBe('LEASE_NOT_FOUND')
-    // The branch that does not run is not looked at.
+    // The branch that does not run is not checked.
     expect(typeof run({ failure: [nested], success: [rangeOp('a')] })).toBe('object')
     put(store, 'a', '2')
     store.compact(3)

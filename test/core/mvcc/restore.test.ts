@@ -19,7 +19,7 @@ import {
 } from '../../store/backend/store-fixture.js'
 import { plainHash, rowsOf } from './plain-hash.js'
 
-/** What readers see at every revision from `from` on, and how much there is. */
+/** What readers see at every revision from `from` on, and the store's counts. */
 function seen(store: MvccStore, from: number): unknown {
   const { currentRevision, liveKeyCount, revisionCount } = store
   const states: unknown[] = []
@@ -32,7 +32,7 @@ function seen(store: MvccStore, from: number): unknown {
   return { currentRevision, liveKeyCount, revisionCount, states }
 }
 
-/** Changes of every kind, to keys that are there, were there, or are new. */
+/** Changes of every kind, to existing, deleted and new keys. */
 function change(store: MvccStore, round: string): void {
   put(store, `a new one ${round}`, round)
   put(store, 'stays', round, leaseId(3n))

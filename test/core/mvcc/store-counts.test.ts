@@ -27,7 +27,7 @@ test('operations are counted as etcd counts them', async () => {
   const { store } = await openFixture()
   const noLease = () => false
   let before = [0, 0, 0, 0, 0]
-  /** Puts, ranges, deletes, transactions and bytes since the last time. */
+  /** The puts, ranges, deletes, transactions and bytes since the last call. */
   const since = () => {
     const { counts } = store
     const now = [counts.puts, counts.ranges, counts.deletes, counts.transactions, counts.putBytes]

@@ -44,7 +44,7 @@ export class HandGroup {
     return this.#member(id).reads
   }
 
-  /** Does what a member asks for, and returns its messages undelivered. */
+  /** Processes a member's Ready, and returns its messages undelivered. */
   take(id: MemberId): RaftMessage[] {
     const { core, storage, reads } = this.#member(id)
     const messages = []
@@ -64,7 +64,7 @@ export class HandGroup {
     for (const message of messages) this.core(message.to).step(message)
   }
 
-  /** Carries messages among these members until none is left; those to others are lost. */
+  /** Delivers messages among these members until none is left; messages to others are dropped. */
   settle(among: readonly MemberId[] = [...this.#members.keys()]): RaftMessage[] {
     const carried = []
     for (;;) {

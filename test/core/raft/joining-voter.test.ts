@@ -19,7 +19,7 @@ function run(core: RawNode, storage: MemoryStorage): void {
   }
 }
 
-/** A core that leads alone and may miss a new voter for three checks of its quorum. */
+/** A single-voter leader that tolerates an absent new voter for three quorum checks. */
 function leaderOfOne(): { core: RawNode; storage: MemoryStorage } {
   const storage = new MemoryStorage()
   const confState = { voters: [ONE], learners: [], votersOutgoing: [], learnersNext: [] }
@@ -53,7 +53,7 @@ const add = (core: RawNode, nodeId: MemberId): void => {
   })
 }
 
-/** Lets the quorum be checked so many times; returns whether the core leads still. */
+/** Runs this many quorum checks, and returns whether the core is still the leader. */
 function leadsAfter(checks: number, { core, storage }: ReturnType<typeof leaderOfOne>): boolean {
   for (let tick = 0; tick < checks * ELECTION_TICKS; tick++) {
     core.tick()

@@ -38,7 +38,7 @@ export function configOf(storage: MemoryStorage, more: Partial<RaftConfig> = {})
   }
 }
 
-/** Does what the core asks for until it asks for nothing; returns what it committed. */
+/** Processes Ready until there is none, and returns the committed entries. */
 export function run(core: RawNode, storage: MemoryStorage): Entry[] {
   const committed: Entry[] = []
   while (core.hasReady()) {

@@ -53,7 +53,7 @@ describe('a vote', () => {
     const { core, take, where } = memberInTerm5({ checkQuorum: true })
     expect(take(type, THREE, 6, upToDate)).toEqual([])
     expect(where()).toEqual([5, TWO, 'follower'])
-    // The leader itself may ask for it, and without a leader there is no lease.
+    // A leadership transfer overrides the lease, and without a leader there is no lease.
     if (type === 'MsgVote') {
       const context = bytes('CampaignTransfer')
       expect(take(type, THREE, 6, { ...upToDate, context })).toEqual(['MsgVoteResp to 3 in 6'])

@@ -11,7 +11,7 @@ type Fields = Partial<Parameters<typeof createMessage>[0]>
 function memberOfThree() {
   const storage = storageWith([ONE, TWO, THREE])
   const core = new RawNode(configOf(storage))
-  /** What the core wants to send, once its own work is done. */
+  /** The messages that the core sends, after its local work is processed. */
   const sent = (): string[] => {
     const messages: string[] = []
     while (core.hasReady()) {
@@ -31,13 +31,13 @@ function memberOfThree() {
   return { core, sent, take }
 }
 
-/** It leads from index 2 on, which TWO has too. */
+/** The leader's term starts at index 2, which TWO has acknowledged. */
 function leaderOfThree() {
   const member = memberOfThree()
   member.core.campaign()
   member.sent()
   member.take('MsgVoteResp', TWO)
-  // THREE has not answered yet, and is sent nothing before it does.
+  // THREE has not responded yet, and gets no message until it does.
   expect(member.take('MsgAppResp', TWO, { index: logIndex(2) })).toEqual(['MsgApp to 2 at 2'])
   return member
 }

@@ -234,7 +234,7 @@ describe('status', () => {
 })
 
 describe('a leader of three', () => {
-  /** Leads nodes 2 and 3, who answer only what a test makes them answer. */
+  /** The leader of nodes 2 and 3, which respond only when a test makes them. */
   function leaderOfThree(more: Partial<RaftConfig> = {}): {
     core: RawNode
     storage: MemoryStorage

@@ -14,7 +14,7 @@ import type { ConfChangeV2, ConfState, Entry, Snapshot } from '../../../src/wire
 const NO_BYTES = new Uint8Array(0)
 const FIRST_INDEX = logIndex(2)
 
-/** Whole numbers from a seed: mulberry32. */
+/** Seeded integers (mulberry32). */
 export class Dice {
   #state: number
   constructor(seed: number) {
@@ -58,8 +58,8 @@ class Member {
 const nameOf = (entry: Entry): string => `${entry.term}:${entry.type}:${entry.data.join(',')}`
 
 /**
- * Members over a network that loses, repeats, delays and partitions, and that crash and come back with what
- * they persisted. Checks Raft's safety properties at every step.
+ * Members that crash and restart with their persisted state, on a network that drops, duplicates,
+ * delays and partitions. Checks Raft's safety properties at every step.
  */
 export class SimulatedGroup {
   readonly members: Member[] = []
@@ -70,7 +70,9 @@ export class SimulatedGroup {
   #proposalCount = 0
   /** Leader of each term: at most one (Election Safety). */
   readonly #leaders = new Map<number, MemberId>()
-  /** What was applied at each index, by anybody: never anything else (State Machine Safety). */
+  /**
+   * The entry applied at each index, which must be the same on all members (State Machine Safety).
+   */
   readonly committed = new Map<number, string>()
   readonly #committedTerms = new Map<number, number>()
 
@@ -102,7 +104,7 @@ export class SimulatedGroup {
     if (typeof snapshot === 'string') throw new Error(snapshot)
     member.appendWork = []
     member.applyWork = []
-    // Configuration changes behind the snapshot are applied again, as they would be from a log.
+    // Configuration changes after the snapshot are applied again, as in a WAL replay.
     member.applied = snapshot.metadata.index
     member.confState = snapshot.metadata.confState
     const { isAsync, preVote, checkQuorum } = this.#options
@@ -145,7 +147,7 @@ export class SimulatedGroup {
     const { core } = member
     if (core === undefined) return
     core.tick()
-    // As a transport would: a snapshot that got lost is reported some time later.
+    // Like a transport, reports a lost snapshot some time later.
     if (!this.#dice.chance(5)) return
     for (const [id, { state }] of core.status().progress) {
       if (state === 'snapshot') core.reportSnapshot(id, 'failure')
@@ -178,7 +180,8 @@ export class SimulatedGroup {
   #compact(member: Member): void {
     if (member.applied <= FIRST_INDEX || member.core === undefined) return
     const { applied: index, confState, storage } = member
-    // A snapshot may be kept only when a hard state that commits it is: a restart checks that.
+    // A snapshot may be saved only after a hard state that commits it, because a restart checks
+    // that.
     if (index > storage.initialState().hardState.commit) return
     storage.createSnapshot({ index, data: NO_BYTES, confState })
     const first = storage.firstIndex()
@@ -200,7 +203,7 @@ export class SimulatedGroup {
     })
   }
 
-  /** Any message may come next, come twice, or never. */
+  /** Messages may be reordered, duplicated or lost. */
   #deliverOne(): void {
     if (this.#network.length === 0) return
     const dice = this.#dice
@@ -292,7 +295,7 @@ export class SimulatedGroup {
     }
   }
 
-  /** A change that would remove every voter is refused when it is applied, by every member alike. */
+  /** Every member rejects a change that would remove all voters when it applies it. */
   #applicable(member: Member, change: ConfChangeV2): ConfChangeV2 {
     const voters = new Set(member.confState.voters)
     for (const { type, nodeId } of change.changes) {
@@ -352,7 +355,9 @@ export class SimulatedGroup {
     }
   }
 
-  /** Ends all trouble and runs until everybody has applied the same; false when that takes too long. */
+  /**
+   * Stops all faults and runs until all members have applied the same entries; false on timeout.
+   */
   settle(rounds: number): boolean {
     this.#cut = new Set()
     for (const member of this.members) if (member.core === undefined) this.#start(member)

@@ -3,8 +3,9 @@ import { logIndex, memberId, term } from '../../../src/base/ids.js'
 import { MemoryStorage } from '../../../src/core/raft/memory-storage.js'
 import { RawNode } from '../../../src/core/raft/raw-node.js'
 
-// Goal: a member that is its whole cluster acknowledges an entry before it has written down that it is committed. After
-// a power loss it must not answer a linearizable read from before that entry. Found by the simulator (seed 70).
+// Goal: a single-member cluster acknowledges an entry before its commit index is on disk. After a
+// power loss, it must not serve a linearizable read from before that entry. Found by the simulator
+// (seed 70).
 test('a single voter answers reads only once an entry of its new term is committed', () => {
   const id = memberId(1n)
   const storage = new MemoryStorage()

@@ -35,7 +35,7 @@ const { node } = fc.letrec<{ node: V2NodeView }>((tie) => ({
     })
     .map((drawn) => ({
       ...drawn,
-      // Known or not.
+      // The hint may be absent.
       isPlain: drawn.isPlain && drawn.value !== undefined ? isPlainText(drawn.value) : undefined,
     })),
 }))

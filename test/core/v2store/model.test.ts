@@ -29,7 +29,10 @@ interface Cell {
 
 const BASE_NS = 1_000_000_000_000_000_000n
 
-/** Every node by its path; a directory has no value. Answers are an error code or the new index. */
+/**
+ * The reference model: nodes by path, without a value for directories. Results are an error code or
+ * the new index.
+ */
 class Twin {
   cells = new Map<string, Cell>()
   index = 0
@@ -182,7 +185,7 @@ function cellsOf(store: V2Store): Map<string, Cell> {
 const name = fc.constantFrom('a', 'b', '_c')
 const path = fc.array(name, { minLength: 1, maxLength: 3 }).map((names) => `/1/${names.join('/')}`)
 const value = fc.constantFrom('', 'v', 'w')
-// Ends differ, because the order among equal ones is the heap's own affair.
+// Expirations are distinct, because the order of equal ones depends on the heap.
 let nextEnd = 0n
 const end = fc.integer({ min: 0, max: 50 }).map((at) => BASE_NS + BigInt(at) * 1000n + nextEnd++)
 const operation: fc.Arbitrary<Operation> = fc.oneof(

@@ -15,7 +15,7 @@ export interface Replayed {
   readonly membership: Membership
 }
 
-/** The clock is taken from the entries: ends and sync times, less the TTLs that the client asked for. */
+/** The clock is derived from the entries: expiration and sync times, minus the requested TTLs. */
 export function replay(entries: readonly Entry[], ttlSeconds: readonly number[]): Replayed {
   const store = new V2Store()
   const membership = new Membership({ clusterId: clusterId(0n) })
@@ -50,7 +50,10 @@ export function replay(entries: readonly Entry[], ttlSeconds: readonly number[])
   return { store, membership }
 }
 
-/** Most reads are in no log, yet counted where they are made: makes as many as `expected` counted more. */
+/**
+ * Most reads are counted but not in the Raft log, so this makes as many as `expected` has in
+ * excess.
+ */
 export function makeReads(store: V2Store, expected: string): void {
   const counted = JSON.parse(expected).Stats
   const own = JSON.parse(savedText(store)).Stats
@@ -62,7 +65,7 @@ export function makeReads(store: V2Store, expected: string): void {
 
 export const savedText = (store: V2Store): string => new TextDecoder().decode(store.saveNoCopy())
 
-/** Where two long texts part, with what stands around; `undefined` = they are equal. */
+/** The first difference between two long strings, with context; `undefined` if they are equal. */
 export function firstDifference(ours: string, theirs: string): string | undefined {
   if (ours === theirs) return undefined
   let at = 0

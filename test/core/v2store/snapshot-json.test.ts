@@ -95,7 +95,7 @@ test('auth changes are counted, including the recovery of a snapshot with users'
   const withUsers = store.saveNoCopy()
   store.set({ path: '/1/x', nowMs, value: '', isDirectory: false })
   note()
-  // The users are gone by it, which is a change too.
+  // This recovery removes the users, which also counts as a change.
   expect(recover(json)).toBe('recovered')
   note()
   expect(counts).toEqual([0, 0, 1, 1, 2])

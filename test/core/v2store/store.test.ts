@@ -167,7 +167,7 @@ describe('update', () => {
     expect(shown(store.update({ ...options, value: 'v' }))).toContain('"errorCode":102')
     expect(shown(store.update({ ...at('/no'), value: 'v' }))).toContain('"errorCode":100')
     expect(shown(store.update({ ...at(''), value: 'v' }))).toContain('"errorCode":107')
-    // Two refusals that etcd's counter takes for successes.
+    // etcd counts two of the rejected updates as successes.
     expect(store.statisticsJson()).toContain('"updateSuccess":3,"updateFail":1')
   })
 })

@@ -9,7 +9,7 @@ function emptyIndex(): KeyIndex {
   return index
 }
 
-/** Each known key as `key created/version`, in order, and how many live. */
+/** Each indexed key as `key created/version`, in order, and the number of live keys. */
 function shown(index: KeyIndex): [string[], number] {
   const keys: string[] = []
   index.walk('', undefined, (key, slot) => {
@@ -19,7 +19,7 @@ function shown(index: KeyIndex): [string[], number] {
   return [keys, index.liveCount]
 }
 
-/** A row of a key that was made at revision 2; version 0 is a tombstone. */
+/** A row of a key that was created at revision 2; version 0 is a tombstone. */
 const row = (main: number, version: number) => ({
   main,
   sub: 0,
@@ -48,7 +48,7 @@ test('a fully compacted key is removed, and its slot is reused', () => {
   const cuts = vi.spyOn(index.chains, 'truncate')
   for (const slot of [gone, gone, stays])
     index.compactSlot(slot, { main: 4, keepsTombstone: true }, () => undefined)
-  // Neither a free slot nor a key of one revision costs a cut.
+  // Neither a free slot nor a key with one revision needs a truncation.
   expect(cuts).toHaveBeenCalledTimes(1)
   expect([index.slotOf('a'), index.keyOf(gone), shown(index)]).toEqual([
     NO_SLOT,

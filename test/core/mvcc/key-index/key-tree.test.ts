@@ -28,7 +28,7 @@ function treeOf(numbers: readonly number[], order: Order, live: ReadonlySet<numb
   return tree
 }
 
-/** Looks at ranges that begin and end at keys, between them and outside of them. */
+/** Checks ranges whose bounds are at keys, between keys and outside all keys. */
 function compare(tree: KeyTree, present: ReadonlySet<number>, live: ReadonlySet<number>): void {
   const sorted = [...present].sort((a, b) => a - b)
   const names = sorted.map(name)
@@ -63,7 +63,7 @@ function check(order: Order, count: number, salt: number): void {
   const live = new Set(numbers.filter((at) => (at + salt) % 3 !== 0))
   const tree = treeOf(numbers, order, live)
   compare(tree, present, live)
-  // A deletion of a range, of which some keys come back.
+  // A range deletion, after which some keys are recreated.
   const [from, until] = [count >>> 2, (count >>> 1) + (salt % 40)]
   const gone = tree.endLive(name(from), name(until))
   const lived = [...live].filter((at) => at >= from && at < until)
@@ -74,7 +74,7 @@ function check(order: Order, count: number, salt: number): void {
     tree.addLive(name(at), 1)
   }
   compare(tree, present, live)
-  // Whole stretches go, and single keys elsewhere.
+  // Removes whole runs of keys, and single keys elsewhere.
   const isRemoved = (at: number): boolean => (at >>> 6) % 3 === salt % 3 || (at + salt) % 5 === 0
   for (const at of numbers.filter(isRemoved)) {
     if (live.delete(at)) tree.addLive(name(at), -1)

@@ -3,7 +3,7 @@
 import { describe, expect, test, vi } from 'vitest'
 import { RevisionChains } from '../../../../src/core/mvcc/key-index/revision-chains.js'
 
-/** Revisions as `main.sub`, oldest first; a tombstone has a `t` behind. */
+/** Revisions as `main.sub`, oldest first; a tombstone has the suffix `t`. */
 function chainOf(revisions: string) {
   const chains = new RevisionChains()
   let head = 0

@@ -57,7 +57,7 @@ test('grows to many keys and shrinks to none', () => {
   expect(() => table.delete('some/key/0')).toThrow('present')
 })
 
-/** With this seed each pair has one HalfSipHash-1-3. */
+/** With this seed, both keys of each pair have the same HalfSipHash-1-3. */
 const SEED = { low: 0x0102_0304, high: 0x0506_0708 }
 
 test.each([

@@ -8,7 +8,7 @@ const name = (at: number): string => `k${String(at).padStart(6, '0')}`
 const range = (from: number, until: number) =>
   Array.from({ length: until - from }, (_, at) => from + at)
 
-/** A tree of so many live keys, with room between any two. */
+/** A tree of `count` live keys, with gaps between them for further keys. */
 function built(count: number) {
   const keys = new KeyTreeBuilder()
   for (const at of range(0, count)) keys.append(`${name(at)}000`, at, true)
@@ -29,7 +29,7 @@ function built(count: number) {
     tree,
     seen,
     kill,
-    /** Puts so many keys in order behind one. */
+    /** Inserts `more` ascending keys after the key `at`. */
     addBehind: (at: number, more: number) => {
       for (const next of range(100, 100 + more)) tree.insert(`${name(at)}${next}`, -1)
     },
@@ -125,7 +125,7 @@ test('a small range query touches no leaf after the range', () => {
   })
   expect(tree.liveSlots(name(50), name(60), 99)).toHaveLength(10)
   expect(tree.liveSlots(name(50), undefined, 62)).toHaveLength(62)
-  // A leaf knows when all of its keys live.
+  // A leaf records whether all its keys are live.
   expect(seen.looks).toBe(0)
   expect(tree.endLive(name(110), `${name(112)}000`)).toEqual([110, 111])
 })

@@ -20,7 +20,7 @@ import {
 const ROOM = 1 << 20
 const ALL = { key: '\0', end: '\0' }
 
-/** An answer with the keys of a page, as text, which is quick to compare; undefined where the store needs rows. */
+/** A page of keys as a string, for fast comparison; undefined if the store needs rows. */
 function answered(store: MvccStore, more: object): string | undefined {
   const page = store.keysPage({ ...ALL, ...more }, ROOM)
   if (page === undefined) return undefined
@@ -31,7 +31,7 @@ function answered(store: MvccStore, more: object): string | undefined {
   return text(encoded)
 }
 
-/** The same from whole rows. */
+/** The same response, built from complete rows. */
 function expected(store: MvccStore, more: { readonly limit: number }): string {
   const range = store.range({ ...ALL, ...more })
   if (range.kind === 'failed') return range.code
@@ -59,7 +59,7 @@ test('keys-only pages from the index equal those from the rows, for any history'
           const past = { limit, revision: revision(at) }
           const found = answered(store, past)
           if (found !== undefined) expect(found).toEqual(expected(store, past))
-          // Only keys that were written since can need their rows.
+          // Only keys that were written after the revision can need their rows.
           else expect(at).toBeLessThan(current)
         }
       }

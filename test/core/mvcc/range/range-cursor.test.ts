@@ -54,7 +54,7 @@ const shown = (kv: Uint8Array): string => {
 test('a chunk ends after 2,000 keys, or at the limit if the count is known', async () => {
   const { store } = await filled(2100)
   expect(await sizes(open(store, {}), 9999)).toEqual([2000, 100])
-  // The past has to be counted to its end.
+  // At a past revision, counting must visit all remaining keys.
   for (const [revision, expected] of [
     [3, [5]],
     [2, [5, 0]],

@@ -15,7 +15,7 @@ const keyValues = fc
       version: fc.integer({ min: 1, max: 3 }),
       createRevision: fc.integer({ min: 1, max: 20 }).map(revision),
       modRevision: fc.integer({ min: 1, max: 20 }).map(revision),
-      // Many begin alike, some end with zeros.
+      // Many values share a prefix, and some end in zeros.
       value: fc
         .tuple(fc.constantFrom('', 'a', 'longer than six '), fc.constantFrom('', '\0', '\0\0', 'b'))
         .map((parts) => Buffer.from(parts.join(''))),

@@ -12,7 +12,7 @@ import { bytes, openFixture, put, remove, text } from '../../../store/backend/st
 type Asked = Encodable<typeof RangeRequest>
 const at = revision
 
-/** Keys a, b and c, made at revisions 2, 3 and 4, changed at 7, 6 and 5. */
+/** Keys a, b and c, created at revisions 2, 3 and 4, and modified at 7, 6 and 5. */
 const KVS = ['a', 'b', 'c'].map((key, place) =>
   KeyValue.encode({
     key: bytes(key),

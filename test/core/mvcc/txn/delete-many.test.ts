@@ -19,13 +19,13 @@ import {
   text,
 } from '../../../store/backend/store-fixture.js'
 
-/** A thousand living keys and more are deleted at once. */
+/** More than a thousand live keys are deleted at once. */
 const KEYS = 1600
 const FIRST = 200
 const END = 1500
 const keyOf = (at: number): string => `k${String(at).padStart(5, '0')}`
 
-/** Keys of which some are written twice, some deleted, and some hang on a lease. */
+/** Some keys are written twice, some are deleted, and some are attached to a lease. */
 async function openFilled(): Promise<Fixture> {
   const fixture = await openFixture({ hashesCompactions: false })
   for (let at = 0; at < KEYS; at++) {

@@ -18,7 +18,7 @@ import {
 const shown = ({ type, key, modRevision, sub, isCreate }: StoreEvent): string =>
   `${modRevision}.${sub} ${isCreate ? 'CREATE' : type} ${key}`
 
-/** A store that deletes three keys or more in one run. */
+/** A store that uses a bulk deletion for three keys or more. */
 async function withRuns() {
   const { backend, attachments } = await openFixture()
   const runs: { keys: readonly string[] }[] = []
@@ -91,7 +91,7 @@ test('events read from history equal the live events, including previous values'
   const expected = ['2.0 CREATE a', '3.0 PUT a', '4.0 DELETE a', '5.0 CREATE a']
   expect([live.map(shown), read.map(shown)]).toEqual([expected, expected])
   expect(read.map(({ kv }) => text(kv))).toEqual(live.map(({ kv }) => text(kv)))
-  // A deletion is encoded once for all who watch it.
+  // A delete event is encoded once for all watchers.
   expect(live[2]?.kv).toBe(live[2]?.kv)
   const before = () =>
     live.map((event) => store.prevKv(event)).map((kv) => kv && text(KeyValue.decode(kv).value))

@@ -14,7 +14,7 @@ export interface Argument {
   readonly values: readonly string[]
 }
 
-/** The text is split into what stays as it is and what commands print. */
+/** A transcript, split into fixed text and command output. */
 interface Transcript {
   readonly commands: readonly Command[]
   /** Text before each command's output (comments, command, input, `----`); one more for the end. */

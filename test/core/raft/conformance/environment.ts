@@ -32,7 +32,7 @@ const ELECTION_TICKS = 3
 const HEARTBEAT_TICKS = 1
 const utf8 = new TextEncoder()
 
-/** Answers with the newest applied state, whatever the log was bootstrapped with. */
+/** Returns a snapshot of the newest applied state, regardless of the bootstrap snapshot. */
 class SnapshottingStorage extends MemoryStorage {
   newest: Snapshot | undefined
   override snapshot(): Snapshot {

@@ -18,7 +18,7 @@ export class Output implements RaftLogger {
     if (this.level !== 'NONE') this.#text += text.endsWith('\n') ? text : `${text}\n`
   }
 
-  /** What `action` prints appears two columns further in. */
+  /** Indents the output of `action` by two columns. */
   indented(action: () => void): void {
     const before = this.#text
     this.#text = ''
