@@ -17,7 +17,7 @@ import { CERTIFICATE, KEY } from '../net/peer/tls-fixture.js'
 const servers: Server[] = []
 let asked: string[]
 let folder: string
-/** Tunnels that stand. */
+/** The number of open tunnels. */
 let open = 0
 
 beforeEach(() => {
@@ -48,7 +48,7 @@ const service = (): Promise<number> =>
     createTlsServer({ cert: CERTIFICATE, key: KEY }, (_request, response) => response.end(answer)),
   )
 
-/** A proxy that lets tunnels through, or answers them with `refusal`. */
+/** A proxy that opens tunnels, or rejects them with the status `refusal`. */
 async function proxy(refusal?: number): Promise<number> {
   const server = createServer((request, response) => {
     asked.push(`${request.method} ${request.url} ${request.headers['proxy-authorization'] ?? ''}`)
@@ -71,7 +71,7 @@ async function proxy(refusal?: number): Promise<number> {
       onward.pipe(socket).pipe(onward)
     })
     onward.on('error', () => socket.destroy())
-    // A socket that is not read would not notice that its other side has ended.
+    // A paused socket would not notice that its peer has closed.
     onward.once('close', () => socket.resume())
     socket.on('error', () => onward.destroy())
   })

@@ -73,7 +73,7 @@ const text = async (path: string, init: RequestInit = {}): Promise<string> => {
   const response = await fetch(url + path, init)
   return `${response.status} ${await response.text()}`
 }
-/** Sends the target as it stands, which fetch does not. */
+/** Sends the target unchanged, which fetch does not. */
 const statusOf = (method: string, target: string): Promise<number | undefined> =>
   new Promise((resolve, reject) => {
     const { hostname, port } = new URL(url)

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram'
 import { type Answer, decode, encode } from 'dns-packet'
 
-/** What a server answers to a name: records, or a code of failure. */
+/** The response for each name: records, or an error code. */
 export type Zone = Readonly<Record<string, readonly Answer[] | 'SERVFAIL'>>
 
 const RESPONSE_CODES = { NXDOMAIN: 3, SERVFAIL: 2 } as const

@@ -30,7 +30,7 @@ const members = (...nodes: object[]): Reply =>
   of({ key: '/t', dir: true, nodes: [{ key: '/t/_config', dir: true, createdIndex: 1 }, ...nodes] })
 const event = (action: string, one: object): Reply => ({ body: { action, node: one } })
 const own = node(ID, 10)
-/** A connection that ends without an answer. */
+/** Closes the connection without a response. */
 const HANG_UP: Reply = { status: 0 }
 
 let server: Server
@@ -133,7 +133,7 @@ describe('joining', () => {
     const [first, second] = [node('1', 3), node('2', 4, 'b=http://127.0.0.1:2')]
     script = [size('2'), members(second, first)]
     await expect(join()).rejects.toMatchObject({ problem: 'full' })
-    // It is refused too when others came between its look and its registration.
+    // It is also rejected if others registered between its read and its registration.
     script = [
       ...[size('2'), members(first), event('create', own), event('create', own)],
       ...[size('2'), members(own, second, first)],

@@ -36,9 +36,12 @@ const member = (id: string, createRevision: number, value = `${id}=http://127.0.
 let server: Server
 let endpoint: string
 let size: string | undefined
-/** Answers to the ranges over the members, one each; the last one stays. */
+/** Responses to the member range requests, in order; the last one repeats. */
 let ranges: (readonly Kv[])[]
-/** The batches that each watch brings before it goes quiet; a watch without a script is cancelled at once. */
+/**
+ * The batches that each watch delivers before it goes idle; a watch without a script is cancelled
+ * at once.
+ */
 let watches: (readonly (readonly Kv[])[])[]
 let puts: string[]
 let watched: number[]
