@@ -21,7 +21,7 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-/** What etcd was called with, or what another program printed. */
+/** The arguments and variables that etcd got, or the output of another program. */
 function run(words: readonly string[], variables: Readonly<Record<string, string>> = {}) {
   const entrypoint = join(ROOT, 'examples', 'image', 'entrypoint')
   const env = { PATH: `${folder}:${process.env.PATH}`, ...variables }
