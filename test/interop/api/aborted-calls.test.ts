@@ -23,10 +23,10 @@ import { pause, until, untilReady } from '../support/until.js'
 const SEED = testSeed()
 const CALLS_PER_DOOR = 60
 const AT_ONCE = 24
-/** What a caller does between its last byte and its end, ms. */
+/** Delays between a caller's last byte and its disconnect, ms. */
 const PAUSES = [0, 0, 1, 5, 20, 100]
 
-/** Makes look-ups as slow as those of a resolver in trouble, for a process that requires it. */
+/** A preload script that makes DNS lookups as slow as those of a struggling resolver. */
 const SLOW_DNS = `
 const dns = require('node:dns').promises
 let state = ${SEED}
@@ -44,7 +44,7 @@ for (const name of ['lookup', 'lookupService']) {
 require('node:module').syncBuiltinESMExports()
 `
 
-/** What a gRPC client says first: a call with one message, as bytes. */
+/** The first bytes of a gRPC client: a call with one message. */
 async function grpcCall(path: string, message: Buffer): Promise<Buffer> {
   const chunks: Buffer[] = []
   const server = createServer((socket) => {
@@ -118,7 +118,7 @@ describeWith(['daemon', 'openssl'], `aborted requests, seed ${SEED}`, () => {
       key: readFileSync(keyFile),
       rejectUnauthorized: false,
     })
-    // Both are looked up: the name of one is not that of its address.
+    // Both need a DNS lookup, and the name of one does not match its address.
     const near = tlsOf(authority.issue('near', 'DNS:localhost,DNS:near.invalid'))
     const far = tlsOf(authority.issue('far', 'DNS:far.invalid'))
     writeFileSync(join(folder, 'slow-dns.cjs'), SLOW_DNS)
@@ -174,7 +174,7 @@ describeWith(['daemon', 'openssl'], `aborted requests, seed ${SEED}`, () => {
     const h2 = { ...near, ALPNProtocols: ['h2'] }
     const all = [...KEYS, ...PAGES]
     const tokens = [http('PUT /new?size=3'), http('GET /health'), http('GET /0123456789abcdef')]
-    // Below TLS a socket is Node's own, so the network ends those connections.
+    // The socket under TLS belongs to Node, so a relay aborts those connections.
     const rude = async (target: number): Promise<number> => {
       const listen = await freePort()
       const proxy = new RudeProxy({ listen, target }, random)
@@ -189,7 +189,7 @@ describeWith(['daemon', 'openssl'], `aborted requests, seed ${SEED}`, () => {
       { name: 'client, HTTP/1 over TLS', port: rudeSecure, requests: all, tls: near },
       { name: 'client, gRPC over TLS', port: rudeSecure, requests: grpc, tls: h2 },
       { name: 'peer', port: rudePeer, requests: PEER, tls: near },
-      // Refused once its names were looked up, which takes longer than most of these connections.
+      // Rejected after its DNS lookups, which take longer than most of these connections last.
       { name: 'peer, from elsewhere', port: rudePeer, requests: PEER, tls: far },
       { name: 'peer, from elsewhere again', port: rudePeer, requests: PEER, tls: far },
       { name: 'metrics', port: metrics, requests: PAGES },
@@ -228,7 +228,7 @@ describeWith(['daemon', 'openssl'], `aborted requests, seed ${SEED}`, () => {
       for (let door = calls.pop(); door !== undefined; door = calls.pop()) await call(door)
     }
     await Promise.all(Array.from({ length: AT_ONCE }, work))
-    // What was being looked up comes to its end.
+    // Lets pending DNS lookups finish.
     await pause(1200)
     for (const one of [member, ...proxies]) {
       expect(one.isRunning, `${one.name}: ${one.log().slice(-2000)}`).toBe(true)

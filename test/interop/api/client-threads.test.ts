@@ -141,7 +141,7 @@ describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', ()
     const member = memberOf('https 2')
     const watched = watchUntil(member, 'seen')
     await ask(member, 'put', 'k', 'seen')
-    // As etcd does: the signal is its exit status.
+    // As in etcd, the process exits by the signal.
     expect(await member.stop()).toEqual({ code: null, signal: 'SIGTERM' })
     await watched
   })

@@ -22,7 +22,7 @@ describeWith(['daemon'], 'a burst of large puts', () => {
   })
 
   async function begin(flags: readonly string[]) {
-    // A member that keeps up with its client has no flood.
+    // Slows the apply, because nothing is queued while the member keeps up with its client.
     const environment = { GOFAIL_FAILPOINTS: 'beforeApplyOneEntryNormal=sleep(3)' }
     const adapt = async (plan: MemberOptions) => ({ ...plan, environment })
     cluster = new Cluster({ name: 'fair-queuing', flags, adapt })
@@ -66,7 +66,7 @@ describeWith(['daemon'], 'a burst of large puts', () => {
 
   test('gets a response to every put when the member shuts down', async () => {
     const { member, outcomes, count } = await begin([])
-    // A put that has not arrived is ended by its connection.
+    // A put that has not arrived yet would fail with its connection.
     const arrived = async (): Promise<number> => {
       const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text()
       return Number(/^grpc_server_msg_received_total\{.*"Put".*\} (\d+)$/m.exec(metrics)?.[1])

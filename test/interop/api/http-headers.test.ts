@@ -9,7 +9,7 @@ import { describeWith } from '../support/requirements.js'
 const FORM = 'Content-Type: application/x-www-form-urlencoded'
 const KIB = 1024
 const lines = (...text: readonly string[]): string => `${text.join('\r\n')}\r\n`
-/** A request that asks for the end of the connection. */
+/** A request with `Connection: close`. */
 const request = (first: string, ...headers: readonly string[]): string =>
   lines(first, 'Host: x', ...headers, 'Connection: close', '')
 const withBody = (first: string, body: string, ...headers: readonly string[]): string =>
@@ -51,7 +51,7 @@ const REQUESTS: Readonly<Record<string, string>> = {
   'bytes in a path that is waited for': request(
     bytes('GET /v2/keys/ä?wait=true&waitIndex=1 HTTP/1.1'),
   ),
-  // Not of Content-Length: Go refuses an empty one since 1.22, as Node does.
+  // Except Content-Length: Go rejects an empty one since 1.22, as Node does.
   ...Object.fromEntries(
     ['Content-Type', 'Authorization', 'Origin', 'Accept', 'Expect', 'Upgrade']
       .concat('Connection', 'Transfer-Encoding', 'TE', 'Trailer', 'X-Forwarded-For')
@@ -80,13 +80,13 @@ const REQUESTS: Readonly<Record<string, string>> = {
     request('GET /v2/keys/none2 HTTP/1.1'),
 }
 
-/** Each answer's head in lines without order, and its body. */
+/** Each response as its unordered header lines and its body. */
 function comparable(text: string): unknown {
   const masked = text
     .replace(/^Date: .*\r\n/gm, '')
     .replace(/(X-Etcd-Cluster-Id|X-Raft-Index|X-Raft-Term): \w+/g, '$1: some')
     .replace(/"(id|leader)":"[0-9a-f]+"/g, '"$1":"ID"')
-    // Go 1.26 redirects with another code, and so does a member of ours.
+    // Go 1.26 and our member redirect with a different status code.
     .replace(/^HTTP\/1\.1 30[17] .*/gm, 'a redirect')
     .replace(/>(Moved Permanently|Temporary Redirect)</g, '>a redirect<')
     .replace(/^Content-Length: \d+(?=(?:\r\n\S.*)*\r\n\r\n<a href)/gm, 'Content-Length: some')

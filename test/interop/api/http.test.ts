@@ -15,7 +15,7 @@ import { plainJson } from '../support/plain-json.js'
 import { describeWith } from '../support/requirements.js'
 import { untilReady } from '../support/until.js'
 
-/** Headers that tell something; the others are the HTTP library's own affair. */
+/** The meaningful headers; the others depend on the HTTP library. */
 const HEADERS = [
   'content-type',
   'x-content-type-options',
@@ -166,7 +166,9 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'HTTP compatibility with etcd', 
     })
   })
 
-  /* etcd's peer port answers and then leaves the connection open, whatever `Connection: close` asks. */
+  /**
+   * etcd's peer port leaves the connection open after its response, despite `Connection: close`.
+   */
   describe('peer port', () => {
     for (const [target, method = 'GET'] of peerRequests) {
       test(`${method} ${target}`, async () => {

@@ -20,7 +20,7 @@ const COUNT = Number(process.env.GATEWAY_REQUESTS ?? 300)
  * invalid UTF-8 in an unknown field, which etcd rejects and this server ignores.
  */
 const SEED = process.env.GATEWAY_REQUESTS === undefined ? 1 : testSeed()
-/** After so many the rest is no news. */
+/** Further differences would add no information. */
 const DIFFERENCES_MAX = 10
 
 const agent = new Agent({ keepAlive: true })
@@ -65,9 +65,9 @@ const ASIDE = new RegExp(
   ].join('|')})":("[^"]*"|\\d+|\\[[^\\]]*\\])`,
   'g',
 )
-/** The size of an empty store is zero in ours, and what stands behind it depends on the version. */
+/** Our empty store has size zero, and the fields after the size depend on the version. */
 const ASIDE_WHOLE = /,"(dbSizeInUse|storageVersion|dbSizeQuota)":"[^"]*"|,"downgradeInfo":\{\}/g
-/** Ids that a member made up. Of leases, etcd has some more: one for a resignation without a leader. */
+/** Generated ids. etcd creates more leases: one for each resignation without a leader. */
 const MADE_UP = /"(ID|lease)":"\d{9,}"/g
 const LEASES = /,"leases":\[([^\]]*)\]/
 
@@ -76,7 +76,7 @@ function withoutMadeUp(_all: string, leases: string): string {
   return kept.length === 0 ? '' : `,"leases":[${kept}]`
 }
 
-/** Status, headers and body, without what differs from member to member. */
+/** Status, headers and body, without member-specific values. */
 function shown(status: number | undefined, rawHeaders: readonly string[], body: string): string {
   const headers: string[] = []
   for (let at = 0; at < rawHeaders.length; at += 2) {
@@ -104,7 +104,7 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'random requests to the JSON gat
       const flags = ['--bcrypt-cost', '4']
       const cluster = await Cluster.start({ name: `gateway-fuzz-${kind}`, kinds: [kind], flags })
       clusters.push(cluster)
-      // After one at revision 0, etcd gives the hash of an empty store for good.
+      // After a compaction at revision 0, etcd returns the hash of an empty store permanently.
       await cluster.ctl(['compact', '1'])
     }
   })

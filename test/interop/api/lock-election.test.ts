@@ -27,7 +27,7 @@ interface Answer {
   readonly kv?: { readonly value: string }
 }
 
-/** What a call came to: an answer, or a status with its text. */
+/** The outcome of a call: a response, or a status with its message. */
 function ask(
   client: grpc.Client,
   path: string,

@@ -16,7 +16,7 @@ const NOISE = Buffer.from(Array.from({ length: 1000 }, (_, at) => (at * 167 + 13
 const HELLO = Buffer.concat([Buffer.from('16030100c8010000c40303', 'hex'), NOISE.subarray(0, 194)])
 const WAIT_MS = 400
 
-/** Inputs that etcd answers, with its answers; after the others it only waits. */
+/** Inputs to which etcd responds, with its responses; after the others it only waits. */
 const ANSWERED: Readonly<Record<string, string>> = {
   'a page that is not there': 'GET /nothing HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n',
   'a gRPC call over HTTP/1':
@@ -28,7 +28,7 @@ const OTHERS: readonly (string | Uint8Array)[] = [
   ...[Buffer.concat([Buffer.from(PREFACE), NOISE]), PREFACE.slice(0, 10)],
 ]
 
-/** Bytes inside TLS, with this protocol chosen; ends by itself. */
+/** Sends bytes inside TLS with this ALPN protocol, and closes the connection itself. */
 function inside(url: string, protocol: string, bytes: string | Uint8Array): Promise<void> {
   const { hostname, port } = new URL(url)
   return new Promise((resolve) => {

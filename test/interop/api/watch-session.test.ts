@@ -45,7 +45,7 @@ class Session {
     all.push(`@${header?.revision} ${names} ${compactRevision} ${cancelReason} [${at}]`)
   }
 
-  /** Waits until the watch has said so many responses. */
+  /** Waits until the watch has received `count` responses. */
   async heard(watchId: number, count: number): Promise<void> {
     const all = () => this.said.get(watchId) ?? []
     await until(`${count} responses of watch ${watchId}`, () => all().length >= count)

@@ -9,7 +9,7 @@ import { until } from '../support/until.js'
 
 const WATCH_A = '{"create_request":{"key":"YQ=="}}'
 
-/** Without what differs from cluster to cluster, and the field that clients of etcd 3.5 read. */
+/** Removes cluster-specific values, and the field that we add for etcd 3.5 clients. */
 const shown = (texts: readonly string[]): readonly string[] =>
   texts.map((text) =>
     text
@@ -21,7 +21,7 @@ const shown = (texts: readonly string[]): readonly string[] =>
 interface Session {
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
-  /** Until the client has got what it waits for. */
+  /** Resolves when the client has received what it expects. */
   readonly run: (client: WebSocketClient, of: Cluster) => Promise<unknown>
 }
 
