@@ -20,7 +20,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
 const A = { key: Buffer.from('a') }
 
 describeWith(['daemon', 'etcd-3.5'], 'certificate authentication', () => {
-  /** The answer to each client, by who asks for what. */
+  /** The response for each combination of client and request. */
   async function answersOf(kind: MemberKind, authority: Authority): Promise<readonly unknown[]> {
     const issue = (name: string) => authority.issue(`${kind}-${name}`, name, 'localhost')
     const own = await issue('server')
@@ -119,7 +119,7 @@ describeWith(['daemon', 'etcd-3.5'], 'certificate authentication', () => {
     expect(theirs[0]).toMatchObject({ count: '0' })
     const ours = await answersOf('ours', authority)
     expect(ours.slice(0, -1)).toEqual(theirs.slice(0, -1))
-    // etcd refuses such a certificate at the JSON API altogether, with a token too.
+    // etcd's JSON gateway always rejects such a certificate, even with a token.
     expect(theirs.at(-1)).toContain('CommonName of client')
     expect(ours.at(-1)).toContain('etcdserver: user name is empty')
   })

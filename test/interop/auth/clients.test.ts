@@ -21,14 +21,17 @@ import { pause, until } from '../support/until.js'
 const secretFile = join(temporaryFolder('auth-clients-secret'), 'secret')
 writeFileSync(secretFile, '0123456789abcdef'.repeat(2))
 
-/** What a program printed, its errors too. */
+/** Returns a program's standard output and standard error. */
 const run = (program: string, ...args: readonly string[]): Promise<string> =>
   new Promise((resolve) => {
     const options = { encoding: 'utf8', timeout: 90_000 } as const
     execFile(program, args, options, (_error, stdout, stderr) => resolve(`${stdout}${stderr}`))
   })
 
-/** A cluster that the user `ann` may use below some prefixes. Hashes are cheap: clients need many tokens. */
+/**
+ * A cluster in which `ann` may use some prefixes. The bcrypt cost is low, because clients need many
+ * tokens.
+ */
 async function startProtected(
   name: string,
   kinds: readonly MemberKind[],
@@ -46,7 +49,7 @@ async function startProtected(
   return cluster
 }
 
-/** By its metrics, which need no user. */
+/** Finds the leader by its metrics, which need no credentials. */
 async function leaderOf({ members }: Cluster): Promise<MemberProcess | undefined> {
   for (const member of members) {
     const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text()
@@ -113,7 +116,7 @@ describeWith(['daemon', 'etcdctl'], 'authenticated clients', () => {
       test('clientv3 survives expired tokens, user changes and a killed leader', async () => {
         const addresses = cluster.endpoints.map((url) => new URL(url).host).join(',')
         const flags = ['-user=ann:hers', '-for=15s']
-        // One writes all the time, the other lets its token end between two writes.
+        // One client writes continuously, and the other lets its token expire between writes.
         const busy = run('go-client', ...flags, addresses, 'user')
         const idle = run('go-client', ...flags, '-pause=4s', addresses, 'user')
         await pause(3000)
@@ -161,7 +164,8 @@ describeWith(['daemon', 'etcdctl'], 'authenticated clients', () => {
     }
   })
 
-  // It does not get another token by itself, so its own must last, and it sends one over TLS only.
+  // This client does not renew its token, so the token must last, and it sends tokens only over
+  // TLS.
   describeWith(['python3-etcd3', 'openssl'], 'in Python', () => {
     test('etcd3 authenticates, and is held to its permissions', async () => {
       const cluster = await startProtected('auth-clients-python', ['ours'], [])

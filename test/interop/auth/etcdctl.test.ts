@@ -84,7 +84,7 @@ describeWith(['etcd-3.7', 'etcdctl', 'etcdctl-3.5', 'daemon'], 'authentication',
   }
 })
 
-/** `more` is asked at the end of each part: of what only this program has. */
+/** `more` has steps that only this program supports; they run at the end of each part. */
 function compare(program: string | undefined, more: readonly Step[]): void {
   const all = [openCluster, closedCluster, byRoot].flatMap((part) => [...part, ...more])
   let theirs: readonly string[] = []

@@ -47,7 +47,7 @@ function users(kinds: readonly MemberKind[]): void {
   })
 
   test('with authentication enabled, a user can write only its own keys through each member', async () => {
-    // A password that is given to 3.5 would not be known to all.
+    // A password that is set through 3.5 would not work on all members.
     for (const args of [
       ['user', 'add', 'root:root'],
       ['user', 'grant-role', 'root', 'root'],
@@ -57,7 +57,7 @@ function users(kinds: readonly MemberKind[]): void {
     let written = 0
     for (const at of cluster.members) {
       for (const { name } of cluster.members) {
-        // Of a password that 3.5 has hashed, members of 3.4 know nothing.
+        // 3.4 members do not understand a password that 3.5 has hashed.
         if (name.startsWith('etcd-3.5') && at.options.kind === 'etcd') continue
         const as = ['--user', `of-${name}:secret`]
         await cluster.ctl([...as, 'put', `${name}/from-${at.name}`, 'x'], { at })

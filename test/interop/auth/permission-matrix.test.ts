@@ -65,7 +65,7 @@ class Side {
 const NO_ONE: readonly AuthCaller[] = ['no one', 'a forged token']
 const ALL_BUT_ROOT = CALLERS.filter((who) => who !== 'root')
 
-/** What etcd 3.4 answers otherwise, to whom, and why in a word. */
+/** Where etcd 3.4 responds differently: the reason, and the affected callers. */
 const OTHER_IN_34: Readonly<Record<string, readonly [string, readonly AuthCaller[]]>> = {
   'Auth/AuthStatus': ['absent', CALLERS],
   'Auth/Authenticate': ['stricter', ['a forged token']],
@@ -92,7 +92,10 @@ const OTHER_IN_34: Readonly<Record<string, readonly [string, readonly AuthCaller
 const nameOf = ({ name, request }: AuthStep): string =>
   JSON.stringify(request).includes('request_txn') ? `${name} nested` : name
 
-/** A permission without a range ends etcd 3.4. The others are done there, and change what later steps see. */
+/**
+ * A permission without a range crashes etcd 3.4. The other steps succeed there, and would change
+ * what later steps see.
+ */
 const isFor34 = ({ who, name, request }: AuthStep): boolean =>
   name === 'Auth/RoleGrantPermission'
     ? PREPARATION.some((step) => step.request === request)

@@ -29,7 +29,7 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl-3.5', 'openssl'], 'the ports of a m
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
   })
 
-  /** A member that founds its cluster, alone or with `others`, which are not there. */
+  /** Bootstraps a member, alone or with `others`, which are not running. */
   async function start(
     kind: MemberKind,
     given: Readonly<{ name: string; flags?: string[]; peers?: 'http' | 'https'; others?: string }>,
@@ -49,7 +49,7 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl-3.5', 'openssl'], 'the ports of a m
     return member
   }
 
-  /** The last line that etcdctl says. */
+  /** The last line of etcdctl's output. */
   const ask = (endpoint: string, args: readonly string[], within = '15s'): Promise<string> =>
     new Promise((resolve) => {
       const all = ['--endpoints', endpoint, '--command-timeout', within, ...args]

@@ -14,7 +14,7 @@ import { inviteVisitors, type Visitors } from '../support/scenarios/tls-clients.
 import { until, untilReady } from '../support/until.js'
 
 const KINDS = ['etcd-3.5', 'ours'] as const
-/** What is meant to differ, and its reason in docs/operate/security.md. */
+/** The intended differences, and their reasons in docs/operate/security.md. */
 const MEANT: readonly Readonly<{ what: RegExp; reason: string }>[] = [
   {
     what: /: cipher ECDHE-ECDSA-AES(128|256)-SHA: etcd 200, here refused$/,
@@ -29,9 +29,9 @@ const MEANT: readonly Readonly<{ what: RegExp; reason: string }>[] = [
     reason: 'Such a client is a guest',
   },
 ]
-/** Settings with users of v2. */
+/** Configurations with v2 users. */
 const WITH_USERS = ['plain', 'trusting', 'hardened']
-/** How many callers come at once. */
+/** The number of concurrent callers. */
 const AT_ONCE = 8
 const CIPHERS = [
   ...['ECDHE-ECDSA-AES128-GCM-SHA256', 'ECDHE-ECDSA-AES256-GCM-SHA384'],
@@ -50,7 +50,7 @@ const PAGES = [
 const basic = (user: string): string =>
   `Authorization: Basic ${Buffer.from(user).toString('base64')}`
 
-/** A port that callers come to: a setting of a member, and which of its URLs. */
+/** A port under test: a member configuration, and one of its URLs. */
 interface Door {
   readonly setting: string
   readonly side: 'client' | 'peer' | 'metrics'
@@ -125,7 +125,7 @@ describeWith(['daemon', 'etcd-3.5'], 'TLS client verification', () => {
     await until(`${setting} of ${kind} has users`, () => makeUsers(urls.client, how), 60_000)
   }
 
-  /** Users of v2: root, and alice who may read below /a. Without a name nothing may be done. */
+  /** Creates the v2 users root, and alice, who may read below /a. Guests have no permissions. */
   async function makeUsers(url: string, how: Knock): Promise<boolean> {
     const headers = [basic('root:r')]
     const put = (path: string, content: object): Promise<string> => {
@@ -186,7 +186,7 @@ describeWith(['daemon', 'etcd-3.5'], 'TLS client verification', () => {
         for (const path of PAGES) add(setting, side, `page ${path}`, { shown: good, path, host })
         add(setting, side, 'gRPC', { shown: good, isGrpc: true })
       }
-    // A password costs a tenth of a second, so they come with one certificate only.
+    // A password check takes 100 ms, so passwords are tried with only one certificate.
     const users = ['root:r', 'root:x', 'alice:a', 'bob:b'].map((user) => ['root', user] as const)
     const named = ['good', 'root', 'alice', 'no common name'].map((who) => [who, ''] as const)
     for (const setting of WITH_USERS)

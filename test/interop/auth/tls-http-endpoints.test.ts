@@ -22,7 +22,7 @@ interface Page {
 
 const hasCurl = /HTTP2/.test(spawnSync('curl', ['--version'], { encoding: 'utf8' }).stdout ?? '')
 const DEADLINE_S = '30'
-/** What curl prints behind the body. */
+/** What curl prints after the body. */
 const TOLD = '\n%{http_version} %{http_code} %{content_type}'
 
 function curl(args: readonly string[]): { child: ChildProcess; page: Promise<Page> } {
@@ -55,7 +55,7 @@ function curl(args: readonly string[]): { child: ChildProcess; page: Promise<Pag
 const keys = '/v2/keys/tls-pages'
 const form = (value: string): readonly string[] => ['-d', `value=${value}`]
 
-/** Asked of both, in this order; the answers must be the same. */
+/** Sent to both in this order; the responses must be equal. */
 const requests: readonly (readonly [path: string, ...args: string[]])[] = [
   [keys, '-X', 'PUT', ...form('one')],
   [keys],
@@ -169,7 +169,7 @@ describeWith(['daemon', 'etcd'], `HTTP endpoints over TLS${hasCurl ? '' : ' (no 
     void poll.page.then(() => {
       isThere = true
     })
-    // A poll that comes behind the change waits for another one.
+    // A poll that arrives after the change would wait for the next one.
     await until('it waits', async () => {
       const { body } = await ask(`${urlOf(ours)}/v2/stats/store`)
       return JSON.parse(body).watchers === 1

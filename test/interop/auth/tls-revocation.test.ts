@@ -42,7 +42,10 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'certificate revocation',
     return (await etcdctl({ endpoints: [endpoint], args })).code === 0
   }
 
-  /** Whether a page is answered to this certificate; who is refused is hung up on. */
+  /**
+   * Whether an HTTP request with this certificate gets a response; a rejected client is
+   * disconnected.
+   */
   function isLetIn(endpoint: string, { certFile, keyFile }: CertificateFiles): Promise<boolean> {
     const { hostname, port } = new URL(endpoint)
     const [cert, key, ca] = [certFile, keyFile, authority.caFile].map((file) => readFileSync(file))
@@ -65,7 +68,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'certificate revocation',
     })
   }
 
-  /** Who gets in with each list, one word a row. */
+  /** Which clients are accepted with each CRL, one row per CRL. */
   async function table(endpoint: string): Promise<readonly string[]> {
     const rows: string[] = []
     const row = async (name: string): Promise<void> => {
@@ -84,7 +87,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'certificate revocation',
     await row('garbage')
     return rows
   }
-  /** Without a list etcd refuses everybody; here the last good one stays in force. */
+  /** Without a CRL, etcd rejects all clients; our member keeps the last valid one. */
   const expectedOf = (kind: (typeof KINDS)[number]): readonly string[] => [
     'a list in DER: good true, bad false',
     `no list any more: good ${kind === 'ours'}, bad false`,
@@ -137,7 +140,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'certificate revocation',
 
   for (const revoked of KINDS) {
     test(`peers reject connections from a member of ${revoked} with a revoked certificate`, async () => {
-      // Members of ours send the authority along, so its own number must not be in this list.
+      // Our members send the CA certificate too, so its serial number must not be in this CRL.
       const peerAuthority = new OpensslAuthority(join(folder, `peers-${revoked}`))
       const shown = ['first', 'second', 'third'].map((name) => peerAuthority.issue(name))
       const cluster: Cluster = new Cluster({

@@ -23,7 +23,7 @@ async function succeeds(endpoints: readonly string[], args: readonly string[]): 
   )
 }
 
-/** The serial number of the certificate that a new connection is shown. */
+/** The serial number of the server certificate on a new connection. */
 function shownSerial(url: string, files: CertificateFiles): Promise<string> {
   const { hostname, port } = new URL(url)
   return new Promise((resolve, reject) => {
@@ -121,7 +121,7 @@ for (const kinds of [['ours', 'ours', 'ours'] as const, ['etcd', 'ours', 'ours']
 
 describeWith(['daemon', 'etcdctl'], '--auto-tls and --peer-auto-tls', () => {
   test('three members with self-signed certificates form a cluster', async () => {
-    // Asking for certificates is without effect beside them.
+    // The client-cert-auth flags have no effect with automatic TLS.
     const flags = ['--auto-tls', '--peer-auto-tls', '--client-cert-auth', '--peer-client-cert-auth']
     const cluster = new Cluster({ name: 'auto-tls', scheme: 'https', flags })
     try {
