@@ -33,7 +33,7 @@ describeWith(['daemon'], 'the client manual', () => {
         timeout: 60_000,
       })
       const [out, [exitCode]] = await Promise.all([text(child.stdout), once(child, 'exit')])
-      // The process ends by itself: nothing is left open.
+      // The process exits by itself, so no handle is left open.
       expect(exitCode).toBe(0)
       return out
     }

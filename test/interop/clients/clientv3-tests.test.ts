@@ -29,7 +29,7 @@ function readList(): ReadonlyMap<string, readonly string[]> {
   return names
 }
 
-/** Runs these tests of a package; what they printed. */
+/** Runs these tests of a package, and returns their output. */
 function run(folder: string, names: readonly string[]): Promise<string> {
   const cwd = join(placeOf('clientv3-tests'), folder)
   const args = ['-test.v', '-test.timeout=20m', `-test.run=^(${names.join('|')})$`]

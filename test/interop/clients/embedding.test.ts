@@ -19,7 +19,7 @@ describeWith(['daemon'], 'the embedding manual', () => {
       const { stdout, stderr, status } = spawnSync(process.execPath, ['example.mjs'], options)
       expect(stderr).toBe('')
       expect(stdout).toBe('watched: hello\nstill there: hello\nin the second: 0\n')
-      // The process ends by itself: nothing is left open.
+      // The process exits by itself, so no handle is left open.
       expect(status).toBe(0)
     } finally {
       rmSync(folder, { recursive: true, force: true })

@@ -15,10 +15,13 @@ import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
 
 const isLong = process.env.INTEROP_LONG === 'true'
-/** Beside three other proxies and a member on a small machine the slowest takes most of this. */
+/**
+ * With three other proxies and a member on a small machine, the slowest run needs most of this
+ * time.
+ */
 const PATIENCE_MS = isLong ? 600_000 : 150_000
 
-/** What a program printed, its errors too. */
+/** Returns a program's standard output and standard error. */
 function run(program: string, ...args: readonly string[]): Promise<string> {
   const options = { encoding: 'utf8', timeout: PATIENCE_MS } as const
   return new Promise((resolve) => {

@@ -59,7 +59,7 @@ const GRPC = ['-H', 'content-type: application/grpc', '-H', 'te: trailers']
 let authority: Authority
 let files: CertificateFiles
 
-/** A message with gRPC's five bytes in front. */
+/** A message with gRPC's five-byte prefix. */
 function framed(note: Partial<NoteValue>): Uint8Array {
   const body = Note.encode(note)
   const prefix = Buffer.alloc(5)
@@ -85,7 +85,7 @@ describe.each(['plain', 'TLS'] as const)('%s', (transport) => {
     const health = new HealthService()
     health.setStatus('', 'SERVING')
     const methods = [...echoMethods(new EchoState()), ...health.methods]
-    // The build made them, beside the bundle.
+    // The build writes the descriptors next to the bundle.
     const read = (): string => readFileSync(resolve('dist', 'bundle', 'descriptors.json'), 'utf8')
     const options = { methods: [...methods, ...reflectionMethods({ methods, read })] }
     const [cert, key, ca] = [files.certFile, files.keyFile, authority.caFile].map((file) =>

@@ -20,7 +20,7 @@ describeWith(['etcdctl-3.5'], 'our client and a Go client', () => {
     await member.stop()
   })
 
-  /** A run of etcdctl, and the first that it prints: that it has the lock, or leads. */
+  /** Starts etcdctl; its first output shows that it holds the lock or is the leader. */
   function run(...words: string[]) {
     const child = spawn(ETCDCTL_35, ['--endpoints', member.url, ...words], { stdio: 'pipe' })
     const turn = once(child.stdout, 'data').then(([text]) => String(text).split('\n')[0])

@@ -59,7 +59,7 @@ describeWith(['daemon', 'etcdctl'], 'etcd3 of npm', () => {
   })
 
   test('a lease lives while it is kept alive, and its keys are deleted with it', async () => {
-    // Longer than the machine may stall between two of its signs of life.
+    // Longer than the machine may stall between two keep-alives.
     const lease = client.lease(5)
     await lease.put('node/leased').value('x')
     await pause(8000)
@@ -93,7 +93,7 @@ describeWith(['daemon', 'etcdctl'], 'etcd3 of npm', () => {
     if (other !== undefined) await cluster.moveLeader(other)
     for (let at = 0; at < 5; at += 1) await write()
     await until('the last event', () => seen.includes(String(expected.length - 1)))
-    /* A put that was tried twice is two events of one value; none is missing and none comes before its predecessor. */
+    /** A retried put gives two events with the same value; no value is missing or out of order. */
     expect([...new Set(seen)]).toEqual(expected)
     await watcher.cancel()
   })

@@ -9,7 +9,7 @@ import { logsOnFailure } from '../support/logs-on-failure.js'
 import { ROOT } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 
-/** Runs the session; what it printed, and its errors after that. */
+/** Runs the session, and returns its standard output followed by its standard error. */
 function session(clientUrl: string, name = 'clients.py'): Promise<string> {
   const { hostname, port } = new URL(clientUrl)
   const script = join(ROOT, 'test/interop/support/clients', name)
