@@ -20,7 +20,8 @@ describeWith(['daemon', 'etcdctl'], 'three members of ours', () => {
   afterAll(() => cluster?.destroy())
 
   test('every member lists all three, and they agree on the leader', async () => {
-    // Each lists what it has applied: the name of the member that was ready last may still be on its way.
+    // Each member lists what it has applied, so the name of the last member to become ready may
+    // still be missing.
     const [list] = await until('one list', async () => {
       const lists = cluster.members.map((at) => cluster.ctl(['member', 'list'], { at }))
       const different = new Set(await Promise.all(lists))
@@ -128,7 +129,7 @@ describeWith(['daemon', 'etcdctl'], 'three members of ours', () => {
     const urls = `${learner.options.peerUrl},http://127.0.0.1:${await freePort()}`
     const updated = await cluster.ctl(['member', 'update', listed.id, '--peer-urls', urls])
     expect(updated).toMatch(new RegExp(`Member +${listed.id} updated in cluster `))
-    // A list is what one member has applied, which need not be the one that was asked for the change.
+    // The member that serves the list may not have applied the change yet.
     await until('the update is listed', async () =>
       (await cluster.ctl(['member', 'list'])).includes(urls),
     )
@@ -158,7 +159,7 @@ describeWith(['daemon', 'etcdctl'], 'three members of ours', () => {
     await cluster.ctl(['put', 'last', 'word'])
     for (const member of cluster.members) {
       const ending = await member.stop()
-      // Who takes too long is killed.
+      // A member that took too long would have been killed by SIGKILL.
       expect(ending).toMatchObject({ code: null, signal: 'SIGTERM' })
       member.start()
       await cluster.healthy()

@@ -36,7 +36,7 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'corruption', () => {
     await member.stop()
     await damageStore(member, { from: SOUND, to: DAMAGED })
     member.start()
-    // Its health may be gone by then.
+    // It may already be unhealthy by then.
     const version = async (): Promise<boolean> => (await fetch(`${member.clientUrl}/version`)).ok
     await untilReady('it serves', version)
   }
@@ -47,7 +47,7 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'corruption', () => {
 
   test.each<{ kinds: readonly MemberKind[]; leader: number; damaged: number }>([
     { kinds: ['ours', 'ours', 'ours'], leader: 0, damaged: 1 },
-    // The one that compares is the one that is wrong.
+    // The leader that runs the check is itself the corrupt member.
     { kinds: ['ours', 'ours', 'ours'], leader: 0, damaged: 0 },
     ...sampled(
       [
@@ -68,12 +68,12 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'corruption', () => {
     const id = await numberOf(of, bad)
     await of.moveLeader(leading)
     const listed = await until('the alarm', async () => (await alarms(of)) || undefined)
-    // Up to 3.5 etcd names no member: the alarm is that of the whole cluster.
+    // Up to 3.5, etcd raises the alarm for the whole cluster, without a member id.
     const name = leading.options.kind === 'ours' ? `memberID:${id} ` : ''
     expect(listed).toBe(`${name}alarm:CORRUPT `)
     const put = await of.tryCtl(['put', 'c', 'x'])
     expect(put.stderr).toContain('etcdserver: corrupt cluster')
-    // What is there can still be read.
+    // Reads still work.
     expect(await of.ctl(['get', 'b', '--print-value-only'])).toBe('x')
     await of.ctl(['alarm', 'disarm'])
   })
@@ -88,8 +88,9 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'corruption', () => {
   ])('no healthy member is accused during writes, deletions and compactions: %o', async ({
     kinds,
   }) => {
-    // Where no key is left, the hashes of all rows depend in etcd on how far a compaction got: a leader accuses itself,
-    // also when it is alone. Those of compactions do not; Debian's 3.4 cannot compare them.
+    // Without live keys, etcd's full hash depends on the compaction's progress, so even a single
+    // member accuses itself. Compaction hashes do not have this problem, but Debian's 3.4 cannot
+    // compare them.
     const comparesAll = ['--experimental-corrupt-check-time', '100ms']
     const isOurs = kinds.every((kind) => kind === 'ours')
     const has34 = kinds.includes('etcd')

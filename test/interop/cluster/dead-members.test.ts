@@ -27,7 +27,7 @@ async function joining(cluster: Cluster, name: string): Promise<MemberProcess> {
   return member
 }
 
-/** Resolves when exactly these members are in the list, and all of them vote. */
+/** Resolves when the member list has exactly these members, all as voters. */
 const vote = (endpoints: readonly string[], names: readonly string[]): Promise<unknown> =>
   until(
     `${names.join(', ')} vote`,

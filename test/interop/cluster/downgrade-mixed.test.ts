@@ -21,7 +21,10 @@ describeWith(
       cluster = undefined
     })
 
-    /** What etcdctl says at this member, in one line; a version has three numbers in 3.5 and two later. */
+    /**
+     * etcdctl's output for this member, as one line; a version has three components in 3.5 and two
+     * later.
+     */
     async function downgrade(at: MemberProcess, by: '3.6' | '3.7', line: string): Promise<string> {
       const { stdout, stderr } = await etcdctl({
         program: onPath(`etcdctl-${by}`),
@@ -36,7 +39,10 @@ describeWith(
     const versionAt = async ({ clientUrl }: MemberProcess): Promise<string | undefined> =>
       ((await (await fetch(`${clientUrl}/version`)).json()) as { etcdcluster?: string }).etcdcluster
 
-    /** The version after `enable`: members of etcd 3.5 have to be replaced first, later ones go down. */
+    /**
+     * The version after `enable`: etcd 3.5 members must be replaced first, while later versions
+     * lower it at once.
+     */
     const AFTER = '3.5'
     test.each<{ kinds: readonly MemberKind[]; by: '3.6' | '3.7'; at: string; to: string }>([
       { kinds: ['ours', 'etcd-3.5', 'etcd-3.6'], by: '3.6', at: '3.5', to: '3.4' },

@@ -91,7 +91,7 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcd-3.6', 'etcdctl'], 'downgrade',
 
     for (const theirs of of.members.filter(({ options }) => options.kind === kind))
       await of.remove(theirs)
-    // Without the members that left there may be another leader first.
+    // After the removals, a new leader may have to be elected first.
     await until('the downgrade ends', async () =>
       /^200 |no inflight downgrade/.test(await downgrade(first, 'CANCEL')),
     )

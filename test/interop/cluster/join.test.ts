@@ -18,7 +18,10 @@ import { until } from '../support/until.js'
 /** A join waits for voters to be connected for 5 s, and for a lost member to be silent for as long. */
 const JOIN_MS = 60_000
 
-/** What a start logs when it has a place in the cluster; which, depends on how far the last one came. */
+/**
+ * The log lines of a start that has joined the cluster; which one appears depends on how far the
+ * previous start got.
+ */
 const HAS_PLACE = 'joined the cluster as a learner|reusing the member|restarting local member'
 
 /** A member that is started with `--join` and nothing that names the others. */
@@ -37,7 +40,10 @@ async function joining(
   return member
 }
 
-/** Resolves when exactly these vote, all have published themselves, and none has any other entry in the list. */
+/**
+ * Resolves when exactly these members are voters, all have published their attributes, and no
+ * member lists any other.
+ */
 function vote(
   { endpoints }: Pick<Cluster, 'endpoints'>,
   names: readonly string[],

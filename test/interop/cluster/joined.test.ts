@@ -10,7 +10,10 @@ import { writeAllKinds } from '../support/scenarios/write-all-kinds.js'
 
 const NEEDS = ['etcd', 'etcd-3.7', 'etcdctl', 'daemon'] as const
 
-/* A cluster of ours alone is of version 3.5, which a member of 3.4 may not join: one of etcd keeps it at 3.4. */
+/**
+ * A cluster of only our members has a version too new for a 3.4 member; one etcd member keeps it at
+ * 3.4.
+ */
 for (const [founders, second] of sampled([
   [['etcd'], 'ours'],
   [['ours', 'etcd'], 'etcd'],

@@ -13,7 +13,7 @@ import { describeWith } from '../support/requirements.js'
 const KINDS = ['etcd', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7'] as const
 const ROUNDS = IS_LONG ? Number(process.env.MIXED_ROUNDS ?? 12) : 2
 const ROUND_MS = IS_LONG ? 5000 : 1000
-/** So few that most are deleted often, and compactions meet deletions. */
+/** Few keys, so that most are deleted often and compactions hit tombstones. */
 const KEYS = 40
 
 /** One random change. */

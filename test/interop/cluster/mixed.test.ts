@@ -19,7 +19,8 @@ async function checkLeases(cluster: Cluster): Promise<void> {
     const id = /lease ([0-9a-f]+) granted with TTL\(60s\)/.exec(granted)?.[1] ?? 'none'
     await cluster.ctl(['put', `leased/${at.name}`, 'x', '--lease', id], { at })
     for (const through of cluster.members) {
-      // A leader answers about leases from what it has applied: this waits until it has the lease and its key.
+      // A leader serves lease requests from its applied state, so this waits until it has the lease
+      // and its key.
       expect(await cluster.ctl(['get', `leased/${at.name}`], { at: through })).toContain('\nx')
       const kept = await cluster.ctl(['lease', 'keep-alive', '--once', id], { at: through })
       expect(kept).toBe(`lease ${id} keepalived with TTL(60)`)
@@ -33,7 +34,7 @@ async function checkLeases(cluster: Cluster): Promise<void> {
   }
   const [at] = cluster.members
   if (at === undefined) throw new Error('no member')
-  // Long enough to live until its key is put, on a machine that stalls too.
+  // Long enough to last until its key is put, even on a machine that stalls.
   const granted = await cluster.ctl(['lease', 'grant', '5'], { at })
   const id = /lease ([0-9a-f]+) granted/.exec(granted)?.[1] ?? 'none'
   await cluster.ctl(['put', 'expires', 'x', '--lease', id], { at })
@@ -127,14 +128,16 @@ for (const [title, kinds, added, version] of mixes) {
     }
 
     test('all members report the lowest version as the cluster version, and list all names', async () => {
-      // The leader asks all for their versions every five seconds, and is content with 3.0 while one is silent.
+      // The leader polls all versions every five seconds, and uses 3.0 while a member does not
+      // respond.
       for (const { clientUrl, name } of cluster.members)
         await until(`${name} reports it`, async () => {
           const shown = (await (await fetch(`${clientUrl}/version`)).json()) as object
           expect(shown).toHaveProperty('etcdcluster', version)
           return true
         })
-      // Each reads the names of the others from its own log, and versions differ in the forms that they read.
+      // Each member reads the names from its own Raft log, and versions differ in the entry formats
+      // that they read.
       for (const at of cluster.members)
         await until(`${at.name} knows all names`, async () => {
           const list = await cluster.ctl(['member', 'list'], { at })
@@ -152,7 +155,7 @@ for (const [title, kinds, added, version] of mixes) {
       expect((await cluster.hashes()).size).toBe(1)
     })
 
-    // The versions restart alike: once is enough.
+    // Restarts are the same for all versions, so one version is enough.
     if (version === '3.4.0')
       test('killing and restarting each member under load loses nothing, and HashKV agrees', async () => {
         await checkKills(cluster)

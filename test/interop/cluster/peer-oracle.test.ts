@@ -35,7 +35,7 @@ if (!isPresent) console.warn(`skipped: ${ETCD} is not installed`)
 
 const TOKEN = 'peer-oracle'
 const calls = { dialTimeoutMs: 10_000, timeoutMs: 10_000 }
-/** What must come has this long on a busy machine. */
+/** The timeout for expected events, generous for a busy machine. */
 const WAIT_MAX_MS = 20_000
 const until = (condition: () => boolean): Promise<void> => untilWithin(condition, WAIT_MAX_MS)
 
@@ -48,7 +48,7 @@ function clusterIdOf(ids: readonly MemberId[]): ClusterId {
   return clusterId(sha1Id(bytes))
 }
 
-/** Answers as a follower with an endless appetite would; its log is whatever the leader says. */
+/** Responds like a follower that accepts everything that the leader sends. */
 function answerTo(message: Message): Message | undefined {
   const reply = { to: message.from, from: message.to, term: message.term }
   switch (message.type) {
@@ -104,7 +104,7 @@ describe.skipIf(!isPresent)('a real etcd as the other member', () => {
         ...['--initial-cluster-token', TOKEN, '--initial-cluster-state', 'new'],
         ...['--listen-peer-urls', realPeerUrl, '--initial-advertise-peer-urls', realPeerUrl],
         ...['--listen-client-urls', realClientUrl, '--advertise-client-urls', realClientUrl],
-        // This process answers as the other member: it may be kept from that for a moment.
+        // This process acts as the other member, and may stall for a moment.
         ...['--heartbeat-interval', '50', '--election-timeout', '3000'],
         ...['--snapshot-count', '100'],
       ],
@@ -202,7 +202,7 @@ describe.skipIf(!isPresent)('a real etcd as the other member', () => {
   })
 
   test('sends its database when we need compacted entries', async () => {
-    // 3.4 keeps 5,000 entries behind each snapshot, and here makes one every 100.
+    // 3.4 keeps 5,000 entries before each snapshot, and takes one every 100 entries here.
     const body = JSON.stringify({ key: 'a2V5', value: 'dmFsdWU=' })
     const put = async (count: number): Promise<void> => {
       for (let at = 0; at < count; at++) {
@@ -215,7 +215,8 @@ describe.skipIf(!isPresent)('a real etcd as the other member', () => {
     ours.events.onSnapshot = async (_, chunks) => {
       for await (const chunk of chunks) bytes.push(chunk)
     }
-    // A higher term makes it forget how far we were; from then on we claim to have nothing.
+    // A higher term resets the leader's record of our progress; from then on we claim to have no
+    // entries.
     const highest = Math.max(...ours.events.delivered.map((one) => one.term))
     ours.events.onDeliver = (message) => {
       const answer = answerTo(message)

@@ -16,7 +16,7 @@ import { describeWith } from '../support/requirements.js'
 import { LightWriter } from '../support/scenarios/light-writer.js'
 import { until, untilReady } from '../support/until.js'
 
-/** The versions that a cluster of ours can go down to, one after the other. */
+/** The versions to which our cluster can be downgraded, in order. */
 const STEPS_DOWN = ['3.6', '3.5', '3.4']
 
 interface Place {
@@ -110,7 +110,7 @@ describeWith(
       }
       for (const turn of places.keys())
         await replace(turn, (at) => run('ours', at, `${kind}-${at.name}`))
-      // The version has gone up meanwhile, to that of ours, and older members would not start.
+      // The cluster version has risen to ours meanwhile, so older members would not start.
       for (const at of places) await isAt(API_VERSION, at)
       for (const step of STEPS_DOWN.slice(0, STEPS_DOWN.indexOf(to) + 1)) {
         const args = ['downgrade', 'enable', step]

@@ -12,14 +12,14 @@ import type { MemberKind, MemberProcess } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 import { until } from '../support/until.js'
 
-/** v2 keys go along with a snapshot where there are any: etcd 3.6 and later have none. */
+/** A snapshot includes v2 keys if there are any; etcd 3.6 and later have none. */
 const ENVIRONMENTS: Partial<Record<MemberKind, Readonly<Record<string, string>>>> = {
   ours: { ETCD_SNAPSHOT_CATCHUP_ENTRIES: '10', ETCD_ENABLE_V2: 'true' },
   etcd: { ETCD_ENABLE_V2: 'true' },
   'etcd-3.5': { ETCD_ENABLE_V2: 'true' },
 }
 
-/** Puts so many entries into the log, many at once. */
+/** Appends `count` entries to the Raft log, with many writes in flight. */
 async function write(at: MemberProcess, count: number): Promise<void> {
   const client = new V3Client(at.clientUrl)
   const writers = Array.from({ length: 50 }, async (_, writer) => {
@@ -76,7 +76,7 @@ describeWith(
         'attached keys([leased])',
       )
       expect(await current.ctl(['user', 'get', 'ann'], { at: last })).toBe('User: ann\nRoles: r')
-      // It goes on as a member: after a restart, and as one of the quorum.
+      // It keeps working after a restart, and as part of the quorum.
       await last.restart()
       await current.healthy(60_000)
       await current.ctl(['put', 'after', 'the snapshot'], { at: last })

@@ -17,7 +17,7 @@ import { pause, until, untilReady } from '../support/until.js'
 
 const SEED = testSeed()
 const NAMES = ['a', 'b', 'late'] as const
-/** More than the log keeps behind its snapshots, so that the late member gets one. */
+/** More entries than the Raft log retains, so that the late member needs a snapshot. */
 const KEYS = 1200
 const AT_ONCE = 300
 const DIALS = 50
