@@ -50,7 +50,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'dnsmasq', 'unshare', 'ip'], 'discove
     await network.destroy()
   })
 
-  /** A member inside that advertises this host and port to its peers. */
+  /** Starts a member in the namespace that advertises this host and port to its peers. */
   function start(
     kind: MemberKind,
     peer: Readonly<{ scheme: 'http' | 'https'; host: string; port: number }>,
@@ -143,7 +143,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'dnsmasq', 'unshare', 'ip'], 'discove
     await stopAll(members)
   })
 
-  /** What a member of each kind that cannot start logs about DNS. */
+  /** The DNS log lines of a member of each kind that fails to start. */
   async function refusals(
     peer: Readonly<{ scheme: 'http' | 'https'; host: string; port: number }>,
     flags: readonly string[],
@@ -176,7 +176,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'dnsmasq', 'unshare', 'ip'], 'discove
       'cannot find local etcd member \\"NAME\\" in SRV records'.replaceAll('\\', ''),
     )
     const asked = (lines: LogLine[]) => lines.filter(({ msg }) => msg.endsWith('SRV'))
-    // The records come in an order of chance, and etcd numbers them as they come.
+    // The records arrive in random order, and etcd numbers them in that order.
     const sorted = (lines: LogLine[]) =>
       JSON.parse(JSON.stringify(asked(lines)).replace(/\d=(https:[^"]*:\d+)/g, 'N=$1')).map(
         (line: Record<string, unknown>) => ({

@@ -62,7 +62,7 @@ describeWith(['daemon', 'etcd', 'etcd-discovery'], 'a discovery service', () => 
     service.kill('SIGTERM')
     const lost = 'error while waiting for peers'
     await until('it has lost the service', () => linesOf(first.log(), [lost]).length > 0)
-    // It hangs up before it gives its ports and its data back.
+    // It closes its connections before it releases its ports and its data.
     await endingOf(service)
     run(command)
     await until('the service is back', async () => (await fetch(`${url}/_config/size`)).ok)
@@ -84,7 +84,7 @@ describeWith(['daemon', 'etcd', 'etcd-discovery'], 'a discovery service', () => 
       ...['--host', `https://${address}`, '--cert-file', certFile, '--key-file', keyFile],
     ])
     for (const kind of ['ours', 'etcd'] as const) {
-      // The token is made on the cluster itself: this process does not trust the authority.
+      // The token is created directly on the cluster, because this process does not trust the CA.
       const token = kind === 'ours' ? 'a'.repeat(32) : 'b'.repeat(32)
       const size = `${cluster}/v2/keys/_etcd/registry/${token}/_config/size`
       await fetch(size, { method: 'PUT', body: new URLSearchParams({ value: '1' }) })

@@ -31,7 +31,10 @@ const MESSAGES = [
   'discovery failed',
 ]
 
-/** The cluster as this member lists it; the name of the member that was ready last may still be on its way. */
+/**
+ * Waits for this member's list, because the name of the last member to become ready may still be
+ * missing.
+ */
 const expectListed = ({ name: own, options }: MemberProcess, expected: string[]) =>
   until(`${own} lists all`, async () => {
     const answer = await (await fetch(`${options.peerUrl}/members`)).json()
@@ -67,7 +70,7 @@ describeWith(['daemon', 'etcd'], 'v2 discovery', () => {
     return makeToken(serviceOf(kind), `token${tokens}`, size)
   }
 
-  /** What a member logs about discovery until `isDone`, which looks at the lines so far. */
+  /** A member's discovery log lines, up to the moment when `isDone` is true of them. */
   async function told(
     kind: MemberKind,
     flags: readonly string[],
@@ -82,7 +85,7 @@ describeWith(['daemon', 'etcd'], 'v2 discovery', () => {
     return common(lines, member)
   }
 
-  /** etcd's lines and ours, each with its own token where `flags` makes one. */
+  /** Compares etcd's log lines with ours; each gets its own token if `flags` creates one. */
   async function expectSame(
     flags: () => Promise<readonly string[]> | readonly string[],
     isDone: (lines: readonly LogLine[], member: MemberProcess) => boolean,
@@ -112,7 +115,7 @@ describeWith(['daemon', 'etcd'], 'v2 discovery', () => {
     const expected = members.map(({ name, options }) => `${name}=${options.peerUrl}`).sort()
     for (const member of members) await expectListed(member, expected)
 
-    // One more is kept out; the members go on with the service's data gone from their flags.
+    // A surplus member is rejected, and existing members restart without the discovery flags.
     const late = await company.start('ours', flags)
     expect((await late.ended()).code).toBe(1)
     expect(late.log()).toContain('failed to join discovery cluster (discovery: cluster is full)')

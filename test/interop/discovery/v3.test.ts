@@ -17,7 +17,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'v3 discovery', () => {
   const company = new Company('discovery-v3')
   const services = new Map<MemberKind, MemberProcess>()
 
-  /** A member on its own that others keep their tokens on. */
+  /** Starts a single member that serves as the discovery service. */
   async function startService(kind: MemberKind): Promise<MemberProcess> {
     const port = await freePort()
     const peerUrl = `http://127.0.0.1:${port}`
@@ -39,7 +39,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'v3 discovery', () => {
   })
   afterAll(() => company.destroy())
 
-  /** Starts a member that cannot join; its last error about it. */
+  /** Starts a member that cannot join, and returns its last discovery error. */
   async function refusal(flags: readonly string[]): Promise<unknown> {
     const member = await company.start('ours', flags)
     expect((await member.ended()).code).toBe(1)
@@ -53,7 +53,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'v3 discovery', () => {
   ] as const)('a service of kind %s bootstraps %i members', async (on, size) => {
     await makeToken(on, 'meet', String(size))
     const members: MemberProcess[] = []
-    // One endpoint of the list leads nowhere: the other one serves.
+    // One endpoint in the list is unreachable, and the other one serves.
     const endpoints = `http://127.0.0.1:1,${services.get(on)?.clientUrl}`
     const flags = ['--discovery-token', 'meet', '--discovery-endpoints', endpoints]
     for (let count = 0; count < size; count += 1) members.push(await company.start('ours', flags))
@@ -81,7 +81,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'v3 discovery', () => {
     expect(await refusal(flags)).toBe(
       'failed to join discovery cluster (discovery: cluster is full)',
     )
-    // With data the service is not asked again.
+    // A member with data does not contact the service again.
     const [first] = members
     if (first === undefined) throw new Error('no member')
     await first.kill()
@@ -113,7 +113,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'v3 discovery', () => {
     await until('it waits', () => linesOf(member.log(), [waits]).length > 0)
     const service = services.get(on)
     if (service === undefined) throw new Error('no service')
-    // Its watch goes on by itself.
+    // Its watch resumes automatically.
     await service.kill()
     service.start()
     await company.healthy([service])
@@ -125,7 +125,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'v3 discovery', () => {
   test('an unreachable service is retried after 2 s, then 4 s', async () => {
     const flags = [
       ...['--discovery-token', 't', '--discovery-endpoints', 'http://127.0.0.1:1'],
-      // The refusal must come before it, on a machine that stalls too.
+      // Connection refusal must come before this timeout, even on a machine that stalls.
       '--discovery-request-timeout=3s',
     ]
     const member = await company.start('ours', flags)
