@@ -7,7 +7,7 @@ import type { MemberKind } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 import { until } from '../support/until.js'
 
-/** What must be there, ids and addresses aside. */
+/** The messages that must appear, apart from ids and addresses. */
 const MESSAGES = [
   'starting an etcd server',
   'starting etcd server',
@@ -29,7 +29,7 @@ const MESSAGES = [
   'prober detected unhealthy status',
 ] as const
 
-/** What only one side has: a version of our own, and settings that etcd logs since 3.6. */
+/** Fields that only one side has: our own version, and settings that etcd logs from 3.6 on. */
 const DIFFERENT = [
   ...['etcd-server-version', 'local-address', 'feature-gates', 'max-learners', 'v2-deprecation'],
   ...['discovery-token', 'discovery-endpoints'],
@@ -74,7 +74,7 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl'], 'log lines', () => {
       })
       const [kept, killed] = cluster.members
       const has = (message: string) => () => shapesOf(kept?.log() ?? '').has(message) || undefined
-      // The refusal comes before the alarm.
+      // The write is rejected before the alarm is raised.
       await until('the alarm', has('alarm raised'))
       await fetch(`${cluster.endpoints[0]}/health`)
       await cluster.ctl(['compact', '3'])

@@ -23,7 +23,7 @@ function pipeIn(
   return { reader, writer: openSync(path, O_WRONLY) }
 }
 
-/** Writes until there is no room for another byte. */
+/** Writes until the pipe is full. */
 function fill(pipe: number): void {
   for (const size of [4096, 1]) {
     try {
@@ -85,7 +85,7 @@ describeWith(['daemon'], 'a member with a failing log output', () => {
       })
       const lines = text.split('\n').filter((line) => line.startsWith('{'))
       expect(lines.length).toBeGreaterThan(10)
-      // Who reads a log looks for the line in the source.
+      // Every line must name its call site, so that a reader can find it in the source.
       expect(
         lines.filter((line) => !/,"caller":"[\w-]+\/[\w-]+\.ts:\d+","msg":/.test(line)),
       ).toEqual([])

@@ -15,7 +15,7 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl'], 'traces', () => {
   })
   afterAll(() => collector.stop())
 
-  /** What the collector has of a session after the member has stopped. */
+  /** The spans that the collector has received once the member has stopped. */
   async function spansOf(kind: MemberKind): Promise<readonly CollectedSpan[]> {
     const before = collector.spans.length
     const flags = [
