@@ -43,7 +43,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'a leasing gRPC proxy', () => {
   }
   const ctl = (address: string, ...args: readonly string[]): Promise<string> =>
     mustEtcdctl({ endpoints: [address], args })
-  /** How many calls of the KV service the member has answered. */
+  /** The number of KV calls that the member has handled. */
   async function asked(): Promise<number> {
     const [url = ''] = cluster.endpoints
     const page = await (await fetch(`${url}/metrics`)).text()
@@ -51,7 +51,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'a leasing gRPC proxy', () => {
     return [...page.matchAll(pattern)].reduce((sum, [, count]) => sum + Number(count), 0)
   }
   const leaseKeys = (): Promise<string> => cluster.ctl(['get', PREFIX, '--prefix', '--keys-only'])
-  /** Reads until the key is held: a proxy has its lease a moment after its start. */
+  /** Reads until the proxy has leased the key; it gets its lease shortly after it starts. */
   async function held(address: string, key: string): Promise<void> {
     await until(`${key} is held`, async () => {
       await ctl(address, 'get', key)
@@ -129,7 +129,8 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'a leasing gRPC proxy', () => {
       clients.push(...all)
       const keys = ['x', 'y']
       await Promise.all(addresses.map((address) => ctl(address, 'put', `warm-${address}`, '')))
-      // Each owner keeps a key for two seconds after its return, so some are held and some are not.
+      // An owner waits two seconds before it reacquires a released key, so only some keys are
+      // leased.
       for (let round = 0; round < 24; round++) {
         const key = keys[round % keys.length] ?? ''
         const writer = all[round % all.length]

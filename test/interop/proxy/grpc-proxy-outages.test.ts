@@ -11,7 +11,7 @@ import { describeWith } from '../support/requirements.js'
 import { pause, until } from '../support/until.js'
 
 const CLIENTS = 10
-/** Writes beside each outage. */
+/** The pause between writes during each outage. */
 const PAUSE_MS = 20
 const END = 'the end'
 
@@ -65,7 +65,7 @@ for (const kind of sampled(['ours', 'etcd-3.7'])) {
         const write = async (client: SimpleClient): Promise<void> => {
           for (; !isOver; await pause(PAUSE_MS)) {
             written += 1
-            // What fails may be written all the same: the history says.
+            // A failed write may still have been applied; the history decides.
             await client.put(`load/${written % 7}`, String(written)).catch(() => undefined)
           }
         }

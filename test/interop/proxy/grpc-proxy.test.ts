@@ -19,7 +19,7 @@ import { until, untilReady } from '../support/until.js'
 const plain = (...lines: readonly string[]): readonly Step[] => lines.map((line) => ({ line }))
 const granted = /lease ([0-9a-f]{16}) granted/
 
-/** What differs by design: entries that a start writes, and the address that was asked. */
+/** Differences by design: entries written at startup, and the endpoint address. */
 const indexes = [
   [/("raft(?:Applied)?Index":)\d+/g, '$1<index>'],
   [/127\.0\.0\.1:\d+/g, '<address>'],
@@ -88,7 +88,7 @@ describeWith(['etcd', 'daemon'], 'the output of etcd grpc-proxy', () => {
       encoding: 'utf8',
       timeout: 20_000,
     })
-    // Flags came with 3.5 and later.
+    // 3.5 and later added flags.
     const usage = (text: string): string => text.replace(/^Flags:\n(?:\s{2,}.*\n)*/m, '')
     return { stdout: usage(stdout), stderr: usage(stderr), status }
   }
@@ -151,7 +151,7 @@ describeWith(['etcdctl', 'daemon'], 'a gRPC proxy of ours', () => {
         () => undefined,
       )
       watches.push(watch)
-      // The even ones begin later than the odd ones and see what comes after them.
+      // The even watches start later than the odd ones, and see only later events.
       if (at === 5) await cluster.ctl(['put', 'w', 'early'])
     }
     await until('all watches are there', () => createdCount === clients.length)

@@ -94,7 +94,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'etcd gateway', () => {
       const [, status] = await through(['endpoint', 'status', '-w', 'json'])
       seen.add(/"member_id":(\d+)/.exec(status?.stdout ?? '')?.[1] ?? '')
     }
-    // How many connections a command makes is the client's affair.
+    // The number of connections per command depends on the client.
     expect(seen.size).toBeGreaterThan(1)
   })
 

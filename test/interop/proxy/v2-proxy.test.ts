@@ -15,9 +15,12 @@ import { asToday } from '../support/redirects.js'
 import { describeWith } from '../support/requirements.js'
 import { until, untilReady } from '../support/until.js'
 
-/** Longer than a busy machine takes from one request to the next, which must find it left alone. */
+/**
+ * Longer than a busy machine takes between two requests; the second must find the member still
+ * skipped.
+ */
 const FAILURE_WAIT_MS = 5000
-/** Longer than the test: a refresh of the list while the member is down would leave none to be tried. */
+/** Longer than the test, because a refresh while the member is down would empty the list. */
 const REFRESH_INTERVAL_MS = 600_000
 
 interface Placed {
@@ -78,7 +81,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'the v2 proxy', () => {
     await cluster.destroy()
   })
 
-  /** What each proxy answers to the same request, in turn. */
+  /** Each proxy's response to the same request, one after the other. */
   async function both(path: string, init?: RequestInit): Promise<readonly Seen[]> {
     const seen: Seen[] = []
     for (const { url } of proxies.slice(0, 2)) seen.push(await ask(url, path, init))
