@@ -16,7 +16,10 @@ import { temporaryFolder } from '../support/cluster.js'
 import { ROOT } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 
-/** How many files of the bundle in this folder a start loads, and how many of them in their compiled form. */
+/**
+ * How many files of the bundle in this directory a start loads, and how many of them from the code
+ * cache.
+ */
 function loaded(root: string, before = ''): string {
   const script = `${before}
     const { scripts, cached } = require('${root}/bin/load-bundle.js').loadBundle()
@@ -25,7 +28,7 @@ function loaded(root: string, before = ''): string {
   return stdout === '' ? stderr : stdout
 }
 
-/** Keeps the compiled form of what a start loads. */
+/** Writes the code cache for the files that a start loads. */
 function keepCompiled(root: string, between = ''): void {
   const script = `const { keepCompiled, loadBundle } = require('${root}/bin/load-bundle.js')
     const program = loadBundle().exports
@@ -34,7 +37,7 @@ function keepCompiled(root: string, between = ''): void {
   spawnSync(process.execPath, ['-e', script])
 }
 
-/** A copy of the launcher with a small bundle of its own, whose compiled form is kept. */
+/** A copy of the launcher with a small bundle and its code cache. */
 function smallProgram(folder: string): string {
   cpSync(join(ROOT, 'bin'), join(folder, 'bin'), { recursive: true })
   const bundle = join(folder, 'dist', 'bundle')
@@ -52,7 +55,7 @@ describeWith(['daemon'], 'the V8 code cache', () => {
   afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
   test('is used for every file of the bundle', () => {
-    // A member that another test killed at its start has left none.
+    // A member that another test killed at startup may have invalidated the cache.
     keepCompiled(ROOT, 'program.optimizeEarly()')
     const [taken, all] = loaded(ROOT).split(' of ')
     expect(Number(all)).toBeGreaterThan(0)
@@ -85,7 +88,7 @@ describeWith(['daemon'], 'the V8 code cache', () => {
   test('is not generated if it cannot be stored', () => {
     const compiled = smallProgram(folder)
     rmSync(compiled, { recursive: true })
-    // A file in place of the folder stops root too.
+    // A file in place of the directory also blocks root.
     writeFileSync(compiled, '')
     const made = join(folder, 'made')
     const noting = `require('node:vm').Script.prototype.createCachedData = () =>
@@ -133,7 +136,9 @@ describeWith(['daemon'], 'the V8 code cache', () => {
 })
 
 describeWith(['daemon'], 'the bundled LevelDB wrapper', () => {
-  /** What a member loads of the installed package of the store, when that says it has this version. */
+  /**
+   * The files that a member loads from the installed LevelDB package if it reports this version.
+   */
   function loadedOfStore(version: string): string {
     const script = `const about = require('classic-level/package.json')
       about.version = ${version}

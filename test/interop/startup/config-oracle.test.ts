@@ -30,7 +30,7 @@ interface Ending {
   readonly exitCode: number | null
 }
 
-/** What etcd said: the error field of a log line, or the first line. */
+/** etcd's error: the error field of a log line, or else the first line. */
 function textOf(stderr: string): string {
   const line = /^\{.*"error":.*$/m.exec(stderr)?.[0]
   return line === undefined ? stderr.split('\n', 1).join('') : (JSON.parse(line) as Failure).error
@@ -168,7 +168,7 @@ const files: readonly string[] = [
   '- a',
 ]
 
-/** Wrong only at the start, after the listeners are open. */
+/** These fail only at startup, after the listeners are open. */
 const starts: readonly (readonly string[])[] = [
   ['--auto-compaction-retention=x'],
   ['--auto-compaction-retention=-1'],

@@ -51,7 +51,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'a start that fails', () 
       killSignal: 'SIGKILL',
     })
     const lines = stderr.split('\n').filter((line) => /^\{.*"(?:fatal|panic)"/.test(line))
-    // What helps is said by ours only.
+    // Only our server logs a hint.
     const { ts, caller, stacktrace, hint, ...last } = JSON.parse(lines.at(-1) ?? '{}')
     return { code: status, last }
   }
@@ -129,7 +129,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'a start that fails', () 
       const [theirs, ours] = [end('etcd', flags), end('ours', flags)]
       expect(ours.code).toBe(theirs.code)
       const { error } = theirs.last as { readonly error: string }
-      // Here the last line also says what each URL answered.
+      // Our last line also has each URL's response.
       expect(ours.last).toMatchObject({ error: expect.stringContaining(`${error} (http://`) })
     } finally {
       await cluster.destroy()

@@ -8,7 +8,7 @@ import { GO_READS } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 import { documents } from '../support/yaml-documents.js'
 
-/** Forms that no one writes on purpose, or that have only one meaning and are accepted here. */
+/** Forms that nobody writes on purpose, or that are unambiguous and accepted here. */
 const OTHERWISE: readonly string[] = [
   'a: [-]',
   'a: [:a]',

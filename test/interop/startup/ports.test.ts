@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { freePort, reservationOf } from '../support/ports.js'
 
-/** Prints what comes of reserving the port that is named. */
+/** Prints the result of reserving the given port. */
 const ASK = `
   const server = require('node:net').createServer()
   server.once('error', ({ code }) => console.log(code))

@@ -84,7 +84,7 @@ for (const [name, command, needs] of [
         expect(await mustEtcdctl({ endpoints: [second], args: read })).toBe('bar')
         children = descendants(foreman.pid ?? 0)
         expect(children.length).toBeGreaterThanOrEqual(3)
-        /* As Ctrl-C does: to foreman, the shells between, and the members. */
+        /** Like Ctrl-C, signals foreman, the intermediate shells and the members. */
         process.kill(-(foreman.pid ?? 0), 'SIGINT')
         await endingOf(foreman)
         await until('no member left', () => !children.some(isAlive))
