@@ -68,7 +68,7 @@ describeWith(['daemon'], 'a member that archives its log', () => {
     await member.stop()
     const names = readdirSync(backups)
     expect(names.filter((name) => name.endsWith('.part'))).toEqual([])
-    // No crash has cut the log in two.
+    // No crash has split the WAL archive into two chains.
     expect(new Set(groupBackupFiles(names).logs.map(({ chain }) => chain)).size).toBe(1)
     for (const at of [2, 3, 7, 11].map((part) => Math.floor((revision * part) / 11))) {
       const dataDir = join(of.folder, `at-${at}`)

@@ -16,7 +16,7 @@ import { testSeed } from '../../support/test-seed.mjs'
 import { describeWith, placeOf } from '../support/requirements.js'
 
 const STORES = Number(process.env.BOLT_STORES ?? 20)
-/** Of one store, also where the machine has other work. */
+/** The time allowed per store, even on a busy machine. */
 const PATIENCE_MS = 2000
 
 /** Values that fit many to a page, one to a page, or need several. */

@@ -14,7 +14,7 @@ import { describeWith } from '../support/requirements.js'
 import { until, untilReady } from '../support/until.js'
 
 const KEYS = 30
-/** Low, so that the log goes on from a snapshot. */
+/** Low, so that the Raft log starts at a snapshot. */
 const SNAPSHOT_COUNT = '20'
 
 interface Tree {
@@ -73,7 +73,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
     ...['--initial-cluster', initial, '--initial-cluster-state', state],
   ]
 
-  /** A member of its own cluster with v2 keys, a directory among them, before and after a snapshot. */
+  /** A single-member cluster with v2 keys and a directory, written before and after a snapshot. */
   async function begun(kind: MemberKind, cutsLog = true): Promise<MemberProcess> {
     folder = temporaryFolder('disaster')
     const member = await plan(kind, 'first')
@@ -99,7 +99,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
     return member
   }
 
-  /** The address of the lost member is replaced, and the flag is dropped for the next start. */
+  /** Replaces the lost member's peer URL, and drops --force-new-cluster for the next start. */
   async function settled(member: MemberProcess, by: 'http' | 'etcdctl'): Promise<void> {
     const { peerUrl } = member.options
     const [line = ''] = (await ctl(member, '2', 'member', 'list')).split('\n')
@@ -165,7 +165,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
     expect(await v2Files(await restored(first))).toEqual(wanted)
   })
 
-  /** A Debian member with both kinds of keys and a lease, stopped; and what it held. */
+  /** A stopped Debian member with v2 keys, v3 keys and a lease, and its content. */
   async function debian(options = { cutsLog: true }): Promise<{
     first: MemberProcess
     held: Readonly<Record<string, string>>

@@ -55,7 +55,7 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl-3.5'], 'etcdutl export', ()
     await fetch(`${member.clientUrl}/v2/keys/old/${from}`, { method: 'PUT', body })
   }
 
-  /** All that must be the same with both programs; the ends of leases count down. */
+  /** Everything that must be equal with both programs, which excludes remaining lease TTLs. */
   async function everything(member: MemberProcess): Promise<readonly string[]> {
     const v2 = await fetch(`${member.clientUrl}/v2/keys/old?recursive=true&sorted=true`)
     return [

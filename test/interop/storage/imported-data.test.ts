@@ -76,7 +76,7 @@ function compare(version: Version): void {
     await expectAll(ours, lease)
   })
 
-  /** Has etcdutl make a data directory of a backup, for a member at this place. */
+  /** Restores a backup with etcdutl, for a member at this address. */
   function restore(file: string, own: string, at: Place): void {
     const into = ['--data-dir', join(folder, own, 'data'), '--name', 'n']
     const urls = ['--initial-cluster', `n=${at.peerUrl}`]

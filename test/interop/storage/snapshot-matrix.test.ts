@@ -27,21 +27,24 @@ const SERVERS: Readonly<Record<Version, MemberKind>> = {
   ours: 'ours',
 }
 const OUR_ETCDUTL = [process.execPath, join(ROOT, 'bin/etcdutl')] as const
-/** What saves. */
+/** The program that saves a snapshot. */
 const clientOf = (version: Version): string =>
   version === 'ours'
     ? join(ROOT, 'bin/etcdctl')
     : onPath(version === '3.4' ? 'etcdctl' : `etcdctl-${version}`)
-/** What reads and restores: etcdctl itself in 3.4. */
+/** The program that inspects and restores a snapshot; in 3.4 that is etcdctl. */
 const toolOf = (version: Version): readonly string[] => {
   if (version === 'ours') return OUR_ETCDUTL
   return [onPath(version === '3.4' ? 'etcdctl' : `etcdutl-${version}`)]
 }
 
-/** Keys that are there, as 3.6 and later count them; before, entries of all buckets count. */
+/**
+ * The number of live keys, as 3.6 and later count them; earlier versions count the entries of all
+ * buckets.
+ */
 const LIVE_KEYS = 19
 const countsLiveKeys = (version: Version): boolean => version !== '3.4' && version !== '3.5'
-/** What our files say of themselves. */
+/** The storage version in our files. */
 const OUR_STORAGE_VERSION = SERVER_VERSION.replace(/\d+$/, '0')
 
 describeWith(
@@ -93,7 +96,7 @@ describeWith(
       const text = await mustEtcdctl({ endpoints: [member.clientUrl], args })
       return JSON.parse(text)[0].HashKV.hash
     }
-    /** The same of a file, with no member running. */
+    /** The same hash of a file, without a running member. */
     const hashOfFile = async (file: string): Promise<number> =>
       JSON.parse(await run([...OUR_ETCDUTL, 'hashkv', file, '-w', 'json'])).hash
 
@@ -108,7 +111,7 @@ describeWith(
       await ctl('user', 'add', 'ann:secret')
     }
 
-    /** What every tool says of one content. */
+    /** The snapshot status that one tool reports for one server's data. */
     async function statusOf(of: Version, by: Version, file: string): Promise<string> {
       const text = await run([...toolOf(by), 'snapshot', 'status', file, '-w', 'json'])
       const { hash, revision, totalKey, version } = JSON.parse(text)
@@ -118,7 +121,7 @@ describeWith(
       return `${hash} at ${revision}`
     }
 
-    /** Starts a member on what was restored, of the kind that the data came from. */
+    /** Starts a member of the data's original kind on the restored directory. */
     async function goesOn(version: Version, own: string, peerUrl: string): Promise<void> {
       const member = await start(SERVERS[version], own, peerUrl)
       expect(await hashOf(member), own).toBe(hashes.get(version))
@@ -160,7 +163,7 @@ describeWith(
             const urls = ['--initial-advertise-peer-urls', peerUrl]
             await run([...toolOf(by), 'snapshot', 'restore', file, ...to, ...urls])
             expect(await hashOfFile(join(data, 'member/snap/db')), own).toBe(hash)
-            // Each tool's work once in all.
+            // A member starts on each tool's result once.
             if (IS_LONG || saved === turn) await goesOn(version, own, peerUrl)
           }
         }

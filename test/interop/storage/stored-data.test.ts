@@ -18,7 +18,7 @@ import { untilReady } from '../support/until.js'
 
 const golden = join(ROOT, 'test/golden/stored-data')
 const LEASE = '1234abcd'
-/** The revision that is compacted; reads below it are refused. */
+/** The compacted revision; reads below it are rejected. */
 const COMPACTED = 20
 /** Small segments, so that a directory has sealed ones with deleted rows. */
 const environment = { ETCD_TEST_SEGMENT_BYTES: '500' }
@@ -40,7 +40,7 @@ async function startMember(folder: string, flags: readonly string[] = []): Promi
 const ctl = (member: MemberProcess, ...args: readonly string[]): Promise<string> =>
   mustEtcdctl({ endpoints: [member.clientUrl], args })
 
-/** Who asks where the v3 API has users; 0.1.0 had none. */
+/** The credentials for v3 authentication, which 0.1.0 did not have. */
 const AS_ROOT = ['--user', 'root:root']
 
 /** A learner that never starts, and users of the v3 API, of whom one may read some keys. */
@@ -54,7 +54,7 @@ async function addLearnerAndUsers(member: MemberProcess): Promise<void> {
   await ctl(member, 'auth', 'enable')
 }
 
-/** What ann may and may not, and that no one is let in without a name. */
+/** Checks ann's permissions, and that anonymous requests are rejected. */
 async function rightsOf(member: MemberProcess): Promise<unknown> {
   const tell = (...args: readonly string[]) =>
     ctl(member, ...args).catch((error) => /etcdserver: [\w ]+/.exec(String(error))?.[0])

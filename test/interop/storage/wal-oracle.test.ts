@@ -228,7 +228,7 @@ describe.skipIf(!isPresent)('etcd on this machine', () => {
     const from = { index: logIndex(40), term: term(1) }
     const contents = readWal({ disk: nodeDisk, directory, from })
     expect(contents.isSnapshotFound).toBe(true)
-    // Requests of the v3 API are dropped from a backup, and those behind move down.
+    // A backup drops v3 requests, and renumbers the later entries.
     expect(contents.hardState).toMatchObject({ term: 1, commit: 40 })
     expect(contents.entries).toEqual([])
   })
@@ -271,7 +271,7 @@ function putKey(bytes: Uint8Array): Uint8Array | undefined {
   }
 }
 
-/** The least that a v2 store's JSON holds for a cluster of one. */
+/** The minimal v2 store JSON of a single-member cluster. */
 function v2Store(id: bigint, peerPort: number): string {
   const at = '0001-01-01T00:00:00Z'
   const node = (path: string, value: string, children: Record<string, unknown> | null) => ({
