@@ -23,7 +23,7 @@ function validity(): { notBefore: Date; notAfter: Date } {
   return { notBefore: new Date(Date.now() - DAY_MS), notAfter: new Date(Date.now() + DAY_MS) }
 }
 
-/** A certificate authority in a folder: one CA, and certificates signed by it, for 127.0.0.1. */
+/** A CA in a directory, which issues certificates for 127.0.0.1. */
 export class Authority {
   readonly caFile: string
   readonly #folder: string
@@ -57,8 +57,8 @@ export class Authority {
   }
 
   /**
-   * For servers and clients alike, with 127.0.0.1 as IP SAN, or `dnsName` as the only name; written to `name`.pem,
-   * over what is there.
+   * Issues a server and client certificate with 127.0.0.1 as IP SAN, or `dnsName` as its only name.
+   * Overwrites `name`.pem.
    */
   async issue(name: string, commonName = name, dnsName?: string): Promise<CertificateFiles> {
     const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])

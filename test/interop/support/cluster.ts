@@ -25,11 +25,11 @@ export interface ListedMember {
 }
 
 type Flags = readonly string[]
-/** Changes how a member is to be started, before it is for the first time. */
+/** Changes a member's options before its first start. */
 export type Adapt = (options: MemberOptions) => Promise<MemberOptions>
 type Rest = Omit<EtcdctlOptions, 'endpoints' | 'args'> & Readonly<{ at?: MemberProcess }>
 
-/** A folder of its own under .tmp/interop. */
+/** Creates a new directory under .tmp/interop. */
 export function temporaryFolder(name: string): string {
   const base = join(ROOT, '.tmp/interop')
   mkdirSync(base, { recursive: true })
@@ -37,8 +37,8 @@ export function temporaryFolder(name: string): string {
 }
 
 /**
- * Asks again until it is done. What timed out, as without a leader, may be done all the same: then, and only then,
- * `alreadyDone` is as good as a success.
+ * Retries until the change succeeds. An attempt that timed out may still have been applied; only
+ * after a timeout does the error `alreadyDone` count as success.
  */
 async function changeMembers(options: EtcdctlOptions, alreadyDone: string): Promise<void> {
   let isAskedBefore = false
@@ -64,7 +64,7 @@ export class Cluster {
   readonly #flags: Flags
   readonly #token: string
   readonly #scheme: 'http' | 'https'
-  /** Refuse most calls, so a client is not pointed at them unless a test does. */
+  /** Learners reject most calls, so clients use them only if a test asks for it. */
   readonly #learners = new Set<MemberProcess>()
   readonly #adapt: Adapt
   #named = 0
@@ -79,7 +79,7 @@ export class Cluster {
     this.#token = options.name
   }
 
-  /** A new cluster of these kinds, started, healthy, and of a version. */
+  /** Starts a cluster of these kinds, and waits until it is healthy and has a cluster version. */
   static async start(
     options: Readonly<{
       name: string
@@ -143,7 +143,7 @@ export class Cluster {
     return this.#startFlags(this.initialCluster(), 'existing')
   }
 
-  /** Of the running voters. */
+  /** The client URLs of the running voters. */
   get endpoints(): readonly string[] {
     return this.members
       .filter((member) => member.isRunning && !this.#learners.has(member))
@@ -161,7 +161,7 @@ export class Cluster {
     return mustEtcdctl({ ...rest, endpoints: this.#endpointsOf(rest), args })
   }
 
-  /** etcdctl on all running members, or on `at`, whatever comes of it. */
+  /** Runs etcdctl on all running members, or on `at`, and does not throw on failure. */
   tryCtl(args: readonly string[], rest: Rest = {}): Promise<Output> {
     return etcdctl({ ...rest, endpoints: this.#endpointsOf(rest), args })
   }
@@ -170,7 +170,10 @@ export class Cluster {
     return at === undefined ? this.endpoints : [at.clientUrl]
   }
 
-  /** Resolves when every member that is not down by our doing commits. Throws at once when one ended by itself. */
+  /**
+   * Resolves when every member that the test has not stopped can commit. Throws at once if one has
+   * exited by itself.
+   */
   async healthy(withinMs = 60_000): Promise<void> {
     const wanted = this.members.filter((member) => member.isWanted && !this.#learners.has(member))
     const ended = await untilReady(
@@ -291,7 +294,7 @@ export class Cluster {
     await member.kill()
   }
 
-  /** `member add`, until it is there. */
+  /** Retries `member add` until the member is listed. */
   announce(
     name: string,
     peerUrl: string,
@@ -302,7 +305,7 @@ export class Cluster {
     return changeMembers({ endpoints, args }, 'Peer URLs already exists')
   }
 
-  /** `member remove`, until it is gone. */
+  /** Retries `member remove` until the member is gone. */
   strike(id: string, endpoints = this.endpoints): Promise<void> {
     return changeMembers({ endpoints, args: ['member', 'remove', id] }, 'member not found')
   }

@@ -9,8 +9,8 @@ import { buildEngine, openEngine } from '../../../src/store/backend/open-engine.
 import type { MemberProcess } from './member-process.js'
 
 /**
- * Puts another value of the same length into the store of a member that is down, below its checksums: what a bad
- * disk or a bug leaves behind when nothing notices.
+ * Replaces a value in a stopped member's backend with another of the same length and valid
+ * checksums, like undetected corruption from a disk or a bug.
  */
 export async function damageStore(
   member: MemberProcess,

@@ -11,7 +11,7 @@ export type LogLine = Readonly<Record<string, unknown>> & { readonly msg: string
 /** What differs from one run or version to the next. */
 const PASSING = ['ts', 'caller', 'stacktrace']
 
-/** The lines of a log whose message is among `messages`, without time and place. */
+/** The log lines whose message is among `messages`, without timestamp and call site. */
 export function linesOf(log: string, messages: readonly string[]): LogLine[] {
   const lines: LogLine[] = []
   for (const text of log.split('\n')) {
@@ -24,7 +24,7 @@ export function linesOf(log: string, messages: readonly string[]): LogLine[] {
   return lines
 }
 
-/** Members that find each other by the flags of `each`, and the folder they live in. */
+/** Members that discover each other, and their directory. */
 export class Company {
   readonly folder: string
   readonly members: MemberProcess[] = []
@@ -57,7 +57,7 @@ export class Company {
     return member
   }
 
-  /** Resolves when these members, or all, answer that they are healthy. */
+  /** Resolves when these members, or all, report that they are healthy. */
   async healthy(members: readonly MemberProcess[] = this.members): Promise<void> {
     for (const { clientUrl, name } of members) {
       await untilReady(`${name} healthy`, async () => {
@@ -72,7 +72,7 @@ export class Company {
   }
 }
 
-/** A member on its own that others keep their tokens on; resolves when it serves. */
+/** Starts a single member as a discovery service, and resolves when it serves. */
 export async function keysService(company: Company, kind: MemberKind): Promise<string> {
   const peerUrl = `http://127.0.0.1:${await freePort()}`
   const name = `service-${kind}`
@@ -82,7 +82,7 @@ export async function keysService(company: Company, kind: MemberKind): Promise<s
   return member.clientUrl
 }
 
-/** Makes a token for `size` members on a keys service; answers the URL for `--discovery`. */
+/** Creates a token for `size` members on a keys service, and returns the URL for `--discovery`. */
 export async function makeToken(service: string, token: string, size: string): Promise<string> {
   const url = `${service}/v2/keys/_etcd/registry/${token}`
   const answer = await fetch(`${url}/_config/size`, {

@@ -4,7 +4,7 @@ import { processTimeout } from './process-timeout.js'
 /** Debian's, 3.4; INTEROP_ETCDCTL puts another in its place. */
 const ETCDCTL = process.env.INTEROP_ETCDCTL ?? '/usr/bin/etcdctl'
 
-/** What a run of etcdctl left behind; `code` is null when it was ended by a signal. */
+/** The result of an etcdctl run; `code` is null if a signal ended it. */
 export interface Output {
   readonly stdout: string
   readonly stderr: string
@@ -25,10 +25,10 @@ export interface EtcdctlOptions {
   readonly timeoutMs?: number
 }
 
-/** What comes within this time after "enough" is still seen: one event too many must not go unnoticed. */
+/** Output is still collected for this long after `enough`, so that a surplus event is noticed. */
 const AFTERMATH_MS = 150
 
-/** What must succeed is not given up after etcdctl's two seconds to connect, and five to be answered. */
+/** Longer timeouts than etcdctl's defaults of 2 s to connect and 5 s for a response. */
 export const PATIENCE = ['--dial-timeout', '10s', '--command-timeout', '15s'] as const
 /** The client of API 2 gives up after 2 s (2.3: after 1): a busy machine may take longer. */
 export const V2_PATIENCE = ['--timeout', '10s', '--total-timeout', '15s'] as const
@@ -71,7 +71,10 @@ export function etcdctl(options: EtcdctlOptions): Promise<Output> {
   })
 }
 
-/** As `etcdctl`, but a failure throws with everything it said. Gives the standard output without the last newline. */
+/**
+ * Like `etcdctl`, but a failure throws with all output. Returns standard output without the last
+ * newline.
+ */
 export async function mustEtcdctl(options: EtcdctlOptions): Promise<string> {
   const args = [...(options.api === '2' ? [] : PATIENCE), ...options.args]
   const { stdout, stderr, code } = await etcdctl({ ...options, args })

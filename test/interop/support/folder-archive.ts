@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 
-/** One file; zeros at its end are not written down, as a log segment is mostly that. */
+/** One file, without its trailing zeros, which make up most of a WAL segment. */
 type Packed = Readonly<{ path: string; bytes: number; content: string }>
 
 const withoutZeros = (content: Buffer): Buffer => {
@@ -11,7 +11,7 @@ const withoutZeros = (content: Buffer): Buffer => {
   return content.subarray(0, end)
 }
 
-/** Keeps the files of a folder as one small file. */
+/** Packs the files of a directory into one small archive. */
 export function packFolder(folder: string, archive: string): void {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { endingOf, programOf, spawnLogged } from './member-process.js'
 import { untilReady } from './until.js'
 
-/** What may stand between clients and a member. */
+/** The kinds of proxy between clients and a member. */
 export type LoadProxyKind = 'nginx' | 'haproxy' | 'grpc-proxy'
 
 interface Route {
@@ -15,7 +15,10 @@ interface Route {
   readonly upstream: string
 }
 
-/** Both close a connection of their own accord after 1,000 requests or a minute: set so far that none is reached. */
+/**
+ * Both proxies close a connection after 1,000 requests or a minute by default, so these limits are
+ * raised.
+ */
 const NGINX = ({ folder, listenPort, upstream }: Route): string => `
 daemon off;
 pid ${folder}/nginx.pid;

@@ -20,7 +20,10 @@ export const freePlace = async (): Promise<Place> => ({
 export const serves = ({ clientUrl }: Place): Promise<boolean> =>
   untilReady(`${clientUrl} serves`, async () => (await fetch(`${clientUrl}/health`)).ok)
 
-/** Clusters of one member, for the tests of one `describe`: they end with the test, their folder with the last one. */
+/**
+ * Single-member clusters for one `describe`. Members stop after each test, and their directory is
+ * removed after the last.
+ */
 export function loneMembers(name: string, more: readonly string[] = []) {
   const folder = temporaryFolder(name)
   const members: MemberProcess[] = []
@@ -32,7 +35,10 @@ export function loneMembers(name: string, more: readonly string[] = []) {
   afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
   return {
     folder,
-    /** Starts one in the folder of this name: one on the data of another is started in the same one. */
+    /**
+     * Starts a member in the directory of this name; reuse the name to start on another member's
+     * data.
+     */
     start: async (kind: MemberKind, own: string, at: Place): Promise<MemberProcess> => {
       const flags = ['--initial-cluster', `n=${at.peerUrl}`, ...more]
       const member = new MemberProcess({ kind, name: 'n', folder: join(folder, own), ...at, flags })

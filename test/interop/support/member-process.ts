@@ -5,33 +5,36 @@ import { fileURLToPath } from 'node:url'
 import { recordExit } from './process-timeout.js'
 
 export const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
-/** The machine's etcd, 3.4; INTEROP_ETCD puts another in its place, to hold the whole suite against that version. */
+/**
+ * The installed etcd, 3.4. INTEROP_ETCD substitutes another, to compare the whole suite with that
+ * version.
+ */
 export const ETCD = process.env.INTEROP_ETCD ?? '/usr/bin/etcd'
 export const DAEMON_BUILT = join(ROOT, 'dist/bundle/etcd.cjs')
 
 /**
- * The command that starts a member of ours. INTEROP_OURS puts another program in its place: with
- * `INTEROP_OURS=/usr/bin/etcd` the suite runs on the real thing alone, which is how its expectations are checked.
+ * The command that starts our member. INTEROP_OURS substitutes another program: with
+ * `INTEROP_OURS=/usr/bin/etcd` the suite runs on etcd alone, which verifies its expectations.
  */
 export const OURS: readonly [string, ...string[]] =
   process.env.INTEROP_OURS === undefined
     ? [process.execPath, join(ROOT, 'bin/etcd')]
     : [process.env.INTEROP_OURS]
 
-/** The environment in which a member of ours sees eight processors. */
+/** The environment in which our member sees eight CPU cores. */
 export const MANY_PROCESSORS = {
   NODE_OPTIONS: `--require ${JSON.stringify(join(ROOT, 'test/interop/support/many-processors.cjs'))}`,
 }
 
 /**
- * INTEROP_CLIENT_THREADS=2 has members of ours serve their clients in so many threads, and `on-demand` as by default on a
- * large machine. Programs of others pass over the variables that say so.
+ * INTEROP_CLIENT_THREADS=2 gives our members that many client threads, and `on-demand` the default
+ * of a large machine. Other programs ignore these variables.
  */
 const THREADS = process.env.INTEROP_CLIENT_THREADS
 const fixedThreads = THREADS === undefined ? {} : { ETCD_CLIENT_THREADS: THREADS }
 const threadsEnvironment = THREADS === 'on-demand' ? MANY_PROCESSORS : fixedThreads
 
-/** Where a program lies on the path; '' when it is not there. */
+/** The path of a program on PATH; '' if it is not found. */
 export function onPath(name: string): string {
   const folders = (process.env.PATH ?? '').split(':')
   return folders.map((folder) => join(folder, name)).find((path) => existsSync(path)) ?? ''
@@ -93,7 +96,7 @@ export interface MemberOptions {
   readonly folder: string
   readonly clientUrl: string
   readonly peerUrl: string
-  /** Where it listens for peers, when `peerUrl`, which it advertises, leads there through something else. */
+  /** The peer listen URL, if the advertised `peerUrl` goes through a relay. */
   readonly listenPeerUrl?: string
   /** Everything on the command line besides name, data-dir and the four URL flags. */
   readonly flags: readonly string[]
@@ -101,9 +104,9 @@ export interface MemberOptions {
   readonly constantFlags?: readonly string[]
   /** The path of a program to run instead of the one that `kind` names. */
   readonly program?: string
-  /** Beside PATH and HOME. */
+  /** In addition to PATH and HOME. */
   readonly environment?: Readonly<Record<string, string>>
-  /** A command that runs the program in other surroundings, such as `env NAME=value`. */
+  /** A wrapper command for the program, such as `env NAME=value`. */
   readonly within?: readonly string[]
 }
 
@@ -147,7 +150,7 @@ export function spawnLogged(
   return child
 }
 
-/** The end of a process that was started; at once when it has ended already. */
+/** Resolves when a started process has exited; at once if it already has. */
 export function endingOf(child: ChildProcess): Promise<Ending> {
   const now = (): Ending => ({ code: child.exitCode, signal: child.signalCode })
   if (child.exitCode !== null || child.signalCode !== null) return Promise.resolve(now())
@@ -186,7 +189,7 @@ export class MemberProcess {
     return child !== undefined && child.exitCode === null && child.signalCode === null
   }
 
-  /** Was started and not ended by us: when it does not run, it ended by itself. */
+  /** Whether the member should be running. If it is not, it exited by itself. */
   get isWanted(): boolean {
     return this.#isWanted
   }
@@ -231,7 +234,7 @@ export class MemberProcess {
     return endingOf(child)
   }
 
-  /** SIGKILL: the member flushes nothing and closes no connection in order. */
+  /** SIGKILL: the member flushes nothing and closes no connection gracefully. */
   async kill(): Promise<void> {
     this.#isWanted = false
     if (!this.isRunning) return

@@ -86,7 +86,7 @@ export class NetworkNamespace {
     return (found?.addr_info ?? []).map(({ local }) => local)
   }
 
-  /** The namespace and its interfaces go with the last process in it. */
+  /** The namespace and its interfaces are removed with its last process. */
   destroy(): void {
     this.#holder.removeAllListeners('exit')
     this.#holder.kill('SIGKILL')

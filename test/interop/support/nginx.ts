@@ -23,7 +23,8 @@ export async function startNginx(
   const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (name) => `${name}_temp_path ${folder}/${name};`,
   )
-  // Started by root it would read files as another user, who may not see the folder.
+  // When started by root, nginx would read files as another user, who may not have access to the
+  // directory.
   const user = process.getuid?.() === 0 ? 'user root;' : ''
   const file = join(folder, 'nginx.conf')
   writeFileSync(

@@ -20,10 +20,10 @@ unique_subject = no
 commonName = supplied
 `
 const EC_KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes']
-/** Unlike those of what it issues, which begin at 1. */
+/** Distinct from the serial numbers that it issues, which start at 1. */
 const OWN_SERIAL = '0xAA'
 
-/** A certificate authority as operators have one: openssl's, in a folder of its own, with a revocation list. */
+/** An openssl CA with a CRL, in its own directory, as operators run one. */
 export class OpensslAuthority {
   readonly folder: string
   readonly caFile: string
@@ -65,7 +65,7 @@ export class OpensslAuthority {
     this.#ca('-revoke', `${name}.pem`)
   }
 
-  /** The list of what is revoked by now, over what is in this file. */
+  /** Overwrites this file with the current CRL. */
   writeList(file: string, form: 'DER' | 'PEM' = 'DER'): void {
     this.#ca('-gencrl', '-out', 'list.pem')
     this.#run('crl', '-in', 'list.pem', '-outform', form, '-out', file)

@@ -9,7 +9,7 @@ export function plainJson(text: string): string {
       .replace('proto:\u00a0', 'proto: ')
       .replace(/,"error":"(?:[^"\\]|\\.)*"\}$/, '}')
       .replace(/,"grpc_code".*"http_status":"[^"]*"/, '')
-      // In streams it escapes what could be HTML.
+      // In streams, etcd escapes HTML characters.
       .replace(/\\u(003c|003e|0026|2028|2029)/g, (_all, hex) =>
         String.fromCharCode(Number.parseInt(hex, 16)),
       )

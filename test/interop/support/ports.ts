@@ -1,19 +1,21 @@
 import { createServer, type Server } from 'node:net'
 
 /**
- * Ports are taken below the system's ephemeral range (from 32768), so that no outgoing connection sits on the port
- * of a member that is down for a moment. The start differs by process: runs side by side rarely meet.
+ * Ports are below the ephemeral range (from 32768), so that no outgoing connection takes the port
+ * of a stopped member. The first port depends on the process, so that concurrent runs rarely
+ * collide.
  */
 const FIRST_PORT = 20_000
 const PORT_COUNT = 12_000
 let next = (process.pid * 61) % PORT_COUNT
 
-/** What this process has handed out: kept as long as it lives. */
+/** The reservations of this process, held until it exits. */
 const reservations: Server[] = []
 
 /**
- * The name under which a port is reserved, in Linux's abstract namespace of sockets: it ends with its process, and
- * holds for all processes that share the network. Elsewhere ports are not reserved.
+ * The name that reserves a port, in Linux's abstract socket namespace. It is released when its
+ * process exits, and applies to all processes in the network namespace. Other platforms do not
+ * reserve ports.
  */
 export const reservationOf = (port: number): string => `\0etcd-test-port-${port}`
 
@@ -36,8 +38,8 @@ async function isFree(port: number): Promise<boolean> {
 }
 
 /**
- * A port whose owner is down looks free. If another test took it, its clients would be served by that owner when it is
- * back, and these would write into a store that is not theirs.
+ * The port of a stopped member looks free. If another test took it, that test's clients could reach
+ * the restarted member and write into its store.
  */
 async function maybeReserve(port: number): Promise<boolean> {
   if (process.platform !== 'linux') return true
@@ -49,8 +51,8 @@ async function maybeReserve(port: number): Promise<boolean> {
 }
 
 /**
- * A port of 127.0.0.1 that no socket listens on, and that neither this process has handed out lately nor any other that
- * still runs.
+ * A free loopback port that neither this process nor another running test process has allocated
+ * recently.
  */
 export async function freePort(): Promise<number> {
   for (let tried = 0; tried < PORT_COUNT; tried += 1) {

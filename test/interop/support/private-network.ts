@@ -8,7 +8,7 @@ import { untilReady } from './until.js'
 
 const run = promisify(execFile)
 
-/** A network of its own with nothing but loopback, and a DNS server that everything inside asks. */
+/** A network namespace with only loopback, and a DNS server as its only resolver. */
 export class PrivateNetwork {
   readonly #server: ChildProcess
 
@@ -41,7 +41,7 @@ export class PrivateNetwork {
     return network
   }
 
-  /** What to put in front of a command so that it runs inside. */
+  /** The command prefix that runs a program inside the namespace. */
   get within(): readonly string[] {
     const isRoot = process.getuid?.() === 0
     return [

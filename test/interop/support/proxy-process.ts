@@ -9,7 +9,7 @@ export interface ProxyOptions {
   /** Names the log file in `folder`, and nothing else. */
   readonly name: string
   readonly folder: string
-  /** The whole command line behind the program's name. */
+  /** The arguments after the program name. */
   readonly args: readonly string[]
 }
 

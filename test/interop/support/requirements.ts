@@ -20,7 +20,7 @@ import {
   type ReleasedKind,
 } from './member-process.js'
 
-/** What a test needs beside Node and npm, and the file whose presence shows that it is installed. */
+/** What a test may need besides Node and npm, and the file that shows that it is installed. */
 const places = {
   daemon: OURS[1] === undefined ? OURS[0] : DAEMON_BUILT,
   etcd: ETCD,
@@ -71,7 +71,7 @@ const places = {
 
 export type Requirement = keyof typeof places | `etcd-${ReleasedKind}`
 
-/** Where it lies; '' when it is not there. */
+/** The path of a requirement; '' if it is not found. */
 export const placeOf = (need: Requirement): string =>
   (places as Partial<Record<Requirement, string>>)[need] ?? onPath(need)
 
@@ -81,8 +81,8 @@ export function missing(needs: readonly Requirement[]): readonly Requirement[] {
 }
 
 /**
- * A `describe` that is skipped, with a title that names what is missing, where the machine lacks something.
- * With CI=true it runs all the same and fails: there everything is installed.
+ * A `describe` that is skipped if a requirement is missing, with a title that names it. With
+ * CI=true it runs anyway and fails, because CI installs everything.
  */
 export function describeWith(needs: readonly Requirement[], title: string, body: () => void): void {
   const absent = missing(needs)

@@ -2,18 +2,18 @@ import { connect, createServer, type Server, type Socket } from 'node:net'
 import { pick, type Random } from '../../crash/random.js'
 
 /**
- * How connections fare: `refuse` = no one listens; `drop` = accepted and ended at once; `cut` = carried until a random
- * byte or moment; `pass` = carried.
+ * How connections are treated: `refuse` = nothing listens; `drop` = accepted and closed at once;
+ * `cut` = forwarded until a random byte or time; `pass` = forwarded.
  */
 export type Mood = 'refuse' | 'drop' | 'cut' | 'pass'
 
 /** A connection that is cut lives no longer than this, ms. */
 const LIFE_MS_MAX = 400
-/** The way to an end: a reset, a close, or the end of one direction, with the close a moment later. */
+/** Ways to end a connection: a reset, a close, or a half-close followed by a close. */
 const ENDS = ['reset', 'close', 'half'] as const
 const HALF_CLOSED_MS = 50
 
-/** Ends a connection in one of the ways that connections end. */
+/** Ends a connection in a random one of these ways. */
 export function endRudely(socket: Socket, random: Random): void {
   switch (pick(random, ENDS)) {
     case 'reset':
@@ -28,9 +28,9 @@ export function endRudely(socket: Socket, random: Random): void {
   }
 }
 
-/** A network in front of one port, which treats connections as its mood is. */
+/** A relay for one port that injects faults according to its mood. */
 export class RudeProxy {
-  /** Connections that came, in any mood but `refuse`. */
+  /** The number of accepted connections. */
   count = 0
   readonly #ports: Readonly<{ listen: number; target: number }>
   readonly #random: Random

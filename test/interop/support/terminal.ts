@@ -61,7 +61,7 @@ export class Terminal {
     return this.#ask('capture-pane', '-p').trimEnd()
   }
 
-  /** Waits until the screen shows it, and gives the screen. */
+  /** Waits until the screen matches, and returns it. */
   async shows(wanted: RegExp): Promise<string> {
     try {
       return await until(`the screen shows ${wanted}`, () => {

@@ -82,7 +82,9 @@ function spansOf(bytes: Uint8Array) {
 /** A span as a collector got it; ids in hexadecimal. */
 export type CollectedSpan = ReturnType<typeof spansOf>[number]
 
-/** A collector of traces on a free port, made of packages that the daemon does not use for it. */
+/**
+ * A trace collector on a free port, built from packages that the server does not use for tracing.
+ */
 export async function startTraceCollector() {
   const server = new Server()
   const spans: CollectedSpan[] = []
@@ -118,7 +120,7 @@ export async function startTraceCollector() {
   return {
     address: `127.0.0.1:${port}`,
     spans,
-    /** Resolves once `isThere` is true of what has come. */
+    /** Resolves once `isThere` is true of the received spans. */
     until: (isThere: (spans: readonly CollectedSpan[]) => boolean) =>
       new Promise<void>((resolve) => {
         onSpans = () => {

@@ -34,7 +34,10 @@ export interface Place {
 const words = (line: string): readonly string[] =>
   [...line.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, plain]) => quoted ?? plain ?? '')
 
-/** What differs between any two runs or versions: sizes, times, the version, the client's own warnings. */
+/**
+ * Masks for what differs between runs or versions: sizes, times, the version, and the client's
+ * warnings.
+ */
 const ALWAYS: readonly (readonly [RegExp, string])[] = [
   [/^\{"level":.*\n?/gm, ''],
   // Up to 3.6 a blank follows.
@@ -60,7 +63,8 @@ function withoutWidths(text: string): string {
 function normalise(text: string, captured: ReadonlyMap<string, string>, step: Step): string {
   let result = text
   for (const [name, value] of captured) {
-    // etcdctl pads an id to 16 places here and not there: one with leading zeros is shorter.
+    // etcdctl pads an id to 16 characters in some outputs only, so one with leading zeros is
+    // shorter.
     result = result.replaceAll(value.padStart(16), `<${name}>`).replaceAll(value, `<${name}>`)
     if (/^[0-9a-f]{8,16}$/.test(value)) {
       result = result.replaceAll(String(BigInt(`0x${value}`)), `<${name}>`)
@@ -77,7 +81,7 @@ function normalise(text: string, captured: ReadonlyMap<string, string>, step: St
     .join('\n')
 }
 
-/** Longer than etcdctl's own patience. */
+/** Longer than etcdctl's own timeouts. */
 const STEP_MAX_MS = 20_000
 
 const lineCount = (text: string): number => text.split('\n').length - 1

@@ -17,7 +17,7 @@ const definition = protoLoader.loadSync(
 )
 
 const PACKAGES: Readonly<Record<string, string>> = { Lock: 'v3lockpb', Election: 'v3electionpb' }
-/** What may be different on two servers that answer alike. */
+/** Fields that may differ between two equivalent responses. */
 const MASKED = new Set(
   ['cluster_id', 'member_id', 'raft_term', 'raft_index', 'raftTerm', 'raftIndex', 'token', 'hash']
     .concat(['raftAppliedIndex', 'dbSize', 'dbSizeInUse', 'leader', 'blob', 'remaining_bytes'])
@@ -25,12 +25,12 @@ const MASKED = new Set(
 )
 const HOLDERS = new Set(['members', 'member'])
 
-/** A response as text: bytes as latin1, what is masked as its kind, ids of members as none. */
+/** A comparable response: bytes as latin1, masked fields as their type, and no member ids. */
 function comparable(value: unknown, key = ''): unknown {
   if (Buffer.isBuffer(value)) return MASKED.has(key) ? 'bytes' : value.toString('latin1')
   if (Array.isArray(value)) return value.map((item) => comparable(item, key))
   if (MASKED.has(key)) return typeof value
-  // Counts down while the table is asked.
+  // The TTL counts down while the table runs.
   if (key === 'TTL' && Number(value) > 300) return 'long'
   if (typeof value !== 'object' || value === null) return value
   return Object.fromEntries(
@@ -42,7 +42,7 @@ function comparable(value: unknown, key = ''): unknown {
 
 type Metadata = Readonly<Record<string, string>>
 
-/** Calls any method of one member, and says in comparable form what came of it. */
+/** Calls any method of one member, and returns the outcome in comparable form. */
 export class AuthAsker {
   readonly #client: grpc.Client
 

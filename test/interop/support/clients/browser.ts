@@ -1,7 +1,7 @@
 import { type Browser, chromium } from 'playwright-core'
 import { placeOf } from '../requirements.js'
 
-/** Chromium without a window, and without calls of its own to other hosts. */
+/** Headless Chromium, with its own background requests disabled. */
 export const startBrowser = (): Promise<Browser> =>
   chromium.launch({
     executablePath: placeOf('chromium'),

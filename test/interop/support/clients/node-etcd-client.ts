@@ -18,7 +18,7 @@ export interface V2Body {
   readonly prevNode?: V2Node
 }
 
-/** What node-etcd gives to a callback as its error when the server said no. */
+/** The error that node-etcd passes to a callback when the server rejects a request. */
 export interface V2Refusal extends Error {
   readonly errorCode?: number
 }
@@ -58,7 +58,7 @@ export function nodeEtcd(hosts: readonly string[]): NodeEtcd {
   return new NodeEtcdClass(hosts)
 }
 
-/** Runs one call that ends in a callback; the headers are given up. */
+/** Runs a callback-style call, and discards the headers. */
 export function answer<Body>(call: (done: Done<Body>) => void): Promise<Body> {
   return new Promise((resolve, reject) => {
     call((error, body) => (error === null ? resolve(body) : reject(error)))

@@ -5,9 +5,9 @@ import { type PatroniMember, SCOPE, sql } from './patroni.js'
 export interface KeyEvent {
   readonly action: string
   readonly value?: string
-  /** The end of the time to live that the key had before, ms since 1970. */
+  /** When the key's previous TTL expired, ms since 1970. */
   readonly endedAtMs?: number
-  /** When this process heard of it, ms since 1970. */
+  /** When this process received the event, ms since 1970. */
   readonly heardAtMs: number
 }
 
@@ -19,10 +19,10 @@ interface V2Event {
 
 const KEY = `/v2/keys/service/${SCOPE}/leader`
 const PAUSE_MS = 100
-/** A wait is asked anew after this time: a member that is killed may leave it hanging. */
+/** A watch is reissued after this time, because a killed member may leave it hanging. */
 const WAIT_MAX_MS = 30_000
 
-/** Things that go on beside a test, each until `stop()`. */
+/** A background activity that runs alongside a test until `stop()`. */
 abstract class Witness {
   #isOver = false
   #done: Promise<void> = Promise.resolve()
@@ -42,7 +42,7 @@ abstract class Witness {
   }
 }
 
-/** Follows the leader key through whichever member answers, without a gap. */
+/** Watches the leader key without gaps, through whichever member responds. */
 export class LeaderKeyWitness extends Witness {
   readonly events: KeyEvent[] = []
   readonly #urls: readonly string[]
@@ -56,7 +56,7 @@ export class LeaderKeyWitness extends Witness {
     this.#next = next
   }
 
-  /** Begins with what comes after now. */
+  /** Starts with the next event. */
   static async create(urls: readonly string[]): Promise<LeaderKeyWitness> {
     const { headers } = await fetch(`${urls[0]}${KEY}`)
     return new LeaderKeyWitness(urls, Number(headers.get('X-Etcd-Index')) + 1)
@@ -88,7 +88,7 @@ export class LeaderKeyWitness extends Witness {
     await super.stop()
   }
 
-  /** When the key went, since an earlier count of events. */
+  /** The events that removed the key, from the event number `since` on. */
   losses(since: number): readonly KeyEvent[] {
     return this.events
       .slice(since)
@@ -96,7 +96,7 @@ export class LeaderKeyWitness extends Witness {
   }
 }
 
-/** Looks for two PostgreSQL that both take writes at one moment. */
+/** Detects two PostgreSQL servers that accept writes at the same time. */
 export class SplitBrainWitness extends Witness {
   readonly #members: readonly [PatroniMember, PatroniMember]
   looks = 0
@@ -115,7 +115,8 @@ export class SplitBrainWitness extends Witness {
       return (await sql([port], statement)).stdout
     }
     const takesWrites = (said: string): boolean => said.startsWith('f|')
-    // The first is asked before and after the second: what it said twice was so in between.
+    // The first is queried before and after the second; if its state is the same, it held in
+    // between.
     const before = await state(first)
     const other = takesWrites(before) ? await state(second) : ''
     if (takesWrites(other) && (await state(first)) === before) {
@@ -126,7 +127,7 @@ export class SplitBrainWitness extends Witness {
   }
 }
 
-/** Inserts one row after the other, and keeps in mind which were acknowledged. */
+/** Inserts rows one by one, and records which were acknowledged. */
 export class RowWitness extends Witness {
   readonly #ports: readonly number[]
   readonly acknowledged: number[] = []
@@ -145,7 +146,8 @@ export class RowWitness extends Witness {
       `insert into witness values (${row})`,
       'read-write',
     )
-    // A warning says that the row is not at the standby: then it was committed, but never promised.
+    // A warning means that the row was committed locally but not replicated, so it does not count
+    // as acknowledged.
     if (isOk && stderr === '') this.acknowledged.push(row)
     await pause(PAUSE_MS)
   }

@@ -32,7 +32,7 @@ function canEnter(folder: string): boolean {
   }
 }
 
-/** A folder of the user `postgres`. */
+/** A directory owned by the user `postgres`. */
 export function postgresFolder(): string {
   const own = temporaryFolder('patroni')
   chmodSync(own, 0o755)
@@ -45,14 +45,16 @@ export function postgresFolder(): string {
   return folder
 }
 
-/** What a run of psql left behind. */
+/** The result of a psql run. */
 export interface Answer {
   readonly isOk: boolean
   readonly stdout: string
   readonly stderr: string
 }
 
-/** Runs one statement on the first of `ports` that fits `target`; an answer that takes too long counts as none. */
+/**
+ * Runs one statement on the first of `ports` that matches `target`; a timeout counts as a failure.
+ */
 export function sql(
   ports: readonly number[],
   statement: string,
@@ -71,14 +73,14 @@ export function sql(
   })
 }
 
-/** The fields of Patroni's own page that tests read. */
+/** The fields of Patroni's status endpoint that tests read. */
 export interface PatroniState {
   readonly state?: string
   readonly role?: string
   readonly timeline?: number
 }
 
-/** One Patroni with the PostgreSQL that it looks after. */
+/** One Patroni with the PostgreSQL that it manages. */
 export class PatroniMember {
   readonly name: string
   readonly port: number
@@ -161,18 +163,18 @@ export class PatroniMember {
     )
   }
 
-  /** What this Patroni says of itself; throws when it does not answer. */
+  /** This Patroni's status; throws if it does not respond. */
   async state(): Promise<PatroniState> {
     const response = await fetch(`http://127.0.0.1:${this.#restPort}/patroni`)
     return (await response.json()) as PatroniState
   }
 
-  /** Whether a page of Patroni answers "yes, that is what I am". */
+  /** Whether Patroni's endpoint for this role responds with success. */
   async is(page: 'primary' | 'sync'): Promise<boolean> {
     return (await fetch(`http://127.0.0.1:${this.#restPort}/${page}`)).status === 200
   }
 
-  /** Hands the leadership over in order; resolves with what Patroni said of it. */
+  /** Performs a switchover, and resolves with Patroni's response. */
   async switchover(to: PatroniMember): Promise<string> {
     const response = await fetch(`http://127.0.0.1:${this.#restPort}/switchover`, {
       method: 'POST',
@@ -189,7 +191,7 @@ export class PatroniMember {
     }
   }
 
-  /** SIGKILL for Patroni first, so that it does not start its PostgreSQL again, and for that then. */
+  /** Kills Patroni first, so that it cannot restart PostgreSQL, and then PostgreSQL. */
   async kill(): Promise<void> {
     const child = this.#child
     if (child === undefined) return
@@ -200,7 +202,7 @@ export class PatroniMember {
     try {
       process.kill(postmaster, 'SIGKILL')
     } catch {
-      // It has ended with its file left behind.
+      // The process has already exited, and left its pid file.
     }
   }
 

@@ -2,13 +2,13 @@ import { connect as connectHttp2 } from 'node:http2'
 import { connect } from 'node:net'
 import { connect as connectTls, type SecureVersion } from 'node:tls'
 
-/** A PEM certificate and its key, with those that are sent along. */
+/** A PEM certificate chain and its key. */
 export interface Shown {
   readonly cert: string
   readonly key: string
 }
 
-/** One try to get something out of a port. */
+/** One probe of a port. */
 export interface Knock {
   readonly shown?: Shown | undefined
   readonly version?: SecureVersion
@@ -21,7 +21,7 @@ export interface Knock {
   /** Other headers, as lines. */
   readonly headers?: readonly string[]
   readonly body?: string
-  /** An empty range of gRPC in place of a page. */
+  /** Sends a gRPC Range request instead of an HTTP request. */
   readonly isGrpc?: boolean
 }
 
@@ -42,7 +42,7 @@ function request({
   return `${lines.join('\r\n')}\r\n\r\n${body}`
 }
 
-/** The HTTP status that answers, or `refused` when the connection ends without an answer. */
+/** Returns the HTTP status, or `refused` if the connection closes without a response. */
 export function knock(url: string, how: Knock = {}): Promise<string> {
   if (how.isGrpc === true) return knockGrpc(url, how)
   const { protocol, hostname, port } = new URL(url)

@@ -1,6 +1,6 @@
 import { connect } from 'node:net'
 
-/** What came back, before anybody interpreted it. */
+/** An uninterpreted HTTP response. */
 export interface RawResponse {
   readonly status: number
   /** Names in lower case. */
@@ -8,12 +8,12 @@ export interface RawResponse {
   readonly body: string
 }
 
-/** A server that answers at all has begun to within this time, on a machine that stalls too. */
+/** A response starts within this time, even on a machine that stalls. */
 const ANSWERED_WITHIN_MS = 15_000
 
 /**
- * Sends these bytes on a new connection and gives everything that comes until the other side closes, or is silent for
- * `idleMs`; before its first byte, for `firstMs`.
+ * Sends these bytes on a new connection, and returns everything received until the peer closes or
+ * is silent for `idleMs` (`firstMs` before its first byte).
  */
 export function exchange(
   url: string,
@@ -47,7 +47,7 @@ function withoutChunks(text: string): string {
   }
 }
 
-/** Sends bytes that are answered; as `exchange`, but the answer may take its time to begin. */
+/** Like `exchange`, for input that always gets a response, which may take longer to start. */
 export function exchangeForAnswer(
   url: string,
   bytes: string | Uint8Array,
@@ -56,7 +56,7 @@ export function exchangeForAnswer(
   return exchange(url, bytes, idleMs, ANSWERED_WITHIN_MS)
 }
 
-/** One HTTP/1.1 request as curl would send it; the target is sent as it stands, uncleaned. */
+/** One HTTP/1.1 request as curl would send it, with the target unchanged. */
 export async function request(
   url: string,
   target: string,

@@ -2,19 +2,19 @@ import { Agent, type IncomingMessage, request as startRequest } from 'node:http'
 import { asToday } from '../redirects.js'
 import type { Step } from '../scenarios/v2-steps.js'
 
-/** What is compared of an answer. */
+/** The compared parts of a response. */
 export interface Seen {
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
   readonly body: string
 }
 
-/** Headers that are about the moment or about framing. */
+/** Headers that depend on the time or on framing. */
 const IGNORED = new Set(['date', 'content-length', 'transfer-encoding', 'connection', 'keep-alive'])
 const MASKED = new Set(['x-raft-index', 'x-raft-term', 'x-etcd-cluster-id'])
 const FORM = { 'content-type': 'application/x-www-form-urlencoded' }
 
-/** A tenth of a second apart. */
+/** Attempts are 100 ms apart. */
 const ATTEMPTS_MAX = 300
 
 const agent = new Agent({ keepAlive: true })
@@ -79,7 +79,7 @@ export async function serverOf(url: string, peerUrl: string): Promise<Server> {
   return { url, peerUrl, memberId: members[0]?.id ?? '' }
 }
 
-/** Asks one step; a step with `during` is answered while those are asked. */
+/** Sends one step. The steps in its `during` are sent while it waits for its response. */
 export async function ask(server: Server, step: Step): Promise<Seen> {
   for (let asked = 1; asked < (step.times ?? 1); asked++) await askOnce(server, step)
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
@@ -106,7 +106,7 @@ function comparable(body: string, step: Step, server: Server): string {
     .replaceAll(server.peerUrl, 'PEER')
     .replaceAll(server.memberId, 'MEMBER')
     .replace(/"expiration":"[^"]*"/g, '"expiration":"T"')
-    // One of a second at most is 0, and then left out, when its answer was made late.
+    // A TTL of at most one second becomes 0, and is omitted, if the response is generated late.
     .replace(/,"ttl":(?:1|-\d+)(?=[,}])/g, '')
     .replace(/"ttl":\d+/g, '"ttl":0')
     .replace(/"(id|leader)":"[0-9a-f]+"/g, '"$1":"ID"')

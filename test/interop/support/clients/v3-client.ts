@@ -132,7 +132,7 @@ export class V3Client {
     return this.#unary('KV', 'Range', { ...rest, ...bytes }, timeoutMs)
   }
 
-  /** Raises an alarm as a member would whose disk is full or whose data differs. */
+  /** Raises an alarm, as a member with a full disk or corrupt data would. */
   activateAlarm(memberID: string, alarm: 'NOSPACE' | 'CORRUPT'): Promise<object> {
     return this.#unary('Maintenance', 'Alarm', { action: 'ACTIVATE', memberID, alarm }, 8000)
   }

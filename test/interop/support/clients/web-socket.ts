@@ -11,9 +11,9 @@ const seededBytes = (length: number): Buffer =>
 const ACCEPT_SUFFIX = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11'
 export const OPCODE = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 } as const
 
-/** A client of RFC 6455 that can also do what it should not. */
+/** An RFC 6455 client that can also violate the protocol. */
 export class WebSocketClient {
-  /** Of the answer that opened the connection. */
+  /** The headers of the handshake response. */
   readonly headers: Readonly<Record<string, string | string[] | undefined>>
   readonly texts: string[] = []
   readonly pongs: string[] = []

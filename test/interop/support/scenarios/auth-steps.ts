@@ -3,7 +3,7 @@
  * ones.
  */
 
-/** Who asks: a user with a fresh token, or one of the others. */
+/** The callers: users with a fresh token, and the other kinds. */
 export const USERS = ['root', 'reader', 'writer', 'one', 'none'] as const
 export const CALLERS = ['no one', ...USERS, 'a forged token'] as const
 export type AuthCaller = (typeof CALLERS)[number]
@@ -15,7 +15,7 @@ export interface AuthStep {
 }
 
 const step = (name: string, request: object = {}): Omit<AuthStep, 'who'> => ({ name, request })
-/** Clients send an end only where there is one. */
+/** Clients omit an empty range end. */
 const key = (text: string, end?: string): object => ({
   key: Buffer.from(text),
   ...(end === undefined ? {} : { range_end: Buffer.from(end) }),
@@ -164,12 +164,15 @@ const AUTH: readonly Omit<AuthStep, 'who'>[] = [
 
 const ALL = [...KEYS, ...LEASES_AND_WATCHES, ...CLUSTER, ...AUTH]
 
-/** Every caller asks for everything. */
+/** Every caller sends every request. */
 export const AUTH_STEPS: readonly AuthStep[] = CALLERS.flatMap((who) =>
   ALL.map((asked) => ({ who, ...asked })),
 )
 
-/** Behind them: what changes users while their tokens are in use. The last one opens the cluster again. */
+/**
+ * These run last, and change users while their tokens are in use. The final step disables
+ * authentication.
+ */
 export const CHANGES: readonly AuthStep[] = [
   { who: 'root', ...step('Auth/UserChangePassword', { name: 'one', password: "one's" }) },
   { who: 'one', ...step('KV/Range', key('a1')) },

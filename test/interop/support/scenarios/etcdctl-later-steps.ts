@@ -1,7 +1,7 @@
 import type { Step } from '../transcript.js'
 import { plain } from './etcdctl-steps.js'
 
-/** Words that etcdctl cannot take, and what it says then. */
+/** Invalid command lines, for comparing the error messages. */
 const mistakes = plain(
   ...['', 'bogus', 'gt', 'p', 'e s', 'get --foo', 'get -x', 'put a --lease', 'get a -w'],
   ...['get a --limit x', 'get a --prefix=x', 'lease grant -1', '--dial-timeout x get a'],
@@ -149,7 +149,7 @@ const users: readonly Step[] = [
   ...plain('user delete ann -w json', 'user delete ann', 'role delete s', 'role delete s'),
 ]
 
-/** Forms, words and answers that came after 3.4. */
+/** Syntax and output that were added after 3.4. */
 const later: readonly Step[] = [
   ...plain('put h 1', 'get h --hex -w fields', 'put h 2 --prev-kv --hex -w fields'),
   ...plain('member list --hex -w json', 'member list --hex -w fields', 'options', 'optio'),
@@ -162,7 +162,7 @@ const later: readonly Step[] = [
   ...plain('lease list --hex -w fields', 'make-mirror a --dest-prefix x --no-dest-prefix'),
   { line: 'lease grant 100 --hex -w fields', capture: ['L9', /"ID" : (\w+)/] },
   ...plain('lease timetolive $L9 --hex -w fields', 'lease keep-alive --once $L9 --hex -w fields'),
-  // Beside the endpoint that every step is given, one that nothing listens at.
+  // Adds an unreachable endpoint to the one that every step gets.
   ...['endpoint health', 'endpoint health -w json', 'endpoint hashkv -w table', 'defrag'].map(
     (command) => ({
       line: `--endpoints 127.0.0.1:1 --command-timeout 2s ${command}`,
@@ -189,7 +189,7 @@ export const movedSteps: readonly Step[] = plain(
   ...['snapshot status', 'snapshot status nosuch', 'snapshot restore'],
 )
 
-/** What 3.5 and later say beyond the first table, in an order that builds on itself. */
+/** Further steps for 3.5 and later; each depends on the earlier ones. */
 export const laterParts: readonly (readonly [string, readonly Step[]])[] = [
   ['mistakes', mistakes],
   ['counts', counts],

@@ -119,7 +119,10 @@ const deletions = plain(
   "del '' --prefix --prev-kv -w bogus",
 )
 
-/** Each is ended after all that it has to say: what a cut leaves hangs on the moment. */
+/**
+ * Each watch is stopped after all its expected output, because stopping earlier would be
+ * timing-dependent.
+ */
 const watches: readonly Step[] = [
   { line: 'watch a --rev 1', endAfterLines: 24 },
   { line: 'watch a --rev 3 --prev-kv', endAfterLines: 35 },
@@ -155,7 +158,7 @@ const compactions: readonly Step[] = [
 ]
 
 const granted = /lease ([0-9a-f]{16}) granted/
-/** etcd lists a lease's keys in the order of a Go map, which is none. */
+/** etcd lists a lease's keys in the random order of a Go map. */
 const keysInOrder = (step: Step): Step => ({
   ...step,
   mask: [
@@ -180,7 +183,7 @@ const leases: readonly Step[] = [
   ...plain('lease revoke $L1', 'lease timetolive $L1', 'lease timetolive $L1 -w json'),
   ...plain('lease keep-alive --once $L1', 'get --prefix l --keys-only', 'put l3 x --lease $L1'),
   { line: 'lease grant 1', capture: ['L2', granted] },
-  // Not the one before, which may have ended by now.
+  // A new lease, because the previous one may have expired.
   { line: 'lease grant 100', capture: ['L6', granted] },
   { line: 'lease revoke $L6 -w json' },
   { line: 'lease grant 60 -w json', capture: ['L3', /"ID":(\d+)/] },
@@ -197,7 +200,7 @@ const leases: readonly Step[] = [
 ]
 
 const index = /("raft(?:Applied)?Index":)\d+/g
-/** How many entries a start writes (version negotiation, attributes) is not the user's business. */
+/** The number of entries that a start writes (version, attributes) is an implementation detail. */
 const indexMask = [
   [index, '$1<index>'],
   [/("Raft(?:Applied)?Index" : )\d+/g, '$1<index>'],
@@ -205,7 +208,10 @@ const indexMask = [
   [/(, 2, )\d+, \d+, $/gm, '$1<index>, <index>, '],
 ] as const
 
-/** 3.4 answers Alarm without a header, which makes its own `-w fields` crash; 3.5 and ours send one. */
+/**
+ * The Alarm response of 3.4 has no header, which crashes its own `-w fields`; 3.5 and ours send
+ * one.
+ */
 const alarmHeader = (step: Step): Step => ({
   ...step,
   mask: [[/"header":\{[^}]*\},?/g, '']],
@@ -238,7 +244,7 @@ const cluster: readonly Step[] = [
 ]
 
 const added = /Member +([0-9a-f]+) added/
-/** Members come by id, and the id of an added one is random: it may come first or last. */
+/** Members are sorted by id, and the id of an added member is random. */
 const unordered = (step: Step): Step => ({ ...step, isUnordered: true })
 const membership: readonly Step[] = [
   ...plain('member add', 'member add x', 'member add x http://127.0.0.1:1', 'member update zz'),
@@ -248,7 +254,7 @@ const membership: readonly Step[] = [
   {
     line: 'member add l1 --learner --peer-urls http://127.0.0.1:1',
     capture: ['M1', added],
-    /* Members come by id here too. */
+    /** Members are sorted by id here too. */
     mask: [[/"l1=([^,"]*),(n1=[^,"]*)"/, '"$2,l1=$1"']],
   },
   ...plain('member list -w json', 'member list -w table').map(unordered),
@@ -256,7 +262,10 @@ const membership: readonly Step[] = [
   ...plain('member promote $M1', 'member add l2 --learner --peer-urls http://127.0.0.1:2'),
   {
     line: 'member add l3 --learner --peer-urls http://127.0.0.1:1',
-    /* An id is made of the URLs and the second: within that second the id exists, and later only the URL. */
+    /**
+     * An id is derived from the URLs and the current second, so the error is about the id within
+     * that second, and about the URL later.
+     */
     mask: [[/member ID already exist|Peer URLs already exists/g, '<exists>']],
   },
   { line: 'put a with-learner' },
@@ -271,7 +280,7 @@ const membership: readonly Step[] = [
   ...plain('member remove 1234 -w json', 'bogus', 'check bogus', 'check perf --load bogus'),
 ]
 
-/** A client with a user name goes on without one when it hears that authentication is off. */
+/** A client with credentials continues without them if authentication is disabled. */
 const users = plain(
   ...['--user u:p put a named', '--user u:p get a', '--user u:p --command-timeout 3s del a'],
   ...['user list', 'user list -w json', 'role list', 'role list -w json', 'user get x'],
@@ -280,7 +289,7 @@ const users = plain(
   ...['auth disable', 'auth disable -w json'],
 )
 
-/** What a user can say to a cluster by etcdctl, in an order that builds on itself. */
+/** An etcdctl session that covers the commands; each step depends on the earlier ones. */
 export const parts: readonly (readonly [string, readonly Step[]])[] = [
   ['put', writes],
   ['get', reads],

@@ -29,17 +29,17 @@ export interface GatewayRequest {
 }
 
 const DEPTH_MAX = 4
-/** Of these a comparison has one. */
+/** A comparison has one of these fields. */
 const TARGET_UNION = ['version', 'create_revision', 'mod_revision', 'value', 'lease']
 /**
- * What would end the comparison: members that come and go, logins that all calls need, calls that wait, and streams of
- * requests, whose first one etcd ignores when it cannot read it.
+ * Methods that would disrupt the comparison: membership changes, enabling auth, blocking calls, and
+ * request streams, whose first request etcd ignores if it is malformed.
  */
 const LEFT_OUT = new Set([
   ...['auth/enable', 'cluster/member/add', 'lock/lock', 'election/campaign'],
   ...['watch', 'lease/keepalive'],
 ])
-/** What etcd has not. */
+/** Paths that etcd does not have. */
 const OWN = '/v3/overview/'
 const ENDLESS = new Set(['election/observe', 'maintenance/snapshot'])
 
@@ -109,12 +109,12 @@ const ODD_WHOLES = [
   ...['{}x', '[{}]', '{"a":}', '{"a"}', '{a:1}', '{"a":1,}', '//x\n{}', '\0', '{"":{}}'],
 ]
 
-/** Makes requests for the methods of a gateway: most are good, the others are wrong in some one way. */
+/** Generates requests for the gateway's methods: most are valid, and the others have one defect. */
 export class GatewayRequests {
   readonly #api: OpenApi
   readonly #prng: Prng
   readonly #paths: readonly string[]
-  /** In a thousand values, so many are odd. */
+  /** The number of unusual values per thousand. */
   #oddness = 0
 
   constructor(api: OpenApi, prng: Prng) {
@@ -193,7 +193,7 @@ export class GatewayRequests {
     const operation = this.#api.paths[path]?.post
     const schema = operation?.requestBody.content['application/json']?.schema ?? {}
     if (this.#isOdd(4)) return prng.pick(ODD_WHOLES)
-    // Ours takes `null` for an empty request.
+    // Our gateway treats `null` as an empty request.
     const text = this.#value(schema, '', 0).replace(/^null$/, '{}')
     if (!this.#isOdd(4)) return text
     const at = prng.below(text.length + 1)
@@ -217,7 +217,7 @@ export class GatewayRequests {
     }
     if (schema.items !== undefined) return this.#list(schema.items, name, depth)
     if (schema.properties !== undefined) return this.#object(schema.properties, depth)
-    // An alarm would refuse all writes that follow, and an action that is none ends etcd.
+    // An active alarm would reject all later writes, and an invalid action crashes etcd.
     if (name === 'action') return prng.pick(['"GET"', '"DEACTIVATE"', '"x"'])
     if (schema.enum !== undefined) {
       return this.#isOdd() ? prng.pick(ODD_ENUMS) : `"${prng.pick(schema.enum)}"`
@@ -231,7 +231,7 @@ export class GatewayRequests {
     if (schema.format === undefined) {
       return this.#isOdd() ? prng.pick(ODD_TEXTS) : `"${prng.pick(['x', 'y', 'root', ''])}"`
     }
-    // Leases that end while the requests go on would make revisions differ.
+    // A lease that expired during the run would make the revisions differ.
     if (name === 'TTL') return prng.pick(['600', '"7000"', '9999999999', '1e3'])
     if (this.#isOdd()) return prng.pick(ODD_NUMBERS)
     const number = String(prng.pick([0, 1, 2, 3, 5, 77, prng.below(300)]))

@@ -6,8 +6,8 @@ const BETWEEN_MS = 15
 const PREFIX = 'light/'
 
 /**
- * Puts one unique value after the other, through one member after the other, and remembers what was acknowledged.
- * A write that fails may or may not have happened; each key is written once, so both are fine.
+ * Puts unique values through the members round-robin, and records which were acknowledged. A failed
+ * write may or may not have been applied; both are fine, because each key is written once.
  */
 export class LightWriter {
   readonly #endpoints: readonly string[]

@@ -4,7 +4,7 @@ const KEYS_A_TRANSACTION = 125
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
-/** Puts the keys `00000`, `00001` and so on behind a prefix, each with a small JSON value. */
+/** Puts the keys `00000`, `00001` and so on under a prefix, each with a small JSON value. */
 export async function putMany(
   cluster: Cluster,
   { prefix, count }: Readonly<{ prefix: string; count: number }>,

@@ -12,14 +12,14 @@ const LOCAL = { type: 'ip', value: '127.0.0.1' } as const
 const dns = (value: string) => ({ type: 'dns', value }) as const
 const ip = (value: string) => ({ type: 'ip', value }) as const
 
-/** Certificates of one authority, and of others, that come to a port. */
+/** Client certificates from the trusted CA and from others. */
 export interface Visitors {
   readonly root: Issued
   readonly intermediate: Issued
   readonly server: Shown
   /** Serial number of the one called `revoked`. */
   readonly revokedSerial: string
-  /** By name; `none` shows nothing. */
+  /** By name; `none` presents no certificate. */
   readonly shown: ReadonlyMap<string, Shown | undefined>
 }
 

@@ -98,7 +98,7 @@ const BODIES_OF_NO_USER = [
   '{"user":"a",}',
 ]
 
-/** Users while anybody may make them. */
+/** User management while auth is disabled. */
 const users: readonly Step[] = [
   ...BODIES_OF_NO_USER.map((body) => put('/users/a', body)),
   put('/users/a', user('a', { password: 'pa' })),
@@ -156,7 +156,7 @@ const BODIES_OF_NO_ROLE = [
   '{"role":"r","revoke":{"kv":{"write":["/a"]}}}',
 ]
 
-/** Roles while anybody may make them. */
+/** Role management while auth is disabled. */
 const roles: readonly Step[] = [
   ...BODIES_OF_NO_ROLE.map((body) => put('/roles/r', body)),
   put('/roles/root', role('root')),
@@ -203,7 +203,7 @@ const READER = 'reader:p:r'
 const WRITER = 'writer:pw'
 const ROOT = 'root:pr'
 
-/** Turned on: who may do what with keys. */
+/** With auth enabled: key permissions. */
 const enforced: readonly Step[] = [
   put('/enable'),
   put('/enable'),
@@ -311,7 +311,7 @@ const enforced: readonly Step[] = [
   key('GET', '/one', '../roles/guest:x'),
 ]
 
-/** Turned on: what is not about keys. */
+/** With auth enabled: the other endpoints. */
 const others: readonly Step[] = [
   get('/v2/members'),
   get('/v2/members/leader'),
@@ -365,5 +365,5 @@ const others: readonly Step[] = [
   put('/enable'),
 ]
 
-/** Every step, in the order in which they are asked. */
+/** Every step, in the order in which they are sent. */
 export const AUTH_STEPS: readonly Step[] = [...empty, ...users, ...roles, ...enforced, ...others]

@@ -3,9 +3,11 @@ import { until } from '../until.js'
 
 export const ROOT_USER = 'root:rootpw'
 const MANY = 60
-/** A member that is up answers within this time. */
+/** A running member responds within this time. */
 const ANSWER_MS = 10_000
-/** Events are asked for at every so many indexes: prime, so that all kinds are met. */
+/**
+ * The history is sampled at this index interval, which is prime so that all kinds of event occur.
+ */
 const HISTORY_STEP = 7
 
 type Form = Readonly<Record<string, string>>
@@ -83,7 +85,10 @@ export async function fillV2(member: MemberProcess): Promise<number> {
   return Number((await remove('many/k1?prevValue=value%201')).index)
 }
 
-/** Users, roles and a guest that may read all and write below /open; on from here. */
+/**
+ * Creates users, roles and a guest that may read everything and write below /open, and enables
+ * auth.
+ */
 export async function enableV2Auth(member: MemberProcess): Promise<void> {
   const put = async (path: string, json: unknown, as?: string): Promise<void> => {
     const question = { method: 'PUT', json, ...(as === undefined ? {} : { as }) }
@@ -101,10 +106,10 @@ export async function enableV2Auth(member: MemberProcess): Promise<void> {
   await put('roles/guest', guest, ROOT_USER)
 }
 
-/** Answers by request. */
+/** Responses by request. */
 export type View = Readonly<Record<string, string>>
 
-/** The answer without what passes: seconds that are left, and the index in an error. */
+/** The response without volatile values: remaining TTLs, and the index in an error. */
 async function seenOf(member: MemberProcess, path: string, question: Question): Promise<View> {
   const { status, body } = await askV2(member, path, question)
   const text = body.replace(/"ttl":-?\d+/g, '"ttl":0').replace(/"index":\d+/, '"index":0')
@@ -113,8 +118,8 @@ async function seenOf(member: MemberProcess, path: string, question: Question): 
 }
 
 /**
- * What a guest sees of the tree and of its past, up to `indexMax`, which must be the index of an event of a key: what
- * waits for a later one gets no answer.
+ * The tree and its history up to `indexMax`, as a guest sees them. `indexMax` must be the index of
+ * a key event, because a watch for a later one would block.
  */
 export async function treeOf(member: MemberProcess, indexMax: number): Promise<View> {
   let view = await seenOf(member, '/v2/keys/?recursive=true&sorted=true', {})
@@ -127,7 +132,7 @@ export async function treeOf(member: MemberProcess, indexMax: number): Promise<V
   return view
 }
 
-/** Users and roles, and what some of them may. */
+/** The users and roles, and the permissions of some. */
 export async function usersOf(member: MemberProcess): Promise<View> {
   let view: View = {}
   const look = async (path: string, question: Question): Promise<void> => {
@@ -143,12 +148,12 @@ export async function usersOf(member: MemberProcess): Promise<View> {
   return view
 }
 
-/** The v2 index that a member has come to. */
+/** A member's current v2 index. */
 export async function v2Index(member: MemberProcess): Promise<number> {
   return Number((await askV2(member, '/v2/keys/')).index)
 }
 
-/** Waits until a member is of a cluster with this version. */
+/** Waits until a member reports this cluster version. */
 export function ofClusterVersion(member: MemberProcess, version: string): Promise<boolean> {
   return until(`${member.name} is in a cluster of ${version}`, async () => {
     const response = await fetch(`${member.clientUrl}/version`)

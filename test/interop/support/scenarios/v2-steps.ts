@@ -10,11 +10,11 @@ export interface Step {
   /** Sent as a form unless `headers` name another type. */
   readonly body?: string
   readonly headers?: Readonly<Record<string, string>>
-  /** Asked while this one waits; the answer is taken when they are done. */
+  /** Sent while this request waits; its response is read when they are done. */
   readonly during?: readonly Step[]
-  /** Lines to take from a stream before it is left. */
+  /** The number of lines to read from a stream before closing it. */
   readonly lines?: number
-  /** Ask again until the status is this: for what time does. */
+  /** Retries until the response has this status, for time-dependent effects. */
   readonly until?: number
   /** How often the request is sent in a row; the last answer counts. */
   readonly times?: number
@@ -53,7 +53,7 @@ const NOT_NUMBERS = [
   '1e3',
 ]
 
-/** Reading, before anything is there. */
+/** Reads of an empty store. */
 const empty: readonly Step[] = [
   get('/'),
   get(''),
@@ -207,7 +207,7 @@ const directories: readonly Step[] = [
   get('/%22%3C%3E%5C/below'),
 ]
 
-/** Keys in order. Their names tell the index, which both sides share. */
+/** In-order keys. Their names contain the index, which is the same on both servers. */
 const inOrder: readonly Step[] = [
   post('/queue', 'value=1'),
   post('/queue', 'value=2'),
@@ -241,7 +241,7 @@ const noValue: readonly Step[] = [
   remove('/n2?prevValue=4&noValueOnSuccess=true'),
 ]
 
-/** Times to live. Expired keys cost an index each, so they are waited for one by one. */
+/** TTLs. Each expiry increments the index, so they are awaited one by one. */
 const ttl: readonly Step[] = [
   put('/t', 'value=1&ttl=100'),
   get('/t'),
@@ -270,7 +270,7 @@ const ttl: readonly Step[] = [
   put('/td', 'dir=true&ttl=200&prevExist=true&refresh=true'),
   put('/td', 'ttl=200&refresh=true'),
   get('/td?recursive=true'),
-  // Stays to the end, which may take minutes: one that ended in between would move the index.
+  // Must outlive the test, which may take minutes, because an expiry would shift the index.
   post('/tq', 'value=1&ttl=100000'),
   put('/tc', 'value=1&ttl=100&prevExist=false'),
   remove('/t'),
@@ -287,7 +287,7 @@ const ttl: readonly Step[] = [
   remove('/huge'),
 ]
 
-/** Waiting: what the history has, and what comes. */
+/** Watches, for past and future events. */
 const waits: readonly Step[] = [
   get('/w?wait=true&waitIndex=x'),
   head('/w?wait=true'),
@@ -328,7 +328,7 @@ const waits: readonly Step[] = [
   get('/?wait=true&recursive=true&waitIndex=10'),
   get('/d?wait=true&recursive=true&waitIndex=1'),
   get('/d/y/z?wait=true&waitIndex=1'),
-  // A client that streams a directory gets two events when it goes away.
+  // A streaming watcher of a directory gets two events when it is deleted.
   get('/s?wait=true&stream=true&recursive=true', {
     lines: 4,
     during: [put('/s/1', 'value=1'), put('/s/2', 'value=2'), remove('/s?recursive=true')],
@@ -348,7 +348,7 @@ const waits: readonly Step[] = [
   get('/many?wait=true&waitIndex=1&stream=true'),
 ]
 
-/** What is wrong with parameters, forms, methods and paths. */
+/** Invalid parameters, forms, methods and paths. */
 const refusals: readonly Step[] = [
   ...BOOLEANS.flatMap((name) =>
     NOT_BOOLEANS.map((value) => get(`/p?${name}=${encodeURIComponent(value)}`)),
@@ -558,7 +558,7 @@ const others: readonly Step[] = [
   get('/v2/auth/other'),
 ]
 
-/** Every step, in the order in which they are asked. */
+/** Every step, in the order in which they are sent. */
 export const STEPS: readonly Step[] = [
   ...empty,
   ...files,

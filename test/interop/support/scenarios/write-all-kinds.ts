@@ -1,7 +1,7 @@
 import { expect } from 'vitest'
 import type { Cluster } from '../cluster.js'
 
-/** Writes that use every kind of log entry data comes in, through every member in turn. */
+/** Writes every kind of data entry through each member. */
 export async function writeAllKinds(cluster: Cluster, mark: string): Promise<void> {
   for (const at of cluster.members) {
     const key = `${mark}/${at.name}`
