@@ -19,7 +19,7 @@ import { until, untilReady } from '../support/until.js'
 
 type Line = string | { readonly line: string; readonly stdin: string }
 
-/** Blanks separate; a password that is asked for comes from standard input. */
+/** Arguments are separated by spaces; a prompted password comes from standard input. */
 const SESSION: readonly Line[] = [
   'user list',
   'role list',
@@ -71,7 +71,7 @@ const SESSION: readonly Line[] = [
   '-u root:pr role revoke guest --path /* --readwrite',
   'get /a/x',
   'set /a/x 2',
-  // Without it etcd gives them in any order.
+  // Without --sort, etcd's order is undefined.
   'ls --sort /',
   'user list',
   'member remove abc',
@@ -106,7 +106,7 @@ const SESSION: readonly Line[] = [
   'auth enable',
 ]
 
-/** What an etcdctl of its own changes: the program, Debian's where it is missing. */
+/** The etcdctl program to run; Debian's by default. */
 type Client = Readonly<{ program?: string }>
 
 async function run(member: MemberProcess, entry: Line, client: Client): Promise<string> {
@@ -170,12 +170,12 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () 
 
     const said = async (member: MemberProcess, line: string): Promise<string> => {
       const endpoints = [member.clientUrl]
-      // Or it asks this member for the others, and then any of them.
+      // Otherwise the client fetches the member list, and then uses any member.
       const args = ['--no-sync', ...V2_PATIENCE, ...line.split(' ')]
       const { stdout, stderr } = await etcdctl({ endpoints, args, api: '2' })
       return (stdout + stderr).trim()
     }
-    /** Waits until every member says the same: a follower may be an entry behind. */
+    /** Waits until every member gives the same output, because a follower may lag by an entry. */
     const allSay = async (line: string, expected: string): Promise<void> => {
       for (const member of cluster.members) {
         await until(`${member.name}: ${line}`, async () => (await said(member, line)) === expected)
@@ -192,7 +192,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () 
       expect(await said(first, 'user add root:pr')).toBe('User root created')
       expect(await said(ours, 'user add u:pu')).toBe('User u created')
       expect(await said(ours, 'role add reader')).toBe('Role reader created')
-      // Who changes something looks first what it was, at this member.
+      // A change first reads the current value on its member, so all must have applied it.
       await allSay('user list', 'root\nu')
       await allSay('role list', 'reader\nroot')
       expect(await said(first, 'role grant reader --path /a --read')).toBe('Role reader updated')
@@ -200,7 +200,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () 
       expect(await said(ours, 'set /a 1')).toBe('1')
       expect(await said(ours, 'auth enable')).toBe('Authentication Enabled')
       await allSay('user list', 'Insufficient credentials')
-      // A hash of theirs is right here, and one of ours is right there.
+      // etcd's password hashes work on our member, and ours on etcd.
       await allSay('-u root:pr user list', 'root\nu')
       await allSay('-u u:pu user list', 'Insufficient credentials')
       expect(await said(second, '-u root:pr role revoke guest --path /* --readwrite')).toBe(
@@ -283,7 +283,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () 
           const { status } = await asked(cluster, { as: 'root', path: '/health' })
           return status === 200
         })
-        // Its entry counts as one of the v2 API.
+        // The cluster version entry increments the v2 index.
         await untilReady(`${kind} knows the version of the cluster`, async () => {
           const { body } = await asked(cluster, { as: 'root', path: '/version' })
           return !body.includes('not_decided')

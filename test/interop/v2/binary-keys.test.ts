@@ -11,7 +11,7 @@ import { askV2 } from '../support/scenarios/v2-content.js'
 import { untilReady } from '../support/until.js'
 
 const KEYS = 60
-/** So few that ours has a snapshot of the tree when it restarts. */
+/** Low, so that our member has a v2 snapshot when it restarts. */
 const SNAPSHOT_COUNT = 40
 
 /** Numbers below `bound`, the same in every run. */
@@ -40,7 +40,10 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'binary v2 keys and values', () => {
   const ask = (member: MemberProcess, method: string, key: string, query = '') =>
     askV2(member, `/v2/keys/${key}${query}`, { method })
 
-  /** What each member has: the same index, the same answer for each key, the same tree. */
+  /**
+   * Asserts that all members have the same index, the same response for each key, and the same
+   * tree.
+   */
   async function expectEqual(): Promise<void> {
     const told: string[] = []
     for (const member of cluster.members) {

@@ -25,13 +25,13 @@ import {
 } from '../support/scenarios/v2-content.js'
 import { until, untilReady } from '../support/until.js'
 
-/** The cluster's version once ours alone are in it. */
+/** The cluster version once it has only our members. */
 const OWN_VERSION = `${API_VERSION}.0`
 const SNAPSHOTS = ['--snapshot-count', '30']
 /** Writes to a member of ours after the change: more than a snapshot's worth. */
 const LATER = 70
 
-/** Writes between two changes: enough for a snapshot, so that who was away is behind the log. */
+/** Writes between two replacements: enough for a snapshot, so that a stopped member needs one. */
 const MOVED = 40
 
 interface V2Event {
@@ -86,7 +86,9 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
       args: [...V2_PATIENCE, ...args],
     })
 
-  /** A new cluster of 2.3, who leads first: when another one goes, the rest go on at once. */
+  /**
+   * A new 2.3 cluster, with the leader first, so that stopping another member causes no election.
+   */
   async function begun(names: readonly string[], ...flags: string[]): Promise<MemberProcess[]> {
     const started: MemberProcess[] = []
     for (const name of names) started.push(await plan('etcd-2.3', name))
@@ -94,7 +96,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
     for (const member of started) await serving(member)
     for (const member of started) {
       await ofClusterVersion(member, '2.3.0')
-      // It looks only twice a second whether the version allows this.
+      // It checks only twice a second whether the cluster version allows auth.
       const hasUsers = async () => (await askV2(member, '/v2/auth/enable')).status === 200
       await until(`${member.name} has users`, hasUsers)
     }
@@ -143,7 +145,10 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
     expect(await usersOf(ours)).toEqual(users)
   })
 
-  /* Etcd 3.4 starts on a snapshot only with a database as new beside it, which the v3 demo of 2.3 makes at a v3 write. */
+  /**
+   * etcd 3.4 starts from a snapshot only with an equally new database, which the v3 demo of 2.3
+   * creates at a v3 write.
+   */
   test.each([
     ['without snapshots', async () => []],
     [
@@ -236,7 +241,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
     await until('ours refuses, too', () => ours.log().includes(check))
     const theirs = 'local version is too low: remote['
     await until('2.3 says so', () => first.log().includes(theirs) || second.log().includes(theirs))
-    // It asks for votes all the while, and gets none.
+    // It keeps requesting votes, and gets none.
     await until('it tried', () => ours.log().split('is starting a new election').length > 2)
     await setV2(first, 'meanwhile', { value: 'x' })
     await ours.stop()
@@ -261,7 +266,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
     const [first, last] = [heirs[0], old[2]]
     if (first === undefined || last === undefined) throw new Error('three')
     for (const [at, heir] of heirs.entries()) {
-      // Until the second of ours, those of 2.3 have the quorum.
+      // The 2.3 members have the quorum until the second one is replaced.
       const serving = at < 2 ? last : first
       const write = async (key: string): Promise<boolean> => {
         await setV2(serving, `before${at}/${key}`, { value: 'x' })

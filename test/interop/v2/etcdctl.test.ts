@@ -17,11 +17,11 @@ import { until } from '../support/until.js'
 interface Command {
   readonly args: readonly string[]
   readonly stdin?: string
-  /** Run once this one waits at the server. */
+  /** Commands to run once this one is waiting at the server. */
   readonly during?: readonly (readonly string[])[]
   /** For commands that do not end: ended after so many lines. */
   readonly lines?: number
-  /** The client runs a program for each event, all side by side: lines come in any order. */
+  /** The client runs a program for each event concurrently, so lines come in any order. */
   readonly isUnordered?: boolean
 }
 
@@ -142,11 +142,11 @@ const COMMANDS: readonly Command[] = [
     ],
   },
   ...plain('exec-watch', 'exec-watch /a'),
-  // The last one: a second member that is not there takes the quorum away.
+  // Must be last: adding a second member that never starts loses the quorum.
   ...plain(`member add n2 ${REFUSING_URL}`, 'member list'),
 ]
 
-/** What a client answers itself, and what it makes of users and roles. */
+/** Commands that the client handles itself, and its user and role commands. */
 const OF_CLIENTS: readonly Command[] = [
   ...plain(
     ...['--help', '-h', 'help', 'h', 'help set', 'help nonsense', '--version', '-v'],
@@ -188,8 +188,8 @@ const OF_CLIENTS: readonly Command[] = [
 ]
 
 /**
- * A leader that loses its quorum goes on for this time at least, and who lists members asks for the
- * leader, too: a stalled machine must not take longer from one command to the next.
+ * A leader without a quorum stays leader for at least this long. `member list` also asks for the
+ * leader, so even a stalled machine must reach the next command within this time.
  */
 const ELECTION = ['--election-timeout', '5000']
 
@@ -201,7 +201,7 @@ async function watcherCount(member: MemberProcess): Promise<number> {
   return watchers
 }
 
-/** What an etcdctl of its own changes: the program, Debian's where it is missing. */
+/** The etcdctl program to run; Debian's by default. */
 type Client = Readonly<{ program?: string }>
 
 async function run(member: MemberProcess, command: Command, client: Client): Promise<string> {
@@ -225,7 +225,7 @@ async function run(member: MemberProcess, command: Command, client: Client): Pro
   const out = isUnordered ? stdout.split('\n').sort().join('\n') : stdout
   const text = `stdout:\n${out}\nstderr:\n${stderr}\nexit code: ${code}`
   const shown = masked(text, member)
-  // Members are listed by their ids, which say nothing.
+  // Members are sorted by id, which is arbitrary.
   return args[0] === 'member' ? shown.split(/\n|,/).sort().join('\n') : shown
 }
 
@@ -282,8 +282,8 @@ function snapshotFile(folder: string): string {
 }
 
 /**
- * The client ends before its last writes have arrived, or without them, whichever daemon it writes to, and what it says
- * hangs on that: it is asked to import until all is there.
+ * The client may exit before its last writes arrive, with either server, and its output depends on
+ * that. The import is therefore repeated until it is complete.
  */
 async function expectImported(
   member: MemberProcess,
@@ -308,16 +308,19 @@ async function expectImported(
   })
 }
 
-/** What this client alone has: commands, and what is to be seen of them. */
+/** Commands that only this client has, and their expected effect. */
 interface Only {
   readonly commands: readonly Command[]
   readonly expect: (member: MemberProcess, client: Client, folder: string) => Promise<void>
 }
 
-/** Who is compared, beside Debian's client on the machine's etcd: a client on both, or another pair. */
+/**
+ * What is compared with Debian's client on the installed etcd: one client on both servers, or
+ * another pair.
+ */
 interface Compared {
   readonly client?: Client
-  /** The second member, and who asks it. */
+  /** The second member, and its client. */
   readonly other?: { readonly kind: MemberKind; readonly client: Client }
   readonly only?: Only
 }
@@ -357,7 +360,7 @@ function session(needs: readonly Requirement[], title: string, compared: Compare
       const folder = clusters[0]?.folder ?? ''
       await runAll([...COMMANDS.slice(0, -2), ...(only?.commands ?? [])])
       for (const member of members) await only?.expect(member, client, folder)
-      // These take the quorum away.
+      // These lose the quorum.
       await runAll(COMMANDS.slice(-2))
       expect(seen.map(({ actual }) => actual)).toEqual(seen.map(({ expected }) => expected))
     })

@@ -70,7 +70,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'migrate-v2 over TLS', ()
       await cluster.startAll([kind])
       await untilReady(`${kind} serves`, () => ctl(kind, '2', 'set', '/app/first', kind))
       await ctl(kind, '2', 'set', '/app/inner/second', 'two')
-      // Users come with the version of the cluster, which is decided some time after the start.
+      // v2 auth needs the cluster version, which is decided some time after the start.
       await until(`${kind} has users`, () => ctl(kind, '2', 'user', 'list'))
       await ctl(kind, '2', 'user', 'add', 'root:pass')
       await ctl(kind, '2', 'user', 'add', 'reader:pass')

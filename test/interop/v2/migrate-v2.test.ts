@@ -20,7 +20,7 @@ interface Run {
 
 const alive = new Set<ChildProcess>()
 
-/** Starts the command; `ended` resolves with what it said. */
+/** Starts the command; `ended` resolves with its output. */
 function migrate(...words: readonly string[]): { child: ChildProcess; ended: Promise<Run> } {
   const [program, ...rest] = OURS
   const child = spawn(program, [...rest, 'migrate-v2', ...words])
@@ -43,7 +43,7 @@ function migrate(...words: readonly string[]): { child: ChildProcess; ended: Pro
   return { child, ended }
 }
 
-/** More than some transactions. */
+/** Enough keys for several transactions. */
 const KEYS = 3000
 const WRITES_AT_ONCE = 50
 
@@ -157,8 +157,8 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
       const response = await fetch(`${debian.endpoints[0]}/v2/keys${key}`)
       return ((await response.json()) as { node: { ttl: number } }).node.ttl
     }
-    // Asked before and after: the time between the questions may be any. The lease is longer by
-    // the time for which the tree was on its way.
+    // The TTL is read before and after, because any time may pass between reads. The lease is
+    // longer by the time that the copy took.
     const expectLeased = async (key: string, endsWith: string): Promise<void> => {
       const lease = await leaseOf(key)
       const before = await v2Left(endsWith)
@@ -177,11 +177,11 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
   test('a dry run prints its plan and changes nothing', async () => {
     await v2(ours, 'PUT', '/dry/a', { value: 'abc', ttl: '100' })
     await v2(ours, 'PUT', '/dry/b', { dir: 'true' })
-    // By a read through the leader: a member's own status may be behind.
+    // Uses a linearizable read, because a member's own status may lag.
     const revision = async (): Promise<string> =>
       /"Revision" : (\d+)/.exec(await ours.ctl(['get', 'x', '-w', 'fields']))?.[1] ?? ''
     const before = await revision()
-    // In the leader's list the first to end comes first, in a follower's the smallest id: sorted here.
+    // Sorted here, because a leader lists leases by expiry and a follower by id.
     const leases = async (): Promise<readonly string[]> =>
       (await ours.ctl(['lease', 'list'])).split('\n').sort()
     const leasesBefore = await leases()
@@ -205,7 +205,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
       const text = existsSync(state) ? readFileSync(state, 'utf8') : ''
       return text.split('\n').filter((line) => line.startsWith('{"done"')).length
     }
-    // A run that had all before it was killed is followed by one from the beginning.
+    // A run that finished before it was killed is repeated from the beginning.
     const copied = await until(
       'a run is killed in the middle',
       async () => {
@@ -259,7 +259,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
         return true
       })
     await become({ '/live/a': '1', '/live/b': '1', '/live/presence': 'here' })
-    // So short only now: the start of the run may have taken its time.
+    // The short TTL is set only now, because the start of the run may have been slow.
     await v2(debian, 'PUT', '/live/presence', { value: 'here', ttl: '8' })
     for (let beat = 0; beat < 6; beat += 1) {
       await pause(2000)
@@ -271,7 +271,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
     await become({ '/live/a': '2', '/live/presence': 'here', '/live/c/d': '3' })
     await v2(debian, 'DELETE', '/live/c', { recursive: 'true' })
     await become({ '/live/a': '2' })
-    // The leader of the target dies, and the changes find another way.
+    // The target's leader is killed, and the changes fail over to another member.
     const leader = await ours.leader()
     await leader.kill()
     await v2(debian, 'PUT', '/live/e', { value: '4' })

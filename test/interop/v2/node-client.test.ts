@@ -18,7 +18,7 @@ describeWith(['daemon', 'etcdctl'], 'node-etcd of npm', () => {
   let client: NodeEtcd
   logsOnFailure(() => cluster)
 
-  // Each request goes to any member, which may not have heard of the last write: hence the quorum.
+  // Uses quorum reads, because a request may reach a member that has not applied the last write.
   const get = (key: string, options = {}): Promise<V2Body> =>
     answer<V2Body>((done) => client.get(key, { quorum: true, ...options }, done))
   const set = (key: string, value: string | null, options = {}): Promise<V2Body> =>
@@ -117,7 +117,7 @@ describeWith(['daemon', 'etcdctl'], 'node-etcd of npm', () => {
       return { seen, reconnects: () => reconnects, stop: () => watcher.stop() }
     }
     const moving = follow(client)
-    // Knows one member only, so it has to come back to it.
+    // Knows only one member, so it must reconnect to that one.
     const loyal = follow(nodeEtcd(cluster.endpoints.slice(0, 1)), { maxRetries: 0 })
     const expected: string[] = []
     const write = async (): Promise<void> => {
@@ -143,7 +143,7 @@ describeWith(['daemon', 'etcdctl'], 'node-etcd of npm', () => {
       moving.stop()
       loyal.stop()
     }
-    // A write that was tried twice is two events of one value; none is missing and none is early.
+    // A retried write gives two events with the same value; no value is missing or out of order.
     expect([...new Set(moving.seen)]).toEqual(expected)
     expect([...new Set(loyal.seen)]).toEqual(expected)
     expect(loyal.reconnects()).toBeGreaterThan(0)

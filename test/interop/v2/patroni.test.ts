@@ -93,7 +93,7 @@ describeWith(['daemon', 'etcdctl', 'patroni', 'postgresql-15'], 'Patroni on the 
         await before.kill()
         await until(`${standby.name} takes over`, () => standby.is('primary'), STEP_MAX_MS)
         await until('the key changes hands', () => key.events.at(-1)?.value === standby.name)
-        // The key of the dead stays until its time is over, and is then gone once.
+        // The dead primary's key stays until its TTL passes, and then expires once.
         const losses = key.losses(seen)
         expect(losses.map(({ action }) => action)).toEqual(['expire'])
         const [{ heardAtMs = 0, endedAtMs = Number.POSITIVE_INFINITY } = {}] = losses

@@ -25,7 +25,7 @@ async function flood(clientUrl: string): Promise<void> {
   }
 }
 
-/** Runs the session on `first`, doing what it asks for; all that was printed. */
+/** Runs the session on `first`, performs the actions that it requests, and returns its output. */
 function session(first: MemberProcess, others: readonly MemberProcess[]): Promise<string> {
   const script = join(ROOT, 'test/interop/support/clients/v2_clients.py')
   const hosts = [first, ...others].map(({ clientUrl }) => new URL(clientUrl).host)

@@ -120,18 +120,18 @@ async function run(url: string): Promise<void> {
   }
 }
 
-/** Seconds left are those of the moment in which an entry was applied, which no log has. */
+/** Remaining TTLs depend on when an entry was applied, which the Raft log does not record. */
 const withoutTtls = (text: string): string => text.replace(/,"ttl":-?\d+/g, '')
 
 interface Recorded {
   readonly entries: readonly Entry[]
   /** Names of the snapshot files. */
   readonly names: readonly string[]
-  /** Where a snapshot and ours part in the seconds left of a key. */
+  /** The differences in remaining TTLs between etcd's snapshots and ours. */
   readonly differences: readonly string[]
 }
 
-/** Records a history in this folder, which is made, and compares its snapshots with ours. */
+/** Creates this directory, records a history in it, and compares its snapshots with ours. */
 async function record(folder: string): Promise<Recorded> {
   mkdirSync(folder, { recursive: true })
   let peer = ''

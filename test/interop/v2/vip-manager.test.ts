@@ -85,7 +85,7 @@ describeWith(['daemon', 'etcdctl', 'vip-manager', 'iproute2'], 'vip-manager', ()
 
   test('the address is released when the key expires or is deleted', async () => {
     expect(await ask('PUT', 'value=one&ttl=1')).toBe(200)
-    // It gives the address up for an error, too, while the key may still be there.
+    // It also releases the address on an error, while the key may still exist.
     await until('the key is gone', async () => (await ask('GET', '')) === 404)
     await heldBy()
     expect(await ask('PUT', 'value=two')).toBe(201)
