@@ -17,7 +17,7 @@ import { KeptLog, memberOf } from './test-cluster.js'
 const PLANNED = clusterId(7n)
 const STOPPED = new Error('stopped')
 
-/** Members 1 to `count` by what is at their peer URLs. */
+/** Members 1 to `count`, with the state that each reports at its peer URL. */
 class Founders {
   readonly states = new Map<number, InitialMemberState>()
   readonly outcomes = new Map<number, AgreementOutcome>()

@@ -15,7 +15,7 @@ interface Run {
   readonly notes: (readonly string[])[]
 }
 
-/** `onPause` happens while it waits. */
+/** `onPause` runs during each backoff. */
 function enter(cluster: TestCluster, noted?: readonly string[], onPause?: () => void): Run {
   const log = new KeptLog()
   const pausesMs: number[] = []
@@ -117,7 +117,7 @@ test('after a kill, an unstarted member is adopted with a join marker, and repla
   const noted = new TestCluster([memberOf(1), memberOf(2), unused])
   expect((await enter(noted, ['http://m1:2380']).entered).id).toBe(9n)
   expect(noted.changes).toEqual([])
-  // Its process may have run there, and lost its disk before it was listed by name.
+  // Its process may have run, and lost its disk before it published its name.
   const unknown = new TestCluster([memberOf(1), memberOf(2), unused])
   expect((await enter(unknown).entered).id).not.toBe(9n)
   expect(unknown.changes).toEqual(['remove 9', 'add http://m3:2380'])

@@ -4,7 +4,7 @@ import type { ClusterCalls, MemberSlot, RunningCluster } from '../../src/join/jo
 import { JoinFailure } from '../../src/join/join-failure.js'
 import type { Log, LogFields } from '../../src/ports/log.js'
 
-/** A member that runs; `changes` say otherwise. */
+/** A running member, with `changes` as overrides. */
 export const memberOf = (
   number: number,
   changes: Partial<Omit<ClusterMember, 'id'>> = {},
@@ -20,15 +20,15 @@ export const memberOf = (
 /** How the list shows a member that was added and never ran. */
 export const UNSTARTED = { name: '', clientUrls: [], isLearner: true }
 
-/** A cluster in memory that keeps etcd's rules for changes of its members, and writes them down. */
+/** An in-memory cluster that enforces etcd's membership rules, and records the changes. */
 export class TestCluster implements ClusterCalls {
   members: ClusterMember[]
   hasQuorum = true
   readonly alive = new Set<MemberId>()
-  /** What went wrong, by the call that it happens to next; gone once it has happened. */
+  /** Errors to inject into the next calls of each kind; each is used once. */
   readonly failures = new Map<'view' | 'add' | 'remove', Error[]>()
   readonly changes: string[] = []
-  /** Whether answers to changes are lost, though the changes are made. */
+  /** Whether responses to changes are lost, although the changes are applied. */
   losesAnswers = false
   #nextId = 100
 
