@@ -35,7 +35,7 @@ const method = (
     handle,
   }) as unknown as RpcMethod
 
-/** What handlers saw, for the tests to look at. */
+/** Records what the handlers saw, for assertions. */
 export class EchoState {
   cancelled = 0
   drained = 0
@@ -44,8 +44,8 @@ export class EchoState {
 }
 
 /**
- * Unary: `fail` fails with NOT_FOUND, `throw` throws, `wait` answers never, `meta` answers with metadata
- * `x-note`, `big` answers with `count` bytes; all else is echoed.
+ * Unary: `fail` fails with NOT_FOUND, `throw` throws, `wait` never responds, `meta` returns the
+ * metadata `x-note`, `big` returns `count` bytes; anything else is echoed.
  */
 export function echoMethods(state: EchoState): readonly RpcMethod[] {
   return [
@@ -160,7 +160,7 @@ export interface RunningServer {
   close(): Promise<void>
 }
 
-/** `tls`: certificate, key and authority in PEM; without it the sockets are plain. */
+/** `tls` has the certificate, key and CA in PEM; without it the server uses plaintext. */
 export async function startEchoServer(
   options: Partial<GrpcServerOptions> = {},
   tls?: Pick<TlsOptions, 'cert' | 'key' | 'ca'>,

@@ -134,7 +134,7 @@ describe('unary calls', () => {
   })
 
   test('an expired deadline ends the call and notifies the handler', async () => {
-    // A busy machine lets the deadline of a call pass before it has left: then it is made again.
+    // On a busy machine the deadline can expire before the call is sent; the call is then repeated.
     while (server.state.lastCall === undefined) {
       const error = await failure(unary({ text: 'wait' }, { deadlineMs: 200 }))
       expect(error.code).toBe(4)

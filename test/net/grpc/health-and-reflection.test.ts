@@ -130,7 +130,7 @@ async function reflect(
   return replies
 }
 
-/** What is looked at of a google.protobuf.FileDescriptorProto. */
+/** The fields of google.protobuf.FileDescriptorProto that the tests read. */
 interface DescribedFile {
   readonly name: string
   readonly package: string

@@ -41,7 +41,7 @@ async function countsOf(responses: AsyncIterable<NoteValue>): Promise<(number | 
   for await (const { count } of responses) counts.push(count)
   return counts
 }
-/** Lets everything run that could. */
+/** Lets all pending callbacks run. */
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 describe('unary', () => {

@@ -268,7 +268,7 @@ describe('rejected requests', () => {
     expect((await status())[1]).toBe(
       'cardinality violation: received multiple request messages for non-client-streaming RPC',
     )
-    // The handler of the first may hold something for its client.
+    // The first message's handler must be cancelled, because it may hold resources.
     expect(server.state.cancelled).toBe(1)
   })
 

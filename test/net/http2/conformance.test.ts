@@ -472,7 +472,7 @@ describe('valid input', () => {
       [5, 10],
     ] as const)
       client.send(headers(id, END, request(`/size/${size}`)))
-    // The first answer has used up the window of the connection; now each gets a frame.
+    // The first response has used up the connection window; now each stream gets a frame.
     for (let at = 0; at < 3; at++) {
       client.send(frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(16_384)))
       await client.sync()

@@ -32,7 +32,8 @@ export interface HelloServer {
 }
 
 /**
- * `path` /big answers 200,000 bytes, /size/N answers N bytes, /wait never answers, /events answers and goes on.
+ * Paths: /big returns 200,000 bytes, /size/N returns N bytes, /wait never responds, and /events
+ * responds and stays open.
  */
 export async function startHelloServer(
   limits: Partial<Http2Limits> = {},

@@ -28,7 +28,7 @@ export function frame(
   return out
 }
 
-/** A header block of fields that leave the table alone. */
+/** A header block that does not change the dynamic table. */
 export function block(...fields: readonly string[]): Uint8Array {
   const writer = new Writer()
   for (let at = 0; at < fields.length; at += 2) {
@@ -104,7 +104,7 @@ export class RawClient {
     this.socket.write(Buffer.concat(parts))
   }
 
-  /** Waits for a frame that is like this, or for the end of the connection. */
+  /** Waits for a matching frame, or for the connection to close. */
   async until(found: (frame: Frame) => boolean): Promise<Frame | undefined> {
     for (;;) {
       const frame = this.frames.find(found)
@@ -113,7 +113,7 @@ export class RawClient {
     }
   }
 
-  /** What the connection ends with: the GOAWAY that is not graceful. */
+  /** Waits for the GOAWAY that ends the connection, ignoring a graceful one. */
   async goAway(): Promise<{ code: number; text: string } | undefined> {
     const frame = await this.until((each) => each.type === FRAME.GOAWAY)
     if (frame === undefined) return undefined
@@ -132,7 +132,9 @@ export class RawClient {
     return found.type === FRAME.RST_STREAM ? found.payload.readUInt32BE(0) : 'end'
   }
 
-  /** Sends a ping and waits for its answer: everything before it has been dealt with. */
+  /**
+   * Sends a ping and waits for its acknowledgement, so that all earlier frames have been processed.
+   */
   async sync(): Promise<boolean> {
     const mark = Buffer.alloc(8)
     mark.writeUInt32BE(this.frames.length + 1)

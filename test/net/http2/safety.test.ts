@@ -157,7 +157,7 @@ describe('floods', () => {
   })
 })
 
-/** What ordinary clients send because of what we sent them, or at the end of calls that went well. */
+/** Frames that ordinary clients send in response to ours, or at the end of successful calls. */
 describe('reactions to our own traffic are not a flood', () => {
   const isWhole = async (client: RawClient): Promise<void> => {
     expect(await client.sync()).toBe(true)
@@ -378,7 +378,8 @@ describe('time limits', () => {
 describe('keep-alive pings', () => {
   const pingTwice = async (client: RawClient, gapMs: number, count: number): Promise<void> => {
     for (let at = 0; at < count; at++) {
-      // The answer shows that the ping came before the clock moves; one too many gets none.
+      // The acknowledgement shows that the ping arrived before the clock moves; an excess ping gets
+      // none.
       await client.sync()
       nowMs += gapMs
     }
@@ -435,7 +436,7 @@ describe('slow readers', () => {
     client.socket.pause()
     const [connection] = server.connections
     let sent = 0
-    // It also stops for a moment while others have their turn: here it is to stay so.
+    // Reading also pauses briefly for fairness, so wait until it stays paused.
     for (let stoppedFor = 0; sent < 5_000 && stoppedFor < 20; stoppedFor++) {
       if (connection?.socket.isPaused() === false) {
         client.send(headers(sent++ * 2 + 1, END, request('/big')))

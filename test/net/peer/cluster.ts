@@ -81,7 +81,7 @@ export class MemoryEvents implements PeerEvents {
   }
 }
 
-/** Observes nothing; tests replace what they look at. */
+/** A no-op observer; tests override the callbacks that they need. */
 export const SILENT: PeerObserver = {
   sent: () => undefined,
   sendFailed: () => undefined,
@@ -98,7 +98,7 @@ export const SILENT: PeerObserver = {
   appendReceived: () => undefined,
 }
 
-/** Quick periods, so that nothing here waits for seconds. */
+/** Short intervals, so that no test waits for seconds. */
 export const QUICK = {
   streamIdleMs: 2000,
   streamStuckMs: 2000,
@@ -183,7 +183,7 @@ export async function startCluster(
   return members
 }
 
-/** How many streams to write were ever attached. */
+/** The number of outgoing streams that were ever attached. */
 export function attachedStreams(member: TestMember): number {
   return member.log.lines.filter(
     ({ message, fields }) =>

@@ -60,7 +60,7 @@ export function snapshotMessage(
 
 export const id = (number: number): MemberId => memberId(BigInt(number))
 
-/** The opposite of the codec's view: what two messages say, whatever arrays hold their bytes. */
+/** A message's encoding as a string, for comparing messages regardless of their array types. */
 export function said(message: Message): string {
   return Buffer.from(Message.encode(message)).toString('hex')
 }

@@ -164,7 +164,7 @@ describe('streams', () => {
     })
     members = [one]
     one.transport.addPeer(id(2), ['http://127.0.0.1:1'])
-    // The peer dials, but its process sleeps: the connection stands, and nothing reads from it.
+    // The peer dials and then stalls: the connection stays open, but nothing reads from it.
     const sleeper = connect(one.port, '127.0.0.1').pause()
     sleeper.on('error', () => undefined)
     const headers = [
@@ -177,7 +177,8 @@ describe('streams', () => {
     await until(() => attachedStreams(one) === 1)
     const big = { ...entries(1, 2)[0], data: new Uint8Array(1 << 20) } as Entry
     let sent = 0
-    // In one turn: on a machine that stalls the peer would be given up before its buffers are full.
+    // In one event-loop iteration, or a stalled machine could time the peer out before its buffers
+    // fill.
     while (one.events.unreachables.length === 0 && sent < 200)
       one.transport.send([append({ from: 1, to: 2, index: sent++, entries: [big] })])
     expect(sent).toBeGreaterThan(STREAM_BYTES_MAX >> 20)
@@ -424,7 +425,7 @@ describe('probes', () => {
     const two = await startMember(2, { clock: wrong })
     members = [one, two]
     one.transport.addPeer(two.id, [two.url])
-    // A probe that was held up on its way measures another drift; the next one does not.
+    // A delayed probe measures a different drift, so wait for an accurate one.
     const isMeasured = (): boolean =>
       one.log.lines.some(
         ({ message: line, fields }) =>

@@ -63,7 +63,8 @@ async function serveSettings(settings: Buffer, ...frames: Buffer[]): Promise<Cli
   const server = createTcpServer((socket: Socket) => {
     socket.on('error', () => undefined)
     socket.write(frame(FRAME.SETTINGS, 0, 0, settings))
-    // Behind the client's preface, settings and window, its first request.
+    // Responds to the first request, which follows the client's preface, settings and window
+    // update.
     let received = 0
     socket.on('data', (chunk: Buffer) => {
       if (received < 70 && received + chunk.length >= 70)

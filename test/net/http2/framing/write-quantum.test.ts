@@ -9,7 +9,7 @@ const ALL_BYTES = 1 << 20
 const TURN_BYTES_MAX = ALL_BYTES / 2
 const nextTurn = (): Promise<void> => new Promise((done) => setImmediate(done))
 
-/** What it was given, and whether it is full. */
+/** A fake socket that counts written bytes, and can be full. */
 class Socket {
   bytes = 0
   destroyed = false

@@ -19,7 +19,7 @@ afterEach(async () => {
   expect(server.errors).toEqual([])
 })
 
-/** Behind another ping, which is answered at once. */
+/** Counts after another ping, which is acknowledged at once. */
 async function answerCount(): Promise<number> {
   expect(await client.sync()).toBe(true)
   const isAnswer = ({ type, payload }: Frame) => type === FRAME.PING && payload.equals(PROBE_PING)

@@ -60,7 +60,7 @@ function collect(request: IncomingMessage): Promise<Buffer> {
   })
 }
 
-/** A response of `count` pieces of 64 KiB, as fast as they are taken. */
+/** Writes a response of `count` 64 KiB chunks, as fast as they are consumed. */
 function pour(response: ServerResponse, count: number): void {
   let left = count
   const more = (): void => {
@@ -232,7 +232,7 @@ async function until(what: () => boolean): Promise<void> {
   expect(what()).toBe(true)
 }
 
-/** Nothing of a request is left once it is over. */
+/** Whether all resources of finished requests have been released. */
 const isIdle = (): boolean =>
   served.every((socket) => socket.destroyed) && exchanges?.unreadBytes === 0
 

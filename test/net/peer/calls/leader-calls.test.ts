@@ -37,9 +37,9 @@ let url = ''
 let seen: { readonly request: IncomingMessage; readonly body: Buffer } | undefined
 let respond: Respond = (response) => response.end()
 const DEAD = 'http://127.0.0.1:1'
-/** For what is answered, on a machine that stalls too. */
+/** For calls that get a response, even on a machine that stalls. */
 const options = { dialTimeoutMs: 10_000, timeoutMs: 10_000 }
-/** For what is not. */
+/** For calls that are expected to time out. */
 const impatient = { dialTimeoutMs: 500, timeoutMs: 300 }
 
 beforeAll(async () => {

@@ -22,7 +22,7 @@ async function pair(
 
 const CHUNK_BYTES = 256 * 1024
 
-/** `chunks` pieces of known content; `produced` counts how many were asked for. */
+/** A body of `chunks` chunks with known content; `produced` counts those requested. */
 class CountedBody implements SnapshotBody {
   readonly #chunks: number
   readonly #failAt: number
@@ -105,7 +105,7 @@ describe('a snapshot', () => {
       before = body.produced
       await new Promise((resolve) => setTimeout(resolve, 100))
     }
-    // What the kernel buffers is the kernel's; the rest of 50 MB has not been asked for.
+    // Apart from what the kernel buffers, the 50 MB have not been requested.
     expect(body.produced).toBeLessThan(100)
     release()
     await until(() => one.events.snapshots.length === 1)

@@ -21,7 +21,9 @@ const notice = (index: number, commit: number, term = 1): Message =>
 const write = (index: number, commit: number, term = 1): Message =>
   append({ from: 1, to: 2, index, entries: entries(index + 1, index + 2), commit, term })
 
-/** One write, its commit, and the next write before the hold is over: from then on notices wait. */
+/**
+ * A write, its commit, and another write within the delay; later commit-index updates are delayed.
+ */
 function becomeSteady(): void {
   notices.offer(write(0, 0), performance.now())
   notices.offer(notice(1, 1), performance.now())
