@@ -9,7 +9,10 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 const FLOCK = spawnSync('sh', ['-c', 'command -v flock'], { encoding: 'utf8' }).stdout.trim()
 const { PATH } = process.env
 
-/** As the applet: no long options, no -E, and status 1 for a usage error as for a held lock. */
+/**
+ * Like the BusyBox applet: no long options, no -E, and status 1 for both a usage error and a held
+ * lock.
+ */
 const BUSYBOX = `#!/bin/sh
 for given in "$@"; do case "$given" in --*|-E) echo "Usage: flock [-sxun] FD" >&2; exit 1;; esac; done
 exec ${FLOCK} "$@"
@@ -30,7 +33,7 @@ afterEach(() => {
   rmSync(root, { recursive: true })
 })
 
-/** Locks with a module that has not learned yet what this machine has. */
+/** Locks with a fresh copy of the module, which has not yet detected the available flock. */
 async function lockWith(flock: string | undefined): Promise<string> {
   if (flock !== undefined) writeFileSync(join(root, 'bin', 'flock'), flock, { mode: 0o755 })
   vi.resetModules()

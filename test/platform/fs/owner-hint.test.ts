@@ -9,7 +9,7 @@ mkdirSync('.tmp', { recursive: true })
 const folder = mkdtempSync('.tmp/folder-owner-')
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** As the disk's own: it has a code of ours, and the system's error as its cause. */
+/** Like a DiskError: it has our code, and the system error as its cause. */
 class DiskFailure extends Error {
   readonly code = 'DENIED'
   readonly path = folder
@@ -17,7 +17,7 @@ class DiskFailure extends Error {
 
 test("the hint names the directory's owner and the process's user", () => {
   const me = process.getuid?.() ?? 0
-  // Only root can give a folder away; others find that / is not theirs.
+  // Only root can change a directory's owner; other users test with /, which they do not own.
   const theirs = me === 0 ? join(folder, 'theirs') : '/'
   mkdirSync(theirs, { recursive: true })
   if (me === 0) chownSync(theirs, 12345, 12345)

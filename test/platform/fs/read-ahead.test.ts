@@ -30,7 +30,7 @@ test("sequential and random reads return the file's bytes", () => {
         end = Math.min(offset + length, content.length)
         return { offset, end, bytes: read(offset, end - offset) }
       })
-      // Pieces from before must not change with later reads.
+      // Earlier results must not be overwritten by later reads.
       return pieces.every(
         ({ offset, end: to, bytes }) => Buffer.compare(bytes, content.subarray(offset, to)) === 0,
       )

@@ -55,7 +55,7 @@ test('lines have the priority of their level, and are buffered while the journal
   await first.until('<3>2026-12-19T00:00:00Z\terror\tc\n')
 
   await first.stop()
-  // Until the sink has noticed, a line may go where no one reads.
+  // Until the sink notices the disconnect, a line may be lost.
   while (sink.isConnected) await new Promise(setImmediate)
   write('{"level":"fatal","msg":"d"}')
   const second = await startJournal()

@@ -26,7 +26,7 @@ const rules: RotationRules = {
 const create = (changes: Partial<RotationRules> = {}): LogFile =>
   new LogFile(path, { ...rules, ...changes }, () => openSync(path, 'a'))
 
-/** Each file needs a name of its own, which has milliseconds. */
+/** Rotated file names have millisecond resolution, and must be distinct. */
 const nextMillisecond = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 5))
 async function fill(file: LogFile, halves: number): Promise<void> {
   for (let n = 0; n < halves; n++) {

@@ -8,7 +8,7 @@ afterEach(() => void vi.useRealTimers())
 
 const failure = (code: string): Error => Object.assign(new Error(`${code}: it failed`), { code })
 
-/** An output with `room` bytes; beyond them it fails with `code`. */
+/** An output that accepts `room` bytes, and then fails with `code`. */
 function limited(room: number, code: string) {
   const world = { room, code, text: '', reports: [] as unknown[] }
   const sink = {

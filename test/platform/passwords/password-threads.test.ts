@@ -88,7 +88,7 @@ describe('bounds and failures', () => {
   })
 
   test('a correct password is checked only once, and a wrong one every time', async () => {
-    // Each answer is whether the password was `right` and this the first job of its kind.
+    // The fake thread reports a match only for the password `right`, and only the first time.
     const once =
       'import { parentPort as port } from "node:worker_threads"; let count = 0;' +
       'port.on("message", ({ password }) => port.postMessage(password === "right" && !count++))'
@@ -101,7 +101,7 @@ describe('bounds and failures', () => {
     expect([together.at(-1), memoryBudget.bytesOf('requests')]).toEqual([{ kind: 'busy' }, 0])
     expect(await ask('right')).toEqual(right)
     expect(await ask('wrong')).toEqual({ ...right, isRight: false })
-    // With another hash it is another password, which is asked for.
+    // With another hash, the password is checked again.
     expect(await check(threads, 'new hash', 'right')).toEqual({ ...right, isRight: false })
   })
 

@@ -7,26 +7,26 @@ const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
 const DAY_MS = 24 * 3600 * 1000
 let serial = 0x1000
 
-/** What a certificate says, where it is not what most of them say. */
+/** Certificate properties that differ from the defaults. */
 export interface Wish {
   /** Default: for 127.0.0.1 only. `[]` = no names. */
   readonly names?: readonly { readonly type: 'ip' | 'dns'; readonly value: string }[]
   readonly commonName?: string
-  /** Object identifiers; default: none, so for everything. */
+  /** Extended key usage OIDs; by default none, which allows any use. */
   readonly usages?: readonly string[]
   readonly keyUsage?: x509.KeyUsageFlags
   /** Days from now; default -1 to 1. */
   readonly days?: readonly [from: number, to: number]
-  /** An authority, under which so many others may stand. */
+  /** Makes it a CA; a number is its path length limit. */
   readonly authority?: boolean | number
-  /** Marked as one that must be understood, and no one does. */
+  /** Adds an unknown critical extension. */
   readonly strange?: boolean
-  /** DNS names below which an authority may sign. */
+  /** The DNS domain to which a CA's name constraints restrict it. */
   readonly domain?: string
   readonly serial?: string
 }
 
-/** A certificate and its key, and those that are to be sent along. */
+/** A certificate, its key, and the chain to send with it. */
 export interface Issued {
   readonly cert: string
   readonly key: string
@@ -89,7 +89,7 @@ export async function issue(name: string, wish: Wish, issuer?: Issued): Promise<
   }
 }
 
-/** A list in DER of revoked serial numbers. */
+/** A DER-encoded CRL with these serial numbers. */
 export async function revocationListOf(
   issuer: Issued,
   serials: readonly string[],

@@ -29,7 +29,7 @@ const algorithm = element(0x30, element(0x06, Buffer.from('2a8648ce3d040302', 'h
 
 const entryOf = (serial: Uint8Array): Buffer => element(0x30, element(2, serial), time)
 
-/** A list of these serial numbers (RFC 5280 5.1); no one looks at its signature. */
+/** A CRL with these serial numbers (RFC 5280 5.1); its signature is not checked. */
 const listOf = (serials: readonly string[]): Buffer =>
   listWith(Buffer.concat(serials.map((hex) => entryOf(Buffer.from(hex, 'hex')))))
 

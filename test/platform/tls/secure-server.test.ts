@@ -56,7 +56,7 @@ const identityWith = (options: Partial<TlsOptions>): TlsIdentity =>
     ...options,
   })
 
-/** Starts a server that greets whom it lets in; returns its port. */
+/** Starts a server that greets accepted clients, and returns its port. */
 async function listen(
   options: Partial<TlsOptions> = {},
   onSecure = (socket: TLSSocket): unknown => socket.end('hello'),
@@ -92,7 +92,7 @@ function greeted(port: number, options: ConnectionOptions): Promise<string> {
     socket.on('error', ({ message }) => {
       text = /SSL alert number \d+/.exec(message)?.[0] ?? message
     })
-    // Sent with the handshake's end, as clients of HTTP/2 do.
+    // Sent with the end of the handshake, as HTTP/2 clients do.
     socket.write('PRI')
     socket.on('close', () => resolve(text))
   })
@@ -105,7 +105,7 @@ const shown = ({ cert, key }: Issued, ...along: readonly Issued[]): ConnectionOp
 
 type Row = readonly [name: string, answer: string, reason: string, options: ConnectionOptions]
 
-/** What clients show, and `hello` or the alert that they get. */
+/** Client certificates, each with the expected result: `hello` or an alert. */
 async function issueRows(): Promise<readonly Row[]> {
   const other = await issue('other', { authority: true })
   const narrow = await issue('narrow', { authority: 0 }, root)
@@ -313,7 +313,7 @@ test('renegotiation is rejected, so that a client cannot switch certificates', a
 })
 
 describe('a server that is dialled', () => {
-  /** What the client reads, or why it went away; and whether its own text arrived. */
+  /** What the client reads, or why it disconnected, and whether its own data arrived. */
   async function dialled(own: Issued, host = '127.0.0.1'): Promise<readonly [string, boolean]> {
     writeFileSync(join(folder, 'dialled.pem'), own.cert)
     writeFileSync(join(folder, 'dialled-key.pem'), own.key)
@@ -368,7 +368,7 @@ describe('a server that is dialled', () => {
 
 test('a connection is closed when its certificate expires (--certificate-recheck-interval)', async () => {
   const port = await listen({ recheckIntervalMs: 20 }, (socket) => {
-    // Two days later: by then it has ended.
+    // Two days later, the certificate has expired.
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 2 * 24 * 3_600_000 })
     socket.write('hello')
   })

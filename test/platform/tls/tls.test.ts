@@ -123,7 +123,8 @@ describe('TlsIdentity', () => {
     const before = tls.serverContext()
     const leaf = readFileSync(first.certFile, 'utf8')
     const whole = `${leaf}${readFileSync(second.certFile, 'utf8')}`
-    // Cut between two certificates a file looks whole: the first one alone is a good pair too.
+    // A file that is truncated between two certificates is valid, because the first one matches the
+    // key.
     for (let bytes = 0; bytes < whole.length - 1; bytes += 7) {
       if (Math.abs(bytes - leaf.length) < 7) continue
       writeFileSync(used.cert, whole.slice(0, bytes))

@@ -62,7 +62,9 @@ async function until(isSo: () => boolean): Promise<void> {
   while (!isSo()) await new Promise((resolve) => setTimeout(resolve, 5))
 }
 
-/** Deletes the key while what `read` began is open, and has the deletion compacted into level 1. */
+/**
+ * Deletes the key while the iterators from `read` are open, and compacts the deletion into level 1.
+ */
 async function deleteBeside(read: () => () => Promise<unknown>): Promise<void> {
   const small = bytes('1')
   await writeTable({ '!': small, b: small })
@@ -79,10 +81,10 @@ async function deleteBeside(read: () => () => Promise<unknown>): Promise<void> {
   await close()
 }
 
-/** What the key has once the first table of level 1 was compacted. */
+/** The key's value after the first table of level 1 has been compacted. */
 async function valueAfterCompaction(): Promise<string | undefined> {
   const before = tables()
-  // LevelDB compacts a table that was looked into in vain a hundred times.
+  // LevelDB compacts a table after a hundred lookups that miss in it.
   for (let count = 0; count < 200; count++) database.getSync(bytes('b'))
   await until(() => tables() !== before)
   const value = database.getSync(LOST)
@@ -106,7 +108,7 @@ const iteratorOfLevel = (): (() => Promise<void>) => {
 }
 
 test('LevelDB resurrects a row that was deleted while a `level` iterator was open', async () => {
-  // When this fails, LevelDB has the fix of its issue 320, and openIterator is needed no longer.
+  // If this fails, LevelDB has fixed its issue 320, and openIterator is no longer needed.
   await deleteBeside(iteratorOfLevel)
   expect(await valueAfterCompaction()).toBe('old')
 })
