@@ -16,7 +16,7 @@ afterEach(() => {
   ends = []
 })
 
-/** Answers for the whole cluster, whose members the test may change, and says who it is by a lease. */
+/** A fake member that serves a changeable member list, and identifies itself by a lease id. */
 async function member(id: bigint, cluster: { urls: string[] }) {
   const watches: StreamCall<unknown>[] = []
   const grpc = new GrpcServer({

@@ -60,7 +60,7 @@ function listen(server: Server): Promise<number> {
   )
 }
 
-/** Answers with its name and everything it was sent, once the other side has ended. */
+/** Responds with its name and all received data, once the client has half-closed. */
 const echo = (name: string): Promise<number> =>
   listen(
     createServer({ allowHalfOpen: true }, (socket) => {
@@ -100,7 +100,7 @@ test('data flows in both directions, which close independently', async () => {
 })
 
 test('a remote that refuses connections is skipped until it recovers', async () => {
-  // No other test gets it while it is free.
+  // The port is reserved, so no other test can listen on it.
   const dead = await freePort()
   const proxy = proxyTo([at(dead), at(await echo('b'))], 20)
   const port = await listen(proxy.server)

@@ -21,7 +21,7 @@ function create(refreshIntervalMs = 30_000): EndpointDirector {
     },
     failureWaitMs: 5000,
     refreshIntervalMs,
-    // Each item changes places with the first so far.
+    // The shuffle swaps each item with the first.
     entropy: { below: () => 0 },
     log,
   })

@@ -55,7 +55,7 @@ const member = (play: Play): Promise<string> =>
     }),
   )
 
-/** The address of a server that takes connections and neither reads nor writes. */
+/** The address of a server that accepts connections, and neither reads nor writes. */
 async function silent(): Promise<string> {
   const server = createTcpServer((socket) => {
     socket.pause().on('error', () => undefined)
@@ -123,7 +123,7 @@ function ask(base: string, path: string, { method = 'GET', headers = [], body }:
   })
 }
 
-/** A URL where nothing listens, no other test either. */
+/** A URL on a reserved port where nothing listens. */
 const nowhere = async (): Promise<string> => `http://127.0.0.1:${await freePort()}`
 
 const valuesOf = (headers: readonly string[], name: string): string[] =>

@@ -90,7 +90,7 @@ test('a read-only transaction on cached keys is served from the cache', () => {
   expect(yes?.responses.map(({ responseRange }) => responseRange?.count)).toEqual([1])
   const no = txn(compare({ ...equal, key: bytes('k'), value: bytes('w') }))
   expect(no?.responses.map(({ responseRange }) => responseRange?.count)).toEqual([0, 1])
-  // The value of a key that is absent equals nothing, not even nothing; its version is zero.
+  // An absent key fails every value comparison, even with an empty value; its version is zero.
   expect(txn(compare({ ...equal, key: bytes('gone'), value: bytes('') }))?.succeeded).toBe(false)
   const version = compare({ result: 'EQUAL', target: 'VERSION', key: bytes('gone'), version: 0 })
   expect(txn(version)?.succeeded).toBe(true)

@@ -17,7 +17,7 @@ import { PlayedCall } from '../../../api/v3/played-call.js'
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
-/** A watch of the client, whose responses the test makes up. */
+/** A fake upstream watch, whose responses the test supplies. */
 class PlayedWatch {
   isCancelled = false
   readonly #responses = new Feed<rpc.WatchResponse>(100)
@@ -49,7 +49,7 @@ class PlayedWatch {
   }
 }
 
-/** A watch of `a` through the proxy; the cluster says that it is there, at revision 5. */
+/** A watch of `a` through the proxy, which the cluster confirms at revision 5. */
 async function watch(init: Parameters<typeof rpc.WatchCreateRequest.create>[0] = {}) {
   const stream = new PlayedWatch()
   const options = {
