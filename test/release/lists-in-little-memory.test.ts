@@ -37,7 +37,7 @@ describeWith(['daemon'], why === undefined ? 'lists' : `lists (${why})`, () => {
     return { url: member.clientUrl, killedCount: () => small.killedCount }
   }
 
-  /** Reads an answer, with a pause after each part. */
+  /** Reads a response, with a pause after each chunk. */
   async function read(answer: Response, pauseMs: number): Promise<string> {
     const parts: Uint8Array[] = []
     for await (const part of answer.body ?? []) {

@@ -8,7 +8,7 @@ import { describeWith } from '../interop/support/requirements.js'
 import { MemoryGroup, whyNoMemoryGroup } from './support/memory-group.js'
 
 const TOTAL_BYTES = 20_000_000
-/** Small changes behind the values: so many that two snapshots have all of them. */
+/** Small writes after the large values, enough for two snapshots that contain all of them. */
 const SNAPSHOT_COUNT = 200
 const why = whyNoMemoryGroup()
 

@@ -17,7 +17,7 @@ const ROUNDS = Number(env.SMALL_MEMORY_ROUNDS ?? 2)
 const LOAD_MS = Number(env.SMALL_MEMORY_LOAD_MS ?? 5000)
 const MEBIBYTES = (env.SMALL_MEMORY_MEBIBYTES ?? '128').split(',').map(Number)
 const VALUE_BYTES = (env.SMALL_MEMORY_VALUE_BYTES ?? '200').split(',').map(Number)
-/** `etcd` shows what the machine's etcd does with as much. */
+/** SMALL_MEMORY_KIND=etcd shows how the installed etcd copes with the same memory. */
 const KIND = (env.SMALL_MEMORY_KIND ?? 'ours') as MemberKind
 const RESTART_MS_MAX = 60_000
 

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 
 const CONTROLLER = '/sys/fs/cgroup/memory'
 
-/** Why no process can be given less memory here; undefined = it can. */
+/** Why a process's memory cannot be limited here; undefined if it can. */
 export function whyNoMemoryGroup(): string | undefined {
   try {
     accessSync(join(CONTROLLER, 'memory.limit_in_bytes'), constants.W_OK)
@@ -13,7 +13,7 @@ export function whyNoMemoryGroup(): string | undefined {
   }
 }
 
-/** Processes that the kernel gives so much memory and no more, as in a container; it kills one that needs more. */
+/** A cgroup with a memory limit, as in a container. The kernel kills a process that exceeds it. */
 export class MemoryGroup {
   readonly #folder: string
 
@@ -23,12 +23,12 @@ export class MemoryGroup {
     writeFileSync(join(this.#folder, 'memory.limit_in_bytes'), String(limitBytes))
   }
 
-  /** The words before a command that put it into the group. */
+  /** The command prefix that runs a program in the group. */
   get within(): readonly string[] {
     return ['sh', '-c', `echo $$ >${join(this.#folder, 'cgroup.procs')} && exec "$@"`, 'sh']
   }
 
-  /** How many processes the kernel has killed for want of memory. */
+  /** How many processes the kernel's OOM killer has killed. */
   get killedCount(): number {
     const text = readFileSync(join(this.#folder, 'memory.oom_control'), 'utf8')
     return Number(/^oom_kill (\d+)$/m.exec(text)?.[1] ?? 0)

@@ -16,14 +16,14 @@ const LEASE_SECONDS = 86_400
 const REFUSED = /too many requests|database space exceeded/
 
 /**
- * Clients that put, read, watch, lease and delete keys of both APIs as fast as they are answered, and remember what was
- * acknowledged. The value of a key follows from its name, so a few bytes remember it.
+ * Clients that put, read, watch, lease and delete keys of both APIs at full speed, and record what
+ * was acknowledged. A key's value is derived from its name, so the record is small.
  */
 export class MixedLoad {
   readonly #url: string
   readonly #valueBytes: number
   readonly #together: number
-  /** Of the keys whose last change was acknowledged: whether there is one. */
+  /** Whether each key exists, for keys whose last change was acknowledged. */
   readonly #known = new Map<string, boolean>()
   readonly #knownV2 = new Set<string>()
   #clients: readonly SimpleClient[] = []
@@ -31,7 +31,7 @@ export class MixedLoad {
   #isStopping = false
   #done: Promise<unknown> = Promise.resolve()
   refusedCount = 0
-  /** Failures that were no refusals, by their text. */
+  /** Counts of failures other than rejections, by message. */
   readonly failures = new Map<string, number>()
 
   constructor(url: string, valueBytes: number) {
@@ -59,7 +59,7 @@ export class MixedLoad {
     this.#done = Promise.all(this.#clients.map(run))
   }
 
-  /** Calls under way fail: a watch would wait for its member. */
+  /** Fails calls in flight, because a watch would otherwise wait for its member. */
   async stop(): Promise<void> {
     this.#isStopping = true
     await Promise.all(this.#clients.map((client) => client.close()))
@@ -108,7 +108,7 @@ export class MixedLoad {
     this.#knownV2.add(key)
   }
 
-  /** Takes away the key that was there for longest. */
+  /** Deletes the oldest key. */
   async #delete(client: SimpleClient): Promise<void> {
     const [oldest] = this.#known
     if (oldest === undefined) return
@@ -132,7 +132,9 @@ export class MixedLoad {
     }
   }
 
-  /** What was acknowledged and is not so: keys that are missing, have another value, or came back. */
+  /**
+   * Acknowledged changes that were lost: keys that are missing, have another value, or reappeared.
+   */
   async lost(): Promise<readonly string[]> {
     const client = connect({ endpoints: [this.#url], timeoutMs: 30_000 })
     const wrong: string[] = []
