@@ -9,7 +9,7 @@ afterEach(() => {
   for (const socket of sockets.splice(0)) socket.destroy()
 })
 
-/** Both ends of a connection: who is read, and who writes. */
+/** Both ends of a connection: the served socket, and the writing client. */
 async function connection() {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')

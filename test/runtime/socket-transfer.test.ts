@@ -21,7 +21,10 @@ async function openLine(onSocket: Parameters<typeof receiveSockets>[1]): Promise
   return line
 }
 
-/** What clients read after they have said something to a server whose connections go through `line`. */
+/**
+ * Sends these strings to a server that transfers its connections over `line`, and returns the
+ * responses.
+ */
 async function askThrough(
   line: SocketChannel,
   texts: readonly string[],
