@@ -125,7 +125,7 @@ export function frame(type: number, flags: number, id: number, payload: Uint8Arr
   return out
 }
 
-/** A call or some frames, usually with one thing wrong. */
+/** A call or some frames, usually with one defect. */
 function piece(chance: Chance, paths: readonly string[], id: number): Buffer {
   const message = Buffer.alloc(chance.below(60))
   for (let at = 0; at < message.length; at++) message[at] = chance.below(256)
