@@ -35,7 +35,7 @@ export const allCodecs: readonly AnyCodec[] = [
   overviewpb,
 ].flatMap((module) => Object.values(module as Record<string, unknown>).filter(isCodec))
 
-/** `toEqual` looks at each byte for itself: this takes a tenth of its time. */
+/** Takes a tenth of the time of `toEqual`, which compares each byte separately. */
 export function expectSame(actual: unknown, expected: unknown): void {
   if (!isDeepStrictEqual(actual, expected)) expect(actual).toEqual(expected)
 }
@@ -114,7 +114,7 @@ function fieldArbitrary(field: Field<unknown>, depth: number): fc.Arbitrary<unkn
   }
 }
 
-/** Making one costs more than an example of it. */
+/** Cached, because creating an arbitrary costs more than sampling it. */
 const arbitraries = new Map<AnyCodec, fc.Arbitrary<Whole>[]>()
 
 /** Any message of the type, with at most one field of each oneof. */

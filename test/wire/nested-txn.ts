@@ -9,8 +9,8 @@ function varint(value: number): number[] {
 }
 
 /**
- * An encoded TxnRequest of so many levels, each with one operation; the innermost has `operation`.
- * Made without a call for each level, so any depth is fine.
+ * An encoded TxnRequest with `depth` levels of one operation each; the innermost has `operation`.
+ * It is built without recursion, so any depth works.
  */
 export function nestedTxn(depth: number, operation: Parameters<typeof RequestOp.create>[0]) {
   const innermost = TxnRequest.encode({ success: [RequestOp.create(operation)] })

@@ -39,7 +39,7 @@ const operations = Object.entries(InternalRaftRequest.fields).flatMap(([name, fi
     : [{ name: name as Operation, codec: field.message() as AnyCodec }],
 )
 const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
-/** Bytes as text: long ones are compared much quicker. */
+/** Bytes as strings, which are much faster to compare. */
 function shownPut(entry: EntryRequest): unknown {
   if (entry.kind !== 'v3' || entry.operation !== 'put') return entry
   const { key, value } = entry.request
@@ -139,14 +139,14 @@ describe('our envelope', () => {
 
   test("of a put decodes to the client's request, with key and value as views into the entry", () => {
     const header = RequestHeader.create({ ID: requestId(7n), username: 'ann', authRevision: 3 })
-    // A put without a key is refused before.
+    // A put without a key is rejected before it gets here.
     const keySizes = fc.constantFrom(1, 100, 127, 128, 20_000)
     const sizes = fc.oneof(fc.constant(0), keySizes)
     fc.assert(
       fc.property(keySizes, sizes, fc.boolean(), (keyBytes, valueBytes, prevKv) => {
         const [key, value] = [Buffer.alloc(keyBytes, 'k'), Buffer.alloc(valueBytes, 'v')]
         const sent = PutRequest.encode({ key, value, prevKv, lease: leaseId(5n) })
-        // It came in the middle of other bytes.
+        // The request is a view into a larger buffer.
         const encoded = Buffer.concat([Buffer.alloc(9), sent]).subarray(9)
         const data = sealEncoded('put', encoded, header)
         const sealed = sealedPut(data, encoded, PutRequest.decode(encoded), header)
@@ -173,7 +173,7 @@ describe('our envelope', () => {
       const put = PutRequest.decode(encoded)
       const sealed = sealedPut(grown, encoded, put, header)
       expect(shownPut(sealed)).toEqual(shownPut(openEntry(grown)))
-      // The first payload is in the log. Another one must not write over it.
+      // The first envelope is in the Raft log, so a second one must not overwrite it.
       const again = sealEncoded('put', encoded, RequestHeader.create({ ID: requestId(1n) }))
       expect(Buffer.compare(grown, copied)).toBe(0)
       expect(again.buffer).not.toBe(grown.buffer)

@@ -107,7 +107,7 @@ describe('a truncated message', () => {
           for (let end = 0; end < encoded.length; end++) {
             try {
               const cut = codec.decode(encoded.subarray(0, end))
-              // What was read is whole fields: written again it is no longer than what was read.
+              // The decoded prefix consists of complete fields, so it round-trips.
               expectSame(codec.decode(codec.encode(cut)), cut)
             } catch (error) {
               expect(error).toBeInstanceOf(WireError)

@@ -94,7 +94,7 @@ describe.each(allCodecs.map((codec) => [codec.name, codec] as const))('%s', (nam
   })
 
   test('round-trips through protobufjs in both directions', () => {
-    // Declared anew: what a codec compiles at its first use is kept.
+    // Declared again, because a codec caches what it compiles at its first use.
     const { encode, decode } = freshCodec(codec)
     fc.assert(
       fc.property(messageArbitrary(codec), (whole) => {

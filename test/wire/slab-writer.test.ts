@@ -14,7 +14,7 @@ test('chunks keep their content after later writes', () => {
       const pieces = new SlabWriter()
       const written = lengths.map((length, at) => {
         const bytes = new Uint8Array(length).fill(at + 1)
-        // A bound that was too low costs a copy and no more.
+        // An underestimated size costs only a copy.
         pieces.begin(Math.max(0, length - missing)).raw(bytes)
         return { bytes, piece: pieces.end() }
       })

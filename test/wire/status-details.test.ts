@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { retryDelayMs } from '../../src/wire/status-details.js'
 
-/** A field with a length in front. */
+/** A length-delimited field. */
 const field = (number: number, content: Uint8Array | string): Buffer => {
   const bytes = Buffer.from(content)
   return Buffer.concat([Buffer.of(number * 8 + 2, bytes.length), bytes])

@@ -36,7 +36,7 @@ const operation: fc.Arbitrary<V2Operation> = fc.record({
   Stream: fc.boolean(),
   Refresh: maybe,
 })
-/** Mostly nothing but method, path and value, with one field or none beside them. */
+/** Usually just method, path and value, with at most one other field. */
 const nearlyPlain = fc
   .tuple(operation, fc.constantFrom(undefined, ...(Object.keys(plain) as (keyof V2Operation)[])))
   .map(([drawn, name]): V2Operation => {
