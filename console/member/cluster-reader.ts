@@ -1,8 +1,7 @@
+import { MemberMetrics } from '../../src/diagnosis/member-metrics.js'
 import { type Alarm, alarmsOf } from '../data/cluster/alarms.js'
 import { type ClusterHealth, clusterHealth } from '../data/cluster/cluster-health.js'
-import { readSamples, Scrape } from '../data/cluster/metric-samples.js'
 import type { Voters } from '../data/cluster/quorum.js'
-import { TENANT_METRICS } from '../data/cluster/tenant-usage.js'
 import { idName } from '../data/hex-ids.js'
 import type { MemberClient } from './member-client.js'
 import type { MemberEntry, MemberListResponse, StatusResponse } from './messages.js'
@@ -15,21 +14,8 @@ export interface ClusterState {
   /** `ok`, or why the member is not healthy. */
   readonly health: string
   /** Undefined = `/metrics` is not served here. */
-  readonly scrape: Scrape | undefined
+  readonly metrics: MemberMetrics | undefined
 }
-
-/** The metrics that the console uses, out of thousands of lines. */
-const WANTED: ReadonlySet<string> = new Set([
-  ...['etcd_debugging_mvcc_keys_total', 'etcd_debugging_mvcc_watcher_total'],
-  ...['etcd_mvcc_put_total', 'etcd_mvcc_range_total', 'etcd_server_quota_backend_bytes'],
-  'etcd_server_quota_backend_used_bytes',
-  'etcd_disk_wal_fsync_duration_seconds_bucket',
-  'etcd_disk_backend_commit_duration_seconds_bucket',
-  'etcd_network_active_peers',
-  'etcd_network_peer_round_trip_time_seconds_sum',
-  'etcd_network_peer_round_trip_time_seconds_count',
-  ...['etcd_server_dead_members', 'etcd_server_release', ...TENANT_METRICS],
-])
 
 /** A member's name, or its id if it has not started yet. */
 export const nameOfMember = ({ members }: ClusterState, id = '0'): string =>
@@ -39,12 +25,12 @@ export const nameOfMember = ({ members }: ClusterState, id = '0'): string =>
  * Whether this member is connected to another; undefined = metrics are not served. A peer that was
  * never reached has no sample.
  */
-export function isConnected({ scrape, status }: ClusterState, id: string): boolean | undefined {
+export function isConnected({ metrics, status }: ClusterState, id: string): boolean | undefined {
   if (id === status.header.member_id) return true
-  if (scrape === undefined) return undefined
+  if (metrics === undefined) return undefined
   const peer = idName(id)
-  return scrape
-    .all('etcd_network_active_peers')
+  return metrics
+    .samples('etcd_network_active_peers')
     .some(({ labels, value }) => labels.Remote === peer && value > 0)
 }
 
@@ -75,7 +61,7 @@ export async function readCluster(
   calls: MemberClient,
   signal?: AbortSignal,
 ): Promise<ClusterState> {
-  const [status, list, health, scrape] = await Promise.all([
+  const [status, list, health, metrics] = await Promise.all([
     calls.call<StatusResponse>('maintenance/status', {}, signal),
     // Serializable, so that it works without a quorum.
     calls.call<MemberListResponse>('cluster/member/list', { linearizable: false }, signal),
@@ -84,7 +70,7 @@ export async function readCluster(
   ])
   const alarms = alarmsOf(status.errors ?? [])
   const members = [...(list.members ?? [])].sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1))
-  return { status, members, alarms, health, scrape }
+  return { status, members, alarms, health, metrics }
 }
 
 async function readHealth(calls: MemberClient, signal?: AbortSignal): Promise<string> {
@@ -97,11 +83,11 @@ async function readHealth(calls: MemberClient, signal?: AbortSignal): Promise<st
   }
 }
 
-async function readMetrics(calls: MemberClient, signal?: AbortSignal): Promise<Scrape | undefined> {
+async function readMetrics(
+  calls: MemberClient,
+  signal?: AbortSignal,
+): Promise<MemberMetrics | undefined> {
   const { status, text } = await calls.metrics(signal)
   if (status !== 200) return undefined
-  return new Scrape(
-    performance.now(),
-    readSamples(text, (name) => WANTED.has(name)),
-  )
+  return new MemberMetrics(text)
 }

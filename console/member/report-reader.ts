@@ -1,11 +1,13 @@
+import { LAG_ENTRIES } from '../../src/diagnosis/check-members.js'
+import { clockAheadOf } from '../../src/diagnosis/examination.js'
 import { MemberMetrics } from '../../src/diagnosis/member-metrics.js'
 import type { ClusterReport, MemberReport } from '../data/cluster/examination.js'
 import type { ClusterState } from './cluster-reader.js'
 import type { MemberClient } from './member-client.js'
 import type { MemberEntry } from './messages.js'
 
-/** A slower response says too little about the member's clock. */
-const CLOCK_ROUND_TRIP_MS_MAX = 1500
+const COMMITTED = 'etcd_server_proposals_committed_total'
+const APPLIED = 'etcd_server_proposals_applied_total'
 
 interface MetricsResponse {
   /** Omitted if the member responded. */
@@ -37,12 +39,17 @@ export async function readClusterReport(
         clockAheadMs: undefined,
       }
     }
-    const roundTripMs = Date.now() - sentMs
-    const aheadMs = Number(time_ms) - sentMs - roundTripMs / 2
+    const clockAheadMs = clockAheadOf(Number(time_ms), { sentMs, receivedMs: Date.now() })
     if (member.ID === status.header.member_id) nowMs = Number(time_ms)
-    const clockAheadMs = roundTripMs <= CLOCK_ROUND_TRIP_MS_MAX ? aheadMs : undefined
     return { member, isUp: true, metrics: new MemberMetrics(text), clockAheadMs }
   }
-  const reports = await Promise.all(members.map(read))
+  const first = await Promise.all(members.map(read))
+  const newestIndex = Math.max(0, ...first.map(({ metrics }) => metrics?.value(COMMITTED) ?? 0))
+  const confirmLag = async (report: MemberReport): Promise<MemberReport> => {
+    const applied = report.metrics?.value(APPLIED) ?? newestIndex
+    if (newestIndex - applied < LAG_ENTRIES) return report
+    return { ...report, laterAppliedIndex: (await read(report.member)).metrics?.value(APPLIED) }
+  }
+  const reports = await Promise.all(first.map(confirmLag))
   return { status, members: reports, nowMs, user: calls.user }
 }

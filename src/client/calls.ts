@@ -168,6 +168,7 @@ export class Calls {
       method,
       attempt,
       error: error.statusText,
+      ...(error.endpoints.length === 0 ? {} : { endpoints: error.endpoints.join(',') }),
     })
   }
 }

@@ -14,6 +14,8 @@ export interface ClientFailure extends RpcFailure {
   readonly isLogin?: boolean
   /** The status details from the server: an encoded google.rpc.Status. */
   readonly details?: Uint8Array | undefined
+  /** For a timeout: the endpoint that got the request, or those that rejected the connection. */
+  readonly endpoints?: readonly string[]
 }
 
 /** A call that a server rejected, or that did not reach a server. */
@@ -27,14 +29,17 @@ export class ClientError extends Error implements RpcFailure {
   readonly isLogin: boolean
   /** The status details from the server: an encoded google.rpc.Status. */
   readonly details: Uint8Array | undefined
+  /** For a timeout: the endpoint that got the request, or those that rejected the connection. */
+  readonly endpoints: readonly string[]
 
   constructor(failure: ClientFailure, cause?: unknown) {
-    const { status, message, isUnsent = false, isLogin = false, details } = failure
+    const { status, message, isUnsent = false, isLogin = false, details, endpoints = [] } = failure
     super(message, cause === undefined ? {} : { cause })
     this.status = status
     this.isUnsent = isUnsent
     this.isLogin = isLogin
     this.details = details
+    this.endpoints = endpoints
   }
 
   /** Converts anything that a call threw. An InvariantViolation is rethrown. */

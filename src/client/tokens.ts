@@ -64,8 +64,8 @@ export class Tokens {
       const error = ClientError.from(thrown)
       if (error.message === errors.AUTH_NOT_ENABLED.message) return ''
       if (this.#fetching === fetching) this.#fetching = undefined
-      const { status, message, isUnsent } = error
-      throw new ClientError({ status, message, isUnsent, isLogin: true }, thrown)
+      const { status, message, isUnsent, endpoints } = error
+      throw new ClientError({ status, message, isUnsent, endpoints, isLogin: true }, thrown)
     })
     return fetching
   }

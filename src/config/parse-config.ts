@@ -2,16 +2,17 @@ import { redactArguments } from '../base/format/redact-arguments.js'
 import { GIT_SHA, RELEASE_LINE, SERVER_VERSION } from '../base/version.js'
 import { goQuote } from '../cli/go-value.js'
 import { stripQuotes } from '../cli/strip-quotes.js'
+import { yamlPath } from './flags/flag-definition.js'
 import { findFlag } from './flags/flag-table.js'
 import { goPlatform } from './go-platform.js'
 import { flagsText, usageText } from './help.js'
 import { flagErrorHint } from './hints/flag-error-hint.js'
 import { offendingFlag } from './hints/offending-flag.js'
-import { startHint } from './hints/start-hint.js'
+import { startHint, valueHint } from './hints/start-hint.js'
 import { buildConfig, type ServerConfig } from './server-config.js'
 import { readNotices, runNotices } from './setting-notices.js'
 import { parseCommandLine } from './sources/command-line.js'
-import { applyConfigFile } from './sources/config-file.js'
+import { applyConfigFile, type InvalidValue } from './sources/config-file.js'
 import { applyDefaultHost, type DetectHost } from './sources/default-host.js'
 import { applyDeprecatedFlags } from './sources/deprecated-flags.js'
 import { applyEnvironment, type Environment } from './sources/environment.js'
@@ -164,6 +165,13 @@ function conclude(start: Start): ConfigOutcome {
   return { kind: 'run', config, notices }
 }
 
+/** etcd's error names only Go types. This names the value, and gives the advice of the flag. */
+function invalidValueHint({ flag, text }: InvalidValue): string {
+  const problem = `invalid value ${goQuote(text)} for ${yamlPath(flag)?.join('.')}`
+  const advice = valueHint(flag, text)
+  return advice === undefined ? problem : `${problem}; ${advice}`
+}
+
 function parseFile(
   path: string,
   readFile: ReadFile,
@@ -188,8 +196,12 @@ function parseFile(
   const settings = new Settings('file')
   const read = applyConfigFile(decoded.value, settings)
   switch (read.kind) {
-    case 'refused':
-      return refuse(read.error)
+    case 'refused': {
+      if (read.invalid === undefined) return refuse(read.error)
+      const fields = { error: read.error, hint: invalidValueHint(read.invalid) }
+      const failed = notice('warn', 'failed to verify flags', fields)
+      return { kind: 'refuse', notices: [running, failed], exitCode: 1 }
+    }
     case 'exit':
       return { kind: 'refuse', notices: [], stderr: read.stderr, exitCode: read.exitCode }
     case 'applied': {

@@ -67,7 +67,10 @@ function checkBackups({ observations, nowMs }: Examination): readonly Finding[] 
   if (!observations.some(({ metrics }) => metrics?.value(LAST_BACKUP) !== undefined)) return []
   const about = 'cluster'
   const lastMs = newest(LAST_BACKUP)
+  // A member without metrics may have made the newest backup.
+  const isComplete = observations.every(({ member, metrics }) => metrics || member.name === '')
   if (lastMs === 0) {
+    if (!isComplete) return []
     const what = 'No member has made an automatic backup.'
     const remedy =
       'unless you save snapshots yourself, restart a member with --backup-dir on another disk'
@@ -77,7 +80,7 @@ function checkBackups({ observations, nowMs }: Examination): readonly Finding[] 
   const old: Finding = {
     severity: 'danger',
     about,
-    what: `The newest backup is ${days} days old.`,
+    what: `The newest backup${isComplete ? '' : ' of the responding members'} is ${days} days old.`,
     remedy: 'search the server log for "failed to save a backup"',
   }
   const untried: Finding = {

@@ -13,20 +13,30 @@ import {
   listedByValue,
   namesBy,
   type Observation,
+  TIMEOUT_REASON,
 } from './examination.js'
 import type { Finding } from './finding.js'
 import { etcdctl, howToAddMember, removeMember } from './suggestion.js'
 
 /** A member that is this many entries behind counts as lagging. */
-const LAG_ENTRIES = 5000
+export const LAG_ENTRIES = 5000
+
+/** The advice of docs/operate/disaster-recovery.md, as a clause. */
+export const QUORUM_REMEDY =
+  'start the members that are down, or repair the network between the members. Only if their ' +
+  'data is lost, stop the survivors and run "etcdutl rescue" on the surviving data directories'
 
 const isReachedByPeers = ({ member }: Observation, { observations }: Examination): boolean =>
   observations.some((peer) => isConnected(peer, member.ID))
 
+/** Metrics need no login, so a member may report them although its status is unknown. */
+const reportsLeader = ({ metrics }: Observation): boolean =>
+  metrics?.value('etcd_server_has_leader') === 1
+
 /** A member that its peers reach counts toward the quorum, even if it is unreachable from here. */
 const votes = (observation: Observation, examination: Examination): boolean =>
   historyMismatchMs(observation, examination) === undefined &&
-  (isUp(observation) || isReachedByPeers(observation, examination))
+  (isUp(observation) || reportsLeader(observation) || isReachedByPeers(observation, examination))
 
 function votersOf(examination: Examination) {
   const voters = examination.observations.filter(isVoter)
@@ -47,17 +57,30 @@ function absenceOf(observation: Observation, examination: Examination): Finding 
       ? { ...finding, remedy: 'start it with --initial-cluster-state existing' }
       : { ...finding, remedy: 'start it, or remove it', commands: removal }
   }
+  if (observation.metrics !== undefined) {
+    const state = reportsLeader(observation) ? 'is running' : 'is running without a leader'
+    const what = `It ${state}, but did not report its status at ${endpoint}: ${failure}.`
+    if (reportsLeader(observation))
+      return { severity: 'danger', about, what, remedy: 'check its CPU, disk and server log' }
+    const remedy = 'check the network between it and the other members'
+    return { severity: 'broken', about, what, remedy }
+  }
+  const isSlow = failure.endsWith(TIMEOUT_REASON)
   if (isReachedByPeers(observation, examination)) {
     const what =
       `The other members reach it, but ${endpoint} is unreachable from here: ${failure}. ` +
       'Clients on this host may be affected too.'
-    const remedy = "check the member's --advertise-client-urls, and any firewall in between"
+    const route = 'its --advertise-client-urls, and any firewall in between'
+    const remedy = isSlow ? `check whether it is overloaded; then check ${route}` : `check ${route}`
     return { severity: 'danger', about, what, remedy }
   }
   const what = `It is unreachable at ${endpoint}: ${failure}.`
-  if (removal === undefined) return { severity: 'broken', about, what, remedy: 'restart it' }
+  const restart = isSlow
+    ? 'check its host and the network, and restart it if it hangs'
+    : 'restart it'
+  if (removal === undefined) return { severity: 'broken', about, what, remedy: restart }
   const remedy =
-    'restart it. Only if its data is lost, remove it with this command; then ' +
+    `${restart}. Only if its data is lost, remove it with this command; then ` +
     howToAddMember(examination)
   return { severity: 'broken', about, what, remedy, commands: removal }
 }
@@ -103,16 +126,21 @@ function checkQuorum(examination: Examination): readonly Finding[] {
   const about = 'cluster'
   const count = `${up.length} of ${voters.length} voters`
   if (up.length < quorum) {
+    // Without metrics, the connections of a member that has a leader are unknown.
+    const led = up.find((one) => hasLeader(one) && one.metrics === undefined)
+    if (led !== undefined) {
+      const what = `Only ${count} respond, but ${led.name} has a leader, so there may be a quorum.`
+      const remedy = 'check whether the cluster serves linearizable reads'
+      const commands = [etcdctl(examination, ['endpoint', 'health'], { at: [led] })]
+      return [{ severity: 'danger', about, what, remedy, commands }]
+    }
     const what = `There is no quorum: ${count} respond, and ${quorum} are needed. Writes fail.`
-    const remedy =
-      'start the members that are down; if their data is lost, stop the others and run ' +
-      '"etcdutl rescue" on their data directories'
-    return [{ severity: 'broken', about, what, remedy }]
+    return [{ severity: 'broken', about, what, remedy: QUORUM_REMEDY }]
   }
-  if (up.some(isUp) && !up.some(hasLeader)) {
-    const what = 'The members are running but elect no leader: they cannot reach each other.'
+  if (up.some(isUp) && !up.some(hasLeader) && !up.some(reportsLeader)) {
+    const what = 'A quorum is running, but no member that responds has a leader. Writes fail.'
     const urls = listed(voters.flatMap(({ member }) => member.peerURLs))
-    const remedy = `check the server logs, and the network between the peer URLs ${urls}`
+    const remedy = `if this lasts, check the server logs and the network between ${urls}`
     return [{ severity: 'broken', about, what, remedy }]
   }
   if (voters.length === 1) {
@@ -149,19 +177,22 @@ function checkSize(examination: Examination): readonly Finding[] {
 function checkLearners(examination: Examination): readonly Finding[] {
   const { observations } = examination
   const leader = observations.find(({ member, status }) => status?.leader === member.ID)?.status
-  return observations.flatMap(({ member, name: about, status }): readonly Finding[] => {
-    if (!member.isLearner || status === undefined || leader === undefined) return []
-    if (status.leader === 0n) return []
-    if (leader.raftIndex - status.raftIndex >= LAG_ENTRIES) {
-      const what = 'It is a learner that is still catching up.'
-      const remedy = 'wait and check again; a learner that keeps lagging has a slow disk or network'
-      return [{ severity: 'advice', about, what, remedy }]
-    }
-    const what = 'It is a learner that has caught up with the leader and can be promoted.'
-    const commands = [etcdctl(examination, ['member', 'promote', idToHex(member.ID)])]
-    const remedy = 'promote it to a voter, unless it is meant to stay a learner'
-    return [{ severity: 'advice', about, what, remedy, commands }]
-  })
+  return observations.flatMap(
+    ({ member, name: about, status, laterAppliedIndex }): readonly Finding[] => {
+      if (!member.isLearner || status === undefined || leader === undefined) return []
+      if (status.leader === 0n) return []
+      if (leader.raftIndex - Math.max(status.raftIndex, laterAppliedIndex ?? 0) >= LAG_ENTRIES) {
+        const what = 'It is a learner that is still catching up.'
+        const remedy =
+          'wait and check again; a learner that keeps lagging has a slow disk or network'
+        return [{ severity: 'advice', about, what, remedy }]
+      }
+      const what = 'It is a learner that has caught up with the leader and can be promoted.'
+      const commands = [etcdctl(examination, ['member', 'promote', idToHex(member.ID)])]
+      const remedy = 'promote it to a voter, unless it is meant to stay a learner'
+      return [{ severity: 'advice', about, what, remedy, commands }]
+    },
+  )
 }
 
 function checkLag(examination: Examination): readonly Finding[] {
@@ -169,8 +200,8 @@ function checkLag(examination: Examination): readonly Finding[] {
     (observation) => historyMismatchMs(observation, examination) === undefined,
   )
   const newest = Math.max(0, ...peers.map(({ status }) => status?.raftIndex ?? 0))
-  return peers.flatMap(({ member, name, status }): readonly Finding[] => {
-    const behind = status === undefined ? 0 : newest - status.raftAppliedIndex
+  return peers.flatMap(({ member, name, status, laterAppliedIndex }): readonly Finding[] => {
+    const behind = newest - (laterAppliedIndex ?? status?.raftAppliedIndex ?? newest)
     if (behind < LAG_ENTRIES || member.isLearner) return []
     const what = `It is ${behind} entries behind the others and serves stale data.`
     const commands = [etcdctl(examination, ['top', '--cluster', '--once'])]

@@ -15,6 +15,11 @@ export interface Observation {
   readonly endpoint: string
   /** Undefined if the member did not respond. */
   readonly status: StatusResponse | undefined
+  /**
+   * Its applied index, read again after all members had responded. Only needed if it seems to lag:
+   * on a busy cluster, an early response looks stale compared with a late one.
+   */
+  readonly laterAppliedIndex?: number | undefined
   /** The error of the status call; empty on success. */
   readonly failure: string
   /** Undefined if the endpoint serves no metrics. */
@@ -69,6 +74,21 @@ export interface Examination {
   readonly nowMs: number
   /** How suggested commands reach the cluster. Default: the members' endpoints, and no flags. */
   readonly connection?: Connection
+}
+
+/** The `failure` of a member that did not respond before the timeout. */
+export const TIMEOUT_REASON = 'timed out'
+
+/** A slower response does not tell when the member read its clock. */
+const CLOCK_ROUND_TRIP_MS_MAX = 1500
+
+/** How far a member's clock is ahead of the local one. Undefined if the response was too slow. */
+export function clockAheadOf(
+  memberMs: number,
+  { sentMs, receivedMs }: Readonly<{ sentMs: number; receivedMs: number }>,
+): number | undefined {
+  if (Number.isNaN(memberMs) || receivedMs - sentMs > CLOCK_ROUND_TRIP_MS_MAX) return undefined
+  return memberMs - (sentMs + receivedMs) / 2
 }
 
 export const isVoter = ({ member }: Observation): boolean => !member.isLearner

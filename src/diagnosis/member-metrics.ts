@@ -1,7 +1,9 @@
 import { type Histogram, quantileBetween } from './histogram.js'
 
+type Labels = Readonly<Record<string, string>>
+
 interface Sample {
-  readonly labels: Readonly<Record<string, string>>
+  readonly labels: Labels
   readonly value: number
 }
 
@@ -10,7 +12,7 @@ const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g
 
 const RELEASE_WITHOUT_METRIC = '0.10.3 or earlier'
 
-const labelsOf = (text: string): Readonly<Record<string, string>> =>
+const labelsOf = (text: string): Labels =>
   Object.fromEntries([...text.matchAll(LABEL)].map(([, name = '', value = '']) => [name, value]))
 
 /** All metrics of one member, parsed from the Prometheus text format. */
@@ -52,21 +54,35 @@ export class MemberMetrics {
   }
 
   /**
+   * How much a counter has grown since an earlier scrape. Undefined if the member does not export
+   * it, or has restarted.
+   */
+  increaseSince(before: MemberMetrics, name: string): number | undefined {
+    const increase = (this.value(name) ?? Number.NaN) - (before.value(name) ?? 0)
+    return increase >= 0 ? increase : undefined
+  }
+
+  /** The buckets of a histogram, summed over the series that have the `wanted` labels. */
+  histogram(name: string, wanted: Labels = {}): Histogram {
+    const buckets = new Map<number, number>()
+    for (const { labels, value } of this.samples(`${name}_bucket`)) {
+      if (Object.entries(wanted).some(([label, text]) => labels[label] !== text)) continue
+      const upTo = labels.le === '+Inf' ? Number.POSITIVE_INFINITY : Number(labels.le)
+      buckets.set(upTo, (buckets.get(upTo) ?? 0) + value)
+    }
+    return buckets
+  }
+
+  /**
    * The `share` quantile of all observations since startup, in the histogram's unit. Undefined with
    * fewer than `fewest` observations, which would not be meaningful.
    */
   quantile(
     name: string,
     share: number,
-    { fewest = 100, ...wanted }: { readonly fewest?: number; readonly To?: string } = {},
+    { fewest = 100, To }: { readonly fewest?: number; readonly To?: string } = {},
   ): number | undefined {
-    const buckets = new Map<number, number>()
-    for (const { labels, value } of this.samples(`${name}_bucket`)) {
-      if (wanted.To !== undefined && labels.To !== wanted.To) continue
-      const upTo = labels.le === '+Inf' ? Number.POSITIVE_INFINITY : Number(labels.le)
-      buckets.set(upTo, (buckets.get(upTo) ?? 0) + value)
-    }
-    const counts: Histogram = buckets
+    const counts = this.histogram(name, To === undefined ? {} : { To })
     if ((counts.get(Number.POSITIVE_INFINITY) ?? 0) < fewest) return undefined
     return quantileBetween(undefined, counts, share)
   }

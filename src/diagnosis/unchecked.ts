@@ -6,6 +6,7 @@ import { hasExtensions } from './suggestion.js'
 /** One sentence for each group of checks that could not run, and why. */
 export function missingChecks({ observations }: Examination): readonly string[] {
   const up = observations.filter(isUp)
+  const missing = observations.filter((one) => !isUp(one) && one.member.name !== '')
   const measured = up.filter(({ metrics }) => metrics !== undefined)
   const etcd = measured.filter((one) => !hasExtensions(one))
   const usesPeerTls = ({ member }: Observation): boolean =>
@@ -13,9 +14,10 @@ export function missingChecks({ observations }: Examination): readonly string[] 
   const gaps: readonly (readonly [string, readonly Observation[], string])[] = [
     [
       'Space, latency and certificates of',
-      observations.filter((one) => !isUp(one) && one.member.name !== ''),
+      missing.filter(({ metrics }) => metrics === undefined),
       'no response',
     ],
+    ['Space and lag of', missing.filter(({ metrics }) => metrics !== undefined), 'no status'],
     [
       'Latency, timeouts, compaction, certificates, file descriptors, backups and tenants of',
       up.filter(({ metrics }) => metrics === undefined),
@@ -34,7 +36,7 @@ export function missingChecks({ observations }: Examination): readonly string[] 
     [
       'Clock skew of',
       measured.filter(({ clockAheadMs }) => clockAheadMs === undefined && up.length > 1),
-      'the time of day is unknown',
+      'the response was too slow or had no time',
     ],
     ['Peer certificates of', etcd.filter(usesPeerTls), 'etcd does not report them'],
     ['Backups of', etcd.length === measured.length ? etcd : [], 'etcd does not report them'],

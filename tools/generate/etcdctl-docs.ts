@@ -69,7 +69,7 @@ etcdctl context use dev               # for all later commands; undo with: conte
 etcdctl --context prod member list    # for one command; or set ETCDCTL_CONTEXT
 \`\`\`
 
-- Flags and environment variables override the settings of a context.
+- Flags and environment variables override the settings of a context. A warning on standard error names each variable that does. If \`ETCDCTL_ENDPOINTS\` sends a write to other endpoints than the context's, \`etcdctl\` asks for confirmation on a terminal.
 - If you pass endpoints that are not in the current context, that context is not applied, so its credentials do not reach another cluster. Add \`--context\` to apply it anyway.
 - A command that can overwrite or delete something first prints the context and its endpoints to standard error, such as \`Using context "dev" (127.0.0.1:2379)\`.
 - A context stores no password. Set \`ETCDCTL_PASSWORD\`, or enter the password at the prompt.

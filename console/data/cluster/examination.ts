@@ -17,6 +17,8 @@ export interface MemberReport {
   readonly metrics: MemberMetrics | undefined
   /** How far the member's clock is ahead of the browser's; undefined = unknown. */
   readonly clockAheadMs: number | undefined
+  /** See `Observation`. */
+  readonly laterAppliedIndex?: number | undefined
 }
 
 export interface ClusterReport {
@@ -78,7 +80,7 @@ function examinationOf(report: ClusterReport): Examination {
     ({ member }) => member.ID === status.header.member_id,
   )?.clockAheadMs
   const observe = (one: MemberReport): Observation => {
-    const { member, isUp, metrics, clockAheadMs } = one
+    const { member, isUp, metrics, clockAheadMs, laterAppliedIndex } = one
     const urls = isUp ? member.clientURLs : member.peerURLs
     return {
       member: {
@@ -92,7 +94,9 @@ function examinationOf(report: ClusterReport): Examination {
       name: nameOf(member),
       endpoint: urls?.[0] ?? '',
       status: isUp ? statusOf(one, report) : undefined,
-      failure: isUp ? '' : 'its peer port does not respond',
+      // The status of a member without metrics is older than the metrics of the others.
+      laterAppliedIndex: metrics === undefined ? Number.POSITIVE_INFINITY : laterAppliedIndex,
+      failure: isUp ? '' : 'its peer port does not respond to this member',
       metrics,
       flags: new Map(),
       clockAheadMs:

@@ -1,11 +1,7 @@
+import type { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
 import { countText, sizeText } from '../format-numbers.js'
-import type { Scrape } from './metric-samples.js'
 
 const NAME = 'etcd_server_tenant'
-/** The metrics that this module reads. */
-export const TENANT_METRICS = ['bytes', 'keys', 'watches', 'limit', 'refusals_total'].map(
-  (part) => `${NAME}_${part}`,
-)
 
 /** A tenant's usage and limits. */
 export interface TenantUsage {
@@ -23,11 +19,12 @@ export interface TenantUsage {
 const NEAR = 0.9
 
 /** The usage of each tenant as this member reports it, sorted by name. */
-export function tenantsOf(scrape: Scrape): readonly TenantUsage[] {
+export function tenantsOf(metrics: MemberMetrics): readonly TenantUsage[] {
   const metric = (part: string, tenant: string, of?: string): number | undefined =>
-    scrape.all(`${NAME}_${part}`).find(({ labels }) => labels.tenant === tenant && labels.of === of)
-      ?.value
-  const names = scrape.all(`${NAME}_keys`).map(({ labels }) => labels.tenant ?? '')
+    metrics
+      .samples(`${NAME}_${part}`)
+      .find(({ labels }) => labels.tenant === tenant && labels.of === of)?.value
+  const names = metrics.samples(`${NAME}_keys`).map(({ labels }) => labels.tenant ?? '')
   return names.sort().map((name) => {
     let isNearLimit = false
     const use = (part: string, textOf: (value: number) => string): string => {

@@ -1,5 +1,6 @@
+import { quantileBetween } from '../../../src/diagnosis/histogram.js'
+import type { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
 import { writeAddress } from '../../data/address.js'
-import { quantileBetween, rateBetween, type Scrape } from '../../data/cluster/metric-samples.js'
 import { countText, latencyText, rateText, sizeText } from '../../data/format-numbers.js'
 import { idName } from '../../data/hex-ids.js'
 import { type ClusterState, healthOf, readCluster } from '../../member/cluster-reader.js'
@@ -42,7 +43,7 @@ export function createClusterView({ page, signal }: ViewOptions): View {
 
   const draw = (state: ClusterState): void => {
     latest = state
-    rates.show(state.scrape)
+    rates.show(state.metrics)
     diagnosis.update(state)
     body.hidden = false
     patch(summary, [...healthBoxes(state), ...alarmBoxes(state), summaryCard(state)])
@@ -51,7 +52,7 @@ export function createClusterView({ page, signal }: ViewOptions): View {
       h('div', { class: 'bar title' }, h('h2', {}, 'Members'), add),
       membersTable(state, dialogs),
     ])
-    patch(tenants, present([tenantsCard(state.scrape)]))
+    patch(tenants, present([tenantsCard(state.metrics)]))
   }
   /** Only a sign-in needs a button: the next poll retries other failures. */
   const signInBox = (error: unknown): HTMLElement => {
@@ -75,15 +76,15 @@ export function createClusterView({ page, signal }: ViewOptions): View {
 const HEALTH_MARKS = { good: 'mark good', weak: 'mark weak', bad: 'mark bad' } as const
 
 function summaryCard(state: ClusterState): HTMLElement {
-  const { status, members, scrape } = state
+  const { status, members, metrics } = state
   const health = healthOf(state)
   const nameOf = (id: string | undefined): string =>
     members.find(({ ID }) => ID === id)?.name || (id === undefined ? 'none' : idName(id))
   const own = status.header.member_id
-  const quota = scrape?.sum('etcd_server_quota_backend_bytes') ?? 0
-  const size = scrape?.sum('etcd_server_quota_backend_used_bytes') || Number(status.dbSize ?? 0)
-  const keys = scrape?.sum('etcd_debugging_mvcc_keys_total')
-  const release = scrape?.all('etcd_server_release')[0]?.labels.release
+  const quota = metrics?.value('etcd_server_quota_backend_bytes') ?? 0
+  const size = metrics?.value('etcd_server_quota_backend_used_bytes') || Number(status.dbSize ?? 0)
+  const keys = metrics?.value('etcd_debugging_mvcc_keys_total')
+  const release = metrics?.release
   const leader = status.leader
   return h(
     'dl',
@@ -115,8 +116,8 @@ function summaryCard(state: ClusterState): HTMLElement {
 }
 
 /** Reports the members that `--replace-dead-members-after` has declared dead. */
-function deadText({ scrape }: ClusterState): string {
-  const count = scrape?.sum('etcd_server_dead_members') ?? 0
+function deadText({ metrics }: ClusterState): string {
+  const count = metrics?.value('etcd_server_dead_members') ?? 0
   if (count === 0) return ''
   const what = count === 1 ? '1 member counts as dead' : `${count} members count as dead`
   return ` ${what}: the cluster removes a dead member once a replacement has joined.`
@@ -159,14 +160,18 @@ function alarmBoxes({ alarms, members, status }: ClusterState): HTMLElement[] {
 }
 
 /** Cards that compare each scrape with the one before. */
-function createRates(): { readonly element: HTMLElement; show(scrape: Scrape | undefined): void } {
+function createRates(): {
+  readonly element: HTMLElement
+  show(metrics: MemberMetrics | undefined): void
+} {
   const puts = metricCard('Puts per second')
   const ranges = metricCard('Ranges per second')
   const watchers = metricCard('Watchers')
   const fsync = metricCard('WAL fsync, p99')
   const commit = metricCard('Backend commit, p99')
   const cards = [puts, ranges, watchers, fsync, commit]
-  let before: Scrape | undefined
+  let before: MemberMetrics | undefined
+  let beforeMs = 0
   const element = h(
     'dl',
     { class: 'cards', 'aria-label': 'Current load of this member' },
@@ -177,24 +182,26 @@ function createRates(): { readonly element: HTMLElement; show(scrape: Scrape | u
     show(now) {
       element.hidden = now === undefined
       if (now === undefined) return
+      const nowMs = performance.now()
       for (const [card, name] of [
         [puts, 'etcd_mvcc_put_total'],
         [ranges, 'etcd_mvcc_range_total'],
       ] as const) {
-        const rate = before && rateBetween(before, now, name)
-        card.show(rate, rateText)
+        const increase = before && now.increaseSince(before, name)
+        card.show(increase && (1000 * increase) / (nowMs - beforeMs), rateText)
       }
-      const watching = now.sum('etcd_debugging_mvcc_watcher_total')
+      const watching = now.value('etcd_debugging_mvcc_watcher_total')
       watchers.show(watching, countText)
       for (const [card, name] of [
         [fsync, FSYNC],
         [commit, COMMIT],
       ] as const) {
-        const latency = quantileBetween(before, now, { name, quantile: P99 })
+        const latency = quantileBetween(before?.histogram(name), now.histogram(name), P99)
         // Without writes since the last scrape, keep showing the previous value.
         if (latency !== undefined || before === undefined) card.show(latency, latencyText)
       }
       before = now
+      beforeMs = nowMs
     },
   }
 }

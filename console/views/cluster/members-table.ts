@@ -1,4 +1,4 @@
-import type { Scrape } from '../../data/cluster/metric-samples.js'
+import type { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
 import { latencyText } from '../../data/format-numbers.js'
 import { idName } from '../../data/hex-ids.js'
 import { type ClusterState, isConnected, nameOfMember } from '../../member/cluster-reader.js'
@@ -88,14 +88,14 @@ function connection(state: ClusterState, id: string): Child {
   return h(
     'span',
     { class: 'mark good', title: 'Mean round trip' },
-    `connected${roundTrip(state.scrape, idName(id))}`,
+    `connected${roundTrip(state.metrics, idName(id))}`,
   )
 }
 
-function roundTrip(scrape: Scrape | undefined, peer: string): string {
+function roundTrip(metrics: MemberMetrics | undefined, peer: string): string {
   const metric = (part: string): number =>
-    scrape
-      ?.all(`etcd_network_peer_round_trip_time_seconds_${part}`)
+    metrics
+      ?.samples(`etcd_network_peer_round_trip_time_seconds_${part}`)
       .find(({ labels }) => labels.To === peer)?.value ?? 0
   return metric('count') > 0 ? `, ${latencyText(metric('sum') / metric('count'))}` : ''
 }

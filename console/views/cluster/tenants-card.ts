@@ -1,11 +1,11 @@
+import type { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
 import { writeAddress } from '../../data/address.js'
-import type { Scrape } from '../../data/cluster/metric-samples.js'
 import { type TenantUsage, tenantsOf } from '../../data/cluster/tenant-usage.js'
 import { type Child, h, link, row, table } from '../../page/elements.js'
 
 /** Each tenant's usage and limits; undefined = there are no tenants. */
-export function tenantsCard(scrape: Scrape | undefined): HTMLElement | undefined {
-  const tenants = scrape === undefined ? [] : tenantsOf(scrape)
+export function tenantsCard(metrics: MemberMetrics | undefined): HTMLElement | undefined {
+  const tenants = metrics === undefined ? [] : tenantsOf(metrics)
   if (tenants.length === 0) return undefined
   const columns = ['Tenant', 'Storage', 'Keys', 'Watches on this member', 'Rejected by this member']
   return h(

@@ -11,6 +11,10 @@ const OPENING_WAIT_MS = 250
 
 const isOpening = ({ isReady, failure }: Connection): boolean => !isReady && failure === undefined
 
+/** The end of a connection error, without the address: `connection refused`. */
+const causeOf = (failure: Connection['failure']): string | undefined =>
+  failure?.message.split(': ').at(-1)
+
 /** The connections to a cluster. Calls are distributed round-robin over the ready ones. */
 export class Connections {
   #connections: readonly Connection[] = []
@@ -99,7 +103,11 @@ export class Connections {
   #failure(): ClientError {
     const last = this.#connections.find(({ failure }) => failure !== undefined)?.failure
     const message = `latest balancer error: ${last?.message ?? 'no connection in time'}`
-    return new ClientError({ status: STATUS.DEADLINE_EXCEEDED, message, isUnsent: true }, last)
+    const endpoints = this.#connections
+      .filter(({ failure }) => causeOf(failure) === causeOf(last))
+      .map(({ endpoint }) => endpoint.text)
+    const status = STATUS.DEADLINE_EXCEEDED
+    return new ClientError({ status, message, isUnsent: true, endpoints }, last)
   }
 
   #change(deadline: Deadline): Promise<void> {

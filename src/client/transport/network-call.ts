@@ -75,6 +75,8 @@ export class NetworkCall implements ResponseConsumer {
   /** The final status. Status 0 has no message. */
   #ending: ClientFailure | undefined
   #unbind: (() => void) | undefined
+  /** The endpoint that the call was sent to. */
+  endpoint = ''
   /** Called if the server resets the stream with REFUSED_STREAM. */
   onRefused: (() => void) | undefined
 

@@ -73,13 +73,18 @@ export class NetworkChannel implements ClientChannel {
     const coding = isCompressed ? { 'grpc-encoding': 'gzip' } : {}
     const deadline = deadlineOf(options)
     for (let attempt = 1; ; attempt += 1) {
+      let call: NetworkCall | undefined
       try {
-        const call = await this.#begin(called.path, { ...options.metadata, ...coding }, deadline)
+        call = await this.#begin(called.path, { ...options.metadata, ...coding }, deadline)
         options.onSent?.()
         call.finish(message, isCompressed)
         return called.response.decode(await onlyMessage(call))
       } catch (error) {
         const failure = ClientError.from(error)
+        if (call !== undefined && failure.status === STATUS.DEADLINE_EXCEEDED) {
+          const endpoints = [call.endpoint]
+          throw new ClientError({ ...failure, message: failure.message, endpoints }, failure.cause)
+        }
         const isSafe = failure.isUnsent && failure.status === STATUS.UNAVAILABLE
         if (!isSafe || attempt === UNSENT_MAX) throw failure
       }
@@ -145,6 +150,7 @@ export class NetworkChannel implements ClientChannel {
     )
     const { responseBytesMax } = this.#options
     const call = new NetworkCall((caller) => connection.request(block, caller), responseBytesMax)
+    call.endpoint = connection.endpoint.text
     call.onRefused = () => this.#connections.avoid(connection)
     call.setDeadline(deadline)
     return call

@@ -61,7 +61,8 @@ const HINTS: readonly (readonly [RegExp, Hint])[] = [
 /** The error for an invalid value on the command line or in the environment. */
 const INVALID_VALUE = /^invalid (?:boolean )?value "(.*?)" for (?:flag )?-?([\w.-]+): (.*)$/s
 
-function valueHint(flag: FlagDefinition, text: string): string | undefined {
+/** How to write a valid value instead of `text`; undefined if there is no advice. */
+export function valueHint(flag: FlagDefinition, text: string): string | undefined {
   switch (flag.kind) {
     case 'boolean':
       return 'valid values: true, false'

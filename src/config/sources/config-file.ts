@@ -10,8 +10,14 @@ export type ConfigFileOutcome =
   /** `unknownKeys` has the dotted paths of keys that match no setting. */
   Readonly<{ kind: 'applied'; unknownKeys: readonly string[] }> | Refusal
 type Refusal =
-  | Readonly<{ kind: 'refused'; error: string }>
+  | Readonly<{ kind: 'refused'; error: string; invalid?: InvalidValue | undefined }>
   | Readonly<{ kind: 'exit'; stderr: string; exitCode: number }>
+
+/** A value of the file that its setting does not accept. */
+export interface InvalidValue {
+  readonly flag: FlagDefinition
+  readonly text: string
+}
 
 /** The file's keys by lower-case path: either a flag or a nested map. */
 const flagsByPath = new Map<string, FlagDefinition>()
@@ -80,7 +86,9 @@ const TEXT_KEYS: ReadonlySet<string | undefined> = new Set([
 ])
 
 class Mismatch extends Error {
-  constructor(what: string, path: string, type: string) {
+  readonly invalid: InvalidValue | undefined
+
+  constructor(what: string, path: string, type: string, invalid?: InvalidValue) {
     const parent = STRUCTS[path.slice(0, Math.max(0, path.lastIndexOf('.')))] ?? 'embed.configYAML'
     const struct = parent.slice(parent.indexOf('.') + 1)
     const part = TEXT_KEYS.has(path.split('.')[0]) ? 'configJSON' : 'Config'
@@ -88,6 +96,7 @@ class Mismatch extends Error {
       `error unmarshaling JSON: while decoding JSON: json: cannot unmarshal ${what} ` +
         `into Go struct field ${struct}.${part}.${path} of type ${type}`,
     )
+    this.invalid = invalid
   }
 }
 
@@ -128,7 +137,8 @@ function readNode(flag: FlagDefinition, node: YamlNode, path: string): FlagValue
     const parsed = typeof node.value === 'number' ? undefined : parseFlagText(flag, node.text)
     if (parsed?.kind === 'value' && typeof node.value !== 'boolean') return parsed.value
     const isNumber = RANGES[type] !== undefined && jsonKind(node) === 'number'
-    throw new Mismatch(isNumber ? `number ${node.value}` : jsonKind(node), path, type)
+    const what = isNumber ? `number ${node.value}` : jsonKind(node)
+    throw new Mismatch(what, path, type, { flag, text: node.text })
   }
   const texts = node instanceof Map ? undefined : readTexts(node as readonly YamlNode[])
   if (texts !== undefined && type === '[]string') return texts
@@ -237,7 +247,8 @@ export function applyConfigFile(text: string, settings: Settings): ConfigFileOut
     }
     walk(root, '', found, unknownKeys)
   } catch (thrown) {
-    if (thrown instanceof Mismatch) return { kind: 'refused', error: thrown.message }
+    if (thrown instanceof Mismatch)
+      return { kind: 'refused', error: thrown.message, invalid: thrown.invalid }
     throw thrown
   }
   const badUrl = applyUrls(found, settings)

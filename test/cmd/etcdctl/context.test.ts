@@ -13,8 +13,9 @@ let one: Etcd
 let two: Etcd
 const file = () => join(home, '.config/etcdctl/contexts.json')
 
-async function ctl(line: string, variables = {}, input = '') {
-  const console = new RecordedConsole(input)
+async function ctl(line: string, variables = {}, input = '', isTerminal = false) {
+  const screen = isTerminal ? { rows: 24, columns: 80 } : undefined
+  const console = new RecordedConsole(input, isTerminal, screen)
   const code = await runEtcdctl(line.split(' '), {
     console,
     environment: { HOME: home, ...variables },
@@ -133,4 +134,40 @@ test('a hand-edited file is read, and a corrupt one is reported', async () => {
   expect((await ctl('context set y --endpoints a:1')).stderr).toContain(
     `cannot read ${file()}: context "x" has the unknown key "endpoint"`,
   )
+})
+
+test.each([
+  '--context one del missing',
+  'del missing',
+  '--context one --no-sync set /other v',
+])('"%s" names the variable that overrides the context', async (line) => {
+  const { code, stderr } = await ctl(line, { ETCDCTL_ENDPOINTS: two.clientUrl })
+  expect([code, stderr]).toEqual([
+    0,
+    `Warning: ETCDCTL_ENDPOINTS overrides context "one": using ${two.clientUrl} instead of ` +
+      `${one.clientUrl}. Unset the variable to use the context.\n`,
+  ])
+})
+
+test('a variable that agrees with the context causes no warning', async () => {
+  const { stderr } = await ctl('get name', { ETCDCTL_ENDPOINTS: new URL(one.clientUrl).host })
+  expect(stderr).toBe('')
+})
+
+test('the warning about another setting omits the value', async () => {
+  await ctl('context set one --user alice')
+  const { stderr } = await ctl('get name', { ETCDCTL_USER: 'bob:secret' })
+  expect(stderr).toBe('Warning: ETCDCTL_USER overrides the user of context "one".\n')
+})
+
+test('on a terminal, a write to overriding endpoints needs a confirmation', async () => {
+  const variables = { ETCDCTL_ENDPOINTS: two.clientUrl }
+  for (const reply of ['', '\n', 'n\n']) {
+    const { code, stderr } = await ctl('--context one put asked v', variables, reply, true)
+    expect([code, stderr]).toEqual([1, expect.stringContaining('Continue? [y/N]')])
+  }
+  const read = () => ctl('--context one get asked --print-value-only', variables, '', true)
+  expect(await read()).toMatchObject({ code: 0, stdout: '' })
+  await ctl('--context one put asked v', variables, 'y\n', true)
+  expect((await read()).stdout).toBe('v\n')
 })

@@ -12,7 +12,11 @@ import {
 } from '../../../src/cmd/etcdctl/commands/doctor/other-clusters.js'
 import { runEtcdctl } from '../../../src/cmd/etcdctl/program.js'
 import { findingsOf, uncheckedOf } from '../../../src/diagnosis/diagnose.js'
-import type { Examination, Observation } from '../../../src/diagnosis/examination.js'
+import {
+  clockAheadOf,
+  type Examination,
+  type Observation,
+} from '../../../src/diagnosis/examination.js'
 import { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
 import { Member, StatusResponse } from '../../../src/wire/rpc.js'
 import { startMember, type TestMember } from '../../client/test-member.js'
@@ -97,6 +101,36 @@ function examine(
 
 test('a healthy cluster has no finding', () => {
   expect(examine([look(1), look(2), look(3)])).toEqual([])
+})
+
+test('a member that has caught up by the second sample does not lag', () => {
+  const early = { status: statusOf({ raftAppliedIndex: 1000 } as never), laterAppliedIndex: 9000 }
+  expect(examine([look(1), look(2), look(3, early)])).toEqual([])
+})
+
+test('a slow response is not used to measure clock skew', () => {
+  expect(clockAheadOf(60_100, { sentMs: 0, receivedMs: 200 })).toBe(60_000)
+  expect(clockAheadOf(4000, { sentMs: 0, receivedMs: 4000 })).toBeUndefined()
+})
+
+test('quorum loss is not claimed for a member with a leader and unknown peers', () => {
+  const findings = examine([look(1, { metrics: undefined }), down(2), down(3)]).join('\n')
+  expect(findings).toContain('m1 has a leader, so there may be a quorum')
+  expect(findings).not.toContain('There is no quorum')
+})
+
+test('a member with metrics but no status is not called unreachable', () => {
+  const cutOff = {
+    status: undefined,
+    failure: 'timed out',
+    ...metrics({ etcd_server_has_leader: 0 }),
+  }
+  expect(examine(third(cutOff))[0]).toMatch(/^broken m3: It is running without a leader/)
+})
+
+test('missing backups are not claimed while a member is down', () => {
+  const none = metrics({ etcd_server_backup_last_success_timestamp_seconds: 0 })
+  expect(examine([look(1, none), look(2, none), down(3)]).join()).not.toContain('backup')
 })
 
 const metrics = (changes: Readonly<Record<string, number>>): Partial<Observation> => ({

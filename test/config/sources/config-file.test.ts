@@ -171,3 +171,15 @@ test('keys that no setting has are named, not refused', () => {
     ['warn', 'peer-transport-security.crl'],
   ])
 })
+
+test.each([
+  ['quota-backend-bytes', '8GB', 'write 8GiB, which is 8589934592 bytes, or 8000000000'],
+  ['backup-interval', '7d', 'write 168h'],
+  ['backend-batch-interval', '1.5', 'write it as 1m30s'],
+  ['snapshot-count', '10,000', 'write 10000'],
+])('%s: %s gets the same advice as the flag', (key, text, advice) => {
+  const stderr = expect.stringContaining(`; ${advice}\n`)
+  expect(given([`--${key}`, text])).toMatchObject({ stderr })
+  const hint = `invalid value "${text}" for ${key}; ${advice}`
+  expect(givenYaml(`${key}: ${text}`)).toMatchObject({ notices: [{}, { fields: { hint } }] })
+})

@@ -149,7 +149,7 @@ describeWith(['daemon', 'tmux', 'zsh', 'fish'], 'at a terminal', () => {
     terminal.resize(40, 10)
     await terminal.shows(/^MEMBER +ROLE +DB SIZE(?!.*ENDPOINT)/m)
     member.kill()
-    await terminal.shows(/- +down/)
+    await terminal.shows(/m1 +down/)
     await member.start()
     await terminal.shows(/m1 +leader/)
     terminal.keys('q')

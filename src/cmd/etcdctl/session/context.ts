@@ -7,14 +7,14 @@ import type { Environment } from './environment.js'
 import { GLOBAL_FLAGS } from './global-flags.js'
 
 /** Commands, by their last word, that overwrite and delete nothing. */
-const HARMLESS_COMMANDS: ReadonlySet<string> = new Set([
+export const HARMLESS_COMMANDS: ReadonlySet<string> = new Set([
   ...['get', 'ls', 'list', 'status', 'health', 'cluster-health', 'hashkv', 'timetolive'],
   ...['validate', 'watch', 'exec-watch', 'keep-alive', 'lock', 'elect', 'save', 'backup'],
   ...['make-mirror', 'capture', 'doctor', 'top', '__complete', '__completeNoDesc'],
 ])
 
 /** A setting of a context is also overridden by these flags, which conflict with it. */
-const OVERRIDDEN_BY: Readonly<Record<string, readonly string[]>> = {
+export const OVERRIDDEN_BY: Readonly<Record<string, readonly string[]>> = {
   cert: ['key'],
   key: ['cert'],
   user: ['auth-jwt-token'],
@@ -28,6 +28,12 @@ export interface Context {
 /** An endpoint without its scheme, for comparisons. */
 export const addressOf = (endpoint: string): string =>
   endpoint.trim().replace(/^https?:\/\/|\/$/gi, '')
+
+/** Whether all of `targets` are endpoints of the context. */
+export function areOwnEndpoints(settings: ContextSettings, targets: readonly string[]): boolean {
+  const addresses = (settings.endpoints ?? '').split(',').map(addressOf)
+  return targets.every((target) => addresses.includes(addressOf(target)))
+}
 
 /**
  * The context named `name`, or else the current one. The current context does not apply if
@@ -43,9 +49,7 @@ export function selectContext(
   if (name !== '') return { name, settings: contextNamed(contexts, name) }
   if (contexts.current === undefined) return undefined
   const settings = contextNamed(contexts, contexts.current)
-  const addresses = (settings.endpoints ?? '').split(',').map(addressOf)
-  const isOwn = targets.every((target) => addresses.includes(addressOf(target)))
-  return isOwn ? { name: contexts.current, settings } : undefined
+  return areOwnEndpoints(settings, targets) ? { name: contexts.current, settings } : undefined
 }
 
 /** Sets the global flags that were not given from the selected context, and `--context` itself. */

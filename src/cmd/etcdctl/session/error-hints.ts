@@ -11,14 +11,13 @@ const DISTANCE_MAX = 2
 
 type Hints = readonly (readonly [part: RegExp, hint: string])[]
 
-/** A serializable member list works without a leader. */
-const START_MEMBERS =
-  'List the members with `etcdctl member list --consistency=s`, and start those that are down.'
+/** The manual's first step in an outage. */
+export const RUN_DOCTOR = 'Run `etcdctl doctor`, which works without a quorum.'
 
 /** Hints for errors that would fail every command, matched against the error message. */
 const BLOCKING_HINTS: Hints = [
   [/user name is empty/, 'Authentication is enabled: pass --user NAME[:PASSWORD].'],
-  [/no leader/, `The cluster has no quorum. ${START_MEMBERS}`],
+  [/etcdserver: no leader/, `The quorum is lost, or the member is cut off from it. ${RUN_DOCTOR}`],
 ]
 
 /** Hints for terminals only, matched against the error message. */
@@ -41,6 +40,7 @@ const TERMINAL_HINTS: Hints = [
 /** The last failed connection attempt, which etcd's error messages omit. */
 export interface LastAttempt {
   readonly attempt: string
+  /** The endpoints at which it failed, or all of them if that is unknown. */
   readonly endpoints: readonly string[]
 }
 
@@ -79,7 +79,7 @@ function connectionHint({ attempt, endpoints }: LastAttempt): string | undefined
   if (/desc = context deadline exceeded$/.test(attempt)) {
     return (
       `${where} accepted the connection but did not respond in time; the cluster may have no ` +
-      `leader. ${START_MEMBERS}`
+      `leader. ${RUN_DOCTOR}`
     )
   }
   if (/certificate required|bad certificate/.test(attempt)) {

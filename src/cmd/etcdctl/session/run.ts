@@ -1,5 +1,5 @@
 import { RELEASE_LINE } from '../../../base/version.js'
-import { allFlags, type Command, pathOf } from '../../../cli/command.js'
+import { allFlags, type Command, commandAt, nameOf, pathOf } from '../../../cli/command.js'
 import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
 import type { Console } from '../../../cli/console.js'
 import {
@@ -12,7 +12,7 @@ import { helpText, usageText } from '../../../cli/usage.js'
 import type { ClientOptions, EtcdClient } from '../../../client/client.js'
 import { ClientError } from '../../../client/client-error.js'
 import type { Environment } from './environment.js'
-import { blockingErrorHint, commandHint, errorHint, flagHint } from './error-hints.js'
+import { blockingErrorHint, commandHint, errorHint, flagHint, RUN_DOCTOR } from './error-hints.js'
 import { type Run, Session, type SessionOptions } from './session.js'
 import { syntaxHint } from './v2-syntax-hints.js'
 
@@ -128,7 +128,9 @@ async function runCommand(
     const message = login?.goText ?? error.message
     if (message === '') return exitCode
     const hint = (console.isTerminal ? errorHint : blockingErrorHint)(message, session.lastAttempt)
-    const text = hint === undefined ? message : `${message}\n${hint}`
+    const isDoctor = nameOf(commandAt(commandPath)) === 'doctor'
+    const advice = isDoctor ? hint?.replace(` ${RUN_DOCTOR}`, '') : hint
+    const text = advice === undefined ? message : `${message}\n${advice}`
     console.err(console.isTerminal ? errorText(text, environment) : `Error: ${text}\n`)
     return exitCode
   } finally {

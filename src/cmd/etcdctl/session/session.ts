@@ -19,6 +19,7 @@ import { STATUS } from '../../../net/grpc/status.js'
 import type { Log, LogFields } from '../../../ports/log.js'
 import { clientSettings } from './client-settings.js'
 import { applyContext, contextNotice } from './context.js'
+import { overridesOf, reportOverrides } from './context-overrides.js'
 import { applyVariables, type Environment, variableOf } from './environment.js'
 import type { LastAttempt } from './error-hints.js'
 
@@ -104,6 +105,7 @@ export class Session {
     const flags = inheritedFlags(this.#commandPath)
     const { applyDefaults } = this.#options
     applyDefaults?.(this.flags)
+    const typed = flags.filter(({ name }) => this.flags.isGiven(name))
     const problems =
       applyDefaults === undefined ? applyVariables(flags, this.flags, this.environment) : []
     for (const problem of problems) {
@@ -111,7 +113,15 @@ export class Session {
       this.log(level, message, { 'environment-variable': variable })
       if (level === 'fatal') throw new CommandFailure('')
     }
-    if (applyDefaults === undefined) applyContext(this.flags, this.environment)
+    const command = nameOf(commandAt(this.#commandPath))
+    if (applyDefaults === undefined) {
+      const fromVariables = flags.filter((flag) => !typed.includes(flag))
+      const overrides = overridesOf(this.flags, fromVariables, this.environment)
+      applyContext(this.flags, this.environment)
+      await reportOverrides(this.console, command, overrides)
+      // The command does not go to the context's cluster, and must not say so.
+      if (overrides.some(({ isTarget }) => isTarget)) this.flags.give('context', '')
+    }
     const context = this.flags.text('context')
     if (this.flags.isOn('debug')) {
       for (const { name, type } of flags) {
@@ -122,7 +132,6 @@ export class Session {
     const settings = await clientSettings(this.flags, this.console)
     this.#lastAttempt = { attempt: '', endpoints: settings.endpoints }
     this.#form = outputFormatOf(this.flags)
-    const command = nameOf(commandAt(this.#commandPath))
     this.console.err(contextNotice(command, context, settings.endpoints.join(',')))
     return settings
   }
@@ -148,9 +157,9 @@ export class Session {
 
   /** Logs each failed attempt as etcd's client does. In a terminal, only records it for a hint. */
   #logOf(settings: ClientOptions, isQuiet: boolean): Log {
-    const endpoints = [settings.endpoints ?? []].flat()
-    const warn = (message: string, fields: LogFields = {}): void => {
+    const warn = (message: string, { endpoints: failed, ...fields }: LogFields = {}): void => {
       const { error = '' } = fields
+      const endpoints = failed?.toString().split(',') ?? [settings.endpoints ?? []].flat()
       this.#lastAttempt = { attempt: String(error), endpoints }
       if (isQuiet || this.console.isTerminal) return
       this.log('warn', message, { logger: 'etcd-client', ...fields })

@@ -67,7 +67,7 @@ class Run {
     })
     if (read.values.isOn('help')) this.#console.out(help)
     else if (isGroup) await this.choose({ path, group: command, help }, read.args)
-    else await command.run?.(withContext(this.#session(read), nameOf(command)))
+    else await command.run?.(await withContext(this.#session(read), nameOf(command)))
   }
 
   #session({ values, args }: ReturnType<typeof readFlags>): V2Session {

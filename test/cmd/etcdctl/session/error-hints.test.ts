@@ -8,7 +8,7 @@ const LATE = 'context deadline exceeded'
 
 test.each([
   ['etcdserver: user name is empty', '', '--user NAME[:PASSWORD]'],
-  ['etcdserver: no leader', '', 'member list --consistency=s'],
+  ['etcdserver: no leader', '', 'etcdctl doctor'],
   [LATE, `rpc error: code = DeadlineExceeded desc = ${LATE}`, 'may have no leader'],
   [LATE, 'dial tcp 127.0.0.1:2379: connect: connection refused', 'No member listens at 127.0.0.1'],
   [LATE, 'error reading server preface: EOF', 'use https: --endpoints=https://127.0.0.1:2379'],

@@ -1,7 +1,7 @@
 // Goal: the overview shows tenants as `/metrics` has them, and who is close to a limit.
 import { expect, test } from 'vitest'
-import { readSamples, Scrape } from '../../../../console/data/cluster/metric-samples.js'
-import { TENANT_METRICS, tenantsOf } from '../../../../console/data/cluster/tenant-usage.js'
+import { tenantsOf } from '../../../../console/data/cluster/tenant-usage.js'
+import { MemberMetrics } from '../../../../src/diagnosis/member-metrics.js'
 
 test('reads what each tenant uses and may use', () => {
   const page = [
@@ -14,11 +14,7 @@ test('reads what each tenant uses and may use', () => {
     'etcd_server_tenant_limit{tenant="b",of="keys"} 100000',
     'etcd_server_tenant_refusals_total{tenant="a"} 3',
   ].join('\n')
-  const scrape = new Scrape(
-    0,
-    readSamples(page, (name) => TENANT_METRICS.includes(name)),
-  )
-  expect(tenantsOf(scrape)).toEqual([
+  expect(tenantsOf(new MemberMetrics(page))).toEqual([
     {
       name: 'a',
       bytes: '95 B of 100 B',
@@ -36,5 +32,5 @@ test('reads what each tenant uses and may use', () => {
       isNearLimit: false,
     },
   ])
-  expect(tenantsOf(new Scrape(0, []))).toEqual([])
+  expect(tenantsOf(new MemberMetrics(''))).toEqual([])
 })

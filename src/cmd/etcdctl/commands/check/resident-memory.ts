@@ -1,4 +1,5 @@
 import { failureText } from '../../../../base/failure-text.js'
+import { MemberMetrics } from '../../../../diagnosis/member-metrics.js'
 import { fetchMetrics } from '../../metrics/fetch.js'
 import type { Settings } from '../../session/session.js'
 
@@ -14,6 +15,5 @@ export async function residentBytes({ endpoints, tls }: Settings): Promise<numbe
   } catch (error) {
     return `fetch error: ${failureText(error)}`
   }
-  const found = new RegExp(`^${METRIC} +(\\S+)$`, 'm').exec(text)?.[1]
-  return found === undefined ? `could not find: ${METRIC}` : Number(found)
+  return new MemberMetrics(text).value(METRIC) ?? `could not find: ${METRIC}`
 }

@@ -9,8 +9,8 @@ import { AlarmRequest, HashKVRequest, RangeRequest } from '../../../../wire/rpc.
 import { type Health, hashesOutput, healthOutput, statusesOutput } from '../../output/endpoint.js'
 import {
   callEachEndpoint,
+  checkEndpoints,
   clientOf,
-  endpointsOf,
   failIfAnyFailed,
 } from '../../session/each-endpoint.js'
 import type { Run, Session } from '../../session/session.js'
@@ -40,10 +40,10 @@ async function checkHealth(session: Session, endpoint: string): Promise<Health> 
   }
 }
 
-async function health(session: Session): Promise<void> {
+async function health(session: Session, endpoints: readonly string[]): Promise<void> {
   const found: Health[] = []
   const check = async (endpoint: string) => found.push(await checkHealth(session, endpoint))
-  await Promise.all((await endpointsOf(session)).map(check))
+  await Promise.all(endpoints.map(check))
   for (const { endpoint, error } of session.format === 'simple' ? found : []) {
     if (error === '') continue
     session.console.err(`${endpoint} is unhealthy: failed to commit proposal: ${error}\n`)
@@ -54,26 +54,31 @@ async function health(session: Session): Promise<void> {
   }
 }
 
-async function status(session: Session): Promise<void> {
+async function status(session: Session, endpoints: readonly string[]): Promise<void> {
   const { answers, failure } = await callEachEndpoint(
     session,
-    { method: METHODS.status, request: {} },
+    { endpoints, method: METHODS.status, request: {} },
     (endpoint, why) => `Failed to get the status of endpoint ${endpoint} (${why})`,
   )
   session.print(statusesOutput(answers))
   failIfAnyFailed(session, failure)
 }
 
-async function hashKV(session: Session): Promise<void> {
+async function hashKV(session: Session, endpoints: readonly string[]): Promise<void> {
   const request = HashKVRequest.create({ revision: revision(session.flags.number('rev')) })
   const { answers, failure } = await callEachEndpoint(
     session,
-    { method: METHODS.hashKV, request },
+    { endpoints, method: METHODS.hashKV, request },
     (endpoint, why) => `Failed to get the hash of endpoint ${endpoint} (${why})`,
   )
   session.print(hashesOutput(answers))
   if (failure !== undefined) throw new CommandFailure(failure)
 }
+
+const onEndpoints =
+  (check: typeof health): Run =>
+  (session) =>
+    checkEndpoints(session, (endpoints) => check(session, endpoints))
 
 export const endpointCommand: Command<Run> = {
   use: 'endpoint <subcommand>',
@@ -84,7 +89,7 @@ export const endpointCommand: Command<Run> = {
     {
       use: 'health',
       short: 'Checks the healthiness of endpoints specified in `--endpoints` flag',
-      run: health,
+      run: onEndpoints(health),
     },
     {
       use: 'status',
@@ -94,13 +99,13 @@ export const endpointCommand: Command<Run> = {
         'for each endpoint.\n' +
         'The items in the lists are endpoint, ID, version, db size, is leader, is learner, ' +
         'raft term, raft index, raft applied index, errors.\n',
-      run: status,
+      run: onEndpoints(status),
     },
     {
       use: 'hashkv',
       short: 'Prints the KV history hash for each endpoint in --endpoints',
       flags: [numberFlag('rev', 'maximum revision to hash (default: latest revision)')],
-      run: hashKV,
+      run: onEndpoints(hashKV),
     },
   ],
 }

@@ -31,11 +31,11 @@ function paragraph({ severity, about, what, remedy, commands = [] }: Finding): s
 const remedyLine = ({ remedy, commands = [] }: Finding): string =>
   commands.length === 0 ? remedy : `${remedy}: ${commands.join(' && ')}`
 
-const memberText = ({ member, name, status }: Observation): string => {
+const memberText = ({ member, name, status, metrics }: Observation): string => {
   const marks = [
     ...(status?.leader === member.ID ? ['leader'] : []),
     ...(member.isLearner ? ['learner'] : []),
-    ...(status === undefined ? ['unreachable'] : []),
+    ...(status === undefined ? [metrics === undefined ? 'unreachable' : 'no status'] : []),
   ]
   return visibleText(marks.length === 0 ? name : `${name} (${marks.join(', ')})`)
 }

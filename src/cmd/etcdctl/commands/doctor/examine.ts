@@ -7,20 +7,27 @@ import { splitFlag } from '../../../../cli/flag-parser.js'
 import type { ClientOptions, EtcdClient } from '../../../../client/client.js'
 import { ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
+import { LAG_ENTRIES, QUORUM_REMEDY } from '../../../../diagnosis/check-members.js'
 import { isSpaceShort } from '../../../../diagnosis/check-space.js'
-import type { Examination, Observation, ShownFlags } from '../../../../diagnosis/examination.js'
+import {
+  clockAheadOf,
+  type Examination,
+  type Observation,
+  type ShownFlags,
+} from '../../../../diagnosis/examination.js'
 import { MemberMetrics } from '../../../../diagnosis/member-metrics.js'
 import type { AlarmMember, Member } from '../../../../wire/rpc.js'
 import { fetchFromMember, fetchMetrics } from '../../metrics/fetch.js'
-import { metricsToken } from '../../metrics/token.js'
 import { connectionOf } from '../../session/connection-flags.js'
 import { addressOf } from '../../session/context.js'
+import { reasonOf } from '../../session/each-endpoint.js'
+import { metricsToken } from '../../session/metrics-token.js'
 import type { Session } from '../../session/session.js'
 import { clientCertificateEnd, serverCertificateEnds } from './certificates.js'
 import { areSeparate, type ClusterView, otherClustersOf } from './other-clusters.js'
 import { type Survey, surveyPrefixes } from './prefix-survey.js'
 
-/** A member that does not respond within this time counts as down. */
+/** A member that does not respond within this time counts as unreachable. */
 const TIMEOUT_MS_MAX = 5000
 
 interface StatusResult {
@@ -33,17 +40,15 @@ interface StatusResult {
 
 const idOf = (view: ClusterView | undefined): bigint | undefined => view?.status.header?.memberId
 
-/** The last part of the gRPC error: `connection refused`. */
-const reasonOf = ({ message, goText }: ClientError): string =>
-  /([^:"]+)"?$/.exec(/desc = "(.*)"/.exec(message)?.[1] ?? goText)?.[1]?.trim() ?? goText
-
 const reasonFor = (name: keyof typeof errors): string =>
   errors[name].message.replace('etcdserver: ', '')
 
-const noLeaderAt = (endpoint: string): string =>
-  `${endpoint} has no leader: the quorum is lost, and authentication requires a quorum.\n` +
-  'Start the other members. If they are lost, run etcdutl rescue on the remaining data ' +
-  'directories.'
+const noLeaderAt = (endpoint: string, others: readonly string[]): string =>
+  [
+    `${endpoint} has no leader, so a login fails: the quorum is lost, or the member is cut off.`,
+    ...others.map(visibleText),
+    `To recover, ${QUORUM_REMEDY}.`,
+  ].join('\n')
 
 class Examiner {
   readonly #session: Session
@@ -51,6 +56,8 @@ class Examiner {
   readonly #unseen: string[] = []
   /** Every endpoint that responded, given or from the member list. */
   readonly #views = new Map<string, ClusterView>()
+  /** The endpoints that asked for a login, which shows that they are running. */
+  readonly #needLogin = new Set<string>()
   #token: string | undefined
 
   constructor(session: Session) {
@@ -67,9 +74,12 @@ class Examiner {
     // A login needs a quorum.
     if (reference.status.leader !== 0n)
       this.#token = await metricsToken(this.#session, this.#timeoutMs)
-    const observations = await Promise.all(
+    const found = await Promise.all(
       (reference.members ?? []).map((member) => this.#observe(member, reference, given)),
     )
+    // Metrics are read after the slowest status, when the peers of a hung member have noticed it.
+    const newestIndex = Math.max(0, ...found.map(({ status }) => status?.raftIndex ?? 0))
+    const observations = await Promise.all(found.map((one) => this.#withDetails(one, newestIndex)))
     const addresses = observations.flatMap(({ member }) => member.clientURLs.map(addressOf))
     for (const { endpoint, view, failure } of given) {
       if (view !== undefined) this.#views.set(endpoint, view)
@@ -100,7 +110,9 @@ class Examiner {
     const given = { ...(await this.#session.settings()), endpoints: [endpoint] }
     const { user, password: _password, ...settings } = given
     const anonymous = await this.#statusWith(endpoint, settings)
-    if (anonymous.failure !== reasonFor('USER_EMPTY') || user === undefined) return anonymous
+    if (anonymous.failure !== reasonFor('USER_EMPTY')) return anonymous
+    this.#needLogin.add(endpoint)
+    if (user === undefined) return anonymous
     const result = await this.#statusWith(endpoint, given)
     const isLearner =
       result.view === undefined && result.failure === reasonFor('LEARNER_RPC_NOT_SUPPORTED')
@@ -123,7 +135,7 @@ class Examiner {
       const { members } = await client.call(METHODS.memberList, { linearizable: false }, options)
       return { endpoint, view: { ...view, members }, failure: '' }
     } catch (error) {
-      return { endpoint, view, failure: reasonOf(ClientError.from(error)) }
+      return { endpoint, view, failure: reasonOf(error) }
     }
   }
 
@@ -151,20 +163,22 @@ class Examiner {
     const reference = views.find(({ status }) => status.leader !== 0n) ?? views[0]
     if (reference !== undefined) return reference
     const failures = results.map(({ endpoint, failure }) => `${endpoint}: ${failure}`)
-    const leaderless = await this.#leaderless(results)
-    if (leaderless !== undefined) throw new CommandFailure(noLeaderAt(leaderless), EXIT.findings)
-    throw new CommandFailure(
-      visibleText(`no endpoint responds: ${failures.join('; ')}`),
-      EXIT.badConnection,
-    )
+    const leaderless = await this.#leaderless()
+    if (leaderless !== undefined) {
+      const others = failures.filter((_, at) => results[at]?.endpoint !== leaderless)
+      throw new CommandFailure(noLeaderAt(leaderless, others), EXIT.findings)
+    }
+    const isAnyRunning = this.#needLogin.size > 0 || results.some(({ view }) => view !== undefined)
+    const what = isAnyRunning ? 'no endpoint lists the members' : 'no endpoint responds'
+    throw new CommandFailure(visibleText(`${what}: ${failures.join('; ')}`), EXIT.badConnection)
   }
 
   /**
    * Finds an endpoint whose member has no leader. `/health` reports that without authentication.
    */
-  async #leaderless(results: readonly StatusResult[]): Promise<string | undefined> {
+  async #leaderless(): Promise<string | undefined> {
     const { tls } = await this.#session.settings()
-    for (const { endpoint } of results) {
+    for (const endpoint of this.#needLogin) {
       try {
         const page = await fetchFromMember(endpoint, '/health', { tls, timeoutMs: this.#timeoutMs })
         if (page.text.includes('NO LEADER')) return endpoint
@@ -196,24 +210,33 @@ class Examiner {
       failures.push(result.view === undefined ? result.failure : stranger)
     }
     const name = member.name || idToHex(member.ID)
-    const endpoint = view?.endpoint ?? (member.clientURLs.join(',') || 'no URL')
+    const running = view?.endpoint ?? member.clientURLs.find((url) => this.#needLogin.has(url))
+    const endpoint = running ?? (member.clientURLs.join(',') || 'no URL')
     const failure = view === undefined ? failures.join('; ') || 'it has no client URL yet' : ''
-    const shown = view === undefined ? NO_DETAILS : await this.#fetchDetails(name, endpoint)
-    return { ...shown, member, name, endpoint, status: view?.status, failure }
+    return { ...NO_DETAILS, member, name, endpoint, status: view?.status, failure }
+  }
+
+  async #withDetails(observation: Observation, newestIndex: number): Promise<Observation> {
+    const { name, endpoint, status } = observation
+    if (status === undefined && !this.#needLogin.has(endpoint)) return observation
+    const seemsToLag = status !== undefined && newestIndex - status.raftAppliedIndex >= LAG_ENTRIES
+    const later = seemsToLag ? await this.#status(endpoint) : undefined
+    const laterAppliedIndex = later?.view?.status.raftAppliedIndex
+    return { ...observation, ...(await this.#fetchDetails(name, endpoint)), laterAppliedIndex }
   }
 
   async #fetchDetails(name: string, endpoint: string): Promise<Details> {
     const { tls } = await this.#session.settings()
     const options = { tls, timeoutMs: this.#timeoutMs }
-    const startedMs = Date.now()
+    const sentMs = Date.now()
     try {
       const page = await fetchFromMember(endpoint, '/metrics', {
         ...options,
         readsCertificates: true,
         token: this.#token,
       })
+      const receivedMs = Date.now()
       const metrics = new MemberMetrics(page.status === 200 ? page.text : '')
-      const hereMs = (startedMs + Date.now()) / 2
       if (metrics.isEmpty)
         this.#unseen.push(
           `The metrics of ${name}: ${endpoint}/metrics returns none (status ${page.status}).`,
@@ -222,7 +245,7 @@ class Examiner {
         metrics: metrics.isEmpty ? undefined : metrics,
         flags: await flagsAt(endpoint, options),
         // The header is truncated to seconds, which loses 500 ms on average.
-        clockAheadMs: Number.isNaN(page.dateMs) ? undefined : page.dateMs + 500 - hereMs,
+        clockAheadMs: clockAheadOf(page.dateMs + 500, { sentMs, receivedMs }),
         ...serverCertificateEnds(page.certificates, tls),
       }
     } catch (error) {

@@ -1,6 +1,6 @@
 import { fetchMetrics } from '../../metrics/fetch.js'
-import { metricsToken } from '../../metrics/token.js'
 import { endpointsOf } from '../../session/each-endpoint.js'
+import { metricsToken } from '../../session/metrics-token.js'
 import type { Session } from '../../session/session.js'
 
 /** A tenant's usage, from the members' metrics. */

@@ -1,13 +1,17 @@
 /** Renders one frame of `top` as text. */
 import { visibleText } from '../../../../base/format/visible-text.js'
+import type { Member } from '../../../../wire/rpc.js'
 import type { HotPrefixes } from './hot-prefixes.js'
-import { rowOf, TOP_COLUMNS } from './rows.js'
+import { callLatencies, roleOf, rowOf, TOP_COLUMNS } from './rows.js'
 import type { Sample } from './sample.js'
 
 export interface Poll {
   readonly samples: readonly Sample[]
   readonly hot: HotPrefixes | undefined
-  readonly names: ReadonlyMap<bigint, string>
+  /** The last member list that could be read; empty if there was none. */
+  readonly members: readonly Member[]
+  /** Whether `--cluster` was given. */
+  readonly isCluster: boolean
 }
 
 const PREFIXES_MAX = 10
@@ -21,21 +25,23 @@ const lineOf = (cells: readonly string[], widths: readonly number[]): string =>
 const shownKey = (key: string): string => (key === '' ? '(no prefix)' : key)
 
 /** The cluster summary line. */
-function headLine({ samples, names }: Poll): string {
+function headLine({ samples, members }: Poll): string {
+  const { length } = members
+  const polled = samples.length < length ? `, ${samples.length} polled` : ''
+  const count =
+    length === 0 ? 'member list unknown' : `${length} member${length === 1 ? '' : 's'}${polled}`
   const known = samples.flatMap(({ status }) => status ?? [])
-  const leader = known.find((one) => one.leader !== 0n)?.leader
-  const most = (numbers: readonly number[]): number => Math.max(0, ...numbers)
-  const members = Math.max(names.size, samples.length)
-  const asked = samples.length < members ? `, ${samples.length} polled (--cluster polls all)` : ''
-  const led =
-    leader === undefined ? 'no leader' : `leader ${names.get(leader) || leader.toString(16)}`
-  const revision = most(known.map(({ header }) => header?.revision ?? 0))
-  const term = most(known.map(({ raftTerm }) => raftTerm))
-  const alarms = [...new Set(known.flatMap(({ errors }) => errors))].join(', ')
-  return (
-    `${members} member${members === 1 ? '' : 's'}${asked}; ${led}; term ${term}; ` +
-    `revision ${revision}${alarms === '' ? '' : `; ${alarms}`}`
-  )
+  if (known.length === 0) return `${count}; no endpoint reports its status`
+  const [newest] = known
+    .filter(({ leader }) => leader !== 0n)
+    .sort((a, b) => b.raftTerm - a.raftTerm)
+  const name = members.find(({ ID }) => ID === newest?.leader)?.name
+  const led = newest === undefined ? 'no leader' : `leader ${name || newest.leader.toString(16)}`
+  const revision = Math.max(...known.map(({ header }) => header?.revision ?? 0))
+  const term = Math.max(...known.map(({ raftTerm }) => raftTerm))
+  // The role column shows which members have no leader.
+  const errors = known.flatMap((one) => one.errors).filter((text) => !text.endsWith('no leader'))
+  return [count, led, `term ${term}`, `revision ${revision}`, ...new Set(errors)].join('; ')
 }
 
 function hotLines(hot: HotPrefixes | undefined): readonly string[] {
@@ -52,24 +58,37 @@ function hotLines(hot: HotPrefixes | undefined): readonly string[] {
   return ['', `Most written prefixes, of ${writes} writes`, ...rows]
 }
 
+/** The table rows of a poll. */
+export const rowsOf = (now: Poll, before: Poll | undefined): readonly (readonly string[])[] =>
+  now.samples.map((sample) => {
+    const earlier = before?.samples.find(({ endpoint }) => endpoint === sample.endpoint)
+    return rowOf(sample, earlier, now.members)
+  })
+
+function hintLines({ samples, members, isCluster }: Poll): readonly string[] {
+  const measured = samples.filter(({ metrics }) => metrics !== undefined)
+  const hasProblem = samples.some((one) => one.status === undefined || roleOf(one) === 'no leader')
+  const hints = [
+    ...(hasProblem ? ['Run `etcdctl doctor` for a diagnosis.'] : []),
+    ...(!isCluster && samples.length < members.length ? ['--cluster polls all members.'] : []),
+    ...(measured.length > 0 && measured.every(({ metrics }) => callLatencies(metrics)?.size === 0)
+      ? ['P99 CALL requires members to run with --metrics=extensive.']
+      : []),
+  ]
+  return hints.length === 0 ? [] : ['', ...hints]
+}
+
 /** The lines of a frame. The second is the table header. Keys and names are escaped. */
 export function frameLines(now: Poll, before: Poll | undefined): readonly string[] {
-  const rows = now.samples.map((sample) => {
-    const earlier = before?.samples.find(({ endpoint }) => endpoint === sample.endpoint)
-    return rowOf(sample, earlier, now.names).map(visibleText)
-  })
+  const rows = rowsOf(now, before).map((cells) => cells.map(visibleText))
   const titles = TOP_COLUMNS.map((title) => title.toUpperCase())
   const widths = titles.map((title, at) =>
     Math.max(title.length, ...rows.map((row) => row[at]?.length ?? 0)),
   )
-  const hasCalls = now.samples.some(
-    ({ metrics }) => metrics?.histograms.grpc_server_handling_seconds !== undefined,
-  )
-  const hint = 'P99 CALL requires members to run with --metrics=extensive.'
   return [
     headLine(now),
     ...[titles, ...rows].map((cells) => lineOf(cells, widths)),
     ...hotLines(now.hot),
-    ...(hasCalls ? [] : ['', hint]),
+    ...hintLines(now),
   ].map(visibleText)
 }

@@ -22,7 +22,12 @@ export interface HotPrefixes {
 /** Samples writes with a watch, until `signal` is aborted or a limit is reached. */
 export async function hotPrefixes(client: EtcdClient, signal: AbortSignal): Promise<HotPrefixes> {
   const all = new Uint8Array(1)
-  const watch = client.watch({ key: all, rangeEnd: all }, { signal })
+  const watch = client.watch({ key: all, rangeEnd: all }, { signal, requireLeader: true })
+  // Silence means that nothing is written only if the watch exists and its member has a leader.
+  const isCreated = watch.created().then(
+    () => true,
+    () => false,
+  )
   const counts = new Map<string, number>()
   let [writes, bytes, failure] = [0, 0, '']
   try {
@@ -40,6 +45,7 @@ export async function hotPrefixes(client: EtcdClient, signal: AbortSignal): Prom
   } catch (error) {
     if (!signal.aborted) failure = ClientError.from(error).goText
   }
+  if (failure === '' && !(await isCreated)) failure = 'no watch was created within the interval'
   const prefixes = [...counts]
     .map(([prefix, count]) => [textFromBytes(Buffer.from(prefix, 'latin1')), count] as const)
     .sort(([, left], [, right]) => right - left)

@@ -1,7 +1,10 @@
 /** Converts samples to the table cells of `top`. */
 import { humanSize } from '../../../../base/format/human-size.js'
 import { idToHex } from '../../../../base/ids.js'
-import { quantileBetween } from '../../../../diagnosis/histogram.js'
+import { type Histogram, quantileBetween } from '../../../../diagnosis/histogram.js'
+import type { MemberMetrics } from '../../../../diagnosis/member-metrics.js'
+import type { Member } from '../../../../wire/rpc.js'
+import { addressOf } from '../../session/context.js'
 import type { Sample } from './sample.js'
 
 /** Shown if the member lacks the metric, or if there is only one sample so far. */
@@ -10,7 +13,7 @@ const PERCENTILE = 0.99
 
 export const TOP_COLUMNS = [
   ...['member', 'role', 'db size', 'quota', 'calls/s', 'writes/s', 'reads/s'],
-  ...['p99 call', 'p99 fsync', 'watchers', 'answers in', 'version', 'release', 'endpoint'],
+  ...['p99 call', 'p99 fsync', 'watchers', 'latency', 'version', 'release', 'endpoint'],
 ] as const
 
 const shown = <Value>(value: Value | undefined, text: (value: Value) => string): string =>
@@ -25,45 +28,73 @@ export function spanText(ms: number): string {
 const rateText = (rate: number): string =>
   rate >= 100 || rate === 0 ? String(Math.round(rate)) : rate.toPrecision(2)
 
+/** Streaming calls are excluded: their duration depends on the client, not on the member. */
+export const callLatencies = (metrics: MemberMetrics | undefined): Histogram | undefined =>
+  metrics?.histogram('grpc_server_handling_seconds', { grpc_type: 'unary' })
+
+const fsyncLatencies = (metrics: MemberMetrics | undefined): Histogram | undefined =>
+  metrics?.histogram('etcd_disk_wal_fsync_duration_seconds')
+
+/** The name of the member at a sample's endpoint, even if that member does not respond. */
+export function nameOf({ status, metrics, endpoint }: Sample, members: readonly Member[]): string {
+  const id = status?.header?.memberId
+  const hex = id ? idToHex(id) : metrics?.samples('etcd_server_id')[0]?.labels.server_id
+  const member = members.find(({ ID, clientURLs }) =>
+    hex === undefined
+      ? clientURLs.map(addressOf).includes(addressOf(endpoint))
+      : idToHex(ID) === hex,
+  )
+  return member?.name || hex || UNKNOWN
+}
+
+/** Falls back on the metrics, which need neither a login nor a quorum. */
+export function roleOf({ status, metrics, failure }: Sample): string {
+  if (status !== undefined) {
+    if (status.leader === 0n) return 'no leader'
+    if (status.isLearner) return 'learner'
+    return status.leader === status.header?.memberId ? 'leader' : 'follower'
+  }
+  const hasLeader = metrics?.value('etcd_server_has_leader')
+  // A member that is slow or behind a firewall may be running.
+  if (hasLeader === undefined) return failure === 'connection refused' ? 'down' : 'unknown'
+  if (hasLeader === 0) return 'no leader'
+  if (metrics?.value('etcd_server_is_learner') === 1) return 'learner'
+  return metrics?.value('etcd_server_is_leader') === 1 ? 'leader' : 'follower'
+}
+
 /** One table row. `before` is the previous sample of the same endpoint. */
 export function rowOf(
   now: Sample,
   before: Sample | undefined,
-  names: ReadonlyMap<bigint, string>,
+  members: readonly Member[],
 ): readonly string[] {
   const { status, metrics, endpoint } = now
-  const id = status?.header?.memberId ?? 0n
   const seconds = (now.atMs - (before?.atMs ?? now.atMs)) / 1000
-  const counters = metrics?.counters ?? {}
   const earlier = before?.metrics
-  const rate = (...counted: readonly (keyof typeof counters)[]): number | undefined => {
+  const rate = (...names: readonly string[]): number | undefined => {
     if (earlier === undefined || seconds <= 0) return undefined
-    const changes = counted.map(
-      (name) => (counters[name] ?? Number.NaN) - (earlier.counters[name] ?? 0),
-    )
-    const sum = changes.reduce((all, one) => all + one, 0)
-    // Counters reset when a member restarts.
-    return sum >= 0 ? sum / seconds : undefined
+    const increases = names.map((name) => metrics?.increaseSince(earlier, name) ?? Number.NaN)
+    const sum = increases.reduce((all, one) => all + one, 0)
+    return Number.isNaN(sum) ? undefined : sum / seconds
   }
-  const percentile = (
-    name: 'grpc_server_handling_seconds' | 'etcd_disk_wal_fsync_duration_seconds',
-  ) => earlier && quantileBetween(earlier.histograms[name], metrics?.histograms[name], PERCENTILE)
+  const percentile = (of: typeof callLatencies) =>
+    earlier && quantileBetween(of(earlier), of(metrics), PERCENTILE)
   const inMs = (s: number) => spanText(s * 1000)
-  const quota = status?.dbSizeQuota || counters.etcd_server_quota_backend_bytes
+  const size = status?.dbSize ?? metrics?.value('etcd_mvcc_db_total_size_in_bytes')
+  const quota = status?.dbSizeQuota || metrics?.value('etcd_server_quota_backend_bytes')
   // The quota of etcd, and of releases without this metric, applies to the whole size.
-  const used = counters.etcd_server_quota_backend_used_bytes ?? status?.dbSize ?? 0
-  const role = status?.isLearner ? 'learner' : status?.leader === id ? 'leader' : 'follower'
+  const used = metrics?.value('etcd_server_quota_backend_used_bytes') ?? size ?? 0
   return [
-    names.get(id) || (id === 0n ? UNKNOWN : idToHex(id)),
-    status === undefined ? 'down' : status.leader === 0n ? 'no leader' : role,
-    shown(status, ({ dbSize }) => humanSize(dbSize)),
-    shown(quota && status && (100 * used) / quota, (percent) => `${Math.ceil(percent)}%`),
+    nameOf(now, members),
+    roleOf(now),
+    shown(size, humanSize),
+    shown(quota && (100 * used) / quota, (percent) => `${Math.ceil(percent)}%`),
     shown(rate('grpc_server_handled_total'), rateText),
     shown(rate('etcd_mvcc_put_total', 'etcd_mvcc_delete_total'), rateText),
     shown(rate('etcd_mvcc_range_total'), rateText),
-    shown(percentile('grpc_server_handling_seconds'), inMs),
-    shown(percentile('etcd_disk_wal_fsync_duration_seconds'), inMs),
-    shown(counters.etcd_debugging_mvcc_watcher_total, String),
+    shown(percentile(callLatencies), inMs),
+    shown(percentile(fsyncLatencies), inMs),
+    shown(metrics?.value('etcd_debugging_mvcc_watcher_total'), String),
     status === undefined ? now.failure : spanText(now.tookMs),
     shown(status, ({ version }) => version),
     metrics?.release ?? UNKNOWN,

@@ -1,14 +1,14 @@
 /** The status and metrics of one endpoint at one moment. */
-import { ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
+import { MemberMetrics } from '../../../../diagnosis/member-metrics.js'
 import type { StatusResponse } from '../../../../wire/rpc.js'
 import { fetchMetrics } from '../../metrics/fetch.js'
-import { type Metrics, readMetrics } from '../../metrics/parse.js'
-import { clientOf } from '../../session/each-endpoint.js'
+import { callerOf, reasonOf } from '../../session/each-endpoint.js'
 import type { Session } from '../../session/session.js'
 
 export interface Sample {
   readonly endpoint: string
+  /** When the metrics arrived. */
   readonly atMs: number
   readonly status: StatusResponse | undefined
   /** Latency of the status call. */
@@ -16,25 +16,26 @@ export interface Sample {
   /** The error of the status call; empty on success. */
   readonly failure: string
   /** Undefined if the metrics could not be fetched. */
-  readonly metrics: Metrics | undefined
+  readonly metrics: MemberMetrics | undefined
 }
 
-/** The last part of the gRPC error: `… connect: connection refused"`. */
-const reasonOf = ({ message, goText }: ClientError): string =>
-  /([^:"]+)"?$/.exec(/desc = "(.*)"/.exec(message)?.[1] ?? goText)?.[1]?.trim() ?? goText
+export type Sampler = (timeoutMs: number) => Promise<Sample>
 
 /** Returns a function that samples one endpoint, reusing one connection. */
-export async function samplerOf(session: Session, endpoint: string) {
-  const client = await clientOf(session, endpoint)
+export async function samplerOf(session: Session, endpoint: string): Promise<Sampler> {
+  const call = await callerOf(session, endpoint, { isQuiet: true })
   const { tls } = await session.settings()
-  return async (timeoutMs: number): Promise<Sample> => {
+  return async (timeoutMs) => {
     const startedMs = performance.now()
-    const page = fetchMetrics(endpoint, { tls, timeoutMs }).then(readMetrics, () => undefined)
-    const asked = await client.call(METHODS.status, {}, { timeoutMs }).then(
+    const scrape = fetchMetrics(endpoint, { tls, timeoutMs })
+      .catch(() => '')
+      .then((text) => ({ atMs: performance.now(), metrics: new MemberMetrics(text) }))
+    const result = await call(METHODS.status, {}, timeoutMs).then(
       (status) => ({ status, failure: '' }),
-      (error: unknown) => ({ status: undefined, failure: reasonOf(ClientError.from(error)) }),
+      (error: unknown) => ({ status: undefined, failure: reasonOf(error) }),
     )
     const tookMs = performance.now() - startedMs
-    return { ...asked, endpoint, tookMs, atMs: performance.now(), metrics: await page }
+    const { atMs, metrics } = await scrape
+    return { ...result, endpoint, tookMs, atMs, metrics: metrics.isEmpty ? undefined : metrics }
   }
 }

@@ -3,53 +3,55 @@
 import { badArguments, CommandFailure, EXIT } from '../../../../cli/command-failure.js'
 import { METHODS } from '../../../../client/methods.js'
 import { sleep } from '../../../../platform/timers.js'
-import { endpointsOf } from '../../session/each-endpoint.js'
+import type { Member } from '../../../../wire/rpc.js'
 import type { Session } from '../../session/session.js'
 import { aborted, untilSignal } from '../../session/signals.js'
-import { frameLines, type Poll } from './frame.js'
+import { frameLines, type Poll, rowsOf } from './frame.js'
 import { FullScreen } from './full-screen.js'
-import { hotPrefixes } from './hot-prefixes.js'
-import { rowOf, TOP_COLUMNS } from './rows.js'
-import { samplerOf } from './sample.js'
+import { type HotPrefixes, hotPrefixes } from './hot-prefixes.js'
+import { TOP_COLUMNS } from './rows.js'
+import { type Sample, type Sampler, samplerOf } from './sample.js'
 
 /** With a shorter interval, `top` would mostly measure its own polling. */
 const INTERVAL_MS_MIN = 100
-/** Minimum timeout after which a member is shown as down. */
+/** Minimum time that the live view waits for a member. */
 const TIMEOUT_MS_MIN = 1000
 
 /** Polls all endpoints, with a pause of `intervalMs` between polls. */
 async function* polls(
   session: Session,
-  intervalMs: number,
+  { intervalMs, timeoutMs }: Readonly<{ intervalMs: number; timeoutMs: number }>,
   signal: AbortSignal,
 ): AsyncGenerator<Poll, void, void> {
-  const endpoints = await endpointsOf(session)
-  const samplers = await Promise.all(endpoints.map((endpoint) => samplerOf(session, endpoint)))
-  const client = await session.client()
-  const timeoutMs = Math.max(
-    TIMEOUT_MS_MIN,
-    Math.min(intervalMs, session.flags.number('command-timeout')),
-  )
-  const names = new Map<bigint, string>()
-  const learnNames = async (): Promise<void> => {
-    const { members } = await client.call(METHODS.memberList, {}, { timeoutMs })
-    names.clear()
-    for (const { ID, name } of members) names.set(ID, name)
+  const settings = await session.settings()
+  const isCluster = session.flags.isOn('cluster')
+  const client = session.connectTo(settings, { isQuiet: true })
+  const samplers = new Map<string, Promise<Sampler>>()
+  let members: readonly Member[] = []
+  /** Uses a serializable list, which needs no quorum. A failure keeps the previous list. */
+  const listMembers = async (): Promise<void> => {
+    const response = await client.call(METHODS.memberList, {}, { timeoutMs }).catch(() => undefined)
+    members = response?.members.toSorted((a, b) => (a.name < b.name ? -1 : 1)) ?? members
   }
-  const sampleAll = () =>
-    // If the member list fails, as without a quorum, the previous names are kept.
-    Promise.all([
-      ...samplers.map((sampler) => sampler(timeoutMs)),
-      learnNames().catch(() => undefined),
-    ])
-  const onlySamples = async () => (await sampleAll()).filter((one) => one !== undefined)
-  yield { samples: await onlySamples(), hot: undefined, names }
+  const sample = async (endpoint: string): Promise<Sample> => {
+    const sampler = samplers.get(endpoint) ?? samplerOf(session, endpoint)
+    samplers.set(endpoint, sampler)
+    return (await sampler)(timeoutMs)
+  }
+  const poll = async (hot?: HotPrefixes): Promise<Poll> => {
+    const urls = isCluster ? members.flatMap(({ clientURLs }) => clientURLs) : []
+    const endpoints = urls.length > 0 ? urls : settings.endpoints
+    const [samples] = await Promise.all([Promise.all(endpoints.map(sample)), listMembers()])
+    return { samples, hot, members, isCluster }
+  }
+  if (isCluster) await listMembers()
+  yield await poll()
   while (!signal.aborted) {
     const sampling = new AbortController()
     const watched = hotPrefixes(client, AbortSignal.any([sampling.signal, signal]))
     await sleep(intervalMs, signal)
     sampling.abort()
-    yield { samples: await onlySamples(), hot: await watched, names }
+    yield await poll(await watched)
   }
 }
 
@@ -62,13 +64,14 @@ async function printOnce(session: Session, all: AsyncIterable<Poll>): Promise<vo
       continue
     }
     const [first, second] = [before, now]
-    const rows = second.samples.map((sample, at) => rowOf(sample, first.samples[at], second.names))
     session.print({
       simple: () => `${frameLines(second, first).join('\n')}\n`,
-      table: () => ({ header: TOP_COLUMNS, rows }),
+      table: () => ({ header: TOP_COLUMNS, rows: rowsOf(second, first) }),
     })
     if (second.samples.every(({ status }) => status === undefined)) {
-      throw new CommandFailure('no endpoint responds', EXIT.badConnection)
+      const hasMetrics = second.samples.some(({ metrics }) => metrics !== undefined)
+      const message = hasMetrics ? 'no endpoint reports its status' : 'no endpoint responds'
+      throw new CommandFailure(message, EXIT.badConnection)
     }
     return
   }
@@ -99,8 +102,12 @@ export async function runTop(session: Session): Promise<void> {
   }
   await session.settings()
   const quit = new AbortController()
-  const all = polls(session, intervalMs, quit.signal)
   const isLive = console.screen !== undefined && !flags.isOn('once') && session.format === 'simple'
+  const commandTimeoutMs = flags.number('command-timeout')
+  // One slow member must not freeze the live view of the others.
+  const liveTimeoutMs = Math.max(TIMEOUT_MS_MIN, Math.min(intervalMs, commandTimeoutMs))
+  const timeoutMs = isLive ? liveTimeoutMs : commandTimeoutMs
+  const all = polls(session, { intervalMs, timeoutMs }, quit.signal)
   if (!isLive) {
     await printOnce(session, all)
     return

@@ -1,5 +1,5 @@
 import { METHODS } from '../../../client/methods.js'
-import type { Session } from '../session/session.js'
+import type { Session } from './session.js'
 
 /**
  * The token for fetching metrics: with authentication enabled, members show the series of tenants
