@@ -28,6 +28,16 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: '{{ $labels.instance }} cannot serve: {{ $labels.reason }}.' }
+      - alert: EtcdDiskFillingUp
+        expr: etcd_disk_free_bytes{job="etcd"} < 0.1 * etcd_disk_size_bytes{job="etcd"}
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: 'The disk of {{ $labels.instance }} is more than 90 % full.' }
+      - alert: EtcdDiskNearlyFull
+        expr: etcd_disk_space_low{job="etcd"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: 'The disk of {{ $labels.instance }} is nearly full: free some space.' }
       - alert: EtcdManyElections
         expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job="etcd"}[15m])) > 3
         for: 5m

@@ -1,6 +1,7 @@
 /** Why a member cannot serve writes and linearizable reads, with the text that operators see. */
 export const UNHEALTHY_REASONS = {
   no_leader: 'no contact with a leader that has a quorum',
+  disk_full: 'the disk has no free space',
   disk_stalled: 'a WAL write is not completing',
   apply_lag: 'committed entries are not being applied in time',
 } as const

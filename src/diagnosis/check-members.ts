@@ -102,6 +102,7 @@ function checkPresence(examination: Examination): readonly Finding[] {
 
 const UNHEALTHY_REMEDIES: readonly (readonly [UnhealthyReason, string])[] = [
   ['no_leader', 'check the network between it and the other members'],
+  ['disk_full', 'free some space on its disk, or enlarge the disk; it then resumes by itself'],
   ['disk_stalled', 'check the disk of its WAL, and the kernel log'],
   ['apply_lag', 'check its CPU and the disk of its data directory'],
 ]

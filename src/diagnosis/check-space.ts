@@ -236,5 +236,25 @@ function checkCompaction(examination: Examination): readonly Finding[] {
   return []
 }
 
+/** A member that cannot serve at all is reported with its health state. */
+function checkDisks({ observations }: Examination): readonly Finding[] {
+  const low = observations.flatMap(({ metrics, name }): readonly Finding[] => {
+    if (metrics?.value('etcd_disk_space_low') !== 1) return []
+    const states = metrics.samples('etcd_server_unhealthy')
+    if (states.some(({ labels, value }) => labels.reason === 'disk_full' && value === 1)) return []
+    const free = humanSize(metrics.value('etcd_disk_free_bytes') ?? 0)
+    const what = `Its disk is nearly full: ${free} is free.`
+    const remedy = 'free some space on its disk, or enlarge the disk'
+    return [{ severity: 'danger', about: name, what, remedy }]
+  })
+  if (!observations.some(({ metrics }) => metrics?.value('etcd_disk_growth_rejected') === 1))
+    return low
+  const what = 'Puts are rejected, because no quorum of members has free disk space.'
+  const remedy = 'free disk space, or delete keys and compact; puts then resume by themselves'
+  return [{ severity: 'broken', about: 'cluster', what, remedy }, ...low]
+}
+
 export const checkSpace = (examination: Examination): readonly Finding[] =>
-  [checkQuota, checkQuotas, checkCompaction, checkFragments].flatMap((check) => check(examination))
+  [checkDisks, checkQuota, checkQuotas, checkCompaction, checkFragments].flatMap((check) =>
+    check(examination),
+  )

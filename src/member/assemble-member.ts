@@ -15,6 +15,7 @@ import { CurrentState } from './current-state.js'
 import { LeaderHandover } from './health/leader-handover.js'
 import { MemberHealth } from './health/member-health.js'
 import { SlowDiskDetector } from './health/slow-disk-detector.js'
+import { SpaceMonitor } from './health/space-monitor.js'
 import { LeaseForwarder } from './lease/lease-forwarder.js'
 import { LeaseKeeper } from './lease/lease-keeper.js'
 import { LeaseTtlReader } from './lease/lease-ttl-reader.js'
@@ -48,6 +49,7 @@ export interface MemberParts {
   readonly lateHeartbeats: LateHeartbeats
   readonly loop: RaftLoop
   readonly health: MemberHealth
+  readonly space: SpaceMonitor | undefined
   readonly inbox: PeerInbox
   readonly snapshots: Snapshotter
   readonly exchange: SnapshotExchange
@@ -100,6 +102,20 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const onFatal: OnFatal = (message, cause) => reactions.onFatal(message, cause)
 
   // Raft.
+  const space: SpaceMonitor | undefined =
+    options.space &&
+    new SpaceMonitor({
+      id,
+      log,
+      node,
+      settings,
+      wal,
+      current,
+      leadership,
+      space: options.space,
+      proposedBytes: () => admission.proposedBytes,
+      onSnapshotReleased: (follower) => inbox.snapshotSent(follower, 'failure'),
+    })
   const slowDisk = new SlowDiskDetector({ clock, node, settings, leadership })
   const logWriter = new WalWriter({
     tracer,
@@ -122,6 +138,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     leadership,
     lateHeartbeats,
     logWriter,
+    space,
     submitInput: () => {
       inbox.submit()
       admission.submit()
@@ -129,7 +146,9 @@ export function assembleMember(options: MemberOptions): MemberParts {
     },
     onSoftState: (soft) => reactions.onSoftState(soft),
     onReadIndex: (context, index) => reads.onAnswer(context, index),
-    sendSnapshot: (message) => exchange.send(message),
+    sendSnapshot: (message) => {
+      if (!space?.holdsSnapshot(message.to)) exchange.send(message)
+    },
     installSnapshot: (snapshot, write, done) => exchange.install(snapshot, write, done),
     backendKeepsUp: (resume) => maintenance.keepsUp(resume),
     canApply: (entry, resume) => applier.isReady(entry, resume),
@@ -157,6 +176,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     leadership,
     loop,
     logWriter,
+    space,
   })
   const inbox = new PeerInbox({
     failover,
@@ -173,7 +193,9 @@ export function assembleMember(options: MemberOptions): MemberParts {
     runState,
     leadership,
     loop,
+    space,
     onMessage: (message) => {
+      space?.onMessage(message)
       health.onMessage(message)
       slowDisk.onMessage()
     },
@@ -250,6 +272,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     leadership,
     loop,
     proposals,
+    space,
   })
   const reads = new LinearizableReads({
     clock,
@@ -381,6 +404,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     leadership,
     health,
     slowDisk,
+    space,
     transfer,
   })
 
@@ -471,6 +495,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     transfer,
     health,
     handover,
+    space,
     drain,
   })
 
@@ -483,6 +508,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     lateHeartbeats,
     loop,
     health,
+    space,
     inbox,
     snapshots,
     exchange,

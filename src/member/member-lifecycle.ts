@@ -10,6 +10,7 @@ import type { LearnerPromoter } from './cluster/learner-promoter.js'
 import type { CurrentState } from './current-state.js'
 import type { LeaderHandover } from './health/leader-handover.js'
 import type { MemberHealth } from './health/member-health.js'
+import type { SpaceMonitor } from './health/space-monitor.js'
 import type { LeaseKeeper } from './lease/lease-keeper.js'
 import type { LinearizableReads } from './linearizable-reads.js'
 import type { MemberOptions } from './member-options.js'
@@ -55,6 +56,7 @@ export interface MemberLifecycleOptions
   readonly transfer: Pick<LeadershipTransfer, 'beforeStop'>
   readonly health: Pick<MemberHealth, 'tick'>
   readonly handover: Pick<LeaderHandover, 'tick'>
+  readonly space?: Pick<SpaceMonitor, 'start' | 'stop' | 'tick'> | undefined
   readonly drain: Pick<ShutdownDrain, 'finish'>
   readonly onFatal: (message: string, cause: unknown) => void
 }
@@ -85,6 +87,7 @@ export class MemberLifecycle {
     for (const { id, peerUrls } of state.membership.members()) {
       if (id !== self && !inbox.isRemoved(id)) network.addPeer(id, peerUrls)
     }
+    this.#options.space?.start()
     tenants.reload()
     compactor.poke()
     maintenance.start()
@@ -107,6 +110,7 @@ export class MemberLifecycle {
     if (nowMs >= downgrades.nextCheckMs) downgrades.tick(nowMs)
     if (deadMembers !== undefined) deadMembers.tick(nowMs)
     this.#options.promoter?.tick(nowMs)
+    this.#options.space?.tick()
     this.#options.health.tick()
     this.#options.handover.tick(nowMs)
     if (loop.hasInput) loop.poke()
@@ -147,6 +151,7 @@ export class MemberLifecycle {
    * the WAL and the backend. Calls `done` when all work has stopped.
    */
   stop(done: () => void): void {
+    this.#options.space?.stop()
     if (this.#options.runState.isStopped) {
       done()
       return

@@ -8,6 +8,7 @@ import type { Log } from '../ports/log.js'
 import type { Passwords } from '../ports/passwords.js'
 import type { PeerEvents, PeerNetwork } from '../ports/peer-network.js'
 import type { RequestTracer } from '../ports/tracing.js'
+import type { DiskSpace } from '../store/space/disk-space.js'
 import type { Entry, HardState, Snapshot } from '../wire/raftpb.js'
 import type { MemberSettings } from './member-settings.js'
 import type { MemberObserver } from './observe/metrics-observer.js'
@@ -34,6 +35,8 @@ export interface MemberOptions {
   readonly hub: WatchHub
   readonly log: Log
   readonly wal: MemberWal
+  /** Without it, the member does not watch its free space, and a full disk is fatal. */
+  readonly space?: DiskSpace | undefined
   readonly network: PeerNetwork
   readonly leaderCalls: LeaderCalls
   readonly requestIds: RequestIds

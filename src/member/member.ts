@@ -34,6 +34,7 @@ import type { DowngradeService } from './cluster/downgrade-service.js'
 import type { MembershipService } from './cluster/membership-service.js'
 import { fetchPeerVersions } from './cluster/peer-versions.js'
 import type { MemberHealth } from './health/member-health.js'
+import type { SpaceMonitor } from './health/space-monitor.js'
 import type { TimeToLiveDone } from './lease/lease-ttl-reader.js'
 import type { MemberLifecycle } from './member-lifecycle.js'
 import type { MemberOptions } from './member-options.js'
@@ -91,6 +92,8 @@ export class Member {
   readonly inbox: PeerEvents
   /** Whether this member can serve requests that need a quorum. */
   readonly health: Pick<MemberHealth, 'onTick' | 'shouldRedirect' | 'state'>
+  /** Undefined if this member does not watch its disk space. */
+  readonly space: Pick<SpaceMonitor, 'isLow' | 'rejectsGrowth' | 'usage'> | undefined
   readonly #parts: MemberParts
   readonly #ports: Ports
 
@@ -107,6 +110,7 @@ export class Member {
     this.downgrades = this.#parts.downgrades
     this.inbox = this.#parts.inbox
     this.health = this.#parts.health
+    this.space = this.#parts.space
   }
 
   // State and status.

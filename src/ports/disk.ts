@@ -29,6 +29,13 @@ export interface DiskEntry {
   readonly bytes: number
 }
 
+/** The space of a file system. Both sizes are infinite if it does not report them. */
+export interface DiskUsage {
+  /** What a process without privileges may still write. */
+  readonly freeBytes: number
+  readonly totalBytes: number
+}
+
 /**
  * `held`: another process, or another open file of this process, has the lock. `unsupported`: this
  * system cannot lock files; the caller logs that and continues.
@@ -73,6 +80,8 @@ export interface DiskFile {
 export interface Disk {
   /** What is at `path`; undefined when there is nothing. */
   stat(path: string): DiskEntry | undefined
+  /** The space of the file system that has `path`. Never throws. */
+  usage(path: string): DiskUsage
   /** Names in a directory, in order of their UTF-16 units. */
   list(directory: string): readonly string[]
   /** Creates a directory with its missing parents (mode 0700); succeeds when it exists. */

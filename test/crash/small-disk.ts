@@ -1,4 +1,4 @@
-/** A file system in a file, which a test can fill up or freeze. */
+/** A file system in a file or in memory, which a test can fill up or freeze. */
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
@@ -35,6 +35,18 @@ export class SmallDisk {
       mkdirSync(directory, { mode: 0o700 })
       execFileSync('mkfs.ext4', ['-q', '-F', '-m', '0', image], { stdio: 'ignore' })
       execFileSync('mount', ['-o', 'loop', image, directory], { stdio: 'ignore' })
+      return new SmallDisk(directory)
+    } catch {
+      return undefined
+    }
+  }
+
+  /** Mounts a tmpfs, which cannot be frozen. Returns undefined without root. */
+  static mountInMemory(directory: string, bytes: number): SmallDisk | undefined {
+    try {
+      mkdirSync(directory, { mode: 0o700 })
+      const options = `size=${bytes},mode=700`
+      execFileSync('mount', ['-t', 'tmpfs', '-o', options, 'none', directory], { stdio: 'ignore' })
       return new SmallDisk(directory)
     } catch {
       return undefined

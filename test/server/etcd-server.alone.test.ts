@@ -1,5 +1,6 @@
 // Goal: a start that fails, in any phase, leaves nothing open: the same process can start again at once.
 // Method: a whole daemon on loopback is started into each kind of trouble, then without it.
+
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:net'
 import { join, resolve } from 'node:path'
@@ -13,6 +14,8 @@ import {
 import { parseServerConfig } from '../../src/config/parse-config.js'
 import { EtcdServer } from '../../src/server/etcd-server.js'
 import { LIVE } from '../../src/store/backend/engine-names.js'
+import { promisedVoid } from '../../src/store/backend/promised.js'
+import { PutRequest } from '../../src/wire/rpc.js'
 
 const quiet = {
   isDebugEnabled: false,
@@ -148,7 +151,6 @@ test('a bad certificate', async () => {
 test.each([
   ['before the log exists', 'return', 'no space left'],
   ['once the log exists', '1*off->return', 'no space left'],
-  ['once the member runs', '4*off->return', 'failed to save'],
 ])('a disk that is full %s', async (_when, terms, message) => {
   const before = await settled()
   fillDisk(terms)
@@ -161,28 +163,32 @@ test.each([
   await expectStarts(ANY)
 })
 
-test('a disk that fills up while the member serves', async () => {
+test('a write waits while the disk is full, and a shutdown fails it', async () => {
   const before = await settled()
-  let end = (_reason: string): void => undefined
-  const ended = new Promise<string>((resolve) => {
-    end = resolve
-  })
-  const server = await EtcdServer.start({ config: configOf(ANY), log: quiet, onEnd: end })
-  fillDisk('return')
-  try {
-    const url = `http://${server.clientAddresses[0]}/v2/keys/lost`
-    // The answer is an error, or the end of the connection.
-    const asked = fetch(url, { method: 'PUT', body: new URLSearchParams({ value: 'x' }) })
-    const isStored = asked.then(
-      ({ ok }) => ok,
-      () => false,
+  const onEnd = vi.fn()
+  const server = await EtcdServer.start({ config: configOf(ANY), log: quiet, onEnd })
+  const putOnFullDisk = async (): Promise<{ isStored: Promise<boolean> }> => {
+    fillDisk('return')
+    const request = PutRequest.encode({ key: Uint8Array.of(1) })
+    const isStored = new Promise<boolean>((resolve) =>
+      server.member.propose('put', request, ({ kind }) => resolve(kind === 'applied')),
     )
-    expect(await ended).toBe('failed')
+    await vi.waitUntil(() => server.member.health.state === 'disk_full', 60_000)
+    return { isStored }
+  }
+  try {
+    const first = await putOnFullDisk()
+    disarmFailpoint('diskNoSpace')
+    expect(await first.isStored).toBe(true)
+    await promisedVoid((done) => server.member.backend.flush(true, done))
+    await vi.waitUntil(() => server.member.space?.rejectsGrowth === false, 60_000)
+    const second = await putOnFullDisk()
     await server.stop()
-    expect(await isStored).toBe(false)
+    expect(await Promise.race([second.isStored, false])).toBe(false)
   } finally {
     disarmFailpoint('diskNoSpace')
   }
+  expect(onEnd).not.toHaveBeenCalled()
   await expectNothingOpen(before)
   await expectStarts(ANY)
 })

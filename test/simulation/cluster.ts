@@ -168,7 +168,7 @@ export class Cluster {
   heal(node: SimulatedNode): void {
     node.resume()
     node.diskDelays.heal()
-    node.disk.isFull = false
+    node.disk.free()
     node.disk.failsNextWrite = false
     node.engines.failsNextWrite = false
     if (node.isDown) this.restartLater(node)

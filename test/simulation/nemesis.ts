@@ -6,11 +6,14 @@ import { Operator } from './operator.js'
 import { FAULTS, type FaultKind } from './options.js'
 import { BackupRestore } from './restored-backup.js'
 import { REACHED_FAILPOINTS } from './simulated-seam.js'
+import { DISK_BYTES } from './world/disk.js'
 import type { Prng } from './world/prng.js'
 import type { World } from './world/world.js'
 
 /** A start with a migration takes about as long as this many disk operations. */
 const MIGRATION_OPERATIONS = 25
+/** How long a disk is full at most, microseconds. */
+const DISK_FULL_US_MAX = 5_000_000
 /** How long a disk is stalled or slow, mean microseconds. */
 const DISK_DELAY_MEAN_US = 3_000_000
 
@@ -158,17 +161,27 @@ export class Nemesis {
         node.engines.failsNextWrite = true
         return true
       case 'disk-full':
-        node.mayFail = true
-        node.disk.isFull = true
-        cluster.world.queue.after(this.#prng.below(3_000_000), () => {
-          node.disk.isFull = false
-        })
+        this.#fillDisk(node)
         return true
       case 'clock-step':
         node.clock.step(this.#prng.between(-10_000, 10_000))
         return true
       case 'check-hashes':
         return compareHashes(cluster)
+    }
+  }
+
+  /** Another program takes the free space of one disk or of all, and sometimes all that is freed later too. */
+  #fillDisk(chosen: SimulatedNode): void {
+    const { nodes, world } = this.#cluster
+    const isGreedy = this.#prng.perMille(250)
+    const durationUs = this.#prng.below(DISK_FULL_US_MAX)
+    for (const node of this.#prng.perMille(200) ? nodes : [chosen]) {
+      // A start fails on a full disk, and so does creating a file if there is no space at all.
+      node.mayFail ||= isGreedy || !node.isUp
+      if (isGreedy) node.disk.isFull = true
+      else node.disk.fill(this.#prng.pick([0, this.#prng.below(DISK_BYTES / 8)]))
+      world.queue.after(durationUs, () => node.disk.free())
     }
   }
 

@@ -25,6 +25,8 @@ import type { PlanSettings } from '../../src/server/recovery/repairs.js'
 import type { OnEnd } from '../../src/server/startup/phases.js'
 import { CorruptSegment } from '../../src/store/segments/corrupt-segment.js'
 import { SnapshotFiles } from '../../src/store/snapshot/snapshot-files.js'
+import { DiskSpace } from '../../src/store/space/disk-space.js'
+import { waitingDisk } from '../../src/store/space/waiting-disk.js'
 import { simulatedLeaderCalls } from './leader-calls.js'
 import type { StartupSteps } from './lifecycle/startup-steps.js'
 import type { SimulationOptions } from './options.js'
@@ -147,6 +149,7 @@ export class SimulatedNode implements Host {
   mayBeRemoved = false
   #state: State = 'down'
   #isPaused = false
+  #space: DiskSpace | undefined
   #held: (() => void)[] = []
   readonly #onDeath = new Set<() => void>()
 
@@ -248,7 +251,9 @@ export class SimulatedNode implements Host {
     const { incarnation } = this
     if (beginning.kind !== 'restart') this.beginning = beginning
     this.isDying = false
-    this.mayFail = this.disk.isFull || this.disk.failsNextWrite || this.engines.failsNextWrite
+    this.mayFail = this.disk.failsNextWrite || this.engines.failsNextWrite
+    this.mayFail ||= this.disk.isFull || Number.isFinite(this.disk.capacityBytes)
+    this.#space = this.#createSpace()
     this.#context.world.trace.event(this.place, `boot-${beginning.kind}`, incarnation)
     this.#boot(beginning, incarnation).catch((error: unknown) => {
       if (incarnation === this.incarnation) this.#failed(error)
@@ -306,17 +311,25 @@ export class SimulatedNode implements Host {
   get logPlace(): WalLocation {
     const { options } = this.#context
     const log = this.#log()
+    const disk = this.#space === undefined ? this.disk : waitingDisk(this.disk, this.#space)
     return {
       disk: this.disk,
       walOptions: {
-        disk: this.disk,
+        disk,
         directory: `${DATA_DIRECTORY}/wal`,
         segmentBytes: options.member.walSegmentBytes,
         log,
       },
-      snapshots: new SnapshotFiles({ disk: this.disk, directory: `${DATA_DIRECTORY}/snap`, log }),
+      snapshots: new SnapshotFiles({ disk, directory: `${DATA_DIRECTORY}/snap`, log }),
       log,
     }
+  }
+
+  /** Only runs in which disks fill up watch their free space, which saves time in the others. */
+  #createSpace(): DiskSpace | undefined {
+    if (this.#context.options.faults['disk-full'] === 0) return undefined
+    const directories = { memberDirectory: DATA_DIRECTORY, walDirectory: `${DATA_DIRECTORY}/wal` }
+    return new DiskSpace({ disk: this.disk, ...directories, log: this.#log() })
   }
 
   async #boot(beginning: Beginning, incarnation: number): Promise<void> {
@@ -469,6 +482,7 @@ export class SimulatedNode implements Host {
             return new Promise<never>(() => undefined)
           }),
         snapshotFiles: place.snapshots,
+        space: this.#space,
         clock: this.clock,
         scheduler,
         entropy: this.prng,

@@ -123,8 +123,16 @@ export const FAMILIES = {
   etcd_server_heartbeat_interval_seconds: gauge('Time between two heartbeats of a leader.'),
   etcd_server_election_timeout_seconds: gauge('Time without a leader before an election.'),
   etcd_server_unhealthy: gauge(
-    '1 for the reason why this member cannot serve: no_leader, disk_stalled or apply_lag.',
+    '1 for the reason why this member cannot serve: no_leader, disk_full, disk_stalled or apply_lag.',
     ['reason'],
+  ),
+  etcd_disk_free_bytes: gauge(
+    'Free space on the disk of the data directory, or of the WAL if less.',
+  ),
+  etcd_disk_size_bytes: gauge('Size of the disk that etcd_disk_free_bytes describes.'),
+  etcd_disk_space_low: gauge('1 while the disk of this member is nearly full.'),
+  etcd_disk_growth_rejected: gauge(
+    '1 while writes that add data are rejected, because no quorum has free disk space.',
   ),
   etcd_server_redirected_calls_total: counter(
     'Calls and streams that this member sent to other endpoints while it was unhealthy.',

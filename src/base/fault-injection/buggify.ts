@@ -37,6 +37,12 @@ export type BuggifySite = (typeof BUGGIFY_SITES)[number]
 /** Rare branches that a set of simulation runs must cover. */
 export const COVERAGE_MARKS = [
   'backend/flushes-gathered',
+  'space/reserve-released',
+  'space/write-waits',
+  'space/merge-postponed',
+  'member/growth-rejected',
+  'member/no-space-for-entries',
+  'member/snapshot-held',
   'member/apply-cut-off',
   'member/behind-snapshot',
   'member/change-again',

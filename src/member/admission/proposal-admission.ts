@@ -5,10 +5,11 @@ import { NO_MEMBER, type RequestId } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { KEYS_NAMESPACE } from '../../base/v2/paths.js'
+import { txnCost } from '../../core/apply/request-cost.js'
 import { ANONYMOUS, type Caller } from '../../core/auth/authorise.js'
 import type { CallOrigin } from '../../ports/rpc.js'
 import { type Operation, sealEncoded, sealedPut } from '../../wire/raft-envelope.js'
-import type { PutRequest } from '../../wire/rpc.js'
+import { type PutRequest, TxnRequest } from '../../wire/rpc.js'
 import { encodeV2Operation, type V2Operation } from '../../wire/v2-request.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
@@ -51,6 +52,10 @@ const ADMINISTRATIVE: ReadonlySet<Operation> = new Set([
 /** Operations that can grow the state. */
 const GROWING: ReadonlySet<Operation> = new Set(['put', 'txn', 'leaseGrant'])
 const GROWING_V2: ReadonlySet<string> = new Set(['PUT', 'POST'])
+
+/** Whether an operation of `GROWING` does add data. A transaction may only delete. */
+const addsData = (operation: Operation, encoded: Uint8Array): boolean =>
+  operation !== 'txn' || txnCost(TxnRequest.decode(encoded)) > 0
 
 /** Approximate heap size of a pending proposal without its payload. */
 const PROPOSAL_OVERHEAD_BYTES = 512
@@ -95,6 +100,7 @@ export interface ProposalAdmissionOptions
   readonly leadership: Pick<Leadership, 'electedMs' | 'isLeader' | 'leaderId'>
   readonly loop: Pick<RaftLoop, 'appliedIndex' | 'noteInput' | 'poke'>
   readonly proposals: PendingProposals
+  readonly space?: { checkRejectsGrowth(): boolean } | undefined
 }
 
 /**
@@ -182,7 +188,9 @@ export class ProposalAdmission {
     const { done, place, client, put, isLeaderDecision = false } = options
     const isGrowing = GROWING.has(operation)
     const exceedsMemory = isGrowing && this.#options.isShortOfMemory?.(encoded.length) === true
-    const rejection = exceedsMemory ? 'TOO_MANY_REQUESTS' : this.#rejectionCode(operation)
+    let rejection = exceedsMemory ? 'TOO_MANY_REQUESTS' : this.#rejectionCode(operation)
+    if (isGrowing && this.#options.space?.checkRejectsGrowth() && addsData(operation, encoded))
+      rejection ??= 'NO_SPACE'
     if (rejection !== undefined) {
       done({ kind: 'failed', code: rejection })
       return
@@ -224,6 +232,11 @@ export class ProposalAdmission {
     if (offset !== undefined) this.#window.onEnded(offset, nowMs)
   }
 
+  /** Payload of the proposals that are queued or in flight. */
+  get proposedBytes(): number {
+    return this.#queue.bytes + this.#window.inflightBytes
+  }
+
   /** Allocates a new object on each access. */
   get metrics(): AdmissionMetrics {
     return {
@@ -248,7 +261,8 @@ export class ProposalAdmission {
     const isGrowing = GROWING_V2.has(operation.Method) && operation.Path.startsWith(KEYS_NAMESPACE)
     const exceedsMemory =
       isGrowing && this.#options.isShortOfMemory?.(operation.Val.length) === true
-    const rejection = exceedsMemory ? 'TOO_MANY_REQUESTS' : this.#rejectionCode()
+    let rejection = exceedsMemory ? 'TOO_MANY_REQUESTS' : this.#rejectionCode()
+    if (isGrowing && this.#options.space?.checkRejectsGrowth()) rejection ??= 'NO_SPACE'
     if (rejection !== undefined) {
       done({ kind: 'failed', code: rejection })
       return

@@ -1,3 +1,4 @@
+import { isNoSpace } from '../../base/no-space.js'
 import type { Backend } from '../../store/backend/backend.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
@@ -11,6 +12,8 @@ const SCRUB_CHUNK_INTERVAL_MS = 100
 /** Delay of the first scrub after a start, and the pause between two scrubs. */
 const SCRUB_DELAY_MS = 60_000
 const SCRUB_PAUSE_MS = 24 * 3_600_000
+/** Delay before merges that did not fit on the disk are tried again. */
+const MERGE_RETRY_MS = 2000
 
 export interface BackendMaintenanceOptions
   extends Pick<MemberOptions, 'clock' | 'every' | 'log' | 'observer' | 'settings'> {
@@ -31,6 +34,7 @@ export class BackendMaintenance {
   /** The backend and the compaction for which merges were last started. */
   #reclaimed: { readonly backend: Backend; readonly revision: number } | undefined
   #scrubDueMs = 0
+  #mergeRetryMs = Number.POSITIVE_INFINITY
 
   constructor(options: BackendMaintenanceOptions) {
     this.#options = options
@@ -64,13 +68,20 @@ export class BackendMaintenance {
       })
       this.#reclaimed = undefined
     }
-    if (this.#reclaimed?.backend === backend && this.#reclaimed.revision === revision) return
+    const { clock, log } = this.#options
+    const isRetry = this.#reclaimed?.backend === backend && this.#reclaimed.revision === revision
+    if (isRetry && clock.monotonicMs() < this.#mergeRetryMs) return
+    this.#mergeRetryMs = Number.POSITIVE_INFINITY
     this.#reclaimed = { backend, revision }
     backend.reclaim((failure) => {
       if (failure === undefined || backend.rows.isClosed) return
-      this.#options.log.warn('failed to merge segments; retrying after the next compaction', {
-        error: failure.message,
-      })
+      const fields = { error: failure.message }
+      if (!isNoSpace(failure)) {
+        log.warn('failed to merge segments; retrying after the next compaction', fields)
+        return
+      }
+      this.#mergeRetryMs = clock.monotonicMs() + MERGE_RETRY_MS
+      if (!isRetry) log.warn('postponed merging segments until the disk has space', fields)
     })
   }
 

@@ -25,6 +25,8 @@ import { restoreState } from './restore-state.js'
 
 /** Interval between purges of old WAL segments and snapshot files, ms. */
 const PURGE_INTERVAL_MS = 30_000
+/** The same for WAL segments while the disk is low on space. */
+const LOW_SPACE_PURGE_INTERVAL_MS = 1000
 /** Raft's log lines carry the logger name, as in etcd. */
 const RAFT = { logger: 'raft' }
 /** Maximum number of append messages in flight to one follower. */
@@ -72,6 +74,7 @@ export async function composeMember<Network extends PeerNetwork>(
       hashSeed: ports.hashSeed,
       defer: (task) => scheduler.soon(task),
       onBackendFailure,
+      space: ports.space,
     })
   }
   const engine = opened ?? (await openLive(engines, snapshotIndex, { log }))
@@ -100,6 +103,11 @@ export async function composeMember<Network extends PeerNetwork>(
   ports.every(threshold('wal/purge-interval-ms', PURGE_INTERVAL_MS), () =>
     tryPurge(log, () => wal.purge()),
   )
+  if (ports.space !== undefined) {
+    ports.every(LOW_SPACE_PURGE_INTERVAL_MS, () => {
+      if (member?.space?.isLow) tryPurge(log, () => wal.purgeForSpace())
+    })
+  }
   const unsavedHardState = raiseCommitToProven(start.storage, state.backend.consistentIndex)
   const node = createNode(options)
   member = new Member({
@@ -115,6 +123,7 @@ export async function composeMember<Network extends PeerNetwork>(
     hub,
     log,
     wal: adapt?.log?.(wal) ?? wal,
+    space: ports.space,
     network,
     leaderCalls: ports.leaderCalls,
     requestIds: new RequestIds(start.id, ports.entropy),
@@ -128,7 +137,7 @@ export async function composeMember<Network extends PeerNetwork>(
         onSynced = current().beginWork('received-snapshot-sync')
       })
       const index = message.snapshot?.metadata.index ?? ZERO_INDEX
-      await stageSnapshot(engines, index, watched, ports.stageDatabase)
+      await stageSnapshot(engines, index, watched, ports)
       onSynced?.()
       onReceived()
     },

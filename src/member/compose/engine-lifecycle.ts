@@ -1,5 +1,8 @@
+import { failureText } from '../../base/failure-text.js'
 import { failpointText, passFailpoint } from '../../base/fault-injection/failpoints.js'
+import { humanSize } from '../../base/format/human-size.js'
 import type { LogIndex } from '../../base/ids.js'
+import { isNoSpace, noSpaceError } from '../../base/no-space.js'
 import type { KeyValueEngine, KeyValueEngines } from '../../ports/key-value-engine.js'
 import type { Backend } from '../../store/backend/backend.js'
 import { INSTALLING, stagedName } from '../../store/backend/engine-names.js'
@@ -14,6 +17,7 @@ import {
 import { promisedVoid } from '../../store/backend/promised.js'
 import { loadSnapshot } from '../../store/backend/snapshot-loader.js'
 import { beginsDatabase, DATABASE_MAGIC_END } from '../../store/bolt/bolt-format.js'
+import type { DiskSpace } from '../../store/space/disk-space.js'
 
 /**
  * Opens the live storage engine of a member that starts from a snapshot. If a crash interrupted the
@@ -52,23 +56,56 @@ export async function replaceEngine(
 /** Like `stageSnapshot`, for a body that is etcd's database file. */
 export type StageDatabase = (snapshot: LogIndex, body: AsyncIterable<Uint8Array>) => Promise<void>
 
+export interface StagingOptions {
+  readonly stageDatabase?: StageDatabase | undefined
+  readonly space?: Pick<DiskSpace, 'snapshotBudgetBytes'> | undefined
+}
+
 /**
  * Receives a snapshot's body into a staging engine next to the live one. A member that runs etcd
- * sends its database file, which is passed to `stageDatabase`.
+ * sends its database file, which is passed to `stageDatabase`. If the snapshot does not fit on the
+ * disk, it leaves nothing behind and rejects with an error that has the code ENOSPC.
  */
 export async function stageSnapshot(
   engines: KeyValueEngines,
   snapshot: LogIndex,
   sent: AsyncIterable<Uint8Array>,
-  stageDatabase?: StageDatabase,
+  { space, stageDatabase }: StagingOptions = {},
 ): Promise<void> {
   const chunks = sent[Symbol.asyncIterator]()
   const header = await readHeader(chunks)
-  const body = joined(header, chunks)
-  if (stageDatabase !== undefined && beginsDatabase(header)) {
-    await stageDatabase(snapshot, body)
-    return
+  const isDatabase = stageDatabase !== undefined && beginsDatabase(header)
+  const whole = joined(header, chunks)
+  const body = space === undefined ? whole : withinBudget(whole, space, isDatabase)
+  try {
+    await (isDatabase ? stageDatabase(snapshot, body) : stageEngine(engines, snapshot, body))
+  } catch (error) {
+    throw isNoSpace(error) ? noSpaceError(failureText(error), error) : error
   }
+}
+
+/** Yields the chunks while they fit. A database file needs space for its conversion too. */
+async function* withinBudget(
+  body: AsyncIterable<Uint8Array>,
+  space: Pick<DiskSpace, 'snapshotBudgetBytes'>,
+  isDatabase: boolean,
+): AsyncGenerator<Uint8Array> {
+  let receivedBytes = 0
+  for await (const chunk of body) {
+    receivedBytes += chunk.length
+    if (space.snapshotBudgetBytes() < chunk.length + (isDatabase ? receivedBytes : 0)) {
+      const received = humanSize(receivedBytes)
+      throw noSpaceError(`no space left on device for a snapshot of at least ${received}`)
+    }
+    yield chunk
+  }
+}
+
+async function stageEngine(
+  engines: KeyValueEngines,
+  snapshot: LogIndex,
+  body: AsyncIterable<Uint8Array>,
+): Promise<void> {
   await buildEngine(engines, stagedName(snapshot), async (engine) => {
     await loadSnapshot(engine, body)
     await new Promise<void>((pass) => passFailpoint('snapDBRenameBeforeDirSync', pass))

@@ -10,6 +10,7 @@ import type { PeerEvents, PeerNetwork } from '../../ports/peer-network.js'
 import type { RequestTracer } from '../../ports/tracing.js'
 import type { BackendOptions } from '../../store/backend/backend.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
+import type { DiskSpace } from '../../store/space/disk-space.js'
 import type { Entry } from '../../wire/raftpb.js'
 import type { MemberSettings } from '../member-settings.js'
 import type { MemberObserver } from '../observe/metrics-observer.js'
@@ -54,6 +55,8 @@ export interface CompositionSettings extends MemberSettings {
 export interface MemberPorts<Network extends PeerNetwork> {
   readonly engines: KeyValueEngines
   readonly snapshotFiles: SnapshotFiles
+  /** See `MemberOptions.space`. */
+  readonly space?: DiskSpace | undefined
   readonly clock: Clock
   readonly scheduler: Scheduler
   /** Runs `work` periodically until the process exits. */

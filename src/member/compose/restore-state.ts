@@ -27,6 +27,7 @@ import type { HashSeed } from '../../core/mvcc/key-index/slot-table.js'
 import { MvccStore } from '../../core/mvcc/mvcc-store.js'
 import { V2Store } from '../../core/v2store/store.js'
 import type { EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
+import type { SpaceGate } from '../../ports/space-gate.js'
 import { Backend } from '../../store/backend/backend.js'
 import { promisedVoid } from '../../store/backend/promised.js'
 import { readStored } from '../../store/backend/unreadable-store.js'
@@ -56,6 +57,7 @@ export interface RestoreOptions {
   /** Runs a task in a later event-loop iteration. */
   readonly defer: (task: () => void) => void
   readonly onBackendFailure: (failure: Error) => void
+  readonly space?: SpaceGate | undefined
 }
 
 const readBucket = (
@@ -175,6 +177,7 @@ export async function restoreState(
     engine: options.engine,
     defer: options.defer,
     onFailure: options.onBackendFailure,
+    space: options.space,
     batchChangesMax: settings.backendBatchChangesMax,
     ...settings.backendMemory,
   }

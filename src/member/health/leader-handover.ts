@@ -5,6 +5,7 @@ import type { MemberOptions } from '../member-options.js'
 import type { Leadership } from '../raft/leadership.js'
 import type { MemberHealth } from './member-health.js'
 import type { SlowDiskDetector } from './slow-disk-detector.js'
+import type { SpaceMonitor } from './space-monitor.js'
 
 /** For this long after a handover, a member that leads again is reluctant to hand over, ms. */
 export const HANDOVER_COOLDOWN_MS = 5 * 60_000
@@ -13,20 +14,22 @@ const COOLDOWN_STALL_TIMEOUTS = 4
 /** Election timeouts between two attempts. Raft accepts no proposals during the first of them. */
 const RETRY_TIMEOUTS = 3
 
-type Reason = 'disk_stalled' | 'disk_slow' | 'apply_lag'
+type Reason = 'disk_full' | 'disk_stalled' | 'disk_slow' | 'apply_lag'
 
 export interface LeaderHandoverOptions
   extends Pick<MemberOptions, 'id' | 'log' | 'network' | 'node' | 'settings'> {
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly health: Pick<MemberHealth, 'isDiskBehindQuorum' | 'state'>
   readonly slowDisk: Pick<SlowDiskDetector, 'tick'>
+  readonly space?: Pick<SpaceMonitor, 'hasSpace' | 'isLow'> | undefined
   readonly transfer: Pick<LeadershipTransfer, 'start'>
 }
 
 /**
- * Transfers leadership away from a member whose disk hangs or is much slower than its followers'.
- * Such a leader still sends heartbeats, so no follower would replace it. The cooldown keeps
- * leadership from flapping if the trouble follows the leader, or hits each member in turn.
+ * Transfers leadership away from a member whose disk hangs, is nearly full, or is much slower than
+ * its followers'. Such a leader still sends heartbeats, so no follower would replace it. The
+ * cooldown keeps leadership from flapping if the trouble follows the leader, or hits each member in
+ * turn. A nearly full disk needs none, because only a follower with space takes over.
  */
 export class LeaderHandover {
   readonly #options: LeaderHandoverOptions
@@ -48,16 +51,18 @@ export class LeaderHandover {
     if (!leadership.isLeader || sinceMs < RETRY_TIMEOUTS * settings.electionTimeoutMs) return
     const isCoolingDown = sinceMs < HANDOVER_COOLDOWN_MS
     const stalledTicksMax = isCoolingDown ? COOLDOWN_STALL_TIMEOUTS * settings.electionTicks : 0
+    if (this.#options.space?.isLow && this.#handOver('disk_full', nowMs)) return
     if (this.#stalledTicks > stalledTicksMax) this.#handOver('disk_stalled', nowMs)
     else if (isSlow && !isCoolingDown) this.#handOver('disk_slow', nowMs)
     else if (health.state === 'apply_lag' && (!isCoolingDown || this.#failedTarget !== NO_MEMBER))
       this.#handOver('apply_lag', nowMs)
   }
 
-  #handOver(reason: Reason, nowMs: number): void {
+  /** Returns false if no follower can take over. */
+  #handOver(reason: Reason, nowMs: number): boolean {
     const { leadership, log, settings, transfer } = this.#options
-    const target = this.#target()
-    if (target === undefined) return
+    const target = this.#target(reason)
+    if (target === undefined) return false
     this.#attemptedMs = nowMs
     log.warn('handing over leadership; check the disk of this member', { reason })
     transfer.start(target, settings.electionTimeoutMs, (failure) => {
@@ -65,17 +70,20 @@ export class LeaderHandover {
       if (failure !== undefined)
         log.warn('leadership transfer failed', { error: errors[failure].message })
     })
+    return true
   }
 
   /** A connected voter that has every committed entry; undefined during another transfer. */
-  #target(): MemberId | undefined {
-    const { id: self, network, node } = this.#options
+  #target(reason: Reason): MemberId | undefined {
+    const { id: self, network, node, space } = this.#options
     const { leadTransferee, progress } = node.status()
     if (leadTransferee !== NO_MEMBER) return undefined
-    const candidates = [...progress]
+    const ready = [...progress]
       .filter(([id, { isLearner, match }]) => id !== self && !isLearner && match >= node.committed)
       .map(([id]) => id)
       .filter((id) => network.activeSinceMs(id) !== undefined)
+    const withSpace = ready.filter((id) => space?.hasSpace(id))
+    const candidates = reason === 'disk_full' || withSpace.length > 0 ? withSpace : ready
     // Start after the voter that failed, so that each one is tried in turn.
     return candidates.find((id) => id > this.#failedTarget) ?? candidates[0]
   }

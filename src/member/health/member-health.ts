@@ -7,6 +7,7 @@ import { requestTimeoutMs } from '../member-settings.js'
 import type { Leadership } from '../raft/leadership.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { WalWriter } from '../raft/wal-writer.js'
+import type { SpaceMonitor } from './space-monitor.js'
 import { TickHistory } from './tick-history.js'
 
 /** Time for the messages of an election that starts at the longest randomized timeout. */
@@ -18,11 +19,13 @@ export interface MemberHealthOptions
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
   readonly logWriter: Pick<WalWriter, 'completedCount' | 'startedCount'>
+  readonly space?: Pick<SpaceMonitor, 'isFull'> | undefined
 }
 
 /**
  * Decides whether this member can serve requests that need a quorum. The first match counts:
  *
+ * - `disk_full`: a write waits for free space, or this follower has none for the leader's entries.
  * - `disk_stalled`: a WAL write has been in flight for the request timeout. One election timeout is
  *   enough if a quorum has had the entries on disk for that long, which only a minority can find.
  * - `no_leader`: a leader has not heard from a quorum for one election timeout, or another member
@@ -121,6 +124,7 @@ export class MemberHealth {
       this.#contactTick = Math.max(this.#contactTick, this.#quorumHeardTick())
       this.#silenceTicksMax = settings.electionTicks
     }
+    if (this.#options.space?.isFull) return 'disk_full'
     if (this.isDiskBehindQuorum || this.#hasWriteOlderThan(this.#requestTicks))
       return 'disk_stalled'
     if (this.#ticks - this.#contactTick > this.#silenceTicksMax) return 'no_leader'

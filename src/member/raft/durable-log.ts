@@ -125,6 +125,11 @@ export class DurableLog implements MemberWal {
     this.#snapshots.purge(this.#snapshotFilesMax, this.#releasedIndex)
   }
 
+  /** Deletes every WAL segment that a restart does not need, unless `--max-wals` is 0. */
+  purgeForSpace(): void {
+    this.#wal.purge(Math.min(1, this.#walFilesMax))
+  }
+
   close(done: Done): void {
     this.#wal.close(done)
   }

@@ -1,5 +1,6 @@
 import { threshold } from '../../base/fault-injection/buggify.js'
 import type { MemberId } from '../../base/ids.js'
+import { isNoSpace } from '../../base/no-space.js'
 import type { PeerEvents } from '../../ports/peer-network.js'
 import type { Message } from '../../wire/raftpb.js'
 import { WireError } from '../../wire/reader.js'
@@ -30,6 +31,9 @@ export interface PeerInboxOptions
   readonly leadership: Pick<Leadership, 'leaderId'>
   readonly failover: Pick<FastFailover, 'onRefused'>
   readonly loop: Pick<RaftLoop, 'follow' | 'noteInput' | 'poke'>
+  readonly space?:
+    | { dropsEntries(message: Message): boolean; onSnapshotRejected(): void }
+    | undefined
   /** Raft has handled a message from a peer. */
   readonly onMessage?: (message: Message) => void
 }
@@ -84,6 +88,7 @@ export class PeerInbox implements PeerEvents {
       })
       return
     }
+    if (message.type === 'MsgApp' && this.#options.space?.dropsEntries(message)) return
     if (!this.step(message) && !this.#forwarded.add(message)) {
       log.warn('dropped forwarded proposals: too many are waiting for a leader', {
         'remote-peer-id': message.from.toString(16),
@@ -148,6 +153,9 @@ export class PeerInbox implements PeerEvents {
   }
 
   receiveSnapshot(message: Message, body: AsyncIterable<Uint8Array>): Promise<void> {
-    return this.#options.stageSnapshot(message, body)
+    return this.#options.stageSnapshot(message, body).catch((error: unknown) => {
+      if (isNoSpace(error)) this.#options.space?.onSnapshotRejected()
+      throw error
+    })
   }
 }

@@ -40,6 +40,8 @@ export interface RaftLoopOptions
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly lateHeartbeats: Pick<LateHeartbeats, 'observe'>
   readonly logWriter: Pick<WalWriter, 'write'>
+  /** Adds the state of the disk space to heartbeats and their responses. */
+  readonly space?: { annotate(message: RaftMessage): RaftMessage } | undefined
   /** Passes queued proposals and reads to Raft. Called before a Ready, after `noteInput`. */
   readonly submitInput: () => void
   readonly onSoftState: (soft: SoftState) => void
@@ -377,13 +379,13 @@ export class RaftLoop {
 
   #sendNow(messages: readonly RaftMessage[]): void {
     if (messages.length === 0 || this.#isStopped) return
-    const { clock, lateHeartbeats, network } = this.#options
+    const { clock, lateHeartbeats, network, space } = this.#options
     for (let at = 0; at < messages.length; at++) {
       if (messages[at]?.type !== 'MsgHeartbeat') continue
       lateHeartbeats.observe(messages, clock.monotonicMs())
       break
     }
-    network.send(messages)
+    network.send(space === undefined ? messages : messages.map((one) => space.annotate(one)))
   }
 
   #changesTermOrVote(hardState: HardState): boolean {

@@ -15,6 +15,7 @@ import {
   readSync,
   renameSync,
   rmSync,
+  statfsSync,
   unlinkSync,
   write,
   writeSync,
@@ -22,6 +23,7 @@ import {
 import { dirname } from 'node:path'
 import { failureText } from '../../base/failure-text.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
+import { noSpaceError } from '../../base/no-space.js'
 import type {
   Disk,
   DiskDone,
@@ -29,6 +31,7 @@ import type {
   DiskError,
   DiskErrorCode,
   DiskFile,
+  DiskUsage,
   LockOutcome,
   OpenOptions,
 } from '../../ports/disk.js'
@@ -57,8 +60,12 @@ class FileError extends Error implements DiskError {
 }
 
 /** The system's error for a full disk. */
-const noSpace = (): Error =>
-  Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })
+const noSpace = (): Error => noSpaceError('ENOSPC: no space left on device, write')
+
+const UNLIMITED: DiskUsage = {
+  freeBytes: Number.POSITIVE_INFINITY,
+  totalBytes: Number.POSITIVE_INFINITY,
+}
 
 function codeOf(cause: unknown): DiskErrorCode {
   switch ((cause as NodeJS.ErrnoException | undefined)?.code) {
@@ -196,6 +203,15 @@ export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => (
     const found = attempt('stat', path, () => statPath(path))
     if (found === undefined) return undefined
     return { kind: found.isDirectory() ? 'directory' : 'file', bytes: found.size }
+  },
+
+  usage(path: string): DiskUsage {
+    try {
+      const { bavail, blocks, bsize } = statfsSync(path)
+      return blocks === 0 ? UNLIMITED : { freeBytes: bavail * bsize, totalBytes: blocks * bsize }
+    } catch {
+      return UNLIMITED
+    }
   },
 
   list(directory: string): readonly string[] {

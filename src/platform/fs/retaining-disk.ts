@@ -1,6 +1,13 @@
 import { rm } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
-import type { Disk, DiskDone, DiskEntry, DiskFile, OpenOptions } from '../../ports/disk.js'
+import type {
+  Disk,
+  DiskDone,
+  DiskEntry,
+  DiskFile,
+  DiskUsage,
+  OpenOptions,
+} from '../../ports/disk.js'
 import { promisedVoid } from '../../store/backend/promised.js'
 import type { RetentionPolicy } from './copy-grace-period.js'
 
@@ -40,6 +47,10 @@ export class RetainingDisk implements Disk {
 
   stat(path: string): DiskEntry | undefined {
     return this.#isHidden(path) ? undefined : this.#disk.stat(path)
+  }
+
+  usage(path: string): DiskUsage {
+    return this.#disk.usage(path)
   }
 
   list(directory: string): readonly string[] {

@@ -16,6 +16,7 @@ import { dirname, join } from 'node:path'
 import { allocate } from '../../base/bytes/slab.js'
 import { failureText } from '../../base/failure-text.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
+import { noSpaceError } from '../../base/no-space.js'
 import type { FileSpan, SegmentFiles } from '../../ports/segment-files.js'
 import { CorruptSegment, UnreadableSegment } from '../../store/segments/corrupt-segment.js'
 import { DescriptorCache } from './descriptor-cache.js'
@@ -204,7 +205,7 @@ export class SegmentDirectory implements SegmentFiles {
 
   write(id: number, chunks: readonly Uint8Array[], offset: number, done: Done): void {
     const writeAll = (descriptor: number, end: Done): void => {
-      if (failpoint('diskNoSpace')) throw new Error('ENOSPC: no space left on device')
+      if (failpoint('diskNoSpace')) throw noSpaceError('ENOSPC: no space left on device')
       if (!this.#dirty.has(id)) this.#descriptors.acquire(id)
       this.#dirty.add(id)
       writeChunks(descriptor, chunks, offset, end)

@@ -237,6 +237,7 @@ export function feedMetrics(
     metrics.set('etcd_server_has_leader', member.leaderId === 0n ? 0 : 1)
     for (const reason of Object.keys(UNHEALTHY_REASONS))
       metrics.set('etcd_server_unhealthy', member.health.state === reason ? 1 : 0, { reason })
+    setSpaceMetrics(metrics, member)
     metrics.set('etcd_server_is_leader', member.isLeader ? 1 : 0)
     metrics.set('etcd_server_is_learner', member.isLearner ? 1 : 0)
     metrics.set('etcd_server_leader_changes_seen_total', counts.leaderChanges)
@@ -294,4 +295,14 @@ export function feedMetrics(
     metrics.set('os_fd_limit', openFilesMax() ?? 0)
     rpc.writeTo(metrics)
   })
+}
+
+function setSpaceMetrics(metrics: Metrics, { space }: Member): void {
+  if (space === undefined) return
+  metrics.set('etcd_disk_space_low', space.isLow ? 1 : 0)
+  metrics.set('etcd_disk_growth_rejected', space.rejectsGrowth ? 1 : 0)
+  const { freeBytes, totalBytes } = space.usage
+  if (!Number.isFinite(totalBytes)) return
+  metrics.set('etcd_disk_free_bytes', freeBytes)
+  metrics.set('etcd_disk_size_bytes', totalBytes)
 }

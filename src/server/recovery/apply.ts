@@ -35,6 +35,8 @@ export interface RecoveryPorts extends DataLocation {
   readonly snapshots: SnapshotFiles
   readonly walOptions: WalOptions
   readonly log: Log
+  /** Resolves once the WAL and the backend can be opened for writing. Absent = at once. */
+  readonly waitForSpace?: () => Promise<void>
   /** For applying entries without a member. */
   readonly replay: Pick<RestoreOptions, 'settings' | 'hashSeed'> &
     Readonly<{ clock: Clock; scheduler: Scheduler; passwords: Passwords }>

@@ -29,7 +29,7 @@ export function repairFiles(disk: Disk, repairs: readonly FileRepair[], log?: Lo
         break
       }
       case 'truncate': {
-        const target = copyAside(disk, path)
+        const target = copyAside(disk, path, { start: repair.bytes })
         disk.syncDirectory(dirname(path))
         truncate(disk, path, repair.bytes)
         log?.warn('truncated a file', { path, offset: repair.bytes, 'kept-in': target })

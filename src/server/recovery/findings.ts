@@ -1,9 +1,11 @@
 /** What the inspection of a data directory hands to the plan. */
+
 import type { WalPosition } from '../../store/wal/replay.js'
 import type { Entry } from '../../wire/raftpb.js'
 import type { FormatProblem } from '../datadir/format-version.js'
 import type { DataPaths } from './data-location.js'
 import type { BackendFindings } from './inspect-backend.js'
+import type { Expendable } from './inspect-space.js'
 import type { WalFindings } from './inspect-wal.js'
 
 /** A proven way to build the backend again with every write. */
@@ -26,6 +28,8 @@ export interface Findings extends DataPaths {
   readonly newestSnapshot: WalPosition | undefined
   /** Received backends that no snapshot record refers to yet, and that are corrupt. */
   readonly corruptStaged: readonly string[]
+  /** What to delete first; undefined unless the disk is low on space. */
+  readonly expendable?: Expendable | undefined
   /** The entries from the backend to the WAL's snapshot, if it is behind and the WAL has them. */
   readonly catchUp: readonly Entry[] | undefined
   /** Looked for only if the backend is missing, corrupt or behind. */

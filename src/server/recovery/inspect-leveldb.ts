@@ -27,6 +27,8 @@ export interface InspectedLevelDb {
   readonly engine: ReadOnlyLevel
   /** The contents after the last intact batch, whatever its segments lack. */
   readonly newest: ReadOnlyLevel
+  /** The intact batches in the logs. */
+  readonly batches: readonly LoggedBatch[]
   /** What must be done before LevelDB opens the directory. */
   readonly repairs: readonly FileRepair[]
   /** Why `engine` may lack batches that were written; undefined if nothing shows that. */
@@ -44,7 +46,13 @@ export function inspectLevelDb({ disk, directory, segmentFiles }: BackendFiles):
     })
   // A database whose creation was interrupted has none of these files yet.
   if (!namesIn(disk, directory).some((name) => name === 'CURRENT' || LOG_OR_TABLE.test(name))) {
-    return { engine: view([], []), newest: view([], []), repairs: [], damage: undefined }
+    return {
+      engine: view([], []),
+      newest: view([], []),
+      batches: [],
+      repairs: [],
+      damage: undefined,
+    }
   }
   const { logs, repairs } = findLogs(disk, directory)
   const { manifest, tables, ...rollback } = inspectTables(
@@ -60,6 +68,7 @@ export function inspectLevelDb({ disk, directory, segmentFiles }: BackendFiles):
   return {
     engine: incomplete === undefined ? newest : view(tables, batches.slice(0, incomplete.from)),
     newest,
+    batches,
     damage,
     repairs: [
       ...repairs,

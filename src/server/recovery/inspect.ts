@@ -22,6 +22,7 @@ import {
 } from './inspect-backend.js'
 import { findCatchUp, findRebuild } from './inspect-history.js'
 import { findStalePaths } from './inspect-restore.js'
+import { findExpendable } from './inspect-space.js'
 import { inspectWal, snapshotNames } from './inspect-wal.js'
 import { RecoveryError } from './recovery-error.js'
 
@@ -68,6 +69,7 @@ async function inspect(location: DataLocation, backends: BackendDirectories): Pr
     walDir,
     format: formatProblem(disk, memberPath(location)),
     corruptStaged: await findCorruptStaged(backends, snapshotIndex),
+    expendable: await findExpendable(location, backends, backend),
     newestSnapshot: parseSnapshotName(snapshotNames(location)[0] ?? ''),
     catchUp,
     rebuild: needsHistory && !catchUp ? await findRebuild(location, wal, names) : undefined,

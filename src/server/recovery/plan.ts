@@ -12,7 +12,7 @@ import { ConfChange } from '../../wire/raftpb.js'
 import { etcdDatabasePath } from '../datadir/etcd-database-file.js'
 import { adviceFor, moveAway, rescue, votersOf } from './advice.js'
 import { memberPath } from './data-location.js'
-import { type FileRepair, setAside } from './file-repairs.js'
+import { type FileRepair, remove, setAside } from './file-repairs.js'
 import type { Findings } from './findings.js'
 import type { EngineFindings } from './inspect-backend.js'
 import { HISTORY_FILE, ownDataPaths } from './inspect-restore.js'
@@ -69,7 +69,12 @@ export function planRecovery(findings: Findings, settings: PlanSettings): Plan {
   if (plan.kind === 'fail') return plan
   return (
     voterFailure(compared) ??
-    repair(...backendRepairs(compared), ...snapshotRepairs(wal), ...plan.repairs)
+    repair(
+      ...spaceRepairs(findings),
+      ...backendRepairs(compared),
+      ...snapshotRepairs(wal),
+      ...plan.repairs,
+    )
   )
 }
 
@@ -201,6 +206,17 @@ function voterFailure({ settings, wal, position }: Comparison): Failure | undefi
 
 const onFiles = (files: readonly FileRepair[], engine?: string): readonly Repair[] =>
   files.length === 0 ? [] : [{ kind: 'repair-files', files, ...(engine && { engine }) }]
+
+/** These come first, because the other repairs and LevelDB need free space. */
+function spaceRepairs({ expendable }: Findings): readonly Repair[] {
+  const { paths = [], backends = [] } = expendable ?? {}
+  if (paths.length + backends.length === 0) return []
+  return [
+    warn('the disk is nearly full; deleting redundant files', { paths: [...paths, ...backends] }),
+    ...onFiles(paths.map(remove)),
+    ...backends.map((name): Repair => ({ kind: 'discard-backend', name })),
+  ]
+}
 
 /** Files that describe a backend which is gone, and that would be taken to describe the next. */
 function leftoverRepairs(findings: Findings): readonly Repair[] {

@@ -50,6 +50,7 @@ export async function recover(
       wal.kind === 'intact' && !wal.isSnapshotLost,
       'a plan leaves a WAL that can be opened',
     )
+    if (ports.waitForSpace !== undefined) await ports.waitForSpace()
     if (wal.snapshot !== undefined) ports.snapshots.writeSpare(wal.snapshot)
     lock.releaseWal()
     return openStartPoint(ports.walOptions, wal)

@@ -1,5 +1,6 @@
 /** The startup sequence of a server. */
 
+import { join } from 'node:path'
 import { startProfiling } from '../../api/ops/pprof-routes.js'
 import { SlowestRequests } from '../../api/v3/overview/slowest-requests.js'
 import { urlTexts } from '../../config/urls/server-url.js'
@@ -10,6 +11,8 @@ import type { ClientChannel } from '../../net/grpc/client-channel.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { sleep } from '../../platform/timers.js'
 import { tuneHeapGrowth } from '../../runtime/heap-growth.js'
+import { DiskSpace } from '../../store/space/disk-space.js'
+import { waitingDisk } from '../../store/space/waiting-disk.js'
 import { openAuditLog } from '../auth/audit-log.js'
 import { bootstrapRootAuth } from '../auth/root-password.js'
 import { createTokens } from '../auth/token-provider.js'
@@ -82,7 +85,13 @@ export async function startServer(server: ServerParts, startup: StartupAbort): P
   }
   const copyProtection = createCopyProtection(config, services)
   const shared = { config, log: server.log, metrics: server.metrics, clock: server.clock }
-  const snapshots = prepareDirectories({ ...shared, disk: copyProtection.disk })
+  const space = new DiskSpace({
+    disk: nodeDisk,
+    memberDirectory: join(config.dataDir, 'member'),
+    walDirectory: config.walDir,
+    log: server.log,
+  })
+  const snapshots = prepareDirectories({ ...shared, disk: waitingDisk(copyProtection.disk, space) })
   server.closers.add('snapshot files', () => snapshots.close())
   const identities = await createIdentities(config, server.log)
   server.peerPort.open(identities.peer)
@@ -95,6 +104,7 @@ export async function startServer(server: ServerParts, startup: StartupAbort): P
     identities,
     snapshots,
     copyProtection,
+    space,
     tracer: tracing?.tracer,
     authObserver: withEnabledCallback(tokens, () => {
       server.clientPort.preparePasswords()

@@ -1,6 +1,7 @@
 /**
  * Recovers the data directory, or creates a new member in it, and opens the WAL and the backend.
  */
+
 import { ZERO_INDEX } from '../../base/ids.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
@@ -27,6 +28,7 @@ import {
   walOptionsOf,
 } from './phases.js'
 import { createDirectories } from './prepare-directories.js'
+import { waitForSpace } from './wait-for-space.js'
 
 export interface OpenedData {
   readonly start: StartPoint
@@ -47,6 +49,7 @@ export async function openData(context: StartupContext): Promise<OpenedData> {
     snapshots,
     walOptions: walOptionsOf(context),
     log,
+    waitForSpace: () => waitForSpace(location, context),
     replay: {
       clock,
       passwords,

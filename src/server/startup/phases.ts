@@ -25,6 +25,8 @@ import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
 import type { RequestTracer } from '../../ports/tracing.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
+import type { DiskSpace } from '../../store/space/disk-space.js'
+import { waitingDisk } from '../../store/space/waiting-disk.js'
 import type { Wal } from '../../store/wal/wal.js'
 import type { WalOptions } from '../../store/wal/wal-options.js'
 import type { Entry } from '../../wire/raftpb.js'
@@ -63,6 +65,7 @@ export interface StartupContext {
   readonly identities: Identities
   readonly snapshots: SnapshotFiles
   readonly copyProtection: CopyProtection
+  readonly space: DiskSpace
   /** Is notified of logins and user changes, so that tokens are issued and invalidated. */
   readonly authObserver: AuthObserver
   readonly onEnd: OnEnd
@@ -121,7 +124,7 @@ export function walOptionsOf(context: StartupContext): WalOptions {
   let writtenBytes = 0
   metrics.onScrape(() => metrics.set('etcd_disk_wal_write_bytes_total', writtenBytes))
   return {
-    disk: context.copyProtection.disk,
+    disk: waitingDisk(context.copyProtection.disk, context.space),
     directory: config.walDir,
     ...(context.memory && { segmentBytes: context.memory.segmentBytes }),
     unsafeNoFsync: config.unsafeNoFsync,
@@ -232,6 +235,7 @@ export async function restoreMember(
         collectBeforeAllocating: context.collectBeforeAllocating,
         engines,
         snapshotFiles: context.snapshots,
+        space: context.space,
         clock,
         scheduler: timers,
         entropy,

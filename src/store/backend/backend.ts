@@ -5,6 +5,7 @@ import { invariant } from '../../base/invariant.js'
 import { runSteps, type Steps } from '../../base/scheduling/steps.js'
 import type { RestoreTarget } from '../../core/mvcc/rows.js'
 import type { Completion, EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
+import type { SpaceGate } from '../../ports/space-gate.js'
 import { CorruptSegment } from '../segments/corrupt-segment.js'
 import { loadSegments } from '../segments/load-segments.js'
 import { recordBytes } from '../segments/segment-format.js'
@@ -37,6 +38,8 @@ export interface BackendOptions {
   readonly pendingBytesMax?: number
   /** Size of the cache of small rows. Default 32 MiB. */
   readonly cacheBytesMax?: number
+  /** Without it, a write that finds the disk full fails. */
+  readonly space?: SpaceGate | undefined
 }
 
 /**
@@ -72,18 +75,19 @@ export class Backend {
       batchBytesMax: 8 * 1024 * 1024,
       pendingBytesMax: 64 * 1024 * 1024,
       cacheBytesMax: 32 * 1024 * 1024,
+      space: undefined,
       ...options,
     }
-    const { defer, onFailure, cacheBytesMax } = this.#options
+    const { defer, onFailure, cacheBytesMax, space } = this.#options
     const small = new SmallBuckets(engine)
     const reads = new ReadGate(defer)
-    const segments = new SegmentSet(engine.segmentFiles)
-    const writer = new BatchWriter({ engine, defer, onFailure, small, segments })
+    const segments = new SegmentSet(engine.segmentFiles, space)
+    const writer = new BatchWriter({ engine, defer, onFailure, small, segments, space })
     this.#small = small
     this.#reads = reads
     this.#segments = segments
     this.#writer = writer
-    this.#maintenance = new SegmentMaintenance({ segments, writer, reads, defer })
+    this.#maintenance = new SegmentMaintenance({ segments, writer, reads, defer, space })
     this.rows = new StoredRows({ segments, defer, writer, small, reads, cacheBytesMax })
     this.whole = new BackendSnapshots({ engine, segments, writer, defer, reads })
   }
@@ -261,6 +265,13 @@ export class Backend {
   }
 
   #compactEngine(done: Completion): void {
+    try {
+      // LevelDB writes its memtable, and then a copy of its live entries.
+      this.#options.space?.claimForMerge(this.#writer.memtableBytes + this.#small.bytes)
+    } catch (failure) {
+      done(failure as Error)
+      return
+    }
     const end = this.#reads.begin()
     const range = { start: SEGMENT_LIST_RANGE.start, end: WHOLE_RANGE.end }
     this.#engine.compactRange(range, (failure) => {

@@ -5,6 +5,7 @@ import { invariant } from '../../base/invariant.js'
 import { runSteps, type Steps, wait } from '../../base/scheduling/steps.js'
 import { ROW_KEY_BYTES, writeRevision } from '../../core/mvcc/row-key.js'
 import type { Completion, KeyValueEngine } from '../../ports/key-value-engine.js'
+import type { SpaceGate } from '../../ports/space-gate.js'
 import type { SegmentSet } from '../segments/segment-set.js'
 import { UNUSED_RANGE } from './buckets.js'
 import type { RowBuffer } from './row-buffer.js'
@@ -13,6 +14,8 @@ import type { SmallBuckets } from './small-buckets.js'
 
 /** An idle engine keeps a smaller memtable than this: it is not worth a table file of its own. */
 const MEMTABLE_FLUSH_BYTES_MIN = 1024 * 1024
+/** The size at which the engine writes its memtable to a table file. */
+const MEMTABLE_BYTES_MAX = 8 * 1024 * 1024
 
 export interface BatchWriterOptions {
   readonly engine: KeyValueEngine
@@ -21,6 +24,7 @@ export interface BatchWriterOptions {
   readonly onFailure: (failure: Error) => void
   readonly segments: SegmentSet
   readonly small: SmallBuckets
+  readonly space: SpaceGate | undefined
 }
 
 /** When a batch is large enough to be written: see `BackendOptions`. */
@@ -58,6 +62,7 @@ export class BatchWriter {
   #smallBytesInFlight = 0
   /** True from sealing a batch until its callbacks have run. No other batch starts meanwhile. */
   #isWriting = false
+  #isWaitingForSpace = false
   /** Bytes written since the engine was last asked to flush its memtable. */
   #bufferedBytes = 0
   /**
@@ -138,6 +143,11 @@ export class BatchWriter {
     return this.bufferedRowBytes + this.#small.changedBytes + this.#smallBytesInFlight
   }
 
+  /** Upper estimate of the table file that the engine may write at any batch. */
+  get memtableBytes(): number {
+    return Math.min(this.#bufferedBytes, MEMTABLE_BYTES_MAX)
+  }
+
   /** Size of the rows that are not in a segment yet. */
   get bufferedRowBytes(): number {
     return this.changes.bytes + (this.#appending?.bytes ?? 0)
@@ -162,7 +172,9 @@ export class BatchWriter {
 
   /** See `Backend.flush`. */
   flush(sync: boolean, done: Completion | undefined, onCut: (() => void) | undefined): void {
-    this.#waiting.push({ sync, done, onCut })
+    // Periodic flushes would pile up while a batch waits for the disk.
+    const isPeriodic = !sync && done === undefined && onCut === undefined
+    if (!isPeriodic || this.#waiting.length === 0) this.#waiting.push({ sync, done, onCut })
     if (this.#failure !== undefined) this.#failWaiting(this.#failure)
     else if (!this.#isWriting) this.#write()
   }
@@ -174,6 +186,7 @@ export class BatchWriter {
   releaseMemory(): void {
     if (!this.#isWriting) this.#options.segments.releaseBuffer()
     if (this.#bufferedBytes < MEMTABLE_FLUSH_BYTES_MIN || this.#failure !== undefined) return
+    if (this.#options.space?.mustWait(this.memtableBytes)) return
     this.#bufferedBytes = 0
     // If the engine fails here, the next write fails too and reports it.
     this.#options.engine.compactRange(UNUSED_RANGE, () => undefined)
@@ -197,7 +210,7 @@ export class BatchWriter {
   }
 
   #write(): void {
-    if (this.#failure !== undefined) return
+    if (this.#failure !== undefined || this.#waitsForSpace()) return
     const flushes = this.#waiting
     this.#waiting = []
     const sync = flushes.some((flush) => flush.sync) || buggify('backend/sync-flush')
@@ -220,8 +233,22 @@ export class BatchWriter {
     })
   }
 
+  /** A failed write of the engine cannot be repeated, so a batch starts only if it fits. */
+  #waitsForSpace(): boolean {
+    const { space } = this.#options
+    if (this.#isWaitingForSpace) return true
+    const bytes = (): number => this.pendingBytes + this.memtableBytes
+    if (!this.isDirty || !space?.mustWait(bytes())) return false
+    this.#isWaitingForSpace = true
+    space.waitFor(bytes, () => {
+      this.#isWaitingForSpace = false
+      this.#write()
+    })
+    return true
+  }
+
   *#writeBatch(sync: boolean): Steps {
-    const { engine, segments } = this.#options
+    const { engine, segments, space } = this.#options
     const [changes, written] = [this.changes, this.#index]
     failpoint('beforeStartDBTxn')
     const batch = engine.batch()
@@ -243,6 +270,9 @@ export class BatchWriter {
       throw error
     }
     this.#appending = undefined
+    // Another program may have filled the disk while the rows were synced.
+    const bytes = (): number => this.#smallBytesInFlight + this.memtableBytes
+    if (space?.mustWait(bytes())) yield* wait((done) => space.waitFor(bytes, () => done(undefined)))
     failpoint('beforeCommit')
     yield* wait((done) => batch.write({ sync }, done))
     failpoint('afterCommit')

@@ -2,8 +2,9 @@ import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { InvariantViolation } from '../../base/invariant.js'
 import { runSteps, type Steps, wait } from '../../base/scheduling/steps.js'
 import type { Completion } from '../../ports/key-value-engine.js'
+import type { SpaceGate } from '../../ports/space-gate.js'
 import { CorruptSegment } from '../segments/corrupt-segment.js'
-import { isMostlyGarbage, isWorthSealing, planMerge } from '../segments/merge-plan.js'
+import { isMostlyGarbage, isWorthSealing, mergedBytes, planMerge } from '../segments/merge-plan.js'
 import { mergeSegments } from '../segments/merge-segments.js'
 import type { Segment } from '../segments/segment.js'
 import { scrubChunks } from '../segments/segment-scrub.js'
@@ -21,6 +22,7 @@ export interface SegmentMaintenanceOptions {
   readonly reads: ReadGate
   /** Runs a task in a later event-loop iteration. */
   readonly defer: (task: () => void) => void
+  readonly space: SpaceGate | undefined
 }
 
 /** Background work on the segments: merging them to reclaim space, and scrubbing them. */
@@ -38,8 +40,8 @@ export class SegmentMaintenance {
   }
 
   /**
-   * Merges segments until none is in `scope`. A failure other than corruption, such as a full disk,
-   * leaves the backend usable.
+   * Merges segments until none is in `scope`. A failure other than corruption leaves the backend
+   * usable. Merges that do not fit on the disk come last, and fail with the code ENOSPC.
    */
   reclaim(scope: ReclaimScope, done: Completion): void {
     this.#waiting.push({ scope, done })
@@ -73,11 +75,13 @@ export class SegmentMaintenance {
   }
 
   *#merge(isThorough: boolean): Steps {
-    const { segments: set, writer } = this.#options
+    const { segments: set, space, writer } = this.#options
     const { segmentBytes } = set.files
     this.#checkOpen()
     // The deletions of the last compaction may still be in the write buffer.
     if (writer.isDirty || writer.isWriting) yield* this.#flush(false)
+    // The files that a crash has left may take the space that a merge needs.
+    if (set.hasUnlistedFiles) yield* this.#flush(true)
     const open = set.segments.at(-1)
     if (open !== undefined && open.index === undefined) {
       const isSealed = isThorough ? open.garbageBytes > 0 : isWorthSealing(open, segmentBytes)
@@ -93,16 +97,22 @@ export class SegmentMaintenance {
       isMostlyGarbage(segment) ||
       (segment.garbageBytes > 0 && unvisited.has(segment))
     for (;;) {
-      const inputs = planMerge(set.segments, segmentBytes, isWasteful)
+      const fitting = planMerge(set.segments, segmentBytes, isWasteful, space?.mergeBudgetBytes())
+      const inputs =
+        fitting.length > 0 ? fitting : planMerge(set.segments, segmentBytes, isWasteful)
       if (inputs.length === 0) break
-      const merge = yield* mergeSegments(set, inputs, () => this.#checkOpen())
+      const bytes = mergedBytes(inputs)
+      if (bytes > 0) space?.claimForMerge(bytes)
+      const merge = yield* mergeSegments(set, inputs, (outputBytes) => {
+        this.#checkOpen()
+        space?.claimForMerge(Math.max(0, bytes - outputBytes), outputBytes)
+      })
       failpoint('segmentAfterMerge')
       // If the backend is closing, the output remains as an unlisted file.
       this.#checkOpen()
       writer.changes.merges.push(merge)
       yield* this.#flush(true)
     }
-    if (set.hasUnlistedFiles) yield* this.#flush(true)
   }
 
   *#flush(sync: boolean): Steps {

@@ -20,22 +20,32 @@ export const isMostlyGarbage = ({ garbageBytes, liveBytes }: SegmentSizes): bool
 export const isWorthSealing = (open: SegmentSizes, segmentBytes: number): boolean =>
   isMostlyGarbage(open) && open.garbageBytes >= segmentBytes * OPEN_GARBAGE_SHARE
 
+const liveIndexBytes = ({ garbageCount, index, rowCount }: SegmentSizes): number =>
+  (index?.bytes ?? 0) * (1 - garbageCount / rowCount)
+
+/** Approximate size of the segment that a merge of these would write. */
+export const mergedBytes = (inputs: readonly SegmentSizes[]): number =>
+  inputs.reduce((sum, input) => sum + input.liveBytes + liveIndexBytes(input), 0)
+
 /**
- * Chooses adjacent sealed segments whose live rows fit into one; none if nothing needs a merge.
- * Segments without live rows come first, because they free space without a write.
+ * Chooses adjacent sealed segments whose live rows fit into one segment and into `budgetBytes`;
+ * none if no such merge is useful. Segments without live rows come first, because they free space
+ * without a write.
  */
 export function planMerge<Each extends SegmentSizes>(
   segments: readonly Each[],
   segmentBytes: number,
   isWasteful: (segment: Each) => boolean,
+  budgetBytes = Number.POSITIVE_INFINITY,
 ): readonly Each[] {
   const sealed = segments.filter(({ index }) => index !== undefined)
   const isEmpty = (at: number): boolean => sealed[at]?.liveBytes === 0
   /** The share of a full segment that the live rows would take, by data or by index. */
-  const shares = sealed.map(({ garbageCount, index, liveBytes, rowCount }) => {
-    const indexBytes = (index?.bytes ?? 0) * (1 - garbageCount / rowCount)
-    return Math.max(liveBytes / segmentBytes, indexBytes / INDEX_BYTES_MAX)
-  })
+  const shares = sealed.map((each) =>
+    Math.max(each.liveBytes / segmentBytes, liveIndexBytes(each) / INDEX_BYTES_MAX),
+  )
+  const fits = (from: number, until: number): boolean =>
+    mergedBytes(sealed.slice(from, until)) <= budgetBytes
   const shareAt = (at: number): number => shares[at] ?? Number.POSITIVE_INFINITY
   const isSmall = (at: number): boolean => shareAt(at) <= SMALL_SHARE
   const isUseful = (at: number): boolean => isSmall(at) || isWasteful(sealed[at] as Each)
@@ -46,11 +56,17 @@ export function planMerge<Each extends SegmentSizes>(
     while (isEmpty(until)) until++
     return sealed.slice(from, until)
   }
-  from = sealed.findIndex((each, at) => isWasteful(each) || (isSmall(at) && isSmall(at + 1)))
+  from = sealed.findIndex(
+    (each, at) =>
+      (isWasteful(each) && fits(at, at + 1)) ||
+      (isSmall(at) && isSmall(at + 1) && fits(at, at + 2)),
+  )
   if (from < 0) return []
   until = from + 1
   let share = shareAt(from)
-  while (share + shareAt(until) <= 1 && isUseful(until)) share += shareAt(until++)
-  while (share + shareAt(from - 1) <= 1 && isUseful(from - 1)) share += shareAt(--from)
+  while (share + shareAt(until) <= 1 && isUseful(until) && fits(from, until + 1))
+    share += shareAt(until++)
+  while (share + shareAt(from - 1) <= 1 && isUseful(from - 1) && fits(from - 1, until))
+    share += shareAt(--from)
   return sealed.slice(from, until)
 }

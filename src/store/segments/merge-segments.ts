@@ -6,15 +6,17 @@ import { SegmentWriter } from './segment-writer.js'
 /** The output is synced at this interval, so that a WAL write never waits for much of it. */
 const SYNC_BYTES = 4 * 1024 * 1024
 
+type Check = (outputBytes: number) => void
+
 /**
  * Copies the live rows of adjacent sealed segments into a new, durable segment, which no list names
- * yet. `check` is called between blocks, and may throw to abandon the merge. Throws CorruptSegment,
- * or the error of a failed write.
+ * yet. `check` is called between blocks with the size of the output so far, and may throw to
+ * abandon the merge. Throws CorruptSegment, or the error of a failed write.
  */
 export function* mergeSegments(
   set: SegmentSet,
   inputs: readonly Segment[],
-  check: () => void,
+  check: Check,
 ): Steps<Merge> {
   if (inputs.every(({ liveBytes }) => liveBytes === 0)) return { inputs, output: undefined }
   const output = set.newSegment()
@@ -35,7 +37,7 @@ export function* mergeSegments(
   return { inputs, output: undefined }
 }
 
-function* copyRows(input: Segment, writer: SegmentWriter, check: () => void): Steps {
+function* copyRows(input: Segment, writer: SegmentWriter, check: Check): Steps {
   const until = input.rowCount
   const buffer = input.blockBuffer()
   let block = input.firstLiveBlock({ from: 0, until })
@@ -43,7 +45,7 @@ function* copyRows(input: Segment, writer: SegmentWriter, check: () => void): St
     const { rows } = yield* input.readBlock(block, input.deleted, buffer)
     for (const row of rows) writer.add(row)
     yield* writer.unsyncedBytes >= SYNC_BYTES ? writer.sync() : writer.write()
-    check()
+    check(writer.segment.table.offset(writer.segment.table.count))
     block = input.firstLiveBlock({ from: block.until, until })
   }
 }

@@ -4,6 +4,7 @@ import type { Steps } from '../../base/scheduling/steps.js'
 import type { Row } from '../../core/mvcc/rows.js'
 import type { EngineBatch } from '../../ports/key-value-engine.js'
 import type { SegmentFiles } from '../../ports/segment-files.js'
+import type { SpaceGate } from '../../ports/space-gate.js'
 import type { LoadedSegments } from './load-segments.js'
 import { type SealedIndex, Segment } from './segment.js'
 import { deleteSegment, putDeletedChunk, putSegment } from './segment-list.js'
@@ -42,6 +43,7 @@ export class SegmentSet {
   segments: readonly Segment[] = []
   /** Size of all records, including deleted ones. Read-only outside this class. */
   storedBytes = 0
+  readonly #space: SpaceGate | undefined
   #writer: SegmentWriter | undefined
   #nextId: number | undefined
   /** Files that the next durable batch makes obsolete. */
@@ -51,8 +53,10 @@ export class SegmentSet {
   /** The segments that `append` has changed, each with its index if it was sealed. */
   readonly #appended = new Map<Segment, SealedIndex | undefined>()
 
-  constructor(files: SegmentFiles) {
+  /** With `space`, `append` waits while the disk is full. */
+  constructor(files: SegmentFiles, space?: SpaceGate) {
     this.files = files
+    this.#space = space
   }
 
   /** Adopts the segments that a start has found. Call this once, before any change. */
@@ -119,6 +123,7 @@ export class SegmentSet {
 
   #openWriter(): SegmentWriter {
     this.#writer ??= SegmentWriter.create(this.newSegment())
+    this.#writer.space = this.#space
     const { segment } = this.#writer
     if (this.#hasTail) this.files.truncate(segment.id, segment.recordsEnd)
     this.#hasTail = false

@@ -1,8 +1,9 @@
 import { crc32c } from '../../base/bytes/crc32c.js'
 import { putWord } from '../../base/bytes/words.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
-import { type Steps, wait } from '../../base/scheduling/steps.js'
+import { type Operation, type Steps, wait } from '../../base/scheduling/steps.js'
 import type { Row } from '../../core/mvcc/rows.js'
+import type { SpaceGate } from '../../ports/space-gate.js'
 import type { SealedIndex, Segment } from './segment.js'
 import {
   RECORD_PREFIX_BYTES,
@@ -26,6 +27,8 @@ const WRITE_BYTES_MAX = 4 * 1024 * 1024
  */
 export class SegmentWriter {
   readonly segment: Segment
+  /** If set, a write that finds the disk full waits instead of failing. */
+  space: SpaceGate | undefined
   readonly #index: SegmentIndexWriter
   #chunks: Uint8Array[] = []
   #buffer = new Uint8Array(0)
@@ -137,7 +140,9 @@ export class SegmentWriter {
     if (chunks.length === 0) return
     this.#chunks = []
     const { files, id } = this.segment
-    yield* wait((done) => files.write(id, chunks, this.#writtenBytes, done))
+    const write: Operation<void> = (done) => files.write(id, chunks, this.#writtenBytes, done)
+    const { space } = this
+    yield* wait(space === undefined ? write : (done) => space.write(write, done))
     for (const chunk of chunks) this.#writtenBytes += chunk.length
   }
 

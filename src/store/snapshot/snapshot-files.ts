@@ -9,7 +9,7 @@ import { parseDatabaseName, parseSnapshotName, snapshotName } from './snapshot-n
 import type { SpareSnapshot } from './spare-snapshot.js'
 
 /** Temporary files, which are removed at startup. */
-const UNFINISHED = /^(tmp|db\.tmp)/
+export const UNFINISHED = /^(tmp|db\.tmp)/
 /** Other expected files: databases, temporary files, and snapshots renamed as broken. */
 const EXPECTED = /^(db|tmp.*|db\.tmp.*|.*\.snap\.db|.*\.broken)$/
 
@@ -105,7 +105,7 @@ export class SnapshotFiles {
     })
   }
 
-  /** Resolves once no save is in flight. A shutdown must leave no write to the directory pending. */
+  /** Resolves once no save is in flight. A shutdown must leave no write pending. */
   close(): Promise<void> {
     return new Promise((resolve) => {
       if (this.#isSaving) this.#onIdle = resolve

@@ -157,10 +157,11 @@ function cleanTail(
 ): void {
   const { disk, directory, log } = options
   const path = `${directory}/${name}`
+  const lost = { start: end.offset, end: end.contentEnd }
   if (end.isTorn) {
     mark('wal/torn-tail-cut')
     log?.info('repairing', { path })
-    copyAside(disk, path)
+    copyAside(disk, path, lost)
     disk.syncDirectory(directory)
     file.truncate(end.offset)
     file.sync()
@@ -168,7 +169,7 @@ function cleanTail(
     return
   }
   if (end.contentEnd === end.offset) return
-  const copy = copyAside(disk, path)
+  const copy = copyAside(disk, path, lost)
   log?.warn('discarding the data after the last WAL record', {
     path,
     offset: end.offset,

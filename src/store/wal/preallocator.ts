@@ -57,14 +57,15 @@ export class WalPreallocator {
   /**
    * Fills the next chunk of the current step. Starts a new step if less than half of the last one
    * remains after `end`, the end of the finished and in-flight writes. Calls `onFilled` when the
-   * chunk is written; the caller must then request the next chunk.
+   * chunk is written; the caller must then request the next chunk. `hasSpace` can veto a chunk.
    */
-  maybeFill(end: number): boolean {
+  maybeFill(end: number, hasSpace?: () => boolean): boolean {
     if (this.isFilling || this.#hasFailed) return false
     const start = Math.max(this.#file.bytes, end)
     if (start >= this.#stepEnd) {
       if (start - end >= this.#lastBytes / 2 || !this.#maybeBeginStep(start)) return false
     }
+    if (hasSpace?.() === false) return false
     this.#fillStart = start
     const chunkEnd = Math.min(alignPreallocation(start + CHUNK_BYTES), this.#stepEnd)
     this.#file.fillZeros(start, chunkEnd, (error) => this.#filled(error))

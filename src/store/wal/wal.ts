@@ -4,6 +4,7 @@ import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { goDuration } from '../../base/format/go-duration.js'
 import type { LogIndex } from '../../base/ids.js'
 import { InvariantViolation, invariant } from '../../base/invariant.js'
+import { lowBytesOf } from '../../base/no-space.js'
 import type { Disk, DiskFile } from '../../ports/disk.js'
 import type { WalSnapshot } from '../../wire/disk-messages.js'
 import type { Batch } from './batch.js'
@@ -349,7 +350,14 @@ export class Wal {
   #maybePreallocate(): void {
     if (this.#failure !== undefined || this.#closing !== undefined) return
     if (this.#meanWriteBytes >= threshold('wal/bulk-bytes', BULK_BYTES_MIN)) return
-    if (this.#inflight.last?.startsSegment === undefined) this.#preallocator.maybeFill(this.#offset)
+    if (this.#inflight.last?.startsSegment !== undefined) return
+    this.#preallocator.maybeFill(this.#offset, this.#hasAmpleSpace)
+  }
+
+  /** Preallocation must not make a disk low on space. */
+  readonly #hasAmpleSpace = (): boolean => {
+    const usage = this.#disk.usage(this.#options.directory)
+    return usage.freeBytes > 2 * lowBytesOf(usage)
   }
 
   #createPreallocator(file: DiskFile): WalPreallocator {

@@ -43,6 +43,7 @@ export const fillDisk: Fault = async (context) => {
   arena.allowExit(member, NO_SPACE)
   const release = smallDisk?.fill()
   if (release === undefined) await arena.failpoint(member, 'diskNoSpace', 'return')
+  // A member waits for space. It exits only if the disk fills up during a write of LevelDB.
   const hasExited = await within(2 * FAULT_MS, () => !member.isRunning)
   if (release === undefined) await arena.failpoint(member, 'diskNoSpace')
   else if (hasExited) {

@@ -16,7 +16,7 @@ type Page = ReadonlyMap<string, number>
 
 /** What the alerts look at. Calls that never were would only take time. */
 const WANTED =
-  /^(etcd_(server_|network_peer_|disk_.*bucket|mvcc_db_)|grpc_server_handled_total.* [1-9])/
+  /^(etcd_(server_|network_peer_|disk_(.*bucket|space_low)|mvcc_db_)|grpc_server_handled_total.* [1-9])/
 /** How quick this machine is decides these. */
 const OF_THE_MACHINE = ['EtcdDiskSlow', 'EtcdPeersSlow']
 

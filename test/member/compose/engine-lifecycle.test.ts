@@ -2,7 +2,11 @@
 // store with one key, sent in small pieces to engines in memory.
 import { expect, test, vi } from 'vitest'
 import { logIndex } from '../../../src/base/ids.js'
-import { openLive, stageSnapshot } from '../../../src/member/compose/engine-lifecycle.js'
+import {
+  openLive,
+  type StageDatabase,
+  stageSnapshot,
+} from '../../../src/member/compose/engine-lifecycle.js'
 import type { SnapshotBody } from '../../../src/ports/peer-network.js'
 import { promisedVoid } from '../../../src/store/backend/promised.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
@@ -61,7 +65,7 @@ test.each([
 ])('a start at snapshot %i keeps, installs or drops the content of snapshot 7', async (index, expected) => {
   const engines = new SimulatedEngines(defer)
   const stageDatabase = vi.fn()
-  await stageSnapshot(engines, INDEX, inChunks(await snapshotBytes()), stageDatabase)
+  await stageSnapshot(engines, INDEX, inChunks(await snapshotBytes()), { stageDatabase })
   expect(await startAt(engines, index)).toEqual(expected)
   expect(stageDatabase).not.toHaveBeenCalled()
 })
@@ -81,13 +85,26 @@ test('the database file of etcd goes whole to its own reader; without one it is 
   file.writeUInt32LE(0xed0c_daed, 16)
   const engines = new SimulatedEngines(defer)
   const read: unknown[] = []
-  await stageSnapshot(engines, INDEX, inChunks(file), async (index, body) => {
+  const stageDatabase: StageDatabase = async (index, body) => {
     const chunks: Uint8Array[] = []
     for await (const chunk of body) chunks.push(chunk)
     read.push(index, Buffer.concat(chunks))
-  })
+  }
+  await stageSnapshot(engines, INDEX, inChunks(file), { stageDatabase })
   expect(read).toEqual([INDEX, file])
   const onEnd = vi.fn()
   await expect(stageSnapshot(engines, INDEX, inChunks(file, onEnd))).rejects.toThrow()
   expect(onEnd).toHaveBeenCalledOnce()
+})
+
+test.each([
+  ['exceeds its budget', 0, false],
+  ['finds the disk full', 2 ** 30, true],
+])('a snapshot that %s fails with ENOSPC and leaves nothing behind', async (_, budgetBytes, isFull) => {
+  const engines = new SimulatedEngines(defer)
+  engines.disk.isFull = isFull
+  const space = { snapshotBudgetBytes: () => budgetBytes }
+  const staging = stageSnapshot(engines, INDEX, inChunks(await snapshotBytes()), { space })
+  await expect(staging).rejects.toMatchObject({ code: 'ENOSPC' })
+  expect(engines.directories().names()).toEqual([])
 })

@@ -6,6 +6,7 @@ import type {
   DiskError,
   DiskErrorCode,
   DiskFile,
+  DiskUsage,
   LockOutcome,
   OpenOptions,
 } from '../../../src/ports/disk.js'
@@ -14,6 +15,9 @@ import type { Prng } from './prng.js'
 
 const PAGE_BYTES = 4096
 const SECTOR_BYTES = 512
+/** The size that a disk reports, which makes it low on space below 32 KiB. It limits nothing. */
+export const DISK_BYTES = 320 * 1024
+const AMPLE_BYTES = 2 ** 40
 
 export function diskError(code: DiskErrorCode, path: string): DiskError {
   return Object.assign(new Error(`${code} ${path}`), { name: 'DiskError' as const, code, path })
@@ -142,6 +146,8 @@ export class SimulatedDisk implements Disk {
   isDishonest = false
   /** Nothing can grow. */
   isFull = false
+  /** The total size of the files, above which none can grow. */
+  capacityBytes = Number.POSITIVE_INFINITY
   /** Faults that happened, for coverage marks. */
   readonly marks = new Map<Mark, number>()
   /** Bytes made durable. */
@@ -159,6 +165,31 @@ export class SimulatedDisk implements Disk {
     const node = this.#find(path)
     if (node === undefined) return undefined
     return { kind: node.kind, bytes: node.kind === 'file' ? node.cached.length : 0 }
+  }
+
+  usage(): DiskUsage {
+    const isLimited = Number.isFinite(this.capacityBytes)
+    const freeBytes = isLimited ? Math.max(0, this.capacityBytes - this.#usedBytes()) : AMPLE_BYTES
+    return { freeBytes: this.isFull ? 0 : freeBytes, totalBytes: DISK_BYTES }
+  }
+
+  /** Another program takes all free space but `freeBytes`. It leaves what is freed later. */
+  fill(freeBytes: number): void {
+    this.capacityBytes = this.#usedBytes() + freeBytes
+  }
+
+  /** The other programs delete their files. */
+  free(): void {
+    this.isFull = false
+    this.capacityBytes = Number.POSITIVE_INFINITY
+  }
+
+  #usedBytes(): number {
+    let bytes = 0
+    this.#eachFile(this.#root, (file) => {
+      bytes += file.cached.length
+    })
+    return bytes
   }
 
   list(directory: string): readonly string[] {
@@ -331,7 +362,7 @@ export class SimulatedDisk implements Disk {
       if (change.kind === 'write') this.bytesWritten += change.bytes.length
     }
     const refusal = (end: number): DiskError | undefined => {
-      if (this.isFull && end > file.cached.length) {
+      if (end - file.cached.length > this.usage().freeBytes) {
         this.#mark('no-space')
         return diskError('NO_SPACE', path)
       }

@@ -39,7 +39,6 @@ export interface SegmentStorage {
 }
 
 const SEGMENT_BYTES = 16 * 1024
-const FREE_BYTES = 2 ** 40
 
 const CLOSED = 'the engine is closed'
 
@@ -134,7 +133,7 @@ export class SimulatedEngines implements KeyValueEngines {
   }
 
   freeBytes(): number {
-    return this.disk.isFull ? 0 : FREE_BYTES
+    return this.disk.usage().freeBytes
   }
 
   list(done: CompletionWith<readonly string[]>): void {

@@ -4,14 +4,14 @@ import { expect, test } from 'vitest'
 import { isMostlyGarbage, planMerge } from '../../../src/store/segments/merge-plan.js'
 import { INDEX_BYTES_MAX } from '../../../src/store/segments/segment-index.js'
 
-function planned(layout: string, indexBytes = 1): string {
+function planned(layout: string, indexBytes = 1, budgetBytes?: number): string {
   const segments = layout.split(' ').map((text, at) => {
     const [liveBytes = 0, garbageBytes = 0] = text.split(/[/*]/).map(Number)
     const index = text.endsWith('*') ? undefined : { bytes: indexBytes, checksum: 0 }
     const rowCount = liveBytes + garbageBytes
     return { at, liveBytes, garbageBytes, garbageCount: garbageBytes, rowCount, index }
   })
-  return planMerge(segments, 100, isMostlyGarbage)
+  return planMerge(segments, 100, isMostlyGarbage, budgetBytes)
     .map(({ at }) => at)
     .join(' ')
 }
@@ -31,4 +31,13 @@ test.each([
 
 test('segments with little data but a full index are not small', () => {
   expect(planned('5/0 5/0 5/0', INDEX_BYTES_MAX)).toBe('')
+})
+
+test.each([
+  ['40/60 40/60', 50, '0'],
+  ['40/60 100/0 20/80', 30, '2'],
+  ['40/60 0/100', 0, '1'],
+  ['5/0 5/0', 9, ''],
+])('of the segments %s, with %i bytes of free space, those at "%s" are merged', (layout, bytes, wanted) => {
+  expect(planned(layout, 0, bytes)).toBe(wanted)
 })

@@ -206,3 +206,21 @@ test('opening a WAL makes the names of its segments durable', async () => {
   await closed(Wal.open({ disk, directory: DIRECTORY, from: BEGINNING }).wal)
   expect(syncDirectory).toHaveBeenCalledWith(DIRECTORY)
 })
+
+test('on a nearly full disk, only the torn record is set aside', async () => {
+  const { wal, disk } = createWal()
+  await saved(wal, { entries: [entryAt(1, 'intact')] })
+  await saved(wal, { entries: [entryAt(2, 'torn record')] })
+  await closed(wal)
+  const content = disk.content(FIRST)
+  content.bytes = content.bytes.slice(0, content.bytes.findLastIndex((byte) => byte !== 0) - 3)
+  disk.freeBytes = 1000
+  const opened = Wal.open({ disk, directory: DIRECTORY, from: BEGINNING })
+  const copy = Buffer.from(disk.read(`${FIRST}.broken`))
+  expect([opened.entries.length, copy.includes('intact'), copy.includes('torn')]).toEqual([
+    1,
+    false,
+    true,
+  ])
+  await closed(opened.wal)
+})

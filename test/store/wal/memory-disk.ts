@@ -6,6 +6,7 @@ import type {
   DiskError,
   DiskErrorCode,
   DiskFile,
+  DiskUsage,
   LockOutcome,
   OpenOptions,
 } from '../../../src/ports/disk.js'
@@ -30,6 +31,8 @@ export class MemoryDisk implements Disk {
   readonly held: (() => void)[] = []
   /** Given to each write that starts while set. */
   failure: DiskError | undefined
+  /** What `usage` reports. */
+  freeBytes = 2 ** 40
 
   release(): void {
     for (const resume of this.held.splice(0)) resume()
@@ -45,6 +48,10 @@ export class MemoryDisk implements Disk {
     const file = this.files.get(path)
     if (file !== undefined) return { kind: 'file', bytes: file.bytes.length }
     return this.directories.has(path) ? { kind: 'directory', bytes: 0 } : undefined
+  }
+
+  usage(): DiskUsage {
+    return { freeBytes: this.freeBytes, totalBytes: 2 ** 40 }
   }
 
   list(directory: string): readonly string[] {

@@ -28,12 +28,13 @@ export class MessageFrameEncoder implements FrameEncoder {
   #heartbeatFrame = NO_BYTES
 
   message(message: Message, out: Writer): void {
-    const { type, from, term, commit, context } = message
+    const { type, from, term, commit, context, reject, rejectHint } = message
     const isHeartbeat = HEARTBEATS.has(type)
     const last = this.#heartbeat
     // A stream has one receiver, and a heartbeat has no other fields to compare.
     if (isHeartbeat && context.length === 0 && last?.type === type) {
-      if (last.from === from && last.term === term && last.commit === commit) {
+      const isSameSpace = last.reject === reject && last.rejectHint === rejectHint
+      if (last.from === from && last.term === term && last.commit === commit && isSameSpace) {
         out.raw(this.#heartbeatFrame)
         return
       }

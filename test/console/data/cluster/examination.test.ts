@@ -42,7 +42,22 @@ test('problems of other members are found', () => {
   expect(problemsOf(reportOf({}, {}, 'down'))).toEqual(['m3', 'cluster'])
 })
 
-test.each(['no_leader', 'disk_stalled', 'apply_lag'])('the health state %s is shown', (reason) => {
+test('a nearly full disk is a problem, and rejected puts are one of the cluster', () => {
+  const low = { etcd_disk_space_low: 1 }
+  expect(problemsOf(reportOf({}, low, {}))).toEqual(['m2'])
+  expect(problemsOf(reportOf({ etcd_disk_growth_rejected: 1 }, low, low))).toEqual([
+    'cluster',
+    'm2',
+    'm3',
+  ])
+})
+
+test.each([
+  'no_leader',
+  'disk_full',
+  'disk_stalled',
+  'apply_lag',
+])('the health state %s is shown', (reason) => {
   const report = reportOf({}, { [`etcd_server_unhealthy{reason="${reason}"}`]: 1 }, {})
   expect(diagnose(report).findings[0]).toMatchObject({
     severity: 'broken',

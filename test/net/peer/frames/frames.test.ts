@@ -280,6 +280,8 @@ test('repeated heartbeats are encoded and decoded like the first', () => {
       heartbeat({ commit: logIndex(4) }),
       heartbeat({ term: term(4) }),
     ],
+    heartbeat({ type: 'MsgHeartbeatResp', term: term(4), rejectHint: logIndex(9) }),
+    heartbeat({ type: 'MsgHeartbeatResp', term: term(4), reject: true }),
     heartbeat({ type: 'MsgHeartbeatResp', term: term(4) }),
     heartbeat({ type: 'MsgHeartbeatResp', term: term(4) }),
   ]

@@ -1,0 +1,30 @@
+/** The thresholds and the errors of a full disk. */
+
+const LOW_BYTES_MAX = 64 * 1024 * 1024
+/** The threshold of a small disk is this share of it. */
+const LOW_SHARE = 1 / 10
+
+interface DiskSize {
+  readonly totalBytes: number
+}
+
+/** The free space below which a disk is low on space. */
+export const lowBytesOf = ({ totalBytes }: DiskSize): number =>
+  Math.floor(Math.min(LOW_BYTES_MAX, totalBytes * LOW_SHARE))
+
+/** Space for LevelDB's background work or for a restart. It is also the size of the reserve. */
+export const headroomBytesOf = (size: DiskSize): number => Math.floor(lowBytesOf(size) / 4)
+
+/** An error with the system's code for a full disk. */
+export const noSpaceError = (message: string, cause?: unknown): Error =>
+  Object.assign(new Error(message, { cause }), { code: 'ENOSPC' })
+
+/** Whether a full disk or an exhausted disk quota caused the error. The innermost cause decides. */
+export function isNoSpace(error: unknown): boolean {
+  if (!(error instanceof Error)) return false
+  if (error.cause instanceof Error) return isNoSpace(error.cause)
+  const { code } = error as { readonly code?: unknown }
+  if (code === 'ENOSPC' || code === 'EDQUOT' || code === 'NO_SPACE') return true
+  // LevelDB has one code for all I/O errors.
+  return /: (No space left on device|Disk quota exceeded)$/.test(error.message)
+}

@@ -1,0 +1,190 @@
+import { mark } from '../../base/fault-injection/buggify.js'
+import { humanSize } from '../../base/format/human-size.js'
+import { headroomBytesOf, isNoSpace, lowBytesOf, noSpaceError } from '../../base/no-space.js'
+import type { Disk, DiskUsage } from '../../ports/disk.js'
+import type { Log } from '../../ports/log.js'
+import type { SpaceGate } from '../../ports/space-gate.js'
+import { ReserveFile } from './reserve-file.js'
+
+/** Shares of the headroom that a merge and a backend batch must leave free. */
+const MERGE_MARGIN_SHARE = 1 / 2
+const WRITE_MARGIN_SHARE = 1 / 16
+/** A merge counts as free space for this many ticks after its last write. */
+const BORROWED_TICKS = 10
+
+export interface DiskSpaceOptions {
+  readonly disk: Disk
+  /** `member/` and the WAL directory, which can be on different file systems. */
+  readonly memberDirectory: string
+  readonly walDirectory: string
+  readonly log: Pick<Log, 'info' | 'warn'>
+}
+
+/**
+ * Shares the last free space of a member's disk. Background work stops first. Writes that the
+ * member must make can use the reserve, and then wait until there is space again.
+ *
+ * Writes wait only between `start` and `stop`, while the owner calls `tick`.
+ */
+export class DiskSpace implements SpaceGate {
+  readonly #options: DiskSpaceOptions
+  readonly #reserve: ReserveFile
+  #isRunning = false
+  /** Run at the next tick. Bounded by the writes in flight: the WAL's, a snapshot's and a batch. */
+  readonly #retries: (() => void)[] = []
+  #waitingCount = 0
+  #borrowed = { bytes: 0, ticksLeft: 0 }
+  /** The fuller file system at the last `measure`. Read-only outside this class. */
+  usage: DiskUsage = { freeBytes: Number.POSITIVE_INFINITY, totalBytes: Number.POSITIVE_INFINITY }
+
+  constructor(options: DiskSpaceOptions) {
+    this.#options = options
+    this.#reserve = new ReserveFile(options.disk, options.memberDirectory)
+  }
+
+  get lowBytes(): number {
+    return lowBytesOf(this.usage)
+  }
+
+  get headroomBytes(): number {
+    return headroomBytesOf(this.usage)
+  }
+
+  /** What the reserve lacks of its full size. */
+  get reserveDeficitBytes(): number {
+    return Math.max(0, this.headroomBytes - this.#reserve.bytes)
+  }
+
+  /** Space that a merge holds only until its inputs are removed. */
+  get borrowedBytes(): number {
+    return this.#borrowed.ticksLeft > 0 ? this.#borrowed.bytes : 0
+  }
+
+  /** Whether a write is waiting for free space. */
+  get isWaiting(): boolean {
+    return this.#waitingCount > 0
+  }
+
+  start(): void {
+    this.#isRunning = true
+    this.#reserve.load()
+    this.measure()
+  }
+
+  /** Makes the waiting writes try once more and then fail, so that a shutdown can complete. */
+  stop(): void {
+    this.#isRunning = false
+    this.#retry()
+  }
+
+  /** Retries the waiting writes, and refills the reserve if that leaves enough space. */
+  tick(): void {
+    if (!this.#isRunning) return
+    this.#borrowed.ticksLeft--
+    this.#retry()
+    const hasSpace = this.usage.freeBytes - this.reserveDeficitBytes >= this.lowBytes
+    if (hasSpace && !this.isWaiting) this.#reserve.grow(this.headroomBytes)
+  }
+
+  /** Updates `usage` with two system calls. */
+  measure(): DiskUsage {
+    const { disk, memberDirectory, walDirectory } = this.#options
+    const [data, wal] = [disk.usage(memberDirectory), disk.usage(walDirectory)]
+    this.usage = wal.freeBytes < data.freeBytes ? wal : data
+    return this.usage
+  }
+
+  /** Whether the data directory has this much free space, if necessary without the reserve. */
+  makeAvailable(bytes: number): boolean {
+    const freeBytes = this.#dataFreeBytes()
+    if (freeBytes >= bytes) return true
+    const helps = freeBytes + this.#reserve.bytes >= bytes
+    return helps && this.releaseReserve() && this.#dataFreeBytes() >= bytes
+  }
+
+  /** Returns whether that freed any space. */
+  releaseReserve(): boolean {
+    const { bytes } = this.#reserve
+    if (!this.#reserve.release()) return false
+    mark('space/reserve-released')
+    this.#options.log.warn('released the disk reserve', { size: humanSize(bytes) })
+    return true
+  }
+
+  /** Space for a snapshot from a peer, which leaves the headroom and the reserve alone. */
+  snapshotBudgetBytes(): number {
+    return Math.max(0, this.#dataFreeBytes() - this.headroomBytes)
+  }
+
+  mergeBudgetBytes(): number {
+    if (this.isWaiting) return 0
+    return Math.max(0, this.#dataFreeBytes() + this.#reserve.bytes - this.#mergeMarginBytes)
+  }
+
+  claimForMerge(bytes: number, writtenBytes = 0): void {
+    this.#borrowed = { bytes: writtenBytes, ticksLeft: BORROWED_TICKS }
+    if (!this.isWaiting && this.makeAvailable(bytes + this.#mergeMarginBytes)) return
+    mark('space/merge-postponed')
+    const [needed, free] = [bytes + this.#mergeMarginBytes, this.#dataFreeBytes()].map(humanSize)
+    throw noSpaceError(
+      `no space left on device: rewriting the backend's files needs ${needed} in ` +
+        `${this.#options.memberDirectory}, but only ${free} is free`,
+    )
+  }
+
+  get #mergeMarginBytes(): number {
+    return this.headroomBytes * MERGE_MARGIN_SHARE
+  }
+
+  mustWait(bytes: number): boolean {
+    return !this.makeAvailable(bytes + this.headroomBytes * WRITE_MARGIN_SHARE) && this.#isRunning
+  }
+
+  waitFor(bytes: () => number, done: () => void): void {
+    const end = this.#beginWait()
+    const check = (): void => {
+      if (this.mustWait(bytes())) this.#retries.push(check)
+      else {
+        end()
+        done()
+      }
+    }
+    this.#retries.push(check)
+  }
+
+  write<Failure extends Error>(
+    attempt: (done: (failure: Failure | undefined) => void) => void,
+    done: (failure: Failure | undefined) => void,
+  ): void {
+    let end: (() => void) | undefined
+    const onResult = (failure: Failure | undefined): void => {
+      const isFull = isNoSpace(failure)
+      if (isFull && this.releaseReserve()) attempt(onResult)
+      else if (isFull && this.#isRunning) {
+        end ??= this.#beginWait()
+        this.#retries.push(() => attempt(onResult))
+      } else {
+        end?.()
+        done(failure)
+      }
+    }
+    attempt(onResult)
+  }
+
+  #beginWait(): () => void {
+    mark('space/write-waits')
+    const { log, memberDirectory: path } = this.#options
+    if (this.#waitingCount++ === 0) log.warn('the disk is full; waiting for free space', { path })
+    return () => {
+      if (--this.#waitingCount === 0 && this.#isRunning) log.info('resumed writing to the disk')
+    }
+  }
+
+  #retry(): void {
+    if (this.#retries.length > 0) for (const retry of this.#retries.splice(0)) retry()
+  }
+
+  #dataFreeBytes(): number {
+    return this.#options.disk.usage(this.#options.memberDirectory).freeBytes
+  }
+}

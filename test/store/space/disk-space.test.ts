@@ -1,0 +1,94 @@
+// Goal: writes use the reserve and then wait for space, and merges leave space for them. Method: a simulated disk with a
+// limited capacity, on which the test runs the ticks.
+import { expect, test } from 'vitest'
+import { headroomBytesOf, isNoSpace, noSpaceError } from '../../../src/base/no-space.js'
+import { DiskSpace } from '../../../src/store/space/disk-space.js'
+import { waitingDisk } from '../../../src/store/space/waiting-disk.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
+import { DISK_BYTES, diskError, SimulatedDisk } from '../../simulation/world/disk.js'
+import { Prng } from '../../simulation/world/prng.js'
+
+const RESERVE_BYTES = headroomBytesOf({ totalBytes: DISK_BYTES })
+
+function started() {
+  const tasks: (() => void)[] = []
+  const timing = { latencyUs: () => 0, complete: (_: number, task: () => void) => tasks.push(task) }
+  const disk = new SimulatedDisk(timing, new Prng(1))
+  disk.makeDirectory('/member')
+  const directories = { memberDirectory: '/member', walDirectory: '/member' }
+  const space = new DiskSpace({ disk, ...directories, log: new MemoryLog() })
+  const file = waitingDisk(disk, space).open('/member/wal', { create: true, isDurable: true })
+  const results: unknown[] = []
+  const tick = (): void => {
+    space.measure()
+    space.tick()
+    while (tasks.length > 0) tasks.shift()?.()
+  }
+  const append = (bytes: number): void => {
+    file.write(new Uint8Array(bytes), file.bytes, (error) => results.push(error?.code ?? 'written'))
+    tick()
+  }
+  space.start()
+  tick()
+  const reserveBytes = () => disk.stat('/member/reserve')?.bytes
+  return { disk, space, tick, append, results, reserveBytes }
+}
+
+test('a write uses the reserve, the next one waits, and the reserve is refilled afterwards', () => {
+  const { disk, space, tick, append, results, reserveBytes } = started()
+  expect(reserveBytes()).toBe(RESERVE_BYTES)
+  disk.fill(0)
+  append(RESERVE_BYTES)
+  append(1)
+  tick()
+  expect([results, space.isWaiting, reserveBytes()]).toEqual([['written'], true, 0])
+  disk.free()
+  tick()
+  tick()
+  expect([results, space.isWaiting]).toEqual([['written', 'written'], false])
+  expect(reserveBytes()).toBe(RESERVE_BYTES)
+})
+
+test('a shutdown fails the waiting write', () => {
+  const { disk, space, tick, append, results } = started()
+  disk.fill(0)
+  append(2 * RESERVE_BYTES)
+  space.stop()
+  tick()
+  expect(results).toEqual(['NO_SPACE'])
+})
+
+test('a write that fails for another reason is not repeated', () => {
+  const { disk, append, results } = started()
+  disk.failsNextWrite = true
+  append(1)
+  expect(results).toEqual(['IO'])
+})
+
+test('a merge may use the reserve only if it then fits, and a snapshot never', () => {
+  const { disk, space, reserveBytes } = started()
+  disk.fill(RESERVE_BYTES)
+  expect(space.snapshotBudgetBytes()).toBe(0)
+  const budgetBytes = space.mergeBudgetBytes()
+  expect(budgetBytes).toBe(1.5 * RESERVE_BYTES)
+  expect(() => space.claimForMerge(budgetBytes + 1)).toThrow('no space left on device')
+  expect(reserveBytes()).toBe(RESERVE_BYTES)
+  space.claimForMerge(budgetBytes)
+  expect(reserveBytes()).toBe(0)
+})
+
+test.each([
+  [new Error('wrapped', { cause: noSpaceError('full') }), true],
+  [Object.assign(new Error('quota'), { code: 'EDQUOT' }), true],
+  [new Error('IO error: /data/000003.log: No space left on device'), true],
+  // Free space does not help a file that has reached its size limit.
+  [
+    Object.assign(diskError('NO_SPACE', 'wal'), {
+      cause: Object.assign(new Error('too large'), { code: 'EFBIG' }),
+    }),
+    false,
+  ],
+  [diskError('IO', 'wal'), false],
+])('%s is a full disk: %s', (error, isFull) => {
+  expect(isNoSpace(error)).toBe(isFull)
+})
