@@ -1,26 +1,24 @@
 # docker build -f examples/Dockerfile -t etcd-server:0.10.3 -t etcd-server .
 # For the control plane of a kubeadm cluster, add --target kubeadm (docs/operate/kubeadm.md).
-FROM node:22-slim AS build
-WORKDIR /opt/etcd-server
+FROM node:26-slim AS build
+WORKDIR /src
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts
 COPY . .
 # Optional packages from package.json, such as @aws-sdk/client-s3 for backups to S3.
 ARG PACKAGES=
-# Run each program once to generate its V8 code cache.
-RUN npm run build && tools/package/name-node.sh . /usr/local/bin/node \
-  && bin/etcdctl version && bin/etcdutl version && chmod -R a+rX dist \
-  && node tools/package/program-packages.mjs image/node_modules ${PACKAGES} \
-  && mkdir image/dist && mv dist/bundle dist/console image/dist/ \
-  && mv bin node package.json proto examples/image/* image/
+# The files of the release archive, with its Node.js.
+RUN npm run archive -- --unpacked --out /out --packages ${PACKAGES} \
+  && mv /out/* /opt/etcd-server && cp examples/image/* /opt/etcd-server/
 
-FROM node:22-slim AS programs
+FROM debian:13-slim AS programs
 LABEL org.opencontainers.image.title="etcd-server" \
   org.opencontainers.image.description="An etcd-compatible key-value daemon on Node.js" \
   org.opencontainers.image.version="0.10.3" \
   org.opencontainers.image.licenses="Apache-2.0"
-COPY --from=build /opt/etcd-server/image /opt/etcd-server
-RUN ln -s /opt/etcd-server/bin/etcd /opt/etcd-server/bin/etcdctl /opt/etcd-server/bin/etcdutl /usr/local/bin/
+COPY --from=build /opt/etcd-server /opt/etcd-server
+RUN for program in etcd etcdctl etcdutl node/bin/node; do ln -s /opt/etcd-server/$program /usr/local/bin/; done \
+  && echo /opt/etcd-server/node/lib >/etc/ld.so.conf.d/etcd-server.conf && ldconfig
 
 # Runs as root, like etcd's own image: kubeadm's data directory and private keys belong to root.
 FROM programs AS kubeadm
@@ -30,7 +28,7 @@ CMD ["etcd"]
 # The default target.
 FROM programs
 # /data belongs to group 0, which is the group of a container that runs as an arbitrary UID.
-RUN mkdir -m 770 /data && chown 1000:0 /data
+RUN useradd --uid 1000 --create-home node && mkdir -m 770 /data && chown 1000:0 /data
 # The user node. Kubernetes needs a numeric UID to verify runAsNonRoot.
 USER 1000:1000
 VOLUME /data

@@ -43,7 +43,8 @@ export class BacklogKeeper {
     try {
       const child = spawn(process.execPath, ['-e', PROGRAM], {
         stdio: ['ignore', 'ignore', 'ignore', 'ipc', fd],
-        env: {},
+        // The Node.js of the release archive finds a library through this variable.
+        env: { LD_LIBRARY_PATH: process.env.LD_LIBRARY_PATH },
       })
       child.on('error', () => undefined)
       if (child.pid === undefined) return undefined

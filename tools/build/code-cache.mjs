@@ -1,15 +1,15 @@
 /**
  * Generates the V8 code cache of the bundle from a warm-up run: starts members and sends them
  * requests, so that V8 compiles the code of a start and of the first requests. The members use free
- * ports and a temporary directory.
+ * ports and a temporary directory. An argument names another installation than this one.
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join, resolve } from 'node:path'
 
-const root = resolve(import.meta.dirname, '../..')
+const root = resolve(process.argv[2] ?? join(import.meta.dirname, '../..'))
 const require = createRequire(import.meta.url)
-const { keepCompiled, loadBundle } = require('../../bin/load-bundle.js')
+const { keepCompiled, loadBundle } = require(join(root, 'bin', 'load-bundle.js'))
 
 /**
  * V8 compiles a function on its first call, and some functions run only when several requests are

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds examples/Dockerfile as `etcd-server` with podman, in a place of its own: FOLDER keeps images and settings, and a
-# second run takes what is there. Where no registry can be reached, node:22-slim is made from Debian's packages and the
-# Node.js of this machine. Needs root, podman, netavark, iptables, runc and debootstrap.
+# second run takes what is there. Where no registry can be reached, the base images are made from Debian's packages and the
+# Node.js of this machine. Needs root, podman, netavark, iptables, runc and mmdebstrap.
 # Usage: image.sh FOLDER [CHECKOUT [OPTION...]], where the options are for `podman build` and replace the default tag.
 # Then run podman with CONTAINERS_CONF=FOLDER/containers.conf CONTAINERS_STORAGE_CONF=FOLDER/storage.conf
 set -euo pipefail
@@ -30,21 +30,28 @@ runroot = "$folder/run"
 END
 export CONTAINERS_CONF="$folder/containers.conf" CONTAINERS_STORAGE_CONF="$folder/storage.conf" BUILDAH_ISOLATION=chroot
 
-readonly BASE=docker.io/library/node:22-slim
+# make_base IMAGE: a stand-in for a slim image of Debian or Node.js.
 make_base() {
-  local system="$folder/system" npm
-  npm=$(dirname "$(dirname "$(readlink -f "$(command -v npm)")")")
+  local system="$folder/system" npm changes=()
   rm -rf "$system"
-  debootstrap --variant=minbase --include=ca-certificates stable "$system" http://deb.debian.org/debian
-  install -D "$(readlink -f "$(command -v node)")" "$system/usr/local/bin/node"
-  mkdir -p "$system/usr/local/lib/node_modules"
-  cp -r "$npm" "$system/usr/local/lib/node_modules/"
-  ln -s ../lib/node_modules/npm/bin/npm-cli.js "$system/usr/local/bin/npm"
-  # Also those that this machine's administrator trusts.
-  cp /etc/ssl/certs/ca-certificates.crt "$system/etc/ssl/certs/"
-  chroot "$system" useradd --uid 1000 --create-home node
-  tar -C "$system" -c . | podman import --change 'ENV NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt' - "$BASE"
+  if [[ $1 == */node:* ]]; then
+    mmdebstrap --quiet --variant=apt --include=passwd,libatomic1 stable "$system"
+    npm=$(dirname "$(dirname "$(readlink -f "$(command -v npm)")")")
+    install -D "$(readlink -f "$(command -v node)")" "$system/usr/local/bin/node"
+    mkdir -p "$system/usr/local/lib/node_modules"
+    cp -r "$npm" "$system/usr/local/lib/node_modules/"
+    ln -s ../lib/node_modules/npm/bin/npm-cli.js "$system/usr/local/bin/npm"
+    # npm trusts the same CAs as this machine.
+    install -D -m 644 -t "$system/etc/ssl/certs" /etc/ssl/certs/ca-certificates.crt
+    changes=(--change 'ENV NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt')
+    chroot "$system" useradd --uid 1000 --create-home node
+  else
+    mmdebstrap --quiet --variant=minbase stable "$system"
+  fi
+  tar -C "$system" -c . | podman import "${changes[@]}" - "$1"
   rm -rf "$system"
 }
-podman image exists "$BASE" || timeout 60 podman pull --quiet "$BASE" || make_base
+for base in $(sed -En 's|^FROM ([a-z]+:[^ ]+).*|docker.io/library/\1|p' "$root/examples/Dockerfile"); do
+  podman image exists "$base" || timeout 60 podman pull --quiet "$base" || make_base "$base"
+done
 podman build --file "$root/examples/Dockerfile" "${options[@]}" --format docker --pull=never --network host "$root"

@@ -1,0 +1,8 @@
+#!/bin/sh
+# Runs the program of the same name in bin/, from any path and through symbolic links.
+self=$(readlink -f -- "$0")
+if [ ! -f "${self%/*}/bin/bundled-node.sh" ]; then
+  echo "$self needs the other files of its archive. Keep the unpacked directory, and link to the program instead of copying it: ln -s DIRECTORY/${self##*/} /usr/local/bin/" >&2
+  exit 1
+fi
+exec "${self%/*}/bin/@PROGRAM@" "$@"
