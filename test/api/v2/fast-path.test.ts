@@ -274,7 +274,7 @@ describe('the fast path', () => {
 
   test.each([
     ['a wait that the history serves', '?wait=true&waitIndex=4'],
-    ['a wait for an index that is gone', '?wait=true&waitIndex=1'],
+    ['a wait for a cleared index', '?wait=true&waitIndex=1'],
     ['a wait', '?wait=true'],
     ['a wait whose parameter is escaped', '?%77ait=true&recursive=true'],
     ['a stream', '?wait=true&stream=true'],
@@ -380,7 +380,7 @@ describe('the fast path', () => {
 })
 
 test.each([
-  ['on the lane', () => lanePort],
+  ['on the fast path', () => lanePort],
   ["by Node's server", () => nodePort],
 ])('a large listing is chunked, also for a half-closed client: %s', async (_, port) => {
   const value = 'ä'.repeat(3000)

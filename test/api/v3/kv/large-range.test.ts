@@ -21,10 +21,10 @@ const responseOf = (valueBytes: readonly number[]) => ({
 })
 
 test.each([
-  ['small ones', Array.from({ length: 5000 }, (_, at) => at % 300)],
-  ['large ones', [100_000, 5000, 4096, 4095, 1_500_000]],
-  ['both in turns', Array.from({ length: 200 }, (_, at) => (at % 3 === 0 ? 10_000 : 50))],
-  ['just below a part', [4080, ...Array.from({ length: 40 }, () => 4060)]],
+  ['small values', Array.from({ length: 5000 }, (_, at) => at % 300)],
+  ['large values', [100_000, 5000, 4096, 4095, 1_500_000]],
+  ['alternating sizes', Array.from({ length: 200 }, (_, at) => (at % 3 === 0 ? 10_000 : 50))],
+  ['values just below the chunk size', [4080, ...Array.from({ length: 40 }, () => 4060)]],
 ])('%s', (_, sizes) => {
   const response = responseOf(sizes)
   const parts = rangeInParts(response as never)
