@@ -35,7 +35,7 @@ test.each<[string, (stream: ServerHttp2Stream) => void, object]>([
     { status: 2, message: expect.stringContaining('received content-type "text/html"') },
   ],
   [
-    'an answer without a status',
+    'a response without a status',
     (stream) => {
       stream.respond(GRPC)
       stream.end(Buffer.alloc(5))
