@@ -65,26 +65,38 @@ const NO_SUCCESSOR = 'no other member has taken its place'
 const UNSETTLED = 'another member is not connected'
 
 test.each([
-  ['all are connected', decide(members(3), [], report({ 2: heard(0, 3), 3: heard(0, 3) })), 'none'],
-  ['it was heard a moment ago', decide(members(4), [2], report({ 2: heard(59_999, 3) })), 'none'],
   [
-    'no one took its place',
+    'all members are connected',
+    decide(members(3), [], report({ 2: heard(0, 3), 3: heard(0, 3) })),
+    'none',
+  ],
+  [
+    'the member was seen within the timeout',
+    decide(members(4), [2], report({ 2: heard(59_999, 3) })),
+    'none',
+  ],
+  [
+    'the dead member has no replacement',
     decide(members(3), [2], report({ 2: heard(60_000, 3) })),
     `m2 stays: ${NO_SUCCESSOR}`,
   ],
-  ['a successor votes', decide(members(4), [2], report({ 2: heard(60_000, 3) })), 'remove m2'],
   [
-    'the successor is a learner still',
+    'the replacement is a voter',
+    decide(members(4), [2], report({ 2: heard(60_000, 3) })),
+    'remove m2',
+  ],
+  [
+    'the replacement is still a learner',
     decide([...members(3), member(4, true)], [2], report({ 2: heard(60_000, 3) })),
     `m2 stays: ${NO_SUCCESSOR}`,
   ],
   [
-    'another one is away',
+    'another member is also disconnected',
     decide(members(4), [2, 3], report({ 2: heard(60_000, 3) })),
     `m2 stays: ${UNSETTLED}`,
   ],
   [
-    'those that are left are no quorum',
+    'the remaining members are not a quorum',
     decide(members(4), [2, 3], report({ 2: heard(60_000, 3), 3: heard(70_000, 3) })),
     `m3 stays: ${UNSETTLED}`,
   ],
@@ -94,7 +106,7 @@ test.each([
     'remove m2',
   ],
   [
-    'the second one waits for a successor of its own',
+    'the second dead member waits for its own replacement',
     decide(
       [...members(6).filter(({ name }) => name !== 'm2')],
       [3],
@@ -103,12 +115,12 @@ test.each([
     `m3 stays: ${NO_SUCCESSOR}`,
   ],
   [
-    'another member hears it: the silence is a partition',
+    'another member still reaches it, so this is a partition',
     decide(members(4), [2], report({ 2: heard(90_000, 3) }), report({ 2: heard(0, 4) })),
     'none',
   ],
   [
-    'a leader that began later asks those that remember',
+    'a recently started leader uses the reports of other members',
     decide(members(4), [2], report({ 2: neverHeard(1000, 4) }), report({ 2: heard(60_000, 3) })),
     'remove m2',
   ],
@@ -118,7 +130,7 @@ test.each([
     `m4 stays: ${NO_SUCCESSOR}`,
   ],
   [
-    'a dead learner keeps another member out',
+    'a dead learner blocks another member from joining',
     decide(
       [...members(3), member(4, true)],
       [4],

@@ -104,8 +104,8 @@ test('removing one item keeps the others under the same key', () => {
 })
 
 test.each([
-  ['rising', (at: number) => at],
-  ['falling', (at: number) => 999 - at],
+  ['ascending', (at: number) => at],
+  ['descending', (at: number) => 999 - at],
 ])('a lookup needs few comparisons among 1,000 intervals added in %s order, also after removals', (_, placeOf) => {
   const map = new IntervalMap<number>()
   const name = (at: number): string => `k${1000 + at}`

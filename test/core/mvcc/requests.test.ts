@@ -147,11 +147,11 @@ describe('range request', () => {
     })
 
     test.each<[string, Encodable<typeof RangeRequest>]>([
-      ['all', {}],
-      ['one', { key: bytes('b'), rangeEnd: bytes('') }],
-      ['one that is missing', { key: bytes('x'), rangeEnd: bytes('') }],
+      ['all keys', {}],
+      ['one key', { key: bytes('b'), rangeEnd: bytes('') }],
+      ['a missing key', { key: bytes('x'), rangeEnd: bytes('') }],
       ['a page', { limit: 2 }],
-      ['the past', { revision: revision(6) }],
+      ['a past revision', { revision: revision(6) }],
       ['a sort by value', { sortTarget: 'VALUE', sortOrder: 'DESCEND', limit: 3 }],
       ['a sort by version', { sortTarget: 'VERSION', sortOrder: 'DESCEND', limit: 3 }],
       ['filters', { minModRevision: revision(5), maxCreateRevision: revision(5) }],
@@ -254,20 +254,24 @@ describe('transaction checks', () => {
     ['two puts of a key', { success: [putOp('a'), putOp('a')] }, true],
     ['puts in the two branches', { success: [putOp('a')], failure: [putOp('a')] }, false],
     ['a put inside a deletion', { failure: [deleteOp('a', 'c'), putOp('b')] }, true],
-    ['a put beside a deletion', { success: [deleteOp('a', 'b'), putOp('b')] }, false],
+    ['a put adjacent to a deletion', { success: [deleteOp('a', 'b'), putOp('b')] }, false],
     ['a put of a deleted key', { success: [putOp('a'), deleteOp('a')] }, true],
     ['two deletions', { success: [deleteOp('a'), deleteOp('a', 'z')] }, false],
     [
-      'a deletion from a key on, which etcd overlooks',
+      'an open-ended deletion, which etcd overlooks',
       { success: [deleteOp('a', '\0'), putOp('b')] },
       false,
     ],
     [
-      'a nested transaction that is refused alone',
+      'a nested transaction that is invalid on its own',
       { success: [txnOp({ failure: [putOp('a'), putOp('a')] })] },
       true,
     ],
-    ['a nested put again', { success: [txnOp({ failure: [putOp('a')] }), putOp('a')] }, true],
+    [
+      'a put that repeats a nested put',
+      { success: [txnOp({ failure: [putOp('a')] }), putOp('a')] },
+      true,
+    ],
     [
       'nested puts in both branches',
       { success: [txnOp({ success: [putOp('a')], failure: [putOp('a')] })] },

@@ -86,18 +86,21 @@ describe('recovery', () => {
   })
 
   test.each([
-    ['text that is no JSON', '{'],
+    ['invalid JSON', '{'],
     ['a list', '[]'],
     ['no root', empty.replace('"Root"', '"root"')],
-    ['a root elsewhere', empty.replace('"Path":"/"', '"Path":"/x"')],
+    ['a root with the wrong path', empty.replace('"Path":"/"', '"Path":"/x"')],
     ['a misplaced node', empty.replace('"Path":"/1"', '"Path":"/9"')],
-    ['a time that is none', empty.replace('0001-01-01T00:00:00Z', 'soon')],
-    ['an index that is no number', empty.replace('"CurrentIndex":0', '"CurrentIndex":"0"')],
+    ['an invalid time', empty.replace('0001-01-01T00:00:00Z', 'soon')],
+    ['a non-numeric index', empty.replace('"CurrentIndex":0', '"CurrentIndex":"0"')],
     ['a ring of another size', empty.replace('"Capacity":1000', '"Capacity":10')],
     ['a front outside the ring', empty.replace('"Front":0', '"Front":1000')],
     ['an unknown action', empty.replace('null,', '{"action":"jump","node":{}},')],
-    ['a value that is no text', empty.replace('null,', '{"action":"set","node":{"value":1}},')],
-    ['a path that is no text', empty.replace('"Path":"/1"', '"Path":1')],
+    [
+      'a value that is not a string',
+      empty.replace('null,', '{"action":"set","node":{"value":1}},'),
+    ],
+    ['a path that is not a string', empty.replace('"Path":"/1"', '"Path":1')],
   ])('rejects %s and changes nothing', (_name, text) => {
     expect(text).not.toBe(empty)
     expect(recover(text)).toBe('unreadable')
