@@ -142,23 +142,27 @@ describe('joining', () => {
   })
 
   test.each([
-    ['a size that is no number', [size('3x')], 'discovery: size key is bad'],
+    ['a non-numeric size', [size('3x')], 'discovery: size key is bad'],
     ['a size of 0, before anything is registered', [size('0')], 'discovery: size key is bad'],
-    ['a page that is no keys service', [{ body: '<html>' }], 'discovery: bad discovery endpoint'],
+    [
+      'a response that is not from the keys API',
+      [{ body: '<html>' }],
+      'discovery: bad discovery endpoint',
+    ],
     [
       'a missing size',
       [{ status: 404, body: { errorCode: 100, message: 'Key not found', cause: '/t', index: 7 } }],
       '100: Key not found (/t) [7]',
     ],
     [
-      'an own id that is registered',
+      'an already registered member id',
       [
         ...[size('2'), members()],
         { status: 412, body: { errorCode: 105, message: 'Key already exists' } },
       ],
       'discovery: found duplicate id',
     ],
-    ['a registration that got lost', [size('2'), members(), HANG_UP], 'EOF'],
+    ['a lost registration', [size('2'), members(), HANG_UP], 'EOF'],
     [
       'the same name twice',
       [
@@ -168,7 +172,7 @@ describe('joining', () => {
       'discovery: found duplicate name',
     ],
     [
-      'a value that is no cluster',
+      'an invalid cluster string',
       [
         ...[size('1'), members(), event('create', own), event('create', own)],
         ...[size('1'), members(node(ID, 10, 'a=nonsense'))],

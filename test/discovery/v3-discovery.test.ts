@@ -183,9 +183,9 @@ test('a closed watch restarts from the current registrations', async () => {
 test.each([
   ['no size', undefined, [], 'discovery: size key not found'],
   ['a size of 0', '0', [], 'discovery: size key is bad'],
-  ['a URL that is none', '1', [member('own', 1, 'own=x')], 'discovery: invalid peer URL'],
+  ['an invalid URL', '1', [member('own', 1, 'own=x')], 'discovery: invalid peer URL'],
   [
-    'one name twice',
+    'a duplicate name',
     '2',
     [own, member('b', 6, 'own=http://127.0.0.1:9')],
     'discovery: found duplicate name',
