@@ -1,5 +1,5 @@
-// Goal: what the image says to etcd gives way to whatever its user says, in each form, and other programs run as they are.
-// Method: the entrypoint with an `etcd` that prints its arguments and variables.
+// Goal: user settings in any form override the image's defaults, and other programs run unchanged.
+// Method: run the entrypoint with a fake `etcd` that prints its arguments and environment.
 import { spawnSync } from 'node:child_process'
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -39,11 +39,11 @@ test.each([
   [['--name', 'one'], '--name one'],
   [['etcd', '--name=one'], '--name=one'],
   [['gateway', 'start'], 'gateway start'],
-])('%j starts etcd where others can reach it', (words, shown) => {
+])('%j starts etcd with externally reachable defaults', (words, shown) => {
   expect(run(words)).toEqual({ words: shown, variables: DEFAULTS, stderr: '' })
 })
 
-test('runs other programs as they are', () => {
+test('runs other programs unchanged', () => {
   expect(run(['echo', 'hello', 'etcd'])).toEqual({ words: 'hello etcd', variables: {}, stderr: '' })
 })
 
@@ -51,7 +51,7 @@ test.each([
   ['a flag', ['--listen-client-urls', 'http://0.0.0.0:4001'], {}],
   ['a flag in one word', ['-listen-client-urls=http://0.0.0.0:4001'], {}],
   ['a variable', [], { ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:4001' }],
-])('%s takes the place of one default, and the others follow', (_, words, variables) => {
+])('%s overrides one default, and the others adapt to it', (_, words, variables) => {
   const found = run(words, variables).variables
   const { ETCD_LISTEN_CLIENT_URLS: listen = '', ...rest } = found
   expect(['', 'http://0.0.0.0:4001']).toContain(listen)
@@ -61,7 +61,7 @@ test.each([
   })
 })
 
-test('listens with TLS where there is a certificate, and to members that are to find it', () => {
+test('listens with TLS if there is a certificate, and on a reachable peer URL if one is advertised', () => {
   const words = ['--cert-file', 'a.pem', '--auto-tls', '--peer-auto-tls']
   const peers = { ETCD_INITIAL_ADVERTISE_PEER_URLS: 'https://one:2380' }
   expect(run(words, peers).variables).toEqual({
@@ -73,11 +73,11 @@ test('listens with TLS where there is a certificate, and to members that are to 
   })
 })
 
-test('a file of settings says everything', () => {
+test('a configuration file disables all defaults', () => {
   expect(run(['--config-file', 'etcd.yml']).variables).toEqual({})
 })
 
-test('the image names the version that is in it', () => {
+test("the Dockerfile has the package's version", () => {
   const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
   const dockerfile = readFileSync(join(ROOT, 'examples', 'Dockerfile'), 'utf8')
   expect(dockerfile).toContain(`image.version="${version}"`)
