@@ -60,8 +60,8 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'updating a directory', 
   })
 
   test.each([
-    ['beside etcd 3.4', ['ours', 'etcd'], '3.4.0'],
-    ['among members of ours', ['ours', 'ours'], `${API_VERSION}.0`],
+    ['with an etcd 3.4 member', ['ours', 'etcd'], '3.4.0'],
+    ['with only our members', ['ours', 'ours'], `${API_VERSION}.0`],
   ] as const)('works %s', async (_name, kinds, version) => {
     const members = await start(kinds, version)
     for (const member of members) {
