@@ -147,7 +147,7 @@ describe('rejected requests', () => {
       'invalid gRPC request content-type: "text/plain"',
     ],
     [
-      'a content-type that only begins so',
+      'a content-type that only has the gRPC prefix',
       call('Unary', 'content-type', 'application/grpcx'),
       '415',
       '3',
@@ -219,8 +219,8 @@ describe('rejected requests', () => {
       '13',
       'cardinality violation: received no request message from non-client-streaming RPC',
     ],
-    ['a prefix that is cut off', [send(Uint8Array.of(0, 0))], '13', 'unexpected EOF'],
-    ['a message that is cut off', [send(message(hello, 0, 100))], '13', 'unexpected EOF'],
+    ['a truncated prefix', [send(Uint8Array.of(0, 0))], '13', 'unexpected EOF'],
+    ['a truncated message', [send(message(hello, 0, 100))], '13', 'unexpected EOF'],
     [
       'a message over the limit',
       [send(message(hello, 0, 5_000_000))],
@@ -234,7 +234,7 @@ describe('rejected requests', () => {
       'grpc: received message larger than max (4294967295 vs. 4194304)',
     ],
     [
-      'a compressed message without saying so',
+      'a compressed message without grpc-encoding',
       [send(message(hello, 1))],
       '13',
       'grpc: compressed flag set with identity or empty encoding',
@@ -246,7 +246,7 @@ describe('rejected requests', () => {
       'grpc: received unexpected payload format 7',
     ],
     [
-      'bytes that are no message',
+      'an undecodable message',
       [send(message(Uint8Array.of(0x0a, 0x7f)))],
       '13',
       'grpc: error unmarshalling request: unexpected EOF',

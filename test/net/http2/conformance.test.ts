@@ -359,7 +359,7 @@ describe('valid input', () => {
     ['4.1 unknown flags are ignored', () => [frame(FRAME.HEADERS, 0xd0 | END, 1, request())]],
     ['5.5 unknown frames are ignored', () => [frame(0x42, 0xff, 0, 'abcd'), headers(1)]],
     [
-      '6.1 padding is no body',
+      '6.1 padding does not count as body',
       () => [
         headers(1, OPEN, request('/', 'content-length', '1')),
         frame(FRAME.DATA, 1 | FLAG.PADDED, 1, '0261ffff'),
@@ -403,7 +403,7 @@ describe('valid input', () => {
     ],
     ['8.2.2 te: trailers', () => [headers(1, END, request('/', 'te', 'trailers'))]],
     ['8.5 CONNECT', () => [headers(1, END, block(':method', 'CONNECT', ':authority', 'a:1'))]],
-    ['5.1 stream ids may be left out', () => [headers(77), headers(99), headers(101)]],
+    ['5.1 stream ids may be skipped', () => [headers(77), headers(99), headers(101)]],
   ])('%s', async (_rule, bytes) => {
     const client = RawClient.open(server.port)
     client.send(...bytes())

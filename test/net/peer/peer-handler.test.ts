@@ -117,7 +117,7 @@ describe('streams', () => {
     ['an id that is not hex', '/raft/stream/message/xyz', {}, 404, 'invalid from\n'],
     ['no id', '/raft/stream/message/', {}, 404, 'invalid from\n'],
     ['a removed member', '/raft/stream/message/9', {}, 410, 'removed member\n'],
-    ['a stranger', '/raft/stream/message/77', {}, 404, 'error sender not found\n'],
+    ['an unknown member', '/raft/stream/message/77', {}, 404, 'error sender not found\n'],
     ['another target', '/raft/stream/msgapp/1', { 'X-Raft-To': '3' }, 412, 'to field mismatch\n'],
     ['no target', '/raft/stream/msgapp/1', { 'X-Raft-To': undefined }, 412, 'to field mismatch\n'],
   ])('are rejected for %s', async (_, path, headers, status, body) => {
@@ -156,9 +156,9 @@ describe('posted messages', () => {
   })
 
   test.each([
-    ['that are none', Buffer.from('0f0f', 'hex'), 400, 'error unmarshalling raft message\n'],
+    ['that are invalid', Buffer.from('0f0f', 'hex'), 400, 'error unmarshalling raft message\n'],
     [
-      'of a removed member',
+      'from a removed member',
       Message.encode(append({ from: 9, to: 2, index: 0, entries: [] })),
       403,
       '{"message":"cannot process message from removed member"}',
@@ -233,7 +233,7 @@ describe('posted snapshots', () => {
       '{"message":"cannot process message to mismatch member"}',
     ],
     [
-      'a body that we cannot take',
+      'a body that cannot be saved',
       snapshot(1, 2),
       500,
       'failed to save KV snapshot (no snapshots here)\n',

@@ -290,8 +290,8 @@ describe('a removed member', () => {
   })
 
   test.each([
-    ['of a removed member that it passes on', 9, 'cannot process message from removed member'],
-    ['to the one before at that address', 1, 'cannot process message to mismatch member'],
+    ['that it forwards for a removed member', 9, 'cannot process message from removed member'],
+    ['to the previous member at that address', 1, 'cannot process message to mismatch member'],
   ])('is not assumed when a message %s gets 403', async (_, from, body) => {
     const server = createHttpServer((request, response) => {
       request.resume()

@@ -241,17 +241,17 @@ test.each([
   ['a frame that is too large', frame(FRAME.DATA, 0, 1, Buffer.alloc(16_385))],
   ['a push', frame(FRAME.PUSH_PROMISE, FLAG.END_HEADERS, 1, Buffer.alloc(5))],
   ['a ping that is too short', frame(FRAME.PING, 0, 0, Buffer.alloc(4))],
-  ['a goodbye that is too short', frame(FRAME.GOAWAY, 0, 0, Buffer.alloc(4))],
+  ['a GOAWAY that is too short', frame(FRAME.GOAWAY, 0, 0, Buffer.alloc(4))],
   [
-    'a header block of endless empty parts',
+    'an endless sequence of empty CONTINUATION frames',
     Buffer.concat([
       frame(FRAME.HEADERS, 0, 1),
       ...Array<Buffer>(120_000).fill(frame(FRAME.CONTINUATION, 0, 1)),
     ]),
   ],
-  ['more padding than frame', frame(FRAME.DATA, FLAG.PADDED, 1, Buffer.of(9, 1))],
+  ['padding longer than the frame', frame(FRAME.DATA, FLAG.PADDED, 1, Buffer.of(9, 1))],
   ['a window beyond its maximum', frame(FRAME.WINDOW_UPDATE, 0, 0, Buffer.from('7fffffff', 'hex'))],
-  ['an end of fields without a beginning', frame(FRAME.CONTINUATION, FLAG.END_HEADERS, 1)],
+  ['a CONTINUATION without HEADERS', frame(FRAME.CONTINUATION, FLAG.END_HEADERS, 1)],
 ])('%s ends the connection', async (_, bad) => {
   const session = await serveFrames(bad)
   expect((await ask(session).answer).ending).toBe('lost')

@@ -452,7 +452,7 @@ describe('failures', () => {
   test.each<readonly [string, OutgoingHttpHeaders]>([
     ['CONNECT', { ':method': 'CONNECT', ':authority': 'a:1' }],
     ['a method that HTTP/1.1 does not know', { ':method': 'FROB', ':path': '/hello' }],
-    ['a path with a blank', { ':path': '/hello HTTP/1.1\tX: y' }],
+    ['a path with a space', { ':path': '/hello HTTP/1.1\tX: y' }],
   ])('%s gets 400', async (_what, headers) => {
     dial()
     expect((await ask(headers)).headers[':status']).toBe(400)

@@ -85,12 +85,18 @@ describe('discovery', () => {
 
   test.each([
     ['without a cluster id', text(200, '[]')],
-    ['that are no JSON', text(200, '[{', { 'X-Etcd-Cluster-ID': '1' })],
-    ['of one that just started', text(200, '[]', { 'X-Etcd-Cluster-ID': '1' })],
-    ['that are no list', text(200, '{}', { 'X-Etcd-Cluster-ID': '1' })],
-    ['with a failure', text(404, 'x', { 'X-Etcd-Cluster-ID': '1' })],
-    ['that never end', (response: ServerResponse) => void response.writeHead(200).flushHeaders()],
-    ['that are endless', text(200, `[${' '.repeat(2 << 20)}]`, { 'X-Etcd-Cluster-ID': '1' })],
+    ['in invalid JSON', text(200, '[{', { 'X-Etcd-Cluster-ID': '1' })],
+    ['from a member that just started', text(200, '[]', { 'X-Etcd-Cluster-ID': '1' })],
+    ['that are not a list', text(200, '{}', { 'X-Etcd-Cluster-ID': '1' })],
+    ['with an error status', text(404, 'x', { 'X-Etcd-Cluster-ID': '1' })],
+    [
+      'in a response that never ends',
+      (response: ServerResponse) => void response.writeHead(200).flushHeaders(),
+    ],
+    [
+      'in an oversized response',
+      text(200, `[${' '.repeat(2 << 20)}]`, { 'X-Etcd-Cluster-ID': '1' }),
+    ],
   ])('rejects members %s', async (_, answer) => {
     respond = answer
     const failures: UrlFailure[] = []

@@ -153,15 +153,15 @@ describe('the append stream', () => {
 
   test.each([
     ['an unknown kind', '07'],
-    ['an entry that is none', '01 0000000000000001 0000000000000001 07 0000000000000000'],
+    ['an invalid entry', '01 0000000000000001 0000000000000001 07 0000000000000000'],
     [
-      'an entry cut short by its length',
+      'an entry truncated by its length',
       '01 0000000000000001 0000000000000001 10 0000000000000000',
     ],
-    ['a message that is none', '02 0000000000000002 0f0f'],
+    ['an invalid message', '02 0000000000000002 0f0f'],
     ['a message beyond the limit', '02 0000000020000001'],
     ['an entry beyond the limit', '01 0000000000000001 0000000020000001'],
-    ['a count beyond all numbers', '01 ffffffffffffffff'],
+    ['an out-of-range count', '01 ffffffffffffffff'],
   ])('rejects %s', (_, text) => {
     expect(() => decoded('append', [bytesOf(text)])).toThrow(StreamFormatError)
   })

@@ -84,14 +84,14 @@ describe('a response', () => {
   const head = 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n'
   test.each([
     ['another protocol', 'SSH-2.0-OpenSSH\r\n\r\n'],
-    ['a head without end', `HTTP/1.1 200 OK\r\nX: ${'x'.repeat(20_000)}`],
+    ['an unterminated header', `HTTP/1.1 200 OK\r\nX: ${'x'.repeat(20_000)}`],
     ['a bad length', 'HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n'],
     ['a chunk without size', `${head}\r\n`],
-    ['a chunk size that is no number', `${head}xyz\r\n`],
-    ['a chunk size beyond all numbers', `${head}fffffffffffffffff\r\n`],
+    ['a non-numeric chunk size', `${head}xyz\r\n`],
+    ['an out-of-range chunk size', `${head}fffffffffffffffff\r\n`],
     ['a chunk longer than its size', `${head}1\r\nab\r\n`],
-    ['an extension without end', `${head}1;${'x'.repeat(2000)}`],
-    ['a trailer line without end', `${head}0\r\n${'x'.repeat(2000)}`],
+    ['an unterminated extension', `${head}1;${'x'.repeat(2000)}`],
+    ['an unterminated trailer line', `${head}0\r\n${'x'.repeat(2000)}`],
   ])('is rejected when it is %s', (_, text) => {
     expect(() => parse([bytes(text)])).toThrow(StreamFormatError)
   })
