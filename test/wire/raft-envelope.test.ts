@@ -247,9 +247,9 @@ describe('openEntry', () => {
 
   test.each([
     ['ID as bytes', '0a0161'],
-    ['a header that is a number, then a cut field', 'a0060108'],
+    ['a numeric header, then a truncated field', 'a0060108'],
     ['an operation that is a number', '2001'],
-    ['a v2 request that is a number, then a cut field', '100108'],
+    ['a numeric v2 request, then a truncated field', '100108'],
   ])('rejects data that is neither an envelope nor a v2 request: %s', (_what, text) => {
     expect(() => openEntry(hex(text))).toThrow(WireError)
   })

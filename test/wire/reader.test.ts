@@ -42,12 +42,12 @@ describe('strictness', () => {
     ['a field number above 2^29 - 1', '88 80 80 80 10 00', 'illegal tag'],
     ['a varint of eleven bytes', '18 ff ff ff ff ff ff ff ff ff ff 01', 'integer overflow'],
     ['a length beyond the end', '0a 05 61', 'unexpected EOF'],
-    ['one in the middle of the message', '18 01 0a 04 61', 'unexpected EOF'],
+    ['an excessive length in the middle of the message', '18 01 0a 04 61', 'unexpected EOF'],
     ['a length beyond 2^32', '0a 81 80 80 80 10 61', 'unexpected EOF'],
-    ['a fixed64 that is cut', '79 00 00', 'unexpected EOF'],
-    ['a fixed32 that is cut', '7d 00', 'unexpected EOF'],
-    ['a group that does not end', '7b 08 01', 'unexpected EOF'],
-    ['groups in groups without end', '7b'.repeat(100), 'nested too deeply'],
+    ['a truncated fixed64', '79 00 00', 'unexpected EOF'],
+    ['a truncated fixed32', '7d 00', 'unexpected EOF'],
+    ['an unterminated group', '7b 08 01', 'unexpected EOF'],
+    ['endlessly nested groups', '7b'.repeat(100), 'nested too deeply'],
   ])('rejects %s', (_what, text, reason) => {
     expect(() => PutRequest.decode(hex(text))).toThrow(WireError)
     expect(() => PutRequest.decode(hex(text))).toThrow(reason)

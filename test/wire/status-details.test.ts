@@ -23,7 +23,7 @@ test.each([
   ['no time', detail('google.rpc.RetryInfo', Buffer.alloc(0)), 0],
   ['other details', other, undefined],
   ['no details', Buffer.alloc(0), undefined],
-  ['what is no status', Buffer.from('ff', 'hex'), undefined],
+  ['an invalid status', Buffer.from('ff', 'hex'), undefined],
 ])('%s', (_, status, delayMs) => {
   expect(retryDelayMs(status)).toBe(delayMs)
 })
