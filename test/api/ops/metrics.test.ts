@@ -13,7 +13,7 @@ const recorded = readFileSync(
 /** Gone in 3.5. */
 const LEFT_OUT = /^etcd_debugging_mvcc_(db_total_size_in_bytes|delete_total|put_total|txn_total)$/
 
-/** Vectors, which show no line before their first use, and what 3.5 added. */
+/** Labelled metrics, which have no sample before their first use, and those that 3.5 added. */
 const NOT_IN_RECORD: Readonly<Record<string, string>> = {
   etcd_server_learner_promote_failures: 'counter',
   etcd_server_client_requests_total: 'counter',
