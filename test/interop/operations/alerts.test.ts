@@ -14,10 +14,10 @@ import { until } from '../support/until.js'
 const MINUTES = 60
 type Page = ReadonlyMap<string, number>
 
-/** What the alerts look at. Calls that never were would only take time. */
+/** The series that the alerts use. Series of unused methods would only slow the test. */
 const WANTED =
   /^(etcd_(server_|network_peer_|disk_(.*bucket|space_low)|mvcc_db_)|grpc_server_handled_total.* [1-9])/
-/** How quick this machine is decides these. */
+/** These alerts depend on the speed of the machine. */
 const OF_THE_MACHINE = ['EtcdDiskSlow', 'EtcdPeersSlow']
 
 async function pageOf({ clientUrl }: MemberProcess): Promise<Page> {
@@ -42,7 +42,7 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl', 'promtool'], 'alerts', () => {
     cluster = undefined
   })
 
-  /** The alerts that fire after an hour of what happens to the cluster during `work`. */
+  /** The alerts that fire if the activity during `work` continues for an hour. */
   async function firing(
     of: Cluster,
     expected: readonly string[],
@@ -121,7 +121,7 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl', 'promtool'], 'alerts', () => {
       lost.push('EtcdMemberUnhealthy')
     }
     const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 3000))
-    // Whether one that cannot be elected sends anything is a matter of taste.
+    // Whether a member that cannot be elected sends any messages is unspecified.
     const ignored = [...OF_THE_MACHINE, 'EtcdPeerUnreachable']
     expect(await firing(of, lost, pause, ignored)).toMatch(/SUCCESS/)
   })
@@ -132,7 +132,7 @@ describeWith(['promtool'], 'backup alerts', () => {
     const folder = temporaryFolder('alerts-backups')
     try {
       copyFileSync(join(ROOT, 'examples/prometheus-alerts.yml'), join(folder, 'alerts.yml'))
-      // Three days of a value every four minutes, looked at every half an hour.
+      // Three days of samples every four minutes, evaluated every half hour.
       const count = (3 * 24 * 60) / 4
       const one = (name: string, values: string, labels = '') => ({
         series: `etcd_server_backup${name}{job="etcd",instance="a"${labels}}`,
