@@ -33,7 +33,7 @@ function encoded(encoder: FrameEncoder, messages: readonly (Message | 'heartbeat
   return out
 }
 
-/** What a decoder makes of pieces: messages as hex, link heartbeats as 'heartbeat'. */
+/** Decodes these chunks: messages as hex, and link heartbeats as 'heartbeat'. */
 function decoded(kind: 'append' | 'message', pieces: readonly Uint8Array[]): string[] {
   const seen: string[] = []
   const sink = {
@@ -46,7 +46,7 @@ function decoded(kind: 'append' | 'message', pieces: readonly Uint8Array[]): str
       ? new AppendFrameDecoder({ remoteId: id(1), localId: id(2) }, sink)
       : new MessageFrameDecoder(sink)
   for (const piece of pieces) {
-    // The transport's buffers are reused: what is delivered must not look into them.
+    // The transport reuses its buffers, so delivered messages must not reference them.
     const lent = Uint8Array.from(piece)
     decoder.feed(lent)
     lent.fill(0xee)
