@@ -96,7 +96,7 @@ const OF_OTHER_PROGRAMS = new Set([
   // apt-get, and the runner of etcd's end-to-end suite
   ...['no-install-recommends', 'run', 'server', 'ctl'],
   // useradd, systemctl
-  ...['system', 'home-dir', 'shell', 'now'],
+  ...['system', 'home-dir', 'shell', 'now', 'no-block'],
   // etcdctl
   ...['print-value-only', 'insecure-skip-tls-verify', 'path', 'read', 'readwrite', 'roles'],
 ])

@@ -5,28 +5,46 @@
  * A page takes part if it has the line `<!-- run -->`, or `<!-- run with: COMMAND -->` to start a
  * member on the default ports first. Each page runs in one shell and an empty directory. Blocks
  * marked `sh` run; blocks marked `sh example` do not. A `text` block right after a block is the
- * expected end of its output. Needs git, the npm registry, /usr/bin/etcd, curl and openssl.
+ * expected end of its output.
+ *
+ * A page with the line `<!-- run on hosts -->` is a runbook (docs/runbook.mjs), and starts from the
+ * cluster that docs/operate/production.md sets up.
+ *
+ * Needs git, the npm registry, /usr/bin/etcd, curl and openssl; for runbooks, also root and iproute2.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseCommandLine } from '../lib/command-line.mjs'
+import { runRunbook } from './docs/runbook.mjs'
 
 const root = resolve(import.meta.dirname, '../..')
 const LIMIT_MS = 240_000
 /** Lines printed from each log of a failed session. They show why a member did not respond. */
 const LOG_LINES = 15
 
+const readPage = (page) => readFileSync(join(root, page), 'utf8')
+
 const MARKER = /^<!-- run(?: with: (.+))? -->$/m
 const manual = readdirSync(join(root, 'docs'), { recursive: true })
   .filter((name) => name.endsWith('.md'))
   .map((name) => `docs/${name}`)
 const SESSIONS = ['README.md', ...manual.sort()].flatMap((page) => {
-  const marker = MARKER.exec(readFileSync(join(root, page), 'utf8'))
+  const marker = MARKER.exec(readPage(page))
   return marker === null ? [] : [{ page, server: marker[1] }]
 })
+const RUNBOOKS = manual.filter((page) => /^<!-- run on hosts -->$/m.test(readPage(page)))
+const PRODUCTION = 'docs/operate/production.md'
 /** The README's block that installs, starts the server and runs the tests. It is skipped. */
 const SET_UP = /^npm ci /
 /** The environment that docs/operate/install.md sets up once for all pages. */
@@ -35,7 +53,7 @@ const UNTIL_SERVED = 'until curl -sf http://localhost:2379/health > health.log; 
 
 /** The runnable blocks of a page, each with the expected end of its output. */
 function blocksOf(page) {
-  const fences = [...readFileSync(join(root, page), 'utf8').matchAll(/^```(.*)\n([\s\S]*?)^```$/gm)]
+  const fences = [...readPage(page).matchAll(/^```(.*)\n([\s\S]*?)^```$/gm)]
   return fences.flatMap(([, kind, code], at) => {
     if (kind !== 'sh' || SET_UP.test(code)) return []
     const [, nextKind, expected] = fences[at + 1] ?? []
@@ -112,29 +130,49 @@ const { pages: wanted = [], local } = parseCommandLine({
   },
   positionals: {
     pages: {
-      choices: SESSIONS.map(({ page }) => page),
+      choices: [...SESSIONS.map(({ page }) => page), ...RUNBOOKS],
       describe: 'pages to run; all by default',
     },
   },
 })
-const folder = mkdtempSync(join(tmpdir(), 'etcd-docs-'))
+const isWanted = (page) => wanted.length === 0 || wanted.includes(page)
 const failures = []
-try {
-  if (local) linkCheckout(folder)
-  else buildCleanClone(folder)
+
+function report(page, found) {
+  process.stdout.write(`${page}: ${found.length === 0 ? 'as written' : 'FAILED'}\n`)
+  failures.push(...found)
+}
+
+async function runSessions(folder) {
   const built = new Set(readdirSync(folder))
-  const runInCleanClone = (session) => {
+  for (const session of SESSIONS.filter(({ page }) => isWanted(page))) {
     for (const name of readdirSync(folder)) {
       if (!built.has(name)) rmSync(join(folder, name), { recursive: true, force: true })
     }
-    return run(session, folder)
+    report(session.page, await run(session, folder))
   }
-  for (const session of SESSIONS) {
-    if (wanted.length > 0 && !wanted.includes(session.page)) continue
-    const found = await runInCleanClone(session)
-    process.stdout.write(`${session.page}: ${found.length === 0 ? 'as written' : 'FAILED'}\n`)
-    failures.push(...found)
+}
+
+async function runRunbooks(checkout) {
+  for (const page of RUNBOOKS.filter(isWanted)) {
+    const text = [...new Set([PRODUCTION, page])].map(readPage).join('')
+    const found = process.getuid() === 0 ? await runRunbook(text, checkout) : ['needs root']
+    report(
+      page,
+      found.map((failure) => `${page}: ${failure}`),
+    )
   }
+}
+
+// The service user of the runbooks must be able to read the clone.
+process.umask(0o022)
+const folder = mkdtempSync(join(tmpdir(), 'etcd-docs-'))
+chmodSync(folder, 0o755)
+try {
+  if (local) linkCheckout(folder)
+  else buildCleanClone(folder)
+  // Runbooks have their own network, and mostly wait, so they run alongside the other pages.
+  await Promise.all([runSessions(folder), runRunbooks(local ? root : folder)])
 } finally {
   rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 500 })
 }
