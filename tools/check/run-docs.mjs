@@ -153,8 +153,9 @@ async function runSessions(folder) {
   }
 }
 
-async function runRunbooks(checkout) {
-  for (const page of RUNBOOKS.filter(isWanted)) {
+/** Runs pages from a queue, which other calls share, until it is empty. */
+async function runRunbooks(queue, checkout) {
+  for (let page = queue.shift(); page !== undefined; page = queue.shift()) {
     const text = [...new Set([PRODUCTION, page])].map(readPage).join('')
     const found = process.getuid() === 0 ? await runRunbook(text, checkout) : ['needs root']
     report(
@@ -171,8 +172,13 @@ chmodSync(folder, 0o755)
 try {
   if (local) linkCheckout(folder)
   else buildCleanClone(folder)
-  // Runbooks have their own network, and mostly wait, so they run alongside the other pages.
-  await Promise.all([runSessions(folder), runRunbooks(local ? root : folder)])
+  // Every runbook starts with the setup, so that page runs by itself only on request.
+  const queue = RUNBOOKS.filter((page) =>
+    page === PRODUCTION ? wanted.includes(page) : isWanted(page),
+  )
+  const drain = () => runRunbooks(queue, local ? root : folder)
+  // Runbooks have their own network, and mostly wait, so three pages run at a time.
+  await Promise.all([runSessions(folder).then(drain), drain(), drain()])
 } finally {
   rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 500 })
 }

@@ -7,6 +7,7 @@
  * - A block marked `sh retry` is repeated until it succeeds, as a reader would repeat a check.
  * - Each line of a `text` block right after it must be in the output. `…` matches any text.
  * - `<!-- On m3: COMMAND -->` runs a command that the reader does not see, such as a failure.
+ *   `<!-- On m3, retry: COMMAND -->` repeats it.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -30,8 +31,9 @@ function stepsOf(page) {
     const where = hiddenOn ?? comment
     const hosts = /On each member/.test(where) ? MEMBERS : where.match(/\b(m[123]|admin)\b/g)
     if (hosts === null) throw new Error(`the first line of a block names no host: ${where}`)
+    const isRetried = retry !== undefined || where.endsWith(', retry')
     const expected = printed?.trimEnd().split('\n') ?? []
-    return hosts.map((host) => ({ host, code: hidden ?? code, retry: !!retry, expected }))
+    return hosts.map((host) => ({ host, code: hidden ?? code, retry: isRetried, expected }))
   })
 }
 
