@@ -126,10 +126,10 @@ export interface EtcdSettings {
    */
   readonly initialClusterToken?: string | undefined
   /**
-   * URLs of a running cluster to join automatically, or to rejoin after data loss. Ignored
-   * if the data directory has data. With --initial-cluster, the members listed there
-   * bootstrap the cluster if none exists and none of them has data, unless
-   * the value of --initial-cluster-state is 'existing'.
+   * URLs of a running cluster to join automatically, or to rejoin after data loss. A member
+   * that has data starts normally; if it was removed, it sets its data aside and rejoins.
+   * With --initial-cluster, the members listed there bootstrap the cluster if none exists
+   * and none of them has data, unless --initial-cluster-state is 'existing'.
    */
   readonly join?: readonly string[] | undefined
   /** Token from 'etcdctl member invite', for --join when authentication is enabled. */

@@ -38,10 +38,10 @@ export const clusteringFlags = [
     kind: 'list',
     own: '0.3.0',
     help:
-      'URLs of a running cluster to join automatically, or to rejoin after data loss. Ignored\n' +
-      'if the data directory has data. With --initial-cluster, the members listed there\n' +
-      'bootstrap the cluster if none exists and none of them has data, unless\n' +
-      "the value of --initial-cluster-state is 'existing'.",
+      'URLs of a running cluster to join automatically, or to rejoin after data loss. A member\n' +
+      'that has data starts normally; if it was removed, it sets its data aside and rejoins.\n' +
+      'With --initial-cluster, the members listed there bootstrap the cluster if none exists\n' +
+      "and none of them has data, unless --initial-cluster-state is 'existing'.",
   },
   {
     name: 'join-token',
