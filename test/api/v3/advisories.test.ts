@@ -1,5 +1,5 @@
 // Goal: the attacks in etcd's published advisories fail here. Method: one test for each advisory
-// about permissions, on an in-memory member. docs/operate/security.md lists all advisories and
+// about permissions, on an in-memory member. docs/reference/advisories.md lists all of them and
 // their tests.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { CalledMethod } from '../../../src/net/grpc/memory-channel.js'

@@ -1,6 +1,6 @@
 // Goal: the same clients are accepted as by etcd 3.5, except for intended differences. Method: try
 // every kind of certificate, host, user and path on each port of both programs. The observed
-// differences must be exactly those that docs/operate/security.md explains.
+// differences must be exactly those that docs/reference/compatibility.md explains.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -14,7 +14,7 @@ import { inviteVisitors, type Visitors } from '../support/scenarios/tls-clients.
 import { until, untilReady } from '../support/until.js'
 
 const KINDS = ['etcd-3.5', 'ours'] as const
-/** The intended differences, and their reasons in docs/operate/security.md. */
+/** The intended differences, and their reasons in docs/reference/compatibility.md. */
 const MEANT: readonly Readonly<{ what: RegExp; reason: string }>[] = [
   {
     what: /: cipher ECDHE-ECDSA-AES(128|256)-SHA: etcd 200, here refused$/,
@@ -214,7 +214,7 @@ describeWith(['daemon', 'etcd-3.5'], 'TLS client verification', () => {
     return given
   }
 
-  test('matches etcd 3.5, except as documented in docs/operate/security.md', async () => {
+  test('matches etcd 3.5, except as documented in docs/reference/compatibility.md', async () => {
     const all = cases()
     expect(all.length).toBeGreaterThan(200)
     const [theirs, ours] = [await answers('etcd-3.5', all), await answers('ours', all)]
@@ -224,7 +224,7 @@ describeWith(['daemon', 'etcd-3.5'], 'TLS client verification', () => {
         : [`${setting}, ${side}: ${name}: etcd ${theirs[at]}, here ${ours[at]}`],
     )
     expect(differences.filter((one) => !MEANT.some(({ what }) => what.test(one)))).toEqual([])
-    const page = readFileSync(join(ROOT, 'docs/operate/security.md'), 'utf8')
+    const page = readFileSync(join(ROOT, 'docs/reference/compatibility.md'), 'utf8')
     for (const { what, reason } of MEANT) {
       expect(differences.some((one) => what.test(one)) ? [] : [what, ...differences]).toEqual([])
       expect(page).toContain(reason)
