@@ -99,6 +99,8 @@ const OF_OTHER_PROGRAMS = new Set([
   ...['system', 'home-dir', 'shell', 'now', 'no-block'],
   // etcdctl
   ...['print-value-only', 'insecure-skip-tls-verify', 'path', 'read', 'readwrite', 'roles'],
+  // examples/Dockerfile
+  ...['unpacked', 'out', 'packages', 'uid', 'create-home'],
 ])
 
 /** Whole flags: `--name`, not part of a word and not the `--` that ends npm's own. */
