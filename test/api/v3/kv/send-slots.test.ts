@@ -1,5 +1,5 @@
-// Goal: only so many large responses are sent at once, no client takes all slots, and none waits forever behind stalled
-// clients. Method: the slots alone, with a fake clock.
+// Goal: the number of large responses sent at once is limited, no client takes all slots, and none
+// waits forever because of stalled clients. Method: the slots alone, with a fake clock.
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { SendSlots, STALL_MS } from '../../../../src/api/v3/kv/send-slots.js'
 
