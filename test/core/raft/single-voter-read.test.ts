@@ -6,7 +6,7 @@ import { RawNode } from '../../../src/core/raft/raw-node.js'
 // Goal: a single-member cluster acknowledges an entry before its commit index is on disk. After a
 // power loss, it must not serve a linearizable read from before that entry. Found by the simulator
 // (seed 70).
-test('a single voter answers reads only once an entry of its new term is committed', () => {
+test('a single voter serves reads only once an entry of its new term is committed', () => {
   const id = memberId(1n)
   const storage = new MemoryStorage()
   const confState = { voters: [id], learners: [], votersOutgoing: [], learnersNext: [] }
