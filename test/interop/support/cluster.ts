@@ -329,7 +329,7 @@ export class Cluster {
       .join('\n')
   }
 
-  /** Kills every member and removes the folder. */
+  /** Kills every member and removes the directory. */
   async destroy(): Promise<void> {
     await Promise.all(this.members.map((member) => member.kill()))
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 50 })

@@ -92,7 +92,7 @@ export interface Ending {
 export interface MemberOptions {
   readonly kind: MemberKind
   readonly name: string
-  /** Folder of this member; its data goes to `data` inside and its output to `log`. */
+  /** This member's directory, with its data in `data` and its output in `log`. */
   readonly folder: string
   readonly clientUrl: string
   readonly peerUrl: string

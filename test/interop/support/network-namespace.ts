@@ -4,7 +4,10 @@ import { connect, createServer, type Server } from 'node:net'
 import { join } from 'node:path'
 import { ROOT, spawnLogged } from './member-process.js'
 
-/** Socket files live in this process's working folder: their whole path must stay below 108 bytes. */
+/**
+ * Socket files are in this process's working directory, because their path must stay below 108
+ * bytes.
+ */
 const HOLDER = join(ROOT, 'test/interop/support/namespace-holder.mjs')
 
 function outerEnd(file: string, port: number): Promise<Server> {

@@ -16,7 +16,7 @@ export interface Step {
   readonly lines?: number
   /** Retries until the response has this status, for time-dependent effects. */
   readonly until?: number
-  /** How often the request is sent in a row; the last answer counts. */
+  /** How often the request is sent in a row. The last response counts. */
   readonly times?: number
 }
 
