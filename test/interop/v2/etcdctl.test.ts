@@ -19,7 +19,7 @@ interface Command {
   readonly stdin?: string
   /** Commands to run once this one is waiting at the server. */
   readonly during?: readonly (readonly string[])[]
-  /** For commands that do not end: ended after so many lines. */
+  /** For commands that do not exit: the number of lines after which they are killed. */
   readonly lines?: number
   /** The client runs a program for each event concurrently, so lines come in any order. */
   readonly isUnordered?: boolean
