@@ -101,7 +101,7 @@ const PING = called('Ping')
 
 const INTERNAL_ERROR = { status: 13, message: 'internal error' }
 const BLOB = new Uint8Array(64 << 10)
-/** So many blobs exceed all flow-control windows and queues between a client and a handler. */
+/** Enough blobs to exceed all flow-control windows and queues between a client and a handler. */
 const BLOB_COUNT = 400
 const UNENCODABLE = {
   get text(): string {
