@@ -1,4 +1,5 @@
-// Goal: a v2 proxy finds its cluster again after a restart. Method: the file in a temporary folder, on the real disk.
+// Goal: a v2 proxy finds its cluster again after a restart. Method: the file in a temporary
+// directory, on the real disk.
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
