@@ -91,6 +91,8 @@ const OF_OTHER_PROGRAMS = new Set([
     'build-arg',
     'timeout',
   ],
+  // age
+  'decrypt',
   // kubeadm, ctr, docker build
   ...['config', 'control-plane', 'mount', 'target'],
   // apt-get, and the runner of etcd's end-to-end suite

@@ -7,12 +7,11 @@ export interface BackupTarget {
   readonly displayName: string
   /** Lists file names, including those that other programs wrote. */
   list(signal?: AbortSignal): Promise<readonly string[]>
-  /**
-   * Writes a file followed by its SHA-256, and verifies it by reading it back. The file appears
-   * atomically. Returns the number of bytes written, excluding the checksum.
-   */
-  write(name: string, next: NextChunk, signal: AbortSignal): Promise<number>
-  /** Reads the stored file, including the checksum. */
+  /** The size of each listed file, bytes. */
+  sizes(): Promise<ReadonlyMap<string, number>>
+  /** Writes a file atomically, verifies it by reading it back, and returns its size in bytes. */
+  write(name: string, blocks: AsyncIterable<Buffer>, signal: AbortSignal): Promise<number>
+  /** Reads the file as it is stored. */
   read(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array>
   /** Removes a file. A missing file is not an error. */
   remove(name: string): Promise<void>

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import type { LogIndex } from '../base/ids.js'
 import type { ArchivePosition } from './archive-position.js'
 import type { BackupTarget } from './backup-target.js'
+import { textFile } from './checksum.js'
 import { type BackupFiles, groupBackupFiles, startName } from './file-names.js'
 
 /** A contiguous run of archived entries, written by one incarnation of a data directory. */
@@ -96,8 +97,7 @@ async function start(chain: Chain, owner: ChainOwner, signal: AbortSignal): Prom
     await startChain(parent.chain, owner, signal)
     const { last, hasGap } = parent
     const name = startName({ member: memberId, chain: id, parent: parent.chain.id, last, hasGap })
-    const content = [Buffer.from(JSON.stringify({ seen: chainEnds(files, memberId) }))]
-    await target.write(name, async () => content.pop(), signal)
+    await target.write(name, textFile(JSON.stringify({ seen: chainEnds(files, memberId) })), signal)
   }
   chain.state = 'started'
 }

@@ -2,17 +2,17 @@ import { createHash } from 'node:crypto'
 import type { NextChunk } from './backup-target.js'
 
 /** Size of the SHA-256 that ends every backup file. */
-export const CHECKSUM_BYTES = 32
+const CHECKSUM_BYTES = 32
 /** Block size, bytes. Hashing one block takes a millisecond or two. */
 const BLOCK_BYTES = 1024 * 1024
 
 /** Yields the chunks regrouped into blocks, followed by their SHA-256. */
-export async function* withChecksum(next: NextChunk, signal: AbortSignal): AsyncGenerator<Buffer> {
+export async function* withChecksum(next: NextChunk, signal?: AbortSignal): AsyncGenerator<Buffer> {
   const hash = createHash('sha256')
   let parts: Uint8Array[] = []
   let bytes = 0
   for (;;) {
-    signal.throwIfAborted()
+    signal?.throwIfAborted()
     const part = await next()
     if (part !== undefined) {
       parts.push(part)
@@ -30,6 +30,12 @@ export async function* withChecksum(next: NextChunk, signal: AbortSignal): Async
     if (part === undefined) break
   }
   yield hash.digest()
+}
+
+/** A small file that is never compressed or encrypted. */
+export function textFile(text: string): AsyncGenerator<Buffer> {
+  const chunks = [Buffer.from(text)]
+  return withChecksum(async () => chunks.pop())
 }
 
 /** Yields the content of a file without its SHA-256. Throws at the end on a checksum mismatch. */
@@ -52,30 +58,11 @@ export async function* verifiedContent(
     throw new CorruptBackupError(name)
 }
 
-/** Reads a small file and returns its content without the SHA-256. Throws on a mismatch. */
-export async function readVerified(
-  parts: AsyncIterable<Uint8Array>,
-  name: string,
-): Promise<Buffer> {
-  const content: Buffer[] = []
-  for await (const part of verifiedContent(parts, name)) content.push(part)
-  return Buffer.concat(content)
-}
-
-/** A backup file does not match its checksum. */
+/** A backup file is truncated, or does not match its checksum. */
 export class CorruptBackupError extends Error {
   override readonly name = 'CorruptBackupError'
 
-  constructor(file: string) {
-    super(`${file} is corrupt: its content does not match its checksum`)
+  constructor(file: string, reason = 'its content does not match its checksum') {
+    super(`${file} is corrupt: ${reason}`)
   }
-}
-
-/** Reads a file to its end. Throws on a checksum mismatch. */
-export async function verifyChecksum(
-  parts: AsyncIterable<Uint8Array>,
-  name: string,
-): Promise<void> {
-  const content = verifiedContent(parts, name)
-  while ((await content.next()).done !== true);
 }

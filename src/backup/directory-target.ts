@@ -1,10 +1,10 @@
 import { createReadStream } from 'node:fs'
-import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
+import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { BackupTarget, NextChunk } from './backup-target.js'
-import { CHECKSUM_BYTES, verifyChecksum, withChecksum } from './checksum.js'
+import type { BackupTarget } from './backup-target.js'
 import { assertFreeSpace, type DataDisk } from './disk-reserve.js'
 import { parseBackupName } from './file-names.js'
+import { ReadBack } from './read-back.js'
 
 /** Size of one read, bytes. */
 const READ_BYTES = 1024 * 1024
@@ -50,36 +50,44 @@ export class DirectoryTarget implements BackupTarget {
     return readdir(this.displayName)
   }
 
-  async write(name: string, next: NextChunk, signal: AbortSignal): Promise<number> {
+  async sizes(): Promise<ReadonlyMap<string, number>> {
+    const sizes = new Map<string, number>()
+    for (const name of await this.list()) {
+      // Retention may have removed the file since it was listed.
+      const found = await stat(join(this.displayName, name)).catch(() => undefined)
+      sizes.set(name, found?.size ?? 0)
+    }
+    return sizes
+  }
+
+  async write(name: string, blocks: AsyncIterable<Buffer>, signal: AbortSignal): Promise<number> {
     await this.#prepare()
     const path = join(this.displayName, name)
     const unfinished = path + UNFINISHED
-    let bytes = -CHECKSUM_BYTES
+    const written = new ReadBack()
     try {
       const file = await open(unfinished, 'w', 0o600)
       try {
-        for await (const block of withChecksum(next, signal)) {
+        for await (const block of written.record(blocks)) {
           if (this.#dataDisk !== undefined) await assertFreeSpace(this.displayName, this.#dataDisk)
           await file.appendFile(block)
-          bytes += block.length
         }
         await file.sync()
       } finally {
         await file.close()
       }
-      // Verify what was written by reading it back.
-      await verifyChecksum(this.read(name + UNFINISHED, signal), path)
+      await written.verify(this.read(name + UNFINISHED, signal), path)
       await rename(unfinished, path)
       await syncDirectory(this.displayName)
     } catch (error) {
       await rm(unfinished, { force: true })
       throw error
     }
-    return bytes
+    return written.bytes
   }
 
-  read(name: string, signal?: AbortSignal): AsyncIterable<Buffer> {
-    return createReadStream(join(this.displayName, name), {
+  async *read(name: string, signal?: AbortSignal): AsyncGenerator<Buffer> {
+    yield* createReadStream(join(this.displayName, name), {
       highWaterMark: READ_BYTES,
       ...(signal && { signal }),
     })

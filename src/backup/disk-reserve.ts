@@ -13,6 +13,17 @@ export interface DataDisk {
   readonly reservedBytes?: number
 }
 
+/** A backup would use the space that is reserved for the member. */
+class DiskReserveError extends Error {
+  readonly code = 'ENOSPC'
+}
+
+/** Whether a write failed because a disk, a quota or an S3 server is full. */
+export function isOutOfSpace(error: unknown): boolean {
+  const { code, name } = (error ?? {}) as NodeJS.ErrnoException
+  return code === 'ENOSPC' || code === 'EDQUOT' || /QuotaExceeded|StorageFull/.test(name)
+}
+
 /**
  * Throws if `directory` is on the member's data disk and that disk is nearly full. A backup can be
  * retried, but a member exits when its disk is full.
@@ -28,7 +39,7 @@ export async function assertFreeSpace(
   const neededBytes = reservedBytes ?? Math.min(RESERVED_BYTES, blocks * bsize * RESERVED_PART)
   if (freeBytes >= neededBytes) return
   const [free, reserved] = [freeBytes, neededBytes].map((bytes) => Math.floor(bytes / MEBIBYTE))
-  throw new Error(
+  throw new DiskReserveError(
     `only ${free} MiB are free on the disk of the member's data, which needs ${reserved} itself: ` +
       'free some space, or save backups to another disk',
   )

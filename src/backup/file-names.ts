@@ -1,6 +1,7 @@
 /**
  * File names of backups. The names alone show which files belong together and which are missing, so
  * a directory listing is enough to plan a restore (docs/internals/formats/backups.md).
+ * Snapshots, positions and WAL archive files may end in `.gz`, `.age` or both.
  */
 
 /** `etcd-MEMBER-TIME.db`: a backend snapshot, in the format of `etcdctl snapshot save`. */
@@ -67,13 +68,14 @@ export type BackupName = StoreName | PositionName | LogName | StartName
 
 const TIME = '\\d{8}T\\d{6}\\.\\d{3}Z'
 const MEMBER = '[0-9a-f]+(?:\\.[0-9a-f]{8})?'
-const STORE = new RegExp(`^etcd-(${MEMBER})-(${TIME})\\.db$`)
+const ENCODING = '(?:\\.gz)?(?:\\.age)?'
+const STORE = new RegExp(`^etcd-(${MEMBER})-(${TIME})\\.db${ENCODING}$`)
 const CHAIN = '[0-9a-f]{8}'
 const CLOCK_STEP = '(?:-([fb]\\d+))?'
 const POSITION = new RegExp(
-  `^etcd-(${MEMBER})-(${TIME})-(${CHAIN})-(\\d+)-(\\d+)${CLOCK_STEP}\\.snap$`,
+  `^etcd-(${MEMBER})-(${TIME})-(${CHAIN})-(\\d+)-(\\d+)${CLOCK_STEP}\\.snap${ENCODING}$`,
 )
-const LOG = new RegExp(`^etcd-(${MEMBER})-(${CHAIN})-(\\d+)-(\\d+)${CLOCK_STEP}\\.log$`)
+const LOG = new RegExp(`^etcd-(${MEMBER})-(${CHAIN})-(\\d+)-(\\d+)${CLOCK_STEP}\\.log${ENCODING}$`)
 const START = new RegExp(`^etcd-(${MEMBER})-(${CHAIN})-(${CHAIN})-(\\d+)(-gap)?\\.start$`)
 /** Does not match a directory named after a date, which has fewer digits than a member id. */
 const NAME_PREFIX = /^etcd-([0-9a-f]{13,16}|[0-9a-f]+\.[0-9a-f]{8})(?:-([0-9a-f]{8}))?$/

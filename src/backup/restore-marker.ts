@@ -1,6 +1,7 @@
 /** A marker file among the backups that records when one of them was last restored. */
 
 import type { BackupTarget } from './backup-target.js'
+import { textFile } from './checksum.js'
 import { timeOf, timeText } from './file-names.js'
 
 const MARKER = /^restored-(\d{8}T\d{6}\.\d{3}Z)$/
@@ -18,8 +19,8 @@ export const lastRestoreMs = (names: readonly string[]): number =>
 /** Records a successful restore and removes the older markers. */
 export async function writeRestoreMarker(target: BackupTarget, nowMs: number): Promise<void> {
   const earlier = timesIn(await target.list())
-  const parts = [new TextEncoder().encode('a backup of this folder was restored\n')]
+  const content = textFile('a backup in this directory was restored\n')
   const { signal } = new AbortController()
-  await target.write(`restored-${timeText(nowMs)}`, async () => parts.pop(), signal)
+  await target.write(`restored-${timeText(nowMs)}`, content, signal)
   for (const [name] of earlier) await target.remove(name)
 }

@@ -38,7 +38,7 @@ export function expiredFiles(all: BackupFiles, options: Retention): readonly str
   const newestOf = (some: readonly StoreName[]) => byAge(some, nowMs).slice(-retention)
   const kept = new Set(newestOf(stores).map(({ timeMs }) => timeMs))
   const keptPositions = positions.filter(({ timeMs }) => kept.has(timeMs))
-  const newestOfAll = new Set(newestOf(all.stores).map(({ name }) => name))
+  const newestOfAll = new Set(newestOf(all.stores).map((one) => storeName(one.member, one.timeMs)))
   const before = all.positions.filter(
     (position) => !isOwn(position) && newestOfAll.has(storeName(position.member, position.timeMs)),
   )

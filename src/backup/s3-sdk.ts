@@ -23,13 +23,15 @@ export interface S3Client {
   ): Promise<Response>
   destroy(): void
   readonly config?: {
+    /** Rejects if AWS's settings name no region. */
+    readonly region?: () => Promise<string>
     /** The endpoint from AWS's environment variables and configuration files. */
     readonly serviceConfiguredEndpoint?: () => Promise<string | undefined>
   }
 }
 
 interface ObjectPage {
-  readonly Contents?: readonly { readonly Key?: string }[]
+  readonly Contents?: readonly { readonly Key?: string; readonly Size?: number }[]
   readonly IsTruncated?: boolean
   readonly NextContinuationToken?: string
 }

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto'
 import { homedir } from 'node:os'
 import { failureText } from '../base/failure-text.js'
-import type { BackupTarget, NextChunk } from './backup-target.js'
-import { CHECKSUM_BYTES, verifyChecksum, withChecksum } from './checksum.js'
+import type { BackupTarget } from './backup-target.js'
 import { parseBackupName } from './file-names.js'
+import { ReadBack } from './read-back.js'
 import { parseS3Location, type S3Location } from './s3-location.js'
 import { loadS3Sdk, type S3Client, type S3Sdk } from './s3-sdk.js'
 
@@ -18,15 +18,23 @@ const SOCKET_TIMEOUT_MS = 30_000
 /** How many times an interrupted download is resumed. */
 const RESUMES_MAX = 5
 
+/** The region that MinIO, Ceph and most other S3 servers expect unless they are configured. */
+const CUSTOM_ENDPOINT_REGION = 'us-east-1'
+
+/** The beginnings of the names of backup files and of restore markers. */
+const NAME_PREFIXES = ['etcd-', 'restored-']
+
 /** Opens `s3://bucket/prefix`. `member` is the member that writes to it. */
 export async function openS3Target(location: string, member?: string): Promise<BackupTarget> {
   const sdk = loadS3Sdk()
   setMissingHome()
-  const parsed = parseS3Location(location, await configuredEndpoint(sdk))
+  const endpoint = await configuredEndpoint(sdk)
+  const parsed = parseS3Location(location, endpoint)
+  const isCustom = (parsed.endpoint ?? endpoint) !== undefined
   const client = new sdk.S3Client({
     forcePathStyle: parsed.isPathStyle,
     ...(parsed.endpoint !== undefined && { endpoint: parsed.endpoint }),
-    ...(parsed.region !== undefined && { region: parsed.region }),
+    region: parsed.region ?? regionProvider(sdk, isCustom),
     // Many servers support only MD5, and each file carries its own SHA-256.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
@@ -34,6 +42,20 @@ export async function openS3Target(location: string, member?: string): Promise<B
     requestHandler: { connectionTimeout: CONNECT_TIMEOUT_MS, socketTimeout: SOCKET_TIMEOUT_MS },
   })
   return new S3Target({ sdk, client, location: parsed, member })
+}
+
+/** Resolves the region from AWS's settings at the first request, and remembers it. */
+function regionProvider(sdk: S3Sdk, hasCustomEndpoint: boolean): () => Promise<string> {
+  let region: string | undefined
+  return async () => {
+    if (region !== undefined) return region
+    const client = new sdk.S3Client({})
+    region = await client.config?.region?.().catch(() => undefined)
+    client.destroy()
+    if (hasCustomEndpoint) region ??= CUSTOM_ENDPOINT_REGION
+    if (region !== undefined) return region
+    throw new Error('the S3 region is missing: set AWS_REGION, or add ?region=NAME to the location')
+  }
 }
 
 /** The endpoint from AWS's variables and configuration file, as the SDK resolves it. */
@@ -76,36 +98,50 @@ class S3Target implements BackupTarget {
   }
 
   async list(signal?: AbortSignal): Promise<readonly string[]> {
+    return [...(await this.sizes(signal)).keys()]
+  }
+
+  async sizes(signal?: AbortSignal): Promise<ReadonlyMap<string, number>> {
+    const sizes = new Map<string, number>()
+    for (const prefix of NAME_PREFIXES) await this.#listInto(sizes, prefix, signal)
+    return sizes
+  }
+
+  async #listInto(
+    sizes: Map<string, number>,
+    prefix: string,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
     const { sdk, client, location } = this.#parts
-    const names: string[] = []
     let ContinuationToken: string | undefined
     do {
       const page = await client.send(
         new sdk.ListObjectsV2Command({
           Bucket: location.bucket,
-          Prefix: `${location.prefix}etcd-`,
+          Prefix: location.prefix + prefix,
           ...(ContinuationToken !== undefined && { ContinuationToken }),
         }),
         { ...(signal && { abortSignal: signal }) },
       )
-      for (const { Key = '' } of page.Contents ?? []) names.push(Key.slice(location.prefix.length))
+      for (const { Key = '', Size = 0 } of page.Contents ?? [])
+        sizes.set(Key.slice(location.prefix.length), Size)
       ContinuationToken = page.IsTruncated === true ? page.NextContinuationToken : undefined
     } while (ContinuationToken !== undefined)
-    return names
   }
 
-  async write(name: string, next: NextChunk, signal: AbortSignal): Promise<number> {
+  async write(name: string, blocks: AsyncIterable<Buffer>, signal: AbortSignal): Promise<number> {
     this.#cleaned ??= this.#abortUnfinished(signal)
     await this.#cleaned
-    const bytes = await this.#upload(name, withChecksum(next, signal), signal)
+    const written = new ReadBack()
+    await this.#upload(name, written.record(blocks), signal)
     try {
-      await verifyChecksum(this.read(name, signal), this.displayName + name)
+      await written.verify(this.read(name, signal), this.displayName + name)
     } catch (error) {
       // A shutdown aborts only the verification: the server has checked the MD5 of each part.
       if (!signal.aborted) await this.remove(name)
       throw error
     }
-    return bytes - CHECKSUM_BYTES
+    return written.bytes
   }
 
   async *read(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
@@ -165,7 +201,7 @@ class S3Target implements BackupTarget {
     name: string,
     blocks: AsyncIterable<Buffer>,
     abortSignal: AbortSignal,
-  ): Promise<number> {
+  ): Promise<void> {
     const { sdk, client } = this.#parts
     const at = this.#at(name)
     let uploadId: string | undefined
@@ -182,7 +218,6 @@ class S3Target implements BackupTarget {
       )
       etags.push({ ETag, PartNumber })
     }
-    let total = 0
     try {
       // All parts except the last have the same size, which some servers require.
       let rest: Buffer[] = []
@@ -190,7 +225,6 @@ class S3Target implements BackupTarget {
       for await (const block of blocks) {
         rest.push(block)
         bytes += block.length
-        total += block.length
         // The remainder goes into the next part, so that the last part is never empty.
         if (bytes <= PART_BYTES) continue
         const whole = Buffer.concat(rest)
@@ -201,7 +235,7 @@ class S3Target implements BackupTarget {
       const last = Buffer.concat(rest)
       if (etags.length === 0) {
         await client.send(new sdk.PutObjectCommand({ ...at, ...withMd5(last) }), { abortSignal })
-        return total
+        return
       }
       await sendPart(last)
       await client.send(
@@ -216,7 +250,6 @@ class S3Target implements BackupTarget {
       if (uploadId !== undefined) await this.#abort(at.Key, uploadId)
       throw error
     }
-    return total
   }
 
   /** The parts of an upload that a crash interrupted are billed until the upload is aborted. */

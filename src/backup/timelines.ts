@@ -1,5 +1,11 @@
 import { isSameMember } from './chains.js'
-import { type BackupFiles, type LogName, type PositionName, storeName } from './file-names.js'
+import {
+  type BackupFiles,
+  type LogName,
+  type PositionName,
+  type StartName,
+  storeName,
+} from './file-names.js'
 
 /** The part of a WAL archive file that belongs to a timeline. */
 export interface TimelineLog extends LogName {
@@ -7,15 +13,29 @@ export interface TimelineLog extends LogName {
   readonly to: number
 }
 
+/** A position whose backend snapshot exists. */
+export interface TimelinePosition extends PositionName {
+  /** The name of the snapshot. */
+  readonly store: string
+}
+
 /** One history of a member: a chain together with all its ancestors. */
 export interface Timeline {
   /** The owner of its last chain. */
   readonly member: string
   readonly chain: string
+  /** Its last chain, as `MEMBER-CHAIN`. */
+  readonly key: string
+  /** The last index of that chain. */
+  readonly end: number
+  /** For the key of each of its chains, the index up to which the chain belongs to it. */
+  readonly chains: ReadonlyMap<string, number>
+  /** Whether it had ended before a rollback of the data directory forked from it. */
+  readonly isAbandoned: boolean
   /** Its first chain. Timelines with the same root forked from one history. */
   readonly root: string
-  /** The positions whose backend snapshot exists, in log order. */
-  readonly positions: readonly PositionName[]
+  /** In log order. */
+  readonly positions: readonly TimelinePosition[]
   readonly logs: readonly TimelineLog[]
   /** Sum of all clock steps at its end, ms. */
   readonly setMs: number
@@ -78,28 +98,47 @@ function guessedParent(node: ChainNode, nodes: readonly ChainNode[]): ChainNode[
   return before && { node: before, last }
 }
 
-function link(
-  nodes: readonly ChainNode[],
-  files: BackupFiles,
-  seen: ReadonlyMap<string, ChainEnds>,
-): void {
-  for (const node of nodes) {
-    const start = files.starts.find(
-      ({ member, chain }) => member === node.member && chain === node.chain,
-    )
-    if (start === undefined) {
-      node.parent = guessedParent(node, nodes)
-      continue
-    }
-    const parents = nodes.filter(
-      (other) => other.chain === start.parent && isSameMember(other.member, node.member),
-    )
+/** The chain that a start file continues, or its nearest ancestor that has files. */
+function recordedParent(
+  node: ChainNode,
+  start: StartName,
+  {
+    nodes,
+    starts,
+  }: { readonly nodes: readonly ChainNode[]; readonly starts: readonly StartName[] },
+): ChainNode['parent'] {
+  const isOwn = ({ member }: { readonly member: string }) => isSameMember(member, node.member)
+  const visited = new Set<StartName>()
+  for (let at: StartName | undefined = start; at !== undefined && !visited.has(at); ) {
+    visited.add(at)
+    const { parent, hasGap }: StartName = at
+    const parents = nodes.filter((other) => other.chain === parent && isOwn(other))
     // Under earlier versions, copies of a directory continued the same chain, so the parent may be
     // ambiguous.
     const only = parents.length === 1 ? parents[0] : undefined
     const found = parents.find((other) => other.member === node.member) ?? only
-    node.parent = found && { node: found, last: start.last }
-    node.seen = seen.get(start.name) ?? {}
+    if (found !== undefined) {
+      // A gap is no fork: files that a crash kept out of the recorded position still count.
+      const seenEnd = hasGap ? Math.min(node.seen?.[found.key] ?? 0, node.first - 1) : 0
+      return { node: found, last: Math.max(at.last, seenEnd) }
+    }
+    at = starts.find((other) => other.chain === parent && isOwn(other))
+  }
+  // Retention removes a chain that never got a snapshot. Nothing is replayed across a gap anyway.
+  return start.hasGap ? guessedParent(node, nodes) : undefined
+}
+
+function link(
+  nodes: readonly ChainNode[],
+  { starts }: BackupFiles,
+  seen: ReadonlyMap<string, ChainEnds>,
+): void {
+  for (const node of nodes) {
+    const start = starts.find(({ member, chain }) => member === node.member && chain === node.chain)
+    node.seen = start && (seen.get(start.name) ?? {})
+    node.parent = start
+      ? recordedParent(node, start, { nodes, starts })
+      : guessedParent(node, nodes)
   }
 }
 
@@ -123,31 +162,35 @@ function isAbandoned(node: ChainNode, other: ChainNode): boolean {
   })
 }
 
-function timelineTo(node: ChainNode, saved: ReadonlySet<string>): Timeline {
+function timelineTo(
+  node: ChainNode,
+  stores: ReadonlyMap<string, string>,
+): Omit<Timeline, 'isAbandoned'> {
   const path = pathTo(node)
-  const places: PositionName[] = []
+  const positions: TimelinePosition[] = []
+  const chains = new Map<string, number>()
   const logs: TimelineLog[] = []
   let setMs = 0
-  for (const [at, { logs: own, positions: ownPositions }] of path.entries()) {
+  for (const [at, { key, logs: own, positions: ownPositions }] of path.entries()) {
     const to = path[at + 1]?.parent?.last ?? Number.POSITIVE_INFINITY
+    chains.set(key, to)
     for (const log of own) if (log.first <= to) logs.push({ ...log, to })
     for (const position of ownPositions) {
-      if (position.index <= to && saved.has(storeName(position.member, position.timeMs)))
-        places.push(position)
+      const store = stores.get(storeName(position.member, position.timeMs))
+      if (position.index <= to && store !== undefined) positions.push({ ...position, store })
     }
     const last = own.findLast(({ first }) => first <= to)
     const newest = ownPositions.findLast(({ index }) => index <= to)
     if (newest !== undefined && newest.index >= (last?.last ?? 0)) setMs = newest.setMs
     else if (last !== undefined) setMs = last.setMs
   }
-  const { member, chain } = node
-  return { member, chain, root: path[0]?.key ?? node.key, positions: places, logs, setMs }
+  const { member, chain, key, end } = node
+  return { member, chain, key, end, chains, root: path[0]?.key ?? key, positions, logs, setMs }
 }
 
 /**
- * Finds the timelines in backup files: one per member, and more if a data directory was copied and
- * both copies kept running. A timeline that was abandoned by rolling a directory back is omitted,
- * unless `only` selects it.
+ * Finds the timelines in backup files: one per member, and more if a data directory was copied
+ * or rolled back. With `only`, finds those that end in the selected chains.
  */
 export function findTimelines(
   files: BackupFiles,
@@ -164,9 +207,9 @@ export function findTimelines(
   const ends = named.filter(
     (node) => !named.some(({ parent }) => parent?.node === node && parent.last >= node.end),
   )
-  const saved = new Set(files.stores.map(({ name }) => name))
-  return ends
-    .filter((node) => !ends.some((other) => other !== node && isAbandoned(node, other)))
-    .map((node) => timelineTo(node, saved))
-    .filter((timeline) => timeline.positions.length > 0)
+  const stores = new Map(files.stores.map((one) => [storeName(one.member, one.timeMs), one.name]))
+  return ends.map((node) => ({
+    ...timelineTo(node, stores),
+    isAbandoned: ends.some((other) => other !== node && isAbandoned(node, other)),
+  }))
 }

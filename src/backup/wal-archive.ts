@@ -6,9 +6,11 @@ import { setTimeout } from '../platform/timers.js'
 import type { Log } from '../ports/log.js'
 import type { Entry } from '../wire/raftpb.js'
 import { readPosition, savePosition } from './archive-position.js'
+import type { BackupEncoder } from './backup-encoder.js'
 import type { BackupTarget } from './backup-target.js'
 import { type Chain, type ChainOwner, knownChain, newChain, startChain } from './chains.js'
 import { type ClockSources, StepTrackingClock } from './clock-steps.js'
+import { isOutOfSpace } from './disk-reserve.js'
 import { logName } from './file-names.js'
 import { encodeArchivedEntry, encodeLogHeader } from './wal-archive-format.js'
 
@@ -21,6 +23,7 @@ const STOP_MS = 5000
 
 export interface WalArchiveOptions {
   readonly target: BackupTarget
+  readonly encoder: BackupEncoder
   /** The owner of the files, as it appears in their names. */
   readonly memberId: string
   readonly clusterId: ClusterId
@@ -67,6 +70,7 @@ export class WalArchive {
   #hasBaseSnapshot: boolean
   /** Serializes the writes of the position file. */
   #savingPosition: Promise<void> = Promise.resolve()
+  #isOutOfSpace = false
   readonly #owner: ChainOwner
   readonly #clock: StepTrackingClock
 
@@ -99,6 +103,11 @@ export class WalArchive {
   get lagMs(): number {
     const sinceMs = (this.#queue[0] ?? this.#open)?.sinceMs
     return sinceMs === undefined ? 0 : Math.max(0, this.#options.clock.wallMs() - sinceMs)
+  }
+
+  /** Whether the last write failed because the target is full. */
+  get isOutOfSpace(): boolean {
+    return this.#isOutOfSpace
   }
 
   /** Sum of all steps of this machine's clock, ms. */
@@ -235,18 +244,20 @@ export class WalArchive {
   }
 
   async #write(): Promise<void> {
-    const { target, memberId: member, log, metrics } = this.#options
+    const { target, encoder, memberId: member, log, metrics } = this.#options
     const nameOf = (part: LogPart): string => logName({ ...part, chain: part.chain.id, member })
     for (let part = this.#queue[0]; part !== undefined; part = this.#queue[0]) {
       const { chain, last } = part
       try {
         await startChain(chain, this.#owner, this.#shutdown.signal)
-        await target.write(nameOf(part), this.#partsOf(part), this.#shutdown.signal)
+        await encoder.write(target, nameOf(part), this.#partsOf(part), this.#shutdown.signal)
+        this.#isOutOfSpace = false
         if (chain === this.#chain) this.#hasBaseSnapshot = true
         await this.#savePosition(chain, last)
         metrics.add('etcd_server_backup_log_files_total', 1, { outcome: 'success' })
       } catch (error) {
         if (this.#shutdown.signal.aborted) return
+        this.#isOutOfSpace = isOutOfSpace(error)
         metrics.add('etcd_server_backup_log_files_total', 1, { outcome: 'failure' })
         const fields = {
           directory: target.displayName,

@@ -385,6 +385,10 @@ export interface EtcdSettings {
   readonly backupLogInterval?: number | string | undefined
   /** Number of automatic backups to retain. Default `7`. */
   readonly backupRetention?: number | undefined
+  /** Compression of automatic backups and the WAL archive: 'none' or 'gzip'. Default `none`. */
+  readonly backupCompression?: 'none' | 'gzip' | undefined
+  /** Comma-separated age public keys to encrypt automatic backups and the WAL archive for. */
+  readonly backupEncryptionRecipients?: readonly string[] | undefined
   /**
    * Make this member, with its data, the only member of a new cluster.
    * The other members of the old cluster must not keep running.

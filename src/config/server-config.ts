@@ -2,6 +2,7 @@ import { TIMER_MS_MAX } from '../platform/timers.js'
 import { isGateOn } from './flags/feature-gates.js'
 import { type AuthTokenConfig, parseAuthToken } from './sections/auth-token.js'
 import { autoCompaction } from './sections/auto-compaction.js'
+import { backupRecipients } from './sections/backups.js'
 import { discoveryConfig } from './sections/discovery.js'
 import { joinConfig } from './sections/join.js'
 import { LOG_LEVELS, type LogLevel, packageLevels } from './sections/log-package-levels.js'
@@ -132,6 +133,9 @@ function backupConfig(settings: Settings) {
     retention: settings.get('backup-retention'),
     /** Maximum lag of the WAL archive; 0 disables the archive. */
     logIntervalMs: settings.get('backup-log-interval'),
+    isCompressed: settings.get('backup-compression') === 'gzip',
+    /** age public keys; none disables encryption. */
+    recipients: backupRecipients(settings),
   } as const
 }
 

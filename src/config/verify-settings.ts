@@ -4,6 +4,7 @@ import { HEALTH_INTERVAL_MS } from '../core/membership/reconfiguration.js'
 import { isGateOn } from './flags/feature-gates.js'
 import { parseAuthToken } from './sections/auth-token.js'
 import { autoCompaction } from './sections/auto-compaction.js'
+import { backupProblem } from './sections/backups.js'
 import { joinProblem } from './sections/join.js'
 import { LOG_LEVELS } from './sections/log-package-levels.js'
 import { parseLogRotation } from './sections/log-rotation.js'
@@ -21,19 +22,6 @@ export const ADVERTISE_CLIENT_MISSING =
 
 const ELECTION_TIMEOUT_MS_MAX = 50_000
 const TLS_VERSIONS: readonly string[] = ['', 'TLS1.2', 'TLS1.3']
-
-const backups: Check = (settings) => {
-  if (settings.get('backup-interval') <= 0) return '--backup-interval must be longer than 0s'
-  // Backups in a tight loop would replace all retained backups within seconds.
-  if (settings.get('backup-interval') < 1) {
-    return (
-      '--backup-interval must be at least 1ms; in a configuration file a number without a unit ' +
-      'is nanoseconds, so write a unit, as in 24h'
-    )
-  }
-  if (settings.get('backup-log-interval') < 0) return '--backup-log-interval must not be negative'
-  return settings.get('backup-retention') < 1 ? '--backup-retention must be at least 1' : undefined
-}
 
 const CLIENT_THREADS_MAX = 64
 
@@ -222,7 +210,7 @@ const tlsVersions: Check = (settings) => {
   return undefined
 }
 
-const beforeLevel: readonly Check[] = [backups, clientThreads, logging]
+const beforeLevel: readonly Check[] = [backupProblem, clientThreads, logging]
 const afterLevel: readonly Check[] = [
   addresses,
   bootstrap,

@@ -52,10 +52,11 @@ function restoreTest(observations: readonly Observation[]): Pick<Finding, 'remed
   const location = maker?.flags.get('backup-dir') ?? ''
   // A member masks the password in a URL.
   if (maker === undefined || location.includes('***'))
-    return { remedy: `${test}: run "etcdutl snapshot restore" on the backup directory` }
-  const restore = ['etcdutl', 'snapshot', 'restore', '--data-dir', 'restore-test.etcd']
+    return { remedy: `${test}: run "etcdutl snapshot list --verify" on the backup directory` }
+  const restore = ['etcdutl', 'snapshot', 'list', '--verify']
+  const key = maker.flags.has('backup-encryption-recipients') ? ', with --identity-file added' : ''
   return {
-    remedy: `${test}; run this on the host of ${maker.name}, in its working directory`,
+    remedy: `${test}; run this on the host of ${maker.name}, in its working directory${key}`,
     commands: [shellCommand([...restore, ...positional(location)])],
   }
 }

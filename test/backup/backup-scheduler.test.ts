@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { Metrics } from '../../src/api/ops/metrics.js'
+import { BackupEncoder } from '../../src/backup/backup-encoder.js'
 import { BackupScheduler, type SavedMember } from '../../src/backup/backup-scheduler.js'
 import { DirectoryTarget } from '../../src/backup/directory-target.js'
 import { parseBackupName } from '../../src/backup/file-names.js'
@@ -21,9 +22,9 @@ const HOUR_MS = 3_600_000
 const START_MS = Date.parse('2026-03-01T00:00:00Z')
 
 /** A member whose store is one page of text. */
-function setup(name: string, reservedBytes = 0) {
+function setup(name: string, { reservedBytes = 0, retention = 2 } = {}) {
   const directory = join(folder, name)
-  const world = { nowMs: START_MS, fails: false, flushMs: 0 }
+  const world = { nowMs: START_MS, fails: false, flushMs: 0, capacity: Infinity, revision: 5 }
   const log = new MemoryLog()
   const metrics = new Metrics()
   const backend: SavedMember['backend'] = {
@@ -35,6 +36,8 @@ function setup(name: string, reservedBytes = 0) {
         const parts = [Buffer.alloc(4096, 'a')]
         const next = async () => {
           if (world.fails) throw new Error('no space left on device')
+          if (readdirSync(directory).length > world.capacity)
+            throw Object.assign(new Error('the disk is full'), { code: 'ENOSPC' })
           return parts.pop()
         }
         done(undefined, { index: logIndex(9), body: { next, close: () => undefined } })
@@ -43,18 +46,21 @@ function setup(name: string, reservedBytes = 0) {
   }
   const member: SavedMember = {
     appliedIndex: logIndex(9),
-    currentRevision: revision(5),
+    get currentRevision() {
+      return revision(world.revision)
+    },
     backend,
     snapshot: () => {
       throw new Error('no log is kept')
     },
   }
   const backups = new BackupScheduler(
-    { location: directory, intervalMs: HOUR_MS, retention: 2, logIntervalMs: 0 },
+    { intervalMs: HOUR_MS, retention },
     {
       member,
       memberId: 'ab1',
       archive: undefined,
+      encoder: new BackupEncoder(),
       target: new DirectoryTarget(directory, 'ab1', { path: base, reservedBytes }),
       log,
       metrics,
@@ -149,9 +155,64 @@ test('one that fails leaves no file, is reported, and is tried again after a whi
 })
 
 test('a backup leaves the disk of the member enough room', async () => {
-  const { log, lookAt } = setup('room', Number.MAX_SAFE_INTEGER)
+  const { log, lookAt } = setup('room', { reservedBytes: Number.MAX_SAFE_INTEGER })
   expect(await lookAt(0)).toEqual([])
   const { message, fields } = log.lines.at(-1) ?? {}
   expect(message).toBe('failed to save a backup')
   expect(fields?.error).toMatch(/^only \d+ MiB are free on the disk of the member's data/)
+})
+
+const hoursOf = (names: readonly string[]): number[] =>
+  names.map((name) => Number(/T(\d\d)/.exec(name)?.[1]))
+
+test('a full location loses its oldest backup, but never the last one', async () => {
+  const { world, log, lookAt } = setup('full', { retention: 7 })
+  for (const hour of [0, 1, 2, 3]) await lookAt(hour)
+  world.capacity = 3
+  expect(hoursOf(await lookAt(4))).toEqual([2, 3, 4])
+  expect(log.lines.at(-2)).toMatchObject({ fields: { 'backups-left': 2 } })
+  world.capacity = 1
+  expect(hoursOf(await lookAt(5))).toEqual([4])
+  expect(log.lines.at(-1)?.message).toBe('failed to save a backup')
+})
+
+test('a full location keeps an intact backup if the newest one is corrupt', async () => {
+  const { directory, world, lookAt } = setup('full-corrupt', { retention: 7 })
+  await lookAt(0)
+  await lookAt(1)
+  writeFileSync(join(directory, (await lookAt(2)).at(-1) ?? ''), 'corrupt')
+  world.capacity = 1
+  expect(hoursOf(await lookAt(3))).toEqual([1, 2])
+})
+
+test('a lowered retention applies before the next backup is written', async () => {
+  const before = setup('lowered', { retention: 7 })
+  for (const hour of [0, 1, 2, 3]) await before.lookAt(hour)
+  const { world, lookAt } = setup('lowered', { retention: 2 })
+  world.fails = true
+  expect(hoursOf(await lookAt(4))).toEqual([2, 3])
+})
+
+test('the location is checked at startup', async () => {
+  const good = setup('checked')
+  await good.backups.checkLocation()
+  expect([readdirSync(good.directory), good.log.lines]).toEqual([[], []])
+  writeFileSync(join(folder, 'file'), '')
+  const { backups, log } = setup('file/backups')
+  await backups.checkLocation()
+  const error = expect.stringMatching(/^cannot list the files: ENOTDIR/)
+  expect(log.lines).toMatchObject([
+    { message: 'the backup location does not work', fields: { error } },
+  ])
+})
+
+test('without a WAL archive, the loss window opens with the first write after a backup', async () => {
+  const { world, metrics, lookAt } = setup('loss')
+  const windowAt = async (hours: number): Promise<number> => {
+    await lookAt(hours)
+    return Number(/^etcd_server_backup_loss_window_seconds (\S+)$/m.exec(await metrics.text())?.[1])
+  }
+  expect([await windowAt(0), await windowAt(0.25)]).toEqual([0, 0])
+  world.revision += 1
+  expect([await windowAt(0.75), await windowAt(1)]).toEqual([1800, 0])
 })

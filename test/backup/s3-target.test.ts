@@ -12,9 +12,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import S3rver from 's3rver'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { verifiedContent } from '../../src/backup/checksum.js'
+import { verifiedContent, withChecksum } from '../../src/backup/checksum.js'
 import { formatNamePrefix, groupBackupFiles, storeName } from '../../src/backup/file-names.js'
+import { locationProblem } from '../../src/backup/location-check.js'
 import { openTarget } from '../../src/backup/open-target.js'
+import { writeRestoreMarker } from '../../src/backup/restore-marker.js'
 import { parseS3Location } from '../../src/backup/s3-location.js'
 import { loadS3Sdk } from '../../src/backup/s3-sdk.js'
 import { openDatabase } from '../../src/cmd/etcdutl/backend/open-backend.js'
@@ -66,7 +68,7 @@ test('files of one and of several parts come back whole, and are removed', async
     ['etcd-small', 1],
     ['etcd-large', 17],
   ] as const) {
-    expect(await target.write(name, megabytes(count), signal)).toBe(count * MIB)
+    expect(await target.write(name, withChecksum(megabytes(count)), signal)).toBe(count * MIB + 32)
     let bytes = 0
     for await (const part of verifiedContent(target.read(name), name)) bytes += part.length
     expect(bytes).toBe(count * MIB)
@@ -88,7 +90,9 @@ test('an upload that fails leaves nothing', async () => {
     if (left === 0) throw new Error('the store cannot be read')
     return parts()
   }
-  await expect(target.write('etcd-cut', next, signal)).rejects.toThrow('the store cannot be read')
+  await expect(target.write('etcd-cut', withChecksum(next), signal)).rejects.toThrow(
+    'the store cannot be read',
+  )
   expect(await target.list()).toEqual([])
   target.close()
 })
@@ -103,7 +107,7 @@ test('a server that does not answer holds up no stop', async () => {
   const asked = once(silent, 'connection')
   const calls = [
     target.list(ending.signal),
-    target.write('etcd-small', megabytes(1), ending.signal),
+    target.write('etcd-small', withChecksum(megabytes(1)), ending.signal),
   ]
   const settled = Promise.allSettled(calls)
   const [socket] = (await asked) as [Socket]
@@ -226,7 +230,7 @@ test('all parts of an upload but the last have one size', async () => {
     return left < 0 ? undefined : Buffer.alloc(700_001)
   }
   // What is read back is none of it.
-  await expect(target.write('etcd-odd', next, signal)).rejects.toThrow()
+  await expect(target.write('etcd-odd', withChecksum(next), signal)).rejects.toThrow()
   const parts = mock.asked.filter(({ url }) => url.includes('partNumber')).map(({ bytes }) => bytes)
   expect(parts.slice(0, -1)).toEqual(Array.from({ length: 3 }, () => 8 * MIB))
   expect(parts.at(-1)).toBe(40 * 700_001 + 32 - 3 * 8 * MIB)
@@ -284,4 +288,30 @@ test('the package is found where npm puts global ones', () => {
   writeFileSync(join(place, 'index.js'), 'module.exports = { isGlobal: true }')
   expect(loadS3Sdk([outside])).toEqual({ isGlobal: true })
   rmSync(outside, { recursive: true })
+})
+
+test('an endpoint needs no region, and restore markers are listed with their size', async () => {
+  for (const name of ['AWS_REGION', 'AWS_DEFAULT_REGION']) vi.stubEnv(name, undefined)
+  for (const name of ['AWS_CONFIG_FILE', 'AWS_SHARED_CREDENTIALS_FILE'])
+    vi.stubEnv(name, join(folder, 'absent'))
+  const target = await openTarget(location.replace('place', 'other').replace(/&region.*/, ''))
+  await writeRestoreMarker(target, 0)
+  expect([...(await target.sizes())]).toEqual([['restored-19700101T000000.000Z', 72]])
+  target.close()
+})
+
+test('the location check names the operation that is denied', async () => {
+  const mock = await mockServer((request, response) => {
+    if (request.method === 'GET') response.end('<ListBucketResult></ListBucketResult>')
+    else
+      response
+        .writeHead(403)
+        .end('<Error><Code>AccessDenied</Code><Message>Denied</Message></Error>')
+  })
+  const target = await openTarget(`s3://saved/x?endpoint=${mock.endpoint}&region=auto`, 'ab1')
+  expect(await locationProblem(target, 'ab1', signal)).toBe(
+    'cannot write a file and read it back: Denied',
+  )
+  target.close()
+  mock.close()
 })

@@ -28,11 +28,13 @@ function linesOf(
   only?: Parameters<typeof findTimelines>[2],
 ): readonly string[] {
   const lines = findTimelines(groupBackupFiles(names), new Map(Object.entries(seen)), only)
-  return lines.map(({ logs }) =>
-    logs
-      .map(({ chain, first, last, to }) => `${chain.at(-1)}:${first}-${Math.min(last, to)}`)
-      .join(),
-  )
+  return lines
+    .filter(({ isAbandoned }) => !isAbandoned)
+    .map(({ logs }) =>
+      logs
+        .map(({ chain, first, last, to }) => `${chain.at(-1)}:${first}-${Math.min(last, to)}`)
+        .join(),
+    )
 }
 
 test('a directory that was put back twice has its last life behind the state that it began from', () => {
@@ -70,4 +72,19 @@ test('members of one cluster have a history each', () => {
   const other = 'cd2.00000003'
   const names = [...store(a, 3), log(a, 4, 10), ...store(b, 5, other), log(b, 6, 9, other)]
   expect(linesOf(names)).toEqual(['a:4-10', 'b:6-9'])
+})
+
+test('a chain after a gap stays in its timeline if its parent has expired', () => {
+  const afterGap = startName({ member: one, chain: c, parent: b, last: 25, hasGap: true })
+  const names = [...store(a, 3), log(a, 4, 10), afterGap, ...store(c, 30), log(c, 31, 40)]
+  expect(linesOf(names)).toEqual(['a:4-10,c:31-40'])
+})
+
+test('a gap keeps the files from before a crash, but not those from before a rollback', () => {
+  const gap = (parent: string) =>
+    startName({ member: one, chain: c, parent, last: 10, hasGap: true })
+  const names = [...store(a, 3), log(a, 4, 10), log(a, 11, 20), ...store(c, 30), log(c, 31, 40)]
+  const seen = { [gap(a)]: { [`${one}-${a}`]: 20 }, [gap(b)]: { [`${one}-${a}`]: 20 } }
+  expect(linesOf([...names, gap(a)], seen)).toEqual(['a:4-10,a:11-20,c:31-40'])
+  expect(linesOf([...names, start(b, a, 10), gap(b)], seen)).toEqual(['a:4-10,c:31-40'])
 })

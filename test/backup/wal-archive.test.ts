@@ -4,6 +4,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { Metrics } from '../../src/api/ops/metrics.js'
+import { BackupEncoder } from '../../src/backup/backup-encoder.js'
 import type { BackupTarget } from '../../src/backup/backup-target.js'
 import { DirectoryTarget } from '../../src/backup/directory-target.js'
 import { groupBackupFiles } from '../../src/backup/file-names.js'
@@ -24,6 +25,7 @@ const clock = { wallMs: () => 0, steadyMs: () => 0, machine: () => ({ boot: 'b',
 async function run(logEnd: number, first: number, last: number) {
   const archive = new WalArchive({
     target: new DirectoryTarget(saved, 'ab1'),
+    encoder: new BackupEncoder(),
     memberId: 'ab1',
     clusterId: 1n as ClusterId,
     positionPath,
@@ -83,6 +85,7 @@ test('a chain does not go on once another directory went on from it', async () =
   const archive = async (owner: string, positionFile: string, first: number, last: number) => {
     const one = new WalArchive({
       target: new DirectoryTarget(target, owner),
+      encoder: new BackupEncoder(),
       memberId: owner,
       clusterId: 1n as ClusterId,
       positionPath: positionFile,
@@ -116,6 +119,7 @@ test('what waits for a slow target becomes one file', async () => {
   const target: BackupTarget = {
     displayName: 'slow',
     list: async () => [],
+    sizes: async () => new Map(),
     close: () => undefined,
     remove: async () => undefined,
     read: () => (async function* () {})(),
@@ -126,6 +130,7 @@ test('what waits for a slow target becomes one file', async () => {
   }
   const archive = new WalArchive({
     target,
+    encoder: new BackupEncoder(),
     memberId: 'ab1',
     clusterId: 1n as ClusterId,
     positionPath: `${positionPath}.slow`,
@@ -153,6 +158,7 @@ test('a shutdown that cannot write the last entries names them', async () => {
   const log = new MemoryLog()
   const archive = new WalArchive({
     target,
+    encoder: new BackupEncoder(),
     memberId: 'ab1',
     clusterId: 1n as ClusterId,
     positionPath: `${positionPath}.failing`,

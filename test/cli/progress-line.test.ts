@@ -27,3 +27,24 @@ test('fast work prints nothing, and slow work prints a line that is erased at th
     else Object.defineProperty(stderr, 'isTTY', was)
   }
 })
+
+test('without a terminal, long work is logged every ten seconds', () => {
+  const { stderr } = process
+  const was = Object.getOwnPropertyDescriptor(stderr, 'isTTY')
+  Object.defineProperty(stderr, 'isTTY', { value: false, configurable: true })
+  const written: string[] = []
+  vi.spyOn(stderr, 'write').mockImplementation((text) => written.push(String(text)) > 0)
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0)
+  try {
+    const progress = progressLine('reading')
+    for (const seconds of [9, 10, 19]) {
+      now.mockReturnValue(seconds * 1000)
+      progress.show(seconds, 20)
+    }
+    progress.end()
+    expect(written).toEqual([expect.stringMatching(/Z\tinfo\treading: 10 B of 20 B, 50 %\n$/)])
+  } finally {
+    if (was === undefined) Reflect.deleteProperty(stderr, 'isTTY')
+    else Object.defineProperty(stderr, 'isTTY', was)
+  }
+})

@@ -34,6 +34,7 @@ const UNUSED = new Set([
 const IMPORT = /^(?:import|export) (?:.* from )?'(\.[^']+\.js)'/gm
 /** Entry points of worker threads. Each becomes one self-contained file. */
 const WORKERS = [
+  'backup/age-worker.js',
   'platform/passwords/password-worker.js',
   'platform/failpoint-worker.js',
   'server/workers/client-thread.js',

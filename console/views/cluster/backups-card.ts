@@ -1,3 +1,4 @@
+import { restoreLossSeconds, restoreLossText } from '../../../src/diagnosis/restore-loss.js'
 import { type BackupState, backupsOf } from '../../data/cluster/backup-state.js'
 import { type ClusterReport, nameOf } from '../../data/cluster/examination.js'
 import { countText, durationText } from '../../data/format-numbers.js'
@@ -12,8 +13,10 @@ export function backupsContent(report: ClusterReport): Child[] {
     metrics === undefined ? [nameOf(member)] : [],
   )
   const who = unknown.length === 0 ? 'No member' : 'None of the reporting members'
+  const lossSeconds = restoreLossSeconds(report.members)
   return [
     h('h2', {}, 'Backups'),
+    lossSeconds !== undefined && h('p', {}, restoreLossText(lossSeconds, durationText)),
     backups.length === 0
       ? h(
           'p',

@@ -95,6 +95,10 @@ export const FAMILIES = {
   etcd_server_backup_log_lag_seconds: gauge(
     'Age of the oldest entry that is not in the WAL archive yet.',
   ),
+  etcd_server_backup_loss_window_seconds: gauge(
+    'Period up to now whose writes a restore from the backups of this member would lose. ' +
+      'Before the first backup, the time since 1970.',
+  ),
   etcd_server_certificate_end_timestamp_seconds: gauge(
     "Earliest expiry of this member's client or peer certificates, in Unix seconds.",
     ['side'],

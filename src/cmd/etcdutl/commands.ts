@@ -20,6 +20,8 @@ const DEFAULT_PEER_URL = 'http://localhost:2380'
 /** etcd's default. This project does not memory-map the backend, so the flag has no effect. */
 const MEMORY_MAP_BYTES = '10737418240'
 
+const identityFile = text('identity-file', 'File with the age identities that decrypt the backups')
+
 const restoreFlags: readonly Flag[] = [
   text('data-dir', 'Path to the output data directory'),
   text('wal-dir', 'Path to the WAL directory (use --data-dir if none given)'),
@@ -76,6 +78,13 @@ const restoreFlags: readonly Flag[] = [
     "Restore the state at this time, such as 2026-03-01T12:00:00Z, from a member's automatic " +
       'backups',
   ),
+  identityFile,
+  {
+    name: 'accept-data-loss',
+    type: 'bool',
+    default: 'false',
+    help: 'If backup files are missing or corrupt, restore the last state before them',
+  },
 ]
 
 const snapshot: Command<Run> = {
@@ -91,15 +100,40 @@ const snapshot: Command<Run> = {
       run: async () => (await import('./snapshot/run.js')).save(),
     },
     {
+      use: 'list <backup-dir>',
+      isExtension: true,
+      short: 'Lists what the automatic backups in a directory or bucket can restore',
+      long:
+        'Lists the timelines in a backup directory or s3://bucket/prefix, with their restorable\n' +
+        'revisions and times, gaps and sizes. To find the last revision of a range, it replays\n' +
+        'the WAL archive in TMPDIR, which needs space for two copies of the backend.\n',
+      flags: [
+        identityFile,
+        {
+          name: 'verify',
+          type: 'bool',
+          default: 'false',
+          help: 'Restore the newest state into TMPDIR and verify it; exit with code 1 on a failure',
+        },
+      ],
+      run: async (read, tools) => (await import('./snapshot/run.js')).list(read, tools),
+    },
+    {
       use: 'restore <filename> --data-dir {output dir} [options]',
       short: 'Restores an etcd member snapshot to an etcd directory',
       flags: restoreFlags,
       run: async (read, tools) => {
         const { restore } = await import('./snapshot/run.js')
-        await restore(read, tools, {
-          revision: read.values.number('to-revision'),
-          time: read.values.text('to-time'),
-        })
+        const { values } = read
+        await restore(
+          read,
+          tools,
+          { revision: values.number('to-revision'), time: values.text('to-time') },
+          {
+            identityFile: values.text('identity-file'),
+            acceptsDataLoss: values.isOn('accept-data-loss'),
+          },
+        )
       },
     },
     {
@@ -251,6 +285,7 @@ const rescue: Command<Run> = {
       default: '0',
       help: 'How much to increase the revision, so that lost revisions are not reused',
     },
+    identityFile,
   ],
   run: async (read, tools) => (await import('./rescue/rescue.js')).rescue(read, tools),
 }

@@ -151,6 +151,20 @@ export const featuresFlags = [
     default: '7',
     help: 'Number of automatic backups to retain.',
   },
+  {
+    name: 'backup-compression',
+    kind: 'choice',
+    own: '0.11.0',
+    default: 'none',
+    choices: ['none', 'gzip'],
+    help: "Compression of automatic backups and the WAL archive: 'none' or 'gzip'.",
+  },
+  {
+    name: 'backup-encryption-recipients',
+    kind: 'list',
+    own: '0.11.0',
+    help: 'Comma-separated age public keys to encrypt automatic backups and the WAL archive for.',
+  },
 ] as const satisfies readonly FlagRow[]
 
 /** Flags that may lose data. */

@@ -27,7 +27,31 @@ const KEEPS_QUOTES: ReadonlySet<string> = new Set<FlagName>([
 
 const valueOfVariable = ({ name }: FlagDefinition, environment: Environment): string => {
   const text = environment[environmentName(name)] ?? ''
-  return KEEPS_QUOTES.has(name) ? text : stripQuotes(text)
+  const bare = stripQuotes(text)
+  const isBucket = name === 'backup-dir' && bare.startsWith('s3://')
+  return KEEPS_QUOTES.has(name) && !isBucket ? text : bare
+}
+
+/** The variables of this server and of the AWS SDK that name a path or URL. */
+const LOCATION_VARIABLES = [
+  /^(ETCD|AWS)(_\w+)?_(DIR|FILE|URLS?|URL_S3|URI|ENDPOINTS|ADDR|ADDRESS|OUTPUTS?)$/,
+  /^ETCD_(INITIAL_CLUSTER|JOIN|AUDIT_LOG|CORS|DISCOVERY(_(PROXY|SRV|CERT|KEY|CACERT))?)$/,
+]
+const HAS_STRAY_ENDS = /^["'\s]|["'\s]$/
+
+/** A warning for each path or URL with quotes or spaces around it. Values may hold passwords. */
+function strayCharacters(environment: Environment): readonly Notice[] {
+  return Object.entries(environment).flatMap(([variable, text = '']) => {
+    const isLocation = LOCATION_VARIABLES.some((pattern) => pattern.test(variable))
+    if (!isLocation || !HAS_STRAY_ENDS.test(text)) return []
+    const flag = flagsInNameOrder.find(({ name }) => environmentName(name) === variable)
+    const used = flag === undefined ? text : valueOfVariable(flag, environment)
+    return notice('warn', 'environment variable has quotes or spaces around its value', {
+      'environment-variable': variable,
+      effect: HAS_STRAY_ENDS.test(used) ? 'they are part of the value' : 'they were removed',
+      advice: 'remove them; "docker run --env-file" passes quotes and spaces through',
+    })
+  })
 }
 
 /** The result of reading the environment. The notices must be logged in every case. */
@@ -42,7 +66,7 @@ export type EnvironmentOutcome =
  * several invalid values the last in flag name order is reported.
  */
 export function applyEnvironment(settings: Settings, environment: Environment): EnvironmentOutcome {
-  const notices: Notice[] = []
+  const notices = [...strayCharacters(environment)]
   const version = environment[VERSION_VARIABLE] ?? ''
   if (version !== '') {
     const fields = { key: VERSION_VARIABLE, value: version }

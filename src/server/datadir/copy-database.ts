@@ -24,6 +24,8 @@ export interface DatabaseCopy {
   readonly indexOf: (found: LogIndex) => LogIndex
   /** Receives a warning if the keys in the file are out of order. */
   readonly log?: Log
+  /** Receives the bytes of keys and values read so far, and the size of the file. */
+  readonly onProgress?: (copiedBytes: number, fileBytes: number) => void
   /** Called once the engine is complete, before it gets its name. */
   readonly beforeSwitch?: (() => void) | undefined
 }
@@ -43,7 +45,8 @@ export async function copyDatabase(path: string, copy: DatabaseCopy): Promise<nu
       assertRevisionFits(markedRevision(row), { source: path })
     const found = indexOfDatabase(from)
     const index = found === undefined ? undefined : copy.indexOf(found)
-    const chunks = (): Chunks => inChunks(databaseEntries(from, index))
+    const chunks = (): Chunks =>
+      inChunks(databaseEntries(from, index), (copied) => copy.onProgress?.(copied, bytes))
     return await build(copy, chunks).catch((error: unknown) => {
       if (!(error instanceof RowsNotInOrder)) throw error
       // etcd runs on such a file.
@@ -69,14 +72,19 @@ async function build(
 }
 
 /** Reading the file is synchronous, so this yields to the event loop after each chunk. */
-async function* inChunks(entries: Iterable<EngineEntry>): AsyncGenerator<readonly EngineEntry[]> {
+async function* inChunks(
+  entries: Iterable<EngineEntry>,
+  onProgress: (bytes: number) => void,
+): AsyncGenerator<readonly EngineEntry[]> {
   let chunk: EngineEntry[] = []
-  let bytes = 0
+  let [bytes, totalBytes] = [0, 0]
   for (const entry of entries) {
     chunk.push(entry)
     bytes += entry.key.length + entry.value.length
     if (bytes < CHUNK_BYTES_MAX && chunk.length < CHUNK_ENTRIES_MAX) continue
     yield chunk
+    totalBytes += bytes
+    onProgress(totalBytes)
     chunk = []
     bytes = 0
     await new Promise((resolve) => setImmediate(resolve))

@@ -1,3 +1,4 @@
+import { humanSize } from '../../base/format/human-size.js'
 import type { LogIndex } from '../../base/ids.js'
 import type { Disk } from '../../ports/disk.js'
 import type { KeyValueEngines } from '../../ports/key-value-engine.js'
@@ -7,6 +8,9 @@ import { engineNames } from '../../store/backend/open-engine.js'
 import { UnreadableStore } from '../../store/backend/unreadable-store.js'
 import { BoltFileError } from '../../store/bolt/bolt-page.js'
 import { copyDatabase } from './copy-database.js'
+
+/** Progress is logged after each tenth of the file, but not for less than this. */
+const PROGRESS_BYTES_MIN = 64 * 1024 * 1024
 
 export interface ImportOptions {
   readonly disk: Disk
@@ -36,11 +40,17 @@ export async function importEtcdDatabase(options: ImportOptions): Promise<void> 
     return
   }
   log.info('importing the etcd database', { path, bytes: stat.bytes })
+  let loggedBytes = 0
   const entries = await copyDatabase(path, {
     engines,
     to: INSTALLING,
     log,
     beforeSwitch,
+    onProgress: (copiedBytes, fileBytes) => {
+      if (copiedBytes < loggedBytes + Math.max(PROGRESS_BYTES_MIN, fileBytes / 10)) return
+      loggedBytes = copiedBytes
+      log.info('import in progress', { copied: humanSize(copiedBytes), size: humanSize(fileBytes) })
+    },
     indexOf: (found) => (indexMax !== undefined && found > indexMax ? indexMax : found),
   }).catch((error) => {
     if (!(error instanceof BoltFileError || error instanceof UnreadableStore)) throw error

@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { BackupEncoder } from '../../backup/backup-encoder.js'
 import { backupIdOf } from '../../backup/backup-id.js'
 import { BackupScheduler, type SavedMember } from '../../backup/backup-scheduler.js'
 import { missedEntries } from '../../backup/missed-entries.js'
@@ -29,8 +30,11 @@ export async function openMemberBackups(
   const memberId = `${idToHex(start.id)}.${backupIdOf(join(data, 'backup-id'))}`
   const target = await openTarget(location, memberId, { path: data })
   closers.add('backup target', async () => target.close())
+  const encoder = new BackupEncoder(config.backups)
+  closers.add('backup encoder', () => encoder.close())
+  await encoder.checkRecipients()
   const wallMs = (): number => clock.wallMs()
-  const shared = { target, memberId, log, metrics }
+  const shared = { target, encoder, memberId, log, metrics }
   const archive =
     logIntervalMs === 0
       ? undefined
@@ -54,6 +58,7 @@ export async function openMemberBackups(
     run: (member) => {
       const backups = new BackupScheduler(schedule, { ...shared, wallMs, member, archive })
       closers.add('backups', () => backups.stop())
+      void backups.checkLocation()
       timers.every(backups.pollIntervalMs, () => void backups.poll())
     },
   }

@@ -46,10 +46,13 @@ const PART_BYTES = 256 * 1024
  * Plans a bbolt file in a first pass over all rows; a second pass produces its pages. `buckets`
  * must be in bytewise name order. Memory: about 10 bytes per 4 KiB page, plus the current part.
  */
-export async function planDatabase(buckets: readonly BucketSource[]): Promise<PlannedDatabase> {
+export async function planDatabase(
+  buckets: readonly BucketSource[],
+  onRow?: () => void,
+): Promise<PlannedDatabase> {
   const planned: PlannedBucket[] = []
   for (const source of buckets) {
-    planned.push({ name: source.name, content: await contentOf(source) })
+    planned.push({ name: source.name, content: await contentOf(source, onRow) })
   }
   const pages = assignBucketPages(planned)
   return {
@@ -68,11 +71,15 @@ export async function planDatabase(buckets: readonly BucketSource[]): Promise<Pl
 }
 
 /** The first pass over a bucket. Returns the rows themselves if the bucket can be inline. */
-async function contentOf(source: BucketSource): Promise<PlannedBucket['content']> {
+async function contentOf(
+  source: BucketSource,
+  onRow: (() => void) | undefined,
+): Promise<PlannedBucket['content']> {
   const plan = new BucketPlan()
   let small: BoltEntry[] | undefined = source.sizes === undefined ? [] : undefined
   let bytes = leafBytes([])
   const add = (row: BoltEntry): void => {
+    onRow?.()
     plan.add(row.key, row.valueBytes ?? row.value.length)
     if (small === undefined) return
     bytes += leafBytes([row]) - leafBytes([])

@@ -83,6 +83,7 @@ const NOT_IN_RECORD: Readonly<Record<string, string>> = {
   etcd_server_proposals_inflight_limit_bytes: 'gauge',
   etcd_server_backup_log_files_total: 'counter',
   etcd_server_backup_log_lag_seconds: 'gauge',
+  etcd_server_backup_loss_window_seconds: 'gauge',
   etcd_server_certificate_end_timestamp_seconds: 'gauge',
   etcd_server_ca_end_timestamp_seconds: 'gauge',
   etcd_network_peer_history_mismatch_timestamp_seconds: 'gauge',

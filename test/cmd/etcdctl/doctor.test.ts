@@ -18,6 +18,7 @@ import {
   type Observation,
 } from '../../../src/diagnosis/examination.js'
 import { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
+import { restoreLossSeconds } from '../../../src/diagnosis/restore-loss.js'
 import { Member, StatusResponse } from '../../../src/wire/rpc.js'
 import { startMember, type TestMember } from '../../client/test-member.js'
 import { RecordedConsole } from './recorded-console.js'
@@ -510,4 +511,18 @@ test('without an endpoint that answers it says so', async () => {
   const { code, err } = await doctor(await deadUrl())
   expect(code).toBe(2)
   expect(err).toContain('no endpoint responds')
+})
+
+test('the loss of a restore is that of the best member that has a leader and a backup', () => {
+  const report = (hasLeader: number, lastBackup: number, lossSeconds: number) => ({
+    metrics: new MemberMetrics(
+      `etcd_server_has_leader ${hasLeader}\n` +
+        `etcd_server_backup_last_success_timestamp_seconds ${lastBackup}\n` +
+        `etcd_server_backup_loss_window_seconds ${lossSeconds}\n`,
+    ),
+  })
+  const [cutOff, withoutBackup] = [report(0, 1, 0), report(1, 0, 0)]
+  expect(restoreLossSeconds([cutOff, withoutBackup, report(1, 1, 90), report(1, 1, 42)])).toBe(42)
+  expect(restoreLossSeconds([cutOff, {}])).toBe(0)
+  expect(restoreLossSeconds([withoutBackup])).toBeUndefined()
 })

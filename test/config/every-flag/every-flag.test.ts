@@ -11,6 +11,7 @@ import { settingName } from '../../../src/config/settings-argv.js'
 const SHOWN_IN: Readonly<Record<string, string>> = {
   'api/v3/auth/login-throttle': 'auth-failure-delay',
   'interop/startup/runtime-tuning': 'runtime-tuning',
+  'backup/encoded-backups': 'backup-compression backup-encryption-recipients',
   'backup/point-in-time': 'backup-retention',
   'config/sources/config-file': 'config-file',
   'config/sections/join': 'join-user join-password',

@@ -162,3 +162,24 @@ test('peer timeouts below 5s are raised and reported', () => {
   expect(messages(outcome)).toContain('info raft-read-timeout increased to minimum value: 5s')
   expect(messages(outcome).join()).not.toContain('raft-write-timeout')
 })
+
+test('a path or URL with quotes or spaces gets a warning, and a quoted bucket stays a bucket', () => {
+  const environment = {
+    ETCD_BACKUP_DIR: '"s3://backups/etcd"',
+    ETCD_DATA_DIR: 'data ',
+    AWS_ENDPOINT_URL: "'http://127.0.0.1:1'",
+    ETCD_WAL_DIR: 'my wal',
+    ETCD_NAME: '"n1"',
+  }
+  const outcome = given([], environment)
+  const notices = outcome.kind === 'print' ? [] : outcome.notices
+  const warnings = notices
+    .filter(({ message }) => /quotes/.test(message))
+    .map(({ fields }) => fields)
+  expect(warnings).toMatchObject([
+    { 'environment-variable': 'ETCD_BACKUP_DIR', effect: 'they were removed' },
+    { 'environment-variable': 'ETCD_DATA_DIR', effect: 'they are part of the value' },
+    { 'environment-variable': 'AWS_ENDPOINT_URL', effect: 'they are part of the value' },
+  ])
+  expect(configOf(outcome).backups?.location).toBe('s3://backups/etcd')
+})

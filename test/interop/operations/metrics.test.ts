@@ -18,6 +18,7 @@ const ONLY_OURS = [
   'etcd_server_backup_last_restore_timestamp_seconds',
   'etcd_server_backup_last_success_timestamp_seconds',
   'etcd_server_backup_log_lag_seconds',
+  'etcd_server_backup_loss_window_seconds',
   ...['etcd_server_dead_members', 'etcd_server_dead_members_removed_total'],
   ...['etcd_disk_free_bytes', 'etcd_disk_growth_rejected'],
   ...['etcd_disk_size_bytes', 'etcd_disk_space_low'],

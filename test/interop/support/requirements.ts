@@ -64,6 +64,7 @@ const places = {
   ip: '/usr/sbin/ip',
   'ruby-foreman': '/usr/bin/foreman',
   openssl: '/usr/bin/openssl',
+  age: '/usr/bin/age',
   tmux: '/usr/bin/tmux',
   zsh: '/usr/bin/zsh',
   fish: '/usr/bin/fish',

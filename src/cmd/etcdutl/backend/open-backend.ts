@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { goFailure } from '../../../cli/command-failure.js'
+import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
 import { readAhead } from '../../../platform/fs/read-ahead.js'
 import { statPath } from '../../../platform/fs/stat-path.js'
@@ -18,6 +18,7 @@ import { BUCKETS, type Bucket } from '../../../store/backend/buckets.js'
 import { INSTALLING, LIVE } from '../../../store/backend/engine-names.js'
 import { BoltFile } from '../../../store/bolt/bolt-file.js'
 import { directoryBytes } from './backend-files.js'
+import { isEncodedFile } from './encoded-file.js'
 import { lockDatabase, type StoreAccess } from './file-lock.js'
 import { assertCanStart } from './inspect-member.js'
 import type { StoredRows } from './stored-rows.js'
@@ -62,7 +63,11 @@ export async function openDatabase(
     }
   } catch (error) {
     closeSync(descriptor)
-    throw error
+    if (!isEncodedFile(path)) throw error
+    throw new CommandFailure(
+      `${path} is compressed or encrypted: unpack it with "age --decrypt" and "gunzip" first, or ` +
+        'use "etcdutl snapshot restore"',
+    )
   }
 }
 

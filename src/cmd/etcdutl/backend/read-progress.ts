@@ -5,7 +5,7 @@ import type { Rows, StoredRows } from './stored-rows.js'
 /** Bytes read between progress updates. */
 const BYTES_AT_ONCE = 256 * 1024
 
-/** Shows in a terminal how much of a backend has been read. Does nothing without a terminal. */
+/** Reports how much of a backend has been read. */
 export class ReadProgress {
   readonly #line: ProgressLine
   readonly #bytes: number
@@ -19,7 +19,6 @@ export class ReadProgress {
 
   /** Wraps a backend so that reading its rows advances the progress line. */
   of<Store extends Pick<StoredRows, 'buckets' | 'rows'>>(store: Store): Store {
-    if (process.stderr.isTTY !== true) return store
     return { ...store, rows: (bucket: string) => this.#counted(store.rows(bucket)) }
   }
 

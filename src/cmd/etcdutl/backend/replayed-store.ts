@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto'
 import type { ClusterId, Revision } from '../../../base/ids.js'
+import { progressLine } from '../../../cli/progress-line.js'
 import { EntryReplay } from '../../../member/apply/entry-replay.js'
 import { restoreState } from '../../../member/compose/restore-state.js'
 import type { ReplicatedState } from '../../../member/replicated-state.js'
@@ -60,8 +61,11 @@ export class ReplayedStore {
    */
   static async open(directory: string, base: ReplayBase, log: Log): Promise<ReplayedStore> {
     const engines = new LevelEngines(directory)
-    if (base.path !== undefined)
-      await copyDatabase(base.path, { engines, to: LIVE, indexOf: (found) => found })
+    if (base.path !== undefined) {
+      const { show: onProgress, end } = progressLine('loading the snapshot')
+      const copy = { engines, to: LIVE, onProgress }
+      await copyDatabase(base.path, { ...copy, indexOf: (found) => found }).finally(end)
+    }
     const opened = await promised<KeyValueEngine>((done) => engines.open(LIVE, done))
     const engine = await migratedEngine(engines, opened, {})
     let replayed: ReplayedStore | undefined

@@ -26,7 +26,7 @@ export interface Status {
   readonly rows: number
 }
 
-/** Scans the whole backend once, showing progress in a terminal. */
+/** Scans the whole backend once, and reports the progress. */
 export async function statusOf(store: StoredRows): Promise<Status> {
   const progress = new ReadProgress('reading the backend', store.bytes)
   try {

@@ -15,7 +15,12 @@ import { type DataPaths, makeDataDirectory } from './new-directory.js'
 
 /** Writes a database file that must not exist yet; resolves when it is durable. */
 export async function writeDatabase(path: string, buckets: readonly BucketSource[]): Promise<void> {
-  const planned = await planDatabase(buckets)
+  const planning = progressLine('planning the backend', (count) => `${count} rows`)
+  let rows = 0
+  const planned = await planDatabase(buckets, () => {
+    rows += 1
+    planning.show(rows, undefined)
+  }).finally(planning.end)
   const progress = progressLine('writing the backend')
   const file = await open(path, 'wx', 0o600)
   try {

@@ -1,25 +1,53 @@
+import { join } from 'node:path'
 import { failureText } from '../../../base/failure-text.js'
 import { shellWord } from '../../../base/format/shell-word.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
+import { isEncodedFile } from '../backend/encoded-file.js'
 import type { StoreAccess } from '../backend/file-lock.js'
+import { withTemporaryDirectory } from '../context/temporary-directory.js'
+import { decodeSnapshot } from '../snapshot/encoded-snapshot.js'
 import { verifySnapshotSum } from '../snapshot/snapshot-file.js'
 import { type BackendCopy, forEachLiveRow, surveyBackend } from './backend-copy.js'
 import { boltSource } from './backend-sources.js'
 import { checksumOf, revisionText } from './segment-rows.js'
 import type { Survivor } from './survivor.js'
 
+/** A snapshot file as it was given, and its plain copy if it is compressed or encrypted. */
+export interface BackupFile {
+  readonly path: string
+  readonly decoded: string | undefined
+}
+
+/** Runs `work` while temporary plain copies of the compressed or encrypted files exist. */
+export function withBackupFiles(
+  paths: readonly string[],
+  identityFile: string,
+  work: (files: readonly BackupFile[]) => Promise<void>,
+): Promise<void> {
+  if (!paths.some(isEncodedFile)) return work(paths.map((path) => ({ path, decoded: undefined })))
+  return withTemporaryDirectory(async (directory) => {
+    const files: BackupFile[] = []
+    for (const [at, path] of paths.entries()) {
+      const decoded = isEncodedFile(path) ? join(directory, `${at}.db`) : undefined
+      if (decoded !== undefined) await decodeSnapshot(path, decoded, identityFile)
+      files.push({ path, decoded })
+    }
+    await work(files)
+  })
+}
+
 /**
  * Reads a saved snapshot. Throws if it is corrupt, or does not share its history with the
  * directories. A backup has no cluster id, and a restore can reuse both member ids and revisions.
  */
 export async function readBackup(
-  path: string,
+  { path, decoded }: BackupFile,
   survivors: readonly Survivor[],
   access: StoreAccess,
 ): Promise<BackendCopy> {
   try {
-    await verifySnapshotSum(path)
-    const backup = await surveyBackend(await boltSource(path, access))
+    if (decoded === undefined) await verifySnapshotSum(path)
+    const backup = await surveyBackend({ ...(await boltSource(decoded ?? path, access)), path })
     const { members, removed } = backup.position.membership
     const ids = new Set([...members.map(({ id }) => id), ...removed])
     const known = survivors.flatMap((one) => [

@@ -22,7 +22,7 @@ import { walPath } from '../backend/open-backend.js'
 import type { CommandContext } from '../context/command-context.js'
 import { restoreSnapshot } from '../snapshot/restore.js'
 import { Loss } from './loss.js'
-import { readBackup } from './read-backup.js'
+import { type BackupFile, readBackup, withBackupFiles } from './read-backup.js'
 import { readSurvivor } from './read-survivor.js'
 import { reportOf, type Unreadable } from './report.js'
 import { newestFirst, type Survivor } from './survivor.js'
@@ -141,7 +141,7 @@ function rescueCommandOf(
   const stem = join(newest.dataDir, '..', `${basename(resolve(newest.dataDir))}-rescued`)
   let dataDir = stem
   for (let number = 2; existsSync(dataDir); number += 1) dataDir = `${stem}-${number}`
-  const given = CLUSTER_FLAGS.filter((name) => values.isGiven(name))
+  const given = [...CLUSTER_FLAGS, 'identity-file'].filter((name) => values.isGiven(name))
   return shellCommand([
     ...['etcdutl', 'rescue', '--data-dir', dataDir],
     ...given.flatMap((name) => [`--${name}`, String(values.valueOf(name))]),
@@ -173,7 +173,9 @@ export async function rescue(read: ParsedArgs, tools: CommandContext): Promise<v
         unreadable.push({ dataDir: word, why: failureText(error) })
       }
     }
-    await rescueFrom(read, newestFirst(survivors), unreadable, tools)
+    await withBackupFiles(read.args.filter(isBackup), read.values.text('identity-file'), (files) =>
+      rescueFrom(read, newestFirst(survivors), unreadable, files, tools),
+    )
   } finally {
     for (const lock of locks) lock.release()
   }
@@ -183,6 +185,7 @@ async function rescueFrom(
   read: ParsedArgs,
   survivors: readonly Survivor[],
   unreadable: readonly Unreadable[],
+  files: readonly BackupFile[],
   tools: CommandContext,
 ): Promise<void> {
   const { args, values } = read
@@ -195,9 +198,7 @@ async function rescueFrom(
     const why = unreadable.map(({ dataDir, why: reason }) => `${dataDir}: ${reason}`).join('; ')
     throw new CommandFailure(`no directory can be read: ${visibleText(why)}`)
   }
-  const backups = await Promise.all(
-    args.filter(isBackup).map((path) => readBackup(path, survivors, tools)),
-  )
+  const backups = await Promise.all(files.map((file) => readBackup(file, survivors, tools)))
   if (values.text('data-dir') === '') {
     const readable = args.filter((word) => !unreadable.some(({ dataDir }) => dataDir === word))
     const rescueCommand = rescueCommandOf(read, newest, readable)

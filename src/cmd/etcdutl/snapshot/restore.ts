@@ -52,6 +52,10 @@ export interface RestoreOptions {
   readonly toRevision: number
   /** Drops changes after this time; undefined keeps all. */
   readonly toTimeMs?: number | undefined
+  /** The file with the age identities for encrypted backups. */
+  readonly identityFile?: string
+  /** Whether to restore an earlier state if automatic backups do not reach the target. */
+  readonly acceptsDataLoss?: boolean
 }
 
 /** The membership of the new cluster, validated as at bootstrap. */

@@ -6,18 +6,22 @@ import { failureText } from '../../../base/failure-text.js'
 import { humanSize } from '../../../base/format/human-size.js'
 import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
 import { UsageError } from '../../../cli/flag-parser.js'
-import { outputFormatOf } from '../../../cli/output-format.js'
+import { outputFormatOf, unsupportedFormat } from '../../../cli/output-format.js'
 import type { ParsedArgs } from '../../../cli/parse-args.js'
 import { fieldLine, type Printable, printResult } from '../../../cli/printable.js'
 import type { HashKvResult } from '../../../core/mvcc/mvcc-store.js'
-import { statPath } from '../../../platform/fs/stat-path.js'
 import type { Log } from '../../../ports/log.js'
+import { isEncodedFile } from '../backend/encoded-file.js'
 import { hashOfKeys } from '../backend/offline-store.js'
 import { assertExists, openBackendAt, walPath } from '../backend/open-backend.js'
 import { assertIntact, type Status, statusOf } from '../backend/status.js'
 import type { CommandContext } from '../context/command-context.js'
-import { needsBackupSet, openPointInTime, splitPath } from './point-in-time.js'
-import { restoreSnapshot } from './restore.js'
+import { printableListing, problemsOf } from './backup-listing.js'
+import { isDirectory, splitPath } from './backup-reader.js'
+import { openEncodedSnapshot } from './encoded-snapshot.js'
+import { listBackups } from './list-backups.js'
+import { needsBackupSet, openPointInTime } from './point-in-time.js'
+import { type RestoreOptions, restoreSnapshot } from './restore.js'
 import { parseTargetTime } from './target-time.js'
 
 function onlyArgument({ args }: ParsedArgs, command: string): string {
@@ -106,6 +110,7 @@ export async function restore(
   read: ParsedArgs,
   tools: CommandContext,
   upTo: RestoreLimit = { revision: 0, time: '' },
+  backupOptions: Pick<RestoreOptions, 'identityFile' | 'acceptsDataLoss'> = {},
 ): Promise<void> {
   const path = onlyArgument(read, 'snapshot restore')
   const { values } = read
@@ -118,7 +123,7 @@ export async function restore(
   const dataDir = values.text('data-dir') || `${name}.etcd`
   const toTimeMs = timeOf(upTo, tools.log)
   const toRevision = upTo.revision
-  const needsLog = await needsBackupSet({ path, toRevision, toTimeMs })
+  const openFile = isEncodedFile(path) ? openEncodedSnapshot : undefined
   await restoreSnapshot(
     {
       path,
@@ -133,18 +138,36 @@ export async function restore(
       bumpRevision,
       toRevision,
       toTimeMs,
+      ...backupOptions,
     },
     tools,
-    needsLog ? openPointInTime : undefined,
+    needsBackupSet(path, { toRevision, toTimeMs }) ? openPointInTime : openFile,
   )
   await recordRestore(path, tools.log)
+}
+
+export async function list(read: ParsedArgs, { terminal, log }: CommandContext): Promise<void> {
+  const path = onlyArgument(read, 'snapshot list')
+  const { values } = read
+  const form = outputFormatOf(values)
+  if (form !== 'simple' && form !== 'json') throw unsupportedFormat(form)
+  const verifies = values.isOn('verify')
+  const listing = await listBackups(
+    { path, verifies, identityFile: values.text('identity-file') },
+    log,
+  )
+  printResult(terminal, printableListing(listing), form)
+  if (!verifies) return
+  const problems = problemsOf(listing)
+  if (problems.length > 0) throw new CommandFailure(`verification failed: ${problems.join('; ')}`)
+  await recordRestore(path, log)
 }
 
 /** Records that a member's automatic backups were restored, which `etcdctl doctor` checks. */
 async function recordRestore(path: string, log: Log): Promise<void> {
   const { location, store, only } = splitPath(path)
-  const isDirectory = statPath(path)?.isDirectory() === true
-  if (!isDirectory && !isObjectStore(path) && store === undefined && only === undefined) return
+  if (!isDirectory(path) && !isObjectStore(path) && store === undefined && only === undefined)
+    return
   try {
     const target = await openTarget(location)
     try {

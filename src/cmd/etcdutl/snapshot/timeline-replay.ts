@@ -1,13 +1,18 @@
-import type { BackupTarget } from '../../../backup/backup-target.js'
-import { readVerified } from '../../../backup/checksum.js'
-import { type PositionName, storeName } from '../../../backup/file-names.js'
-import type { Timeline } from '../../../backup/timelines.js'
-import { type ArchivedEntry, decodeLogFile } from '../../../backup/wal-archive-format.js'
-import { failureText } from '../../../base/failure-text.js'
-import type { ClusterId } from '../../../base/ids.js'
+/** Rebuilds a state of a timeline from a snapshot and the WAL archive. */
+import { mkdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { CommandFailure } from '../../../cli/command-failure.js'
-import { progressLine } from '../../../cli/progress-line.js'
-import type { ReplayedStore } from '../backend/replayed-store.js'
+import type { Log } from '../../../ports/log.js'
+import { ReplayedStore } from '../backend/replayed-store.js'
+import { entriesAfter } from './archived-entries.js'
+import type { BackupReader } from './backup-reader.js'
+import {
+  type BaseSnapshot,
+  type MergedTimeline,
+  type Point,
+  rangesOf,
+  usableSnapshots,
+} from './restorable-ranges.js'
 
 /** Smaller clock steps count as routine corrections. */
 const TOLERATED_MS = 1000
@@ -19,167 +24,127 @@ export interface RestoreTarget {
   readonly toTimeMs?: number | undefined
 }
 
-/** The range of times for a record: its recorded time, and that time after later clock steps. */
-export interface Readings {
-  readonly earliestMs: number
-  readonly latestMs: number
+export interface TimelineSource {
+  readonly reader: BackupReader
+  readonly timeline: MergedTimeline
 }
 
-export function readingsOf(
-  { timeMs, setMs }: { readonly timeMs: number; readonly setMs: number },
-  line: Pick<Timeline, 'setMs'>,
-): Readings {
-  const correctedMs = timeMs + line.setMs - setMs
-  return { earliestMs: Math.min(timeMs, correctedMs), latestMs: Math.max(timeMs, correctedMs) }
-}
-
-/** How far the WAL archive was replayed, and why the replay stopped. */
-export interface ReplayResult {
-  readonly isAtGoal: boolean
-  readonly lastTimeMs: number | undefined
+/** The state at which a replay stopped. */
+export interface Replayed extends Point {
+  readonly base: BaseSnapshot
+  /** False if the entries ran out first, which they always do without a target. */
+  readonly isAtTarget: boolean
   /** When the first excluded entry was originally applied. */
   readonly nextTimeMs?: number
-  readonly problem: string | undefined
+  readonly v2State: Uint8Array
 }
 
-interface TimedEntry extends ArchivedEntry {
-  readonly readings: Readings
-}
+/** No snapshot of a timeline can be read. */
+export class NoUsableSnapshot extends CommandFailure {}
 
-const missing = (first: number, last: number, before: string): string =>
-  `entries ${first} to ${last} are missing before ${before}`
-
-/** The entries of a timeline after an index, in order. Throws at corrupt or missing entries. */
-async function* entriesAfter(
-  target: BackupTarget,
-  line: Timeline,
-  after: number,
-): AsyncGenerator<TimedEntry> {
-  const progress = progressLine('reading the WAL archive', String)
-  try {
-    yield* entriesOf(target, line, after, (index) => {
-      progress.show(index - after, (line.logs.at(-1)?.last ?? index) - after)
-    })
-  } finally {
-    progress.end()
-  }
-}
-
-async function* entriesOf(
-  target: BackupTarget,
-  line: Timeline,
-  after: number,
-  onEntry: (index: number) => void,
-): AsyncGenerator<TimedEntry> {
-  let index = after
-  let cluster: ClusterId | undefined
-  for (const { name, first, last, to, setMs } of line.logs) {
-    if (Math.min(last, to) <= index) continue
-    if (first > index + 1) throw new Error(missing(index + 1, first - 1, name))
-    const read = decodeLogFile(await readVerified(target.read(name), name), { name, cluster })
-    cluster = read.cluster
-    for (const { entry, timeMs } of read.entries) {
-      if (entry.index <= index || entry.index > to) continue
-      yield { entry, timeMs, readings: readingsOf({ timeMs, setMs }, line) }
-      index = entry.index
-      onEntry(index)
-    }
-  }
-  // A later backup shows that entries are missing, and some may precede the target.
-  const next = line.positions.find((place) => place.index > index)
-  if (next === undefined) return
-  throw new Error(missing(index + 1, next.index, storeName(next.member, next.timeMs)))
-}
-
-/** The last entry that may predate `toTimeMs` although an earlier entry has a later timestamp. */
-async function lastBefore(
-  target: BackupTarget,
-  line: Timeline,
-  from: { readonly after: number; readonly latestMs: number; readonly toTimeMs: number },
-): Promise<number | undefined> {
-  let found: number | undefined
-  for await (const { entry, readings } of entriesAfter(target, line, from.after)) {
-    const { earliestMs } = readings
-    const isBefore = earliestMs <= from.toTimeMs
-    if (isBefore && from.latestMs - earliestMs > TOLERATED_MS) found = entry.index
-  }
-  return found
-}
-
-export interface ReplayBase {
-  readonly target: BackupTarget
-  readonly line: Timeline
-  /** The backup that the replay starts from. */
-  readonly place: PositionName
-}
-
-/** Replays the WAL archive up to the target, or up to the first gap or corruption. */
-export async function replay(
-  store: ReplayedStore,
-  { target, line, place }: ReplayBase,
-  { toRevision, toTimeMs }: RestoreTarget,
-): Promise<ReplayResult> {
-  let lastTimeMs: number | undefined
-  const isAtRevision = (): boolean => toRevision > 0 && store.revision >= toRevision
-  const done = (): ReplayResult => ({ isAtGoal: true, lastTimeMs, problem: undefined })
-  if (isAtRevision()) return done()
-  const entries = entriesAfter(target, line, place.index)
-  try {
-    return await follow()
-  } finally {
-    await entries.return(undefined)
-  }
-
-  async function follow(): Promise<ReplayResult> {
-    for (;;) {
-      let next: IteratorResult<TimedEntry>
-      try {
-        next = await entries.next()
-      } catch (error) {
-        return { isAtGoal: false, lastTimeMs, problem: failureText(error) }
-      }
-      if (next.done === true) break
-      const { entry, readings, timeMs } = next.value
-      if (toTimeMs !== undefined && readings.latestMs > toTimeMs) {
-        const from = { after: entry.index - 1, latestMs: readings.latestMs, toTimeMs }
-        const last = await lastBefore(target, line, from)
-        if (last === undefined) return { ...done(), nextTimeMs: timeMs }
-        const first = `revision ${store.revision}`
-        const rest = { after: from.after, last }
-        throw ambiguous(toTimeMs, first, await revisionAt(store, { target, line }, rest))
-      }
-      await store.apply(entry)
-      lastTimeMs = timeMs
-      if (isAtRevision()) return done()
-    }
-    return { isAtGoal: toRevision === 0, lastTimeMs, problem: undefined }
-  }
+/** The newest snapshot that is not after the target, or else the oldest. */
+function chooseBase({ reader, timeline }: TimelineSource, target: RestoreTarget): BaseSnapshot {
+  const { toRevision, toTimeMs } = target
+  const snapshots = usableSnapshots(timeline, reader.unusable)
+  const [oldest] = snapshots
+  const from = rangesOf(timeline, reader.unusable)[0]?.from
+  if (oldest === undefined || from === undefined)
+    throw new NoUsableSnapshot([...reader.unusable.values()].join('; '))
+  if (toTimeMs === undefined)
+    return (
+      snapshots.findLast(({ revision }) => toRevision === 0 || revision <= toRevision) ?? oldest
+    )
+  const found = snapshots.findLast(({ certainMs }) => certainMs <= toTimeMs)
+  if (found !== undefined || oldest.readings.earliestMs <= toTimeMs) return found ?? oldest
+  throw new CommandFailure(
+    `the oldest backup in ${reader.location} is from ${new Date(from.timeMs).toISOString()}, revision ${from.revision}`,
+  )
 }
 
 /**
- * Rejects a target time that is before or after the oldest backup, depending on which clock setting
- * it refers to.
+ * Writes a backend with the state at `target` to `directory`, which must not exist. Falls back to
+ * an older snapshot if one is unusable, and stops early at a gap in the WAL archive.
  */
-export async function rejectAmbiguousTime(
+export async function replayTimeline(
+  source: TimelineSource,
+  target: RestoreTarget,
+  directory: string,
+  log: Log,
+): Promise<Replayed> {
+  const { reader } = source
+  const [member, path] = [join(directory, 'member'), join(directory, 'store.db')]
+  await mkdir(member, { recursive: true, mode: 0o700 })
+  // Each failed read makes one more snapshot unusable, until `chooseBase` throws.
+  for (;;) {
+    const base = chooseBase(source, target)
+    const snapshot = await reader.position(base.name)
+    if (snapshot === undefined || !(await reader.fetch(base.store, path))) continue
+    const store = await ReplayedStore.open(member, { path, snapshot }, log)
+    try {
+      await rm(path)
+      return { ...(await replay(store, source, base, target)), base, v2State: store.v2State }
+    } finally {
+      await store.close()
+    }
+  }
+}
+
+async function replay(
   store: ReplayedStore,
-  { target, line, place }: ReplayBase,
+  source: TimelineSource,
+  base: BaseSnapshot,
+  { toRevision, toTimeMs }: RestoreTarget,
+): Promise<Omit<Replayed, 'base' | 'v2State'>> {
+  let { index } = base
+  let timeMs = base.readings.latestMs
+  const isAtRevision = (): boolean => toRevision > 0 && store.revision >= toRevision
+  const result = (isAtTarget: boolean) => ({ index, timeMs, revision: store.revision, isAtTarget })
+  if (toTimeMs !== undefined && timeMs > toTimeMs) {
+    // The target is before or after the oldest backup, depending on the clock setting.
+    const last = (await lastBefore(source, index, timeMs, toTimeMs)) ?? index
+    const first = `one that is no longer in any backup (the oldest has revision ${base.revision})`
+    throw ambiguous(toTimeMs, first, await revisionAt(store, source, index, last))
+  }
+  if (isAtRevision()) return result(true)
+  for await (const next of entriesAfter(source.reader, source.timeline, index)) {
+    const { latestMs } = next.readings
+    if (toTimeMs !== undefined && latestMs > toTimeMs) {
+      const last = await lastBefore(source, index, latestMs, toTimeMs)
+      if (last === undefined) return { ...result(true), nextTimeMs: next.timeMs }
+      const first = `revision ${store.revision}`
+      throw ambiguous(toTimeMs, first, await revisionAt(store, source, index, last))
+    }
+    await store.apply(next.entry)
+    index = next.entry.index
+    timeMs = Math.max(timeMs, latestMs)
+    if (isAtRevision()) return result(true)
+  }
+  return result(timeMs === toTimeMs)
+}
+
+/** The last entry that may predate `toTimeMs` although an earlier one is from `latestMs`. */
+async function lastBefore(
+  { reader, timeline }: TimelineSource,
+  after: number,
+  latestMs: number,
   toTimeMs: number,
-): Promise<never> {
-  const { latestMs } = readingsOf(place, line)
-  const from = { after: place.index, latestMs, toTimeMs }
-  const last = (await lastBefore(target, line, from)) ?? place.index
-  const first = `one that is no longer in any backup (the oldest has revision ${place.revision})`
-  const rest = { after: place.index, last }
-  throw ambiguous(toTimeMs, first, await revisionAt(store, { target, line }, rest))
+): Promise<number | undefined> {
+  let found: number | undefined
+  for await (const { entry, readings } of entriesAfter(reader, timeline, after)) {
+    const { earliestMs } = readings
+    if (earliestMs <= toTimeMs && latestMs - earliestMs > TOLERATED_MS) found = entry.index
+  }
+  return found
 }
 
 /** Replays the WAL archive up to entry `last` and returns the resulting revision. */
 async function revisionAt(
   store: ReplayedStore,
-  { target, line }: Omit<ReplayBase, 'place'>,
-  { after, last }: { readonly after: number; readonly last: number },
+  { reader, timeline }: TimelineSource,
+  after: number,
+  last: number,
 ): Promise<number> {
-  for await (const { entry } of entriesAfter(target, line, after)) {
+  for await (const { entry } of entriesAfter(reader, timeline, after)) {
     if (entry.index > last) break
     await store.apply(entry)
   }

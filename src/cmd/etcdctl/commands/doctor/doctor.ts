@@ -1,4 +1,6 @@
 /** `etcdctl doctor`: diagnoses cluster problems and suggests fixes. */
+
+import { goDuration } from '../../../../base/format/go-duration.js'
 import { visibleJson, visibleText } from '../../../../base/format/visible-text.js'
 import { idToHex } from '../../../../base/ids.js'
 import { CommandFailure, EXIT } from '../../../../cli/command-failure.js'
@@ -12,6 +14,7 @@ import {
   type Observation,
 } from '../../../../diagnosis/examination.js'
 import type { Finding, Severity } from '../../../../diagnosis/finding.js'
+import { restoreLossSeconds, restoreLossText } from '../../../../diagnosis/restore-loss.js'
 import type { Session } from '../../session/session.js'
 import { examineCluster } from './examine.js'
 
@@ -50,11 +53,17 @@ function releaseLine(observations: readonly Observation[]): string {
 export function reportOf(examination: Examination, findings: readonly Finding[]): Printable {
   const { observations } = examination
   const unseen = uncheckedOf(examination)
+  const lossSeconds = restoreLossSeconds(observations)
+  const loss =
+    lossSeconds === undefined
+      ? []
+      : [restoreLossText(lossSeconds, (seconds) => goDuration(seconds * 1000))]
   return {
     simple: () =>
       [
         `Members: ${listed(observations.map(memberText))}.\n`,
         releaseLine(observations),
+        ...loss.map((sentence) => `${sentence}\n`),
         ...findings.map((finding) => `\n${paragraph(finding)}`),
         ...(findings.length === 0 ? ['No problems found.\n'] : []),
         ...(unseen.length === 0 ? [] : ['\nNot checked:\n']),
@@ -64,6 +73,7 @@ export function reportOf(examination: Examination, findings: readonly Finding[])
       header: ['severity', 'about', 'what', 'remedy'],
       rows: [
         ...findings.map((one) => [one.severity, one.about, one.what, remedyLine(one)]),
+        ...loss.map((sentence) => ['info', 'cluster', sentence, '']),
         ...unseen.map((sentence) => ['not checked', '', sentence, '']),
       ],
     }),
@@ -83,6 +93,7 @@ export function reportOf(examination: Examination, findings: readonly Finding[])
           release: metrics?.release,
         })),
         unseen,
+        restoreLossSeconds: lossSeconds,
       })}\n`,
   }
 }

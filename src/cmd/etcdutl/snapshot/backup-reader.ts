@@ -1,0 +1,173 @@
+import { writeFile } from 'node:fs/promises'
+import { basename, dirname } from 'node:path'
+import { BackupDecoder, IdentityError } from '../../../backup/backup-decoder.js'
+import type { BackupTarget } from '../../../backup/backup-target.js'
+import { CorruptBackupError } from '../../../backup/checksum.js'
+import {
+  type BackupFiles,
+  formatNamePrefix,
+  groupBackupFiles,
+  type LogName,
+  type NamePrefix,
+  parseBackupName,
+  parseNamePrefix,
+} from '../../../backup/file-names.js'
+import { isObjectStore, openTarget } from '../../../backup/open-target.js'
+import type { ChainEnds } from '../../../backup/timelines.js'
+import { decodeLogFile } from '../../../backup/wal-archive-format.js'
+import { failureText } from '../../../base/failure-text.js'
+import type { ClusterId } from '../../../base/ids.js'
+import { CommandFailure } from '../../../cli/command-failure.js'
+import { withProgress } from '../../../cli/progress-line.js'
+import { statPath } from '../../../platform/fs/stat-path.js'
+import type { Log } from '../../../ports/log.js'
+import { decodeSnapshotFile } from '../../../store/snapshot/snapshot-file.js'
+import type { Snapshot } from '../../../wire/raftpb.js'
+
+export const isDirectory = (path: string): boolean => statPath(path)?.isDirectory() === true
+
+interface BackupSelection {
+  /** The backup directory or object store prefix. */
+  readonly location: string
+  /** The backup file, if the path names one. */
+  readonly store?: string
+  /** The member or chain, if the path ends in their file name prefix. */
+  readonly only?: NamePrefix | undefined
+}
+
+/** Splits a path into the backup location and the selection within it. */
+export function splitPath(path: string): BackupSelection {
+  const [address = '', query] = isObjectStore(path) ? path.split('?', 2) : [path]
+  const name = basename(address)
+  const isStore = parseBackupName(name)?.kind === 'store'
+  const only = parseNamePrefix(name)
+  if ((!isStore && only === undefined) || isDirectory(path)) return { location: path }
+  const directory = dirname(address)
+  const location = query === undefined ? directory : `${directory}?${query}`
+  return isStore ? { location, store: name } : { location, only }
+}
+
+/** The files of a backup location. Remembers those that turn out to be corrupt or unreadable. */
+export class BackupReader {
+  readonly location: string
+  readonly files: BackupFiles
+  /** The stored size of each file, bytes. */
+  readonly sizes: ReadonlyMap<string, number>
+  readonly #target: BackupTarget
+  readonly #decoder: BackupDecoder
+  readonly #log: Log
+  readonly #unusable = new Map<string, string>()
+
+  private constructor(
+    location: string,
+    sizes: ReadonlyMap<string, number>,
+    parts: { readonly target: BackupTarget; readonly decoder: BackupDecoder; readonly log: Log },
+  ) {
+    this.location = location
+    this.sizes = sizes
+    this.files = groupBackupFiles([...sizes.keys()])
+    this.#target = parts.target
+    this.#decoder = parts.decoder
+    this.#log = parts.log
+  }
+
+  /** Lists the location, and keeps it open while `work` runs. */
+  static async use<Result>(
+    location: string,
+    { identityFile, log }: { readonly identityFile: string | undefined; readonly log: Log },
+    work: (reader: BackupReader) => Promise<Result>,
+  ): Promise<Result> {
+    if (!isObjectStore(location) && !isDirectory(location))
+      throw new CommandFailure(`${location} is not a backup directory`)
+    const decoder = new BackupDecoder(identityFile)
+    const target = await openTarget(location)
+    try {
+      return await work(new BackupReader(location, await target.sizes(), { target, decoder, log }))
+    } finally {
+      target.close()
+      await decoder.close()
+    }
+  }
+
+  /** The problem of each file that could not be read so far, by name. */
+  get unusable(): ReadonlyMap<string, string> {
+    return this.#unusable
+  }
+
+  /** The path that names a file of the location, or selects a member or chain. */
+  pathOf(selection: NamePrefix | string): string {
+    const { location } = this
+    const [address = '', query] = isObjectStore(location) ? location.split('?', 2) : [location]
+    const name = typeof selection === 'string' ? selection : formatNamePrefix(selection)
+    return `${address.replace(/\/+$/, '')}/${name}${query === undefined ? '' : `?${query}`}`
+  }
+
+  /** The content of a start file. Like the other reads, undefined if the file is unusable. */
+  chainEnds(name: string): Promise<ChainEnds | undefined> {
+    return this.#parsed(name, (content) => JSON.parse(content.toString()).seen as ChainEnds)
+  }
+
+  /** The content of a position file. */
+  position(name: string): Promise<Snapshot | undefined> {
+    return this.#parsed(name, decodeSnapshotFile)
+  }
+
+  /** The content of a WAL archive file: exactly the entries that its name promises. */
+  archived(
+    { name, first, last }: LogName,
+    cluster?: ClusterId,
+  ): Promise<ReturnType<typeof decodeLogFile> | undefined> {
+    return this.#parsed(name, (content) => {
+      const file = decodeLogFile(content, { name, cluster })
+      const { entries } = file
+      const isInOrder = entries.every(({ entry }, at) => entry.index === first + at)
+      if (isInOrder && entries.length === last - first + 1) return file
+      throw new CorruptBackupError(name, `it does not contain the entries ${first} to ${last}`)
+    })
+  }
+
+  /**
+   * Copies a snapshot to `path`, decoded and verified, so that the bytes used are the bytes
+   * checked. Returns false if the snapshot is unusable. Throws if the copy cannot be written.
+   */
+  async fetch(name: string, path: string): Promise<boolean> {
+    const stored = withProgress(
+      'reading the snapshot',
+      this.sizes.get(name),
+      this.#target.read(name),
+    )
+    const content = this.#decoder.content(stored, name)
+    const reject = (error: unknown): void => this.#reject(name, error)
+    async function* untilUnusable(): AsyncGenerator<Buffer> {
+      try {
+        yield* content
+      } catch (error) {
+        reject(error)
+      }
+    }
+    await writeFile(path, untilUnusable(), { mode: 0o600 })
+    return !this.#unusable.has(name)
+  }
+
+  async #parsed<Content>(
+    name: string,
+    parse: (content: Buffer) => Content,
+  ): Promise<Content | undefined> {
+    if (this.#unusable.has(name)) return undefined
+    try {
+      return parse(await this.#decoder.read(this.#target.read(name), name))
+    } catch (error) {
+      this.#reject(name, error)
+      return undefined
+    }
+  }
+
+  /** A missing key is rethrown: it is no reason to fall back to older files. */
+  #reject(name: string, error: unknown): void {
+    if (error instanceof IdentityError) throw error
+    const text = failureText(error)
+    const problem = text.startsWith(name) ? text : `${name} cannot be read: ${text}`
+    this.#unusable.set(name, problem)
+    this.#log.warn('cannot use a backup file', { error: problem })
+  }
+}

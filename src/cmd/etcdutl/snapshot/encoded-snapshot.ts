@@ -1,0 +1,35 @@
+/** Single snapshot files that are compressed or encrypted. */
+import { statSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+import { BackupDecoder } from '../../../backup/backup-decoder.js'
+import { DirectoryTarget } from '../../../backup/directory-target.js'
+import { withProgress } from '../../../cli/progress-line.js'
+import { openDatabase } from '../backend/open-backend.js'
+import { inScratchDirectory } from './point-in-time.js'
+import type { RestoredContent, RestoreOptions } from './restore.js'
+
+/** Writes the database of a snapshot to `to`, and verifies the snapshot's checksum. */
+export async function decodeSnapshot(
+  path: string,
+  to: string,
+  identityFile?: string,
+): Promise<void> {
+  const decoder = new BackupDecoder(identityFile)
+  try {
+    const { size } = statSync(path)
+    const stored = new DirectoryTarget(dirname(path)).read(basename(path))
+    const content = decoder.content(withProgress('reading the snapshot', size, stored), path)
+    await writeFile(to, content, { mode: 0o600 })
+  } finally {
+    await decoder.close()
+  }
+}
+
+export function openEncodedSnapshot(options: RestoreOptions): Promise<RestoredContent> {
+  return inScratchDirectory(options, async (directory) => {
+    const path = join(directory, 'store.db')
+    await decodeSnapshot(options.path, path, options.identityFile)
+    return { store: await openDatabase(path), v2State: undefined, toRevision: options.toRevision }
+  })
+}

@@ -1,0 +1,165 @@
+/** Combines the timelines of the members of one cluster, and keeps all others apart. */
+import { IdentityError } from '../../../backup/backup-decoder.js'
+import type { NamePrefix } from '../../../backup/file-names.js'
+import {
+  type ChainEnds,
+  findTimelines,
+  type Timeline,
+  type TimelineLog,
+} from '../../../backup/timelines.js'
+import { CommandFailure } from '../../../cli/command-failure.js'
+import type { BackupReader } from './backup-reader.js'
+import { type MergedTimeline, mergeTimelines, pointText, rangesOf } from './restorable-ranges.js'
+
+/** Whether two timelines have one history. `unknown` if their archives prove nothing. */
+type Relation = 'same' | 'different' | 'unknown'
+
+/**
+ * Member and cluster ids cannot tell clusters apart, because they are derived from names and URLs.
+ * Each request has a unique id, so an entry in both archives is proof, also for all earlier ones.
+ */
+async function compareFiles(
+  reader: BackupReader,
+  ours: TimelineLog,
+  theirs: TimelineLog,
+): Promise<Relation> {
+  const others = (await reader.archived(theirs))?.entries ?? []
+  let relation: Relation = 'unknown'
+  for (const { entry } of (await reader.archived(ours))?.entries ?? []) {
+    const twin = others[entry.index - theirs.first]?.entry
+    if (twin === undefined || entry.index > Math.min(ours.to, theirs.to)) continue
+    if (twin.term !== entry.term || Buffer.compare(twin.data, entry.data) !== 0) return 'different'
+    if (entry.type === 'EntryNormal' && entry.data.length > 0) relation = 'same'
+  }
+  return relation
+}
+
+const continues = (one: Timeline, other: Timeline): boolean =>
+  (one.chains.get(other.key) ?? -1) >= other.end
+
+/** Compares the overlapping files of two timelines, newest first, until a pair decides. */
+async function relationOf(reader: BackupReader, one: Timeline, other: Timeline): Promise<Relation> {
+  if (continues(one, other) || continues(other, one)) return 'same'
+  const [left, right] = [[...one.logs], [...other.logs]]
+  for (;;) {
+    const [ours, theirs] = [left.at(-1), right.at(-1)]
+    // What two branches have in common before their fork proves nothing.
+    if (ours === undefined || theirs === undefined || ours.name === theirs.name)
+      return one.root === other.root ? 'different' : 'unknown'
+    if (ours.first <= theirs.last && theirs.first <= ours.last) {
+      const relation = await compareFiles(reader, ours, theirs)
+      if (relation !== 'unknown') return relation
+    }
+    if (ours.first >= theirs.first) left.pop()
+    else right.pop()
+  }
+}
+
+/**
+ * Groups timelines with one history, the longest first in each group. A timeline that ends before a
+ * fork belongs to both branches.
+ */
+async function grouped(
+  timelines: readonly Timeline[],
+  compare: (one: Timeline, other: Timeline) => Promise<Relation>,
+): Promise<readonly (readonly Timeline[])[]> {
+  const relations = new Map<string, Relation>()
+  const has = (relation: Relation, some: readonly Timeline[], others: readonly Timeline[]) =>
+    some.some(({ key }) => others.some((other) => relations.get(key + other.key) === relation))
+  const sorted = timelines.toSorted((a, b) => b.end - a.end)
+  let groups: Timeline[][] = []
+  for (const [at, timeline] of sorted.entries()) {
+    for (const other of sorted.slice(0, at)) {
+      const relation = await compare(timeline, other)
+      relations.set(timeline.key + other.key, relation).set(other.key + timeline.key, relation)
+    }
+    const own = groups.filter(
+      (group) => has('same', [timeline], group) && !has('different', [timeline], group),
+    )
+    const [first, ...rest] = own
+    if (first === undefined) groups.push([timeline])
+    for (const group of own) group.push(timeline)
+    // This timeline may connect groups whose archives do not overlap.
+    for (const group of rest) {
+      if (first === undefined || has('different', first, group)) continue
+      first.push(...group.filter((one) => !first.includes(one)))
+      groups = groups.filter((one) => one !== group)
+    }
+  }
+  return groups
+}
+
+/** The timelines of a backup location. */
+export interface FoundTimelines {
+  /** Those that a restore chooses from, newest snapshot first. */
+  readonly current: readonly MergedTimeline[]
+  /** Those that ended when a data directory was rolled back. */
+  readonly abandoned: readonly MergedTimeline[]
+  /** WAL archives that have no snapshot, and cannot be attributed to a timeline with one. */
+  readonly strays: readonly MergedTimeline[]
+  /** Set if timelines may be separate only because the key for their files is missing. */
+  readonly identityError: IdentityError | undefined
+}
+
+/** Finds the timelines of a location, or those that contain the files with the prefix `only`. */
+export async function findMergedTimelines(
+  reader: BackupReader,
+  only: NamePrefix | undefined,
+): Promise<FoundTimelines> {
+  const seen = new Map<string, ChainEnds>()
+  for (const { name } of reader.files.starts) seen.set(name, (await reader.chainEnds(name)) ?? {})
+  const all = findTimelines(reader.files, seen)
+  const isLive = ({ isAbandoned }: Timeline): boolean => !isAbandoned
+  const named = (only === undefined ? all : findTimelines(reader.files, seen, only)).filter(isLive)
+  const isNamed = ({ key }: Timeline): boolean => named.some((one) => one.key === key)
+  const isBranchNamed = all.some((one) => one.isAbandoned && isNamed(one))
+  const others = isBranchNamed ? [] : all.filter((one) => isLive(one) && !isNamed(one))
+  let identityError: IdentityError | undefined
+  const groups = await grouped([...named, ...others], (one, other) =>
+    relationOf(reader, one, other).catch((error: unknown) => {
+      // Another cluster in the same location may use another key.
+      if (!(error instanceof IdentityError)) throw error
+      identityError = error
+      return 'unknown'
+    }),
+  )
+  const merge = (group: readonly Timeline[]): MergedTimeline => {
+    const [{ member, chain } = { member: '', chain: '' }] = group
+    const isAlone = all.every((one) => one.member !== member || group.includes(one))
+    return mergeTimelines(group, reader.pathOf({ member, chain: isAlone ? undefined : chain }))
+  }
+  const merged = groups.filter((group) => group.some(isNamed)).map(merge)
+  const hasSnapshot = ({ snapshots }: MergedTimeline): boolean => snapshots.length > 0
+  const newestMs = ({ snapshots }: MergedTimeline): number => snapshots.at(-1)?.timeMs ?? 0
+  const abandoned = all.filter((one) => only === undefined && one.isAbandoned)
+  return {
+    current: merged.filter(hasSnapshot).sort((a, b) => newestMs(b) - newestMs(a)),
+    abandoned: abandoned.map((one) => merge([one])).filter(hasSnapshot),
+    strays: merged.filter((one) => !hasSnapshot(one)),
+    identityError,
+  }
+}
+
+/** The error for several candidates, of which a restore could pick the wrong one. */
+export function choiceRequired(
+  reader: BackupReader,
+  { current, identityError }: FoundTimelines,
+): Error {
+  const isFork = (['root', 'member'] as const).some(
+    (field) => new Set(current.map(({ parts }) => parts[0]?.[field])).size === 1,
+  )
+  const problem = isFork
+    ? 'a forked timeline, as caused by copying or rolling back a data directory'
+    : 'backups that may be from different clusters'
+  const choices = current.map((timeline) => {
+    const first = rangesOf(timeline, reader.unusable)[0]?.from
+    const newest = timeline.snapshots.at(-1)
+    const span =
+      first && newest && `from ${pointText(first)}; newest snapshot: ${pointText(newest)}`
+    return `\n  ${timeline.path}  (${span})`
+  })
+  const cause = identityError === undefined ? '' : `${identityError.message}. Without that file, `
+  return new CommandFailure(
+    `${cause}${reader.location} has ${problem}: specify one of them${choices.join('')}`,
+  )
+}
