@@ -162,13 +162,19 @@ function show(): void {
     slot('main').replaceChildren(shown.view.element)
     scrollTo(0, 0)
     for (const item of slot('menu').querySelectorAll('a')) {
-      if (item.hash === `#/${name}`) {
+      if (readAddress(item.hash).view === name) {
         item.setAttribute('aria-current', 'page')
         document.title = `${item.textContent} – etcd`
       } else item.removeAttribute('aria-current')
     }
   }
+  if (name === 'keys' || name === 'watch') rememberPrefix(parameters.prefix)
   shown.view.show(parameters)
+}
+
+/** Makes the Watch entry of the menu follow the prefix that the user is looking at. */
+function rememberPrefix(prefix: string | undefined): void {
+  slot('watch').setAttribute('href', writeAddress('watch', { prefix }))
 }
 
 /** Recreates the view, because another user may see different data. */

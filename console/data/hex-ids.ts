@@ -6,7 +6,7 @@ export const idName = (id: string): string => BigInt.asUintN(64, BigInt(id)).toS
 export function leaseOfName(name: string): string {
   const digits = name.trim()
   if (!/^[0-9a-f]{1,16}$/i.test(digits)) {
-    throw new Error('The id of a lease is up to 16 hex digits.')
+    throw new Error('A lease ID has up to 16 hex digits.')
   }
   return String(BigInt.asIntN(64, BigInt(`0x${digits}`)))
 }

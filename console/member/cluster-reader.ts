@@ -77,7 +77,7 @@ async function readHealth(calls: MemberClient, signal?: AbortSignal): Promise<st
   const { text } = await calls.page('health', signal)
   try {
     const { health, reason } = JSON.parse(text) as { health?: string; reason?: string }
-    return health === 'true' ? 'ok' : reason || 'not healthy'
+    return health === 'true' ? 'ok' : reason || 'unhealthy'
   } catch {
     return 'unknown'
   }

@@ -78,6 +78,16 @@ export class KeyReader {
     return (await this.#range({ key: toBase64(key), ...at })).kvs?.[0]
   }
 
+  /** Several keys with their values, in one request; undefined = the key does not exist. */
+  async getAll(keys: readonly ByteString[]): Promise<(KeyValue | undefined)[]> {
+    const { calls, signal, revision, isSerializable: serializable = false } = this.#options
+    const success = keys.map((key) => ({
+      request_range: { key: toBase64(key), serializable, revision },
+    }))
+    const { responses = [] } = await calls.call<TxnResponse>('kv/txn', { success }, signal)
+    return responses.map(({ response_range }) => response_range?.kvs?.[0])
+  }
+
   #rangeOf(prefix: ByteString): Readonly<Record<string, unknown>> {
     const { revision, isSerializable = false } = this.#options
     return {

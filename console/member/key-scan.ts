@@ -19,6 +19,8 @@ export interface KeyScanOptions {
   /** The first key; undefined = the first with the prefix. */
   readonly from?: ByteString | undefined
   readonly isKeysOnly?: boolean
+  /** Reads the member's local data, which may be stale but needs no quorum. */
+  readonly isSerializable?: boolean
 }
 
 /** All keys with a prefix, and the means to read them. */
@@ -44,6 +46,7 @@ export async function* scanKeys(options: KeyScanOptions): AsyncGenerator<KeyScan
       range_end: toBase64(prefixEnd(prefix)),
       limit,
       keys_only: isKeysOnly,
+      ...(options.isSerializable === true && { serializable: true }),
       ...(revision !== undefined && { revision }),
     }
     const response = await calls.call<RangeResponse>('kv/range', request, signal)

@@ -38,7 +38,8 @@ const NEEDS_USER = 110
 const NO_USER = 'Insufficient credentials'
 /** Clearer replacements for the API's error messages. */
 const MESSAGES: Readonly<Record<number, string>> = {
-  [COMPARE_FAILED]: 'The key was changed meanwhile. Nothing was done: look at it again.',
+  [COMPARE_FAILED]:
+    'Nothing was done, because another client has changed the key. Reload it and try again.',
   [ALREADY_EXISTS]: 'This key already exists.',
 }
 

@@ -95,7 +95,9 @@ export class WatchSocket {
     }
     if (id !== NO_WATCH) this.#watchers.set(id, watcher)
     if ((watcher.desiredSize ?? 0) <= 0) {
-      watcher.error(new CallFailure('unreachable', 'The changes came faster than they were shown.'))
+      watcher.error(
+        new CallFailure('unreachable', 'Events arrived faster than the console could show them.'),
+      )
       this.#removeWatcher(watcher)
       return
     }

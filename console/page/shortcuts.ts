@@ -6,16 +6,16 @@ const KEYS: readonly (readonly [keys: string, meaning: string])[] = [
   ['/', 'Go to a key, or search'],
   ['n', 'New key'],
   ['e', 'Edit the value'],
-  ['h', 'History of the key'],
-  ['p', 'Pin the key, or remove the pin'],
-  ['1 – 9', 'The views of the menu'],
-  ['?', 'This list'],
+  ['h', 'Show the key’s history'],
+  ['p', 'Pin or unpin the key'],
+  ['1 – 9', 'Switch to a view'],
+  ['?', 'Show this list'],
 ]
 const TREE_KEYS: readonly (readonly [keys: string, meaning: string])[] = [
-  ['↑ ↓', 'The row above or below'],
-  ['→ ←', 'Open or close a folder; the folder around a key'],
-  ['Home End', 'The first or last row'],
-  ['Letters', 'The next row that begins with them'],
+  ['↑ ↓', 'Previous or next row'],
+  ['→ ←', 'Expand or collapse a folder, or go to the parent folder'],
+  ['Home End', 'First or last row'],
+  ['Letters', 'Jump to the next matching row'],
   ['Enter', 'Show the key; Tab goes to its value'],
   ['Shift+Enter', 'Show only this folder'],
 ]
@@ -41,24 +41,20 @@ const tableOf = (keys: typeof KEYS): HTMLElement =>
 
 export const showShortcuts = (): Promise<boolean> =>
   showFormDialog({
-    title: 'Keyboard',
+    title: 'Keyboard shortcuts',
     text: [
       // Takes the initial focus, so that screen readers read the dialog from the top.
-      h(
-        'p',
-        { class: 'read-first', tabindex: -1, autofocus: true },
-        'While no field has the focus:',
-      ),
+      h('p', { class: 'read-first', tabindex: -1, autofocus: true }, 'Outside input fields:'),
       tableOf(KEYS),
-      h('h3', {}, 'In the tree of keys'),
+      h('h3', {}, 'In the key tree'),
       tableOf(TREE_KEYS),
-      h('h3', {}, 'While you type'),
+      h('h3', {}, 'In editors and dialogs'),
       tableOf(OTHER_KEYS),
     ],
     fields: [
       {
         name: 'single',
-        label: 'Single letters, digits and signs are shortcuts',
+        label: 'Enable single-key shortcuts',
         type: 'checkbox',
         value: shortcutsEnabled() ? 'on' : '',
       },

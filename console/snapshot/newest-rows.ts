@@ -52,7 +52,7 @@ export class NewestRows {
     if (this.#bytes > this.#bytesMax) {
       const limit = sizeText(this.#bytesMax)
       throw new Error(
-        `These keys take more than ${limit}. Import them in parts, by longer prefixes.`,
+        `These keys exceed ${limit}. Import them in several steps, with longer prefixes.`,
       )
     }
   }

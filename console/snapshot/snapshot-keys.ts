@@ -17,7 +17,7 @@ const SNAPSHOT_NAME = /\.(db|snap|snapshot|gz|tgz|zip|xz|zst|bz2)$/i
 /** No CSV or JSON file starts with this many consecutive zero bytes, even in UTF-16. */
 const BINARY_START = /^.{0,7}\0\0\0/s
 const NOT_A_SNAPSHOT =
-  'This file is no snapshot of etcd. Choose a file of “etcdctl snapshot save”, and unpack it if it is packed.'
+  'This file is not an etcd snapshot. Choose a file from “etcdctl snapshot save”, and decompress it first if necessary.'
 
 export interface SnapshotKeysOptions {
   /** Only keys with this prefix are read; empty = all. */
@@ -62,14 +62,14 @@ export async function readSnapshotKeys(
     const notes: string[] = []
     if (!hasChecksum) {
       notes.push(
-        'This file has no checksum, like a copy from a data directory. Damage inside a value would not be noticed.',
+        'This file has no checksum, like a copy from a data directory. A corrupt value cannot be detected.',
       )
     }
     notes.push(...leaseNotes(leased))
     return { entries, notes }
   } catch (error) {
     if (!(error instanceof BoltFileError)) throw error
-    throw new Error(`The snapshot is damaged: ${error.message}.`, { cause: error })
+    throw new Error(`The snapshot is corrupt: ${error.message}.`, { cause: error })
   }
 }
 
@@ -78,11 +78,11 @@ function checkLength({ meta }: BoltFile, fileBytes: number): boolean {
   const pagesBytes = meta.highWater * meta.pageBytes
   if (fileBytes < pagesBytes) {
     const [has, needs] = [countText(fileBytes), countText(pagesBytes)]
-    throw new Error(`The snapshot is cut off: the file has ${has} of at least ${needs} bytes.`)
+    throw new Error(`The snapshot is truncated: the file has ${has} of at least ${needs} bytes.`)
   }
   const restBytes = fileBytes % meta.pageBytes
   if (restBytes === 0 || restBytes === CHECKSUM_BYTES) return restBytes === CHECKSUM_BYTES
-  throw new Error('The snapshot is cut off or damaged: it does not end with a whole checksum.')
+  throw new Error('The snapshot is truncated or corrupt: it does not end with a complete checksum.')
 }
 
 /** Data pages have no checksums, so only the file's checksum detects a corrupt value. */
@@ -118,7 +118,7 @@ async function readRows(file: OpenFile, options: SnapshotKeysOptions): Promise<N
         rows.add({ revision: page.key(at), keyValue: page.value(at) })
       } catch (error) {
         throw error instanceof WireError
-          ? page.corruption(`element ${at} is no key of etcd`)
+          ? page.corruption(`element ${at} is not an etcd key`)
           : error
       }
     }
@@ -133,7 +133,9 @@ async function rootOfKeys(file: OpenFile): Promise<number | BoltPage> {
       if (isOfKeys) return file.database.bucketRoot(page, at)
     }
   }
-  throw new Error('This file is a bbolt database, but not one of etcd: it has no bucket “key”.')
+  throw new Error(
+    'This file is a bbolt database, but not an etcd database: it has no bucket “key”.',
+  )
 }
 
 /**

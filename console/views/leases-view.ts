@@ -4,7 +4,7 @@ import { countOf, durationText } from '../data/format-numbers.js'
 import { idName, leaseOfName } from '../data/hex-ids.js'
 import { nameOfKey } from '../data/keys/key-name.js'
 import type { MemberClient } from '../member/member-client.js'
-import type { LeasesResponse, TimeToLiveResponse } from '../member/messages.js'
+import type { LeasesResponse, StatusResponse, TimeToLiveResponse } from '../member/messages.js'
 import { button, h, labelled, link, row, table } from '../page/elements.js'
 import { showFormDialog } from '../page/form-dialog.js'
 import { emptyBox, fill, isAborted, messageOf, type View, type ViewOptions } from '../page/view.js'
@@ -15,6 +15,12 @@ const SHOWN_KEYS = 200
 
 const timeToLive = (calls: MemberClient, ID: string, keys: boolean): Promise<TimeToLiveResponse> =>
   calls.call('lease/timetolive', { ID, keys })
+
+function leaderlessList(ids: readonly string[], count: number): HTMLElement[] {
+  const text = `This member has no leader, so the TTLs are unknown. It has ${countOf(count, 'lease')}.`
+  const rows = ids.map((id) => row(h('span', { class: 'code' }, idName(id))))
+  return [h('p', { class: 'state weak' }, text), table('Leases', ['Lease'], rows)]
+}
 
 /** The leases with their remaining TTL, and the keys of the selected lease. */
 export function createLeasesView(options: ViewOptions): View {
@@ -44,7 +50,7 @@ export function createLeasesView(options: ViewOptions): View {
     const isDone = await showFormDialog({
       title: `Revoke lease ${idName(id)}?`,
       text: [
-        h('p', {}, `This deletes ${countOf(keys.length, 'key')} at once. It cannot be undone.`),
+        h('p', {}, `This deletes ${countOf(keys.length, 'key')} immediately. It cannot be undone.`),
       ],
       action: 'Revoke',
       isDangerous: true,
@@ -86,13 +92,20 @@ export function createLeasesView(options: ViewOptions): View {
         const { leases = [] } = await calls.call<LeasesResponse>('lease/leases', {}, signal)
         if (leases.length === 0) return [emptyBox('There are no leases.')]
         const ids = leases.slice(0, SHOWN_LEASES).map(({ ID }) => ID)
+        // Only the leader knows the TTLs.
+        const { leader } = await calls.call<StatusResponse>('maintenance/status', {}, signal)
+        if (leader === undefined) return leaderlessList(ids, leases.length)
         const found = await Promise.all(ids.map((id) => timeToLive(calls, id, false)))
         const alive = found.filter(({ TTL = '0' }) => Number(TTL) >= 0)
         const rest = leases.length - ids.length
         return [
           table('Leases', ['Lease', 'Remaining TTL', 'Granted TTL', ''], alive.map(leaseRow)),
           rest > 0 &&
-            h('p', { class: 'note' }, `${countOf(rest, 'more lease')}: look for one by its id.`),
+            h(
+              'p',
+              { class: 'note' },
+              `${countOf(rest, 'more lease')} not shown. Search for a lease by its ID.`,
+            ),
         ]
       },
     })
@@ -124,7 +137,7 @@ export function createLeasesView(options: ViewOptions): View {
           ),
           h('ul', {}, ...links),
           keys.length > links.length &&
-            h('p', { class: 'note' }, `These are the first ${SHOWN_KEYS}.`),
+            h('p', { class: 'note' }, `Showing the first ${SHOWN_KEYS}.`),
         ]
       },
     })
@@ -132,7 +145,7 @@ export function createLeasesView(options: ViewOptions): View {
   const grant = async (): Promise<void> => {
     const isDone = await showFormDialog({
       title: 'New lease',
-      fields: [{ name: 'TTL', label: 'Seconds', type: 'number', value: '60' }],
+      fields: [{ name: 'TTL', label: 'TTL in seconds', type: 'number', value: '60' }],
       action: 'Grant',
       submit: ({ TTL = '' }) => calls.call('lease/grant', { TTL }),
     })
@@ -160,7 +173,7 @@ export function createLeasesView(options: ViewOptions): View {
         { class: 'bar', submit },
         button('New lease…', grant, { class: 'primary' }),
         button('Refresh', load),
-        labelled('Id', search),
+        labelled('Lease ID', search),
         h('button', {}, 'Show'),
       ),
       one,

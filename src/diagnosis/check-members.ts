@@ -67,6 +67,12 @@ function absenceOf(observation: Observation, examination: Examination): Finding 
   }
   const isSlow = failure.endsWith(TIMEOUT_REASON)
   if (isReachedByPeers(observation, examination)) {
+    // The console queries the other members through their peer URLs.
+    if (member.peerURLs.includes(endpoint)) {
+      const what = `Other members are connected to it, but ${failure} in time.`
+      const remedy = 'check whether it is overloaded, and the network between the members'
+      return { severity: 'danger', about, what, remedy }
+    }
     const what =
       `The other members reach it, but ${endpoint} is unreachable from here: ${failure}. ` +
       'Clients on this host may be affected too.'
@@ -75,9 +81,9 @@ function absenceOf(observation: Observation, examination: Examination): Finding 
     return { severity: 'danger', about, what, remedy }
   }
   const what = `It is unreachable at ${endpoint}: ${failure}.`
-  const restart = isSlow
-    ? 'check its host and the network, and restart it if it hangs'
-    : 'restart it'
+  const restart = failure.includes('connection refused')
+    ? 'restart it'
+    : 'check its host and the network, and restart it if it has stopped or hangs'
   if (removal === undefined) return { severity: 'broken', about, what, remedy: restart }
   const remedy =
     `${restart}. Only if its data is lost, remove it with this command; then ` +

@@ -48,7 +48,7 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'the console in daily use', () =
     await see('Watching since revision')
     await cluster.ctl(['put', 'long', 'word '.repeat(20_000)])
     await page.getByRole('link', { name: /^show all/ }).click()
-    await see('These are the first 65,536 of 100,000 characters.')
+    await see('Showing the first 65,536 of 100,000 characters.')
   })
 
   test('jumps to a key by name, and keeps its pin across a reload', async () => {

@@ -21,7 +21,7 @@ const VIEWS = {
   maintenance: /Download a snapshot/,
   v2: /New directory…/,
   charts: /MiB/,
-  'space?on=1': /keys take/,
+  'space?on=1': /keys use/,
   import: /Preview/,
 }
 const WIDTHS = [1280, 400]
@@ -96,7 +96,7 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'every view of the console', () 
     await cluster.members[2]?.kill()
     await cluster.healthy()
     await page.goto(`${url()}/console/#/cluster`)
-    await see('1 of 3 members down')
+    await see('1 of 3 members unreachable')
     await visitAll('one down')
   })
 

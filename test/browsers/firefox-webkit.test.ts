@@ -30,7 +30,7 @@ const VIEWS = {
   maintenance: 'Download a snapshot',
   v2: 'New directory…',
   charts: 'MiB',
-  'space?on=1': '10 keys take',
+  'space?on=1': '10 keys use',
   import: 'Preview',
 }
 /** WebDriver's codes for these keys. */

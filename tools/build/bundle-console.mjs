@@ -1,16 +1,17 @@
 /**
- * Bundles the web console into a page, its script, and the editor, which is loaded on demand. It
- * is part of `npm run build`; after a change in `console/` only,
+ * Bundles the web console into a page, its script, and the editor and plots, which load on demand.
+ * It is part of `npm run build`; after a change in `console/` only,
  * `node tools/build/bundle-console.mjs` is enough.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join, resolve } from 'node:path'
 import { rolldown } from 'rolldown'
 
 const source = resolve(import.meta.dirname, '../../console')
 const target = resolve(import.meta.dirname, '../../dist/console')
 /** The scripts that src/api/console/console-page.ts serves. */
-const SCRIPTS = ['console.js', 'editor.js']
+const SCRIPTS = ['console.js', 'editor.js', 'plot.js']
 const STYLE_LINK = '<link rel="stylesheet" href="style.css">'
 
 /** The licence of each package that has code in a chunk. */
@@ -41,7 +42,10 @@ if (written.join() !== SCRIPTS.join()) {
 }
 // The style sheet is inlined, so that the layout appears with the first response on a slow
 // connection.
-const style = readFileSync(join(source, 'style.css'), 'utf8')
+const plotStyle = createRequire(import.meta.url).resolve('uplot/dist/uPlot.min.css')
+const style = [plotStyle, join(source, 'style.css')]
+  .map((path) => readFileSync(path, 'utf8'))
+  .join('\n')
 const page = readFileSync(join(source, 'index.html'), 'utf8')
 writeFileSync(
   join(target, 'index.html'),

@@ -1,3 +1,5 @@
+import { QUORUM_REMEDY } from '../../../src/diagnosis/check-members.js'
+import { listed } from '../../../src/diagnosis/examination.js'
 import { quorumOf, type Voters, votesText } from './quorum.js'
 
 /** The cluster as one member sees it. */
@@ -12,42 +14,36 @@ export interface ClusterView {
 }
 
 export interface ClusterHealth {
-  /** `weak`: the cluster works, but a member is down. */
+  /** `weak`: the cluster works, but a member is unreachable. */
   readonly kind: 'good' | 'weak' | 'bad'
   readonly text: string
   /** The problem and its remedy; undefined = no problem. */
   readonly advice?: string
 }
 
-/** `m1`, `m1 and m2`, `m1, m2 and m3`. */
-function listText(names: readonly string[], conjunction: 'and' | 'or'): string {
-  const last = names.at(-1) ?? ''
-  return names.length < 2 ? last : `${names.slice(0, -1).join(', ')} ${conjunction} ${last}`
-}
-
-/** The health of the whole cluster, not just of the member that serves the page. */
+/** The health of the whole cluster, as far as the member that serves the page can tell. */
 export function clusterHealth(view: ClusterView): ClusterHealth {
   const { voters, missing, memberCount, hasLeader, health } = view
   const needed = quorumOf(voters.count)
+  const unreachable = `This member cannot reach ${listed(missing)}.`
   if (voters.connected < needed) {
-    const advice = [
-      `There is no quorum: ${voters.count} members vote, ${needed} of them must run, and this`,
-      `member reaches ${voters.connected} of them, counting itself. Without a quorum, writes and`,
-      `linearizable reads fail. Start ${listText(missing, 'or')} again, or repair the network`,
-      'between them. If they are permanently lost, restore a snapshot.',
-    ]
-    return { kind: 'bad', text: 'no quorum', advice: advice.join(' ') }
+    const advice =
+      `There is no quorum: ${needed} members are needed, and only ${voters.connected} of ` +
+      `${voters.count} voters ${voters.connected === 1 ? 'is' : 'are'} connected. ${unreachable} ` +
+      `Its writes and linearizable reads fail. To recover, ${QUORUM_REMEDY}.`
+    return { kind: 'bad', text: 'no quorum', advice }
   }
   if (!hasLeader) {
-    const advice = 'There is no leader at the moment. The members elect one within seconds.'
+    const advice =
+      'This member has no leader, so its writes and linearizable reads fail. If this lasts ' +
+      'longer than an election, check the server logs and the network between the members.'
     return { kind: 'bad', text: 'no leader', advice }
   }
   if (health !== 'ok') return { kind: 'bad', text: health }
   if (missing.length === 0) return { kind: 'good', text: 'healthy' }
-  const verb = missing.length === 1 ? 'is' : 'are'
   return {
     kind: 'weak',
-    text: `${missing.length} of ${memberCount} members down`,
-    advice: `${listText(missing, 'and')} ${verb} not connected. The cluster works: ${votesText(voters)}`,
+    text: `${missing.length} of ${memberCount} members unreachable`,
+    advice: `${unreachable} The cluster has ${votesText(voters)}`,
   }
 }

@@ -57,7 +57,7 @@ export function exactnessText(
   }
   const early = durationText(Math.ceil((timeMs - before.earliestMs) / 1000))
   const known = `${name} is the state from at most ${early} before ${at(timeMs)}.`
-  if (after === undefined) return `${known} What changed in between is not in it.`
+  if (after === undefined) return `${known} It omits any changes in between.`
   const more = countOf(after.revision - before.revision, 'more revision')
-  return `${known} What changed in between is not in it: ${more} came until ${at(after.latestMs)}.`
+  return `${known} It omits the changes in between: the cluster had ${more} by ${at(after.latestMs)}.`
 }

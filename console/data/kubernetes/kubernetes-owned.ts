@@ -26,8 +26,8 @@ export function kubernetesOwns(value: ByteString): Ownership | undefined {
   if (!isKubernetes(value)) return undefined
   return {
     reason:
-      'It cannot be edited here: Kubernetes stores it in a binary form, ' +
-      'and after a wrong change its API server could not read it.',
+      'It cannot be edited here: Kubernetes stores it in a binary format, ' +
+      'and a mistake would make it unreadable for the API server.',
     command: editCommand(value),
   }
 }

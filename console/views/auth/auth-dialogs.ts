@@ -68,7 +68,7 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
             'Every client will need a user name and password. Other clients are rejected immediately.',
           ),
         ],
-        fields: [{ ...PASSWORD, label: 'Password of the user root', isOptional: hasRoot, hint }],
+        fields: [{ ...PASSWORD, label: 'Password for the root user', isOptional: hasRoot, hint }],
         action: 'Enable',
         isDangerous: true,
         submit: ({ password = '' }) => turnOn(password),
@@ -96,7 +96,7 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
       confirmDeletion(`Delete the user ${name}?`, () => calls.call('auth/user/delete', { name })),
     changePassword: (name: string) =>
       ask({
-        title: `New password of ${name}`,
+        title: `New password for ${name}`,
         fields: [PASSWORD],
         action: 'Change',
         submit: ({ password }) => calls.call('auth/user/changepw', { name, password }),
@@ -144,7 +144,7 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
             name: 'range',
             label: 'Keys',
             options: [
-              ['prefix', 'all with the prefix'],
+              ['prefix', 'all keys with a prefix'],
               ['key', 'one key'],
             ],
           },
@@ -152,7 +152,7 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
             name: 'key',
             label: 'Key',
             isOptional: true,
-            hint: 'An empty prefix stands for all keys.',
+            hint: 'An empty prefix matches all keys.',
           },
         ],
         action: 'Grant',

@@ -1,21 +1,15 @@
 import {
   axisMax,
   clockText,
-  type Frame,
-  pathsOf,
+  columnsOf,
   rowsOf,
   summaryText,
-} from '../../data/cluster/chart-shape.js'
-import { HOUR_MS, type MemberHistory, type Point, type Series } from '../../data/cluster/history.js'
-import { h, row, svg, table } from '../../page/elements.js'
+} from '../../data/cluster/chart-data.js'
+import type { MemberHistory, Series } from '../../data/cluster/history.js'
+import { h, row, table } from '../../page/elements.js'
 import { enlargeButton } from '../../page/enlarge-button.js'
 import { patch } from '../../page/patch.js'
-
-const [WIDTH, HEIGHT] = [360, 64]
-/** Grid lines every 15 minutes. */
-const QUARTERS = [0.25, 0.5, 0.75]
-/** A sample that is merely late does not count as a gap. */
-const GAP_INTERVALS = 2.5
+import type { createPlot } from '../../plot/plot.js'
 
 /** A member of the cluster and its last hour. */
 export interface ChartedMember {
@@ -29,16 +23,52 @@ export interface ChartCard {
   show(members: readonly ChartedMember[], nowMs: number): void
 }
 
-/** Charts one metric for all members side by side, on a shared scale. */
-export function chartCard(series: Series): ChartCard {
-  const scale = h('span', { class: 'note end' })
-  const region = h('div', { class: 'panels' })
+export interface ChartCardOptions {
+  /** Undefined if the script could not be loaded. The legend and the table work without it. */
+  readonly createPlot: typeof createPlot | undefined
+  readonly signal: AbortSignal
+}
+
+const STATES: Readonly<Record<MemberHistory['state'], string>> = {
+  waiting: 'Loading…',
+  known: '',
+  down: 'unreachable',
+  'not-offered': 'no history',
+}
+
+/** Plots one metric, with a line for each member. The legend has the values under the pointer. */
+export function chartCard(series: Series, { createPlot, signal }: ChartCardOptions): ChartCard {
+  const picture = h('div', { class: 'plot', role: 'img', hidden: createPlot === undefined })
+  const legend = h('ul', { class: 'legend' })
+  const pointedTime = h('span', { class: 'note end' })
   const values = h('div')
-  let latest: { readonly members: readonly ChartedMember[]; readonly nowMs: number } | undefined
+  let members: readonly ChartedMember[] = []
+  let nowMs = 0
+  let columns = columnsOf([], { nowMs, stepMs: 1 })
+  let pointed: number | undefined
+
+  const legendItem = ({ id, name, history }: ChartedMember, at: number): HTMLElement => {
+    const value =
+      pointed === undefined ? history.points(series).at(-1)?.value : columns.values[at]?.[pointed]
+    const state = pointed === undefined ? STATES[history.state] : ''
+    const stateClass = history.state === 'down' ? 'mark bad' : 'note'
+    return h(
+      'li',
+      { 'data-key': id },
+      h('span', { class: 'name' }, name),
+      state === ''
+        ? h('strong', {}, typeof value === 'number' ? series.text(value) : '–')
+        : h('span', { class: stateClass }, state),
+    )
+  }
+  const showLegend = (): void => {
+    const time = pointed === undefined ? undefined : columns.times[pointed]
+    pointedTime.textContent =
+      time === undefined ? '' : new Date(time * 1000).toTimeString().slice(0, 8)
+    patch(legend, members.map(legendItem))
+  }
   const showValues = (): void => {
-    if (details.open && latest !== undefined) {
-      patch(values, [valuesTable(series, latest.members, latest.nowMs)])
-    }
+    if (details.open) patch(values, [valuesTable(series, members, nowMs)])
   }
   const details = h(
     'details',
@@ -46,154 +76,37 @@ export function chartCard(series: Series): ChartCard {
     h('summary', {}, 'Values', h('span', { class: 'unseen' }, ` of ${series.title}`)),
     values,
   )
-  const panels = new Map<string, Panel>()
-  /** The pointer's horizontal position, from 0 to 1. All panels show their value at that time. */
-  let pointed: number | undefined
-  const point = (event: Event): void => {
-    const target = event.target instanceof Element ? event.target.closest('svg') : null
-    const { left = 0, width = 1 } = target?.getBoundingClientRect() ?? {}
-    const isOver = event.type !== 'pointerleave' && target !== null
-    pointed = isOver ? ((event as PointerEvent).clientX - left) / width : undefined
-    for (const panel of panels.values()) panel.point(pointed)
+  const onPoint = (index: number | undefined): void => {
+    pointed = index
+    showLegend()
   }
-  region.addEventListener('pointermove', point)
-  region.addEventListener('pointerleave', point)
+  const draw = createPlot?.({ element: picture, text: series.text, onPoint, signal })
+  const title = [h('h2', {}, series.title), pointedTime, enlargeButton(series.title)]
   return {
     element: h(
       'section',
       { class: 'card' },
-      h(
-        'div',
-        { class: 'bar title' },
-        h('h2', {}, series.title),
-        scale,
-        enlargeButton(series.title),
-      ),
-      region,
+      h('div', { class: 'bar title' }, ...title),
+      picture,
+      legend,
       details,
     ),
-    show(members, nowMs) {
-      latest = { members, nowMs }
+    show(current, timeMs) {
+      members = current
+      nowMs = timeMs
       const points = members.map(({ history }) => history.points(series))
-      const top = axisMax(
-        points.flat().map(({ value }) => value),
-        series.base,
+      const stepMs = Math.max(...members.map(({ history }) => history.intervalMs))
+      columns = columnsOf(points, { nowMs, stepMs })
+      const known = columns.values.flat().filter((value) => value !== null)
+      picture.classList.toggle('empty', known.length === 0)
+      const summaries = members.map(
+        ({ name }, at) => `${name}: ${summaryText(series, points[at] ?? [])}`,
       )
-      scale.textContent = `0 to ${series.text(top)}`
-      for (const id of panels.keys()) {
-        if (!members.some((member) => member.id === id)) panels.delete(id)
-      }
-      members.forEach((member, at) => {
-        const panel = panels.get(member.id) ?? new Panel(series)
-        panels.set(member.id, panel)
-        const gapMs = member.history.intervalMs * GAP_INTERVALS
-        const frame = { endMs: nowMs, top, width: WIDTH, height: HEIGHT, gapMs }
-        panel.show(member, points[at] ?? [], frame)
-        panel.point(pointed)
-      })
-      const wanted = members.map(({ id }) => panels.get(id)?.element ?? '')
-      // Reinserting unchanged elements would clear the text selection.
-      if (
-        wanted.some((element, at) => region.children[at] !== element) ||
-        region.childElementCount !== wanted.length
-      )
-        region.replaceChildren(...wanted)
+      picture.setAttribute('aria-label', summaries.join('; '))
+      draw?.(columns, axisMax(known, series.base))
+      showLegend()
       showValues()
     },
-  }
-}
-
-const STATES: Readonly<Record<MemberHistory['state'], string>> = {
-  waiting: 'Loading…',
-  known: '',
-  down: 'down',
-  'not-offered': 'no history',
-}
-
-/** One member's chart, with its latest value or the value under the pointer. */
-class Panel {
-  readonly #series: Series
-  readonly #name = h('span', { class: 'name' })
-  readonly #value = h('span')
-  readonly #line = svg('path', { class: 'line' })
-  readonly #dots = svg('path', { class: 'dots' })
-  readonly #cursor = svg('path', { class: 'cursor' })
-  readonly #picture = svg(
-    'svg',
-    { role: 'img', viewBox: `0 -2 ${WIDTH} ${HEIGHT + 4}`, preserveAspectRatio: 'none' },
-    svg('path', {
-      class: 'grid',
-      d: `M0 ${HEIGHT}H${WIDTH}${QUARTERS.map((part) => `M${part * WIDTH} 0V${HEIGHT}`).join('')}`,
-    }),
-    this.#cursor,
-    this.#line,
-    this.#dots,
-  )
-  readonly #times = h('div', { class: 'note times', 'aria-hidden': 'true' })
-  readonly element = h(
-    'div',
-    {},
-    h('div', { class: 'panel-title' }, this.#name, this.#value),
-    this.#picture,
-    this.#times,
-  )
-  #points: readonly Point[] = []
-  #frame: Frame | undefined
-  #state: MemberHistory['state'] = 'waiting'
-
-  constructor(series: Series) {
-    this.#series = series
-  }
-
-  show({ name, history }: ChartedMember, points: readonly Point[], frame: Frame): void {
-    this.#points = points
-    this.#frame = frame
-    this.#state = history.state
-    this.#name.textContent = name
-    const { line, dots } = pathsOf(points, frame)
-    this.#line.setAttribute('d', line)
-    this.#dots.setAttribute('d', dots)
-    const state = STATES[history.state]
-    // A member without data shows only its state, not a chart.
-    const isEmpty = history.state !== 'known' && points.length === 0
-    this.#picture.toggleAttribute('hidden', isEmpty)
-    this.#times.hidden = isEmpty
-    const summary = [`${name}: `, state && `${state}, `, summaryText(this.#series, points)].join('')
-    this.#picture.setAttribute('aria-label', summary)
-    const tick = (part: number): HTMLElement =>
-      h(
-        'span',
-        { class: QUARTERS.includes(part) && 'when-enlarged' },
-        clockText(frame.endMs - HOUR_MS * (1 - part)),
-      )
-    patch(this.#times, [0, ...QUARTERS, 1].map(tick))
-  }
-
-  /** Shows the value at this fraction of the hour; undefined = the latest value. */
-  point(part: number | undefined): void {
-    if (this.#frame === undefined) return
-    const { endMs, gapMs } = this.#frame
-    const { text } = this.#series
-    this.#cursor.setAttribute('d', part === undefined ? '' : `M${part * WIDTH} 0V${HEIGHT}`)
-    if (part !== undefined && this.#points.length > 0) {
-      const timeMs = endMs - HOUR_MS * (1 - part)
-      const near = this.#points.filter((one) => Math.abs(one.timeMs - timeMs) < gapMs / 2)
-      const { value } = near.find((one) => one.value !== undefined) ?? {}
-      this.#showValue(
-        `${clockText(timeMs)}  ${value === undefined ? '–' : text(value)}`,
-        'figure-now',
-      )
-    } else if (this.#state === 'known') {
-      const { value } = this.#points.at(-1) ?? {}
-      this.#showValue(value === undefined ? '–' : text(value), 'figure-now')
-    } else {
-      this.#showValue(STATES[this.#state], this.#state === 'down' ? 'mark bad' : 'note')
-    }
-  }
-
-  #showValue(text: string, className: string): void {
-    this.#value.textContent = text
-    this.#value.className = className
   }
 }
 

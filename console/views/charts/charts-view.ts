@@ -5,25 +5,29 @@ import type { MemberListResponse } from '../../member/messages.js'
 import { readHistory } from '../../member/overview-reader.js'
 import { h } from '../../page/elements.js'
 import { failureBox, isAborted, repeat, type View, type ViewOptions } from '../../page/view.js'
-import { type ChartedMember, chartCard } from './chart-card.js'
+import { type ChartCard, type ChartedMember, chartCard } from './chart-card.js'
 import { createSlowestCard } from './slow-requests-card.js'
 
 /** Members take a sample every 10 s. */
 const INTERVAL_MS = 20_000
+const NO_PLOTS = 'The charts could not be loaded. Reload the page to try again.'
 
 /** The last hour of all members, and their slowest requests. */
 export function createChartsView({ page, signal }: ViewOptions): View {
   const { calls } = page
   const failure = h('div')
   const missing = h('p', { class: 'state weak', role: 'status', hidden: true })
-  const cards = SERIES.map(chartCard)
+  const grid = h('div', { class: 'charts' })
+  let cards: readonly ChartCard[] = []
+  const loading = import('../../plot/plot.js')
+    .catch(() => undefined)
+    .then((loaded) => {
+      cards = SERIES.map((series) => chartCard(series, { createPlot: loaded?.createPlot, signal }))
+      grid.append(...cards.map(({ element }) => element))
+      if (loaded === undefined) grid.before(h('p', { class: 'state weak' }, NO_PLOTS))
+    })
   const slowest = createSlowestCard({ page, signal })
-  const body = h(
-    'div',
-    { hidden: true },
-    h('div', { class: 'charts' }, ...cards.map(({ element }) => element)),
-    slowest.element,
-  )
+  const body = h('div', { hidden: true }, grid, slowest.element)
   const histories = new Map<string, MemberHistory>()
   let members: readonly ChartedMember[] = []
 
@@ -31,8 +35,8 @@ export function createChartsView({ page, signal }: ViewOptions): View {
     const text = missingText(members)
     missing.hidden = text === ''
     if (missing.textContent !== text) missing.textContent = text
-    for (const card of cards) card.show(members, Date.now())
     body.hidden = false
+    for (const card of cards) card.show(members, Date.now())
   }
   const refresh = async (): Promise<void> => {
     const list = await calls.call<MemberListResponse>(
@@ -48,6 +52,7 @@ export function createChartsView({ page, signal }: ViewOptions): View {
       })
       .sort((one, other) => (one.name < other.name ? -1 : 1))
     slowest.offer(members)
+    await loading
     // An unresponsive member must not delay the charts of the others.
     const requests = members.map(async ({ id, history }) => {
       history.update(await readHistory(calls, id, signal), Date.now())

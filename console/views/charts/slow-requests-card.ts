@@ -1,5 +1,5 @@
 import { writeAddress } from '../../data/address.js'
-import { latencyText } from '../../data/format-numbers.js'
+import { countOf, latencyText } from '../../data/format-numbers.js'
 import { nameOfKey } from '../../data/keys/key-name.js'
 import { rangeKind, rangeText } from '../../data/keys/key-range.js'
 import {
@@ -19,9 +19,9 @@ interface NamedMember {
 
 const REASONS: Readonly<Record<SlowRequestsOutcome, string>> = {
   UNREACHABLE: 'is not responding',
-  NOT_OFFERED: 'keeps none: it runs etcd or an older version',
+  NOT_OFFERED: 'does not record slow requests: it runs etcd or an older release',
   NOT_SHARED:
-    'shows them only in its own console, since the members have no certificates for each other',
+    'shows its slow requests only in its own console, because the peers do not use mutual TLS',
 }
 
 /** The slowest requests of all members, loaded on demand. */
@@ -49,11 +49,12 @@ export function createSlowestCard(options: ViewOptions): {
         typeof response === 'string' ? [] : response.map((request) => ({ ...request, member })),
       )
       .sort((one, other) => other.tookSeconds - one.tookSeconds)
-    if (requests.length === 0) return [...notes, emptyBox('There were none in the last hour.')]
+    if (requests.length === 0)
+      return [...notes, emptyBox('No requests were recorded in the last hour.')]
     return [...notes, slowestTable(requests.slice(0, SHOWN_MAX))]
   }
   const show = button('Show', () => {
-    show.textContent = 'Load again'
+    show.textContent = 'Refresh'
     void fill({ ...options, region, load })
   })
   const element = h(
@@ -75,7 +76,7 @@ const slowestTable = (
 ): HTMLElement =>
   table(
     'Slowest requests',
-    ['Took', 'Request', 'Keys', 'Ended', 'Member'],
+    ['Latency', 'Request', 'Keys', 'Time', 'Member'],
     requests.map((request) =>
       row(
         latencyText(request.tookSeconds),
@@ -89,15 +90,15 @@ const slowestTable = (
 
 function typeText({ type, operations }: SlowRequest): string {
   if (operations === 0) return `${type} `
-  const name = type === 'ReadonlyTxn' ? 'Txn that only reads' : type
-  return `${name} of ${operations === 1 ? 'one part' : `${operations} parts`} `
+  const name = type === 'ReadonlyTxn' ? 'Read-only Txn' : type
+  return `${name} with ${countOf(operations, 'operation')} `
 }
 
 /** The request's key range, as a link where possible. */
 function keysOf({ key, end, isTruncated, operations }: SlowRequest): Child[] {
   const attributes = { class: 'code' }
   const more = operations > 1 ? ' and others' : ''
-  if (isTruncated) return [h('span', attributes, `${nameOfKey(key)}…`), ' (cut)', more]
+  if (isTruncated) return [h('span', attributes, `${nameOfKey(key)}…`), ' (truncated)', more]
   const kind = rangeKind(key, end)
   const text = rangeText(key, end)
   if (kind === 'key') return [link(text, writeAddress('keys', { key }), attributes), more]

@@ -32,6 +32,7 @@ export function createClusterView({ page, signal }: ViewOptions): View {
   const body = h('div', { hidden: true }, ...cards)
   const element = h('div', {}, h('h1', {}, 'Cluster'), summary, body)
   let latest: ClusterState | undefined
+  let drawnAt = ''
   const dialogs = memberDialogs({
     page,
     state: () => {
@@ -43,6 +44,7 @@ export function createClusterView({ page, signal }: ViewOptions): View {
 
   const draw = (state: ClusterState): void => {
     latest = state
+    drawnAt = new Date().toTimeString().slice(0, 8)
     rates.show(state.metrics)
     diagnosis.update(state)
     body.hidden = false
@@ -64,9 +66,14 @@ export function createClusterView({ page, signal }: ViewOptions): View {
       draw(await readCluster(page.calls, signal))
     } catch (error) {
       if (signal.aborted || isAborted(error)) return
-      // The banner reports the outage. Keep showing the last known state.
-      if (error instanceof CallFailure && error.kind === 'unreachable' && !body.hidden) return
-      patch(summary, [signInBox(error)])
+      // The summary would still say "healthy", so it is replaced. The other cards are dated.
+      const stale = `The data below is from ${drawnAt}, and may be out of date.`
+      const isGone = error instanceof CallFailure && error.kind === 'unreachable'
+      const boxes = [
+        (!isGone || body.hidden === true) && signInBox(error),
+        !body.hidden && h('p', { class: 'state weak' }, stale),
+      ]
+      patch(summary, present(boxes))
     }
   }
   void repeat(INTERVAL_MS, signal, refresh)
@@ -119,7 +126,7 @@ function summaryCard(state: ClusterState): HTMLElement {
 function deadText({ metrics }: ClusterState): string {
   const count = metrics?.value('etcd_server_dead_members') ?? 0
   if (count === 0) return ''
-  const what = count === 1 ? '1 member counts as dead' : `${count} members count as dead`
+  const what = count === 1 ? '1 member is considered dead' : `${count} members are considered dead`
   return ` ${what}: the cluster removes a dead member once a replacement has joined.`
 }
 
@@ -137,7 +144,7 @@ function healthBoxes(state: ClusterState): HTMLElement[] {
 
 const ALARMS: Readonly<Record<string, string>> = {
   NOSPACE: 'The backend quota is exhausted: the cluster rejects writes that need space.',
-  CORRUPT: 'This member’s data differs from that of the others: the cluster rejects all writes.',
+  CORRUPT: 'Its data differs from that of the other members: the cluster rejects all writes.',
 }
 
 function alarmBoxes({ alarms, members, status }: ClusterState): HTMLElement[] {
@@ -151,7 +158,7 @@ function alarmBoxes({ alarms, members, status }: ClusterState): HTMLElement[] {
         `${members.find(({ ID }) => ID === memberID)?.name ?? ''}: alarm ${alarm}. `,
         ALARMS[alarm],
       ),
-      link('What to do', writeAddress('maintenance')),
+      link('Open Maintenance', writeAddress('maintenance')),
     ),
   )
   // Other boxes already report these errors.

@@ -2,7 +2,12 @@ import { writeAddress } from '../../data/address.js'
 import { sanitizeFileName } from '../../data/files/file-name.js'
 import { countText, sizeText } from '../../data/format-numbers.js'
 import { idName } from '../../data/hex-ids.js'
-import { type ClusterState, nameOfMember, readCluster } from '../../member/cluster-reader.js'
+import {
+  type ClusterState,
+  healthOf,
+  nameOfMember,
+  readCluster,
+} from '../../member/cluster-reader.js'
 import { readSnapshot } from '../../member/snapshot-reader.js'
 import { button, type Child, download, h, link } from '../../page/elements.js'
 import { showFormDialog } from '../../page/form-dialog.js'
@@ -22,7 +27,11 @@ export function createMaintenanceView(options: ViewOptions): View {
       load: async () => {
         const state = await readCluster(page.calls, signal)
         const parts = { ...options, state, reload: load }
+        const { kind, advice } = healthOf(state)
         return [
+          kind === 'bad' &&
+            advice !== undefined &&
+            h('p', { class: 'state failure', role: 'alert' }, advice),
           alarmsCard(parts),
           snapshotCard(parts),
           compactCard(parts),
@@ -50,7 +59,7 @@ function alarmsCard({ page, state, reload }: CardOptions): HTMLElement | undefin
           h(
             'p',
             {},
-            'The cluster takes writes again. The alarm comes back if its cause is still there.',
+            'The cluster will accept writes again. The alarm returns if its cause remains.',
           ),
         ],
         action: 'Disarm',
@@ -102,9 +111,9 @@ function snapshotCard({ page, signal, state }: CardOptions): HTMLElement {
     h(
       'p',
       {},
-      'All keys, leases, users and roles in one file, which ',
+      'A snapshot contains this member’s keys, leases, users and roles. Restore it with ',
       h('code', {}, 'etcdutl snapshot restore'),
-      ' takes.',
+      '.',
     ),
     h('div', { class: 'bar' }, save, progress, note),
   )
@@ -137,7 +146,7 @@ function compactCard({ page, state, reload }: CardOptions): HTMLElement {
     h(
       'p',
       {},
-      `The store keeps every version of a key until a compaction. It is at revision ${countText(revision)}.`,
+      `Old versions of keys are kept until a compaction. The current revision is ${countText(revision)}.`,
     ),
     button('Compact…', compact),
   )
@@ -152,7 +161,7 @@ function defragmentCard({ page, state, reload }: CardOptions): HTMLElement {
         h(
           'p',
           {},
-          'The member may not answer until it is done. Do one member after the other, the leader last.',
+          'The member may respond slowly meanwhile. Defragment one member at a time, and the leader last.',
         ),
       ],
       action: 'Defragment',
@@ -167,7 +176,7 @@ function defragmentCard({ page, state, reload }: CardOptions): HTMLElement {
     h(
       'p',
       {},
-      `Frees the disk space of all compacted revisions now: ${sizeText(Number(dbSizeInUse))} of ${sizeText(Number(dbSize))} are in use.`,
+      `Reclaims the disk space of compacted revisions. Currently ${sizeText(Number(dbSizeInUse))} of ${sizeText(Number(dbSize))} are in use.`,
     ),
     button('Defragment this member…', defragment),
   )
@@ -176,14 +185,16 @@ function defragmentCard({ page, state, reload }: CardOptions): HTMLElement {
 function leaderCard({ page, state, reload }: CardOptions): HTMLElement {
   const { leader, header } = state.status
   const others = state.members.filter(({ ID, isLearner }) => ID !== leader && isLearner !== true)
+  if (leader === undefined)
+    return card('Transfer leadership', h('p', {}, 'This member has no leader.'))
   if (leader !== header.member_id) {
-    const membersLink = link('the members', writeAddress('cluster'))
+    const membersLink = link('the Cluster view', writeAddress('cluster'))
     return card(
-      'Move the leader',
+      'Transfer leadership',
       h(
         'p',
         {},
-        `Only the leader itself can be asked: open the console of ${nameOfMember(state, leader)} from `,
+        `Only the leader can transfer leadership. Open the console of ${nameOfMember(state, leader)} from `,
         membersLink,
         '.',
       ),
@@ -191,31 +202,29 @@ function leaderCard({ page, state, reload }: CardOptions): HTMLElement {
   }
   const move = async (): Promise<void> => {
     const isDone = await showFormDialog({
-      title: 'Move the leader?',
-      text: [h('p', {}, 'Writes wait for a moment while it moves.')],
+      title: 'Transfer leadership?',
+      text: [h('p', {}, 'Writes pause briefly during the transfer.')],
       fields: [
         {
           name: 'targetID',
-          label: 'To',
+          label: 'New leader',
           options: others.map(({ ID, name = '' }) => [ID, name || idName(ID)]),
         },
       ],
-      action: 'Move',
+      action: 'Transfer',
       submit: ({ targetID }) => page.calls.call('maintenance/transfer-leadership', { targetID }),
     })
     if (!isDone) return
-    page.notify('The leader has moved.')
+    page.notify('Leadership was transferred.')
     reload()
   }
   return card(
-    'Move the leader',
+    'Transfer leadership',
     h(
       'p',
       {},
-      others.length === 0
-        ? 'There is no other member.'
-        : 'This member leads. Move the leader away before you stop it.',
+      others.length === 0 ? 'There is no other voting member.' : 'This member is the leader.',
     ),
-    button('Move…', move, { disabled: others.length === 0 }),
+    button('Transfer…', move, { disabled: others.length === 0 }),
   )
 }

@@ -41,14 +41,14 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
           {
             name: 'peerURLs',
             label: 'Peer URLs',
-            hint: 'Where the other members reach it, such as http://10.0.0.4:2380. Commas between several.',
+            hint: 'Comma-separated URLs at which the other members reach it, such as http://10.0.0.4:2380.',
           },
           {
             name: 'isLearner',
             label: 'As a learner',
             type: 'checkbox',
             value: 'on',
-            hint: `A learner gets the data first and has no vote until you promote it. Otherwise it counts at once, before it runs: then ${votesText({ count: count + 1, connected })}`,
+            hint: `A learner receives the data, but does not vote until you promote it. A voter counts toward the quorum even before it starts: the cluster would have ${votesText({ count: count + 1, connected })}`,
           },
         ],
         action: 'Add',
@@ -65,9 +65,13 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
       await showFormDialog({
         title: `Start ${name}`,
         text: [
-          h('p', {}, 'The cluster waits for it. Start it on an empty data directory with:'),
+          h('p', {}, 'The member was added. Start it with an empty data directory:'),
           h('pre', { class: 'command', tabindex: 0 }, startCommand(name, added)),
-          h('p', {}, 'Add what your other members have, such as client URLs and certificates.'),
+          h(
+            'p',
+            {},
+            'Add the other flags that your members use, such as client URLs and certificates.',
+          ),
         ],
         action: 'Done',
         isNotice: true,
@@ -81,12 +85,15 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
       const name = nameOfMember(state(), member.ID)
       const isDone = await showFormDialog({
         title: `Promote ${name}?`,
-        text: [identity(member), h('p', {}, `It gets a vote. Then ${votesText(after)}`)],
+        text: [
+          identity(member),
+          h('p', {}, `It becomes a voter. The cluster will have ${votesText(after)}`),
+        ],
         action: 'Promote',
         submit: () => calls.call('cluster/member/promote', { ID: member.ID }),
       })
       if (!isDone) return
-      page.notify(`${name} votes.`)
+      page.notify(`${name} was promoted.`)
       onDone()
     },
 
@@ -116,13 +123,15 @@ function removalTexts(state: ClusterState, member: MemberEntry): readonly string
   const others = votersOf(state, ID)
   return [
     ...(isLearner
-      ? ['It is a learner and has no vote: the others go on as before.']
-      : [`Without it ${votesText(others)}`]),
-    ...(ID === status.leader ? ['It leads: writes wait until another member does.'] : []),
-    ...(ID === status.header.member_id
-      ? ['It serves this page, which ends with it. Use the console of another member.']
+      ? ['It is a learner, so the quorum does not change.']
+      : [`The cluster will have ${votesText(others)}`]),
+    ...(ID === status.leader
+      ? ['It is the leader, so writes pause until a new leader is elected.']
       : []),
-    'It cannot come back with its data. To have it again, add it and start it with an empty data directory.',
+    ...(ID === status.header.member_id
+      ? ['It serves this console. Afterwards, use the console of another member.']
+      : []),
+    'A removed member cannot rejoin with its data. You can add it again with an empty data directory.',
   ]
 }
 

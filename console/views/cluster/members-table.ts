@@ -32,7 +32,7 @@ export function membersTable(state: ClusterState, actions: MemberActions): HTMLE
     const of = (action: string) => ({ 'aria-label': `${action} ${nameOfMember(state, ID)}` })
     const cells = row(
       [
-        name === undefined || name === '' ? '(has not started yet)' : name,
+        name === undefined || name === '' ? '(not started)' : name,
         h('div', { class: 'note code id' }, idName(ID)),
       ],
       h('span', { class: ROLE_MARKS[role] }, role),
@@ -54,17 +54,17 @@ export function membersTable(state: ClusterState, actions: MemberActions): HTMLE
   return table('Members', ['Name', 'Role', 'Connection', 'URLs', ''], rows)
 }
 
-type Role = 'leader' | 'follower' | 'learner' | 'down'
+type Role = 'leader' | 'follower' | 'learner' | 'unreachable'
 const ROLE_MARKS: Readonly<Record<Role, string>> = {
   leader: 'mark good',
   follower: 'mark',
   learner: 'mark',
-  down: 'mark bad',
+  unreachable: 'mark bad',
 }
 
-/** A disconnected member is shown as down, whatever its role was. */
+/** The role of a disconnected member is unknown, and so is whether it is running. */
 function roleOf(state: ClusterState, { ID, isLearner = false }: MemberEntry): Role {
-  if (isConnected(state, ID) === false) return 'down'
+  if (isConnected(state, ID) === false) return 'unreachable'
   if (isLearner) return 'learner'
   return ID === state.status.leader ? 'leader' : 'follower'
 }
@@ -87,7 +87,7 @@ function connection(state: ClusterState, id: string): Child {
   if (!connected) return h('span', { class: 'mark bad' }, 'not connected')
   return h(
     'span',
-    { class: 'mark good', title: 'Mean round trip' },
+    { class: 'mark good', title: 'Mean round-trip time' },
     `connected${roundTrip(state.metrics, idName(id))}`,
   )
 }

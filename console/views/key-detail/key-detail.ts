@@ -31,6 +31,8 @@ export interface KeyDetailOptions extends ViewOptions {
   readonly revision: string | undefined
   /** Called when keys were created or deleted. */
   readonly onTreeChanged: () => void
+  /** Called when the key has a new version, or is gone. */
+  readonly onValueChanged: () => void
   readonly onCopy: (value: ByteString) => void
   /** Called when the key was pinned or unpinned. */
   readonly onPin: () => void
@@ -126,6 +128,7 @@ export class KeyDetail {
   #show(current: KeyValue | undefined): void {
     const isFirst = !this.#isLoaded
     if (!isFirst && current?.mod_revision === this.#current?.mod_revision) return
+    if (!isFirst) this.#options.onValueChanged()
     const isNewValue = current?.value !== this.#current?.value
     const hasExisted = this.#current !== undefined
     this.#isLoaded = true

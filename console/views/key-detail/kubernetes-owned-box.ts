@@ -28,14 +28,14 @@ export async function restoreWhole(
     title: 'Restore the older version?',
     text: [
       h('p', { class: 'key-name' }, nameOfKey(key)),
-      h('p', {}, 'Kubernetes reads it as a change that was made without its API server.'),
+      h('p', {}, 'This change bypasses the Kubernetes API server.'),
     ],
     action: 'Restore',
     isDangerous: true,
     submit: async () => {
       const change = { value, seenRevision: current.mod_revision }
       const outcome = await new KeyWriter(page.calls).put(key, change)
-      if (outcome.kind === 'changed') throw new Error('The key was changed meanwhile.')
+      if (outcome.kind === 'changed') throw new Error('Another client has changed the key.')
     },
   })
   if (isDone) page.notify('The older version was restored.')

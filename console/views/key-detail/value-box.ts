@@ -86,10 +86,7 @@ export function valueBox(
     text.replaceChildren(hexDump(shown, hexRowBytes()))
     note.textContent = size
     rest.hidden = shown.length === value.length
-    rest.replaceChildren(
-      `These are the first ${sizeText(shown.length)} of ${size}. `,
-      showAll('hex'),
-    )
+    rest.replaceChildren(`Showing the first ${sizeText(shown.length)} of ${size}. `, showAll('hex'))
   }
   const show = (format: ValueFormat, isAll = false): void => {
     for (const { format: other, pick } of formats) {
@@ -110,7 +107,7 @@ export function valueBox(
     note.textContent = isNamed ? `${LANGUAGE_NAMES[language]}, ${size}` : size
     rest.hidden = shown.length === whole.length
     rest.replaceChildren(
-      `These are the first ${countText(shown.length)} of ${countText(whole.length)} characters. `,
+      `Showing the first ${countText(shown.length)} of ${countText(whole.length)} characters. `,
       showAll(format),
     )
   }

@@ -34,7 +34,7 @@ export function bookmarksBox(): { readonly element: HTMLElement; refresh(): void
   const refresh = (): void => {
     const { pinned, recent } = keyBookmarks.read()
     element.hidden = pinned.length + recent.length === 0
-    const clearButton = button('Forget the recent keys', () => {
+    const clearButton = button('Clear recent keys', () => {
       keyBookmarks.clearRecent()
       refresh()
     })

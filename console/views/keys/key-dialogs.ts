@@ -25,7 +25,7 @@ export async function createKey(
         name: 'lease',
         label: 'Lease (optional)',
         isOptional: true,
-        hint: 'A lease id in hex. The key is deleted when the lease expires.',
+        hint: 'A lease ID in hex. The key is deleted when the lease expires.',
       },
     ],
     action: 'Create',

@@ -31,7 +31,7 @@ export async function revisionOfTime(
   if (/^[\d\s,]*$/.test(typed)) return undefined
   const nowMs = Date.now()
   const timeMs = lastTimeOfDay(typed, nowMs)
-  if (timeMs === undefined) throw new Error('A revision is a number, or a time such as 14:05.')
+  if (timeMs === undefined) throw new Error('Enter a revision number, or a time such as 14:05.')
   const members = await readRevisionObservations(page.calls, signal)
   const found = revisionAt(timeMs, members) ?? revisionAt(timeMs, [revisionTimes.observations()])
   if (found !== undefined) {
@@ -39,9 +39,10 @@ export async function revisionOfTime(
     return { revision: String(found.before.revision), exactness }
   }
   const firstMs = Math.min(...members.map(([first]) => first?.latestMs ?? nowMs))
-  const known = firstMs < nowMs ? ` The first is of ${momentText(firstMs + 1000, nowMs)}.` : ''
+  const known =
+    firstMs < nowMs ? ` The earliest known time is ${momentText(firstMs + 1000, nowMs)}.` : ''
   throw new Error(
-    `No revision is known for ${momentText(timeMs, nowMs)}: members note them from their start on.${known}`,
+    `No revision is known for ${momentText(timeMs, nowMs)}: members record revision times only while they run.${known}`,
   )
 }
 
@@ -49,13 +50,19 @@ export async function revisionOfTime(
 export async function addressOfLocation(
   { page, signal }: ViewOptions,
   { prefix, separator, rev: typed }: KeyLocation,
+  own: string | undefined,
 ): Promise<string> {
   const by = separator === SEPARATOR ? undefined : separator === '' ? NO_SEPARATOR : separator
   const rev = typed.replace(/[\s,]/g, '')
-  const reader = new KeyReader({ calls: page.calls, signal, revision: rev || undefined })
+  const reader = new KeyReader({
+    calls: page.calls,
+    signal,
+    revision: rev || undefined,
+    isSerializable: own !== undefined,
+  })
   // Errors are ignored here, because the tree reports them.
   const found = prefix === '' ? undefined : await reader.get(prefix).catch(() => undefined)
-  if (found === undefined) return writeAddress('keys', { prefix, by, rev })
+  if (found === undefined) return writeAddress('keys', { prefix, by, rev, own })
   const isAlone = (await reader.count(prefix)).count === 1
-  return writeAddress('keys', { prefix: isAlone ? undefined : prefix, by, rev, key: prefix })
+  return writeAddress('keys', { prefix: isAlone ? undefined : prefix, by, rev, own, key: prefix })
 }

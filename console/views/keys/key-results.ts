@@ -3,12 +3,14 @@ import { countOf, countText } from '../../data/format-numbers.js'
 import { excerptAt, type FoundKey, matcher, sortedKeys } from '../../data/keys/key-match.js'
 import { nameOfKey } from '../../data/keys/key-name.js'
 import { readKubernetes } from '../../data/kubernetes/kubernetes-object.js'
+import { KeyReader } from '../../member/key-reader.js'
 import { scanKeys } from '../../member/key-scan.js'
 import type { KeyValue } from '../../member/messages.js'
 import { button, h, link } from '../../page/elements.js'
 import { TreeNavigation } from '../../page/tree-navigation.js'
 import { failureBox, isAborted, type ViewOptions } from '../../page/view.js'
 import type { KeySearch } from './key-search.js'
+import { KeySummaries } from './key-summaries.js'
 
 /** Keys that a search scans before it offers to continue. */
 const SCANNED_MAX = 100_000
@@ -19,6 +21,8 @@ export interface KeyResultsOptions extends ViewOptions {
   readonly search: KeySearch
   readonly prefix: ByteString
   readonly revision: string | undefined
+  /** Searches the member's local data, which needs no quorum. */
+  readonly isSerializable: boolean
   /** The address that opens a key next to the results. */
   readonly addressOf: (key: ByteString) => string
 }
@@ -31,11 +35,16 @@ export class KeyResults {
   readonly #list = h('ul', { role: 'tree', 'aria-label': 'Keys found' })
   readonly #navigation = new TreeNavigation(this.#list)
   readonly #found: FoundKey[] = []
+  readonly #summaries: KeySummaries
+  /** The rows that are shown. A redraw reuses them, so that their values are read once. */
+  #items = new Map<ByteString, HTMLElement>()
   #selected: ByteString | undefined
   #scanned = 0
 
   constructor(options: KeyResultsOptions) {
     this.#options = options
+    const reader = new KeyReader({ ...options, calls: options.page.calls })
+    this.#summaries = new KeySummaries(reader, options.signal)
     this.element = h('div', { class: 'tree' }, this.#state, this.#list)
     void this.#search(undefined)
   }
@@ -45,18 +54,32 @@ export class KeyResults {
     for (const row of this.#list.querySelectorAll('a')) this.#mark(row)
   }
 
+  /** Reads the summary of a key again. */
+  refresh(key: ByteString): void {
+    const item = this.#items.get(key)
+    if (item !== undefined) this.#summaries.refresh(item)
+  }
+
   #mark(row: HTMLAnchorElement): void {
     const isSelected = this.#selected !== undefined && row.title === nameOfKey(this.#selected)
     row.setAttribute('aria-selected', String(isSelected))
   }
 
   async #search(from: ByteString | undefined): Promise<void> {
-    const { page, signal, prefix, revision, search } = this.#options
+    const { page, signal, prefix, revision, search, isSerializable } = this.#options
     const isKeysOnly = search.searched === 'names'
     const find = matcher(search.text)
     const end = this.#scanned + SCANNED_MAX
     let drawnMs = 0
-    const options = { calls: page.calls, signal, prefix, revision, from, isKeysOnly }
+    const options = {
+      calls: page.calls,
+      signal,
+      prefix,
+      revision,
+      from,
+      isKeysOnly,
+      isSerializable,
+    }
     try {
       for await (const { keys, remaining } of scanKeys(options)) {
         for (const entry of keys) this.#addIfMatching(entry, find)
@@ -113,7 +136,7 @@ export class KeyResults {
   #draw(): void {
     const { search, addressOf } = this.#options
     const shown = sortedKeys(this.#found, search.order).slice(0, SHOWN_MAX)
-    const rows = shown.map((found) => {
+    const itemOf = (found: FoundKey): HTMLElement => {
       const row = link(nameOfKey(found.key), addressOf(found.key), {
         title: nameOfKey(found.key),
         'data-row': true,
@@ -123,8 +146,12 @@ export class KeyResults {
       const note = this.#noteOf(found)
       if (note !== '') row.append(h('span', { class: 'excerpt' }, note))
       this.#mark(row)
-      return h('li', { role: 'none' }, row)
-    })
+      return this.#summaries.item(found.key, row)
+    }
+    this.#items = new Map(
+      shown.map((found) => [found.key, this.#items.get(found.key) ?? itemOf(found)]),
+    )
+    const rows = [...this.#items.values()]
     const hadFocus = this.#list.contains(document.activeElement)
     const focusedTitle = document.activeElement?.getAttribute('title')
     this.#list.replaceChildren(...rows)
@@ -137,13 +164,13 @@ export class KeyResults {
     const isPart = shown.length < this.#found.length
     this.#state.textContent = [
       `${countText(this.#found.length)} of ${countOf(this.#scanned, 'key')} found.`,
-      ...(isPart ? [`These are the first ${SHOWN_MAX}.`] : []),
+      ...(isPart ? [`Showing the first ${SHOWN_MAX}.`] : []),
     ].join(' ')
   }
 
   /** The excerpt around the match, or else the value that the results are sorted by. */
   #noteOf({ excerpt, modRevision, createRevision, version }: FoundKey): string {
-    if (excerpt !== undefined) return excerpt
+    if (excerpt !== undefined) return `match: ${excerpt}`
     switch (this.#options.search.order) {
       case 'name':
         return ''

@@ -9,6 +9,7 @@ import { type Attributes, button, h, link } from '../../page/elements.js'
 import { TreeNavigation } from '../../page/tree-navigation.js'
 import { emptyBox, failureBox, fill, isAborted, type ViewOptions } from '../../page/view.js'
 import { ownPermissionsBox } from '../auth/own-permissions-box.js'
+import { KeySummaries } from './key-summaries.js'
 
 export interface KeyTreeOptions extends ViewOptions {
   readonly reader: KeyReader
@@ -35,10 +36,12 @@ export class KeyTree {
   readonly #options: KeyTreeOptions
   readonly #links = new Map<ByteString, HTMLAnchorElement>()
   readonly #navigation = new TreeNavigation(this.element)
+  readonly #summaries: KeySummaries
   #selected: ByteString | undefined
 
   constructor(options: KeyTreeOptions) {
     this.#options = options
+    this.#summaries = new KeySummaries(options.reader, options.signal)
     this.#fillLevel(this.element, options.level, 0)
   }
 
@@ -49,6 +52,12 @@ export class KeyTree {
     const anchor = key === undefined ? undefined : this.#links.get(key)
     anchor?.setAttribute('aria-selected', 'true')
     if (anchor !== undefined) this.#navigation.stopAt(anchor)
+  }
+
+  /** Reads the summary of a key again. */
+  refresh(key: ByteString): void {
+    const item = this.#links.get(key)?.parentElement
+    if (item) this.#summaries.refresh(item)
   }
 
   #fillLevel(region: HTMLElement, level: Level, depth: number): void {
@@ -86,7 +95,7 @@ export class KeyTree {
   #localKeysLink(): HTMLElement {
     const { level, linkParameters: kept } = this.#options
     const address = writeAddress('keys', { ...kept, prefix: level.prefix, own: '1' })
-    return link('Show the keys that this member has', address, { class: 'button' })
+    return link('Read from this member only', address, { class: 'button' })
   }
 
   #append(
@@ -128,7 +137,7 @@ export class KeyTree {
 
   #keyRow({ key, name }: Entry & { kind: 'key' }, depth: number): HTMLElement {
     const { level, linkParameters: kept } = this.#options
-    const text = name === '' ? '(the key of this name itself)' : nameOfKey(name)
+    const text = name === '' ? '(the prefix itself)' : nameOfKey(name)
     const href = writeAddress('keys', { ...kept, prefix: level.prefix, key })
     const isSelected = key === this.#selected
     const anchor = link(text, href, {
@@ -138,7 +147,7 @@ export class KeyTree {
     })
     this.#links.set(key, anchor)
     if (isSelected) this.#navigation.stopAt(anchor)
-    return h('li', { role: 'none' }, anchor)
+    return this.#summaries.item(key, anchor)
   }
 
   #folderRow(
@@ -169,7 +178,7 @@ export class KeyTree {
     })
     const only = link('', writeAddress('keys', { ...kept, prefix }), {
       class: 'count',
-      title: `Show only what begins with ${nameOfKey(prefix)}`,
+      title: `Show only the keys with the prefix ${nameOfKey(prefix)}`,
       // For mouse users only: Shift+Enter does the same, and the folder's row announces the count.
       tabindex: -1,
       'aria-hidden': 'true',

@@ -70,7 +70,8 @@ export function createKeysView(options: ViewOptions): View {
     tree =
       search === undefined
         ? new KeyTree({
-            ...options,
+            page,
+            signal: searching.signal,
             reader: reader(),
             level,
             linkParameters: { by, rev, own },
@@ -82,6 +83,7 @@ export function createKeysView(options: ViewOptions): View {
             search,
             prefix,
             revision: rev,
+            isSerializable: own !== undefined,
             addressOf: (found) => writeAddress('keys', { ...shown, key: found }),
           })
     tree.select(key)
@@ -99,16 +101,16 @@ export function createKeysView(options: ViewOptions): View {
   }
   /** Breadcrumbs, shown when a prefix is selected. */
   const crumbs = (): HTMLElement[] => {
-    const { prefix = '', by, rev } = shown
+    const { prefix = '', by, rev, own } = shown
     if (prefix === '') return []
     const folders = foldersAbove(prefix, separator())
     const links = folders.map((folder, at) =>
       link(
         nameOfKey(folder.slice(folders[at - 1]?.length ?? 0)),
-        writeAddress('keys', { prefix: folder, by, rev }),
+        writeAddress('keys', { prefix: folder, by, rev, own }),
       ),
     )
-    const all = link('All keys', writeAddress('keys', { by, rev }))
+    const all = link('All keys', writeAddress('keys', { by, rev, own }))
     return [h('nav', { class: 'crumbs', 'aria-label': 'Parent prefixes' }, all, ...links)]
   }
   /** Expands the folders that contain a key, so that it is visible in the tree. */
@@ -144,6 +146,7 @@ export function createKeysView(options: ViewOptions): View {
         key,
         revision: rev,
         onTreeChanged: showTree,
+        onValueChanged: () => tree?.refresh(key),
         onPin: bookmarks.refresh,
         onCopy,
       }).element,
@@ -160,7 +163,13 @@ export function createKeysView(options: ViewOptions): View {
     timed?.revision === shown.rev ? timed?.exactness : undefined
   const goTo = async (wanted: KeyLocation): Promise<void> => {
     timed = await revisionOfTime(options, wanted.rev)
-    page.go(await addressOfLocation(options, { ...wanted, rev: timed?.revision ?? wanted.rev }))
+    page.go(
+      await addressOfLocation(
+        options,
+        { ...wanted, rev: timed?.revision ?? wanted.rev },
+        shown.own,
+      ),
+    )
   }
   const locationBar = locationForm({
     onShow: (wanted) => void goTo(wanted),
@@ -172,10 +181,10 @@ export function createKeysView(options: ViewOptions): View {
     },
   })
   const search = searchForm(({ text, searched, order }) => {
-    const { prefix, by, rev } = shown
+    const { prefix, by, rev, own } = shown
     const sort = order === 'name' ? undefined : order
     const within = searched === 'names' ? undefined : searched
-    page.go(writeAddress('keys', { prefix, by, rev, find: fromText(text), in: within, sort }))
+    page.go(writeAddress('keys', { prefix, by, rev, own, find: fromText(text), in: within, sort }))
   })
   const bookmarks = bookmarksBox()
   const newKey = button('New key…', () => create({ key: shown.prefix ?? '' }), {

@@ -79,7 +79,7 @@ export function prefixActions(options: PrefixActionsOptions): PrefixActions {
     refresh() {
       const { prefix, rev } = shown()
       const isPast = rev !== undefined
-      watch.href = writeAddress('watch', { prefix, on: '1' })
+      watch.href = writeAddress('watch', { prefix })
       load.href = writeAddress('import', { prefix })
       load.hidden = isPast
       copy.disabled = isPast

@@ -28,7 +28,7 @@ export function createSpaceView({ page, signal }: ViewOptions): View {
     h('button', { class: 'primary' }, 'Count'),
   )
   const note =
-    'Counts the keys that live now, with their values. What they were before takes space until it is compacted.'
+    'Counts the current keys and their values. Older versions also use space until they are compacted.'
   return {
     element: h('div', {}, h('h1', {}, 'Space'), h('p', { class: 'note' }, note), form, region),
     show({ prefix = '', on }) {
@@ -57,7 +57,7 @@ async function count({ page, region, prefix, running }: Counting): Promise<void>
   const progress = h('span', { role: 'status' }, 'Counting…')
   const stop = button('Stop', () => {
     running.abort()
-    finish('Stopped: these are the first keys. ')
+    finish('Stopped, so the result is incomplete. ')
   })
   const result = h('div')
   const finish = (text: string): void => {
@@ -86,7 +86,7 @@ async function count({ page, region, prefix, running }: Counting): Promise<void>
 }
 
 const totalText = ({ total }: SpaceUsage): string =>
-  `${countOf(total.keys, 'key')} ${total.keys === 1 ? 'takes' : 'take'} ${sizeText(total.bytes)}.`
+  `${countOf(total.keys, 'key')} ${total.keys === 1 ? 'uses' : 'use'} ${sizeText(total.bytes)}.`
 
 function resultOf(sum: SpaceUsage, prefix: ByteString): HTMLElement[] {
   const { total } = sum
@@ -101,12 +101,13 @@ function resultOf(sum: SpaceUsage, prefix: ByteString): HTMLElement[] {
     return row(name, countText(keys), sizeText(bytes), [bar, share])
   }
   const rows = parts.map((part) => cells(nameOfPart(part.prefix, prefix), part))
-  if (rest.folders > 0) rows.push(cells(countOf(rest.folders, 'smaller folder'), rest))
-  return [table('Space by folder', ['Keys with', 'Count', 'Size', 'Share'], rows)]
+  if (rest.folders > 0)
+    rows.push(cells(countOf(rest.folders, 'smaller prefix', 'smaller prefixes'), rest))
+  return [table('Space by prefix', ['Prefix', 'Keys', 'Size', 'Share'], rows)]
 }
 
 /** A link that drills down into a folder. Keys outside any folder get no link. */
 function nameOfPart(part: ByteString, prefix: ByteString): HTMLElement {
-  if (part === prefix) return h('span', {}, 'in no folder')
+  if (part === prefix) return h('span', {}, '(other keys)')
   return link(nameOfKey(part), countingAddress(part), { class: 'code' })
 }

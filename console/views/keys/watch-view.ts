@@ -1,3 +1,4 @@
+import { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
 import { writeAddress } from '../../data/address.js'
 import { type ByteString, fromBase64, toText, truncateUtf8 } from '../../data/byte-string.js'
 import { countText, sizeText } from '../../data/format-numbers.js'
@@ -7,11 +8,19 @@ import { watchKeys } from '../../member/key-watch.js'
 import { CallFailure } from '../../member/member-client.js'
 import type { WatchEvent } from '../../member/messages.js'
 import { button, h, labelled, link, row, table, withColumnNames } from '../../page/elements.js'
-import { failureBox, isAborted, type Page, type View, type ViewOptions } from '../../page/view.js'
+import {
+  failureBox,
+  isAborted,
+  type Page,
+  repeat,
+  type View,
+  type ViewOptions,
+} from '../../page/view.js'
 
 /** Older events are dropped beyond this limit. */
 const EVENTS_MAX = 500
 const PREVIEW_BYTES = 200
+const LEADER_CHECK_MS = 5000
 const COLUMNS = ['Time', 'Change', 'Key', 'Revision', 'Value']
 
 /** Live changes of all keys with a prefix. */
@@ -36,7 +45,7 @@ export function createWatchView({ page, signal }: ViewOptions): View {
   const submit = (event: Event): void => {
     event.preventDefault()
     const rev = from.value.replace(/\D/g, '')
-    page.go(writeAddress('watch', { prefix: keyOfName(prefix.value), rev, on: '1' }))
+    page.go(writeAddress('watch', { prefix: keyOfName(prefix.value), rev }))
   }
   const form = h(
     'form',
@@ -45,24 +54,35 @@ export function createWatchView({ page, signal }: ViewOptions): View {
     labelled('From revision', from),
     h('button', { class: 'primary' }, 'Watch'),
   )
-  const live = h('div', { hidden: true }, h('div', { class: 'bar' }, pause, clear, state), rows)
+  const live = h('div', {}, h('div', { class: 'bar' }, pause, clear, state), rows)
   let running = new AbortController()
   signal.addEventListener('abort', () => running.abort())
   return {
-    element: h('div', {}, h('h1', {}, 'Watch'), form, live),
-    show({ prefix: given = '', rev = '', on }) {
+    element: h('div', {}, h('h1', {}, 'Watch'), form, leaderWarning({ page, signal }), live),
+    show({ prefix: given = '', rev = '' }) {
       prefix.value = nameOfKey(given)
       from.value = rev
       running.abort()
       running = new AbortController()
       list.clear()
-      live.hidden = on === undefined
-      if (on === undefined) return
       const setStatus = (text: string): void => state.replaceChildren(text)
       const watch = { page, list, setStatus, prefix: given, signal: running.signal }
       void follow(watch, rev === '' ? undefined : rev)
     },
   }
+}
+
+/** A member without a leader accepts a watch, but gets no events. */
+function leaderWarning({ page, signal }: ViewOptions): HTMLElement {
+  const text = 'This member has no leader, so it receives no changes. '
+  const more = link('Open the Cluster view', writeAddress('cluster'))
+  const warning = h('p', { class: 'state failure', role: 'alert', hidden: true }, text, more)
+  void repeat(LEADER_CHECK_MS, signal, async () => {
+    // The watch itself reports a member that does not respond.
+    const response = await page.calls.metrics(signal).catch(() => undefined)
+    warning.hidden = new MemberMetrics(response?.text ?? '').value('etcd_server_has_leader') !== 0
+  })
+  return warning
 }
 
 interface Watch {
@@ -82,7 +102,7 @@ async function follow(watch: Watch, first: string | undefined): Promise<void> {
   try {
     for await (const update of watchKeys({ calls, signal, prefix, from })) {
       if (update.kind === 'compacted') {
-        setStatus(`What was before revision ${update.revision} has been compacted away.`)
+        setStatus(`Revisions before ${countText(update.revision)} have been compacted.`)
         void follow(watch, update.revision)
         return
       }
@@ -90,13 +110,11 @@ async function follow(watch: Watch, first: string | undefined): Promise<void> {
       else setStatus(`Watching since revision ${countText(update.revision)}.`)
       from = update.next
     }
-    throw new CallFailure('unreachable', 'The member ended the watch.')
+    throw new CallFailure('unreachable', 'The member closed the watch.')
   } catch (error) {
     if (signal.aborted || isAborted(error)) return
     if (error instanceof CallFailure && error.kind === 'unreachable') {
-      setStatus(
-        'The connection was lost. The watch goes on where it was as soon as the member is back.',
-      )
+      setStatus('The connection was lost. The watch resumes when the member responds again.')
       page.whenReachable(() => void follow(watch, from), signal)
     } else if (error instanceof CallFailure && error.kind === 'sign-in' && (await calls.signIn())) {
       void follow(watch, from)
@@ -144,6 +162,7 @@ class EventList {
   clear(): void {
     this.#pending = []
     this.#body.replaceChildren()
+    this.#region.querySelector('.failure')?.remove()
   }
 
   fail(error: unknown): void {
@@ -172,7 +191,7 @@ function eventRow({ type, kv }: WatchEvent, time: string): HTMLElement {
   const isWhole = start !== undefined && value.length <= PREVIEW_BYTES
   const object = readKubernetes(value)
   const title = object === undefined ? undefined : `${object.kind} ${object.name} `
-  const preview = isWhole ? start : (title ?? `${start ?? 'no text'}… `)
+  const preview = isWhole ? start : (title ?? `${start ?? 'binary'}… `)
   const address = writeAddress('keys', { key, rev: kv.mod_revision })
   const all = link(`show all ${sizeText(value.length)}`, address)
   const isCreated = kv.create_revision === kv.mod_revision

@@ -13,7 +13,7 @@ const TTL: FormField = {
   label: 'TTL in seconds (optional)',
   type: 'number',
   isOptional: true,
-  hint: 'It is deleted after that time.',
+  hint: 'It is deleted after this time.',
 }
 
 export interface V2DialogsOptions {
@@ -117,7 +117,7 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
           {
             ...TTL,
             value: ttl === undefined ? '' : String(ttl),
-            hint: 'It is deleted after that time, with all that is in it. Empty = never.',
+            hint: 'The directory and its contents are deleted after this time. Leave empty for no TTL.',
           },
         ],
         action: 'Save',
@@ -162,7 +162,7 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
         action: 'Delete',
         isDangerous: true,
         submit: async ({ name }) => {
-          if (name?.trim() !== key) throw new Error('This is not its name.')
+          if (name?.trim() !== key) throw new Error('The name does not match.')
           await keys.change({ method: 'DELETE', path, query: { dir: 'true', recursive: 'true' } })
         },
       })

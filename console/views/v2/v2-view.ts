@@ -25,7 +25,7 @@ function keysOf({ page }: ViewOptions): V2Keys {
     signIn: (submit) =>
       showFormDialog({
         title: 'Sign in to the v2 API',
-        text: [h('p', {}, 'It has users of its own.')],
+        text: [h('p', {}, 'The v2 API has separate users.')],
         fields: [
           { name: 'name', label: 'User' },
           { name: 'password', label: 'Password', type: 'password', isOptional: true },
@@ -42,7 +42,7 @@ export function createV2View(options: ViewOptions): View {
   const { page, signal } = options
   const keys = keysOf(options)
   const region = h('section', { class: 'card' })
-  const crumbs = h('nav', { class: 'crumbs', 'aria-label': 'Folders above' })
+  const crumbs = h('nav', { class: 'crumbs', 'aria-label': 'Parent directories' })
   const dialogs = v2Dialogs({ page, keys, onDone: (path) => page.go(address(path)) })
   return {
     element: h('div', {}, h('h1', {}, 'v2 keys'), crumbs, region),
@@ -104,7 +104,7 @@ function nodeTable(nodes: readonly V2Node[]): HTMLElement {
 /** Truncates a long value and states its full length. */
 const previewOf = (value: string): string =>
   value.length > PREVIEW_CHARACTERS
-    ? `${value.slice(0, PREVIEW_CHARACTERS)}… (${countText(value.length)} characters in all)`
+    ? `${value.slice(0, PREVIEW_CHARACTERS)}… (${countText(value.length)} characters in total)`
     : value
 
 function nodeRow({ key = '', dir, value = '', ttl, modifiedIndex = 0 }: V2Node): HTMLElement {

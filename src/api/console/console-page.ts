@@ -17,6 +17,7 @@ const TYPES: Readonly<Record<string, string>> = {
   'index.html': 'text/html; charset=utf-8',
   'console.js': 'text/javascript; charset=utf-8',
   'editor.js': 'text/javascript; charset=utf-8',
+  'plot.js': 'text/javascript; charset=utf-8',
 }
 const INDEX_FILE = 'index.html'
 

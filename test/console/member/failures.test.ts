@@ -69,7 +69,7 @@ test('errors of the v2 API have their cause', async () => {
   answerWith(404, '{"errorCode":100,"message":"Key not found","cause":"/a","index":7}')
   expect((await failureOf(keys.read('a', signal)))?.message).toBe('Key not found: /a')
   answerWith(412, '{"errorCode":101,"message":"Compare failed","cause":"[7 != 8]","index":7}')
-  expect((await failureOf(keys.read('a', signal)))?.message).toMatch(/changed meanwhile/)
+  expect((await failureOf(keys.read('a', signal)))?.message).toMatch(/another client has changed/)
   answerWith(500, 'out of order')
   expect((await failureOf(keys.read('a', signal)))?.message).toBe('out of order')
 })

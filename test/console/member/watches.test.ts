@@ -151,7 +151,7 @@ test('changes that no one takes end the watch at a limit', async () => {
   socket.answer({ created: true })
   // All in one turn: the page has no time to take them.
   for (let revision = 8; revision < 20_000; revision++) socket.answer(change(String(revision)))
-  expect(await ended).toContain('faster than they were shown')
+  expect(await ended).toContain('faster than the console could show them')
   expect(seen.length).toBeLessThan(20_000)
 })
 

@@ -105,7 +105,7 @@ test('reads a large file in few slices, and a value that is longer than one', as
 
 test('holds no more than its limit, and ends when it is aborted', async () => {
   const file = summed(await database(rowsOf(many(300))))
-  await expect(read(file, { bytesMax: 102_400 })).rejects.toThrow('take more than 100 KiB')
+  await expect(read(file, { bytesMax: 102_400 })).rejects.toThrow('exceed 100 KiB')
   expect((await read(file, { bytesMax: 102_400, prefix: 'many/1' })).entries).toHaveLength(11)
   await expect(read(file, { signal: AbortSignal.abort() })).rejects.toThrow('aborted')
 })
@@ -113,7 +113,7 @@ test('holds no more than its limit, and ends when it is aborted', async () => {
 test('says that a file is cut, wherever it is', async () => {
   const file = summed(await database(rowsOf(many(20))))
   for (const length of [100, PAGE_BYTES, 3 * PAGE_BYTES + 32, file.length - 33, file.length - 1]) {
-    await expect(read(file.subarray(0, length)), `${length}`).rejects.toThrow('is cut off')
+    await expect(read(file.subarray(0, length)), `${length}`).rejects.toThrow('is truncated')
   }
   await expect(read(file.subarray(0, 0))).rejects.toThrow('The file is empty.')
 })
@@ -121,7 +121,7 @@ test('says that a file is cut, wherever it is', async () => {
 test('notices a changed byte in a value, or says that it cannot', async () => {
   const file = summed(await database(rowsOf(HISTORY)))
   file.write('N', file.indexOf('new'))
-  await expect(read(file)).rejects.toThrow('damaged: its content does not match its checksum.')
+  await expect(read(file)).rejects.toThrow('corrupt: its content does not match its checksum.')
   expect((await read(file.subarray(0, -32))).notes[0]).toMatch(/^This file has no checksum/)
 })
 
@@ -141,13 +141,13 @@ test('names the page that is damaged in a file without a checksum', async () => 
     { key: encodeRowKey(2, 0, false), value: bytesOf('\x0a\x7fcut') },
     { key: encodeRowKey(2, 0, false), value: bytesOf('') },
   ]) {
-    await expect(read(await database([row]))).rejects.toThrow('element 0 is no key of etcd')
+    await expect(read(await database([row]))).rejects.toThrow('element 0 is not an etcd key')
   }
 })
 
 test('says that a file is foreign', async () => {
-  await expect(read(await database([], 'users'))).rejects.toThrow('but not one of etcd')
-  await expect(read(bytesOf('SQLite format 3\0 and more'))).rejects.toThrow('no snapshot of etcd')
+  await expect(read(await database([], 'users'))).rejects.toThrow('but not an etcd database')
+  await expect(read(bytesOf('SQLite format 3\0 and more'))).rejects.toThrow('not an etcd snapshot')
 })
 
 test('knows a snapshot by its content or name, and leaves text alone', async () => {

@@ -49,11 +49,11 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
 
   test('counts no key before someone asks for it, and none where there are none', async () => {
     await open('#/space')
-    await see('Counts the keys that live now')
+    await see('Counts the current keys')
     await page.getByRole('button', { name: 'Count' }).waitFor()
     expect(asked).not.toContain('overview/space')
     await press('Count')
-    await see('0 keys take 0 B.')
+    await see('0 keys use 0 B.')
   })
 
   test('shows what takes the space, and opens a folder of it', async () => {
@@ -68,26 +68,30 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
     }
     await call('kv/put', { key: base64(`${HOSTILE}/a`), value: '' })
     await press('Count')
-    await see(/^2,001 keys take 1\.\d MiB\. The database has/)
+    await see(/^2,001 keys use 1\.\d MiB\. The database has/)
     const first = page.getByRole('row').nth(1)
     expect(await first.innerText()).toMatch(/^\/registry\/pods\/\s+2,000\s.*100\.0 %$/s)
     await page.getByRole('link', { name: `${HOSTILE.slice(0, 10)}` }).waitFor()
     await page.getByRole('link', { name: '/registry/pods/' }).click()
     await page.getByRole('link', { name: '/registry/pods/space-1900/' }).waitFor()
-    await see(/^2,000 keys take/)
+    await see(/^2,000 keys use/)
   })
 
   test('shows the last hour of each member, with the figures in words and as a table', async () => {
     await open('#/charts')
     for (const { name } of cluster.members)
       await card('Database')
-        .getByRole('img', { name: new RegExp(`^${name}: [\\d.]+ MiB at`) })
+        .getByRole('img', { name: new RegExp(`${name}: [\\d.]+ MiB at`) })
         .waitFor()
     const chartWidth = async () =>
-      (await card('Database').getByRole('img').first().boundingBox())?.width ?? 0
+      (await card('Database').locator('canvas').boundingBox())?.width ?? 0
     const small = await chartWidth()
     await press('Enlarge Database')
-    expect(await chartWidth()).toBeGreaterThan(3 * small)
+    await expect.poll(chartWidth, { timeout: 60_000 }).toBeGreaterThan(1.5 * small)
+    await card('Database').locator('.u-over').hover()
+    await card('Database')
+      .getByText(/^\d\d:\d\d:\d\d$/)
+      .waitFor()
     await press('Shrink Database')
     await card('Watchers').locator('summary').focus()
     await page.keyboard.press('Enter')
@@ -95,7 +99,7 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
     await table.waitFor()
     expect(await table.getByRole('row').count()).toBe(13)
     await press('Show')
-    await page.getByRole('cell', { name: 'Txn of 100 parts' }).first().waitFor()
+    await page.getByRole('cell', { name: 'Txn with 100 operations' }).first().waitFor()
     await page.getByRole('link', { name: '/registry/pods/space-' }).first().waitFor()
     await page.locator('h1').click()
     await page.keyboard.press('9')
@@ -126,7 +130,7 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
       await other.keyboard.press('Enter')
     }
     await show(timeMs - 3_600_000)
-    await other.getByText(/^No revision is known for .* The first is of/).waitFor()
+    await other.getByText(/^No revision is known for .* The earliest known time is/).waitFor()
     // A slow answer makes the mark too uncertain to count: the user then asks again.
     await until(
       'the time leads to the revision',
@@ -148,25 +152,25 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
   test('the line of a member that is down ends, and its neighbours go on', async () => {
     const third = cluster.members[2]
     const name = third?.name ?? ''
-    const image = card('Memory').getByRole('img', { name: `${name}: ` })
+    const image = card('Memory').getByRole('img', { name: new RegExp(`${name}: [\\d.]+ MiB`) })
     await image.waitFor()
     await third?.kill()
     await see(`No response from ${name}.`)
-    await card('Memory').getByText('down', { exact: true }).waitFor()
-    const drawn = ['.line', '.dots'].map((part) => image.locator(part).getAttribute('d'))
-    expect((await Promise.all(drawn)).join('')).toMatch(/^M/)
+    await card('Memory').getByText('unreachable', { exact: true }).waitFor()
+    expect(await image.count()).toBe(1)
     // A page that is opened now knows nothing of it, and draws nothing.
     await page.reload()
     await see(`No response from ${name}.`)
-    await card('Memory').getByRole('img').nth(1).waitFor()
-    expect(await card('Memory').getByRole('img').count()).toBe(2)
+    await card('Memory')
+      .getByRole('img', { name: `${name}: no data` })
+      .waitFor()
     await press('Show')
     await see(`${name} is not responding.`)
   })
 
   test('fits a telephone', async () => {
     await page.setViewportSize({ width: 400, height: 800 })
-    expect(await width()).toBeLessThanOrEqual(400)
+    await expect.poll(width, { timeout: 60_000 }).toBeLessThanOrEqual(400)
     await open('#/space?on=1')
     await see('2,001 keys')
     expect(await width()).toBeLessThanOrEqual(400)

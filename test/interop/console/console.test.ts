@@ -198,7 +198,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     for (const [name, shown] of [
       [HOSTILE, '<script>window.hit=1</script>'],
       ['\\xff\\x00A', 'c3 28 07'],
-      ['large', 'These are the first'],
+      ['large', 'Showing the first'],
     ] as const) {
       await page.getByRole('treeitem', { name, exact: true }).click()
       await see(shown)
@@ -286,7 +286,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await press('Edit…')
     await fetch(`${keys}/x%26y`, { method: 'PUT', body: new URLSearchParams({ value: 'theirs' }) })
     await done('Save')
-    await see('The key was changed meanwhile')
+    await see('another client has changed the key')
     await done('Cancel')
     await page.getByRole('link', { name: 'team a/' }).click()
     await page.getByRole('cell', { name: 'theirs' }).waitFor()
@@ -332,14 +332,14 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     const second = spawn('sh', ['-c', line], { stdio: 'ignore' })
     try {
       await page.getByRole('button', { name: `Promote ${name}` }).click()
-      await see('2 members vote, and both must run.')
+      await see('2 voters and a quorum of 2.')
       await until('the learner is promoted', async () => {
         if (await page.getByRole('dialog').isVisible()) await confirm('Promote')
         return rowOf(name).getByText('follower').isVisible()
       })
       await page.getByRole('button', { name: `Remove ${name}` }).click()
       await page.getByRole('heading', { name: `Remove ${name}?` }).waitFor()
-      await see('Without it one member votes alone')
+      await see('The cluster will have one voter')
       await until('the member is removed', async () => {
         if (await page.getByRole('dialog').isVisible()) await confirm('Remove')
         return (await rowOf(name).count()) === 0
@@ -380,7 +380,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
   test('turns authentication on and asks for user and password', async () => {
     await open('#/users')
     await press('Enable…')
-    await page.getByLabel('Password of the user root').fill('secret')
+    await page.getByLabel('Password for the root user').fill('secret')
     await page.getByRole('dialog').getByRole('button', { name: 'Enable' }).click()
     await press('Sign out')
     await page.getByLabel('User', { exact: true }).fill('root')

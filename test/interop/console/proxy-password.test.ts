@@ -70,7 +70,6 @@ describeWith(['daemon', 'chromium', 'nginx'], 'the console behind a password', (
     await signIn()
     await page.getByText('There are no keys yet.').waitFor()
     await page.getByRole('navigation').getByRole('link', { name: 'Watch' }).click()
-    await page.getByRole('button', { name: 'Watch', exact: true }).click()
     await page.getByText('Watching since revision').waitFor()
     expect(sockets).toEqual([`${proxied.replace('http', 'ws')}/etcd/v3/watch`])
     // The member forgets its tokens.

@@ -1,5 +1,6 @@
 /** Warns about environment variables that take precedence over the selected context. */
-import { isatty } from 'node:tty'
+import type { Readable } from 'node:stream'
+import { isatty, ReadStream } from 'node:tty'
 import { visibleText } from '../../../base/format/visible-text.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
 import type { Console } from '../../../cli/console.js'
@@ -80,13 +81,14 @@ export function overridesOf(
 /** Reads a line from the terminal, and leaves standard input usable for a password prompt. */
 function readReply(console: Console): Promise<string | undefined> {
   if (!isatty(IN)) return console.readLine()
-  const { stdin } = process
+  // `put` may have read its value up to Ctrl-D, which closes the stream but not the terminal.
+  const input: Readable = process.stdin.readable ? process.stdin : new ReadStream(IN)
   return new Promise((resolve) => {
     const finish = (typed?: Uint8Array): void => {
-      stdin.off('data', finish).off('end', finish).pause()
+      input.off('data', finish).off('end', finish).pause()
       resolve(typed?.toString())
     }
-    stdin.on('data', finish).on('end', finish).resume()
+    input.on('data', finish).on('end', finish).resume()
   })
 }
 

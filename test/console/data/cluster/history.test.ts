@@ -2,11 +2,10 @@
 import { expect, test } from 'vitest'
 import {
   axisMax,
-  type Frame,
-  pathsOf,
+  columnsOf,
   rowsOf,
   summaryText,
-} from '../../../../console/data/cluster/chart-shape.js'
+} from '../../../../console/data/cluster/chart-data.js'
 import { HOUR_MS, MemberHistory, SERIES } from '../../../../console/data/cluster/history.js'
 
 const NOW_MS = Date.parse('2026-01-01T12:00:00')
@@ -23,7 +22,6 @@ const answer = (values: readonly number[], ageMs = 0) => ({
   watchers: values,
   requests: values,
 })
-const frame: Frame = { endMs: NOW_MS, top: 10, width: 360, height: 100, gapMs: 2.5 * SAMPLE_MS }
 
 test('samples have their time and their unit', () => {
   const history = new MemberHistory()
@@ -46,9 +44,8 @@ test('what was seen before a restart stays, until it is an hour old', () => {
   history.update(answer([4]), laterMs)
   const points = history.points(watchers)
   expect(points.map(({ value }) => value)).toEqual([1, 2, 3, 4])
-  // A line and a point: no one knows what was between.
-  const { line, dots } = pathsOf(points, { ...frame, endMs: laterMs })
-  expect([line, dots].map((path) => path.match(/M/g)?.length)).toEqual([1, 1])
+  const { values } = columnsOf([points], { nowMs: laterMs, stepMs: SAMPLE_MS })
+  expect(values).toEqual([[1, 2, 3, ...Array(11).fill(null), 4]])
   // The same samples again, a little later, are no new ones.
   history.update(answer([4, 5], 200), laterMs + SAMPLE_MS)
   expect(history.points(watchers).map(({ value }) => value)).toEqual([1, 2, 3, 4, 5])
@@ -56,16 +53,22 @@ test('what was seen before a restart stays, until it is an hour old', () => {
   expect(history.points(watchers).map(({ value }) => value)).toEqual([4, 5, 6])
 })
 
-test('a line has its place, and a point alone can be seen', () => {
+test('members share a time axis that starts at the oldest sample of the last hour', () => {
   const at = (ms: number, value: number | undefined) => ({ timeMs: NOW_MS - ms, value })
-  const half = HOUR_MS / 2
-  const drawn = (...points: ReturnType<typeof at>[]) => pathsOf(points, frame)
-  expect(drawn(at(half, 5), at(half - SAMPLE_MS, 10))).toEqual({
-    line: 'M180.0 50.0L181.0 0.0',
-    dots: '',
+  const members = [
+    [at(2 * HOUR_MS, 9), at(21_000, 1), at(11_000, undefined), at(1000, 3)],
+    [at(19_000, 5), at(9000, 6)],
+    [],
+  ]
+  expect(columnsOf(members, { nowMs: NOW_MS, stepMs: SAMPLE_MS })).toEqual({
+    times: [20, 10, 0].map((seconds) => NOW_MS / 1000 - seconds),
+    values: [
+      [1, null, 3],
+      [null, 5, 6],
+      [null, null, null],
+    ],
   })
-  expect(drawn(at(half, 0), at(0, undefined))).toEqual({ line: '', dots: 'M180.0 100.0h0' })
-  expect(drawn(at(2 * HOUR_MS, 5))).toEqual({ line: '', dots: '' })
+  expect(columnsOf([[]], { nowMs: NOW_MS, stepMs: SAMPLE_MS })).toEqual({ times: [], values: [[]] })
 })
 
 test('a scale ends at a round number that no line exceeds', () => {
@@ -78,13 +81,13 @@ test('a scale ends at a round number that no line exceeds', () => {
 
 test('says in words what the line shows', () => {
   const history = new MemberHistory()
-  expect(summaryText(watchers, history.points(watchers))).toContain('nothing was measured')
+  expect(summaryText(watchers, history.points(watchers))).toContain('no data')
   history.update(answer([7, 7]), NOW_MS)
-  expect(summaryText(watchers, history.points(watchers))).toBe('7 at 12:00, the same since 11:59')
+  expect(summaryText(watchers, history.points(watchers))).toBe('7 at 12:00, unchanged since 11:59')
   const hour = Array.from({ length: 360 }, (_, at) => (at === 180 ? 900 : at + 1))
   history.update(answer(hour), NOW_MS)
   expect(summaryText(watchers, history.points(watchers))).toBe(
-    '360 at 12:00, at most 900 at 11:30, at least 1 at 11:00',
+    '360 at 12:00, maximum 900 at 11:30, minimum 1 at 11:00',
   )
   const rows = rowsOf([history.points(watchers), []], NOW_MS)
   expect(rows).toHaveLength(12)

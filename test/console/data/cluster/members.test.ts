@@ -10,12 +10,12 @@ test('more than half of the voters are a quorum', () => {
 })
 
 test.each([
-  [{ count: 1, connected: 1 }, /^one member votes alone/],
-  [{ count: 2, connected: 2 }, /^2 members vote, and both must run\.$/],
-  [{ count: 2, connected: 1 }, /both must run\. Only 1 would: the cluster stops\.$/],
-  [{ count: 3, connected: 3 }, /^3 members vote, and 2 of them must run\.$/],
-  [{ count: 3, connected: 2 }, /No more are connected: one more failure stops the cluster\.$/],
-  [{ count: 4, connected: 2 }, /^4 members vote, and 3 of them must run\. Only 2 would/],
+  [{ count: 1, connected: 1 }, /^one voter, which is a single point of failure/],
+  [{ count: 2, connected: 2 }, /^2 voters and a quorum of 2\. If one more member fails/],
+  [{ count: 2, connected: 1 }, /With only 1 connected, writes stop\.$/],
+  [{ count: 3, connected: 3 }, /^3 voters and a quorum of 2\.$/],
+  [{ count: 3, connected: 2 }, /If one more member fails, writes stop\.$/],
+  [{ count: 4, connected: 2 }, /^4 voters and a quorum of 3\. With only 2 connected/],
 ])('%j: %s', (voters, text) => {
   expect(votesText(voters)).toMatch(text)
 })
@@ -32,8 +32,8 @@ const well = { ...three, hasLeader: true, health: 'ok' }
 test('a cluster is healthy only with all of its members', () => {
   expect(clusterHealth(well)).toEqual({ kind: 'good', text: 'healthy' })
   const oneDown = { ...well, voters: { count: 3, connected: 2 }, missing: ['m3'] }
-  expect(clusterHealth(oneDown)).toMatchObject({ kind: 'weak', text: '1 of 3 members down' })
-  expect(clusterHealth(oneDown).advice).toMatch(/^m3 is not connected\. The cluster works: 3 /)
+  expect(clusterHealth(oneDown)).toMatchObject({ kind: 'weak', text: '1 of 3 members unreachable' })
+  expect(clusterHealth(oneDown).advice).toMatch(/^This member cannot reach m3\. The cluster has 3 /)
   expect(clusterHealth({ ...well, health: 'NOSPACE' })).toMatchObject({ kind: 'bad' })
   expect(clusterHealth({ ...well, hasLeader: false })).toMatchObject({ text: 'no leader' })
 })
@@ -43,5 +43,6 @@ test('without a quorum it says what is missing and what to do', () => {
   const alone = { ...well, voters, missing: ['m2', 'm3'], hasLeader: false }
   const { kind, text, advice } = clusterHealth(alone)
   expect([kind, text]).toEqual(['bad', 'no quorum'])
-  expect(advice).toMatch(/3 members vote, 2 of them must run.*Start m2 or m3 again/)
+  expect(advice).toMatch(/only 1 of 3 voters.*cannot reach m2 and m3.*etcdutl rescue/)
+  expect(advice).not.toContain('snapshot')
 })

@@ -33,10 +33,10 @@ test('says how exact the revision is', () => {
     'Revision 5 is the state at 14:05:00: no key changed around that time.',
   )
   expect(said([seen(-9, 5), seen(50, 8)])).toBe(
-    'Revision 5 is the state from at most 10 s before 14:05:00. What changed in between is not in it: 3 more revisions came until 14:05:50.',
+    'Revision 5 is the state from at most 10 s before 14:05:00. It omits the changes in between: the cluster had 3 more revisions by 14:05:50.',
   )
   expect(said([seen(-7199, 5)])).toBe(
-    'Revision 5 is the state from at most 2 h before 14:05:00. What changed in between is not in it.',
+    'Revision 5 is the state from at most 2 h before 14:05:00. It omits any changes in between.',
   )
   expect(momentText(timeMs, nowMs + 20 * 3_600_000)).toBe('14:05:00 on Mon Jun 10')
 })

@@ -1,15 +1,5 @@
-/** Converts time series to SVG paths, text summaries and table rows. */
+/** Converts time series to plot columns, text summaries and table rows. */
 import { HOUR_MS, type Point, type Series } from './history.js'
-
-/** The drawing area: the x axis covers one hour, the y axis 0 to `top`. */
-export interface Frame {
-  readonly endMs: number
-  readonly top: number
-  readonly width: number
-  readonly height: number
-  /** Points further apart than this are not connected. */
-  readonly gapMs: number
-}
 
 /** The top of the y axis: the lowest of 1, 2 or 5 times a power of ten that covers all values. */
 export function axisMax(values: readonly (number | undefined)[], base: Series['base']): number {
@@ -21,37 +11,31 @@ export function axisMax(values: readonly (number | undefined)[], base: Series['b
   return step * power * unit
 }
 
-/** Splits the known points of the last hour into runs without gaps. */
-function runsOf(points: readonly Point[], { endMs, gapMs }: Frame): Required<Point>[][] {
-  const runs: Required<Point>[][] = []
-  let last = Number.NEGATIVE_INFINITY
-  for (const { timeMs, value } of points) {
-    if (value === undefined || timeMs < endMs - HOUR_MS) continue
-    if (timeMs - last > gapMs) runs.push([])
-    runs.at(-1)?.push({ timeMs, value })
-    last = timeMs
-  }
-  return runs
+/** One time axis, in Unix seconds, and the values of each member on it; null = a gap. */
+export interface Columns {
+  readonly times: readonly number[]
+  readonly values: readonly (readonly (number | null)[])[]
 }
 
-/** The SVG paths for the lines and for isolated points. */
-export function pathsOf(
-  points: readonly Point[],
-  frame: Frame,
-): { readonly line: string; readonly dots: string } {
-  const { endMs, top, width, height } = frame
-  const coordinates = ({ timeMs, value = 0 }: Point): string => {
-    const x = width * (1 - (endMs - timeMs) / HOUR_MS)
-    return `${x.toFixed(1)} ${(height - (value / top) * height).toFixed(1)}`
-  }
-  let [line, dots] = ['', '']
-  for (const run of runsOf(points, frame)) {
-    const path = `M${run.map(coordinates).join('L')}`
-    if (run.length > 1) line += path
-    // A zero-length line, which its round caps turn into a dot.
-    else dots += `${path}h0`
-  }
-  return { line, dots }
+/**
+ * Aligns the members' samples, which are taken at different moments, on steps of `stepMs`. The axis
+ * starts at the oldest sample of the last hour.
+ */
+export function columnsOf(
+  members: readonly (readonly Point[])[],
+  { nowMs, stepMs }: Readonly<{ nowMs: number; stepMs: number }>,
+): Columns {
+  const recent = members.map((points) => points.filter(({ timeMs }) => timeMs >= nowMs - HOUR_MS))
+  // Steps are counted back from now, so that no sample appears to be in the future.
+  const stepsAgo = ({ timeMs }: Point): number => Math.max(0, Math.floor((nowMs - timeMs) / stepMs))
+  const length = Math.max(-1, ...recent.flat().map(stepsAgo)) + 1
+  const times = Array.from({ length }, (_, at) => (nowMs - (length - 1 - at) * stepMs) / 1000)
+  const values = recent.map((points) => {
+    const column = times.map((): number | null => null)
+    for (const point of points) column[length - 1 - stepsAgo(point)] = point.value ?? null
+    return column
+  })
+  return { times, values }
 }
 
 /** `14:05`. */
@@ -64,7 +48,7 @@ export function summaryText({ text }: Series, points: readonly Point[]): string 
   )
   const [first] = known
   const last = known.at(-1)
-  if (first === undefined || last === undefined) return 'nothing was measured in the last hour'
+  if (first === undefined || last === undefined) return 'no data in the last hour'
   let [lowest, highest] = [first, first]
   for (const point of known) {
     if (point.value < lowest.value) lowest = point
@@ -72,9 +56,9 @@ export function summaryText({ text }: Series, points: readonly Point[]): string 
   }
   const now = `${text(last.value)} at ${clockText(last.timeMs)}`
   if (text(lowest.value) === text(highest.value))
-    return `${now}, the same since ${clockText(first.timeMs)}`
-  const most = `at most ${text(highest.value)} at ${clockText(highest.timeMs)}`
-  return `${now}, ${most}, at least ${text(lowest.value)} at ${clockText(lowest.timeMs)}`
+    return `${now}, unchanged since ${clockText(first.timeMs)}`
+  const most = `maximum ${text(highest.value)} at ${clockText(highest.timeMs)}`
+  return `${now}, ${most}, minimum ${text(lowest.value)} at ${clockText(lowest.timeMs)}`
 }
 
 const ROW_MS = 300_000
