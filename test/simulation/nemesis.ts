@@ -178,7 +178,7 @@ export class Nemesis {
     const durationUs = this.#prng.below(DISK_FULL_US_MAX)
     for (const node of this.#prng.perMille(200) ? nodes : [chosen]) {
       // A start fails on a full disk, and so does creating a file if there is no space at all.
-      node.mayFail ||= isGreedy || !node.isUp
+      node.mayRunOutOfSpace ||= isGreedy || !node.isUp
       if (isGreedy) node.disk.isFull = true
       else node.disk.fill(this.#prng.pick([0, this.#prng.below(DISK_BYTES / 8)]))
       world.queue.after(durationUs, () => node.disk.free())
@@ -206,6 +206,8 @@ export class Nemesis {
   #stop(node: SimulatedNode): boolean {
     const { member, incarnation } = node
     if (member === undefined || !node.isUp) return false
+    // During a shutdown, a write no longer waits for disk space.
+    node.mayRunOutOfSpace = true
     node.run(incarnation, () =>
       member.life.stop(() => {
         this.#cluster.world.queue.after(1000, () => {

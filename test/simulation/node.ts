@@ -1,5 +1,6 @@
 import { SimpleTokens } from '../../src/api/v3/tokens/simple-tokens.js'
 import type { ClusterId, MemberId } from '../../src/base/ids.js'
+import { isNoSpace } from '../../src/base/no-space.js'
 import { memberAttributesPath } from '../../src/base/v2/paths.js'
 import { type ClusterMember, encodeAttributes } from '../../src/core/membership/cluster-member.js'
 import type { Membership } from '../../src/core/membership/membership.js'
@@ -139,6 +140,8 @@ export class SimulatedNode implements Host {
   isDying = false
   /** Disk faults were injected into this process: it may stop. */
   mayFail = false
+  /** This process cannot wait for disk space, so a full disk may stop it. */
+  mayRunOutOfSpace = false
   /** Something on its disk was damaged: it may refuse to start. */
   isDamaged = false
   /** A file of its store was damaged, and no process has come up since: it may refuse to start. */
@@ -252,7 +255,7 @@ export class SimulatedNode implements Host {
     if (beginning.kind !== 'restart') this.beginning = beginning
     this.isDying = false
     this.mayFail = this.disk.failsNextWrite || this.engines.failsNextWrite
-    this.mayFail ||= this.disk.isFull || Number.isFinite(this.disk.capacityBytes)
+    this.mayRunOutOfSpace = this.disk.isFull || Number.isFinite(this.disk.capacityBytes)
     this.#space = this.#createSpace()
     this.#context.world.trace.event(this.place, `boot-${beginning.kind}`, incarnation)
     this.#boot(beginning, incarnation).catch((error: unknown) => {
@@ -530,6 +533,7 @@ export class SimulatedNode implements Host {
       this.#failed(cause)
       return
     }
+    this.mayFail ||= this.mayRunOutOfSpace && isNoSpace(cause)
     const detail = cause instanceof Error ? `: ${describeError(cause)}` : ''
     this.#end(reason, message + detail)
   }
@@ -581,6 +585,7 @@ export class SimulatedNode implements Host {
     }
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
     const isDisk = error instanceof Error && isDiskFailure(error)
+    this.mayFail ||= this.mayRunOutOfSpace && (isNoSpace(error) || text.includes('free disk space'))
     if (this.mayFail && isDisk) {
       this.#end('failed', text)
       return

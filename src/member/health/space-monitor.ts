@@ -255,8 +255,10 @@ export class SpaceMonitor {
     const { freeBytes } = space.measure()
     const { headroomBytes, lowBytes } = space
     const availableBytes = freeBytes - this.#owedBytes
+    // A merge is no reason to turn writes away: it stops if they need its space.
+    const claimableBytes = availableBytes + space.borrowedBytes
     if (availableBytes >= 2 * headroomBytes) this.#fullSinceTick = undefined
-    else if (availableBytes < headroomBytes) this.#fullSinceTick ??= this.#ticks
+    else if (claimableBytes < headroomBytes) this.#fullSinceTick ??= this.#ticks
     // Rounded, because the peer transport encodes equal heartbeats only once.
     const stepBytes = Math.ceil(headroomBytes / 4) || 1
     const budgetBytes = Math.min(space.snapshotBudgetBytes(), BUDGET_BYTES_MAX)
@@ -264,7 +266,7 @@ export class SpaceMonitor {
     this.#snapshotBudgetBytes = isBackingOff ? 0 : budgetBytes - (budgetBytes % stepBytes)
     const isLow = this.#isLow
       ? availableBytes - space.reserveDeficitBytes < lowBytes + headroomBytes
-      : availableBytes + space.borrowedBytes < lowBytes
+      : claimableBytes < lowBytes
     if (isLow === this.#isLow) return
     this.#isLow = isLow
     const fields = { free: humanSize(freeBytes) }

@@ -91,6 +91,7 @@ export async function startServer(server: ServerParts, startup: StartupAbort): P
     walDirectory: config.walDir,
     log: server.log,
   })
+  server.closers.add('disk reserve', () => space.close())
   const snapshots = prepareDirectories({ ...shared, disk: waitingDisk(copyProtection.disk, space) })
   server.closers.add('snapshot files', () => snapshots.close())
   const identities = await createIdentities(config, server.log)

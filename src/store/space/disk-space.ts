@@ -77,6 +77,11 @@ export class DiskSpace implements SpaceGate {
     this.#retry()
   }
 
+  /** Call it after `stop`. Resolves once no write to the reserve is in flight. */
+  close(): Promise<void> {
+    return this.#reserve.idle()
+  }
+
   /** Retries the waiting writes, and refills the reserve if that leaves enough space. */
   tick(): void {
     if (!this.#isRunning) return
@@ -122,7 +127,9 @@ export class DiskSpace implements SpaceGate {
   }
 
   claimForMerge(bytes: number, writtenBytes = 0): void {
-    this.#borrowed = { bytes: writtenBytes, ticksLeft: BORROWED_TICKS }
+    // The inputs of the previous merge may still be on the disk.
+    const borrowedBytes = Math.max(writtenBytes, this.borrowedBytes)
+    if (writtenBytes > 0) this.#borrowed = { bytes: borrowedBytes, ticksLeft: BORROWED_TICKS }
     if (!this.isWaiting && this.makeAvailable(bytes + this.#mergeMarginBytes)) return
     mark('space/merge-postponed')
     const [needed, free] = [bytes + this.#mergeMarginBytes, this.#dataFreeBytes()].map(humanSize)

@@ -26,6 +26,7 @@ export class ReserveFile {
   readonly #disk: Disk
   readonly #path: string
   #isWriting = false
+  #onIdle: (() => void) | undefined
   /** The space that `release` would free. Read-only outside this class. */
   bytes = 0
 
@@ -52,6 +53,7 @@ export class ReserveFile {
         this.#isWriting = false
         this.bytes = file.bytes
         ignoreDiskError(() => file.close())
+        this.#onIdle?.()
       })
     })
   }
@@ -74,6 +76,14 @@ export class ReserveFile {
       }
     })
     return this.bytes === 0
+  }
+
+  /** Resolves once no chunk is being written. */
+  idle(): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#isWriting) this.#onIdle = resolve
+      else resolve()
+    })
   }
 
   #open(): DiskFile {

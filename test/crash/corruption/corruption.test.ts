@@ -180,7 +180,8 @@ for (const [name, build] of Object.entries(DIRECTORIES)) {
   rmSync(work, RECURSIVE)
   mkdirSync(work)
   const directory = await build(members).finally(() => members.stopAll())
-  cpSync(work, pristine, RECURSIVE)
+  // The reserve has no meaning, and its size depends on how long the member ran.
+  cpSync(work, pristine, { ...RECURSIVE, filter: (path) => !path.endsWith('/member/reserve') })
   // A sample is consecutive, so the cases are shuffled.
   const cases = [...casesOf(join(pristine, 'm/member'))].sort((one, other) =>
     digest(one.title).localeCompare(digest(other.title)),

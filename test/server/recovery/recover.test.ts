@@ -210,6 +210,6 @@ test('after snap and wal were emptied, the error names everything else', async (
   expect(code).toBe('WAL_MISSING')
   for (const path of /also remove (.*?);/.exec(message)?.[1]?.split(', ') ?? [])
     rmSync(path, RECURSIVE)
-  expect(readdirSync(data.path())).toEqual(['format'])
+  expect(readdirSync(data.path()).filter((name) => name !== 'reserve')).toEqual(['format'])
   expect(await data.run(valuesOf('a'))).toEqual([undefined])
 })

@@ -92,3 +92,13 @@ test.each([
 ])('%s is a full disk: %s', (error, isFull) => {
   expect(isNoSpace(error)).toBe(isFull)
 })
+
+test('the output of a merge counts as borrowed until its inputs have been removed', () => {
+  const { space, tick } = started()
+  space.claimForMerge(0, 500)
+  space.claimForMerge(100)
+  space.claimForMerge(0, 100)
+  expect(space.borrowedBytes).toBe(500)
+  for (let count = 0; count < 10; count++) tick()
+  expect(space.borrowedBytes).toBe(0)
+})
