@@ -96,6 +96,7 @@ export class DurableLog implements MemberWal {
       const isCommitted = this.#commit >= index
       this.#wal.saveSnapshot({ index, term, confState }, (failure) => {
         if (failure === undefined) {
+          this.#snapshots.writeSpare(save.snapshot)
           this.#recordedIndex = logIndex(Math.max(this.#recordedIndex, index))
           if (isCommitted) this.#release(index)
         }

@@ -84,7 +84,6 @@ export class SnapshotFiles {
       if (failure === undefined) {
         const took = { encodingMs: encodedMs - startedMs, writingMs: nowMs() - encodedMs }
         this.#observer?.saved(took)
-        this.writeSpare(snapshot)
       }
       done(failure)
       if (!this.#isSaving) this.#onIdle?.()
@@ -130,7 +129,7 @@ export class SnapshotFiles {
     return decodeSnapshotFile(this.#disk.read(this.#path(name)))
   }
 
-  /** Updates the spare copy. A failure is only logged. */
+  /** Updates the spare copy, once the WAL has the snapshot's record. A failure is only logged. */
   writeSpare(snapshot: Snapshot): void {
     try {
       this.#spare?.write(snapshot)

@@ -1,6 +1,6 @@
 // Goal: no write blocks the main thread, and the files that a restart needs are never purged.
 // Method: a WAL on an in-memory disk that delays writes.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { logIndex, term, ZERO_INDEX } from '../../../src/base/ids.js'
 import { DurableLog } from '../../../src/member/raft/durable-log.js'
 import { SnapshotFiles } from '../../../src/store/snapshot/snapshot-files.js'
@@ -12,6 +12,7 @@ test('a snapshot stays while the log has no record of the next one', async () =>
   const { wal, disk } = createWal()
   const snapshots = new SnapshotFiles({ disk, directory: 'member/snap' })
   snapshots.prepare()
+  const writeSpare = vi.spyOn(snapshots, 'writeSpare')
   const log = new DurableLog({
     wal,
     snapshots,
@@ -34,11 +35,13 @@ test('a snapshot stays while the log has no record of the next one', async () =>
   disk.held.shift()?.()
   log.purge()
   expect(snapshots.list()).toEqual([2, 1].map((index) => snapshotName(position(index))))
+  expect(writeSpare).toHaveBeenCalledTimes(1)
   disk.isHolding = false
   disk.release()
   expect(await second).toBeUndefined()
   log.purge()
   expect(snapshots.list()).toEqual([snapshotName(position(2))])
+  expect(writeSpare).toHaveBeenCalledTimes(2)
 })
 
 test('a snapshot purges the WAL segments that it releases', async () => {
