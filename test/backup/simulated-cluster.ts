@@ -34,7 +34,13 @@ export interface SimulatedMember {
   readonly encoder: BackupEncoder
   readonly retention: number
   /** Undefined while the member is down. */
-  running: { readonly archive: WalArchive; readonly scheduler: BackupScheduler } | undefined
+  running:
+    | {
+        readonly archive: WalArchive
+        readonly scheduler: BackupScheduler
+        readonly metrics: Metrics
+      }
+    | undefined
   /** When the entries in its files were applied, by index. */
   readonly appliedMs: Map<number, number>
 }
@@ -113,7 +119,7 @@ export class SimulatedCluster {
       { intervalMs: 1, retention },
       { ...shared, archive, wallMs, member: saved },
     )
-    member.running = { archive, scheduler }
+    member.running = { archive, scheduler, metrics: shared.metrics }
     for (const entry of this.#entries) if (entry.index >= first) this.#archive(member, entry)
   }
 
