@@ -16,9 +16,8 @@ const ENDPOINTS: Readonly<Record<string, string>> = {
 }
 
 /** Nothing in it comes from users, so nothing needs escaping. */
-function frontPage(source: OpsSource, { hasGateway, hasConsole, hasV2 }: ServedApis): string {
+function frontPage(source: OpsSource, { hasGateway, hasV2 }: ServedApis): string {
   const endpoints = {
-    ...(hasConsole && { 'console/': 'web console for keys and cluster administration' }),
     ...ENDPOINTS,
     ...(hasGateway && { 'v3/openapi.json': 'the v3 API as JSON over HTTP' }),
     ...(hasV2 && { 'v2/keys': 'the keys of the v2 API' }),
@@ -44,13 +43,18 @@ ${links.join('\n')}
 `
 }
 
-/** Serves `/` to browsers. Other clients get 404, as from etcd. */
+/**
+ * Redirects browsers from `/` to the console or, if it is disabled, lists the HTTP endpoints. Other
+ * clients get 404, as from etcd.
+ */
 export function registerFrontPage(app: FastifyInstance, source: OpsSource, apis: ServedApis): void {
   app.get('/', (request, reply) => {
     if (request.headers.accept?.includes('text/html') !== true) return reply.callNotFound()
+    reply.header('Vary', 'Accept')
+    // Relative, because a reverse proxy may serve the member under a path prefix.
+    if (apis.hasConsole) return reply.redirect('console/', 302)
     return reply
       .header('Content-Security-Policy', "default-src 'none'; style-src 'unsafe-inline'")
-      .header('Vary', 'Accept')
       .header('X-Content-Type-Options', 'nosniff')
       .type('text/html; charset=utf-8')
       .send(frontPage(source, apis))

@@ -19,6 +19,7 @@ import { withHealthSocket } from './health-socket.js'
 import { logNotices } from './open-log.js'
 import { exitOnEarlySignals, exitOnUncaughtErrors, stopOnSignals } from './process-exit.js'
 import { proxyFallback, shouldFallBackToProxy, startFailure } from './start-failure.js'
+import { printStartupSummary } from './startup-summary.js'
 import { notifySystemd } from './systemd.js'
 import { initialPeerUrls, startV2Proxy } from './v2-proxy-command.js'
 
@@ -112,6 +113,8 @@ async function serveAsMember(config: ServerConfig, log: ProcessLog): Promise<voi
   })
   const started = server
   stopOnSignals(() => started.stop(), log)
+  log.flush()
+  printStartupSummary(config, started.clientUrls)
 }
 
 async function end(

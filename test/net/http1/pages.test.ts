@@ -74,8 +74,17 @@ async function ask(
   return { status: statusCode, body, headers }
 }
 
-test('/ serves a front page to browsers, and 404 to other clients as etcd does', async () => {
+test('/ redirects a browser to the console, and is 404 for other clients', async () => {
   registerFrontPage(app, source, { hasGateway: true, hasConsole: true, hasV2: false })
+  expect(await ask({ url: '/', headers: { accept: 'text/html,*/*;q=0.8' } })).toMatchObject({
+    status: 302,
+    headers: { location: 'console/', vary: 'Accept' },
+  })
+  expect(await ask({ url: '/', headers: { accept: '*/*' } })).toMatchObject({ status: 404 })
+})
+
+test('/ lists the HTTP endpoints for a browser if the console is disabled', async () => {
+  registerFrontPage(app, source, { hasGateway: true, hasConsole: false, hasV2: false })
   const page = await ask({ url: '/', headers: { accept: 'text/html,*/*;q=0.8' } })
   expect(page).toMatchObject({
     status: 200,
@@ -83,7 +92,7 @@ test('/ serves a front page to browsers, and 404 to other clients as etcd does',
   })
   expect(page.body).toContain('reports itself as etcd 3.7.4')
   expect([...page.body.matchAll(/href="([^"]+)"/g)].map(([, path]) => path)).toEqual([
-    ...['console/', 'health', 'readyz?verbose', 'version', 'metrics', 'v3/openapi.json'],
+    ...['health', 'readyz?verbose', 'version', 'metrics', 'v3/openapi.json'],
   ])
   expect(await ask({ url: '/', headers: { accept: '*/*' } })).toMatchObject({ status: 404 })
 })
