@@ -20,7 +20,7 @@ place="$package/usr/lib/etcd-server"
 mkdir -p "$package"/{DEBIAN,usr/bin,usr/lib,usr/lib/systemd/system,usr/share/doc/etcd-server-node}
 mv "$work/npm/node_modules/etcd-server" "$place"
 # Leave out the packages that tools/build/bundle.mjs has bundled.
-mkdir "$place/node_modules"
+mkdir -p "$place/node_modules"
 node -e '
   const { existsSync, readFileSync } = require("node:fs")
   const [root, folder] = process.argv.slice(1)

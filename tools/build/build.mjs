@@ -5,6 +5,7 @@
 import './needed-node.mjs'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { hashSources, removeStamp, writeStamp } from './build-stamp.mjs'
 
@@ -21,5 +22,7 @@ const compiled = once(compiler, 'exit')
 await import('./bundle-console.mjs')
 const [code] = await compiled
 if (code !== 0) process.exit(code ?? 1)
+// The declarations describe the bundle, which is CommonJS.
+writeFileSync(resolve(root, 'dist/types/package.json'), '{ "type": "commonjs" }\n')
 await import('./bundle.mjs')
 writeStamp(sources)

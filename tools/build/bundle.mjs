@@ -164,6 +164,22 @@ function staticImportsOf(main) {
 function isAmong(files) {
   return (id) => files.has(id)
 }
+/**
+ * Makes the client's chunks load the modules of Node.js without `require`, which does not exist
+ * when an application bundles them into an ES module.
+ */
+function removeBuiltinRequires() {
+  const chunks = new Set(['client.cjs'])
+  for (const chunk of chunks) {
+    const code = readFileSync(join(folder, chunk), 'utf8')
+    for (const [, other] of code.matchAll(/require\("\.\/([^"]+)"\)/g)) chunks.add(other)
+    writeFileSync(
+      join(folder, chunk),
+      code.replace(/\brequire(?=\("node:)/g, 'process.getBuiltinModule'),
+    )
+  }
+}
+removeBuiltinRequires()
 for (const name of readdirSync(folder)) {
   if (name.endsWith('.cjs')) sealFile(join(folder, name))
 }

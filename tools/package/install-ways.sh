@@ -46,6 +46,7 @@ for version in "${versions[@]}"; do
   [[ $version != 20.* ]] || engines=--ignore-engines
   way yarn "yarn add --silent --no-progress $engines \"\$package\"" node_modules/.bin/etcd
   way global "$npm --global --prefix . \"\$package\" && ln -s lib/node_modules node_modules" bin/etcd
+  way global-git "$npm --global --prefix . \"git+file://\$work/clone\" && ln -s lib/node_modules node_modules" bin/etcd
   export PATH=$path_before
 done
 exit "$failed"

@@ -9,6 +9,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { ROOT } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 
+/** TypeScript 5 still has the module resolution that ignores `exports`. */
+const CONSUMER_TOOLS = ['typescript@5.9.3', 'esbuild@0.28.2']
+
 const run = (cwd: string, command: string, ...words: string[]) =>
   spawnSync(command, words, { cwd, encoding: 'utf8' })
 
@@ -22,10 +25,10 @@ describeWith(['daemon'], 'the packed package', () => {
     const [tarball = ''] = readdirSync(folder)
     writeFileSync(join(folder, 'package.json'), '{"name":"try","version":"1.0.0"}')
     const install = ['install', '--ignore-scripts', '--no-audit', '--prefer-offline']
-    const { status, stderr } = run(folder, 'npm', ...install, `./${tarball}`)
+    const { status, stderr } = run(folder, 'npm', ...install, `./${tarball}`, ...CONSUMER_TOOLS)
     expect(status, stderr).toBe(0)
     expect(stderr).not.toContain('EBADENGINE')
-  })
+  }, 600_000)
   afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
   test('serves both APIs and exits on a signal', () => {
@@ -45,7 +48,12 @@ describeWith(['daemon'], 'the packed package', () => {
     expect(ask('2', '--version')).toMatch(/^etcdctl version: [\d.]+\nAPI version: 2\n$/)
   })
 
-  test('exports an embeddable member and a client, with their types', () => {
+  test.each([
+    ['7', 'nodenext', 'program.mts'],
+    ['7', 'node16', 'program.cts'],
+    ['7', 'commonjs', 'program.ts'],
+    ['5', 'commonjs', 'program.ts'],
+  ])('has types for TypeScript %s with module %s in %s', (version, module, file) => {
     const program = `import { Etcd, type EtcdOptions } from 'etcd-server'
       const options: EtcdOptions = { dataDir: 'd', listenClientUrls: ['http://127.0.0.1:0'] }
       export const url: Promise<string> = Etcd.start(options).then((etcd) => etcd.clientUrl)
@@ -62,19 +70,43 @@ describeWith(['daemon'], 'the packed package', () => {
       export const other = connect({ transport: overGrpcJs(channel) })
       // @ts-expect-error Values are text or bytes.
       void client.put('a', 1)`
-    writeFileSync(join(folder, 'program.mts'), program)
-    const tsc = join(ROOT, 'node_modules/.bin/tsc')
-    const flags = ['--noEmit', '--strict', '--module', 'nodenext', '--types', 'node']
-    const types = ['--typeRoots', join(ROOT, 'node_modules/@types')]
-    expect(run(folder, tsc, ...flags, ...types, 'program.mts')).toMatchObject({
+    writeFileSync(join(folder, file), program)
+    const tsc = join(version === '5' ? folder : ROOT, 'node_modules/.bin/tsc')
+    const flags = ['--noEmit', '--strict', '--target', 'es2022', '--module', module]
+    const types = ['--types', 'node', '--typeRoots', join(ROOT, 'node_modules/@types')]
+    expect(run(folder, tsc, ...flags, ...types, file)).toMatchObject({
       stdout: '',
       status: 0,
     })
   })
 
+  test.each([
+    ['esm', 'bundle.mjs'],
+    ['cjs', 'bundle.cjs'],
+  ])('has a client that esbuild can bundle as %s', (format, name) => {
+    const application = `import { connect } from 'etcd-server/client'
+      const client = connect({ endpoints: [process.argv[2]] })
+      client.put('a', 'bundled').then(() => client.get('a')).then(({ value }) => {
+        console.log(value)
+        return client.close()
+      })`
+    writeFileSync(join(folder, 'application.mjs'), application)
+    const flags = ['--bundle', '--platform=node', `--format=${format}`, `--outfile=${name}`]
+    const built = run(folder, 'node_modules/.bin/esbuild', 'application.mjs', ...flags)
+    expect(built.status, built.stderr).toBe(0)
+    const withMember = `require('etcd-server').TestCluster.start({ size: 1 }).then((cluster) => {
+      const words = ['${name}', cluster.endpoints[0]]
+      require('node:child_process').spawn(process.execPath, words, { stdio: 'inherit' })
+        .on('exit', () => cluster.stop())
+    })`
+    const { stdout, stderr } = run(folder, process.execPath, '--eval', withMember)
+    expect(stdout, stderr).toBe('bundled\n')
+  })
+
   test('has the licences of the code that is bundled', () => {
     const bundle = readdirSync(join(folder, 'node_modules/etcd-server/dist/bundle'))
     expect(bundle).toContain('NOTICES.txt')
+    expect(readdirSync(join(folder, 'node_modules/etcd-server'))).toContain('NOTICE')
     expect(bundle.filter((name) => name.endsWith('.ts'))).toEqual([])
   })
 })

@@ -1,0 +1,42 @@
+/**
+ * npm's `prepare` script: builds the package, in a checkout or in the temporary clone that npm makes
+ * to install a git URL.
+ *
+ * npm prepares that clone with a nested `npm install`, which inherits `--global`. It then installs
+ * no dependencies, and links the clone into the global directory instead. The outer install would
+ * unpack the package through that link, and delete it together with the clone.
+ *
+ * The nested install also deletes what the outer one has unpacked there so far. package.json
+ * therefore bundles one small dependency: npm unpacks such a package before its dependencies.
+ */
+import './needed-node.mjs'
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+
+const root = resolve(import.meta.dirname, '../..')
+const { env } = process
+const isTemporaryClone = /[/\\]_cacache[/\\]tmp[/\\]git-clone[^/\\]*$/.test(root)
+
+function run(command, ...words) {
+  const { status } = spawnSync(command, words, { cwd: root, stdio: 'inherit' })
+  if (status !== 0) process.exit(status ?? 1)
+}
+
+/** Puts back the empty directory that the outer install is about to fill. */
+function removeGlobalLink() {
+  const installed = join(env.npm_config_global_prefix, 'lib/node_modules', env.npm_package_name)
+  if (!existsSync(installed) || realpathSync(installed) !== root) return
+  unlinkSync(installed)
+  mkdirSync(installed)
+}
+
+// `npm install --global .` in a fresh checkout installs no dependencies either.
+const isGlobal = env.npm_config_global === 'true' || env.npm_config_location === 'global'
+if (isGlobal && !existsSync(join(root, 'node_modules/rolldown'))) {
+  const local = ['--global=false', '--location=project', `--prefix=${root}`]
+  run('npm', 'ci', ...local, '--include=dev', '--include=optional', '--ignore-scripts')
+}
+// npm runs this script twice in its clone: in the nested install, and before it packs the files.
+run(process.execPath, `tools/build/${isTemporaryClone ? 'build-if-stale' : 'build'}.mjs`)
+if (isGlobal && isTemporaryClone) removeGlobalLink()
