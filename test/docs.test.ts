@@ -97,6 +97,8 @@ const OF_OTHER_PROGRAMS = new Set([
   ...['config', 'control-plane', 'mount', 'target'],
   // apt-get, and the runner of etcd's end-to-end suite
   ...['no-install-recommends', 'run', 'server', 'ctl'],
+  // npm run archive, sha256sum, tar
+  ...['packages', 'node', 'check', 'strip-components'],
   // useradd, systemctl
   ...['system', 'home-dir', 'shell', 'now', 'no-block'],
   // etcdctl

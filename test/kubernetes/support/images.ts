@@ -97,7 +97,7 @@ export function buildEtcdImage(name: string, version: string): Promise<Image> {
       copyFileSync(path, join(directory, program))
     }
     mkdirSync(join(directory, 'examples'))
-    const dockerfile = 'FROM node:22-slim\nCOPY etcd etcdctl /usr/local/bin/\n'
+    const dockerfile = 'FROM debian:13-slim\nCOPY etcd etcdctl /usr/local/bin/\n'
     writeFileSync(join(directory, 'examples', 'Dockerfile'), dockerfile)
   })
 }
