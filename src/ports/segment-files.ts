@@ -14,6 +14,8 @@ export interface FileSpan {
   readonly id: number
   readonly offset: number
   readonly length: number
+  /** Makes `read` bypass the page cache if it can. At most one such read may be in flight. */
+  readonly isUncached?: boolean | undefined
 }
 
 /**

@@ -20,6 +20,7 @@ import { noSpaceError } from '../../base/no-space.js'
 import type { FileSpan, SegmentFiles } from '../../ports/segment-files.js'
 import { CorruptSegment, UnreadableSegment } from '../../store/segments/corrupt-segment.js'
 import { DescriptorCache } from './descriptor-cache.js'
+import { DirectReader } from './direct-reader.js'
 import { writeFormatMarker } from './format-marker.js'
 import { ReadBudget } from './read-budget.js'
 import { statPath } from './stat-path.js'
@@ -66,6 +67,7 @@ export class SegmentDirectory implements SegmentFiles {
   readonly #unnamed = new Set<number>()
   /** Files are removed one at a time, because freeing their blocks delays WAL writes. */
   #removals: Promise<void> = Promise.resolve()
+  readonly #direct = new DirectReader()
   readonly #readBudget = new ReadBudget()
   /** At most one per `readMany` in progress. */
   readonly #queuedReads: (() => void)[] = []
@@ -137,7 +139,7 @@ export class SegmentDirectory implements SegmentFiles {
     }
   }
 
-  read({ id, offset, length }: FileSpan, done: ReadDone, buffer?: Uint8Array): void {
+  read({ id, offset, length, isUncached }: FileSpan, done: ReadDone, buffer?: Uint8Array): void {
     const bytes = buffer !== undefined && buffer.length >= length ? buffer : unzeroed(length)
     let at = 0
     const readRest = (descriptor: number, end: Done): void =>
@@ -146,7 +148,17 @@ export class SegmentDirectory implements SegmentFiles {
         if (error !== null || count === 0 || at === length) end(error ?? undefined)
         else readRest(descriptor, end)
       })
-    this.#run('read', id, readRest, (failure) =>
+    const readDevice = (descriptor: number, end: Done): void => {
+      this.#direct.read(this.pathOf(id), offset, bytes.subarray(0, length)).then(
+        (count) => {
+          at = count ?? 0
+          // Not in the promise's job, where an exception of the caller would be a rejection.
+          setImmediate(() => (count === undefined ? readRest(descriptor, end) : end(undefined)))
+        },
+        (error: Error) => setImmediate(end, error),
+      )
+    }
+    this.#run('read', id, isUncached === true ? readDevice : readRest, (failure) =>
       done(failure && this.#readFailure(id, offset, failure.cause), bytes.subarray(0, at)),
     )
   }

@@ -44,7 +44,7 @@ export function* readAroundErrors(
   const spanEnd = span.offset + span.length
   for (let offset = span.offset, end = 0; offset < spanEnd; offset = end) {
     end = Math.min(spanEnd, offset - (offset % PAGE_BYTES) + PAGE_BYTES)
-    const page = yield* tryRead(files, { id, offset, length: end - offset })
+    const page = yield* tryRead(files, { ...span, offset, length: end - offset })
     if (page instanceof UnreadableSegment) {
       faults.push({ error: page, end })
       continue

@@ -12,7 +12,7 @@ export function* scrubChunks(set: Pick<SegmentSet, 'segments'>): Generator<Steps
 }
 
 function* chunksOf(segment: Segment): Generator<Steps<unknown>> {
-  for (const chunk of new SegmentView(segment).fileChunks()) {
+  for (const chunk of new SegmentView(segment, { isUncached: true }).fileChunks()) {
     if (segment.isObsolete) return
     yield chunk
   }

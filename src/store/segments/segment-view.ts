@@ -17,8 +17,11 @@ export class SegmentView {
   readonly deleted: DeletedRows
   /** Describes the key index that `fileChunks` has returned. Read-only outside this class. */
   index: SealedIndex | undefined
+  readonly #isUncached: boolean
 
-  constructor(segment: Segment) {
+  /** With `isUncached`, `fileChunks` reads the device, one chunk at a time. */
+  constructor(segment: Segment, { isUncached = false } = {}) {
+    this.#isUncached = isUncached
     this.segment = segment
     this.rowCount = segment.rowCount
     this.deleted = segment.deleted.copy()
@@ -65,7 +68,7 @@ export class SegmentView {
   *#readBytes(block: RowRange): Steps<Uint8Array> {
     const { segment, deleted } = this
     const { table } = segment
-    const { bytes } = yield* segment.readBlock(block, deleted)
+    const { bytes } = yield* segment.readBlock(block, deleted, undefined, this.#isUncached)
     for (let position = block.from; position < block.until; position++) {
       if (!deleted.has(position)) continue
       const at = table.offset(position) - table.offset(block.from)
@@ -78,7 +81,7 @@ export class SegmentView {
   }
 
   *#readHeader(): Steps<Uint8Array> {
-    yield* this.segment.checkHeader()
+    yield* this.segment.checkHeader(this.#isUncached)
     return segmentHeader()
   }
 
@@ -86,7 +89,8 @@ export class SegmentView {
     const { segment } = this
     segment.pin()
     try {
-      return (yield* segment.readIndex(segment.recordsEnd, index)) ?? (yield* this.#rebuildIndex())
+      const bytes = yield* segment.readIndex(segment.recordsEnd, index, this.#isUncached)
+      return bytes ?? (yield* this.#rebuildIndex())
     } finally {
       segment.unpin()
     }

@@ -201,10 +201,11 @@ export class Segment {
     block: RowRange,
     deleted = this.deleted,
     buffer?: Uint8Array,
+    isUncached = false,
   ): Steps<{ readonly bytes: Uint8Array; readonly rows: Row[] }> {
     const { table } = this
     const span = this.spanOf(block)
-    const { bytes, faults } = yield* this.read(span, buffer)
+    const { bytes, faults } = yield* this.read({ ...span, isUncached }, buffer)
     const rows: Row[] = []
     for (let position = block.from; position < block.until; position++) {
       if (deleted.has(position)) continue
@@ -220,11 +221,12 @@ export class Segment {
   }
 
   /** Throws CorruptSegment for an unknown codec. The records do not depend on an intact header. */
-  *checkHeader(): Steps {
+  *checkHeader(isUncached = false): Steps {
     const { bytes, faults } = yield* this.read({
       id: this.id,
       offset: 0,
       length: SEGMENT_HEADER_BYTES,
+      isUncached,
     })
     if (!isHeaderIntact(bytes)) {
       this.damage ??= faults[0]?.error ?? this.corrupt(0, 'the segment header is corrupt')
@@ -235,8 +237,17 @@ export class Segment {
   }
 
   /** Reads the key index of a sealed segment; undefined if it is corrupt. */
-  *readIndex(offset: number, index: SealedIndex): Steps<Uint8Array | undefined> {
-    const { bytes, faults } = yield* this.read({ id: this.id, offset, length: index.bytes })
+  *readIndex(
+    offset: number,
+    index: SealedIndex,
+    isUncached = false,
+  ): Steps<Uint8Array | undefined> {
+    const { bytes, faults } = yield* this.read({
+      id: this.id,
+      offset,
+      length: index.bytes,
+      isUncached,
+    })
     if (crc32c(bytes) === index.checksum) return bytes
     this.damage ??= faults[0]?.error ?? this.corrupt(offset, 'the key index has a wrong checksum')
     return undefined

@@ -1,0 +1,28 @@
+// Goal: direct reads return the same bytes as ordinary ones. Method: unaligned spans of a real file.
+import { randomBytes } from 'node:crypto'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { expect, onTestFinished, test } from 'vitest'
+import { DirectReader } from '../../../src/platform/fs/direct-reader.js'
+
+test('a direct read returns unaligned spans, and stops at the end of the file', async (context) => {
+  mkdirSync('.tmp', { recursive: true })
+  const directory = mkdtempSync('.tmp/direct-')
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const [path, content] = [`${directory}/file`, randomBytes(1_300_001)]
+  writeFileSync(path, content)
+  const reader = new DirectReader()
+  expect(await reader.read(`${path}.missing`, 0, new Uint8Array(1))).toBeUndefined()
+  for (const [offset, length] of [
+    [0, 16],
+    [4095, 2],
+    [17, 1_200_000],
+    [1_299_000, 5000],
+    [1_300_001, 10],
+    [2_000_000, 10],
+  ] as const) {
+    const target = Buffer.alloc(length)
+    const count = await reader.read(path, offset, target)
+    if (count === undefined) context.skip('this file system has no direct I/O')
+    expect(target.subarray(0, count).equals(content.subarray(offset, offset + length))).toBe(true)
+  }
+})
