@@ -20,7 +20,7 @@ const CONTENT = /^([0-9a-f]{8}) (\d+)$/
  * copy of the directory has a different inode and therefore gets a new id.
  */
 export function backupIdOf(path: string): string {
-  const stored = readId(path)
+  const stored = readBackupId(path)
   if (stored !== undefined) return stored
   const id = randomBytes(4).toString('hex')
   const file = openSync(`${path}.tmp`, 'w', 0o600)
@@ -34,7 +34,8 @@ export function backupIdOf(path: string): string {
   return id
 }
 
-function readId(path: string): string | undefined {
+/** Undefined if there is no id yet, or the directory is a copy. */
+export function readBackupId(path: string): string | undefined {
   try {
     const [, id, inode] = CONTENT.exec(readFileSync(path, 'latin1')) ?? []
     return inode === String(statSync(path, { bigint: true }).ino) ? id : undefined

@@ -64,6 +64,12 @@ export interface EtcdSettings {
    * Default `false`.
    */
   readonly autoDisarmNospace?: boolean | undefined
+  /**
+   * Replace a corrupt or missing backend with a copy from another member or from the WAL.
+   * With --join, also replace the member if its WAL is corrupt.
+   * Default `true`.
+   */
+  readonly autoRepair?: boolean | undefined
   /** Maximum time before pending changes are committed to the backend (0: 100ms). Default `0s`. */
   readonly backendBatchInterval?: number | string | undefined
   /** Maximum number of pending changes before a backend commit (0: 10000). Default `0`. */

@@ -152,6 +152,7 @@ function storage(settings: Settings) {
     /** Undefined means no quota. */
     quotaBackendBytes: quotaBytes < 0 ? undefined : quotaBytes || QUOTA_BYTES_DEFAULT,
     autoDisarmNoSpace: settings.get('auto-disarm-nospace'),
+    autoRepair: settings.get('auto-repair'),
     backendBatchIntervalMs: orDefault(settings.get('backend-batch-interval'), 100),
     backendBatchChangesMax: orDefault(settings.get('backend-batch-limit'), 10_000),
     bootstrapDefragmentationBytes: MEBIBYTE * settings.get('bootstrap-defrag-threshold-megabytes'),

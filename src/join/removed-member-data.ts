@@ -29,11 +29,14 @@ export function setAside(
   disk: Disk,
   { dataDir, walDir }: { readonly dataDir: string; readonly walDir: string },
   log: Log,
+  reason = 'this member was removed from the cluster',
 ): void {
   const member = `${dataDir}/member`
   const isWalApart = !walDir.startsWith(`${member}/`) && disk.stat(walDir) !== undefined
-  const kept = (isWalApart ? [member, walDir] : [member]).map((path) => moveAway(disk, path))
-  log.warn('this member was removed from the cluster; its data were set aside', {
+  // The WAL goes first: with a WAL alone, the member would resume under its old id.
+  const paths = isWalApart ? [walDir, member] : [member]
+  const kept = paths.filter((path) => disk.stat(path)).map((path) => moveAway(disk, path))
+  log.warn(`${reason}; its data were set aside`, {
     'data-dir': dataDir,
     kept,
     advice: 'delete these directories when they are no longer needed',

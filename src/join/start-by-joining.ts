@@ -1,4 +1,5 @@
 /** The first start of a member with `--join`. */
+
 import type { ClusterId } from '../base/ids.js'
 import type { JoinConfig, ServerConfig } from '../config/server-config.js'
 import { type ServerUrl, urlTexts } from '../config/urls/server-url.js'
@@ -7,6 +8,7 @@ import type { ClusterMember } from '../core/membership/cluster-member.js'
 import type { Membership } from '../core/membership/membership.js'
 import type { Disk } from '../ports/disk.js'
 import type { Log } from '../ports/log.js'
+import { awaitReplaceable } from './await-replaceable.js'
 import { awaitBootstrapAgreement, type JoinProbe } from './bootstrap-agreement.js'
 import {
   encodeBootstrapStatus,
@@ -46,6 +48,8 @@ export interface Joining {
   ) => Promise<ClusterId | undefined>
   /** Adds this member to the running cluster. Nothing is written under its id yet. */
   readonly join: () => Promise<MemberSlot>
+  /** See `awaitReplaceable`. `known` are the members according to the data directory. */
+  readonly awaitReplaceable: (known: Membership) => Promise<string | undefined>
   /** The members of this cluster; empty if the URLs of `--join` do not lead to it now. */
   readonly findMembers: (clusterId: ClusterId) => Promise<readonly ClusterMember[]>
 }
@@ -60,7 +64,19 @@ export function createJoining(start: JoiningStart, ports: JoinPorts): Joining {
   return {
     decideBootstrap: (initial, own) => decideBootstrap(context, initial, own),
     join: () => startByJoining(context),
+    awaitReplaceable: (known) => whenReplaceable(context, known),
     findMembers: (clusterId) => findMembers(context, clusterId),
+  }
+}
+
+async function whenReplaceable(start: JoinContext, known: Membership): Promise<string | undefined> {
+  const { config, log, ports } = start
+  const joiner = { name: config.name, peerUrls: urlTexts(config.initialAdvertisePeerUrls) }
+  const cluster = clusterOf(start)
+  try {
+    return await awaitReplaceable({ joiner, cluster, log, sleep: ports.sleep }, known.memberIds())
+  } finally {
+    await cluster.close()
   }
 }
 

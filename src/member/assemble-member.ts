@@ -178,7 +178,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     logWriter,
     space,
   })
-  const inbox = new PeerInbox({
+  const inbox: PeerInbox = new PeerInbox({
     failover,
     clock,
     log,
@@ -194,6 +194,8 @@ export function assembleMember(options: MemberOptions): MemberParts {
     leadership,
     loop,
     space,
+    onFatal,
+    onBackendRequest: (request) => exchange.onBackendRequest(request),
     onMessage: (message) => {
       space?.onMessage(message)
       health.onMessage(message)

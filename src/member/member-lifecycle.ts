@@ -53,7 +53,7 @@ export interface MemberLifecycleOptions
   readonly promoter?: Pick<LearnerPromoter, 'tick'> | undefined
   readonly downgrades: Pick<DowngradeService, 'nextCheckMs' | 'tick'>
   readonly supervisor: Pick<ClusterSupervisor, 'tick'>
-  readonly transfer: Pick<LeadershipTransfer, 'beforeStop'>
+  readonly transfer: Pick<LeadershipTransfer, 'abdicate' | 'beforeStop'>
   readonly health: Pick<MemberHealth, 'tick'>
   readonly handover: Pick<LeaderHandover, 'tick'>
   readonly space?: Pick<SpaceMonitor, 'start' | 'stop' | 'tick'> | undefined
@@ -141,6 +141,11 @@ export class MemberLifecycle {
     this.#options.loop.poke()
   }
 
+  /** Call this before `fail`, so that the followers need not wait for the election timeout. */
+  abdicate(): void {
+    this.#options.transfer.abdicate()
+  }
+
   /** Stops the member at once, because its state is in doubt, and reports the failure. */
   fail(message: string, cause: unknown): void {
     this.#options.onFatal(message, cause)
@@ -161,6 +166,14 @@ export class MemberLifecycle {
     const withinMs = 2 * settings.electionTimeoutMs
     const hasLed = leadership.isLeader
     transfer.beforeStop(withinMs, () => drain.finish(hasLed, () => this.#close(done)))
+  }
+
+  /** Closes the backend of a failed member, once its reads and its last batch have ended. */
+  closeAfterFailure(done: () => void): void {
+    const { compactor, current, exchange, space } = this.#options
+    space?.stop()
+    compactor.stop()
+    exchange.afterReplacement(() => current.state.backend.close(() => done()))
   }
 
   #close(done: () => void): void {

@@ -52,6 +52,8 @@ export interface PeerNetwork {
    * Whether the peer is known to accept segment files in a snapshot; false until it was reached.
    */
   acceptsSegments(id: MemberId): boolean
+  /** Whether the peer is known to send no backend on request; false until it was reached. */
+  ignoresBackendRequests(id: MemberId): boolean
 }
 
 /** The network's calls to the member. All are synchronous and fast. */

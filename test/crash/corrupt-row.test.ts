@@ -1,4 +1,4 @@
-// Goal: a member that meets a corrupt row exits with code 1 and one message, without a stack trace, and leaves no backup
+// Goal: without --auto-repair, a member that meets a corrupt row exits with code 1 and one message, without a stack trace, and leaves no backup
 // with that row. Method: one byte changes in a sealed segment, which a start does not read.
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -32,7 +32,7 @@ describe('a corrupt row', () => {
 
     async function expectExit(flags: readonly string[] | undefined, trigger: () => Promise<void>) {
       const before = member.log().length
-      member.start(flags, SMALL_SEGMENTS)
+      member.start(flags, { ...SMALL_SEGMENTS, ETCD_AUTO_REPAIR: 'false' })
       await trigger()
       expect(await member.ended()).toEqual({ code: 1, signal: null })
       const log = member.log().slice(before)

@@ -32,7 +32,13 @@ const RECORD_ALIGNMENT = 8
 /** A snapshot's file that is whole: one that is being written has `tmp.` in front. */
 const SNAPSHOT = /^[0-9a-f-]+\.snap$/
 const ENDS_WITHIN_MS = 30_000
-const FLAGS = ['--snapshot-count', '100', '--experimental-snapshot-catchup-entries', '20']
+const FLAGS = [
+  '--snapshot-count',
+  '100',
+  '--experimental-snapshot-catchup-entries',
+  '20',
+  '--auto-repair=false',
+]
 
 type Outcome =
   | { readonly kind: 'runs' }

@@ -20,7 +20,7 @@ import {
   type WalLocation,
 } from '../../src/server/bootstrap/find-start.js'
 import { inspectWal } from '../../src/server/recovery/inspect-wal.js'
-import { openStartPoint } from '../../src/server/recovery/recover.js'
+import { openStartPoint } from '../../src/server/recovery/open-start-point.js'
 import { SnapshotFiles } from '../../src/store/snapshot/snapshot-files.js'
 import type { Operation } from '../../src/wire/raft-envelope.js'
 import type { Message } from '../../src/wire/raftpb.js'
@@ -292,6 +292,7 @@ export class MemberGroup {
       activeSinceMs: (id) => (reach(id) === undefined ? undefined : 0),
       isOfEtcd: (id) => !this.seats.some(({ member }) => member.id === id),
       acceptsSegments: () => true,
+      ignoresBackendRequests: () => false,
       isOfThisProgram: (id) => this.seats.some(({ member }) => member.id === id),
     }
   }

@@ -119,7 +119,7 @@ describeWith(['daemon', 'etcdctl', `etcd-${RELEASE}`], 'the migration to data fo
     const table = readFileSync(pathOf(LIVE, name))
     table.writeUInt8(table.readUInt8(100) ^ 1, 100)
     writeFileSync(pathOf(LIVE, name), table)
-    const member = start()
+    const member = start({ environment: { ETCD_AUTO_REPAIR: 'false' } })
     expect((await member.ended()).code).toBe(1)
     expect(member.log()).toContain(`${name} at offset 0: block checksum mismatch`)
     expect([format(), existsSync(pathOf(LIVE, 'segments'))]).toEqual(['1', false])

@@ -44,6 +44,8 @@ export class DirectoryUnderTest {
       dataDir: this.dataDir,
       listenClientUrls: URLS,
       listenPeerUrls: URLS,
+      // These tests check the errors and their advice; self-repair.test.ts checks the repairs.
+      autoRepair: false,
       ...settings,
       log: { isDebugEnabled: false, debug: ignore, info: ignore, warn, error: warn },
     })

@@ -220,10 +220,12 @@ export class Cluster {
   damageStore(node: SimulatedNode): boolean {
     if (!this.#mayBeLost(node)) return false
     const kind = this.#storePrng.pick(STORE_DAMAGES)
+    const wasDamaged = node.isStoreDamaged
     const strike = (): boolean => {
-      node.isStoreDamaged = node.engines.damage(kind, this.#storePrng)
-      if (node.isStoreDamaged) this.world.mark(kind)
-      return node.isStoreDamaged
+      const isHit = node.engines.damage(kind, this.#storePrng)
+      node.isStoreDamaged = isHit || wasDamaged
+      if (isHit) this.world.mark(kind)
+      return isHit
     }
     if (node.isUp && this.#storePrng.perMille(RUNNING_PER_MILLE)) {
       // The process goes on with what it has in memory, and the next one finds the damage.
@@ -237,24 +239,41 @@ export class Cluster {
 
   /** The same with one of its segment files. */
   damageSegment(node: SimulatedNode): boolean {
+    const isFoundAtOnce = this.options.autoRepair && this.#storePrng.perMille(RUNNING_PER_MILLE)
+    if (isFoundAtOnce) return this.#findCorruption(node)
     if (!this.#mayBeLost(node)) return false
     const kind = this.#storePrng.pick(SEGMENT_DAMAGES)
     this.crash(node, this.#storePrng.pick(['crash', 'power-loss']))
-    node.isStoreDamaged = node.engines.damageSegment(kind, this.#storePrng)
-    if (node.isStoreDamaged) this.world.mark(kind)
-    return node.isStoreDamaged
+    if (!node.engines.damageSegment(kind, this.#storePrng)) return false
+    node.isStoreDamaged = true
+    this.world.mark(kind)
+    return true
+  }
+
+  /** A running member of a minority finds a corrupt row, also during a membership change. */
+  #findCorruption(node: SimulatedNode): boolean {
+    const { voters } = this.#configuration()
+    const damaged = this.nodes.filter((one) => one.isDamaged || one.isStoreDamaged)
+    if (!node.isUp || node.isPaused || node.isDying || node.isStoreDamaged) return false
+    if (2 * (damaged.length + 1) >= voters.size) return false
+    if (node === this.leader) this.world.mark('corruption-found-by-leader')
+    if (this.isReplacing) this.world.mark('corruption-during-membership-change')
+    node.findCorruption()
+    return true
   }
 
   #mayBeLost(node: SimulatedNode): boolean {
     const { voters, index } = this.#configuration()
     const spare = voters.size - (Math.floor(voters.size / 2) + 1)
     const damaged = this.nodes.filter(
-      ({ isDamaged, isStoreDamaged }) => isDamaged || isStoreDamaged,
+      (one) => (one.isDamaged || one.isStoreDamaged) && !(one === node && node.isRepairing),
     )
     const isVoter = node.memberId !== undefined && voters.has(node.memberId)
     if (this.isReplacing || !isVoter || damaged.length >= spare || damaged.includes(node))
       return false
-    return this.#isKnownBeside(node, voters, index)
+    if (!this.#isKnownBeside(node, voters, index)) return false
+    if (node.isRepairing) this.world.mark('corruption-during-repair')
+    return true
   }
 
   /**
@@ -303,12 +322,16 @@ export class Cluster {
 
   #onEnded(node: SimulatedNode, reason: EndReason, message: string): void {
     this.world.trace.event(node.place, `ended-${reason}`)
-    if (reason === 'panicked') {
+    if (reason === 'panicked' || reason === 'repairs') {
       this.restartLater(node)
       return
     }
     if (reason === 'refused') {
       this.world.mark('refused-damaged')
+      // Only a WAL that may be incomplete needs an operator, who is then told to use --join.
+      if (this.options.autoRepair && !node.isDamaged && !message.includes('--join='))
+        this.world.fail('self-repair', `member ${node.place} needs an operator: ${message}`)
+      if (!node.isRuined) this.restartLater(node)
       return
     }
     if (reason === 'removed') {

@@ -51,6 +51,7 @@ export function everything(seed: number): SimulationOptions {
     thinkMeanMs: 30,
     restMeanMs: 0,
     lifecycle: undefined,
+    autoRepair: seed % 5 !== 0,
     thresholds: { ...options.thresholds, ...SMALL_CHUNKS },
     lists: { thinkMeanMs: 150, stallMeanMs: 300, responseBytesMax: seed % 2 ? 100 : 0 },
     faultMeanMs: 500,

@@ -8,22 +8,30 @@ import type { MemoryStorage } from '../../src/core/raft/memory-storage.js'
 import type { RawNode } from '../../src/core/raft/raw-node.js'
 import { composeMember } from '../../src/member/compose/compose-member.js'
 import { makeDurableDirectory } from '../../src/member/compose/durable-directory.js'
+import type { StageDatabase } from '../../src/member/compose/engine-lifecycle.js'
 import type { CompositionSettings } from '../../src/member/compose/member-composition.js'
 import type { StartPoint } from '../../src/member/compose/start-point.js'
 import type { Member } from '../../src/member/member.js'
 import type { MemberWal } from '../../src/member/ports.js'
+import { type FetchOutcome, WalOnlyMember } from '../../src/member/repair/wal-only-member.js'
 import type { Scheduler } from '../../src/ports/clock.js'
+import type { KeyValueEngines } from '../../src/ports/key-value-engine.js'
 import type { Log } from '../../src/ports/log.js'
-import type { PeerEvents } from '../../src/ports/peer-network.js'
+import type { PeerEvents, PeerNetwork } from '../../src/ports/peer-network.js'
 import {
   bootstrapCluster,
   isBlank,
   joinCluster,
   type WalLocation,
 } from '../../src/server/bootstrap/find-start.js'
+import type { ClusterPorts } from '../../src/server/recovery/apply-self-repair.js'
+import type { LateDamage } from '../../src/server/recovery/findings.js'
+import { lateDamageIn } from '../../src/server/recovery/late-corruption.js'
 import { RecoveryError } from '../../src/server/recovery/recovery-error.js'
+import { writeRepairs } from '../../src/server/recovery/repair-history.js'
 import type { PlanSettings } from '../../src/server/recovery/repairs.js'
 import type { OnEnd } from '../../src/server/startup/phases.js'
+import { closeWal } from '../../src/server/startup/phases.js'
 import { CorruptSegment } from '../../src/store/segments/corrupt-segment.js'
 import { SnapshotFiles } from '../../src/store/snapshot/snapshot-files.js'
 import { DiskSpace } from '../../src/store/space/disk-space.js'
@@ -31,7 +39,7 @@ import { waitingDisk } from '../../src/store/space/waiting-disk.js'
 import { simulatedLeaderCalls } from './leader-calls.js'
 import type { StartupSteps } from './lifecycle/startup-steps.js'
 import type { SimulationOptions } from './options.js'
-import { recoverNode } from './recovery.js'
+import { DEFAULT_FLAGS, recoverNode } from './recovery.js'
 import { SimulatedPanic, type SimulatedSeam } from './simulated-seam.js'
 import { createSimulatedTransport } from './transport/simulated-transport.js'
 import type { SocketNetwork } from './transport/socket-network.js'
@@ -105,7 +113,7 @@ export interface NodeContext {
 }
 
 /** Why a process is no more, without anybody having ended it. */
-export type EndReason = 'failed' | 'removed' | 'panicked' | 'refused'
+export type EndReason = 'failed' | 'removed' | 'panicked' | 'refused' | 'repairs'
 
 type State = 'down' | 'booting' | 'up'
 
@@ -150,6 +158,10 @@ export class SimulatedNode implements Host {
   isRuined = false
   /** The member was removed on purpose; its process may end. */
   mayBeRemoved = false
+  /** The process votes and appends while it fetches a backend. */
+  isRepairing = false
+  /** What the previous process found. It stands for the server's restart within one process. */
+  #lateDamage: LateDamage | undefined
   #state: State = 'down'
   #isPaused = false
   #space: DiskSpace | undefined
@@ -195,6 +207,10 @@ export class SimulatedNode implements Host {
 
   get isUp(): boolean {
     return this.#state === 'up'
+  }
+
+  get isListening(): boolean {
+    return this.isUp || this.isRepairing
   }
 
   get isBooting(): boolean {
@@ -283,6 +299,8 @@ export class SimulatedNode implements Host {
     this.incarnation++
     this.#isPaused = false
     this.#held = []
+    this.isRepairing = false
+    this.#lateDamage = undefined
     this.member = undefined
     this.storage = undefined
     this.raft = undefined
@@ -349,6 +367,8 @@ export class SimulatedNode implements Host {
     this.memberId = start.id
     this.#state = 'up'
     if (this.isStoreDamaged) this.#context.world.mark('store-mended')
+    // A run has more corruption than the limit of a day allows.
+    if (this.isStoreDamaged) writeRepairs({ disk: this.disk, dataDir: '/data' }, [])
     this.isStoreDamaged = false
     this.upSinceUs = this.#context.world.nowUs
     for (const adapter of this.#context.adapters) adapter.member?.(this, member)
@@ -408,8 +428,90 @@ export class SimulatedNode implements Host {
   }
 
   /** Inspects and repairs the disk as a server does, and opens the WAL if there is one. */
-  recover(place: WalLocation, flags?: PlanSettings): Promise<StartPoint | undefined> {
-    return recoverNode(this, { ...place, ...this.#processParts() }, flags)
+  recover(
+    place: WalLocation,
+    flags: PlanSettings = this.#defaultFlags(),
+    awaitReplaceable: ClusterPorts['awaitReplaceable'] = async () => 'there is no --join',
+  ): Promise<StartPoint | undefined> {
+    const cluster = { awaitReplaceable, fetchBackend: this.#fetchBackend }
+    const parts = { ...place, ...this.#processParts(), cluster }
+    return recoverNode(this, parts, flags, this.#lateDamage)
+  }
+
+  #defaultFlags(): PlanSettings {
+    const { autoRepair } = this.#context.options
+    const selfRepair = autoRepair ? { joins: false, nowMs: this.clock.wallMs() } : undefined
+    return { ...DEFAULT_FLAGS, selfRepair }
+  }
+
+  readonly #fetchBackend: ClusterPorts['fetchBackend'] = async (start, membership, goal) => {
+    const { incarnation } = this
+    const { settings, scheduler } = this.#processParts()
+    const log = this.#log()
+    const engines = this.engines.ofProcess()
+    const outcome = await new Promise<FetchOutcome>((onOutcome) => {
+      new WalOnlyMember({
+        start,
+        membership,
+        goal,
+        settings,
+        onOutcome,
+        ports: {
+          clock: this.clock,
+          entropy: this.prng,
+          engines,
+          log,
+          scheduler,
+          space: this.#space,
+          stageDatabase: this.#stageDatabase(engines),
+          createNetwork: (events) => this.#createNetwork(start, events, log),
+          onEnd: (...end) => this.#onEnd(incarnation, ...end),
+        },
+      })
+      this.memberId = start.id
+      this.upSinceUs = this.#context.world.nowUs
+      this.isRepairing = true
+    })
+    this.isRepairing = false
+    await closeWal(start.wal)
+    return outcome
+  }
+
+  /** The scrub or a read of the running member finds a corrupt row. */
+  findCorruption(): void {
+    const { member } = this
+    this.isStoreDamaged = true
+    this.run(this.incarnation, () => {
+      member?.life.abdicate()
+      member?.life.fail('the backend is corrupt', new CorruptSegment('1.seg', 0, 'wrong checksum'))
+    })
+  }
+
+  #restartToRepair(damage: LateDamage): void {
+    this.kill('crash')
+    this.#lateDamage = damage
+    this.#context.onEnded(this, 'repairs', damage.problem)
+  }
+
+  #createNetwork(start: StartPoint, events: PeerEvents, log: Log): PeerNetwork {
+    const { network, sockets } = this.#context
+    this.events = events
+    if (sockets === undefined) return network.attach(this, events)
+    const { id, clusterId } = start
+    const { electionTimeoutMs } = this.#processParts().settings
+    const parts = { id, clusterId, events, log, electionTimeoutMs }
+    return createSimulatedTransport({ network: sockets, host: this, ...parts })
+  }
+
+  #stageDatabase(engines: KeyValueEngines): StageDatabase {
+    const { incarnation } = this
+    return (snapshot, body) =>
+      stageDatabase(engines, snapshot, body).catch((error: unknown) => {
+        if (panicIn(error) === undefined) throw error
+        // A process that has panicked reports nothing.
+        if (incarnation === this.incarnation) this.#failed(error)
+        return new Promise<never>(() => undefined)
+      })
   }
 
   #processParts(): Readonly<{ settings: CompositionSettings; scheduler: Scheduler }> {
@@ -459,7 +561,6 @@ export class SimulatedNode implements Host {
     const { world, network, options, adapters } = this.#context
     const { incarnation } = this
     const { settings, scheduler } = this.#processParts()
-    const { electionTimeoutMs } = settings
     const tokens = new SimpleTokens({
       clock: this.clock,
       entropy: this.prng.fork(`tokens/${incarnation}`),
@@ -477,13 +578,7 @@ export class SimulatedNode implements Host {
         authObserver: tokens,
         memoryBudget: this.memoryBudget,
         engines,
-        stageDatabase: (snapshot, body) =>
-          stageDatabase(engines, snapshot, body).catch((error: unknown) => {
-            if (panicIn(error) === undefined) throw error
-            // A process that has panicked reports nothing.
-            if (incarnation === this.incarnation) this.#failed(error)
-            return new Promise<never>(() => undefined)
-          }),
+        stageDatabase: this.#stageDatabase(engines),
         snapshotFiles: place.snapshots,
         space: this.#space,
         clock: this.clock,
@@ -493,20 +588,7 @@ export class SimulatedNode implements Host {
         log: place.log,
         leaderCalls: simulatedLeaderCalls(this, network, world),
         passwords: new SimulatedPasswords(`${this.place}`, scheduler.later),
-        createNetwork: (events) => {
-          this.events = events
-          const { sockets } = this.#context
-          if (sockets === undefined) return network.attach(this, events)
-          return createSimulatedTransport({
-            network: sockets,
-            host: this,
-            id: start.id,
-            clusterId: start.clusterId,
-            events,
-            log: place.log,
-            electionTimeoutMs,
-          })
-        },
+        createNetwork: (events) => this.#createNetwork(start, events, place.log),
         every: (intervalMs, work) => this.#every(intervalMs, work),
         onEnd,
         adapt: {
@@ -529,7 +611,7 @@ export class SimulatedNode implements Host {
       if (!this.isDying) this.#panicked(panic)
       return
     }
-    if (this.isBooting && cause instanceof CorruptSegment) {
+    if (cause instanceof CorruptSegment && (this.isBooting || this.isStoreDamaged)) {
       this.#failed(cause)
       return
     }
@@ -574,12 +656,20 @@ export class SimulatedNode implements Host {
       this.#panicked(panic)
       return
     }
+    const damage = this.isStoreDamaged ? lateDamageIn(error) : undefined
+    if (damage?.part === 'backend' && this.#context.options.autoRepair) {
+      this.#restartToRepair(damage)
+      return
+    }
     const mayRefuse = this.isDamaged || this.isStoreDamaged
     if (mayRefuse && this.isBooting && error instanceof Error && isRefusal(error)) {
       this.#context.world.trace.note(this.place, () => `refuses to start: ${error.message}`)
       if (this.isStoreDamaged) this.#context.world.mark('store-refused')
+      // After a reported corruption, the next start finds what the files really contain.
+      const isFinal =
+        this.#lateDamage === undefined || this.engines.revertSegmentDamage !== undefined
       this.kill('crash')
-      this.isRuined = true
+      this.isRuined = isFinal
       this.#context.onEnded(this, 'refused', error.message)
       return
     }

@@ -7,6 +7,8 @@ import { drawWorld, PLAIN_WORLD, type WorldOptions } from './world-options.js'
 
 /** Chances are per mille, times are what their names say. Drawn from the seed: each run is another world. */
 export interface SimulationOptions {
+  /** Whether a member repairs its own backend. Otherwise an operator replaces the member. */
+  readonly autoRepair?: boolean | undefined
   readonly memberCount: number
   readonly clientCount: number
   readonly watcherCount: number
@@ -249,6 +251,8 @@ export function completed(options: SimulationOptions): SimulationOptions {
   }
 }
 
+const AUTO_REPAIR_PER_MILLE = 750
+
 /** Swarm: which faults happen at all, and how often, differs from run to run, as does the world around them. */
 export function swarm(seed: number): SimulationOptions {
   const peerTraffic = drawPeerTraffic(new Prng(seed).fork('peer-traffic'))
@@ -264,6 +268,7 @@ export function swarm(seed: number): SimulationOptions {
     },
     v2WatcherCount: options.v2ClientCount * new Prng(seed).fork('v2-watchers').pick([0, 1, 2]),
     hasUsers: new Prng(seed).fork('users').perMille(USERS_PER_MILLE),
+    autoRepair: new Prng(seed).fork('auto-repair').perMille(AUTO_REPAIR_PER_MILLE),
     world: drawWorld(new Prng(seed).fork('world')),
     faults: { ...options.faults, ...later },
   }

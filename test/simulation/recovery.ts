@@ -3,14 +3,15 @@ import type { CompositionSettings } from '../../src/member/compose/member-compos
 import type { StartPoint } from '../../src/member/compose/start-point.js'
 import type { Scheduler } from '../../src/ports/clock.js'
 import type { WalLocation } from '../../src/server/bootstrap/find-start.js'
-import type { RecoveryPorts } from '../../src/server/recovery/apply.js'
-import { recover } from '../../src/server/recovery/recover.js'
+import type { ClusterPorts } from '../../src/server/recovery/apply-self-repair.js'
+import type { LateDamage } from '../../src/server/recovery/findings.js'
+import { type BeforeApply, recover } from '../../src/server/recovery/recover.js'
 import type { PlanSettings, Repair } from '../../src/server/recovery/repairs.js'
 import type { SimulatedNode } from './node.js'
 import { SimulatedPasswords } from './world/passwords.js'
 
 const PATHS = { dataDir: '/data', walDir: '/data/member/wal' }
-const DEFAULTS: PlanSettings = {
+export const DEFAULT_FLAGS: PlanSettings = {
   ...PATHS,
   enableV2: true,
   forceNewCluster: false,
@@ -23,23 +24,26 @@ const isForDamage = (repair: Repair): boolean =>
 
 export function recoverNode(
   node: SimulatedNode,
-  parts: WalLocation & Readonly<{ settings: CompositionSettings; scheduler: Scheduler }>,
-  flags = DEFAULTS,
+  parts: WalLocation &
+    Readonly<{ settings: CompositionSettings; scheduler: Scheduler; cluster: ClusterPorts }>,
+  flags: PlanSettings,
+  damage: LateDamage | undefined,
 ): Promise<StartPoint | undefined> {
   const { clock, engines, incarnation } = node
   const { settings, scheduler } = parts
   const passwords = new SimulatedPasswords(`${node.place}`, scheduler.later)
-  const ports: RecoveryPorts = {
+  const ports: Parameters<typeof recover>[0] = {
     ...parts,
     ...PATHS,
     backends: engines.directories(),
     engines: engines.ofProcess(),
     replay: { settings, scheduler, clock, passwords, hashSeed: { low: 1, high: 2 } },
   }
-  return recover(ports, flags, (_, repairs) => {
+  const beforeApply: BeforeApply = (_, repairs) => {
     if (incarnation !== node.incarnation) throw new Error('the process has exited')
     const unexpected = node.isDamaged || node.isStoreDamaged ? undefined : repairs.find(isForDamage)
     if (unexpected !== undefined)
       throw new Error(`an intact disk needs the repair ${unexpected.kind}`)
-  })
+  }
+  return recover(ports, flags, { beforeApply, damage })
 }

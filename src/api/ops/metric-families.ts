@@ -379,6 +379,10 @@ export const FAMILIES = {
     'Local',
     'Remote',
   ]),
+  etcd_server_recent_repairs: gauge(
+    'Automatic repairs of corrupt or missing files in the last 24 hours.',
+  ),
+  etcd_server_repair_in_progress: gauge('Whether this member is being repaired. 1 if it is.'),
   etcd_network_peer_history_mismatch_timestamp_seconds: gauge(
     'Time of the last cluster history mismatch with a peer, in Unix seconds.',
     ['Remote'],

@@ -81,6 +81,17 @@ export class Metrics {
     this.#onScrape.push(update)
   }
 
+  /** Returns a function that removes the callbacks and plain histograms that are added from now. */
+  checkpoint(): () => void {
+    const callbackCount = this.#onScrape.length
+    const plain = [...this.#plain].map(([name, series]) => [name, [...series]] as const)
+    return () => {
+      this.#onScrape.length = callbackCount
+      this.#plain.clear()
+      for (const [name, series] of plain) this.#plain.set(name, [...series])
+    }
+  }
+
   add(name: MetricName, amount = 1, labels: Labels = {}): void {
     const metric = this.#counters.get(name) ?? this.#gauges.get(name)
     metric?.inc(labels, amount)

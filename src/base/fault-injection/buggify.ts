@@ -64,6 +64,7 @@ export const COVERAGE_MARKS = [
   'segments/dropped',
   'segments/merged',
   'segments/sealed',
+  'recovery/backend-fetched',
   'recovery/corrupt-snapshot',
   'wal/behind-write',
   'wal/segment-begun',
@@ -103,6 +104,7 @@ export type ThresholdName =
   | 'range/small-response-bytes'
   | 'range/sorted-kvs'
   | 'range/visited-keys'
+  | 'repair/backlog-bytes'
   | 'txn/buffer-bytes'
   | 'txn/immediate-bytes'
   | 'txn/immediate-keys'

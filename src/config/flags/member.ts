@@ -146,6 +146,15 @@ export const memberFlags = [
       'member is at most 75% of its quota.',
   },
   {
+    name: 'auto-repair',
+    kind: 'boolean',
+    own: '0.11.0',
+    default: 'true',
+    help:
+      'Replace a corrupt or missing backend with a copy from another member or from the WAL.\n' +
+      'With --join, also replace the member if its WAL is corrupt.',
+  },
+  {
     name: 'backend-bbolt-freelist-type',
     kind: 'text',
     shown: 'map',

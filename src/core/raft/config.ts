@@ -99,6 +99,8 @@ export interface RaftConfig {
    * Appends configuration changes without validation; they are checked when applied. Default false.
    */
   readonly disableConfChangeValidation?: boolean
+  /** If false, the member votes and appends, but never starts an election. Default true. */
+  readonly campaigns?: boolean
   /** A leader steps down when it applies its own removal or demotion. Default false. */
   readonly stepDownOnRemoval?: boolean
 }
@@ -134,6 +136,7 @@ export function checkConfig(config: RaftConfig): CheckedConfig {
     logger: config.logger ?? silentLogger,
     disableProposalForwarding: config.disableProposalForwarding ?? false,
     disableConfChangeValidation: config.disableConfChangeValidation ?? false,
+    campaigns: config.campaigns ?? true,
     stepDownOnRemoval: config.stepDownOnRemoval ?? false,
   }
   invariant(checked.id !== NO_MEMBER, 'id must not be 0')

@@ -214,6 +214,7 @@ export class Raft {
 
   /** Whether this member may lead: a voter of a configuration that it knows. */
   isPromotable(): boolean {
+    if (!this.config.campaigns) return false
     const own = this.tracker.progress.get(this.id)
     return own !== undefined && !own.isLearner && !this.log.hasNextOrInProgressSnapshot()
   }

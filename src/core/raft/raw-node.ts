@@ -218,6 +218,11 @@ export class RawNode {
     return this.#raft.log.committed
   }
 
+  /** Index of the last entry, which may not be durable yet. */
+  get lastIndex(): LogIndex {
+    return this.#raft.log.lastIndex()
+  }
+
   /** Whether `campaign` starts with a pre-vote, and therefore cannot disrupt a working leader. */
   get usesPreVote(): boolean {
     return this.#raft.config.preVote

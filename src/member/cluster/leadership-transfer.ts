@@ -2,6 +2,7 @@ import { errors } from '../../base/errors.js'
 import { mark } from '../../base/fault-injection/buggify.js'
 import { goDuration } from '../../base/format/go-duration.js'
 import { idToHex, type MemberId, NO_MEMBER } from '../../base/ids.js'
+import { createMessage } from '../../core/raft/message.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import type { Leadership, LeadershipDone } from '../raft/leadership.js'
@@ -92,6 +93,21 @@ export class LeadershipTransfer {
       }
       done()
     })
+  }
+
+  /**
+   * For a leader that must stop at once: tells the most up-to-date follower to campaign, without
+   * waiting for it to catch up. If that election fails, the followers time out as usual.
+   */
+  abdicate(): void {
+    const { id: from, leadership, network, node, runState } = this.#options
+    if (!leadership.isLeader || runState.isStopped) return
+    const [best] = [...node.status().progress]
+      .filter(([id, { isLearner }]) => !isLearner && network.activeSinceMs(id) !== undefined)
+      .sort(([, a], [, b]) => b.match - a.match)
+    if (best === undefined) return
+    network.send([createMessage({ type: 'MsgTimeoutNow', from, to: best[0], term: node.term })])
+    network.flush()
   }
 
   /** Tries the voters one at a time, each for at most half of `withinMs`. */

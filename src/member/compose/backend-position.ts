@@ -68,7 +68,7 @@ function parseConfState(row: Uint8Array | undefined): ConfState | undefined {
 }
 
 /** The Raft configuration that corresponds to the stored members. */
-export function confStateOf({ members }: StoredMembership): ConfState {
+export function confStateOf({ members }: Pick<StoredMembership, 'members'>): ConfState {
   const ids = (isLearner: boolean) =>
     members.filter((member) => member.isLearner === isLearner).map(({ id }) => id)
   return ConfState.create({ voters: ids(false), learners: ids(true) })

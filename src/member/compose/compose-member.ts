@@ -2,7 +2,6 @@ import { DaemonError } from '../../base/errors.js'
 import { threshold } from '../../base/fault-injection/buggify.js'
 import { ZERO_INDEX } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
-import { RawNode } from '../../core/raft/raw-node.js'
 import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { PeerEvents, PeerNetwork } from '../../ports/peer-network.js'
 import { CorruptSegment, UnreadableSegment } from '../../store/segments/corrupt-segment.js'
@@ -15,6 +14,7 @@ import type { ReplicatedState } from '../replicated-state.js'
 import { RequestIds } from '../request-ids.js'
 import { WatchHub } from '../watch/watch-hub.js'
 import { passMs } from '../watch/watch-limits.js'
+import { createNode } from './create-node.js'
 import { openLive, replaceEngine, stageSnapshot } from './engine-lifecycle.js'
 import type { MemberComposition } from './member-composition.js'
 import { raiseCommitToProven } from './proven-commit.js'
@@ -27,21 +27,6 @@ import { restoreState } from './restore-state.js'
 const PURGE_INTERVAL_MS = 30_000
 /** The same for WAL segments while the disk is low on space. */
 const LOW_SPACE_PURGE_INTERVAL_MS = 1000
-/** Raft's log lines carry the logger name, as in etcd. */
-const RAFT = { logger: 'raft' }
-/** Maximum number of append messages in flight to one follower. */
-const INFLIGHT_MESSAGES_MAX = 512
-/**
- * Maximum payload in flight to one follower: half of a peer stream's buffer, so that a slow
- * follower applies backpressure before messages are dropped.
- */
-const INFLIGHT_BYTES_MAX = 32 * 1024 * 1024
-/**
- * How long the leader of a single-member cluster waits for a newly added second member, ms.
- * Operators add a member before they start it, and a leader that stepped down meanwhile would need
- * a new election.
- */
-const JOIN_GRACE_MS = 60_000
 
 /**
  * Builds a member on the given ports and restores its state, without starting it. The data
@@ -62,7 +47,10 @@ export async function composeMember<Network extends PeerNetwork>(
     const onBackendFailure = (failure: Error): void => {
       const message = backendFailureMessage(failure)
       if (member === undefined) ports.onEnd('failed', message, failure)
-      else member.life.fail(message, failure)
+      else {
+        if (failure instanceof CorruptSegment) member.life.abdicate()
+        member.life.fail(message, failure)
+      }
     }
     // The v2 store needs about as much memory as its JSON, and reading the WAL has left garbage.
     if (snapshot !== undefined) ports.collectBeforeAllocating?.(snapshot.data.length)
@@ -249,35 +237,4 @@ function composeHub(
     if (hub.nextPassInMs(clock.monotonicMs()) < intervalMs) syncWatchers()
   })
   return hub
-}
-
-function createNode(options: MemberComposition<PeerNetwork>): RawNode {
-  const { start, settings, ports } = options
-  const { log } = ports
-  const { appends } = settings
-  return new RawNode({
-    id: start.id,
-    electionTicks: settings.electionTicks,
-    heartbeatTicks: 1,
-    storage: start.storage,
-    applied: start.snapshot?.metadata.index ?? ZERO_INDEX,
-    asyncStorageWrites: true,
-    checkQuorum: true,
-    joiningChecksMax: Math.ceil(JOIN_GRACE_MS / settings.electionTimeoutMs),
-    preVote: settings.preVote,
-    requesterConfirmsRead: true,
-    respondsToCommitOnly: false,
-    maxInflightMessages: appends?.inflightMessagesMax ?? INFLIGHT_MESSAGES_MAX,
-    maxInflightBytes: appends?.inflightBytesMax ?? INFLIGHT_BYTES_MAX,
-    ...(appends && { maxSizePerMessageBytes: appends.messageBytesMax }),
-    randomBelow: (bound) => ports.entropy.below(bound),
-    logger: {
-      debug: (text) => {
-        if (log.isDebugEnabled) log.debug(text(), RAFT)
-      },
-      info: (text) => log.info(text(), RAFT),
-      warning: (text) => log.warn(text(), RAFT),
-      error: (text) => log.error(text(), RAFT),
-    },
-  })
 }

@@ -7,10 +7,13 @@ import { WireError } from '../../wire/reader.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import { WAL_QUEUE_BYTES_MAX } from '../member-settings.js'
+import type { OnFatal } from '../ports.js'
 import type { RunState } from '../run-state.js'
+import { isBackendRequest, isRequestedSnapshot } from './backend-request.js'
 import type { FastFailover } from './fast-failover.js'
 import { ForwardedProposals } from './forwarded-proposals.js'
 import type { Leadership } from './leadership.js'
+import { lostEntries } from './lost-entries.js'
 import type { RaftLoop } from './raft-loop.js'
 
 export interface PeerInboxOptions
@@ -34,6 +37,8 @@ export interface PeerInboxOptions
   readonly space?:
     | { dropsEntries(message: Message): boolean; onSnapshotRejected(): void }
     | undefined
+  readonly onBackendRequest: (request: Message) => void
+  readonly onFatal: OnFatal
   /** Raft has handled a message from a peer. */
   readonly onMessage?: (message: Message) => void
 }
@@ -75,7 +80,16 @@ export class PeerInbox implements PeerEvents {
   deliver(message: Message): void {
     const { log, loop, wal } = this.#options
     const { isDraining, isStopped } = this.#options.runState
-    if (isStopped) return
+    if (isStopped || isRequestedSnapshot(message)) return
+    if (isBackendRequest(message)) {
+      this.#options.onBackendRequest(message)
+      return
+    }
+    const lost = lostEntries(this.#options.node, message)
+    if (lost !== undefined) {
+      this.#options.onFatal('the WAL has lost entries', lost)
+      return
+    }
     // A member that is shutting down declines leadership; the leader then tries another voter.
     if (message.type === 'MsgTimeoutNow' && isDraining) return
     if (
@@ -153,6 +167,7 @@ export class PeerInbox implements PeerEvents {
   }
 
   receiveSnapshot(message: Message, body: AsyncIterable<Uint8Array>): Promise<void> {
+    if (isRequestedSnapshot(message)) return Promise.reject(new Error('no backend was requested'))
     return this.#options.stageSnapshot(message, body).catch((error: unknown) => {
       if (isNoSpace(error)) this.#options.space?.onSnapshotRejected()
       throw error

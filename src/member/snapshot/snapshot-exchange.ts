@@ -1,13 +1,15 @@
 import { failpoint, passFailpoint } from '../../base/fault-injection/failpoints.js'
+import type { MemberId } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { RaftMessage } from '../../core/raft/raw-node.js'
 import type { LogFields } from '../../ports/log.js'
 import type { SnapshotBody } from '../../ports/peer-network.js'
-import type { Snapshot } from '../../wire/raftpb.js'
+import type { Message, Snapshot } from '../../wire/raftpb.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import type { LatencyRecorder } from '../observe/latency-recorder.js'
 import type { OnFatal } from '../ports.js'
+import { isRequestedSnapshot, requestedSnapshot } from '../raft/backend-request.js'
 import type { PeerInbox } from '../raft/peer-inbox.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { DurableWrite, WalWriter } from '../raft/wal-writer.js'
@@ -54,9 +56,21 @@ export class SnapshotExchange {
   isReplacing = false
   /** Callbacks that wait for the backend's replacement; defined only while it is in progress. */
   #afterReplacement: (() => void)[] | undefined
+  /** The members to which a snapshot is being sent. */
+  readonly #receivers = new Set<MemberId>()
 
   constructor(options: SnapshotExchangeOptions) {
     this.#options = options
+  }
+
+  /** Sends the backend to a member that has lost its own, unless this one is unfit or busy. */
+  onBackendRequest({ from, to: self, index }: Message): void {
+    const { current, loop, node } = this.#options
+    const { alarms, membership } = current.state
+    if (this.isReplacing || this.#receivers.has(from) || loop.appliedIndex < index) return
+    const isAccused = alarms.list(self, 'CORRUPT').length > 0
+    if (isAccused || membership.member(from) === undefined) return
+    this.send(requestedSnapshot({ from: self, to: from }, node.term))
   }
 
   /**
@@ -67,6 +81,8 @@ export class SnapshotExchange {
     const { inbox, log, loop, network, node, snapshots, times } = this.#options
     const { state } = this.#options.current
     let taken: Snapshot | undefined
+    let sent = message
+    this.#receivers.add(message.to)
     // Only this program reads the native formats; any other or unknown peer gets etcd's format.
     const own = network.acceptsSegments(message.to) ? 'segments' : 'rows'
     const form = network.isOfThisProgram(message.to) ? own : 'etcd'
@@ -74,6 +90,7 @@ export class SnapshotExchange {
       (failure, content) => {
         if (content === undefined || taken === undefined) {
           content?.body.close()
+          this.#receivers.delete(message.to)
           log.warn('failed to open a database snapshot', { error: failure?.message })
           // Report the failure, or Raft waits forever.
           inbox.snapshotSent(message.to, 'failure')
@@ -82,8 +99,11 @@ export class SnapshotExchange {
         const isOfOneEntry = content.index === taken.metadata.index
         invariant(isOfOneEntry, 'a snapshot and its content are of one entry')
         const onClosed = times.begin('store-snapshot')
-        const body = closing(content.body, onClosed)
-        network.sendSnapshot({ ...message, snapshot: taken }, body)
+        const body = closing(content.body, () => {
+          this.#receivers.delete(message.to)
+          onClosed()
+        })
+        network.sendSnapshot({ ...sent, snapshot: taken }, body)
       },
       () => {
         const applied = loop.appliedIndex
@@ -92,6 +112,8 @@ export class SnapshotExchange {
         const requested = message.snapshot?.metadata.index ?? 0
         invariant(applied >= requested, 'a snapshot is at least as new as the one Raft asked for')
         taken = snapshots.current(applied)
+        // The receiver adopts this term, which must not be older than the commitment of `applied`.
+        if (isRequestedSnapshot(message)) sent = { ...message, term: node.term }
         node.reportSnapshotIndex(message.to, applied)
         snapshots.catchingUp.add(message.to, applied)
       },

@@ -45,6 +45,9 @@ export class MemoryCall extends ServerCall {
   readonly remoteAddress: string
   readonly peerCertificate: PeerCertificate | undefined
 
+  /** Called when the call has finished. */
+  onFinished: (() => void) | undefined
+
   readonly #options: MemoryCallOptions
   readonly #responses: Uint8Array[] = []
   readonly #held: HeldRequest[] = []
@@ -165,6 +168,7 @@ export class MemoryCall extends ServerCall {
     this.#failure = failure ?? (this.#isDropping ? outOfMemory('output') : undefined)
     this.#countOutput()
     this.#options.signal?.removeEventListener('abort', this.#onAbort)
+    this.onFinished?.()
     for (const held of this.#held.splice(0)) held.onDelivered()
     this.#deliverStatus()
   }

@@ -1,4 +1,4 @@
-import type { RpcMethod, RpcObserver } from '../../ports/rpc.js'
+import type { RpcFailure, RpcMethod, RpcObserver } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
 import type { CallHost } from './call-host.js'
 import type { CallMemory } from './call-memory.js'
@@ -31,6 +31,7 @@ export interface MemoryChannelOptions {
 export class MemoryChannel implements ClientChannel {
   readonly #methods: MethodTable
   readonly #host: CallHost
+  readonly #open = new Set<MemoryCall>()
 
   constructor(options: MemoryChannelOptions) {
     const nowMs = options.nowMs ?? (() => performance.now())
@@ -51,7 +52,7 @@ export class MemoryChannel implements ClientChannel {
     request: Request,
     options: MemoryCallOptions = {},
   ): Promise<Response> {
-    const call = this.#begin(called.path, options)
+    const call = this.#track(this.#begin(called.path, options))
     call.write(called.request.encode(request))
     const response = await call.read()
     if (response !== undefined) return called.response.decode(response)
@@ -75,13 +76,25 @@ export class MemoryChannel implements ClientChannel {
     called: CalledMethod<Request, Response>,
     options: MemoryCallOptions = {},
   ): ClientStream<Request, Response> {
-    const call = this.#begin(called.path, options)
+    const call = this.#track(this.#begin(called.path, options))
     return {
       send: (request) => call.write(called.request.encode(request)),
       end: () => call.write(undefined),
       responses: responsesOf(call, called.response),
       cancel: () => call.cancel(),
     }
+  }
+
+  /** Fails the calls of `unary` and `stream` that are in flight. */
+  failAll(failure: RpcFailure): void {
+    for (const call of this.#open) call.cancel(failure)
+  }
+
+  #track(call: MemoryCall): MemoryCall {
+    if (call.isFinished) return call
+    this.#open.add(call)
+    call.onFinished = () => this.#open.delete(call)
+    return call
   }
 
   #begin(path: string, options: MemoryCallOptions): MemoryCall {

@@ -204,6 +204,10 @@ export class PeerTransport implements PeerNetwork {
     return this.#peers.get(id)?.acceptsSegments === true
   }
 
+  ignoresBackendRequests(id: MemberId): boolean {
+    return this.#peers.get(id)?.ignoresBackendRequests === true
+  }
+
   /** The server version of a member, known while a stream from it is open. */
   versionOf(id: MemberId): string | undefined {
     return this.#peers.get(id)?.version

@@ -113,6 +113,10 @@ export class Peer {
     return this.#status.acceptsSegments
   }
 
+  get ignoresBackendRequests(): boolean {
+    return this.#status.ignoresBackendRequests
+  }
+
   get version(): string | undefined {
     return this.#status.version
   }

@@ -22,7 +22,7 @@ import type { Log } from '../../ports/log.js'
 import { promisedVoid } from '../../store/backend/promised.js'
 import { ConfChange, type Entry, type HardState } from '../../wire/raftpb.js'
 import { type RescueConfig, rescue } from '../recovery/advice.js'
-import { membershipIn } from '../recovery/plan-mismatch.js'
+import { membershipIn } from '../recovery/known-members.js'
 
 type LogStart = Pick<StartPoint, 'id' | 'clusterId' | 'snapshot'>
 type Role = 'voter' | 'learner'

@@ -10,7 +10,7 @@ import { ResponseMemoryBudget } from '../../api/v3/kv/response-memory-budget.js'
 import type { LeaderGuard } from '../../api/v3/leader-guard.js'
 import type { OverviewSource } from '../../api/v3/overview/overview-service.js'
 import type { TokenProvider } from '../../api/v3/tokens/token-provider.js'
-import { DaemonError } from '../../base/errors.js'
+import { DaemonError, errors } from '../../base/errors.js'
 import { goDuration } from '../../base/format/go-duration.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { gateStates } from '../../config/flags/feature-gates.js'
@@ -21,6 +21,7 @@ import type { HealthService } from '../../net/grpc/health.js'
 import { MemoryChannel } from '../../net/grpc/memory-channel.js'
 import { reflectionMethods } from '../../net/grpc/reflection.js'
 import { GrpcServer } from '../../net/grpc/server.js'
+import { STATUS } from '../../net/grpc/status.js'
 import { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { streamsMaxOf } from '../../net/http2/limits.js'
 import { Http1Bridge } from '../../net/http2/server/http1-bridge.js'
@@ -60,6 +61,8 @@ const V2_PASSWORD_COST = 10
 const DELIVERY_GRACE_MS = 5000
 /** Fraction of memory that large responses may occupy before further ones are streamed. */
 const RESPONSE_MEMORY_SHARE = 1 / 32
+
+export const SERVER_STOPPED = { status: STATUS.UNAVAILABLE, message: errors.STOPPED.message }
 
 export interface ClientPortOptions {
   readonly config: ServerConfig
@@ -157,6 +160,18 @@ export class ClientPort {
   /** The URLs that gRPC is served on, with the ports that were bound. */
   get boundUrls(): readonly ServerUrl[] {
     return this.#main.boundUrls
+  }
+
+  /** The URLs of all listeners, with the ports that were bound. */
+  get listenUrls(): Pick<
+    ServerConfig,
+    'listenClientUrls' | 'listenClientHttpUrls' | 'listenMetricsUrls'
+  > {
+    return {
+      listenClientUrls: this.#main.boundUrls,
+      listenClientHttpUrls: this.#httpOnly.boundUrls,
+      listenMetricsUrls: this.#metricsOnly.boundUrls,
+    }
   }
 
   /** The bound addresses, with the actual port in place of port 0. */
@@ -415,6 +430,14 @@ export class ClientPort {
     ])
     const all = this.#all.map((listeners) => listeners.finishWriting(DELIVERY_GRACE_MS))
     await Promise.all(all)
+  }
+
+  /** Instead of `drain`, if the member has failed: its clients should fail over at once. */
+  abort(): void {
+    this.#gateway?.stop()
+    this.#v2?.close()
+    this.#channel?.failAll(SERVER_STOPPED)
+    this.#grpc?.close()
   }
 
   async close(): Promise<void> {

@@ -43,13 +43,16 @@ export class PeerPort {
   readonly #http = createSerialServer({}, (request, response) => this.#handle(request, response))
   #handle: RequestListener
   #bootstrapStatus: string | undefined
+  #raftOnly: PeerTransport | undefined
   /** Members that have sent Raft requests before this one had state. */
   readonly callers = new PeerCallers()
 
   constructor(options: PeerPortOptions) {
     this.#options = options
     this.#http.on('clientError', handleClientError)
-    this.#handle = ({ url = '', headers }, response) => {
+    this.#handle = (request, response) => {
+      if (this.#raftOnly?.handlePeerRequest(request, response) === true) return
+      const { url = '', headers } = request
       this.callers.record(url, headers)
       const status = url === BOOTSTRAP_STATUS_PATH ? this.#bootstrapStatus : undefined
       if (status === undefined) sendEmptyResponse(response, 503)
@@ -106,6 +109,11 @@ export class PeerPort {
     const secure = identity && { identity, admit, targets: { http1 } }
     this.#listeners.serve({ plain: { http1, http2 }, secure })
     log.info('serving peer traffic', { address: urlTexts(config.listenPeerUrls) })
+  }
+
+  /** For a member that votes and appends while it is being repaired. */
+  serveRaftOnly(transport: PeerTransport | undefined): void {
+    this.#raftOnly = transport
   }
 
   /** Starts serving Raft and the other peer routes. */

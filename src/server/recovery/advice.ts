@@ -82,7 +82,7 @@ export function adviceFor(findings: Findings, config: RescueConfig): Advice {
 }
 
 /** What can be done without another member. */
-function localAdvice({ wal, backend, rebuild }: Findings, config: RescueConfig): Advice {
+export function localAdvice({ wal, backend, rebuild }: Findings, config: RescueConfig): Advice {
   const newestIndex = backend.kind === 'engine' ? backend.newestIndex : 0
   if (rebuild !== undefined && wal.kind === 'intact' && newestIndex <= wal.lastIndex) {
     const source =

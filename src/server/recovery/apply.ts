@@ -1,5 +1,5 @@
 /** The third step of recovery: runs a plan. The process may be killed at any point. */
-import { type LogIndex, logIndex, NO_MEMBER, term } from '../../base/ids.js'
+import { type LogIndex, logIndex, NO_MEMBER, type Term, term } from '../../base/ids.js'
 import { exhaustive, invariant } from '../../base/invariant.js'
 import { encodeConfState } from '../../member/apply/conf-state-row.js'
 import { EntryReplay } from '../../member/apply/entry-replay.js'
@@ -17,7 +17,7 @@ import { promisedVoid } from '../../store/backend/promised.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import { Wal } from '../../store/wal/wal.js'
 import type { WalOptions } from '../../store/wal/wal-options.js'
-import { ConfState, type HardState, type Snapshot } from '../../wire/raftpb.js'
+import { ConfState, type Entry, type HardState, type Snapshot } from '../../wire/raftpb.js'
 import { adoptReceivedDatabase } from '../datadir/etcd-database-file.js'
 import { recordStoreFormat } from '../datadir/format-version.js'
 import { importEtcdDatabase } from '../datadir/import-database.js'
@@ -113,13 +113,20 @@ function saveSnapshotFile(context: Context, snapshot: Snapshot): Promise<unknown
 }
 
 /** Applies committed entries that continue a snapshot. The caller closes the backend. */
-async function replayEntries(
-  context: Context,
-  { clusterId, record, snapshot, entries }: IntactWal,
+export async function replayEntries(
+  context: RecoveryPorts,
+  engine: KeyValueEngine,
+  {
+    clusterId,
+    snapshot,
+    entries,
+  }: Pick<IntactWal, 'clusterId' | 'snapshot'> & {
+    readonly entries: Iterable<Entry> | AsyncIterable<Entry>
+  },
 ): Promise<ReplicatedState> {
   const state = await restoreState({
     ...context.replay,
-    engine: await openBackend(context, record.index),
+    engine,
     clusterId,
     v2State: snapshot?.data,
     defer: (task) => context.replay.scheduler.soon(task),
@@ -128,7 +135,7 @@ async function replayEntries(
   })
   const confState = snapshot?.metadata.confState ?? ConfState.create({})
   const replay = new EntryReplay({ ...context.replay, state, confState, log: context.log })
-  for (const entry of entries) await replay.apply(entry)
+  for await (const entry of entries) await replay.apply(entry)
   return state
 }
 
@@ -138,7 +145,7 @@ async function rollForward(
   wal: IntactWal,
 ): Promise<void> {
   invariant(wal.snapshot !== undefined, 'a backend is rolled forward to a snapshot')
-  const { backend } = await replayEntries(context, {
+  const { backend } = await replayEntries(context, await openBackend(context, wal.record.index), {
     ...wal,
     snapshot: snapshotOfBackend(from),
     entries,
@@ -149,25 +156,35 @@ async function rollForward(
   await promisedVoid((done) => backend.close(done))
 }
 
-/**
- * Syncs the backend, then saves the snapshot file, its WAL record and the commit index. After a
- * crash between these steps, the snapshot is ignored and the repair is repeated.
- */
+/** After a crash before the end, the snapshot is ignored and the repair is repeated. */
 async function snapshotBackend(
   context: Context,
   { at, keepsV2 }: RepairOf<'snapshot-backend'>,
   found: IntactWal,
 ): Promise<void> {
-  const state = keepsV2 ? await replayEntries(context, found) : undefined
-  if (state === undefined) await syncAndClose(await openBackend(context, found.record.index))
+  const engine = await openBackend(context, found.record.index)
+  const state = keepsV2 ? await replayEntries(context, engine, found) : undefined
+  if (state === undefined) await syncAndClose(engine)
   else await promisedVoid((done) => state.backend.close(done))
-  const snapshot = snapshotOfBackend(at, state?.v2)
+  await recordSnapshot(context, found, snapshotOfBackend(at, state?.v2), at.term)
+}
+
+/**
+ * Makes the WAL continue from a committed snapshot, and keeps the entries that follow it. Saves the
+ * file, its WAL record and the commit index. The member's term becomes at least `termMin`.
+ */
+export async function recordSnapshot(
+  context: Context,
+  found: IntactWal,
+  snapshot: Snapshot,
+  termMin: Term,
+): Promise<void> {
   await saveSnapshotFile(context, snapshot)
   const saved = found.hardState
   const hardState: HardState = {
-    term: term(Math.max(saved.term, at.term)),
-    vote: at.term > saved.term ? NO_MEMBER : saved.vote,
-    commit: logIndex(Math.max(saved.commit, at.index)),
+    term: term(Math.max(saved.term, termMin)),
+    vote: termMin > saved.term ? NO_MEMBER : saved.vote,
+    commit: logIndex(Math.max(saved.commit, snapshot.metadata.index)),
   }
   context.lock.releaseWal()
   const { wal } = Wal.open({ ...context.walOptions, from: found.record })

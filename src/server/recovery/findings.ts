@@ -7,6 +7,7 @@ import type { DataPaths } from './data-location.js'
 import type { BackendFindings } from './inspect-backend.js'
 import type { Expendable } from './inspect-space.js'
 import type { WalFindings } from './inspect-wal.js'
+import type { RepairRecord } from './repair-history.js'
 
 /** A proven way to build the backend again with every write. */
 export interface Rebuild {
@@ -16,12 +17,20 @@ export interface Rebuild {
   readonly paths: readonly string[]
 }
 
+/** Damage that a running member found, and that an inspection would not. */
+export interface LateDamage {
+  readonly part: 'backend' | 'wal'
+  readonly problem: string
+}
+
 export interface Findings extends DataPaths {
   readonly format: FormatProblem | undefined
   readonly wal: WalFindings
   readonly backend: BackendFindings
   /** The consistent index of `member/snap/db`, if that file exists and has one. */
   readonly databaseIndex: number | undefined
+  /** The automatic repairs so far. */
+  readonly repairs: readonly RepairRecord[]
   /** The names in `member/`. */
   readonly names: readonly string[]
   /** The position in the name of the newest snapshot file. */

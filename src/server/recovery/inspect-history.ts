@@ -46,23 +46,24 @@ export async function findRebuild(
   if (wal.hole !== undefined) return undefined
   const pathsOf = (prefix: string): readonly string[] =>
     names.filter((name) => name.startsWith(prefix)).map((name) => memberPath(location, name))
-  if (hasEveryChange(location)) {
-    const snap = memberPath(location, 'snap')
-    const snapshots = namesIn(location.disk, snap).length > 0 ? [snap] : []
-    return {
-      database: undefined,
-      paths: [...pathsOf(LIVE), ...pathsOf(IMPORTED_DATABASE), ...snapshots],
-    }
-  }
   const [database, paths] = [importSource(location), pathsOf(LIVE)]
-  if (paths.length === 0 || wal.isSnapshotLost || location.disk.stat(database) === undefined)
-    return undefined
-  const found = await inspectDatabase(database, { checksPages: true })
-  if (found.kind === 'corrupt' || found.position.index > wal.lastIndex) return undefined
-  const isContinued =
+  // The database comes first: an offline tool may have given it keys that are in no entry.
+  if (paths.length > 0 && (await isContinued(location, wal, database))) return { database, paths }
+  if (!hasEveryChange(location)) return undefined
+  const snap = memberPath(location, 'snap')
+  const snapshots = namesIn(location.disk, snap).length > 0 ? [snap] : []
+  return { database: undefined, paths: [...paths, ...pathsOf(IMPORTED_DATABASE), ...snapshots] }
+}
+
+/** Whether a database file is intact, and the WAL has every later entry. */
+async function isContinued(location: DataLocation, wal: IntactWal, path: string): Promise<boolean> {
+  if (wal.isSnapshotLost || location.disk.stat(path) === undefined) return false
+  const found = await inspectDatabase(path, { checksPages: true })
+  if (found.kind === 'corrupt' || found.position.index > wal.lastIndex) return false
+  return (
     found.position.index >= wal.record.index ||
     findCatchUp(location, wal, found.position) !== undefined
-  return isContinued ? { database, paths } : undefined
+  )
 }
 
 /** After a restore the WAL lacks changes although it has every entry: the restored keys. */

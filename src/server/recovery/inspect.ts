@@ -12,7 +12,7 @@ import {
 } from '../datadir/etcd-database-file.js'
 import { formatProblem } from '../datadir/format-version.js'
 import { type DataLocation, isDiskError, memberPath, namesIn } from './data-location.js'
-import type { Findings } from './findings.js'
+import type { Findings, LateDamage } from './findings.js'
 import {
   type BackendDirectories,
   type BackendFindings,
@@ -25,6 +25,7 @@ import { findStalePaths } from './inspect-restore.js'
 import { findExpendable } from './inspect-space.js'
 import { inspectWal, snapshotNames } from './inspect-wal.js'
 import { RecoveryError } from './recovery-error.js'
+import { readRepairs } from './repair-history.js'
 
 /**
  * Corrupt and missing files are findings. Rejects with RecoveryError READ_FAILED if the operating
@@ -33,9 +34,10 @@ import { RecoveryError } from './recovery-error.js'
 export async function inspectDirectory(
   location: DataLocation,
   backends: BackendDirectories = backendDirectories(location),
+  damage?: LateDamage,
 ): Promise<Findings> {
   try {
-    return await inspect(location, backends)
+    return await inspect(location, backends, damage)
   } catch (cause) {
     if (!isSystemError(cause)) throw cause
     const text = 'check the disk and the permissions of that file, then try again'
@@ -47,7 +49,11 @@ export async function inspectDirectory(
 const isSystemError = (error: unknown): boolean =>
   error instanceof Error && ('syscall' in error || isSystemError(error.cause) || isDiskError(error))
 
-async function inspect(location: DataLocation, backends: BackendDirectories): Promise<Findings> {
+async function inspect(
+  location: DataLocation,
+  backends: BackendDirectories,
+  damage: LateDamage | undefined,
+): Promise<Findings> {
   const { disk, dataDir, walDir } = location
   const engines = backends.names()
   const names = [...new Set([...engines, ...namesIn(disk, memberPath(location))])].sort()
@@ -55,7 +61,10 @@ async function inspect(location: DataLocation, backends: BackendDirectories): Pr
   const usesSpare = engines.length > 0 || disk.stat(importSource(location)) !== undefined
   const wal = inspectWal(location, { usesSpare })
   const snapshotIndex = wal.kind === 'intact' ? wal.record.index : ZERO_INDEX
-  const backend = await inspectBackend(location, backends, snapshotIndex)
+  const backend: BackendFindings =
+    damage?.part === 'backend'
+      ? { kind: 'corrupt', problem: damage.problem }
+      : await inspectBackend(location, backends, snapshotIndex)
   const position = 'position' in backend ? backend.position : undefined
   const isBehind = backend.kind === 'corrupt' || (position?.index ?? 0) < snapshotIndex
   const needsHistory = wal.kind === 'intact' && isBehind
@@ -67,6 +76,7 @@ async function inspect(location: DataLocation, backends: BackendDirectories): Pr
     ...found,
     dataDir,
     walDir,
+    repairs: readRepairs(location),
     format: formatProblem(disk, memberPath(location)),
     corruptStaged: await findCorruptStaged(backends, snapshotIndex),
     expendable: await findExpendable(location, backends, backend),

@@ -1,9 +1,18 @@
 import type { MemberId } from '../../base/ids.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
+import { LostEntries } from '../../member/raft/lost-entries.js'
 import { BoltFileError } from '../../store/bolt/bolt-page.js'
 import { type RescueConfig, replaceOr, rescue } from './advice.js'
+import type { LateDamage } from './findings.js'
 import { corruptionIn } from './inspect-backend.js'
 import { RecoveryError } from './recovery-error.js'
+
+/** The damage that an error reports; undefined for any other error. */
+export function lateDamageIn(cause: unknown): LateDamage | undefined {
+  if (cause instanceof LostEntries) return { part: 'wal', problem: cause.message }
+  const problem = cause instanceof BoltFileError ? cause.message : corruptionIn(cause)
+  return problem === undefined ? undefined : { part: 'backend', problem }
+}
 
 /**
  * The coded error for corruption that is found after the inspection, which does not read every
@@ -14,9 +23,10 @@ export function lateCorruption(
   config: RescueConfig,
   identity?: Readonly<{ id: MemberId | undefined; members: readonly ClusterMember[] }>,
 ): RecoveryError | undefined {
-  const problem = cause instanceof BoltFileError ? cause.message : corruptionIn(cause)
-  if (problem === undefined) return undefined
+  const damage = lateDamageIn(cause)
+  if (damage === undefined) return undefined
   const voters = identity?.members.filter(({ isLearner }) => !isLearner).map(({ id }) => id)
   const advice = replaceOr(rescue(config), voters ?? [], identity?.id)
-  return new RecoveryError({ code: 'BACKEND_CORRUPT', problem, advice }, { cause })
+  const code = damage.part === 'wal' ? 'WAL_BEHIND' : 'BACKEND_CORRUPT'
+  return new RecoveryError({ code, problem: damage.problem, advice }, { cause })
 }

@@ -3,16 +3,15 @@
  * Unless the backend is between the snapshot and the end of the WAL, entries would be lost or
  * applied twice.
  */
+
 import { term } from '../../base/ids.js'
-import { readMembershipTree, type StoredMembership } from '../../core/membership/membership-tree.js'
-import { V2Store } from '../../core/v2store/store.js'
 import type { BackendPosition } from '../../member/compose/backend-position.js'
 import { LIVE } from '../../store/backend/engine-names.js'
-import type { Snapshot } from '../../wire/raftpb.js'
 import { adviceFor, votersOf } from './advice.js'
 import { memberPath } from './data-location.js'
 import type { Findings } from './findings.js'
 import type { IntactWal } from './inspect-wal.js'
+import { membershipIn } from './known-members.js'
 import { fail, type Plan, type PlanSettings, repair, warn } from './repairs.js'
 
 /** A readable WAL, and the position that the backend has after its own repairs. */
@@ -21,14 +20,6 @@ export interface Comparison {
   readonly settings: PlanSettings
   readonly wal: IntactWal
   readonly position: BackendPosition
-}
-
-/** The membership in a snapshot; undefined if it is unreadable. Cost: parses the v2 store. */
-export function membershipIn(snapshot: Snapshot | undefined): StoredMembership | undefined {
-  const tree = new V2Store()
-  if (snapshot !== undefined && snapshot.data.length > 0) tree.recover(snapshot.data)
-  const read = readMembershipTree(tree)
-  return read.kind === 'read' ? read.stored : undefined
 }
 
 /** No repairs if the two match. */

@@ -17,9 +17,10 @@ import type { Findings } from './findings.js'
 import type { EngineFindings } from './inspect-backend.js'
 import { HISTORY_FILE, ownDataPaths } from './inspect-restore.js'
 import type { IntactWal } from './inspect-wal.js'
+import { membershipIn } from './known-members.js'
 import { CORRUPTION_MARKER } from './leveldb-tables.js'
 import { planLostSnapshot } from './plan-lost-snapshot.js'
-import { type Comparison, membershipIn, planMismatch } from './plan-mismatch.js'
+import { type Comparison, planMismatch } from './plan-mismatch.js'
 import {
   type Failure,
   fail,

@@ -1,77 +1,94 @@
 /** Startup recovery: inspect, plan, apply. The server and the simulator both start this way. */
-import { idToHex } from '../../base/ids.js'
+
 import { invariant } from '../../base/invariant.js'
 import type { ServerConfig } from '../../config/server-config.js'
-import { MemoryStorage } from '../../core/raft/memory-storage.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import { assertMigrationFits } from '../../store/backend/migrate-backend.js'
-import { Wal } from '../../store/wal/wal.js'
-import type { WalOptions } from '../../store/wal/wal-options.js'
+import { adviceFor } from './advice.js'
 import { applyRepairs, type RecoveryPorts } from './apply.js'
-import type { Findings } from './findings.js'
+import { applySelfRepair, type ClusterPorts, type SelfRepairContext } from './apply-self-repair.js'
+import type { Findings, LateDamage } from './findings.js'
 import { inspectDirectory } from './inspect.js'
-import type { IntactWal } from './inspect-wal.js'
-import { lockDirectory } from './lock-directory.js'
+import { type DirectoryLock, lockDirectory } from './lock-directory.js'
+import { openStartPoint } from './open-start-point.js'
 import { planRecovery } from './plan.js'
+import { planSelfRepair } from './plan-self-repair.js'
 import { RecoveryError } from './recovery-error.js'
-import type { PlanSettings, Repair } from './repairs.js'
+import { fail, type PlanSettings, type Repair } from './repairs.js'
 
 /** A caller's own check of a directory that can start. If it throws, nothing is changed. */
 export type BeforeApply = (findings: Findings, repairs: readonly Repair[]) => void | Promise<void>
 
-export const planSettingsOf = (config: ServerConfig): PlanSettings => ({
+export const planSettingsOf = (config: ServerConfig, nowMs: number): PlanSettings => ({
   ...config,
   bootstraps: config.initialClusterState === 'new' && config.join === undefined,
+  selfRepair: config.autoRepair
+    ? { joins: config.join !== undefined, backupLocation: config.backups?.location, nowMs }
+    : undefined,
 })
+
+export interface RecoveryOptions {
+  readonly beforeApply?: BeforeApply | undefined
+  /** Why the member has just stopped, if that was damage. */
+  readonly damage?: LateDamage | undefined
+}
 
 /**
  * Repairs a data directory and opens its WAL. Resolves to undefined if the directory has no member
  * yet. Rejects with a RecoveryError, before any change, if the member cannot start.
  */
 export async function recover(
-  ports: RecoveryPorts,
+  ports: RecoveryPorts & { readonly cluster: ClusterPorts },
   settings: PlanSettings,
-  beforeApply?: BeforeApply,
+  { beforeApply, damage: found }: RecoveryOptions = {},
 ): Promise<StartPoint | undefined> {
-  const lock = lockDirectory(ports)
-  try {
-    const findings = await inspectDirectory(ports, ports.backends)
-    const plan = planRecovery(findings, settings)
-    if (plan.kind === 'fail') throw new RecoveryError(plan)
-    const { backend } = findings
-    // An unfinished copy takes space until the migration removes it and checks again.
-    if (backend.kind === 'engine' && backend.unmigrated && ports.backends.names().length === 1) {
-      await assertMigrationFits(backend.unmigrated, ports.engines.freeBytes())
+  // Each self-repair is counted, and the plan limits their number.
+  for (let damage = found, isRetry = false; ; ) {
+    const lock = lockDirectory(ports)
+    try {
+      const findings = await inspectDirectory(ports, ports.backends, damage)
+      const plan =
+        damage?.part === 'wal'
+          ? fail('WAL_BEHIND', damage.problem, adviceFor(findings, settings))
+          : planRecovery(findings, settings)
+      if (plan.kind === 'repair')
+        return await applyAndOpen({ ...ports, lock }, findings, plan, beforeApply)
+      const repair = planSelfRepair(plan, findings, settings)
+      if (repair.kind === 'fail') throw new RecoveryError(repair)
+      await beforeApply?.(findings, [])
+      const context: SelfRepairContext = {
+        ...ports,
+        lock,
+        findings,
+        settings,
+        failure: plan,
+        isRetry,
+      }
+      isRetry = !(await applySelfRepair(context, repair))
+      if (!isRetry) damage = undefined
+    } finally {
+      lock.release()
     }
-    await beforeApply?.(findings, plan.repairs)
-    const wal = await applyRepairs({ ...ports, lock }, plan.repairs, findings.wal)
-    if (wal.kind === 'missing') return undefined
-    invariant(
-      wal.kind === 'intact' && !wal.isSnapshotLost,
-      'a plan leaves a WAL that can be opened',
-    )
-    if (ports.waitForSpace !== undefined) await ports.waitForSpace()
-    if (wal.snapshot !== undefined) ports.snapshots.writeSpare(wal.snapshot)
-    lock.releaseWal()
-    return openStartPoint(ports.walOptions, wal)
-  } finally {
-    lock.release()
   }
 }
 
-/** Opens an inspected WAL for appending, which sets a torn last write aside. */
-export function openStartPoint(options: WalOptions, found: IntactWal): StartPoint {
-  const { id, clusterId, snapshot, hardState, replay } = found
-  const storage = new MemoryStorage()
-  if (snapshot !== undefined) storage.applySnapshot({ ...snapshot, data: new Uint8Array(0) })
-  storage.append(found.entries)
-  storage.setHardState(hardState)
-  const { wal } = Wal.open({ ...options, from: found.record, replay })
-  options.log?.info('restarting local member', {
-    'cluster-id': idToHex(clusterId),
-    'local-member-id': idToHex(id),
-    'commit-index': hardState.commit,
-  })
-  const isAlone = snapshot?.metadata.confState.voters.length === 1
-  return { id, clusterId, wal, storage, snapshot, remotes: [], isNew: false, isAlone }
+async function applyAndOpen(
+  ports: RecoveryPorts & { readonly lock: DirectoryLock },
+  findings: Findings,
+  plan: Readonly<{ repairs: readonly Repair[] }>,
+  beforeApply: BeforeApply | undefined,
+): Promise<StartPoint | undefined> {
+  const { backend } = findings
+  // An unfinished copy takes space until the migration removes it and checks again.
+  if (backend.kind === 'engine' && backend.unmigrated && ports.backends.names().length === 1) {
+    await assertMigrationFits(backend.unmigrated, ports.engines.freeBytes())
+  }
+  await beforeApply?.(findings, plan.repairs)
+  const wal = await applyRepairs(ports, plan.repairs, findings.wal)
+  if (wal.kind === 'missing') return undefined
+  invariant(wal.kind === 'intact' && !wal.isSnapshotLost, 'a plan leaves a WAL that can be opened')
+  if (ports.waitForSpace !== undefined) await ports.waitForSpace()
+  if (wal.snapshot !== undefined) ports.snapshots.writeSpare(wal.snapshot)
+  ports.lock.releaseWal()
+  return openStartPoint(ports.walOptions, wal)
 }

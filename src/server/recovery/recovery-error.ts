@@ -14,6 +14,7 @@ export const RECOVERY_CODES = [
   'BACKEND_BEHIND',
   'BACKEND_STALE',
   'NO_VOTER',
+  'TOO_MANY_REPAIRS',
 ] as const
 export type RecoveryCode = (typeof RECOVERY_CODES)[number]
 
@@ -26,6 +27,7 @@ export const ADVICE_ACTIONS = [
   'restore-backup',
   'upgrade',
   'stop-process',
+  'replace-disk',
   'check-disk',
 ] as const
 

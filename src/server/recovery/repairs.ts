@@ -33,6 +33,16 @@ export interface PlanSettings extends RescueConfig {
   readonly forceNewCluster: boolean
   /** Whether the member would bootstrap a new cluster on an empty WAL without asking its peers. */
   readonly bootstraps: boolean
+  /** Absent unless the member may repair itself. */
+  readonly selfRepair?: SelfRepairSettings | undefined
+}
+
+export interface SelfRepairSettings {
+  /** Whether the member has `--join`. */
+  readonly joins: boolean
+  /** `--backup-dir`, if any. */
+  readonly backupLocation?: string | undefined
+  readonly nowMs: number
 }
 
 export const repair = (...repairs: readonly Repair[]): Plan => ({ kind: 'repair', repairs })

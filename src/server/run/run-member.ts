@@ -14,6 +14,8 @@ import type { ServerParts } from './server-parts.js'
  */
 const PEER_WAIT_MS = 5000
 const PEER_POLL_MS = 50
+/** How long a repair waits for reads of the corrupt backend, which may never finish, ms. */
+const FAILED_CLOSE_MS = 5000
 
 /** Starts the member's Raft loop and timers. */
 export function runMember(
@@ -27,6 +29,7 @@ export function runMember(
   server.member = member
   // The member needs its timers and peer connections until it has transferred leadership.
   server.closers.add('member', async () => {
+    if (server.hasFailed) return closeFailedMember(server, member)
     await server.clientPort.stopAcceptingCalls()
     await new Promise<void>((resolve) => member.life.stop(resolve))
   })
@@ -42,6 +45,13 @@ export function runMember(
     server.closers.add('compaction', () => compactor.stop())
   }
   return guard
+}
+
+function closeFailedMember({ timers }: ServerParts, { life }: Member): Promise<void> {
+  return new Promise((resolve) => {
+    timers.later(FAILED_CLOSE_MS, resolve)
+    life.closeAfterFailure(resolve)
+  })
 }
 
 /** Clears the NOSPACE alarm once every member is below its quota again. */

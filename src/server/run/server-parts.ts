@@ -13,6 +13,7 @@ import { feedBudgetMetrics } from '../memory/budget-metrics.js'
 import { budgetBytes, type MemoryGuard, memoryLimit } from '../memory/memory-limit.js'
 import { AppendTraffic } from '../metrics/append-traffic.js'
 import { PeerPort } from '../peer-port/peer-port.js'
+import type { LateDamage } from '../recovery/findings.js'
 import type { OnEnd } from '../startup/phases.js'
 
 export interface ServerOptions {
@@ -58,10 +59,18 @@ export interface ServerParts {
   /** Undefined if there is no memory limit. */
   memory: MemoryGuard | undefined
   isShuttingDown: boolean
+  /** Whether the member has stopped at once, because it found damage. */
+  hasFailed: boolean
+  /** What the previous member of this server found, and this start repairs. */
+  readonly damage: LateDamage | undefined
 }
 
 /** Creates the parts without opening a port or a file. */
-export function createServerParts(options: ServerOptions, onEnd: OnEnd): ServerParts {
+export function createServerParts(
+  options: ServerOptions,
+  onEnd: OnEnd,
+  damage?: LateDamage,
+): ServerParts {
   const { config, log, metrics = new Metrics(), clock = systemClock } = options
   const memoryBudget = new MemoryBudget(budgetBytes(memoryLimit(config.memoryLimitBytes)))
   feedBudgetMetrics(metrics, memoryBudget)
@@ -82,5 +91,7 @@ export function createServerParts(options: ServerOptions, onEnd: OnEnd): ServerP
     member: undefined,
     memory: undefined,
     isShuttingDown: false,
+    hasFailed: false,
+    damage,
   }
 }

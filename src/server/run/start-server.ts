@@ -114,7 +114,10 @@ export async function startServer(server: ServerParts, startup: StartupAbort): P
     onEnd: server.onEnd,
     publishBootstrapStatus: (status) => server.peerPort.publishBootstrapStatus(status),
     peerCallers: () => server.peerPort.callers.all,
-    beforeJoining: () => server.clientPort.serveMetrics(identities),
+    beforeWaiting: () => server.clientPort.serveMetrics(identities),
+    serveRaftOnly: (transport) => server.peerPort.serveRaftOnly(transport),
+    startup,
+    damage: server.damage,
     memoryBudget: server.memoryBudget,
     ...watchMemory(server),
   }
@@ -201,6 +204,7 @@ export async function startServer(server: ServerParts, startup: StartupAbort): P
   if (member.auth.isEnabled) maybeWarnOfV2(server)
   if (server.isAlone) {
     const heapRoom = server.memory?.isSmall === true ? undefined : tuneHeapGrowth()
+    server.closers.add('heap tuning', () => heapRoom?.setWorking(false))
     releaseMemoryWhenIdle({ member, clock: server.clock, timers: server.timers, heapRoom })
   }
   server.health.setStatus('', 'SERVING')
@@ -244,7 +248,7 @@ async function bindPorts(server: ServerParts): Promise<void> {
   server.closers.add('peer port', () => server.peerPort.close())
   await server.peerPort.bind(limits)
   server.closers.add('client port', async () => {
-    await server.clientPort.drain(DRAIN_GRACE_MS)
+    if (!server.hasFailed) await server.clientPort.drain(DRAIN_GRACE_MS)
     await server.clientPort.close()
   })
   await server.clientPort.bind(limits)

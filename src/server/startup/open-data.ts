@@ -12,10 +12,13 @@ import {
   type StoredIdentity,
   storedIdentity,
 } from '../bootstrap/member-identity.js'
+import { exportRepairs } from '../metrics/repair-metrics.js'
 import { openBackend, type RecoveryPorts } from '../recovery/apply.js'
 import { backendDirectories } from '../recovery/inspect-backend.js'
+import { knownMembership } from '../recovery/known-members.js'
 import { lateCorruption } from '../recovery/late-corruption.js'
 import { type BeforeApply, planSettingsOf, recover } from '../recovery/recover.js'
+import { clusterPorts } from './cluster-ports.js'
 import { memberSettingsOf } from './member-settings.js'
 import {
   callOptions,
@@ -60,15 +63,24 @@ export async function openData(context: StartupContext): Promise<OpenedData> {
   }
   let identity: StoredIdentity | undefined
   const checkFlags: BeforeApply = async ({ wal, backend }) => {
+    identity = undefined
     if (wal.kind !== 'intact') return
     if (config.forceNewCluster) assertNotRemoved(wal, config)
-    const members = 'position' in backend ? backend.position.membership.members : []
+    const { members } =
+      'position' in backend
+        ? backend.position.membership
+        : { members: knownMembership({ wal, backend }).members() }
     identity = storedIdentity({ id: wal.id, members }, config)
     const problem = await directoryOwnerProblem(identity, config, callOptions(context))
     if (problem !== undefined) throw new Error(problem)
   }
   try {
-    const known = await recover(ports, planSettingsOf(config), checkFlags)
+    const cluster = clusterPorts(context, engines)
+    const known = await recover({ ...ports, cluster }, planSettingsOf(config, clock.wallMs()), {
+      beforeApply: checkFlags,
+      damage: context.damage,
+    })
+    exportRepairs(context.metrics, location, clock)
     if (known !== undefined) closers.add('WAL', () => closeWal(known.wal))
     createDirectories(context)
     const start = await decideStart(context, ports.walOptions, known)

@@ -10,6 +10,7 @@ import { urlTexts } from '../../config/urls/server-url.js'
 import type { AuthObserver } from '../../core/auth/v3-auth-state.js'
 import type { HashSeed } from '../../core/mvcc/key-index/slot-table.js'
 import type { PeerCaller } from '../../join/peer-callers.js'
+import type { Joining, JoiningStart } from '../../join/start-by-joining.js'
 import { composeMember } from '../../member/compose/compose-member.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Member } from '../../member/member.js'
@@ -23,6 +24,7 @@ import { PasswordThreads } from '../../platform/passwords/password-threads.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
 import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
+import type { PeerEvents } from '../../ports/peer-network.js'
 import type { RequestTracer } from '../../ports/tracing.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import type { DiskSpace } from '../../store/space/disk-space.js'
@@ -43,8 +45,10 @@ import { exportHistoryMismatches } from '../metrics/history-metrics.js'
 import { memberObserver } from '../metrics/member-metrics.js'
 import { peerObserver } from '../metrics/server-metrics.js'
 import { createLeaderCalls, createLeasePool } from '../peer-port/leader-calls.js'
+import type { LateDamage } from '../recovery/findings.js'
 import { type Identities, peerDialOptions } from '../tls/identities.js'
 import { memberSettingsOf } from './member-settings.js'
+import type { StartupAbort } from './startup-abort.js'
 
 /** Timeout of a call to another member, ms. */
 const PEER_CALL_TIMEOUT_MS = 5000
@@ -80,8 +84,13 @@ export interface StartupContext {
   readonly publishBootstrapStatus: (status: string) => void
   /** Members that have sent Raft requests to the peer port so far. */
   readonly peerCallers: () => readonly PeerCaller[]
-  /** Runs before a member without data starts to wait for its cluster (`--join`). */
-  readonly beforeJoining: () => Promise<void>
+  /** Runs before a member without usable data starts to wait for its cluster. */
+  readonly beforeWaiting: () => Promise<void>
+  /** Serves only Raft on the peer port, until it is called with undefined. */
+  readonly serveRaftOnly: (transport: PeerTransport | undefined) => void
+  readonly startup: Pick<StartupAbort, 'run'>
+  /** Why the member has just stopped, if it is started again to repair that. */
+  readonly damage: LateDamage | undefined
 }
 
 /** Callbacks that the member gets in addition to the startup context. */
@@ -141,6 +150,14 @@ export function walOptionsOf(context: StartupContext): WalOptions {
   }
 }
 
+/** Loads the code of `--join`, which only a member without usable data needs. */
+export async function beginJoining(context: StartupContext, start: JoiningStart): Promise<Joining> {
+  const calls = callOptions(context)
+  await context.beforeWaiting()
+  const { networkJoin } = await import('../../join/network-join.js')
+  return networkJoin(start, calls, (others) => isJoinableVersion(others, calls, context.log))
+}
+
 /** Restarts from `known`, the result of recovery, or else bootstraps or joins a cluster. */
 export function decideStart(
   context: StartupContext,
@@ -154,11 +171,7 @@ export function decideStart(
       config,
       publishBootstrapStatus: context.publishBootstrapStatus,
       peerCallers: context.peerCallers,
-      beginJoining: async (start) => {
-        await context.beforeJoining()
-        const { networkJoin } = await import('../../join/network-join.js')
-        return networkJoin(start, calls, (others) => isJoinableVersion(others, calls, log))
-      },
+      beginJoining: (start) => beginJoining(context, start),
       disk: nodeDisk,
       walOptions,
       snapshots,
@@ -202,6 +215,28 @@ export function prepareBackend(context: StartupContext): LevelEngines {
   )
   closers.add('backend', () => engines.close())
   return engines
+}
+
+/** Creates the connections to the other members. They are closed at shutdown. */
+export function createTransport(
+  context: StartupContext,
+  start: StartPoint,
+  parts: Readonly<{ events: PeerEvents; history: ClusterHistory }>,
+): PeerTransport {
+  const { clock, closers, config, log, metrics } = context
+  const transport = new PeerTransport({
+    id: start.id,
+    clusterId: start.clusterId,
+    ownUrls: () => urlTexts(config.initialAdvertisePeerUrls),
+    ...parts,
+    log,
+    clock,
+    timings: { streamIdleMs: config.raftReadTimeoutMs, streamStuckMs: config.raftWriteTimeoutMs },
+    observer: peerObserver(metrics, idToHex(start.id), context.traffic),
+    ...callOptions(context, start.peerServerName),
+  })
+  closers.add('connections to other members', () => transport.stop())
+  return transport
 }
 
 /** Creates the member from its persisted state, without starting it. */
@@ -248,22 +283,7 @@ export async function restoreMember(
         ),
         stageDatabase: databaseStage(engines, join(config.dataDir, 'member', 'snap')),
         createNetwork: (events) => {
-          const transport = new PeerTransport({
-            id: start.id,
-            clusterId: start.clusterId,
-            ownUrls: () => urlTexts(config.initialAdvertisePeerUrls),
-            events,
-            history,
-            log,
-            clock,
-            timings: {
-              streamIdleMs: config.raftReadTimeoutMs,
-              streamStuckMs: config.raftWriteTimeoutMs,
-            },
-            observer: peerObserver(metrics, idToHex(start.id), context.traffic),
-            ...calls,
-          })
-          closers.add('connections to other members', () => transport.stop())
+          const transport = createTransport(context, start, { events, history })
           connected = transport
           return transport
         },

@@ -69,6 +69,8 @@ const NOT_IN_RECORD: Readonly<Record<string, string>> = {
   etcd_server_election_timeout_seconds: 'gauge',
   etcd_server_release: 'gauge',
   etcd_server_unhealthy: 'gauge',
+  etcd_server_recent_repairs: 'gauge',
+  etcd_server_repair_in_progress: 'gauge',
   etcd_disk_free_bytes: 'gauge',
   etcd_disk_size_bytes: 'gauge',
   etcd_disk_space_low: 'gauge',

@@ -72,6 +72,7 @@ const network: PeerNetwork = {
   activeSinceMs: () => undefined,
   isOfEtcd: () => false,
   acceptsSegments: () => false,
+  ignoresBackendRequests: () => false,
   isOfThisProgram: () => false,
 }
 const leaderCalls: LeaderCalls = {

@@ -89,6 +89,7 @@ const SHOWN_IN: Readonly<Record<string, string>> = {
   'platform/tls/secure-server': 'certificate-recheck-interval',
   'platform/tls/tls': 'client-cert-file client-key-file',
   'server/maintenance/nospace-disarmer': 'auto-disarm-nospace',
+  'server/recovery/self-repair': 'auto-repair',
   'store/snapshot/snapshot-files': 'max-snapshots',
   'store/wal/wal': 'max-wals unsafe-no-fsync',
 }

@@ -59,7 +59,11 @@ async function serve(options: EtcdOptions = {}): Promise<Contents | Failure> {
   const before = fingerprint()
   let [member, endMessage]: [Etcd?, string?] = []
   try {
-    member = await members.start('m', { ...options, onEnd: (_, text) => (endMessage = text) })
+    member = await members.start('m', {
+      autoRepair: false,
+      ...options,
+      onEnd: (_, text) => (endMessage = text),
+    })
     return await contentsOf(member)
   } catch (error) {
     if (member === undefined) expect(fingerprint(), `after ${error}`).toEqual(before)
@@ -136,7 +140,31 @@ async function followAdvice({ message, paths }: Failure, given: Case): Promise<s
   return advice.trim()
 }
 
-async function check(directory: Directory, pristine: string, damage: Damage): Promise<string> {
+/** With --auto-repair, nothing that has a lossless remedy may need an operator, except for --join. */
+async function checkSelfRepair(given: Case): Promise<string> {
+  let endMessage: string | undefined
+  let served: Contents | undefined
+  try {
+    const member = await members.start('m', { onEnd: (_, text) => (endMessage = text) })
+    const read = async () => (endMessage === undefined ? await contentsOf(member) : undefined)
+    served = await vi.waitFor(read, { timeout: 50_000 })
+  } catch (error) {
+    endMessage ??= String(error)
+  }
+  const isRepaired = members.logged.join().includes('repairing this member')
+  if (served !== undefined) return `${isRepaired ? 'repaired: ' : ''}${checkServed(served, given)}`
+  expect(endMessage).toMatch(/\[[A-Z_]+\]$/)
+  if (given.peer !== undefined) expect(endMessage).toMatch(/--join=|VERSION_TOO_NEW/)
+  else expect(endMessage).not.toMatch(/; move .*\[(BACKEND|FORMAT)_/)
+  return `with --auto-repair, stops with ${/\[([A-Z_]+)\]$/.exec(endMessage ?? '')?.[1]}`
+}
+
+async function check(
+  directory: Directory,
+  pristine: string,
+  damage: Damage,
+  repairs: boolean,
+): Promise<string> {
   rmSync(work, RECURSIVE)
   cpSync(pristine, work, RECURSIVE)
   members.logged.length = 0
@@ -152,6 +180,7 @@ async function check(directory: Directory, pristine: string, damage: Damage): Pr
 
   const [peer] = await Promise.all((directory.peers ?? []).map((name) => members.start(name)))
   const given = { ...directory, mayLoseTail, peer }
+  if (repairs) return checkSelfRepair(given)
   const outcome = await serve()
   if (!('code' in outcome)) return checkServed(outcome, given)
   expect(verified.code, `etcdutl verify missed: ${outcome.message}`).not.toBe(0)
@@ -183,13 +212,16 @@ for (const [name, build] of Object.entries(DIRECTORIES)) {
   // The reserve has no meaning, and its size depends on how long the member ran.
   cpSync(work, pristine, { ...RECURSIVE, filter: (path) => !path.endsWith('/member/reserve') })
   // A sample is consecutive, so the cases are shuffled.
-  const cases = [...casesOf(join(pristine, 'm/member'))].sort((one, other) =>
-    digest(one.title).localeCompare(digest(other.title)),
-  )
+  const cases = [...casesOf(join(pristine, 'm/member'))]
+    .flatMap((damage) => [
+      { damage, repairs: false, title: damage.title },
+      { damage, repairs: true, title: `${damage.title}, with --auto-repair` },
+    ])
+    .sort((one, other) => digest(one.title).localeCompare(digest(other.title)))
   describe(name, () => {
-    for (const damage of sampled(cases, SAMPLE_PER_DIRECTORY)) {
-      test(damage.title, { timeout: 60_000 }, async () => {
-        const outcome = await check(directory, pristine, damage)
+    for (const { damage, repairs, title } of sampled(cases, SAMPLE_PER_DIRECTORY)) {
+      test(title, { timeout: 60_000 }, async () => {
+        const outcome = await check(directory, pristine, damage, repairs)
         outcomes[outcome] = (outcomes[outcome] ?? 0) + 1
       })
     }

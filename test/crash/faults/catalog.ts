@@ -1,5 +1,7 @@
 /** All faults, by the names that `FAULT_NAMES` takes. */
+
 import { FAKE_TIME } from '../arena.js'
+import { corruptBackends } from './corruption.js'
 import * as disk from './disk.js'
 import type { Fault } from './fault.js'
 import * as network from './network.js'
@@ -35,6 +37,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   'disk-full': disk.fillDisk,
   'stalled-disk': partial.stallDisk,
   'slow-disk': partial.slowDisk,
+  'corrupt-backend': corruptBackends,
   wipe: disk.wipe,
   reimport: disk.reimport,
   copy: disk.copyWhileRunning,

@@ -1,7 +1,8 @@
 // Goal: whatever another member sends, this one goes on, and says what it dropped. Method: an inbox over a core and a log that
 // answer as the test says.
+
 import { beforeEach, expect, test } from 'vitest'
-import { clusterId, memberId } from '../../../src/base/ids.js'
+import { clusterId, logIndex, memberId, ZERO_TERM } from '../../../src/base/ids.js'
 import { Membership } from '../../../src/core/membership/membership.js'
 import { WAL_QUEUE_BYTES_MAX } from '../../../src/member/member-settings.js'
 import { PeerInbox, type PeerInboxOptions } from '../../../src/member/raft/peer-inbox.js'
@@ -28,7 +29,10 @@ beforeEach(() => {
     wal: { queuedBytes: 0 },
     log,
     settings: {},
+    onFatal: (message, cause) => story.push(`${message}: ${cause}`),
     node: {
+      term: ZERO_TERM,
+      lastIndex: logIndex(0),
       step: ({ type }) => {
         if (failure !== undefined) throw failure
         story.push(String(type))
@@ -47,6 +51,18 @@ beforeEach(() => {
 })
 const deliver = (type: Message['type']): void =>
   inbox.deliver(Message.create({ type, from: OTHER }))
+
+test('a heartbeat that commits entries which the WAL has lost stops the member', () => {
+  inbox.deliver(Message.create({ type: 'MsgHeartbeat', from: OTHER, commit: logIndex(3) }))
+  expect(story).toEqual([expect.stringContaining('tocommit(3) is out of range [lastIndex(0)]')])
+})
+
+test('a late response to a request for a backend does not reach Raft', async () => {
+  const late = Message.create({ type: 'MsgSnap', from: OTHER, reject: true })
+  await expect(inbox.receiveSnapshot(late, (async function* () {})())).rejects.toThrow('requested')
+  inbox.deliver(late)
+  expect(story).toEqual([])
+})
 
 test('entries are dropped while too many bytes wait for the disk, other messages are not', () => {
   world.wal.queuedBytes = WAL_QUEUE_BYTES_MAX

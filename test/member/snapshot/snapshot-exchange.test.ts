@@ -52,6 +52,7 @@ function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?:
     inbox: { snapshotSent: (id, outcome) => story.push(`${id}: ${outcome}`) },
     network: {
       acceptsSegments: () => true,
+      ignoresBackendRequests: () => false,
       isOfThisProgram: (id) => id === 2n,
       sendSnapshot: (message, sent) => {
         story.push(`sent ${message.snapshot?.metadata.index}`)

@@ -1,5 +1,6 @@
 // Goal: each combination of findings gets the right repairs, or the right code and advice. Method: a table. The default
 // is a single member whose snapshot is at entry 10, whose backend is at 15, and whose WAL ends at 20.
+
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { clusterId, logIndex, memberId, term } from '../../../src/base/ids.js'
@@ -12,6 +13,7 @@ import type { Findings } from '../../../src/server/recovery/findings.js'
 import type { EngineFindings } from '../../../src/server/recovery/inspect-backend.js'
 import type { IntactWal } from '../../../src/server/recovery/inspect-wal.js'
 import { planRecovery } from '../../../src/server/recovery/plan.js'
+import { planSelfRepair } from '../../../src/server/recovery/plan-self-repair.js'
 import { ADVICE_ACTIONS, RECOVERY_CODES } from '../../../src/server/recovery/recovery-error.js'
 import type { PlanSettings } from '../../../src/server/recovery/repairs.js'
 import { stagedName } from '../../../src/store/backend/engine-names.js'
@@ -106,6 +108,7 @@ const DEFAULTS: Findings & PlanSettings = {
   backend: engine(at(15)),
   databaseIndex: undefined,
   names: [],
+  repairs: [],
   newestSnapshot: undefined,
   corruptStaged: [],
   catchUp: undefined,
@@ -236,6 +239,69 @@ test.each<[string, Partial<typeof DEFAULTS>, string]>([
           one.kind === 'repair-files' ? one.files.map(({ path }) => path) : one.kind,
         )
   expect(words.filter((word) => word !== 'warn').join(' ')).toBe(expected)
+})
+
+const HOUR_MS = 3_600_000
+const NOW_MS = 100 * HOUR_MS
+const BROKEN = { backend: CORRUPT, names: ['format', 'leveldb'] }
+const IN_THREE = { ...BROKEN, wal: OF_THREE }
+const JOINS = { selfRepair: { joins: true, nowMs: NOW_MS } }
+const repairedAt = (...hoursAgo: number[]) =>
+  hoursAgo.map((hours) => ({ timeMs: NOW_MS - hours * HOUR_MS, repair: '', code: '', problem: '' }))
+
+test.each<[string, Partial<typeof DEFAULTS>, string]>([
+  ['a corrupt backend in a cluster', IN_THREE, 'fetch-backend'],
+  ['a corrupt backend in a cluster of two', { ...BROKEN, wal: OF_TWO, rebuild }, 'fetch-backend'],
+  ['a missing backend in a cluster', { wal: OF_THREE, backend: MISSING }, 'fetch-backend'],
+  ['a single member with its whole WAL', { ...BROKEN, rebuild }, 'rebuild'],
+  ['a single member with a purged WAL', BROKEN, 'BACKEND_CORRUPT'],
+  [
+    'a single member with backups',
+    { ...BROKEN, selfRepair: { joins: false, nowMs: NOW_MS, backupLocation: 'b' } },
+    'restore-backend',
+  ],
+  ["etcd's directory without its database", { backend: MISSING, rebuild }, 'BACKEND_MISSING'],
+  [
+    'an imported database that is unusable',
+    { ...BROKEN, rebuild, names: ['imported.db', 'leveldb'] },
+    'BACKEND_CORRUPT',
+  ],
+  ['a corrupt format file', { format }, 'rebuild'],
+  ['a later format', { format: { ...format, isNewer: true } }, 'VERSION_TOO_NEW'],
+  ['a restore over old data', { ...IN_THREE, stalePaths: ['old'] }, 'BACKEND_STALE'],
+  ['a corrupt WAL', { wal: CORRUPT, backend: engine(at(15, 3)) }, 'WAL_CORRUPT --join'],
+  [
+    'a corrupt WAL with --join',
+    { ...JOINS, wal: CORRUPT, backend: engine(at(15, 3)) },
+    'replace-member',
+  ],
+  [
+    'a corrupt WAL of one of two',
+    { ...JOINS, wal: CORRUPT, backend: engine(at(15, 2)) },
+    'WAL_CORRUPT',
+  ],
+  ['a corrupt WAL of a single member', { ...JOINS, wal: CORRUPT }, 'WAL_CORRUPT'],
+  [
+    'a corrupt backend and a hole in the WAL',
+    { ...BROKEN, wal: { ...OF_THREE, hole: hole(20) } },
+    'BACKEND_CORRUPT --join',
+  ],
+  [
+    'a rollback that hides a short WAL',
+    { wal: OF_THREE, backend: rolledBack(at(5, 3), 25) },
+    'BACKEND_CORRUPT --join',
+  ],
+  ['a third repair in a day', { ...IN_THREE, repairs: repairedAt(25, 23, 1) }, 'fetch-backend'],
+  ['a fourth repair in a day', { ...IN_THREE, repairs: repairedAt(23, 2, 1) }, 'TOO_MANY_REPAIRS'],
+  ['--auto-repair=false', { ...IN_THREE, selfRepair: undefined }, 'BACKEND_CORRUPT'],
+  ['--force-new-cluster', { ...IN_THREE, forceNewCluster: true }, 'BACKEND_CORRUPT'],
+])('self-repair with %s', (_, changes, expected) => {
+  const given = { ...DEFAULTS, selfRepair: { joins: false, nowMs: NOW_MS }, ...changes }
+  const failure = planRecovery(given, given)
+  if (failure.kind !== 'fail') throw new Error('the member can start')
+  const plan = planSelfRepair(failure, given, given)
+  const hint = plan.kind === 'fail' && plan.advice.text.includes('--join=') ? ' --join' : ''
+  expect((plan.kind === 'fail' ? plan.code : plan.kind) + hint).toBe(expected)
 })
 
 test('the manual explains every code and every action', () => {

@@ -40,10 +40,8 @@ test('without the restored file it refuses to start, and asks for the backup', a
   await expect(withMember(values)).rejects.toThrow(/does not match with snapshot.*restore a backup/)
 })
 
-test('with the restored file its advice brings every key back', async () => {
+test('with the restored file it rebuilds its backend with every key', async () => {
   writeFileSync(inMember('leveldb', 'CURRENT'), 'garbage')
-  await expect(withMember(values)).rejects.toThrow(`move ${inMember('leveldb')} away and start`)
-  rmSync(inMember('leveldb'), { recursive: true })
   expect(await withMember(values)).toEqual(['v', 'later'])
 })
 

@@ -72,7 +72,8 @@ export const LIFECYCLE_BUGS: readonly KnownBug[] = [
     foundBy: ['no-crash'],
     shape: withEvents({ 'snapshot-files-lost': 1 }),
     create: changingStartup(({ planSettingsOf }) => ({
-      planSettingsOf: (config) => ({ ...planSettingsOf(config), enableV2: true }),
+      planSettingsOf: (config) =>
+        planSettingsOf({ ...config, enableV2: true, autoRepair: false }, 0),
     })),
   },
 ]

@@ -10,6 +10,7 @@ export const LIFECYCLE_EVENTS = [
   'member-removed',
   'cluster-forced',
   'snapshot-files-lost',
+  'wal-corrupted',
 ] as const
 export type LifecycleEvent = (typeof LIFECYCLE_EVENTS)[number]
 
@@ -18,6 +19,7 @@ export const LIFECYCLE_MARKS = [
   ...LIFECYCLE_EVENTS,
   'joined',
   'data-set-aside',
+  'corrupt-member-replaced',
   'force-refused',
   'second-cluster',
 ] as const

@@ -224,6 +224,11 @@ export class LifecycleRun {
       case 'cluster-forced':
         await this.#force(this.#machines.find(({ isRemoved }) => isRemoved) ?? machine)
         return
+      case 'wal-corrupted':
+        this.#riskMember()
+        node.kill('power-loss')
+        machine.corruptWal(prng)
+        return
       case 'snapshot-files-lost':
         node.kill('crash')
         machine.loseSnapshotFiles()

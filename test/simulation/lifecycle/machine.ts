@@ -5,14 +5,18 @@ import type { JoinPorts } from '../../../src/join/join-ports.js'
 import { PeerCallers } from '../../../src/join/peer-callers.js'
 import { promoteWhenCaughtUp } from '../../../src/join/promotion.js'
 import { setAside } from '../../../src/join/removed-member-data.js'
+import { makeDurableDirectory } from '../../../src/member/compose/durable-directory.js'
 import type { StartPoint } from '../../../src/member/compose/start-point.js'
 import type { Member } from '../../../src/member/member.js'
 import type { WalLocation } from '../../../src/server/bootstrap/find-start.js'
 import { persistForcedCluster } from '../../../src/server/bootstrap/force-new-cluster.js'
 import { BootstrapError } from '../../../src/server/lifecycle/bootstrap-error.js'
 import { RecoveryError } from '../../../src/server/recovery/recovery-error.js'
+import { writeRepairs } from '../../../src/server/recovery/repair-history.js'
 import type { Cluster } from '../cluster.js'
 import { DATA_DIRECTORY, type SimulatedNode } from '../node.js'
+import { damage } from '../world/damage.js'
+import type { Prng } from '../world/prng.js'
 import { type Listener, simulatedJoinPorts } from './join-ports.js'
 import type { StartupSteps } from './startup-steps.js'
 
@@ -121,6 +125,13 @@ export class Machine implements Listener {
     disk.syncDirectory(directory)
   }
 
+  /** Flips a bit in the WAL. The operator forgets earlier repairs, whose number is limited. */
+  corruptWal(prng: Prng): void {
+    const { node } = this
+    node.isDamaged ||= damage(node.disk, 'bit-flip', prng)
+    if (node.isDamaged) writeRepairs({ disk: node.disk, dataDir: this.#config.dataDir }, [])
+  }
+
   /** What the peer transport of `from` does when it dials this machine's peer URL. */
   onDialed(from: SimulatedNode): void {
     const { member, events } = this.node
@@ -139,17 +150,28 @@ export class Machine implements Listener {
     ports: JoinPorts,
   ): Promise<StartPoint> {
     const { steps } = this.#context
-    const known = await this.node.recover(place, steps.planSettingsOf(config))
+    const { node } = this
+    const publishBootstrapStatus = (status: string): void => {
+      this.bootstrapStatus = status
+    }
+    const peerCallers = () => this.#callers.all
+    const flags = steps.planSettingsOf(config, node.clock.wallMs())
+    const known = await node.recover(place, flags, async (membership) => {
+      if (config.join === undefined) throw new Error('every machine has --join')
+      const start = { ...place, config, join: config.join, publishBootstrapStatus, peerCallers }
+      const reason = await steps.createJoining(start, ports).awaitReplaceable(membership)
+      if (reason === undefined) this.#onSetAside('corrupt-member-replaced')
+      return reason
+    })
+    makeDurableDirectory(node.disk, `${DATA_DIRECTORY}/snap`)
     return steps.findStart(
       {
         ...place,
         config,
         calls: { dialTimeoutMs: 1000, timeoutMs: 5000 },
         resolveHost: async (host) => host,
-        publishBootstrapStatus: (status) => {
-          this.bootstrapStatus = status
-        },
-        peerCallers: () => this.#callers.all,
+        publishBootstrapStatus,
+        peerCallers,
         beginJoining: async (start) => steps.createJoining(start, ports),
         fetchMembers: (urls, { timeoutMs }) => ports.fetchMembers(urls, timeoutMs),
       },
@@ -178,7 +200,8 @@ export class Machine implements Listener {
       const isExpected =
         error instanceof BootstrapError ||
         REFUSALS.some((start) => message.startsWith(start)) ||
-        (this.isRemoved && error instanceof RecoveryError && error.code === 'SNAPSHOT_MISSING')
+        (error instanceof RecoveryError &&
+          (node.isDamaged || (this.isRemoved && error.code === 'SNAPSHOT_MISSING')))
       if (isExpected && incarnation === node.incarnation) {
         this.#context.cluster.world.trace.note(node.place, () => `fails to start: ${message}`)
         node.kill('crash')
@@ -204,11 +227,18 @@ export class Machine implements Listener {
     node.onDeath(() => {
       if (node.disk.stat(DATA_DIRECTORY) === undefined) return
       setAside(node.disk, this.#config, node.logPlace.log)
-      node.engines.wipe()
-      node.memberId = undefined
-      this.#context.cluster.world.mark('data-set-aside')
-      this.#onEmptied()
+      this.#onSetAside('data-set-aside')
     })
+  }
+
+  /** The simulated backend is not in the directory that is set aside. */
+  #onSetAside(mark: 'corrupt-member-replaced' | 'data-set-aside'): void {
+    const { node } = this
+    node.engines.wipe()
+    node.memberId = undefined
+    node.isDamaged = false
+    this.#context.cluster.world.mark(mark)
+    this.#onEmptied()
   }
 
   #onEmptied(): void {

@@ -119,7 +119,7 @@ class PeerProcess implements Listener {
   }
 
   get isListening(): boolean {
-    return this.#options.host.isUp
+    return this.#options.host.isListening
   }
 
   accept(socket: VirtualSocket): void {
@@ -155,7 +155,7 @@ class PeerProcess implements Listener {
     const { world } = network
     return {
       deliver: (message) => {
-        if (this.#hasExited || !host.isUp) return
+        if (this.#hasExited || !host.isListening) return
         host.run(this.#incarnation, () => {
           const from = network.links.hostOf(message.from)?.place
           world.trace.event(host.place, message.type, from, message.index, message.term)

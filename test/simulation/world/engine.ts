@@ -185,7 +185,7 @@ export class SimulatedEngines implements KeyValueEngines {
   /** The engines as recovery sees them. Reading them takes no simulated time. */
   directories(): BackendDirectories {
     return {
-      names: () => [...this.#stored.keys()].sort(),
+      names: () => [...this.#stored.keys()].filter((name) => name.startsWith(LIVE)).sort(),
       open: (name) => {
         const stored = this.#stored.get(name) as StoredEngine
         const segmentFiles = new SimulatedSegmentFiles({
@@ -255,9 +255,15 @@ export class SimulatedEngines implements KeyValueEngines {
   damageSegment(kind: SegmentDamage, prng: Prng): boolean {
     const stored = this.#stored.get(LIVE)
     // No power loss may bring back a deleted row after a scrub has skipped it.
-    stored?.writeFiles(prng)
-    this.revertSegmentDamage = stored && damageSegment(this.disk, stored.directory, kind, prng)
-    return this.revertSegmentDamage !== undefined
+    if (stored?.hasFiles === false) stored.writeFiles(prng)
+    const earlier = this.revertSegmentDamage
+    const revert = stored && damageSegment(this.disk, stored.directory, kind, prng)
+    if (revert === undefined) return false
+    this.revertSegmentDamage = () => {
+      revert()
+      earlier?.()
+    }
+    return true
   }
 }
 

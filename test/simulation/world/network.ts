@@ -15,6 +15,8 @@ export interface Host {
   readonly run: (incarnation: number, task: () => void) => void
   readonly incarnation: number
   readonly isUp: boolean
+  /** Whether it exchanges Raft messages: it is up, or fetches a backend. */
+  readonly isListening: boolean
   readonly upSinceUs: number
   readonly memberId: MemberId | undefined
   /** Members of different clusters reject each other's messages. */
@@ -232,7 +234,8 @@ export class SimulatedNetwork {
 
   activeSinceMs(from: Host, id: MemberId): number | undefined {
     const to = this.hostOf(id)
-    if (to === undefined || !to.isUp || !this.isConnected(from.place, to.place)) return undefined
+    if (to === undefined || !to.isListening || !this.isConnected(from.place, to.place))
+      return undefined
     const sinceUs = Math.max(
       to.upSinceUs,
       from.upSinceUs,
@@ -261,7 +264,7 @@ export class SimulatedNetwork {
         this.#maybeReport(from, to.memberId)
         return
       }
-      if (!to.isUp) {
+      if (!to.isListening) {
         this.#maybeReport(from, to.memberId)
         return
       }
@@ -393,6 +396,10 @@ class Attachment implements PeerNetwork {
     return id % 4n !== 0n
   }
 
+  ignoresBackendRequests(): boolean {
+    return false
+  }
+
   isOfThisProgram(): boolean {
     return true
   }
@@ -432,7 +439,7 @@ class SnapshotStream {
       this.#network.after(this.#network.delayUs(), () => done(outcome))
     }
     const events = to?.events
-    if (to === undefined || events === undefined || !to.isUp || !this.#isOpen(to)) {
+    if (to === undefined || events === undefined || !to.isListening || !this.#isOpen(to)) {
       finish('failure')
       return
     }
@@ -465,7 +472,7 @@ class SnapshotStream {
       if (this.#isOver) return
       this.#idleUs += 500_000
       const isAlive =
-        to.isUp &&
+        to.isListening &&
         to.incarnation === incarnation &&
         this.#from.isUp &&
         this.#from.incarnation === sender &&

@@ -94,6 +94,10 @@ export class StoredEngine {
     this.#logged = []
   }
 
+  get hasFiles(): boolean {
+    return this.#files !== undefined
+  }
+
   /** The files that recovery inspects and repairs. */
   files(): Disk {
     return this.#files ?? this.intactFiles()

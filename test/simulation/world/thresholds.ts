@@ -40,6 +40,7 @@ const CHOICES: Readonly<Record<ThresholdName, readonly number[]>> = {
   'range/small-response-bytes': BYTES,
   'range/sorted-kvs': KEYS,
   'range/visited-keys': KEYS,
+  'repair/backlog-bytes': [300, 4000],
   'txn/buffer-bytes': BYTES,
   'txn/immediate-bytes': BYTES,
   'txn/immediate-keys': KEYS,

@@ -1,5 +1,6 @@
 /** `etcdutl snapshot list`: what a backup location can restore, and a test of the restore. */
 import { join } from 'node:path'
+import { BackupReader, splitPath } from '../../../backup/backup-reader.js'
 import type { NamePrefix } from '../../../backup/file-names.js'
 import { failureText } from '../../../base/failure-text.js'
 import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
@@ -8,7 +9,6 @@ import { walPath } from '../backend/open-backend.js'
 import { withTemporaryDirectory } from '../context/temporary-directory.js'
 import { verifyDirectory } from '../datadir/verify.js'
 import type { BackupListing, ListedRange, ListedTimeline, Verification } from './backup-listing.js'
-import { BackupReader, splitPath } from './backup-reader.js'
 import { findMergedTimelines } from './merged-timelines.js'
 import { noTimeline, openStoredSnapshot, openTimeline } from './point-in-time.js'
 import {

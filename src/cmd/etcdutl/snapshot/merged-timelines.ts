@@ -1,5 +1,6 @@
 /** Combines the timelines of the members of one cluster, and keeps all others apart. */
 import { IdentityError } from '../../../backup/backup-decoder.js'
+import type { BackupReader } from '../../../backup/backup-reader.js'
 import type { NamePrefix } from '../../../backup/file-names.js'
 import {
   type ChainEnds,
@@ -8,7 +9,6 @@ import {
   type TimelineLog,
 } from '../../../backup/timelines.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
-import type { BackupReader } from './backup-reader.js'
 import { type MergedTimeline, mergeTimelines, pointText, rangesOf } from './restorable-ranges.js'
 
 /** Whether two timelines have one history. `unknown` if their archives prove nothing. */

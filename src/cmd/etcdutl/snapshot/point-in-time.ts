@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
+import { BackupReader, isDirectory, splitPath } from '../../../backup/backup-reader.js'
 import {
   type BackupFiles,
   groupBackupFiles,
@@ -16,7 +17,6 @@ import type { Log } from '../../../ports/log.js'
 import type { StoreAccess } from '../backend/file-lock.js'
 import { openDatabase, openLevelDbBackend } from '../backend/open-backend.js'
 import { afterClose } from '../backend/stored-rows.js'
-import { BackupReader, isDirectory, splitPath } from './backup-reader.js'
 import { choiceRequired, type FoundTimelines, findMergedTimelines } from './merged-timelines.js'
 import { gapAfter, type Point, pointText, rangesOf } from './restorable-ranges.js'
 import type { RestoredContent, RestoreOptions } from './restore.js'

@@ -1,5 +1,6 @@
 /** Handlers for the commands that work on snapshot files. */
 
+import { isDirectory, splitPath } from '../../../backup/backup-reader.js'
 import { isObjectStore, openTarget } from '../../../backup/open-target.js'
 import { writeRestoreMarker } from '../../../backup/restore-marker.js'
 import { failureText } from '../../../base/failure-text.js'
@@ -17,7 +18,6 @@ import { assertExists, openBackendAt, walPath } from '../backend/open-backend.js
 import { assertIntact, type Status, statusOf } from '../backend/status.js'
 import type { CommandContext } from '../context/command-context.js'
 import { printableListing, problemsOf } from './backup-listing.js'
-import { isDirectory, splitPath } from './backup-reader.js'
 import { openEncodedSnapshot } from './encoded-snapshot.js'
 import { listBackups } from './list-backups.js'
 import { needsBackupSet, openPointInTime } from './point-in-time.js'

@@ -1,11 +1,11 @@
 /** Rebuilds a state of a timeline from a snapshot and the WAL archive. */
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { BackupReader } from '../../../backup/backup-reader.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
 import type { Log } from '../../../ports/log.js'
 import { ReplayedStore } from '../backend/replayed-store.js'
 import { entriesAfter } from './archived-entries.js'
-import type { BackupReader } from './backup-reader.js'
 import {
   type BaseSnapshot,
   type MergedTimeline,

@@ -1,9 +1,9 @@
 /** Backup files that belong to no restorable timeline, and may hold newer writes than it does. */
 import { rm } from 'node:fs/promises'
+import type { BackupReader } from '../../../backup/backup-reader.js'
 import { type NamePrefix, type StoreName, storeName } from '../../../backup/file-names.js'
 import { openDatabase } from '../backend/open-backend.js'
 import { statusOf } from '../backend/status.js'
-import type { BackupReader } from './backup-reader.js'
 import type { MergedTimeline, Point } from './restorable-ranges.js'
 
 export interface UnplacedFiles {

@@ -25,6 +25,8 @@ export class PeerStatus {
   program: 'unknown' | 'etcd' | 'this' = 'unknown'
   /** Whether its last stream said that it can receive a snapshot as segment files. */
   acceptsSegments = false
+  /** Whether its last stream failed to say that it sends its backend on request. */
+  ignoresBackendRequests = false
   /**
    * The version that the peer reported on a stream that is still open; undefined = it must be
    * fetched.

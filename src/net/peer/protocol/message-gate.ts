@@ -20,6 +20,8 @@ const WIRE_TYPES: ReadonlySet<Message['type']> = new Set([
   'MsgPreVote',
   'MsgPreVoteResp',
   'MsgForgetLeader',
+  // A request for the backend, which the member handles instead of Raft.
+  'MsgSnapStatus',
 ] as const)
 
 export type Admission = 'admitted' | 'ignored' | 'removed-sender' | 'other-target'

@@ -212,6 +212,7 @@ class StreamAttempt implements FrameSink, ResponseSink {
         : new MessageFrameDecoder(this, context.sizes)
     peerStatus.program = isOfEtcd(headers) ? 'etcd' : 'this'
     peerStatus.acceptsSegments = headers.get('x-server-accepts') === 'segments'
+    peerStatus.ignoresBackendRequests = headers.get('x-server-sends') !== 'backend'
     peerStatus.version = headers.get('x-server-version')
     peerStatus.onStreamOpened()
     context.log.info('established TCP streaming connection with remote peer', this.#fields())

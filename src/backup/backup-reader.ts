@@ -1,8 +1,16 @@
 import { writeFile } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
-import { BackupDecoder, IdentityError } from '../../../backup/backup-decoder.js'
-import type { BackupTarget } from '../../../backup/backup-target.js'
-import { CorruptBackupError } from '../../../backup/checksum.js'
+import { failureText } from '../base/failure-text.js'
+import type { ClusterId } from '../base/ids.js'
+import { CommandFailure } from '../cli/command-failure.js'
+import { withProgress } from '../cli/progress-line.js'
+import { statPath } from '../platform/fs/stat-path.js'
+import type { Log } from '../ports/log.js'
+import { decodeSnapshotFile } from '../store/snapshot/snapshot-file.js'
+import type { Snapshot } from '../wire/raftpb.js'
+import { BackupDecoder, IdentityError } from './backup-decoder.js'
+import type { BackupTarget } from './backup-target.js'
+import { CorruptBackupError } from './checksum.js'
 import {
   type BackupFiles,
   formatNamePrefix,
@@ -11,18 +19,10 @@ import {
   type NamePrefix,
   parseBackupName,
   parseNamePrefix,
-} from '../../../backup/file-names.js'
-import { isObjectStore, openTarget } from '../../../backup/open-target.js'
-import type { ChainEnds } from '../../../backup/timelines.js'
-import { decodeLogFile } from '../../../backup/wal-archive-format.js'
-import { failureText } from '../../../base/failure-text.js'
-import type { ClusterId } from '../../../base/ids.js'
-import { CommandFailure } from '../../../cli/command-failure.js'
-import { withProgress } from '../../../cli/progress-line.js'
-import { statPath } from '../../../platform/fs/stat-path.js'
-import type { Log } from '../../../ports/log.js'
-import { decodeSnapshotFile } from '../../../store/snapshot/snapshot-file.js'
-import type { Snapshot } from '../../../wire/raftpb.js'
+} from './file-names.js'
+import { isObjectStore, openTarget } from './open-target.js'
+import type { ChainEnds } from './timelines.js'
+import { decodeLogFile } from './wal-archive-format.js'
 
 export const isDirectory = (path: string): boolean => statPath(path)?.isDirectory() === true
 

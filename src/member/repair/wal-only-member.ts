@@ -1,0 +1,212 @@
+import { threshold } from '../../base/fault-injection/buggify.js'
+import { type MemberId, type Term, ZERO_INDEX } from '../../base/ids.js'
+import { InvariantViolation } from '../../base/invariant.js'
+import type { Membership } from '../../core/membership/membership.js'
+import { payloadsSize } from '../../core/raft/entry-size.js'
+import type { RawNode } from '../../core/raft/raw-node.js'
+import type { PeerEvents, PeerNetwork } from '../../ports/peer-network.js'
+import type { Message, Snapshot } from '../../wire/raftpb.js'
+import { createNode } from '../compose/create-node.js'
+import { stageSnapshot } from '../compose/engine-lifecycle.js'
+import type { CompositionSettings, MemberPorts } from '../compose/member-composition.js'
+import type { StartPoint } from '../compose/start-point.js'
+import { WAL_QUEUE_BYTES_MAX } from '../member-settings.js'
+import { lostEntries } from '../raft/lost-entries.js'
+import { RaftLoop } from '../raft/raft-loop.js'
+import { BackendFetch, type FetchGoal } from './backend-fetch.js'
+
+/** The messages of a follower that only votes and appends. */
+const HANDLED: ReadonlySet<Message['type']> = new Set([
+  'MsgApp',
+  'MsgHeartbeat',
+  'MsgPreVote',
+  'MsgVote',
+] as const)
+
+export type FetchOutcome =
+  /** The backend is staged. A member whose term was `term` knew it to be committed. */
+  | Readonly<{ kind: 'staged'; snapshot: Snapshot; term: Term; from: MemberId }>
+  /** All peers run etcd or an earlier release. */
+  | Readonly<{ kind: 'unsupported' }>
+
+export interface WalOnlyOptions<Network extends PeerNetwork> {
+  readonly start: StartPoint
+  /** The members according to the WAL. */
+  readonly membership: Membership
+  readonly goal: FetchGoal
+  readonly settings: CompositionSettings
+  readonly ports: Pick<
+    MemberPorts<Network>,
+    | 'clock'
+    | 'createNetwork'
+    | 'engines'
+    | 'entropy'
+    | 'log'
+    | 'onEnd'
+    | 'scheduler'
+    | 'space'
+    | 'stageDatabase'
+  >
+  /** Called at most once. The member has then stopped, and the caller closes the WAL. */
+  readonly onOutcome: (outcome: FetchOutcome) => void
+}
+
+const ignore = (): void => undefined
+const never = (): never => {
+  throw new InvariantViolation('a member without a backend only votes and appends')
+}
+
+/**
+ * A member while it fetches a new backend. It has its identity, WAL, term and vote, so it votes and
+ * acknowledges entries, and counts toward the quorum. It never applies entries or campaigns.
+ */
+export class WalOnlyMember<Network extends PeerNetwork> implements PeerEvents {
+  readonly network: Network
+  readonly #options: WalOnlyOptions<Network>
+  readonly #node: RawNode
+  readonly #loop: RaftLoop
+  readonly #fetch: BackendFetch
+  /** The member loads its backlog into memory when it resumes, so the same limit applies. */
+  readonly #backlogBytesMax: number
+  #isStopped = false
+
+  constructor(options: WalOnlyOptions<Network>) {
+    const { goal, membership, ports, settings, start } = options
+    const { clock, engines, log, scheduler } = ports
+    const { id, storage } = start
+    this.#options = options
+    const limit = Math.min(settings.logBytesMax ?? WAL_QUEUE_BYTES_MAX, WAL_QUEUE_BYTES_MAX)
+    this.#backlogBytesMax = storage.payloadBytes + threshold('repair/backlog-bytes', limit)
+    const node = createNode(options, { campaigns: false })
+    this.#node = node
+    const network = ports.createNetwork(this)
+    this.network = network
+    this.#loop = new RaftLoop({
+      clock,
+      id,
+      network,
+      node,
+      scheduler,
+      storage,
+      snapshotIndex: start.snapshot?.metadata.index ?? ZERO_INDEX,
+      leadership: { isLeader: false },
+      lateHeartbeats: { observe: ignore },
+      logWriter: {
+        write: (write, done) =>
+          start.wal.save(write, (failure) => {
+            if (failure === undefined) done()
+            else this.#end('failed', 'failed to save Raft hard state and entries', failure)
+          }),
+      },
+      backendKeepsUp: () => false,
+      onSoftState: ignore,
+      submitInput: never,
+      onReadIndex: never,
+      sendSnapshot: never,
+      installSnapshot: never,
+      canApply: never,
+      apply: never,
+      onApplied: never,
+    })
+    this.#fetch = new BackendFetch({
+      id,
+      goal,
+      clock,
+      log,
+      network,
+      electionTimeoutMs: settings.electionTimeoutMs,
+      leaderId: () => this.#leaderId,
+      stage: (index, body) => stageSnapshot(engines, index, body, ports),
+    })
+    for (const peer of membership.members())
+      if (peer.id !== id) network.addPeer(peer.id, peer.peerUrls)
+    ports.space?.measure()
+    this.#scheduleTick()
+  }
+
+  /** Ignores all further events. The caller stops the network and closes the WAL. */
+  stop(): void {
+    this.#isStopped = true
+    this.#loop.stop()
+  }
+
+  deliver(message: Message): void {
+    const { type } = message
+    if (this.#isStopped || !HANDLED.has(type)) return
+    // The leader resends dropped entries.
+    if (type === 'MsgApp' && !this.#hasCapacityFor(message)) return
+    const lost = lostEntries(this.#node, message)
+    if (lost !== undefined) {
+      this.#end('failed', 'the WAL has lost entries', lost)
+      return
+    }
+    this.#node.step(message)
+    this.#loop.follow()
+  }
+
+  /** Any snapshot will do: a requested one, or the leader's for a follower that lags. */
+  async receiveSnapshot(message: Message, body: AsyncIterable<Uint8Array>): Promise<void> {
+    const { from, snapshot, term } = message
+    if (this.#isStopped || snapshot === undefined) throw new Error('raft: stopped')
+    await this.#fetch.receive(from, snapshot.metadata.index, body)
+    if (!this.#isStopped) this.#finish({ kind: 'staged', snapshot, term, from })
+  }
+
+  /** Lets this member vote at once if the leader has exited; see `FastFailover`. */
+  connectionRefused(peer: MemberId): void {
+    const { goal } = this.#options
+    if (this.#isStopped || peer !== this.#leaderId || !this.#node.usesPreVote) return
+    if (!goal.peerIds.some((id) => this.network.isOfEtcd(id))) this.#node.forgetLeader()
+  }
+
+  removedFromCluster(): void {
+    this.#end('removed', 'the member has been permanently removed from the cluster', undefined)
+  }
+
+  isRemoved(id: MemberId): boolean {
+    return this.#options.membership.isRemoved(id)
+  }
+
+  isMember(id: MemberId): boolean {
+    return this.#options.membership.member(id) !== undefined
+  }
+
+  /** Only a leader acts on these reports. */
+  readonly unreachable = ignore
+  readonly snapshotSent = ignore
+
+  #hasCapacityFor({ entries }: Message): boolean {
+    const { ports, start } = this.#options
+    const { queuedBytes } = start.wal
+    if (entries.length === 0) return true
+    if (start.storage.payloadBytes + queuedBytes > this.#backlogBytesMax) return false
+    const freeBytes = ports.space?.snapshotBudgetBytes() ?? Number.POSITIVE_INFINITY
+    return queuedBytes + payloadsSize(entries) <= freeBytes
+  }
+
+  get #leaderId(): MemberId {
+    return this.#node.basicStatus().softState.lead
+  }
+
+  #scheduleTick(): void {
+    const { ports, settings } = this.#options
+    ports.scheduler.later(settings.tickMs, () => {
+      if (this.#isStopped) return
+      this.#scheduleTick()
+      this.#node.tick()
+      if (this.#fetch.isUnsupported) this.#finish({ kind: 'unsupported' })
+      else this.#fetch.tick()
+    })
+  }
+
+  #finish(outcome: FetchOutcome): void {
+    this.stop()
+    this.#options.onOutcome(outcome)
+  }
+
+  #end(reason: 'failed' | 'removed', message: string, cause: unknown): void {
+    if (this.#isStopped) return
+    this.stop()
+    this.#options.ports.onEnd(reason, message, cause)
+  }
+}
