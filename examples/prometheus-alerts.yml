@@ -38,6 +38,12 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: 'The disk of {{ $labels.instance }} is nearly full: free some space.' }
+      - alert: EtcdMemberRepaired
+        expr: >-
+          etcd_server_recent_repairs{job="etcd"} > 0
+          or etcd_server_repair_in_progress{job="etcd"} > 0
+        labels: { severity: warning }
+        annotations: { summary: '{{ $labels.instance }} had corrupt files: check its disk.' }
       - alert: EtcdManyElections
         expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job="etcd"}[15m])) > 3
         for: 5m

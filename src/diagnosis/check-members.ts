@@ -33,6 +33,11 @@ const isReachedByPeers = ({ member }: Observation, { observations }: Examination
 const reportsLeader = ({ metrics }: Observation): boolean =>
   metrics?.value('etcd_server_has_leader') === 1
 
+const isReceivingBackend = ({ member }: Observation, { observations }: Examination): boolean =>
+  observations
+    .flatMap(({ metrics }) => metrics?.samples('etcd_network_snapshot_send_inflights_total') ?? [])
+    .some(({ labels, value }) => labels.To === idToHex(member.ID) && value > 0)
+
 /** A member that its peers reach counts toward the quorum, even if it is unreachable from here. */
 const votes = (observation: Observation, examination: Examination): boolean =>
   historyMismatchMs(observation, examination) === undefined &&
@@ -56,6 +61,11 @@ function absenceOf(observation: Observation, examination: Examination): Finding 
     return removal === undefined
       ? { ...finding, remedy: 'start it with --initial-cluster-state existing' }
       : { ...finding, remedy: 'start it, or remove it', commands: removal }
+  }
+  if (isReceivingBackend(observation, examination)) {
+    const what = 'It is fetching a backend from another member, and serves no clients until then.'
+    const remedy = 'wait, and check again; its server log says why it needs one'
+    return { severity: 'danger', about, what, remedy }
   }
   if (observation.metrics !== undefined) {
     const state = reportsLeader(observation) ? 'is running' : 'is running without a leader'

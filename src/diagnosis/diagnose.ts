@@ -1,9 +1,11 @@
 /** The checks of `etcdctl doctor` and of the console's cluster page. */
+
 import { visibleText } from '../base/format/visible-text.js'
 import { checkCertificates } from './check-certificates.js'
 import { checkLatency } from './check-latency.js'
 import { checkMaintenance } from './check-maintenance.js'
 import { checkMembers } from './check-members.js'
+import { checkRepairs } from './check-repairs.js'
 import { checkSpace } from './check-space.js'
 import { checkSplitBrain } from './check-split-brain.js'
 import { checkTenants } from './check-tenants.js'
@@ -14,6 +16,7 @@ import { missingChecks } from './unchecked.js'
 const CHECKS = [
   checkSplitBrain,
   checkMembers,
+  checkRepairs,
   checkMaintenance,
   checkCertificates,
   checkSpace,
