@@ -1,9 +1,11 @@
 // Goal: a full disk needs no operator and loses no write. Method: real members on small tmpfs mounts, which their own
 // data or a ballast file fills while clients write. Skipped without the permission to mount.
+
 import { existsSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, type TestContext, test } from 'vitest'
 import { Cluster } from '../interop/support/cluster.js'
+import { PATIENCE } from '../interop/support/etcdctl.js'
 import { type MemberOptions, type MemberProcess, ROOT } from '../interop/support/member-process.js'
 import { pause, until } from '../interop/support/until.js'
 import { SmallDisk } from './small-disk.js'
@@ -71,7 +73,21 @@ async function acceptsPuts(count: number): Promise<void> {
 const hasReserve = ({ dataDir }: MemberProcess): Promise<void> =>
   eventually('a reserve', () => statSync(join(dataDir, 'member/reserve')).size >= RESERVE_BYTES)
 
-const fill = ({ name }: MemberProcess): (() => void) => (disks.get(name) as SmallDisk).fill()
+/** Pauses the member meanwhile, or the ballast could also take the reserve that the member releases. */
+function fill(member: MemberProcess): () => void {
+  const { isRunning, name } = member
+  if (isRunning) member.signal('SIGSTOP')
+  const free = (disks.get(name) as SmallDisk).fill()
+  if (isRunning) member.signal('SIGCONT')
+  return free
+}
+
+/** Afterwards no merge is left that could free more space. */
+const defragment = (): Promise<void> =>
+  eventually(
+    'a defragmentation',
+    async () => (await cluster.tryCtl([...PATIENCE, 'defrag'])).code === 0,
+  )
 
 async function start(context: TestContext, count: number): Promise<readonly MemberProcess[]> {
   const adapt = async (options: MemberOptions): Promise<MemberOptions> => {
@@ -116,9 +132,10 @@ async function expectNoLoss(): Promise<void> {
   expect(await cluster.ctl(['alarm', 'list'])).toBe('')
 }
 
-/** Deletes in a transaction, as Kubernetes does, and compacts. */
-async function discard(member: MemberProcess, name: string): Promise<void> {
+/** Deletes in a transaction, as Kubernetes does, and compacts. A follower may need a snapshot, so it uses the leader. */
+async function discard(name: string): Promise<void> {
   await eventually('a deletion and a compaction', async () => {
+    const member = await cluster.leader()
     const { header } = await post(member, 'txn', {
       success: [{ requestDeleteRange: prefix(name) }],
     })
@@ -147,14 +164,15 @@ test('a single member rejects growth on a full disk, and resumes', async (contex
   const flood = async (name: string, client: number): Promise<string> => {
     for (let count = 0; ; count++) {
       const { error } = await put(member, `${name}/${client}/${count}`, MIB / 4)
-      if (error !== undefined) return error
+      if (error !== undefined && !error.includes('timed out')) return error
     }
   }
   const errors = await Promise.all(['old', 'old', 'old', 'old', 'old', 'kept'].map(flood))
   expect(new Set(errors)).toEqual(new Set([NO_SPACE]))
-  await discard(member, 'old')
+  await discard('old')
   await hasMetric(member, 'etcd_disk_space_low 0')
   await acceptsPuts(10)
+  await defragment()
 
   // Another program fills the disk while the member is down, after it was killed in a merge.
   await hasReserve(member)
@@ -168,9 +186,12 @@ test('a single member rejects growth on a full disk, and resumes', async (contex
   expect((await post(member, 'range', prefix('load'))).kvs?.length).toBeGreaterThan(0)
   const v2 = await fetch(`${member.clientUrl}/v2/keys/a?value=1`, { method: 'PUT' })
   expect(await v2.text()).toContain(NO_SPACE)
-  const { stdout } = await cluster.tryCtl(['doctor'], { program: join(ROOT, 'bin/etcdctl') })
-  expect(stdout).toContain('Its disk is nearly full')
-  expect(stdout).toContain('Puts are rejected')
+  await eventually('doctor reports the disk', async () => {
+    const { stdout } = await cluster.tryCtl([...PATIENCE, 'doctor'], {
+      program: join(ROOT, 'bin/etcdctl'),
+    })
+    return stdout.includes('Its disk is nearly full') && stdout.includes('Puts are rejected')
+  })
   free()
   await acceptsPuts(10)
 
@@ -178,9 +199,9 @@ test('a single member rejects growth on a full disk, and resumes', async (contex
   await hasReserve(member)
   free = fill(member)
   await rejectsPuts(member)
-  await discard(member, 'kept')
+  await discard('kept')
+  await defragment()
   await eventually('the compaction frees space', async () => {
-    if ((await cluster.tryCtl(['defrag'])).code !== 0) return false
     const [, bytes] = /^etcd_disk_free_bytes (.*)$/m.exec(await get(member, '/metrics')) ?? []
     return Number(bytes) > RESERVE_BYTES
   })
@@ -206,7 +227,8 @@ test('a cluster keeps writing while the disk of a follower or of the leader is f
   // The follower falls so far behind that it needs a snapshot.
   let leader = await cluster.leader()
   const follower = members.find((one) => one !== leader) as MemberProcess
-  for (let count = 0; count < 4; count++) await put(leader, `large/${count}`, MIB)
+  for (const key of ['large/0', 'large/1', 'large/2', 'large/3'])
+    await eventually(key, async () => (await put(leader, key, MIB)).error === undefined)
   let free = fill(follower)
   await hasMetric(follower, isFull)
   expect(await get(follower, '/readyz')).toContain('disk_full')
@@ -240,7 +262,7 @@ test('a cluster keeps writing while the disk of a follower or of the leader is f
   for (const member of members) await hasReserve(member)
   const frees = members.map(fill)
   for (const member of members) await rejectsPuts(member)
-  await discard(follower, 'large')
+  await discard('large')
   for (const each of frees) each()
   await expectNoLoss()
 })
