@@ -181,7 +181,11 @@ function checkSize(examination: Examination): readonly Finding[] {
   const { observations } = examination
   const { length } = observations
   const isSettled = observations.every((one) => isVoter(one) && hasLeader(one))
-  const follower = observations.findLast(({ member, status }) => status?.leader !== member.ID)
+  const followers = observations.filter(({ member, status }) => status?.leader !== member.ID)
+  // Prefer a member that the user's endpoints do not depend on.
+  const given = examination.connection?.endpoints ?? []
+  const follower =
+    followers.findLast(({ endpoint }) => !given.includes(endpoint)) ?? followers.at(-1)
   if (length < 4 || length % 2 === 1 || !isSettled || follower === undefined) return []
   const what =
     `${length} voters tolerate no more failures than ${length - 1}, and each write needs a ` +

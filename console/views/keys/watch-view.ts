@@ -76,13 +76,16 @@ export function createWatchView({ page, signal }: ViewOptions): View {
 function leaderWarning({ page, signal }: ViewOptions): HTMLElement {
   const text = 'This member has no leader, so it receives no changes. '
   const more = link('Open the Cluster view', writeAddress('cluster'))
-  const warning = h('p', { class: 'state failure', role: 'alert', hidden: true }, text, more)
+  const warning = h('p', { class: 'state failure', role: 'alert' }, text, more)
+  const region = h('div')
   void repeat(LEADER_CHECK_MS, signal, async () => {
     // The watch itself reports a member that does not respond.
     const response = await page.calls.metrics(signal).catch(() => undefined)
-    warning.hidden = new MemberMetrics(response?.text ?? '').value('etcd_server_has_leader') !== 0
+    const hasLeader = new MemberMetrics(response?.text ?? '').value('etcd_server_has_leader')
+    if (hasLeader !== 0) warning.remove()
+    else if (!warning.isConnected) region.append(warning)
   })
-  return warning
+  return region
 }
 
 interface Watch {

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { runEtcdctl } from '../../../src/cmd/etcdctl/program.js'
 import { Etcd, TestCluster } from '../../../src/index.js'
 import { RecordedConsole } from './recorded-console.js'
@@ -26,10 +26,11 @@ describe('without a quorum', TEST, () => {
   beforeAll(async () => {
     cluster = await TestCluster.start({ size: 3 })
     alive = cluster.endpoints[0] ?? ''
-    await cluster.client().put('key', 'value')
+    // The survivor must know the names and client URLs of the others.
+    await vi.waitUntil(async () => (await ctl('get key', [alive])).endsWith('exit 0'), POLL)
     await Promise.all([cluster.stopMember(1), cluster.stopMember(2)])
   }, TEST.timeout)
-  afterAll(() => cluster.stop())
+  afterAll(() => cluster.stop(), TEST.timeout)
 
   test('top --cluster shows every member by name', async () => {
     await expect
@@ -58,7 +59,7 @@ test('with authentication, a learner and a stopped member hide nothing', TEST, a
   onTestFinished(async () => {
     await Promise.all(members.map((member) => member.stop()))
     rmSync(directory, { recursive: true })
-  })
+  }, TEST.timeout)
   const peerUrl = (name: string): string => `unix://${join(directory, `${name}.sock`)}`
   const start = async (name: string, names: readonly string[]): Promise<Etcd> => {
     const member = await Etcd.start({

@@ -109,6 +109,13 @@ test('a member that has caught up by the second sample does not lag', () => {
   expect(examine([look(1), look(2), look(3, early)])).toEqual([])
 })
 
+test('the voter that is suggested for removal is not the given endpoint', () => {
+  const observations = [1, 2, 3, 4].map((number) => look(number))
+  const connection = { endpoints: ['http://m4'], flags: [] }
+  const rest = { alarms: [], prefixes: [], unseen: [], nowMs: NOW_MS }
+  expect(findingsOf({ ...rest, observations, connection })[0]?.remedy).toMatch(/for example m3$/)
+})
+
 test('a slow response is not used to measure clock skew', () => {
   expect(clockAheadOf(60_100, { sentMs: 0, receivedMs: 200 })).toBe(60_000)
   expect(clockAheadOf(4000, { sentMs: 0, receivedMs: 4000 })).toBeUndefined()
