@@ -161,7 +161,7 @@ describeWith(['daemon', 'helm', 'dnsmasq', 'unshare', 'ip'], "the Helm chart's s
     await healthy(0)
   })
 
-  test('keep a removed member out for a limited time', async () => {
+  test('keep a removed member out for a limited time, and announce its return to the hook', async () => {
     await kill(pods.get(2))
     const { output } = startPod(2, { SCALING_TO: '1', REJOIN_DELAY_SECONDS: '3600' })
     await untilReady('the start script has decided', () => output() !== '')
@@ -169,8 +169,15 @@ describeWith(['daemon', 'helm', 'dnsmasq', 'unshare', 'ip'], "the Helm chart's s
     expect(await hook(1)).toBe('0: The cluster has been reduced to 1 members.')
     expect(await memberNames()).toEqual(['db-0'])
 
+    const due = { SCALING_TO: '1', REJOIN_DELAY_SECONDS: '0' }
     await kill(pods.get(2))
-    startPod(2, { SCALING_TO: '1', REJOIN_DELAY_SECONDS: '0' })
+    startPod(2, { ...due, REJOIN_NOTICE_SECONDS: '3600' })
+    await expect
+      .poll(() => hook(1, IMPATIENT), { timeout: 60_000 })
+      .toMatch(/^1: A surplus member could not be removed/)
+
+    await kill(pods.get(2))
+    startPod(2, { ...due, REJOIN_NOTICE_SECONDS: '0' })
     await healthy(2)
     expect(await memberNames()).toEqual(['db-0', 'db-2'])
   })

@@ -11,8 +11,12 @@ fi
 if [ "$ordinal" -ge "${SCALING_TO:-$REPLICAS}" ] &&
   members=$(ETCDCTL_ENDPOINTS=$FIRST_MEMBER_URL etcdctl member list 2>/dev/null) &&
   [ "${members#*"//$POD."}" = "$members" ]; then
-  echo "$POD was removed by a scale-down to $SCALING_TO members. Unless its pod is deleted, it rejoins in $REJOIN_DELAY_SECONDS seconds."
+  echo "$POD was removed by a scale-down to $SCALING_TO members. Unless its pod is deleted, it rejoins in $((REJOIN_DELAY_SECONDS + REJOIN_NOTICE_SECONDS)) seconds."
   sleep "$REJOIN_DELAY_SECONDS" &
+  wait
+  # The open port tells the hook of a repeated scale-down to wait for this member, and to remove it again.
+  node --eval "net.createServer((socket) => socket.destroy()).listen(2379, '0.0.0.0')
+    setTimeout(process.exit, $REJOIN_NOTICE_SECONDS * 1000)" &
   wait
 fi
 exec /opt/etcd-server/entrypoint "$@"

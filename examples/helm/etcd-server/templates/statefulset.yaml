@@ -131,7 +131,8 @@ spec:
             {{- include "etcd.namespaceEnv" . | nindent 12 }}
             {{- if .Values.removeMembersOnScaleDown }}
             - { name: FIRST_MEMBER_URL, value: "{{ $scheme }}://{{ $name }}-0.{{ $domain }}:2379" }
-            - { name: REJOIN_DELAY_SECONDS, value: "180" }
+            - { name: REJOIN_DELAY_SECONDS, value: "150" }
+            - { name: REJOIN_NOTICE_SECONDS, value: "30" }
             {{- else }}
             # These members bootstrap the cluster if there is none. A member without data joins it. Once the cluster runs,
             # add --initial-cluster-state=existing: then no loss of volumes can lead to a second bootstrap.
