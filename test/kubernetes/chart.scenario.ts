@@ -47,24 +47,6 @@ function remoteEtcdctl(pod: string, args: readonly string[]): Promise<string> {
 }
 const CLIENT_TLS = ['--cacert=/tls/ca.crt', '--cert=/tls/tls.crt', '--key=/tls/tls.key']
 
-/** Waits until the backups of the first member contain the writes that have been acknowledged so far, and returns those. */
-async function backedUp(release: Release, writer: Writer): Promise<readonly number[]> {
-  const metric = async (name: string): Promise<number> => {
-    const program = "fetch('http://127.0.0.1:2381/metrics').then((r) => r.text()).then(console.log)"
-    const text = await release.exec(['node', '--eval', program])
-    return Number(new RegExp(`^etcd_server_backup_${name} (.*)`, 'm').exec(text)?.[1])
-  }
-  await expect.poll(() => metric('last_success_timestamp_seconds')).toBeGreaterThan(0)
-  const acknowledged = await writer.acknowledged()
-  // After this linearizable read, the member has applied them all.
-  await writer.checkStored(release.etcdctl, acknowledged)
-  const appliedMs = Date.now()
-  await expect
-    .poll(async () => (Date.now() - appliedMs) / 1000 - (await metric('log_lag_seconds')))
-    .toBeGreaterThan(0)
-  return acknowledged
-}
-
 describe('a release with TLS, authentication and backups', () => {
   const release = new Release('secure')
   const restored = new Release('secure', 'restored')
@@ -165,7 +147,7 @@ describe('a release with TLS, authentication and backups', () => {
   })
 
   test('is restored from its backup volume into a new release', async () => {
-    const acknowledged = await backedUp(release, writer)
+    const acknowledged = await release.backedUp(writer)
     await writer.stop()
     await release.uninstall()
     const restore = { existingClaim: 'backup-etcd-0', path: 'etcd-0' }
@@ -304,7 +286,7 @@ describe('the plain manifest of 0.8.1', () => {
   })
 
   test('is restored from S3 into a new release', async () => {
-    const acknowledged = await backedUp(release, writer)
+    const acknowledged = await release.backedUp(writer)
     await writer.stop()
     await release.uninstall()
     const restored = new Release('plain', 'restored')

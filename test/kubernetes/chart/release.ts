@@ -4,6 +4,7 @@ import { expect } from 'vitest'
 import type { OpensslAuthority } from '../../interop/support/openssl-authority.js'
 import { ADMIN_KUBECONFIG, apply, kubectl, onNode } from '../support/cluster.js'
 import { VERSION } from '../support/images.js'
+import type { Writer } from '../support/writer.js'
 
 /** The chart's directory, relative to the root of this checkout. */
 export const CHART = 'examples/helm/etcd-server'
@@ -44,8 +45,11 @@ export function certificate(
 export class Release {
   readonly namespace: string
   readonly name: string
+  readonly #program: string
 
-  constructor(namespace: string, name = 'etcd') {
+  /** `program` is the name of Helm on the PATH. */
+  constructor(namespace: string, name = 'etcd', program = 'helm') {
+    this.#program = program
     this.namespace = namespace
     this.name = name
   }
@@ -63,8 +67,42 @@ export class Release {
 
   /** Runs a Helm command that takes the name of the release first. */
   helm(command: string, args: readonly string[] = [], input = ''): Promise<string> {
+    return onNode(1, this.#commandLine(command, args), { input })
+  }
+
+  #commandLine(command: string, args: readonly string[]): readonly string[] {
     const target = ['--kubeconfig', ADMIN_KUBECONFIG, '--namespace', this.namespace]
-    return onNode(1, ['helm', command, this.name, ...args, ...target], { input })
+    return [this.#program, command, this.name, ...args, ...target]
+  }
+
+  /** Runs a Helm command, and sends it a signal as soon as a hook's pod has reached this phase. */
+  async interrupt(
+    command: string,
+    args: readonly string[],
+    { signal, phase }: Readonly<{ signal: 'INT' | 'KILL'; phase: 'Pending' | 'Running' }>,
+  ): Promise<void> {
+    const pidFile = `/run/helm-${this.namespace}.pid`
+    const selector = `--selector=app=${this.name}-hook`
+    await this.kubectl(['delete', 'jobs,pods', selector])
+    const launch = ['sh', '-c', 'echo $$ >"$0" && exec "$@"', pidFile]
+    const outcome = onNode(1, [...launch, ...this.#commandLine(command, args)]).then(
+      () => 'finished',
+      () => 'interrupted',
+    )
+    const phases = ['get', 'pods', selector, '--output=jsonpath={..status.phase}']
+    await expect
+      .poll(() => this.kubectl(phases), { interval: 100 })
+      .toMatch(new RegExp(`${phase}|Running`))
+    await onNode(1, ['sh', '-c', `kill -${signal} "$(cat "$0")"`, pidFile])
+    expect(await outcome).toBe('interrupted')
+  }
+
+  /** The number of the newest revision that was deployed. */
+  async revision(): Promise<string> {
+    const history: { revision: number; status: string }[] = JSON.parse(
+      await this.helm('history', ['--output=json']),
+    )
+    return String(history.findLast(({ status }) => status === 'deployed')?.revision)
   }
 
   install(values: object, flags: readonly string[] = []): Promise<string> {
@@ -128,6 +166,25 @@ export class Release {
     const logs = await Promise.all(pods.map((pod) => this.kubectl(['logs', pod])))
     const lines = logs.flatMap((log) => log.split('\n'))
     return lines.filter((line) => !line.startsWith('{"level":"info"') && !OVERLOAD.test(line))
+  }
+
+  /** Waits until the backups of the first member contain the writes that have been acknowledged so far, and returns those. */
+  async backedUp(writer: Writer): Promise<readonly number[]> {
+    const metric = async (name: string): Promise<number> => {
+      const program =
+        "fetch('http://127.0.0.1:2381/metrics').then((r) => r.text()).then(console.log)"
+      const text = await this.exec(['node', '--eval', program])
+      return Number(new RegExp(`^etcd_server_backup_${name} (.*)`, 'm').exec(text)?.[1])
+    }
+    await expect.poll(() => metric('last_success_timestamp_seconds')).toBeGreaterThan(0)
+    const acknowledged = await writer.acknowledged()
+    // After this linearizable read, the member has applied them all.
+    await writer.checkStored(this.etcdctl, acknowledged)
+    const appliedMs = Date.now()
+    await expect
+      .poll(async () => (Date.now() - appliedMs) / 1000 - (await metric('log_lag_seconds')))
+      .toBeGreaterThan(0)
+    return acknowledged
   }
 
   /** Deletes a pod together with its data, and waits for the member that replaces it. */

@@ -23,6 +23,9 @@ export const VERSION: string = JSON.parse(readFileSync(join(ROOT, 'package.json'
 /** The commit of release 0.8.1. */
 export const REVISION_0_8_1 = '3ce7e897'
 
+/** The commit of release 0.10.3. */
+export const REVISION_0_10_3 = '98a91e91'
+
 /** A built image. */
 export interface Image {
   /** The name by which pods refer to the image. */
