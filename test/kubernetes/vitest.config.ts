@@ -8,14 +8,14 @@ const MINUTE_MS = 60_000
 export default defineConfig({
   root: resolve(import.meta.dirname, '..', '..'),
   test: {
-    // The steps of a scenario build on each other.
-    bail: 1,
     reporters: ['verbose'],
     projects: ['kubeadm', 'chart'].map((name, groupOrder) => ({
       test: {
         name,
         include: [`test/kubernetes/${name}*.scenario.ts`, `test/kubernetes/${name}/*.scenario.ts`],
         sequence: { groupOrder },
+        // The steps of a scenario build on each other.
+        bail: 1,
         fileParallelism: false,
         testTimeout: 20 * MINUTE_MS,
         hookTimeout: 30 * MINUTE_MS,

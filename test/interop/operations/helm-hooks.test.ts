@@ -84,14 +84,23 @@ describeWith(['daemon', 'helm', 'dnsmasq', 'unshare', 'ip'], "the Helm chart's s
 
   async function startHook(replicas: number, variables: Variables): Promise<Running> {
     const job = (await render({ ...VALUES, replicas })).get('Job/db-scale-down')
-    return start(containerOf(job), { REPLICAS: '3', SETTLE_SECONDS: '0', ...variables })
+    return start(containerOf(job), {
+      NAMESPACE: 'apps',
+      REPLICAS: '3',
+      SETTLE_SECONDS: '0',
+      ...variables,
+    })
   }
 
-  /** The exit code of the hook, and the last line of its output. */
+  /** The exit code of the hook, and the last line of its output before the advice about rollbacks. */
   async function hook(replicas: number, variables: Variables = {}): Promise<string> {
     const { child, output } = await startHook(replicas, variables)
     const { code } = await endingOf(child)
-    return `${code}: ${output().trim().split('\n').at(-1)}`
+    const lines = output()
+      .replace(/^If this was a rollback.*/m, '')
+      .trim()
+      .split('\n')
+    return `${code}: ${lines.at(-1)}`
   }
   const PASSES = '0: No member has to be removed.'
   const IMPATIENT = { TIMEOUT_SECONDS: '0' }

@@ -37,6 +37,12 @@ describe.each([
     await writer.check(release.etcdctl)
   }
   const hookLog = () => release.kubectl(['logs', 'job/etcd-scale-down'])
+  /** Also runs the command that the hook advises. */
+  async function expectRejectedRollback(revision: string, reason: string): Promise<void> {
+    await expect(release.helm('rollback', [revision])).rejects.toThrow(reason)
+    const [, advice = ''] = /Helm command: kubectl (.*)/.exec(await hookLog()) ?? []
+    expect(await release.kubectl(advice.split(' '))).toContain('deleted')
+  }
   const useStrategy = (type: string) => {
     const patch = JSON.stringify({ spec: { updateStrategy: { type, rollingUpdate: null } } })
     return release.kubectl(['patch', 'statefulset/etcd', `--patch=${patch}`])
@@ -114,7 +120,7 @@ describe.each([
     const before = await release.pods()
     const change = '--set=autoCompaction.retention=2h'
     await expect(release.helm('upgrade', [...REUSE, change])).rejects.toThrow('etcd-1 is not ready')
-    await expect(release.helm('rollback', [revision])).rejects.toThrow('etcd-1 is not ready')
+    await expectRejectedRollback(revision, 'etcd-1 is not ready')
 
     await useStrategy('OnDelete')
     await release.helm('upgrade', [...REUSE, change, '--no-hooks'])
@@ -133,7 +139,7 @@ describe.each([
     await release.upgrade({ auth: { secretName: 'root' } })
     await release.settled(3)
     const before = await release.pods()
-    await expect(release.helm('rollback', [revision])).rejects.toThrow('has no auth.secretName')
+    await expectRejectedRollback(revision, 'has no auth.secretName')
     expect(await release.pods()).toEqual(before)
     await release.etcdctl(['auth', 'disable'])
     await release.helm('rollback', [revision, ...WAIT])

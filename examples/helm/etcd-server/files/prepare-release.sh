@@ -7,6 +7,8 @@ current=${REPLICAS:-$SCALING_TO}
 
 fail() {
   echo "$1"
+  # Helm would reject upgrades, and Helm 3 would compute the next rollback from a revision that was never applied.
+  echo "If this was a rollback, run this before any other Helm command: kubectl delete secret --namespace $NAMESPACE -l owner=helm,name=$RELEASE,status=pending-rollback"
   [ ! -e /dev/termination-log ] || echo "$1" >/dev/termination-log
   exit 1
 }

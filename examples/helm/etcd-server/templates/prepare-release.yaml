@@ -18,6 +18,7 @@ before NAME-members is updated, so that ConfigMap still describes the current re
 {{- end }}
 {{- $env := list
   (dict "name" "NAME" "value" $name)
+  (dict "name" "RELEASE" "value" .Release.Name)
   (dict "name" "SERVICE" "value" $domain)
   (dict "name" "REPLICAS" "valueFrom" (dict "configMapKeyRef" (merge (dict "key" "REPLICAS") $current)))
   $hasJoinUser
