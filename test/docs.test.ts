@@ -1,5 +1,5 @@
-// Goal: the documents do not promise what is not there. Method: links, flags, commands, metrics and files that they
-// name are looked up in the repository.
+// Goal: the documentation mentions nothing that does not exist. Method: look up its links, flags,
+// commands, metrics and files in the repository.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { describe, expect, test } from 'vitest'
@@ -130,7 +130,7 @@ const anchorOf = (heading: string): string =>
 const anchorsOf = (text: string): string[] =>
   [...text.matchAll(/^#+ (.+)$/gm)].map((match) => anchorOf(match[1] ?? ''))
 
-test('there are documents', () => {
+test('the main documents exist', () => {
   expect(documents.map(({ name }) => name)).toEqual(
     expect.arrayContaining([
       ...['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'CHANGELOG.md'],
@@ -145,7 +145,7 @@ test('there are documents', () => {
 })
 
 describe.each(documents.map(({ name, text }) => [name, text] as const))('%s', (name, text) => {
-  test('links to what is there', () => {
+  test('has no broken links', () => {
     const broken: string[] = []
     for (const match of text.matchAll(/\]\(([^)\s]+)\)/g)) {
       const target = match[1] ?? ''
@@ -202,7 +202,7 @@ describe.each(documents.map(({ name, text }) => [name, text] as const))('%s', (n
     expect(files.filter((file) => !existsSync(join(root, file)))).toEqual([])
   })
 
-  test('leaves nothing open', () => {
+  test('has no TODO or placeholder text', () => {
     expect(text).not.toMatch(/\bTODO\b|\bTBD\b|\bFIXME\b|lorem ipsum/i)
   })
 })
@@ -222,7 +222,7 @@ test('the example files name flags and variables that exist', () => {
   expect(strangers).toEqual([])
 })
 
-test('every folder of src is in the table of layers', () => {
+test('every directory of src is in the table of layers', () => {
   const architecture = documents.find(({ name }) => name === 'ARCHITECTURE.md')?.text ?? ''
   const folders = readdirSync(join(root, 'src'), { withFileTypes: true })
     .filter((entry) => entry.isDirectory() && readdirSync(join(root, 'src', entry.name)).length > 0)
@@ -231,7 +231,7 @@ test('every folder of src is in the table of layers', () => {
   expect(folders.filter((folder) => !table.includes(`\`${folder}/\``))).toEqual([])
 })
 
-test('every runtime dependency is argued for', () => {
+test('every runtime dependency is justified in ARCHITECTURE.md', () => {
   const architecture = documents.find(({ name }) => name === 'ARCHITECTURE.md')?.text ?? ''
   const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
     readonly dependencies: Readonly<Record<string, string>>
