@@ -121,7 +121,10 @@ function byName(member: Member, tokens: TokenProvider): Access {
 
 const TURNS_MAX = 200_000
 
-/** Lets members in memory work until this is so: what they wait for comes within some turns of the event loop. */
+/**
+ * Runs the in-memory members until the condition holds, which takes only a few event-loop
+ * iterations.
+ */
 export async function worksUntil(what: string, isSo: () => boolean): Promise<void> {
   for (let turn = 0; !isSo(); turn++) {
     if (turn === TURNS_MAX) throw new Error(`not within ${TURNS_MAX} turns: ${what}`)
