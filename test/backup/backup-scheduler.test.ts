@@ -1,5 +1,6 @@
-// Goal: a member saves its store by itself, keeps the newest files, and says when it cannot. Method: a member with a short
-// interval, whose files are read as etcdutl reads them; and the class alone with a clock of its own.
+// Goal: a member backs itself up automatically, keeps the newest backups, and reports failures.
+// Method: a member with a short interval, whose files are read as etcdutl reads them; and the
+// scheduler alone with a fake clock.
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -75,7 +76,7 @@ function setup(name: string, { reservedBytes = 0, retention = 2 } = {}) {
   return { directory, world, log, metrics, backups, lookAt }
 }
 
-test('a running member leaves files that restore takes', async () => {
+test('a running member writes backups that restore accepts', async () => {
   const backupDir = join(folder, 'member')
   const etcd = await Etcd.start({
     name: 'm',
@@ -97,7 +98,7 @@ test('a running member leaves files that restore takes', async () => {
   }
 })
 
-test('a backup is made when the newest one is old enough, and the newest are kept', async () => {
+test('a backup is made when the newest is old enough, and only the newest ones are kept', async () => {
   const { directory, lookAt } = setup('schedule')
   mkdirSync(directory)
   const others = [
@@ -115,13 +116,13 @@ test('a backup is made when the newest one is old enough, and the newest are kep
   expect(await lookAt(5)).toEqual([second, 'etcd-ab1-20260301T050000.000Z.db', ...foreign])
 })
 
-test('a backup has the time of its last write, not that of the look', async () => {
+test('a backup is named after the time of its last write, not of the check', async () => {
   const { world, lookAt } = setup('time')
   world.flushMs = 2000
   expect(await lookAt(0)).toEqual(['etcd-ab1-20260301T000002.000Z.db'])
 })
 
-test('a clock that was ahead costs neither the new backups nor a backup at each look', async () => {
+test('a clock that was ahead neither deletes new backups nor triggers one at every check', async () => {
   const { lookAt } = setup('clock')
   await lookAt(48)
   await lookAt(49)
@@ -131,7 +132,7 @@ test('a clock that was ahead costs neither the new backups nor a backup at each 
   expect(await lookAt(2)).toEqual([second, 'etcd-ab1-20260301T020000.000Z.db'])
 })
 
-test('a folder that could not be cleaned is used once it can be', async () => {
+test('a directory that could not be cleaned is used once cleanup succeeds', async () => {
   const { directory, lookAt } = setup('mended')
   const unfinished = join(directory, 'etcd-ab1-20260301T000000.000Z.db.part')
   mkdirSync(unfinished, { recursive: true })
@@ -140,7 +141,7 @@ test('a folder that could not be cleaned is used once it can be', async () => {
   expect(await lookAt(1)).toEqual(['etcd-ab1-20260301T010000.000Z.db'])
 })
 
-test('one that fails leaves no file, is reported, and is tried again after a while', async () => {
+test('a failed backup leaves no file, is reported, and is retried after a delay', async () => {
   const { world, log, metrics, lookAt } = setup('failure')
   world.fails = true
   expect(await lookAt(0)).toEqual([])
@@ -154,7 +155,7 @@ test('one that fails leaves no file, is reported, and is tried again after a whi
   expect(Number(newest)).toBe(START_MS / 1000 + 360)
 })
 
-test('a backup leaves the disk of the member enough room', async () => {
+test("a backup fails rather than fill the member's disk", async () => {
   const { log, lookAt } = setup('room', { reservedBytes: Number.MAX_SAFE_INTEGER })
   expect(await lookAt(0)).toEqual([])
   const { message, fields } = log.lines.at(-1) ?? {}

@@ -1,10 +1,11 @@
-// Goal: a clock that was set is noticed, in a run and between two, and one that only went on is not. Method: clocks in the hand.
+// Goal: a step of the wall clock is detected, within a run and between runs, but normal progress is
+// not. Method: fake clocks.
 import { expect, test } from 'vitest'
 import { type ClockMark, StepTrackingClock } from '../../src/backup/clock-steps.js'
 
 const HOUR_MS = 3_600_000
 
-test('a clock knows by how much it was set', () => {
+test('the clock reports the size of wall-clock steps', () => {
   const at = { wall: 5_000_000, steady: 7, up: 100, boot: 'first' }
   const pass = (ms: number): void => {
     at.wall += ms

@@ -1,5 +1,5 @@
-// Goal: what a member saved by itself gives its state back at any revision or time. Method: random writes to a real member,
-// and restores that are compared with its own history; then files that are damaged or gone.
+// Goal: automatic backups restore a member's state at any revision or time. Method: random writes
+// to a real member, with restores compared against its history; then corrupt and missing files.
 import { createHash } from 'node:crypto'
 import {
   copyFileSync,
@@ -128,7 +128,7 @@ test('a restore at a revision has exactly the history up to it', async () => {
   )
 })
 
-test('a restore at a time has keys of both APIs, users and leases as they were', async () => {
+test('a restore to a time has the v2 and v3 keys, users and leases of that time', async () => {
   const { code, err, target } = await restore(backupDir, 'time', '--to-time', middle.time)
   expect([code, err]).toEqual([0, ''])
   const etcd = await Etcd.start({
@@ -149,7 +149,7 @@ test('a restore at a time has keys of both APIs, users and leases as they were',
   }
 })
 
-test('a time that the clock had twice is refused', async () => {
+test('a restore to a time that is ambiguous after a clock step is rejected', async () => {
   const copy = join(folder, 'twice')
   cpSync(backupDir, copy, { recursive: true })
   const wanted = Date.parse(middle.time)
@@ -170,7 +170,7 @@ test('a time that the clock had twice is refused', async () => {
   )
 })
 
-test('log that is gone or damaged is named, and how far the rest goes', async () => {
+test('a missing or corrupt WAL archive file is reported with the last restorable revision', async () => {
   const copy = join(folder, 'copy')
   mkdirSync(copy)
   const { stores, positions: places, logs } = filesIn(backupDir)

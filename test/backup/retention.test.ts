@@ -1,4 +1,5 @@
-// Goal: what a kept backup needs is never removed, and nothing else stays. Method: lists of names alone.
+// Goal: retention keeps exactly the files that the retained backups need. Method: lists of file
+// names.
 import { expect, test } from 'vitest'
 import {
   groupBackupFiles,
@@ -28,7 +29,7 @@ const place = (hour: number, chain: string, index: number) =>
 const log = (chain: string, first: number, last: number) =>
   logName({ member, chain, first, last, setMs: 0 })
 
-test('names say what they are of', () => {
+test('backup file names round-trip their kind, time and position', () => {
   expect(store(0)).toBe('etcd-ab1-20260301T120000.250Z.db')
   expect(parseBackupName(store(0))).toMatchObject({ kind: 'store', member, timeMs: START_MS })
   expect(place(0, old, 9)).toBe('etcd-ab1-20260301T120000.250Z-0000000a-9-6.snap')
@@ -53,7 +54,7 @@ test('names say what they are of', () => {
   }
 })
 
-test('log goes with the oldest store that needs it', () => {
+test('WAL archive files expire with the oldest full backup that needs them', () => {
   const kept = [
     ...[store(1), place(1, old, 20), log(old, 18, 22), log(old, 23, 30)],
     ...[store(2), place(2, current, 50), log(current, 51, 60)],
@@ -72,20 +73,20 @@ test('log goes with the oldest store that needs it', () => {
   expect([...found].sort()).toEqual([...gone].sort())
 })
 
-test('a chain that was just begun keeps its log until it has a store', () => {
+test('a new chain keeps its WAL archive until it has a full backup', () => {
   const names = [store(0), place(0, old, 10), log(current, 40, 50)]
   expect(
     expiredFiles(groupBackupFiles(names), { member, retention: 1, chain: current, nowMs }),
   ).toEqual([])
 })
 
-test('the newest log of a chain stays, though all stores have its entries', () => {
+test('the newest WAL archive file of a chain is kept, even if all full backups cover it', () => {
   const names = [store(0), place(0, old, 10), log(old, 3, 5), log(old, 6, 10)]
   const found = expiredFiles(groupBackupFiles(names), { member, retention: 1, chain: old, nowMs })
   expect(found).toEqual([log(old, 3, 5)])
 })
 
-test('log in front of a new chain stays while a store needs both', () => {
+test('the WAL archive before a new chain is kept while a full backup needs both', () => {
   const start = startName({ member, chain: current, parent: old, last: 12, hasGap: false })
   const names = [store(0), place(0, old, 10), log(old, 11, 12), start, log(current, 13, 20)]
   expect(
@@ -103,7 +104,7 @@ test('log in front of a new chain stays while a store needs both', () => {
   )
 })
 
-test('log behind a copied directory stays while the store that it begins from is among the newest', () => {
+test('the WAL archive of a copied data directory is kept while its base backup is retained', () => {
   const other = 'ab1.00000002'
   const start = startName({ member: other, chain: current, parent: old, last: 12, hasGap: false })
   const name = (first: number, last: number) =>

@@ -1,5 +1,6 @@
-// Goal: backups go to S3 and come back, in bounded memory, and a damaged upload does not count. Method: a small S3 server on
-// loopback, with credentials that the test sets, so that nothing else is asked for any.
+// Goal: backups round-trip through S3 in bounded memory, and a corrupt upload is not accepted.
+// Method: a small S3 server on loopback, with credentials set by the test, so that no other
+// credential provider is queried.
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import {
@@ -60,7 +61,7 @@ function megabytes(count: number) {
   }
 }
 
-test('files of one and of several parts come back whole, and are removed', async () => {
+test('single-part and multipart files round-trip, and can be removed', async () => {
   const target = await openTarget(location, 'ab1')
   expect(target.displayName).toBe('s3://saved/some/place/')
   expect(await target.list()).toEqual([])
@@ -81,7 +82,7 @@ test('files of one and of several parts come back whole, and are removed', async
   target.close()
 })
 
-test('an upload that fails leaves nothing', async () => {
+test('a failed upload leaves no object', async () => {
   const target = await openTarget(location, 'ab1')
   const parts = megabytes(12)
   let left = 10
@@ -97,7 +98,7 @@ test('an upload that fails leaves nothing', async () => {
   target.close()
 })
 
-test('a server that does not answer holds up no stop', async () => {
+test('an unresponsive server does not block shutdown', async () => {
   const silent = createServer().listen(0, '127.0.0.1')
   await once(silent, 'listening')
   const { port } = silent.address() as AddressInfo
@@ -118,7 +119,7 @@ test('a server that does not answer holds up no stop', async () => {
   silent.close()
 })
 
-test('a member saves itself there, and is restored from there', async () => {
+test('a member backs up to S3, and is restored from it', async () => {
   const anyPort = {
     listenClientUrls: ['http://127.0.0.1:0'],
     listenPeerUrls: ['http://127.0.0.1:0'],
@@ -181,11 +182,11 @@ test.each([
   ['s3://bucket/x?regoin=a', 'unknown parameter "regoin"'],
   ['s3://bucket?endpoint=minio:9000', 'its endpoint must be a URL such as https://host:port'],
   ['s3://bucket?path-style=1', 'its path-style must be true or false'],
-])('%s is refused: %s', (text, reason) => {
+])('%s is rejected: %s', (text, reason) => {
   expect(() => parseS3Location(text, undefined)).toThrow(reason)
 })
 
-test('a bucket is in the path where the endpoint is not that of AWS', () => {
+test('path-style addressing is used for endpoints other than AWS', () => {
   const parsed = { bucket: 'b', prefix: 'x/', endpoint: undefined, region: undefined }
   expect(parseS3Location('s3://b/x/', undefined)).toEqual({ ...parsed, isPathStyle: false })
   const elsewhere = 'http://127.0.0.1:9000'
@@ -214,7 +215,7 @@ async function mockServer(answer: (request: IncomingMessage, response: ServerRes
   return { asked, endpoint: `http://127.0.0.1:${port}`, close }
 }
 
-test('all parts of an upload but the last have one size', async () => {
+test('all parts of an upload but the last have the same size', async () => {
   const mock = await mockServer((request, response) => {
     const isBegin = request.method === 'POST' && request.url?.includes('uploads') === true
     const text = isBegin
@@ -238,7 +239,7 @@ test('all parts of an upload but the last have one size', async () => {
   mock.close()
 })
 
-test('an endpoint may have a path, and stand in the configuration file of AWS', async () => {
+test('an endpoint may have a path, and may come from the AWS configuration file', async () => {
   const mock = await mockServer((_request, response) => {
     response.end('<ListBucketResult><Contents><Key>x/etcd-a</Key></Contents></ListBucketResult>')
   })
@@ -256,7 +257,7 @@ test('an endpoint may have a path, and stand in the configuration file of AWS', 
   mock.close()
 })
 
-test('a download that breaks off goes on where it was, and says what to do when it cannot', async () => {
+test('an interrupted download resumes, or fails with advice', async () => {
   const content = Buffer.alloc(1000, 'x')
   let isBroken = false
   const mock = await mockServer((request, response) => {
@@ -280,7 +281,7 @@ test('a download that breaks off goes on where it was, and says what to do when 
   mock.close()
 })
 
-test('the package is found where npm puts global ones', () => {
+test("the SDK is found among npm's global packages", () => {
   const outside = mkdtempSync(join(tmpdir(), 'global-'))
   const place = join(outside, 'node_modules/@aws-sdk/client-s3')
   expect(() => loadS3Sdk([outside])).toThrow('npm install --global @aws-sdk/client-s3')

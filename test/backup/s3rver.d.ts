@@ -1,4 +1,4 @@
-/** What the tests use of the package, which has no types of its own. */
+/** Types for the parts of s3rver that the tests use. */
 declare module 's3rver' {
   class S3rver {
     constructor(options: {

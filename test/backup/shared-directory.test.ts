@@ -1,6 +1,6 @@
-// Goal: clusters that were started with the same flags keep their backups apart in one folder, and a restore never mixes them.
-// Method: two real members with equal ids save into one folder; then the files of one under another name, as a second member of
-// its cluster writes them.
+// Goal: clusters with identical flags keep their backups apart in a shared directory, and a restore
+// never mixes them. Method: two real members with equal ids write to one directory; then one
+// member's files are copied under the name of a second member.
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
@@ -62,13 +62,13 @@ beforeAll(async () => {
   await run('second')
 }, 60_000)
 
-test('equal members of two clusters remove nothing of each other', () => {
+test("members of two clusters with equal ids do not delete each other's backups", () => {
   const members = stores().map(({ member }) => member)
   expect(new Set(members)).toEqual(new Set([originOf('first'), originOf('second')]))
   expect(new Set(members.map((member) => member.split('.')[0])).size).toBe(1)
 })
 
-test('a restore wants to know which of them, and says what to type', async () => {
+test('a restore from a directory with two clusters fails, and lists the paths to choose from', async () => {
   const refused = await restore(saved, 'any')
   const paths = ['second', 'first'].map((name) => join(saved, `etcd-${originOf(name)}`))
   expect(refused).toContain(`${saved} has backups that may be from different clusters`)
@@ -77,7 +77,7 @@ test('a restore wants to know which of them, and says what to type', async () =>
   expect(await restore(paths[1] ?? '', 'of-first')).toContain('first')
 })
 
-test('members of one cluster may share the folder', async () => {
+test('members of one cluster may share a backup directory', async () => {
   const shared = join(folder, 'one-cluster')
   mkdirSync(shared)
   const own = originOf('second')
@@ -91,7 +91,7 @@ test('members of one cluster may share the folder', async () => {
   expect(await restore(earlier, 'of-earlier')).toContain('second')
 })
 
-test('a data directory keeps its id, and a copy gets another', () => {
+test('a data directory keeps its backup id, and a copy gets a new one', () => {
   const path = join(folder, 'backup-id')
   const id = backupIdOf(path)
   expect(id).toMatch(/^[0-9a-f]{8}$/)

@@ -1,5 +1,5 @@
-// Goal: of the histories in an archive the one that went on is found, and one that was left is not mixed into it. Method: lists of
-// names, as members write them whose directories were put back to an earlier state or copied.
+// Goal: the surviving history in an archive is found, and is never mixed with an abandoned one.
+// Method: lists of file names, as written by members whose directories were rolled back or copied.
 import { expect, test } from 'vitest'
 import {
   groupBackupFiles,
@@ -37,7 +37,7 @@ function linesOf(
     )
 }
 
-test('a directory that was put back twice has its last life behind the state that it began from', () => {
+test('after two rollbacks, the last chain continues from the state that it started from', () => {
   const names = [...store(a, 3), log(a, 4, 10), log(a, 11, 20)]
   const [second, third] = [start(b, a, 10), start(c, b, 13)]
   const all = [...names, second, log(b, 11, 13), log(b, 14, 30), third, log(c, 14, 16)]
@@ -47,7 +47,7 @@ test('a directory that was put back twice has its last life behind the state tha
   expect(abandoned).toEqual(['a:4-10,a:11-20'])
 })
 
-test('two copies of a directory that both went on are two histories', () => {
+test('two copies of a directory that both continued are two histories', () => {
   const begun = start(b, a, 10, copy)
   const names = [...store(a, 3), log(a, 4, 10), log(a, 11, 20), begun, log(b, 11, 15, copy)]
   expect(linesOf(names, { [begun]: { [`${one}-${a}`]: 20 } })).toEqual(['a:4-10,b:11-15'])
@@ -56,7 +56,7 @@ test('two copies of a directory that both went on are two histories', () => {
   ])
 })
 
-test('what version 0.2.0 wrote has no starts, and is linked where nothing was left', () => {
+test('chains from version 0.2.0, which have no start records, are linked only if nothing was abandoned', () => {
   // With a gap the next chain begins with a store.
   const gap = [...store(a, 3), log(a, 4, 10), ...store(b, 30), log(b, 31, 40)]
   expect(linesOf(gap)).toEqual(['a:4-10,b:31-40'])
@@ -68,7 +68,7 @@ test('what version 0.2.0 wrote has no starts, and is linked where nothing was le
   expect(linesOf(copied, {}, { member: copy, chain: undefined })).toEqual(['a:15-18'])
 })
 
-test('members of one cluster have a history each', () => {
+test('each member of a cluster has its own history', () => {
   const other = 'cd2.00000003'
   const names = [...store(a, 3), log(a, 4, 10), ...store(b, 5, other), log(b, 6, 9, other)]
   expect(linesOf(names)).toEqual(['a:4-10', 'b:6-9'])

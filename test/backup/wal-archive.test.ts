@@ -1,5 +1,5 @@
-// Goal: the log in the archive is one history, also after the data directory was put back to an earlier state. Method: the
-// archive alone, opened again with the position of an earlier moment.
+// Goal: the archived WAL is a single history, even after the data directory was rolled back.
+// Method: the archive alone, reopened with an earlier position.
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -41,7 +41,7 @@ async function run(logEnd: number, first: number, last: number) {
   return archive.chain
 }
 
-test('a chain goes on over a restart, and not from a state that was put back', async () => {
+test('a chain continues across a restart, but not from a rolled-back state', async () => {
   const chain = await run(0, 1, 4)
   copyFileSync(positionPath, `${positionPath}.old`)
   expect(await run(4, 5, 6)).toBe(chain)
@@ -62,7 +62,7 @@ test('a chain goes on over a restart, and not from a state that was put back', a
   expect(await run(3, 4, 5)).not.toBe(chain)
 })
 
-test('a chain goes on over a crash behind a file that was written and not noted', async () => {
+test('a chain continues after a crash between writing a file and recording it', async () => {
   const chain = await run(0, 1, 4)
   copyFileSync(positionPath, `${positionPath}.old`)
   await run(4, 5, 6)
@@ -80,7 +80,7 @@ test('a chain goes on over a crash behind a file that was written and not noted'
   )
 })
 
-test('a chain does not go on once another directory went on from it', async () => {
+test('a chain ends once another directory has continued from it', async () => {
   const [target, position] = [join(folder, 'forked'), join(folder, 'forked-position')]
   const archive = async (owner: string, positionFile: string, first: number, last: number) => {
     const one = new WalArchive({
@@ -110,7 +110,7 @@ test('a chain does not go on once another directory went on from it', async () =
   )
 })
 
-test('what waits for a slow target becomes one file', async () => {
+test('entries that wait for a slow target are merged into one file', async () => {
   const names: string[] = []
   let goOn = (): void => undefined
   const slow = new Promise<void>((resolve) => {
@@ -152,7 +152,7 @@ test('what waits for a slow target becomes one file', async () => {
   ])
 })
 
-test('a shutdown that cannot write the last entries names them', async () => {
+test('a shutdown that cannot write the last entries logs their range', async () => {
   const target = new DirectoryTarget(join(folder, 'failing'), 'ab1')
   target.write = () => Promise.reject(new Error('unreachable'))
   const log = new MemoryLog()
