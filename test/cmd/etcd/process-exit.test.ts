@@ -1,5 +1,5 @@
-// Goal: the first process of a container ends when it is asked to, from its first moment on: the kernel gives it no default
-// for signals. Method: who listens to them before and after the member serves.
+// Goal: as PID 1 of a container, which has no default signal actions, the process exits on a signal
+// from its first moment. Method: inspect the signal listeners before and after the member serves.
 import { afterEach, expect, test } from 'vitest'
 import { exitOnEarlySignals, stopOnSignals } from '../../../src/cmd/etcd/process-exit.js'
 
@@ -12,7 +12,7 @@ afterEach(() => {
   }
 })
 
-test('a start is ended at once where no one else would do it', () => {
+test('PID 1 handles signals during startup, until the graceful shutdown handler takes over', () => {
   exitOnEarlySignals(4242)
   expect(added()).toHaveLength(0)
   exitOnEarlySignals(1)

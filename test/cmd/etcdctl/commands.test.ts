@@ -1,6 +1,6 @@
-// Goal: each command prints what etcdctl 3.7 does, in every form. Method: commands in an order that builds on itself, on a
-// member within this process; ids, sizes, indexes and times are masked. The texts are those of etcd's program, which an
-// interop test compares again with the program itself.
+// Goal: each command prints the same as etcdctl 3.7, in every format. Method: a session on an
+// in-process member, with ids, sizes, indexes and times masked. An interop test verifies the
+// expected texts against etcdctl itself.
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -91,7 +91,7 @@ const printed: readonly (readonly [line: string, stdout: string, stdin?: string]
   ['help', expect.stringMatching(/\nKey-value commands\n {2}compaction {2}Compacts /)],
 ]
 
-test('a session', async () => {
+test("every command of a session prints etcdctl's output", async () => {
   for (const [line, stdout, stdin] of printed) {
     expect({ line, ...(await ctl(line, stdin)) }).toEqual({ line, stdout, stderr: '', code: 0 })
   }
@@ -108,13 +108,13 @@ test('the status of a member has its storage version, quota and downgrade', asyn
   )
 })
 
-test('two keys for del are a range: there is time to interrupt it', async () => {
+test('del with two keys warns that it deletes a range', async () => {
   const { stdout, stderr } = await ctl('del k1 k3')
   expect(stdout).toBe('2\n')
   expect(stderr).toMatch(/^Warning: Keys between "k1" and "k3" will be deleted\. Please interrupt /)
 })
 
-test('a snapshot has its name once it is whole', async () => {
+test('snapshot save creates the final file only when it is complete', async () => {
   const { stdout, code } = await ctl('snapshot save FOLDER/saved.db')
   expect([code, readdirSync(folder)]).toEqual([0, ['saved.db']])
   expect(stdout).toMatch(/^Snapshot saved at .*\/saved\.db\nServer version <version>\n$/)
@@ -123,7 +123,7 @@ test('a snapshot has its name once it is whole', async () => {
   expect(missing.stderr).toMatch(/^Error: could not open .* \(open .*: no such file or directory\)/)
 })
 
-test('what etcdutl has now still works, with a line about that', async () => {
+test('commands that moved to etcdutl still work, with a notice', async () => {
   const status = await ctl('snapshot status FOLDER/saved.db')
   expect(status).toMatchObject({
     stderr: expect.stringMatching(/^Deprecated: Use `etcdutl/),
@@ -134,7 +134,7 @@ test('what etcdutl has now still works, with a line about that', async () => {
   expect(await ctl('defrag --data-dir FOLDER/restored')).toMatchObject({ code: 0 })
 })
 
-test('a mirror has the keys under their new prefix, and each change', async () => {
+test('make-mirror copies existing keys and later changes under the new prefix', async () => {
   const other = await startMember()
   const console = new RecordedConsole()
   let stop: (why: unknown) => void = () => undefined

@@ -1,5 +1,6 @@
-// Goal: `etcdctl doctor` finds what is wrong with a cluster, says it once, and is quiet about a healthy one. Method: clusters of
-// three as they look from outside, each with one thing changed; then the command itself on a member in this process.
+// Goal: `etcdctl doctor` finds each problem of a cluster, reports it once, and reports nothing for
+// a healthy one. Method: observations of three-member clusters, each with one change; then the
+// command itself against an in-process member.
 
 import { createServer } from 'node:net'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -157,7 +158,7 @@ const learner = Member.create({ ID: memberId(3n), name: 'm3', isLearner: true })
 
 test.each<[string, readonly Observation[], readonly string[], Partial<Examination>?]>([
   [
-    'one of three is down',
+    'one of three members is down',
     [look(1), look(2), down(3)],
     [
       'broken m3: It is unreachable at http://m3: connection refused',
@@ -170,7 +171,7 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
     ['broken cluster: There is no quorum: 1 of 3 voters respond, and 2 are needed', 'm2', 'm3'],
   ],
   [
-    'one that the others reach',
+    'a member that only its peers can reach',
     [
       ...[1, 2].map((number) =>
         look(number, metrics({ 'etcd_network_active_peers{Remote="3"}': 1 })),
@@ -180,7 +181,7 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
     ['danger m3: The other members reach it, but http://m3 is unreachable from here'],
   ],
   [
-    'one that never started',
+    'a member that never started',
     [
       look(1),
       look(2),
@@ -193,7 +194,7 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
     ['danger cluster: 2 of 3', 'danger 3: It was added at'],
   ],
   [
-    'a learner that could vote',
+    'a learner that is ready for promotion',
     [look(1), look(2), look(4), look(3, { member: learner })],
     ['advice m3: It is a learner that has caught up with the leader'],
   ],
@@ -210,7 +211,7 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
     ],
   ],
   [
-    'one that lags behind',
+    'a lagging member',
     third({ status: statusOf({ raftAppliedIndex: 1000 } as never) }),
     ['danger m3: It is 8000 entries behind'],
   ],
@@ -237,12 +238,12 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
     ['danger cluster: The leader changes often: m3 has seen 80 elections'],
   ],
   [
-    'a clock that is off',
+    'a skewed clock',
     third({ clockAheadMs: 60_000 }),
     ['danger cluster: The clock of m3 is about 60s ahead'],
   ],
   [
-    'a certificate that ends',
+    'an expiring certificate',
     third({ certificateEndMs: NOW_MS + 3.5 * DAY_S * 1000 }),
     ['danger m3: Its server certificate expires in 3 days, on 2026-03-05'],
   ],
@@ -289,7 +290,7 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
     },
   ],
   [
-    'backups that are old and untried',
+    'old and unverified backups',
     [1, 2, 3].map((number) =>
       look(
         number,
@@ -312,12 +313,12 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
     [],
   ],
   [
-    'one that is cut off from its peers',
+    'a member that is partitioned from its peers',
     third({ status: statusOf({ leader: 0n } as never) }),
     ['broken m3: It has no leader although the others have one'],
   ],
   [
-    'one with another history',
+    'a member with a divergent history',
     [look(1, mismatchWith('3', 90)), look(2), down(3)],
     ['broken m3: Cluster history mismatch', 'danger cluster: 2 of 3 voters'],
   ],
@@ -498,7 +499,7 @@ async function deadUrl(): Promise<string> {
   return `http://127.0.0.1:${port}`
 }
 
-test('the command reads a member, and advice alone is no failure', async () => {
+test('the command examines a member, and advice alone is not a failure', async () => {
   const { code, out } = await doctor(`${await deadUrl()},${member.url}`)
   expect(out).toMatch(/^Members: m0 \(leader\)\.\n/)
   expect(out).toContain(`\nRelease: ${PROJECT_VERSION} on m0.\n`)
@@ -514,7 +515,7 @@ test('the command reads a member, and advice alone is no failure', async () => {
   expect((await doctor(member.url, '-w', 'table')).out).toContain('SEVERITY')
 })
 
-test('without an endpoint that answers it says so', async () => {
+test('reports that no endpoint responds', async () => {
   const { code, err } = await doctor(await deadUrl())
   expect(code).toBe(2)
   expect(err).toContain('no endpoint responds')

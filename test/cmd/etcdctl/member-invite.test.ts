@@ -1,5 +1,5 @@
-// Goal: `etcdctl member invite` prints a token once, and keeps the list of users free of old ones.
-// Method: the command on a whole member in memory.
+// Goal: `etcdctl member invite` prints a token once, and removes expired invites from the user
+// list. Method: run the command on an in-memory member.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { EtcdClient } from '../../../src/client/client.js'
 import { runEtcdctl } from '../../../src/cmd/etcdctl/program.js'
@@ -26,7 +26,7 @@ async function ctl(...words: readonly string[]): Promise<RecordedConsole & { cod
 }
 const asRoot = (...words: readonly string[]) => ctl('--user', 'root:p', ...words)
 
-test('the token is all that standard output gets, and its user is in the cluster', async () => {
+test("prints only the token on standard output, and creates the invite's user", async () => {
   const unneeded = await ctl('member', 'invite')
   expect([unneeded.code, unneeded.stdout]).toEqual([1, ''])
   expect(unneeded.stderr).toContain('authentication is disabled, so a new member needs no invite')
@@ -47,7 +47,7 @@ test('the token is all that standard output gets, and its user is in the cluster
   expect(json.stderr).toBe('')
 })
 
-test('a time that is too long or none, and a second name, are refused', async () => {
+test('an out-of-range TTL and a second member name are rejected', async () => {
   expect((await asRoot('member', 'invite', '--ttl', '0s')).stderr).toContain('between 1s and 720h')
   expect((await asRoot('member', 'invite', 'a', 'b')).stderr).toContain('is for one member')
 })

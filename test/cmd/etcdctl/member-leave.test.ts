@@ -1,5 +1,5 @@
-// Goal: `etcdctl member leave` rejects an unknown name, and never takes the last vote. Method: the command on a whole member
-// in memory, which is alone in its cluster; interop tests have one of several leave.
+// Goal: `etcdctl member leave` rejects an unknown name, and never removes the last voter. Method:
+// run the command on a single in-memory member; interop tests cover larger clusters.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { memberAttributesPath } from '../../../src/base/v2/paths.js'
 import { EtcdClient } from '../../../src/client/client.js'
@@ -38,7 +38,7 @@ test('an unknown name fails and lists the members, unless --if-exists is given',
   expect((await leave(local.member.id.toString(16)))[1]).toContain('use etcdctl member remove')
 })
 
-test('the last one that votes stays', async () => {
+test('the last voter cannot leave', async () => {
   const text = 'Error: m0 is the only voting member: it cannot leave\n'
   expect(await leave('m0')).toEqual([1, text])
   expect(local.member.membership.members()).toHaveLength(1)

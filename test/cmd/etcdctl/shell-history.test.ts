@@ -1,4 +1,4 @@
-// Goal: what was typed in `etcdctl shell` is there again, for its owner only, and without passwords.
+// Goal: `etcdctl shell` keeps its history, readable only by its owner and without passwords.
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -20,7 +20,7 @@ test.each([
   ['--auth-jwt-token x get a', false],
   [' get a', false],
   ['', false],
-])('%j is remembered: %j', (line, kept) => {
+])('%j is kept in the history: %j', (line, kept) => {
   expect(isKept(line)).toBe(kept)
 })
 
@@ -35,7 +35,7 @@ test('lines are kept for the next shell, readable by their owner', () => {
   rmSync(home, { recursive: true })
 })
 
-test('a folder that cannot be written costs later shells their memory only', () => {
+test('the history still works in memory if its file cannot be written', () => {
   const history = new History('/dev/null/history')
   history.add('get a')
   expect(history.lines).toEqual(['get a'])

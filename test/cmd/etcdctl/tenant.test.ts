@@ -1,5 +1,5 @@
-// Goal: `etcdctl tenant` makes, shows and changes tenants, and they outlive a restart with what they use. Method: a member
-// over the network, as users have it.
+// Goal: `etcdctl tenant` creates, lists and changes tenants, which survive a restart with their
+// usage. Method: a member over the network.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -38,7 +38,7 @@ async function ctl(...words: readonly string[]) {
 }
 const list = async () => JSON.parse((await ctl('tenant', 'list', '-w', 'json')).stdout)
 
-test('a tenant is made, held to its limits, changed and removed', async () => {
+test('a tenant is created, limited, changed and removed', async () => {
   const made = await ctl('tenant', 'add', 'a', '--prefix', '/a/', '--max-bytes', '1kB')
   expect(made).toEqual({ code: 0, stdout: 'Tenant a added\n', stderr: '' })
   expect((await ctl('put', '/a/1', 'x'.repeat(500))).code).toBe(0)
@@ -60,7 +60,7 @@ test('a tenant is made, held to its limits, changed and removed', async () => {
   )
 })
 
-test('after a restart the same tenants use the same', async () => {
+test('tenants and their usage survive a restart', async () => {
   const before = await list()
   await etcd.stop()
   etcd = await start()
@@ -70,7 +70,7 @@ test('after a restart the same tenants use the same', async () => {
   expect(await (await fetch(`${etcd.clientUrl}/metrics`)).text()).not.toContain('tenant="a"')
 })
 
-test('what cannot be meant is refused in words', async () => {
+test('invalid arguments are rejected with an explanation', async () => {
   const said = async (...words: string[]) => (await ctl('tenant', ...words)).stderr
   expect(await said('add', 'b')).toContain('requires --prefix')
   expect(await said('add', 'a b', '--prefix', '/')).toContain('invalid tenant name "a b"')

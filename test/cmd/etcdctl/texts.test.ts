@@ -1,9 +1,10 @@
-// Goal: tables and columns are drawn as etcd's libraries do. Method: what those print for the same cells.
+// Goal: tables and columns are rendered as by etcd's libraries. Method: compare with their output
+// for the same cells.
 import { expect, test } from 'vitest'
 import { tableText } from '../../../src/cli/table.js'
 import { goUnquote, wordsOfLine } from '../../../src/cmd/etcdctl/arguments/go-unquote.js'
 
-test('a table has its titles in the middle and its cells on the right', () => {
+test('a table has centred headers and right-aligned cells', () => {
   const rows = [
     ['127.0.0.1:1', 'true'],
     ['h:2', 'false'],
@@ -29,7 +30,7 @@ test.each([
   expect(goUnquote(literal)).toBe(text)
 })
 
-test('a line is taken apart into words', () => {
+test('a line is split into words, with quoting', () => {
   expect(wordsOfLine(`put "a b" 'c d' e --lease=1`)).toEqual([
     'put',
     'a b',

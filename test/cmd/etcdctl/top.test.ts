@@ -1,4 +1,5 @@
-// Goal: `top` says what the metrics say. Method: two pages of a member, a second apart.
+// Goal: `top` shows what the metrics contain. Method: two metrics pages of a member, one second
+// apart.
 import { expect, test } from 'vitest'
 import { rowOf, TOP_COLUMNS } from '../../../src/cmd/etcdctl/commands/top/rows.js'
 import { quantileBetween } from '../../../src/diagnosis/histogram.js'
@@ -16,7 +17,7 @@ etcd_disk_wal_fsync_duration_seconds_bucket{le="0.002"} ${all}
 etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf"} ${all}
 `
 
-test('rates and latencies are those between two looks', () => {
+test('rates and latencies cover the interval between two samples', () => {
   const status = StatusResponse.create({ dbSize: 500, dbSizeQuota: 1000, version: '3.6.0' })
   const sample = (atMs: number, text: string) => ({
     endpoint: 'h:1',
@@ -43,7 +44,7 @@ test('a row shows the release of a member that exports it', () => {
   expect(releaseIn(page(1, 1, 1))).toBe('-')
 })
 
-test('a percentile needs observations, and ends at the last bound', () => {
+test('a percentile needs observations, and is capped at the last bound', () => {
   const counts = new Map([
     [1, 0],
     [Number.POSITIVE_INFINITY, 4],

@@ -1,5 +1,5 @@
-// Goal: commands that only the v2 API has run as old documents have them, without ETCDCTL_API=2. Method: lines of such
-// documents, with flags and variables of either API, on a member within this process.
+// Goal: v2-only commands from old documentation work without ETCDCTL_API=2. Method: run such
+// command lines on an in-process member, with flags and variables of either API.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -32,7 +32,7 @@ async function v2(line: string, variables = {}, isTerminal = false): Promise<Out
   return { stdout: console.stdout, stderr: console.stderr, code }
 }
 
-test('lines of old documents', async () => {
+test('v2 command lines from old documentation work', async () => {
   const bare = member.url.replace('http://', '')
   for (const [line, stdout] of [
     ['set /a 1', '1\n'],
@@ -63,11 +63,11 @@ test.each([
   'help',
   '--bogus set',
   '',
-])('the v3 API, or no one, has `%s`', async (line) => {
+])('`%s` is not handled by the v2 fallback', async (line) => {
   expect(await v2(line)).toEqual({ stdout: '', stderr: '', code: undefined })
 })
 
-test('a line with an unknown command goes elsewhere, and no other does', async () => {
+test('only command lines with an unknown command go to the fallback', async () => {
   const lines: string[] = []
   const runFallback = async (words: readonly string[]): Promise<number> => {
     lines.push(words.join(' '))
@@ -81,7 +81,7 @@ test('a line with an unknown command goes elsewhere, and no other does', async (
   expect(lines).toEqual(['set /a b', '--no-sync ls'])
 })
 
-test('a terminal shows which API has the missing key; a script gets no such line', async () => {
+test('a terminal gets a hint if the other API has the key, and a script does not', async () => {
   await v2('set /only/v2 1')
   const v3 = async (line: string, isTerminal = true): Promise<string> => {
     const console = new RecordedConsole('', isTerminal)
@@ -117,7 +117,7 @@ test('a terminal shows which API has the missing key; a script gets no such line
 test.each([
   [404, '404 page not found\n', 'etcd 3.4 and 3.5 serve the v2 API only with --enable-v2'],
   [400, 'Client sent an HTTP request to an HTTPS server.\n', 'use https://'],
-])('an answer with %d that is none of the v2 API: %s', async (status, body, cure) => {
+])('a status %d response that is not from the v2 API gives a hint: %s', async (status, body, cure) => {
   const server = createServer((_, response) => response.writeHead(status).end(body))
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve))
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
@@ -130,7 +130,7 @@ test.each([
   server.close()
 })
 
-test('import copies a snapshot, hidden keys only where they are named', async () => {
+test('import copies a snapshot, and hidden keys only if they are named', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'etcd-import-'))
   const [nowMs, snap] = [Date.now(), join(folder, 'snap')]
   const store = new V2Store([])

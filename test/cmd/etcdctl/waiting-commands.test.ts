@@ -1,5 +1,5 @@
-// Goal: commands that go on until they are ended print what happens. Method: they run on a member within this process, and
-// are ended from outside once they have printed what they must.
+// Goal: long-running commands print their events. Method: run them on an in-process member, and
+// stop them once they have printed the expected output.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { bytesFromText } from '../../../src/base/bytes/byte-text.js'
 import { prefixEnd } from '../../../src/base/prefix-end.js'
@@ -37,7 +37,7 @@ function begin(line: string) {
   return { console, stop }
 }
 
-test('an election names its leader to those who observe it', async () => {
+test('elect -l prints the leader, and a second candidate waits', async () => {
   const observer = begin('elect e -l')
   const first = begin('elect e one')
   await expect.poll(() => first.console.stdout, PATIENCE).toMatch(/^e\/[0-9a-f]+\none\n$/)
@@ -47,13 +47,13 @@ test('an election names its leader to those who observe it', async () => {
   expect([await second.stop(), await first.stop(), await observer.stop()]).toEqual([130, 130, 130])
 })
 
-test('a lock without a command is held, and shows its key', async () => {
+test('lock without a command prints its key, and holds the lock until it is stopped', async () => {
   const holder = begin('lock held')
   await expect.poll(() => holder.console.stdout, PATIENCE).toMatch(/^held\/[0-9a-f]+\n\n$/)
   expect(await holder.stop()).toBe(130)
 })
 
-test('a load puts as many keys as asked for, and counts what fails', async () => {
+test('the load generator puts the requested number of keys, and counts failures', async () => {
   const clients = [1, 2, 3].map(() => new EtcdClient({ endpoints: [member.url] }))
   const options = { prefix: 'load/', keyBytes: 20, valueBytes: 3 }
   const { failures } = await runLoad({ ...options, clients, puts: 25 })

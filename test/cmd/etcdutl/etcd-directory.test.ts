@@ -1,5 +1,6 @@
-// Goal: the offline commands work on a data directory of etcd, with no etcd at hand. Method: one that `snapshot restore`
-// makes, which is in etcd's format, and a log with entries of each kind. Against etcd's own tool: test/interop/commands/etcdutl.test.ts.
+// Goal: the offline commands work on an etcd data directory, without etcd. Method: a directory from
+// `snapshot restore`, which is in etcd's format, and a WAL with each kind of entry.
+// test/interop/commands/etcdutl.test.ts compares with etcd's tool.
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -27,14 +28,14 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }))
 const statusOf = async (path: string): Promise<Record<string, unknown>> =>
   JSON.parse((await run('snapshot', 'status', path, '-w', 'json')).out)
 
-test('defrag keeps what is there', async () => {
+test('defrag keeps all data', async () => {
   const before = await statusOf(dataDir)
   expect(await run('defrag', '--data-dir', dataDir)).toEqual({ code: 0, out: '', err: '' })
   expect(await statusOf(databasePath(dataDir))).toEqual(before)
   expect(readdirSync(snapPath(dataDir)).sort()).toEqual([expect.stringMatching(/\.snap$/), 'db'])
 })
 
-test('migrate writes the storage version, and takes it away for 3.5', async () => {
+test('migrate writes the storage version, and removes it for 3.5', async () => {
   const migrate = (target: string) =>
     run('migrate', '--data-dir', dataDir, '--target-version', target)
   expect(await migrate('3.7')).toEqual({ code: 0, out: '', err: '' })
@@ -49,7 +50,7 @@ test('migrate writes the storage version, and takes it away for 3.5', async () =
   expect(keys.map((key) => Buffer.from(key).toString())).toEqual(['consistent_index', 'term'])
 })
 
-test('a file that etcd has locked is waited for as long as --timeout says', async () => {
+test('a file that etcd has locked fails after --timeout', async () => {
   // What every flock ends with when another program has the lock.
   writeFileSync(join(folder, 'flock'), '#!/bin/sh\nexit 1\n', { mode: 0o755 })
   const { PATH } = process.env
@@ -69,7 +70,7 @@ test.each([
   ['simple', /^[0-9a-f]+, 4, 1, \d+ kB, \n$/],
   ['fields', /^"Hash" : \d+\n"Revision" : 4\n"Keys" : 1\n"Size" : \d+\n"Version" : \n$/],
   ['table', /│ TOTAL KEYS │ TOTAL SIZE │ VERSION │\n/],
-])('status as %s', async (form, expected) => {
+])('snapshot status prints the format %s', async (form, expected) => {
   const { code, out } = await run('snapshot', 'status', dataDir, '-w', form)
   expect([code, out]).toEqual([0, expect.stringMatching(expected)])
 })
@@ -77,7 +78,7 @@ test.each([
 test.each([
   ['protobuf', 'protobuf not supported as output format'],
   ['xml', 'unsupported output format'],
-])('there is no status as %s', async (form, reason) => {
+])('snapshot status rejects the format %s', async (form, reason) => {
   expect(await run('snapshot', 'status', dataDir, '-w', form)).toEqual({
     code: 4,
     out: '',
@@ -85,7 +86,7 @@ test.each([
   })
 })
 
-test('verify finds a directory sound, and a changed record in its log', async () => {
+test('verify accepts an intact directory, and reports a corrupt WAL record', async () => {
   const verify = () => run('verify', '--data-dir', dataDir)
   expect((await verify()).out).toContain('is consistent: revision 4, ')
   const [name = ''] = readdirSync(walPath(dataDir))
@@ -96,7 +97,7 @@ test('verify finds a directory sound, and a changed record in its log', async ()
   expect(await verify()).toMatchObject({ code: 1, err: expect.stringContaining(name) })
 })
 
-test('a backup names a member that only --force-new-cluster replaces', async () => {
+test('a backup has a placeholder member, which --force-new-cluster replaces', async () => {
   const to = join(folder, 'backup')
   const words = ['backup', '--data-dir', dataDir, '--backup-dir', to]
   expect(await run(...words)).toEqual({ code: 0, out: '', err: '' })
@@ -112,7 +113,7 @@ test('a backup names a member that only --force-new-cluster replaces', async () 
 test.each([
   ['/0/version', 0, 'No custom content found in both v2store and WAL records.\n'],
   ['/1/mine', 1, 'Error: detected custom v2 content in WAL records\n'],
-])('check v2store looks at a write to %s', async (path, code, said) => {
+])('check v2store classifies a write to %s', async (path, code, said) => {
   const request = V2Request.create({ Method: 'PUT', Path: path, Val: '3.5.0' })
   const entry = { term: term(1), index: logIndex(1), data: V2Request.encode(request) }
   const other = join(folder, 'other')
@@ -130,7 +131,7 @@ test.each([
   expect([ended.code, `${out}${err}`]).toEqual([code, said])
 })
 
-test('an export is for directories of this project', async () => {
+test("export rejects a directory that is already in etcd's format", async () => {
   const { code, err } = await run('export', dataDir, '--to', join(folder, 'to'))
   expect([code, err]).toEqual([1, expect.stringContaining('needs no export')])
 })

@@ -1,5 +1,6 @@
-// Goal: the offline commands work without any etcd at hand. Method: a database file from the writer, commands run within
-// the process, and what they wrote read back. Against etcd's own tool: test/interop/commands/etcdutl.test.ts.
+// Goal: the offline commands work without etcd. Method: run them in this process on a generated
+// database file, and read their output back. test/interop/commands/etcdutl.test.ts compares with
+// etcd's tool.
 import {
   existsSync,
   mkdirSync,
@@ -34,7 +35,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
 const database = (): Promise<string> => savedDatabase(folder)
 
-test('status and hash of a snapshot', async () => {
+test('snapshot status and hashkv report on a snapshot', async () => {
   const path = await database()
   const status = await run('snapshot', 'status', path, '-w', 'json')
   expect(JSON.parse(status.out)).toMatchObject({
@@ -52,7 +53,7 @@ test('status and hash of a snapshot', async () => {
   })
 })
 
-test('a restore has the new members, and skips revisions when a flag says so', async () => {
+test('a restore writes the new membership, and honours --bump-revision', async () => {
   const path = await database()
   const dataDir = join(folder, 'restored')
   const bump = ['--bump-revision', '100', '--mark-compacted']
@@ -73,7 +74,7 @@ test('a restore has the new members, and skips revisions when a flag says so', a
   expect(meta).toEqual(['consistent_index', 'scheduledCompactRev', 'term'])
 })
 
-test('a restore logs the members of the new cluster, as scripts look for', async () => {
+test('a restore logs "added member", which scripts look for', async () => {
   const lines: string[] = []
   const terminal = { out: () => {}, err: (text: string) => void lines.push(text) }
   const words = ['snapshot', 'restore', await database(), '--data-dir', join(folder, 'restored')]
@@ -81,7 +82,7 @@ test('a restore logs the members of the new cluster, as scripts look for', async
   expect(lines.join('')).toMatch(/\tadded member\t.*"http:\/\/localhost:2380"/)
 })
 
-test('a restore goes into a new volume, and not beside anything else', async () => {
+test('a restore accepts a directory with only lost+found, and rejects a non-empty one', async () => {
   const dataDir = join(folder, 'volume')
   const words = ['snapshot', 'restore', await database(), '--data-dir', dataDir]
   mkdirSync(join(dataDir, 'lost+found'), { recursive: true })
@@ -90,7 +91,7 @@ test('a restore goes into a new volume, and not beside anything else', async () 
   expect((await run(...words)).err).toContain('not empty or could not be read')
 })
 
-test('a restore can go back to an earlier revision, which must be there', async () => {
+test('a restore can target an earlier revision that the snapshot still has', async () => {
   const path = await database()
   const back = (revision: string) => {
     const dataDir = join(folder, `at-${revision}`)
@@ -105,7 +106,7 @@ test('a restore can go back to an earlier revision, which must be there', async 
   })
 })
 
-test('a damaged snapshot is refused before anything is written', async () => {
+test('a corrupt snapshot is rejected before anything is written', async () => {
   const path = await database()
   const bytes = readFileSync(path)
   bytes[5000] = 1
@@ -116,7 +117,7 @@ test('a damaged snapshot is refused before anything is written', async () => {
   expect(existsSync(dataDir)).toBe(false)
 })
 
-test('a snapshot that was cut off says so, and not a line for each page', async () => {
+test('a truncated snapshot is reported as such, with a limited list of page errors', async () => {
   const value = new Uint8Array(200_000)
   const rows = () => [2, 3].map((revision) => ({ key: revisionBytes(revision), value }))
   const parts: Uint8Array[] = []
@@ -129,7 +130,7 @@ test('a snapshot that was cut off says so, and not a line for each page', async 
   expect(lines.at(-1)).toMatch(/^\.\.\. and \d+ more$/)
 })
 
-test('inspect says what takes the space, and what changed', async () => {
+test('inspect reports space usage and differences', async () => {
   const path = await database()
   const { out } = await run('inspect', path, '-w', 'json', '--against', path)
   expect(JSON.parse(out)).toMatchObject({
@@ -153,7 +154,7 @@ test('inspect says what takes the space, and what changed', async () => {
   expect((await run('inspect', path, '--html', dirname(path))).err).toMatch(/is a directory/)
 })
 
-test('keys are text in the page of a report', () => {
+test('keys are escaped in the HTML report', () => {
   const key = { key: '<script>&"', revisions: 1, bytes: 1, currentBytes: 1 }
   const prefixes = [{ ...key, prefix: '</td><img>', keys: 1 }]
   const use: StoreUse = {
@@ -192,7 +193,11 @@ test.each([
   expect(parseKubernetesKey(key)).toEqual({ resource, namespace })
 })
 
-test.each(['/registry/pods', '/other/pods/default/web', 'a'])('%s is none of Kubernetes', (key) => {
+test.each([
+  '/registry/pods',
+  '/other/pods/default/web',
+  'a',
+])('%s is not a Kubernetes key', (key) => {
   expect(parseKubernetesKey(key)).toBeUndefined()
 })
 
@@ -207,7 +212,7 @@ test.each([
   expect(pathPrefix(key, depth)).toBe(prefix)
 })
 
-test('a restore that fails leaves nothing behind, and what was there stays', async () => {
+test('a failed restore leaves no files, and keeps an existing directory', async () => {
   const path = await database()
   const bytes = readFileSync(path)
   // Bucket key is inside the root: three elements of 16 bytes, then the first key. Its value now reaches out of the page.
@@ -223,7 +228,7 @@ test('a restore that fails leaves nothing behind, and what was there stays', asy
   expect(readdirSync(dataDir)).toEqual([])
 })
 
-test('changes go among the rows in order, and take the place of equal keys', async () => {
+test('changes are merged into the rows in key order, and replace equal keys', async () => {
   const rows = ['b', 'd', 'f'].map((key) => textRow(key, 'old'))
   const store = { buckets: ['x'], rows: () => rows }
   const puts = ['g', 'a', 'd'].map((key) => textRow(key, 'new'))

@@ -1,4 +1,4 @@
-/** `etcdutl` within the process, and a snapshot for it that no etcd had to make. */
+/** Runs `etcdutl` in this process, and generates a snapshot for it without etcd. */
 import { createHash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// Goal: the offline commands on the data directory of a member of this project. Method: a member in this process.
+// Goal: the offline commands work on our own data directories. Method: an in-process member.
 
 import { chownSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -43,7 +43,7 @@ async function setRow(bucket: Bucket, key: string, value: string): Promise<void>
   })
 }
 
-test('v2 keys are backed up while the member runs, v3 keys are not', async () => {
+test('backup copies the v2 keys of a running member, but rejects a v3 backup', async () => {
   const backup = ['backup', '--data-dir', dataDir, '--backup-dir']
   expect((await run(...backup, join(folder, 'v2'), '--with-v3=false'))[0]).toBe(0)
   expect(readdirSync(join(folder, 'v2/member'))).toEqual(['snap', 'wal'])
@@ -53,7 +53,7 @@ test('v2 keys are backed up while the member runs, v3 keys are not', async () =>
   await member.stop()
 })
 
-test('a backup of the old etcdctl says which keys it lacks, unless that was asked for', async () => {
+test('etcdctl backup warns that it omits v3 keys, unless --with-v3 is given', async () => {
   const backup = async (...words: readonly string[]) => {
     const console = new RecordedConsole('')
     const all = ['backup', '--data-dir', dataDir, '--backup-dir', ...words]
@@ -65,7 +65,7 @@ test('a backup of the old etcdctl says which keys it lacks, unless that was aske
   expect(await backup(join(folder, 'old-v3'), '--with-v3')).toEqual([0, false])
 })
 
-test('a store is made one of another version of etcd, and says so', async () => {
+test('migrate changes the storage version, and logs it', async () => {
   const migrate = (version: string) =>
     run('migrate', '--data-dir', dataDir, '--target-version', version)
   const versionOf = async (): Promise<string> => {
@@ -86,7 +86,7 @@ test.each([
   ['3.4', '3.4.0', undefined],
   ['3.5', '3.5.0', undefined],
   ['3.6', '3.6.0', '3.6.0'],
-])('an export for etcd %s is of no later version', async (version, cluster, storage) => {
+])('an export for etcd %s has no later cluster or storage version', async (version, cluster, storage) => {
   const to = join(folder, `for-${version}`)
   await setRow('cluster', 'clusterVersion', '3.7.0')
   expect((await run('export', dataDir, '--to', to, '--etcd-version', version))[0]).toBe(0)
@@ -100,7 +100,7 @@ test.each([
   await store.close()
 })
 
-test.skipIf(process.getuid?.() !== 0)('what root looks at stays with its owner', async () => {
+test.skipIf(process.getuid?.() !== 0)('running as root keeps the owner of the files', async () => {
   const store = join(dataDir, 'member/leveldb')
   const owner = 65534
   for (const path of ['.', ...readdirSync(store)]) chownSync(join(store, path), owner, owner)

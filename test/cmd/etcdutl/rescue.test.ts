@@ -1,6 +1,6 @@
-// Goal: `etcdutl rescue` names the newest of the directories that are left, says what each choice would lose, and makes a new
-// cluster of it without a change in the old ones. Method: a member in this process whose directory was copied before its last
-// writes; then logs that went apart, made by hand.
+// Goal: `etcdutl rescue` names the newest surviving directory, says what each choice would lose,
+// and creates a new cluster without changing the sources. Method: an in-process member whose
+// directory was copied before its last writes; then constructed Raft logs that diverge.
 import { createHash } from 'node:crypto'
 import {
   cpSync,
@@ -61,7 +61,7 @@ beforeAll(async () => {
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-test('the newest is named, with what the older one lacks; both stay as they are', async () => {
+test('names the newest directory and what the older one lacks, and changes neither', async () => {
   const before = [pictureOf(at('new')), pictureOf(at('old'))]
   const { code, out } = await run('rescue', at('old'), at('new'), at('none'))
   expect(code).toBe(0)
@@ -84,7 +84,7 @@ test('the newest is named, with what the older one lacks; both stay as they are'
   expect(readdirSync(folder).sort()).toEqual(['new', 'old'])
 })
 
-test('a new cluster begins with the whole log of the newest one', async () => {
+test('the new cluster has the whole Raft log of the newest directory', async () => {
   const before = pictureOf(at('new'))
   const made = at('made')
   const { code, err, out } = await run(
@@ -110,7 +110,7 @@ test('a new cluster begins with the whole log of the newest one', async () => {
   expect((await run('rescue', at('new'), '--data-dir', made)).err).toContain('not empty')
 })
 
-test('a directory of etcd, one of another cluster, and none at all', async () => {
+test("accepts an etcd directory, and rejects another cluster's or a missing one", async () => {
   const etcd = at('etcd')
   await run('snapshot', 'restore', await savedDatabase(folder), '--data-dir', etcd)
   const { out } = await run('rescue', etcd, '--data-dir', at('from-etcd'))
@@ -157,7 +157,7 @@ function survivor(id: number, terms: readonly number[], commit: number): Survivo
   }
 }
 
-test('a later term counts more than a longer log, and entries that differ are not counted as lost', () => {
+test('a later term outranks a longer Raft log, and missing entries are counted as committed or not', () => {
   const [long, late] = [survivor(1, [1, 1, 2, 2, 2], 2), survivor(2, [1, 1, 3], 3)]
   expect(newestFirst([long, late])).toEqual([late, long])
   expect(missingIn(late, long)).toMatchObject({ count: 3, committed: 0 })

@@ -1,12 +1,12 @@
-// Goal: the command line of migrate-v2 is read, and its progress shown, as documented. Method: words and what they become;
-// a stream that is a terminal and one that is not, with a clock in the test's hand.
+// Goal: migrate-v2 parses its command line and shows progress as documented. Method: sample
+// arguments; TTY and non-TTY streams with a fake clock.
 import { expect, test } from 'vitest'
 import { parseMigrateOptions, UsageExit } from '../../../../src/cmd/etcd/migrate-v2/options.js'
 import { Progress } from '../../../../src/cmd/etcd/migrate-v2/progress.js'
 
 const needed = ['--from', 'http://a:1,b:2', '--to=https://c:3/']
 
-test('URLs, prefix and switches', () => {
+test('parses URLs, the prefix and boolean flags', () => {
   expect(parseMigrateOptions([...needed, '--prefix', 'app//x/', '--strip', '--follow'])).toEqual({
     from: ['http://a:1', 'http://b:2'],
     to: ['https://c:3'],
@@ -45,14 +45,14 @@ const refused: readonly (readonly [readonly string[], string])[] = [
   [[...needed, '--cert', 'f'], '--cert and --key must be given together'],
   [[...needed, '--from-user', 'root'], '--from-user takes NAME:PASSWORD'],
 ]
-test.each(refused)('%j is refused', (argv, text) => {
+test.each(refused)('%j is rejected', (argv, text) => {
   const read = (): unknown => parseMigrateOptions(argv)
   expect(read).toThrow(UsageExit)
   expect(read).toThrow(text)
   expect(read).toThrow(expect.objectContaining({ exitCode: 2 }))
 })
 
-test('help is no failure', () => {
+test('--help exits with code 0', () => {
   expect(() => parseMigrateOptions(['--help'])).toThrow(expect.objectContaining({ exitCode: 0 }))
 })
 
@@ -69,7 +69,7 @@ function shown(stream: Readonly<{ isTTY?: boolean; columns?: number }>): string[
   return texts
 }
 
-test('a terminal has a bar, a file has lines', () => {
+test('progress is a bar on a terminal, and lines otherwise', () => {
   expect(shown({})).toEqual(['100 of 200 keys, 50 %\n', '200 of 200 keys, 100 %\n'])
   expect(shown({ isTTY: true, columns: 40 })).toEqual([
     `\r[${'#'.repeat(8)}${'-'.repeat(7)}] 100 of 200 keys, 50 %`,
@@ -79,7 +79,7 @@ test('a terminal has a bar, a file has lines', () => {
   expect(shown({ isTTY: true, columns: 10 })[0]).toBe('\r[] 100 of 200 keys, 50 %')
 })
 
-test('nothing to do shows nothing', () => {
+test('no progress is shown for zero keys', () => {
   const texts: string[] = []
   new Progress({ write: (text) => texts.push(text) }, 0).end()
   expect(texts).toEqual([])

@@ -1,5 +1,5 @@
-// Goal: a migration goes on from its state file whatever moment it was killed at. Method: a journal is written, its file is
-// cut at every byte, and what a second one reads must be a state that the first went through.
+// Goal: a migration resumes from its state file after a kill at any moment. Method: truncate a
+// journal at every byte; reading it must give a state that the writer went through.
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -30,7 +30,7 @@ const batches: readonly (readonly Change[])[] = [
 
 const shown = (journal: Journal): string => JSON.stringify([...journal.copied])
 
-test('a file cut anywhere is a state that was gone through', () => {
+test('a journal truncated at any byte reads as an earlier valid state', () => {
   const journal = new Journal(path, identity)
   const states = new Set([shown(journal)])
   for (const [at, batch] of batches.entries()) {
@@ -56,7 +56,7 @@ test('a file cut anywhere is a state that was gone through', () => {
   expect(seen).toEqual(states)
 })
 
-test('what was read is written anew, and read the same', () => {
+test('reopening a journal compacts it without changing its state', () => {
   const journal = new Journal(path, identity)
   for (const batch of batches) {
     journal.begin(batch)
@@ -73,7 +73,7 @@ test('what was read is written anew, and read the same', () => {
   expect(shown(third)).toBe(shown(journal))
 })
 
-test('the file does not grow for ever', () => {
+test('the journal file has a bounded size', () => {
   const journal = new Journal(path, identity)
   const batch = Array.from({ length: 100 }, (_, at) => put(`key${at}`, 1))
   let longest = 0
@@ -87,14 +87,14 @@ test('the file does not grow for ever', () => {
   expect(longest).toBeLessThan(150_000)
 })
 
-test('the state of another migration is refused', () => {
+test('the state file of another migration is rejected', () => {
   new Journal(path, identity).close()
   expect(() => new Journal(path, { ...identity, toCluster: 'c' })).toThrow('of another migration')
   writeFileSync(path, 'something else\n')
   expect(() => new Journal(path, identity)).toThrow('of another migration')
 })
 
-test('without a path nothing is written', () => {
+test('no file is written without a path', () => {
   const journal = new Journal(undefined, identity)
   journal.begin([put('a', 1)])
   journal.done([put('a', 1)], 3)

@@ -1,4 +1,5 @@
-// Goal: the rights of v2 users can be made in v3 by commands that are safe to run. Method: users as a v2 API lists them.
+// Goal: v2 users and permissions are translated into v3 commands that are safe to run. Method:
+// users as the v2 API lists them.
 import { expect, test } from 'vitest'
 import { usersScript, type V2Users } from '../../../../src/cmd/etcd/migrate-v2/users-script.js'
 
@@ -34,7 +35,7 @@ test('a path becomes a key or a prefix', () => {
   ])
 })
 
-test('rights move with keys that lose their prefix', () => {
+test('permissions follow keys whose prefix is stripped', () => {
   const lines = [...usersScript(V2, '/app')].filter((line) => /role grant|is not copied/.test(line))
   expect(lines).toEqual([
     "etcdctl role grant-permission --prefix=true 'app' 'readwrite' '/'",
@@ -44,7 +45,7 @@ test('rights move with keys that lose their prefix', () => {
   ])
 })
 
-test('no name becomes a command or a flag', () => {
+test('no name can inject a command or a flag', () => {
   const role = { role: 'a\nrm x', permissions: { kv: { read: ['/b\nrm y'] } } }
   const users = [{ user: '--help', roles: ['a\nrm x'] }]
   expect([...usersScript({ roles: [role], users }, '/app')]).toEqual([

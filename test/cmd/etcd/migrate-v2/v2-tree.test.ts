@@ -1,5 +1,5 @@
-// Goal: a v2 tree becomes the keys that it should. Method: trees as the v2 API returns them, and the keys, times and
-// transactions that are made of them.
+// Goal: a v2 tree is converted to the right v3 keys. Method: v2 API responses, and the resulting
+// keys, deadlines and transactions.
 import { expect, test } from 'vitest'
 import {
   BATCH_BYTES_MAX,
@@ -37,7 +37,7 @@ const tree = {
   ],
 } as const
 
-test('keys of which the v2 API returns only a part are named', () => {
+test('keys with invalid UTF-8 in their name or value are reported as altered', () => {
   const nodes = [
     { key: '/a', value: 'x\udc80' },
     { key: '/b\udc80', value: 'x' },
@@ -50,7 +50,7 @@ test('keys of which the v2 API returns only a part are named', () => {
   expect(altered).toEqual(['/a', '/b\ufffd'])
 })
 
-test('files become keys; a directory lends them its time to live and its refreshes', () => {
+test('files become keys, and inherit the TTL and refresh index of their directory', () => {
   const { items, emptyDirectories } = flattenTree(tree, { readAtMs: AT, cut: '' })
   expect([...items.values()]).toEqual([
     { key: '/plain', value: 'é', index: 3, deadlineMs: undefined },
@@ -62,13 +62,13 @@ test('files become keys; a directory lends them its time to live and its refresh
   expect(emptyDirectories).toEqual(['/empty'])
 })
 
-test('a prefix is cut off the keys', () => {
+test('the prefix is stripped from the keys', () => {
   const [, , , session] = tree.nodes
   const { items } = flattenTree(session, { readAtMs: AT, cut: '/session' })
   expect([...items.keys()]).toEqual(['/a', '/b', '/in/c'])
 })
 
-test('directories that nest without end are refused', () => {
+test('excessively nested directories are rejected', () => {
   let node: object = { key: '/x', value: '' }
   for (let depth = 0; depth < 2100; depth += 1) node = { key: '/d', dir: true, nodes: [node] }
   expect(() => flattenTree(node, { readAtMs: AT, cut: '' })).toThrow('nest deeper')
@@ -82,7 +82,7 @@ const item = (key: string, index: number, value = ''): Item => ({
 })
 const itemsOf = (...list: Item[]): Map<string, Item> => new Map(list.map((one) => [one.key, one]))
 
-test('only what differs is changed, and what is in doubt is written again', () => {
+test('only changed keys and keys with an uncertain outcome are written', () => {
   const copied = new Map([
     ['same', { index: 1, revision: 10 }],
     ['newer', { index: 1, revision: 10 }],
@@ -100,7 +100,7 @@ test('only what differs is changed, and what is in doubt is written again', () =
   ])
 })
 
-test('transactions are bounded by operations and by bytes; a large value goes alone', () => {
+test('transactions are limited by operations and bytes, and a large value gets its own', () => {
   const put = (key: string, bytes: number): Change => ({
     kind: 'put',
     item: item(key, 1, 'v'.repeat(bytes)),

@@ -1,5 +1,5 @@
-// Goal: a person can read long output, and no script meets a pager. Method: texts for consoles with and without a screen;
-// the pager is this Node.js, which writes what it reads into a file.
+// Goal: long output is paged on a terminal, but never for a script. Method: consoles with and
+// without a TTY; the pager is a Node.js script that saves its input.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -30,16 +30,16 @@ test.each([
   expect(console.stdout).toBe(texts.join(''))
 })
 
-test('a script gets all of it', async () => {
+test('output that is not a terminal is never paged', async () => {
   const console = new RecordedConsole()
   await page({ console, environment: { PAGER: 'no-such-pager' } }, LONG)
   expect(console.stdout).toBe(LONG.join(''))
 })
 
 test.each([
-  ['lines', LONG],
-  ['one line that is broken', ['x'.repeat(45)]],
-])('more than the screen has room for goes to the pager: %s', async (_, texts) => {
+  ['many lines', LONG],
+  ['one line that wraps', ['x'.repeat(45)]],
+])('output longer than the screen goes to the pager: %s', async (_, texts) => {
   const [program, output] = [join(folder, 'pager.mjs'), join(folder, 'read.txt')]
   writeFileSync(
     program,

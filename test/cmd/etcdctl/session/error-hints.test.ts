@@ -1,5 +1,5 @@
-// Goal: behind an error that stops everything stands what to do, for scripts too. Method: errors, and what the client said of
-// its last attempt, as etcd's members and Go's client word them.
+// Goal: a blocking error is followed by a hint, even for scripts. Method: errors and the client's
+// last attempt, worded as by etcd's members and Go client.
 import { expect, test } from 'vitest'
 import { blockingErrorHint, errorHint } from '../../../../src/cmd/etcdctl/session/error-hints.js'
 
@@ -24,7 +24,7 @@ test.each([
   expect(errorHint(message, { attempt, endpoints })).toContain(cure)
 })
 
-test('what a request is refused for is explained to persons only', () => {
+test('a rejected request gets a hint only in interactive use', () => {
   const reached = { attempt: '', endpoints }
   expect(blockingErrorHint('etcdserver: permission denied', reached)).toBeUndefined()
   expect(errorHint('etcdserver: permission denied', reached)).toContain('user get NAME')

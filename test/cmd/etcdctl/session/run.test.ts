@@ -1,5 +1,5 @@
-// Goal: each command says what etcd's does, to the byte. Method: one session on a member within this process; the
-// expected texts are those of etcdctl 3.5, which an interop test compares again with the program itself.
+// Goal: each command prints the same bytes as etcd's. Method: a session on an in-process member; an
+// interop test verifies the expected texts against etcdctl 3.5.
 
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
@@ -54,14 +54,14 @@ const session: readonly (readonly [words: string, stdout: string, stdin?: string
   ['alarm list', ''],
 ]
 
-test('a session', async () => {
+test("every command of a session prints etcdctl's output", async () => {
   for (const [words, stdout, stdin] of session) {
     const said = await ctl(words.split(' '), stdin)
     expect({ words, ...said }).toEqual({ words, stdout, stderr: '', code: 0 })
   }
 })
 
-test('a second member is added, and its settings printed, while it is not there to vote', async () => {
+test("member add prints the new member's settings, although the addition loses the quorum", async () => {
   const alone = await startMember()
   const words = ['member', 'add', 'm1', '--peer-urls=http://127.0.0.1:1']
   const { stdout, stderr, code } = await ctl(words, '', { ETCDCTL_ENDPOINTS: alone.url })
@@ -70,7 +70,7 @@ test('a second member is added, and its settings printed, while it is not there 
   expect(stdout).toMatch(/^ETCD_INITIAL_CLUSTER="(m0=http:.*,m1=http:.*|m1=http:.*,m0=http:.*)"$/m)
 })
 
-test('the shell runs no line with an open quote: its words may be other keys', async () => {
+test('the shell rejects a line with an unterminated quote', async () => {
   const { stdout, stderr, code } = await ctl(['shell'], 'del "a b\n')
   expect([stdout, code]).toEqual(['', 128])
   expect(stderr).toBe('Error: unterminated quote or unknown escape sequence\n')
@@ -93,7 +93,7 @@ test.each([
   ['member add x http://h:1', 128, 'too many arguments, did you mean --peer-urls=http://h:1'],
   ['watch', 128, 'bad number of arguments'],
   ['txn', 3, 'EOF'],
-])('%s ends with %d and a reason', async (words, code, message) => {
+])('%s exits with code %d and a reason', async (words, code, message) => {
   expect(await ctl(words.split(' '))).toEqual({ stdout: '', stderr: `Error: ${message}\n`, code })
 })
 
@@ -102,12 +102,12 @@ test.each([
   ['mod("a") >', 'malformed comparison: mod("a") >; got mod("a") > ""'],
   ['mod', 'malformed comparison: mod'],
   ['foo("a") = "1"', 'malformed comparison: foo("a") = "1" (unknown target foo)'],
-])('the condition %s is refused', async (line, message) => {
+])('the condition %s is rejected', async (line, message) => {
   const { stderr, code } = await ctl(['txn'], `${line}\n\n\n\n`)
   expect([stderr, code]).toEqual([`Error: ${message}\n`, 3])
 })
 
-test('flags come from variables too, and may be set by both if they agree', async () => {
+test('flags can be set by variables, and by both if the values agree', async () => {
   const json = await ctl(['get', 'nothing'], '', { ETCDCTL_WRITE_OUT: 'json' })
   expect(json.stdout).toMatch(/^\{"header":\{"cluster_id":\d+,"member_id":\d+,.*\}\}\n$/)
   for (const endpoints of [member.url, `"${member.url}",`]) {
@@ -126,7 +126,7 @@ test.each([
   (url: string) => `[${url} ${url}]`,
   (url: string) => `"${url}", "${url}"`,
   (url: string) => url.replace('http:', 'HTTP:'),
-])('endpoints are found in any list: %s', async (list) => {
+])('endpoints are parsed from any list format: %s', async (list) => {
   const said = await ctl(['get', 'nothing'], '', { ETCDCTL_ENDPOINTS: list(member.url) })
   expect(said).toEqual({ stdout: '', stderr: '', code: 0 })
 })
@@ -141,7 +141,7 @@ test.each([
     'set a b',
     /^Error: unknown command "set" for "etcdctl"[\s\S]*; with ETCDCTL_API=3 it is put\.\n$/,
   ],
-])('%s: everyone is told what to type', async (line, said) => {
+])('%s: the error suggests what to type', async (line, said) => {
   const { stderr, code } = await ctl(line.split(' '))
   expect(stderr).toMatch(said)
   expect(code).toBe(1)
@@ -157,7 +157,7 @@ test.each([
   expect(await ctl([word])).toEqual({ ...version, stdout })
 })
 
-test('a login that is refused ends each command with code 2, and the words of the server', async () => {
+test("a rejected login fails each command with code 2 and the server's message", async () => {
   const alone = await startMember()
   const variables = { ETCDCTL_ENDPOINTS: alone.url }
   for (const words of ['user add root --no-password', 'auth enable']) {
@@ -184,7 +184,7 @@ test('a login that is refused ends each command with code 2, and the words of th
   await alone.stop()
 })
 
-test('keys and values of any bytes come out as they went in', async () => {
+test('binary keys and values round-trip', async () => {
   const odd = 'a\udcff\u0000世'
   await ctl(['put', odd, odd])
   expect((await ctl(['get', odd])).stdout).toBe(`${odd}\n${odd}\n`)
@@ -192,7 +192,7 @@ test('keys and values of any bytes come out as they went in', async () => {
   expect(stdout).toContain('"Key" : "a\\xff\\x00世"\n')
 })
 
-test('a watch shows what happened since its revision, and runs a command for it', async () => {
+test('watch prints the events from its revision, and runs a command for them', async () => {
   await ctl(['put', 'w', '1'])
   await ctl(['del', 'w'])
   const { stdout, stderr, code } = await ctl(['watch', 'w', '--rev', '4', '--', 'false'])
@@ -200,7 +200,7 @@ test('a watch shows what happened since its revision, and runs a command for it'
   expect([stderr, code]).toEqual(['command ["false"] error (exit status 1)\n', 1])
 })
 
-test('--stream gives what a plain get does', async () => {
+test('get --stream prints the same as a plain get', async () => {
   await ctl(['put', 's1', 'x'])
   for (const words of [
     'get s1',
@@ -212,7 +212,7 @@ test('--stream gives what a plain get does', async () => {
   }
 })
 
-test('a watch shows when events arrived, if it is asked to', async () => {
+test('watch --timestamps prints the arrival time of events', async () => {
   await ctl(['put', 'at', '1'])
   const words = ['watch', 'at', '--timestamps', '--rev', '4']
   const { stdout } = await ctl([...words, '--', 'false'])
@@ -223,7 +223,7 @@ test('a watch shows when events arrived, if it is asked to', async () => {
   })
 })
 
-test('permissions are shown with the prefix that they are of', () => {
+test('role permissions are printed with their prefix', () => {
   const perm = [
     { permType: 'READWRITE', key: bytesFromText('k'), rangeEnd: bytesFromText('l') },
     { permType: 'READ', key: bytesFromText('a'), rangeEnd: bytesFromText('\0') },
@@ -236,9 +236,9 @@ test('permissions are shown with the prefix that they are of', () => {
 })
 
 test.each([
-  ['plain text to a port that speaks TLS', 'http', 'https', (socket: Socket) => socket.end()],
-  ['TLS to a port that speaks none', 'https', 'http', (socket: Socket) => socket.end('HTTP/1.1 ')],
-])('everyone is told of %s', async (_, given, right, answer) => {
+  ['plaintext to a TLS port', 'http', 'https', (socket: Socket) => socket.end()],
+  ['TLS to a plaintext port', 'https', 'http', (socket: Socket) => socket.end('HTTP/1.1 ')],
+])('the error suggests the right scheme for %s', async (_, given, right, answer) => {
   const server = createServer((socket) => {
     socket.on('error', () => undefined).once('data', () => answer(socket))
   })
@@ -251,7 +251,7 @@ test.each([
   server.close()
 })
 
-test('a terminal shows what helps; a script gets no such line', async () => {
+test('hints are shown on a terminal, but not to a script', async () => {
   const ask = async (words: string, isTerminal: boolean, variables = {}) => {
     const console = new RecordedConsole('', isTerminal)
     const environment = { ETCDCTL_ENDPOINTS: member.url, NO_COLOR: '1', ...variables }
@@ -282,7 +282,7 @@ test('a terminal shows what helps; a script gets no such line', async () => {
   )
 })
 
-test('a snapshot leaves a folder alone that has the name of its unfinished file', async () => {
+test('snapshot save does not remove a directory that has the name of its .part file', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'etcdctl-'))
   const path = join(folder, 'backup.db')
   mkdirSync(`${path}.part/mine`, { recursive: true })
@@ -292,7 +292,7 @@ test('a snapshot leaves a folder alone that has the name of its unfinished file'
   rmSync(folder, { recursive: true })
 })
 
-test('many keys are printed in parts', async () => {
+test('a large result is written in chunks', async () => {
   const value = 'v'.repeat(50_000)
   for (const key of ['p1', 'p2', 'p3', 'p4', 'p5']) await ctl(['put', key, value])
   const parts: number[] = []

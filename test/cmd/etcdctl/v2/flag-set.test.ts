@@ -1,5 +1,5 @@
-// Goal: words are read as Go's flags read them. Method: lines with what Debian's etcdctl makes of them; whole sessions are
-// compared in test/interop/v2/etcdctl.test.ts.
+// Goal: arguments are parsed as by Go's flag package. Method: compare with Debian's etcdctl;
+// test/interop/v2/etcdctl.test.ts compares whole sessions.
 import { expect, test } from 'vitest'
 import { numberFlag, switchFlag, textsFlag } from '../../../../src/cli/flag.js'
 import { flagsFirst, readFlags } from '../../../../src/cmd/etcdctl/v2/flag-set.js'
@@ -23,7 +23,7 @@ test.each([
   expect(read(line).args).toEqual(args)
 })
 
-test('values, lists and numbers with a base', () => {
+test('parses values, lists and numbers with a base prefix', () => {
   const { values } = read('--roles a -roles=b,c --ttl 0x10 -r')
   expect(values.list('roles')).toEqual(['a', 'b,c'])
   expect([values.number('ttl'), values.isOn('recursive'), values.isOn('sort')]).toEqual([

@@ -1,5 +1,5 @@
-// Goal: `ETCDCTL_API=2 etcdctl` says what etcd's says, with its exit codes. Method: sessions on a member within this process;
-// the texts are those of etcdctl 3.4, against which the interop tests hold the same commands.
+// Goal: `ETCDCTL_API=2 etcdctl` has etcd's output and exit codes. Method: sessions on an in-process
+// member; interop tests verify the expected texts against etcdctl 3.4.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -34,7 +34,7 @@ async function expectSession(session: readonly Outcome[]): Promise<void> {
 
 const matching = (pattern: RegExp): unknown => expect.stringMatching(pattern)
 
-test('keys and directories', async () => {
+test("key and directory commands print etcdctl's output", async () => {
   await expectSession([
     ['set /a 1', 0, '1\n'],
     ['set /a 2 --swap-with-value 1', 0, '2\n'],
@@ -70,7 +70,7 @@ test('keys and directories', async () => {
   expect(await run('set /stdin', { input: 'typed' })).toEqual([0, 'typed', ''].with(1, 'typed\n'))
 })
 
-test('a watch prints the next event, and all of them when it is to go on', async () => {
+test('watch prints the next event, or the events after an index', async () => {
   const next = run('watch --recursive /w')
   const code = await vi.waitFor(
     async () => {
@@ -85,7 +85,7 @@ test('a watch prints the next event, and all of them when it is to go on', async
   expect(await run(`watch /w/x --after-index ${Number(index) - 1}`)).toEqual([0, '1\n', ''])
 })
 
-test('roles and their rights, and what is wrong with a user', async () => {
+test("role and user commands print etcdctl's output and errors", async () => {
   await expectSession([
     ['role add r', 0, 'Role r created\n'],
     ['role add r', 1, '', 'Role r already exists\n'],
@@ -103,7 +103,7 @@ test('roles and their rights, and what is wrong with a user', async () => {
   ])
 })
 
-test('members and health', async () => {
+test("member and health commands print etcdctl's output and errors", async () => {
   const [, list] = await run('member list')
   const id = list.split(':')[0]
   expect(list).toMatch(/^[0-9a-f]+: name=m0 peerURLs=http\S+ clientURLs=http\S+ isLeader=true\n$/)
@@ -119,7 +119,7 @@ test('members and health', async () => {
   ])
 })
 
-test('a cluster that cannot be reached, and one that speaks no TLS', async () => {
+test("an unreachable cluster and one without TLS give etcdctl's errors", async () => {
   const refused = `error #0: dial tcp ${REFUSING_ADDRESS}: connect: connection refused\n`
   const misconfigured = 'Error:  client: etcd cluster is unavailable or misconfigured; '
   const [code, stdout, stderr] = await run('get /a', { endpoint: REFUSING_URL })
@@ -131,14 +131,14 @@ test('a cluster that cannot be reached, and one that speaks no TLS', async () =>
   expect(noTls).toContain('The endpoint does not use TLS: use http://.\n')
 })
 
-test('--debug shows each request as a call of curl', async () => {
+test('--debug prints each request as a curl command', async () => {
   const [, , stderr] = await run("--debug --no-sync set '/two words' v")
   expect(stderr).toContain(
     `cURL Command: curl -X PUT ${member.url}/v2/keys/two%20words -d "value=v"\n`,
   )
 })
 
-test('keys of a snapshot of etcd 2 are imported', async () => {
+test('import fails for an unreadable snapshot file', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'import-'))
   try {
     const missing = join(folder, 'none')

@@ -1,12 +1,12 @@
-// Goal: a database whose rows make no sense is refused in words for an operator. Method: rows of our own in place of a
-// file's.
+// Goal: a database with invalid rows is rejected with a message for operators. Method: constructed
+// rows in place of a file.
 import { expect, test } from 'vitest'
 import { hashOfKeys } from '../../../../src/cmd/etcdutl/backend/offline-store.js'
 import { statusOf } from '../../../../src/cmd/etcdutl/backend/status.js'
 import type { StoredRows } from '../../../../src/cmd/etcdutl/backend/stored-rows.js'
 import { encodeRowKey } from '../../../../src/core/mvcc/row-key.js'
 
-test('rows out of order, and rows that are cut off, are damage', async () => {
+test('out-of-order and truncated rows are reported as corruption', async () => {
   const key = (main: number): Uint8Array => encodeRowKey(main, 0, false)
   const empty = new Uint8Array(0)
   const outOfOrder = [3, 2].map((main) => ({ key: key(main), value: empty }))

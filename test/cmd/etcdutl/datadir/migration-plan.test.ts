@@ -1,5 +1,6 @@
-// Goal: a store moves between the versions that etcd knows, and no other, with the texts of etcd's own tool. Method: plans
-// for made-up stores and logs. Against that tool, on real directories: test/interop/commands/etcdutl.test.ts.
+// Goal: a store can be migrated only between versions that etcd knows, with the messages of etcd's
+// tool. Method: plans for constructed stores and WALs. test/interop/commands/etcdutl.test.ts
+// compares with that tool on real directories.
 import { expect, test } from 'vitest'
 import { logIndex, term } from '../../../../src/base/ids.js'
 import { SERVER_VERSION } from '../../../../src/base/version.js'
@@ -24,7 +25,7 @@ const plan = (from: string, to: string, entries: readonly Entry[] = []): readonl
     ({ fields }) => fields?.['new-storage-version'],
   )
 
-test('each minor version on the way is named', () => {
+test('a plan lists each intermediate minor version', () => {
   expect(plan('3.5', '3.7')).toEqual(['3.6.0', '3.7.0'])
   expect(plan('3.7', '3.5')).toEqual(['3.6.0', '3.5.0'])
 })
@@ -37,11 +38,11 @@ test.each([
   ['3.7', LATEST, `version "${LATER}.0" is not supported`],
   [LATEST, '3.7', `version "${LATEST}.0" is not supported`],
   ['3.7', '4.0', 'changing major storage version is not supported'],
-])('there is no way from %s to %s', (from = '', to = '', reason) => {
+])('there is no plan from %s to %s', (from = '', to = '', reason) => {
   expect(() => plan(from, to)).toThrow(`cannot create migration plan: ${reason}`)
 })
 
-test('a log with an entry of a later version keeps the store there', () => {
+test('a WAL entry of a later version blocks the downgrade', () => {
   // downgrade_version_test (9900) with ver (1) = "3.7.0".
   const name = [...new TextEncoder().encode('3.7.0')]
   const later = entry([0xe2, 0xea, 0x04, name.length + 2, 10, name.length, ...name])
@@ -52,7 +53,7 @@ test('a log with an entry of a later version keeps the store there', () => {
   expect(plan('3.6', '3.7', [later])).toEqual(['3.7.0'])
 })
 
-test('what is forced says what is set', () => {
+test('a forced migration logs whether it set or cleared the storage version', () => {
   const said = (target: string) =>
     forcedMigration(version(target), 'refused').map(({ message }) => message)
   expect(said('3.8')[1]).toBe('forcefully set storage version')
@@ -64,6 +65,6 @@ test.each([
   ['3.6.0', 'wrong target version format, expected "X.Y", got "3.6.0"'],
   ['3.a', 'failed to parse target version: strconv.ParseInt: parsing "a": invalid syntax'],
   ['3.4', 'target version "3.4" not supported. Minimal "3.5"'],
-])('the target %s is refused', (text, reason) => {
+])('the target %s is rejected', (text, reason) => {
   expect(() => parseTarget(text)).toThrow(reason)
 })

@@ -1,5 +1,6 @@
-// Goal: a data directory is made whole or not at all, and none that is half-made is taken for an empty one. Method: the making
-// is stopped at each step, as a kill would do it; then a member, and the same command again.
+// Goal: a data directory is created atomically, and an incomplete one is never taken for an empty
+// one. Method: interrupt the creation at each step, as a kill would; then start a member, and
+// repeat the command.
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -25,7 +26,7 @@ const write = (folder: string, name: string): void => {
   writeFileSync(join(folder, name), '')
 }
 
-test('a directory gets its content when all of it is there', async () => {
+test('a directory is marked incomplete until all its content is written', async () => {
   const place = placeOf('whole')
   await makeDataDirectory(place, async ({ dataDir, walDir }) => {
     write(walDir, '0.wal')
@@ -38,7 +39,7 @@ test('a directory gets its content when all of it is there', async () => {
   expect(incompleteRestoreProblem(nodeDisk, place.dataDir)).toBeUndefined()
 })
 
-test('what fails leaves everything as it was, and what another run has made stays', async () => {
+test("a failure restores the previous state, and keeps another run's output", async () => {
   const place = placeOf('failed', 'log-of-failed')
   const fail = async ({ dataDir, walDir }: typeof place): Promise<void> => {
     write(walDir, '0.wal')
@@ -56,7 +57,7 @@ test('what fails leaves everything as it was, and what another run has made stay
   expect(readdirSync(join(place.dataDir, 'member'))).toEqual(['of-the-other'])
 })
 
-test('what a kill left is removed by the next run, unless the first is at work', async () => {
+test('the next run removes the remains of a killed run, but not those of a running one', async () => {
   const place = placeOf('killed', 'log-of-killed')
   void makeDataDirectory(place, async ({ walDir }) => {
     write(walDir, '0.wal')

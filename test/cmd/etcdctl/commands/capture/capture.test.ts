@@ -1,5 +1,5 @@
-// Goal: what clients ask one member can be asked of another. Method: two members within this process; the file and the second
-// member's keys are looked at.
+// Goal: requests captured on one member can be replayed on another. Method: two in-process members;
+// inspect the capture file and the second member's keys.
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -59,7 +59,7 @@ async function work(client: EtcdClient): Promise<void> {
   await client.call(METHODS.userAdd, { name: 'ann', password: 'secret-333' }).catch(() => undefined)
 }
 
-test('captures calls without secrets, and makes them again elsewhere', async () => {
+test('capture omits secrets, and replay repeats the calls on another member', async () => {
   const file = join(folder, 'calls')
   const client = new EtcdClient({ endpoints: members[0]?.url ?? '' })
   const { end, ended } = begin(0, 'capture', file)
@@ -104,7 +104,7 @@ test('captures calls without secrets, and makes them again elsewhere', async () 
   expect(kvs.filter((kv: { lease?: number }) => kv.lease !== undefined)).toHaveLength(1)
 })
 
-test('says what is wrong with a file', async () => {
+test('replay reports an invalid or missing file', async () => {
   const file = join(folder, 'notes')
   writeFileSync(file, 'hello\n')
   const { stderr, code } = await ctl(1, 'replay', file)

@@ -1,4 +1,5 @@
-// Goal: a covered key says nothing but its length and which beginnings it shares. Method: properties over random keys.
+// Goal: an anonymized key reveals only its length and shared prefixes. Method: property tests on
+// random keys.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { prefixEnd } from '../../../../../src/base/prefix-end.js'
@@ -17,12 +18,12 @@ test('keeps lengths, prefixes, slashes and zero bytes', () => {
   expect(cover.anonymize(bytes('a\0')).at(-1)).toBe(0)
 })
 
-test('another capture covers the same key otherwise', () => {
+test('another capture anonymizes the same key differently', () => {
   const name = bytes('/a/long/enough/name')
   expect(new KeyAnonymizer().anonymize(name)).not.toEqual(new KeyAnonymizer().anonymize(name))
 })
 
-test('a key within a prefix is within the covered range of that prefix', () => {
+test("a key under a prefix stays within that prefix's anonymized range", () => {
   const cover = new KeyAnonymizer(bytes('secret'))
   fc.assert(
     fc.property(key, key, (prefix, rest) => {

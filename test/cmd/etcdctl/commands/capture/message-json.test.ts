@@ -1,4 +1,4 @@
-// Goal: a captured request reads as text and comes back as it was; a wrong line names its field.
+// Goal: a captured request round-trips through readable JSON, and an invalid line names its field.
 import { expect, test } from 'vitest'
 import {
   messageFrom,
@@ -19,7 +19,7 @@ const messages = [
   ],
 ] as const
 
-test('a message is the same after JSON', () => {
+test('a message round-trips through JSON', () => {
   for (const [codec, init] of messages) {
     const message = codec.decode((codec as typeof PutRequest).encode(init as never))
     const text = JSON.stringify(plainOf(codec, message))
@@ -30,7 +30,7 @@ test('a message is the same after JSON', () => {
   }
 })
 
-test('says what is wrong', () => {
+test('invalid JSON fields are named in the error', () => {
   const read = (plain: object) => () => messageFrom(PutRequest as never, plain as never)
   expect(read({ keys: 'k' })).toThrow('unknown field "keys"')
   expect(read({ constructor: 'k' })).toThrow('unknown field "constructor"')
