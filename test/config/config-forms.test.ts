@@ -1,5 +1,5 @@
-// Goal: what people start etcd with starts this daemon, with one warning at most. Method: the settings of distributions and
-// samples, read as at a start; the interop suite starts a member with each.
+// Goal: common etcd configurations start this server with at most one warning. Method: parse the
+// settings of distributions and samples; the interop suite starts a member with each.
 import { expect, test } from 'vitest'
 import { configForms } from './config-forms.js'
 import { given } from './given.js'

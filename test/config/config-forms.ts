@@ -1,6 +1,5 @@
 /**
- * The settings that distributions of Kubernetes and etcd's own samples start a member with, written
- * anew for addresses of this machine.
+ * The settings that Kubernetes distributions and etcd's samples use, rewritten for local addresses.
  */
 export interface FormPlaces {
   readonly folder: string

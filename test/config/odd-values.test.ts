@@ -1,9 +1,10 @@
-// Goal: values in odd spellings are taken or refused as by etcd 3.5, and what is refused names its flag or variable. Method:
-// what etcd 3.5.33 said to the same command line, environment and file, with the carriage returns of files from Windows.
+// Goal: unusually written values are accepted or rejected as by etcd 3.5, and an error names its
+// flag or variable. Method: compare with etcd 3.5.33 for the same command line, environment and
+// file, including Windows line endings.
 import { describe, expect, test } from 'vitest'
 import { configOf, errorOf, given, givenYaml, stderrOf } from './given.js'
 
-describe('taken', () => {
+describe('accepted', () => {
   test.each([
     [['--grpc-keepalive-min-time=1h30m'], { keepAlive: { minTimeMs: 5_400_000 } }],
     [['--grpc-keepalive-min-time=1.5h'], { keepAlive: { minTimeMs: 5_400_000 } }],
@@ -19,14 +20,14 @@ describe('taken', () => {
     expect(configOf(given(argv))).toMatchObject(wanted)
   })
 
-  test('a file with a mark and carriage returns', () => {
+  test('a file with a BOM and CRLF line endings', () => {
     const text =
       '\ufeffname: "a b"\r\nheartbeat-interval: 0x64\r\ninitial-cluster: "a b=http://localhost:2380"\r\n'
     expect(configOf(givenYaml(text))).toMatchObject({ name: 'a b', heartbeatIntervalMs: 100 })
   })
 })
 
-describe('refused by the name of the flag', () => {
+describe('rejected with the name of the flag', () => {
   test.each([
     ['grpc-keepalive-min-time', ['5', ' 5s', '5s ', '"5s"', '1d', ''], 'parse error'],
     ['heartbeat-interval', ['+100', ' 100', '1e2', '100,', '-100', '"100"', ''], 'parse error'],
@@ -49,7 +50,7 @@ test.each([
   ['ETCD_PRE_VOTE', 'false ', 'parse error'],
   ['ETCD_INITIAL_CLUSTER_STATE', '"new', 'invalid value'],
   ['ETCD_GRPC_KEEPALIVE_MIN_TIME', '"5s', 'parse error'],
-])('%s=%j is refused by its name', (name, value, why) => {
+])('%s=%j is rejected with the name of the variable', (name, value, why) => {
   const text = `invalid value ${JSON.stringify(value)} for ${name}: ${why}`
   expect(errorOf(given([], { [name]: value }))).toBe(text)
 })
@@ -61,7 +62,7 @@ test.each([
   ['--log-format', 'JSON'],
   ['--logger', 'ZAP'],
   ['--auth-token', 'simple,'],
-])('where the text of etcd leaves out the flag, a field has it: %s=%s', (flag, value) => {
+])("a log field names the flag if etcd's message does not: %s=%s", (flag, value) => {
   const outcome = given([`${flag}=${value}`])
   const notices = outcome.kind === 'refuse' ? outcome.notices : []
   const failed = notices.find(({ fields }) => fields.error !== undefined)
@@ -77,7 +78,7 @@ test.each([
   expect(configOf(given([flag]))).toMatchObject(wanted)
 })
 
-test('a duration without its unit is warned of, and rejected for backups', () => {
+test('a duration without a unit causes a warning, and is rejected for backups', () => {
   const outcome = givenYaml('corrupt-check-time: 300\n')
   const notices = outcome.kind === 'run' ? outcome.notices : []
   expect(notices.map(({ fields }) => fields.flags)).toContainEqual(['corrupt-check-time'])

@@ -1,16 +1,16 @@
-// Goal: settings of an embedded member mean what the flags mean. Method: the types are what the flag table says; settings
-// of each kind give the words that a command line has.
+// Goal: the settings of an embedded member mean the same as the flags. Method: compare their types
+// with the flag table, and convert each kind of setting to arguments.
 import { expect, test } from 'vitest'
 import { settingsArgv } from '../../src/config/settings-argv.js'
 import { settingsTypes } from '../../tools/generate/settings-types.js'
 import { golden } from './golden.js'
 
-test('the types of the settings are those of the flags', () => {
+test("the settings' types are up to date with the flag table", () => {
   const text = settingsTypes()
   expect(text).toBe(golden('src/config/etcd-settings.ts', text))
 })
 
-test('settings of each kind are flags', () => {
+test('each kind of setting is converted to a flag', () => {
   const settings = {
     name: 'a b',
     listenClientUrls: ['http://127.0.0.1:1', 'http://127.0.0.1:2'],
@@ -35,5 +35,5 @@ test.each([
   'proxy',
   'configFile',
   'constructor',
-])('%s is no setting', (name) =>
+])('%s is rejected as a setting', (name) =>
   expect(() => settingsArgv({ [name]: 'x' })).toThrow(`no such setting: ${name}`))

@@ -1,4 +1,5 @@
-// Goal: settings that turn something small on reach the configuration by each of their names. Method: command lines.
+// Goal: minor settings reach the configuration under each of their names. Method: parse command
+// lines.
 import { expect, test } from 'vitest'
 import { configOf, given } from './given.js'
 
@@ -8,7 +9,7 @@ test.each([
   ['http://127.0.0.1:1,http://10.1.2.3:1', '10.1.2.3'],
   ['http://[::1]:1,http://[2001:db8::1]:1', '2001:db8::1'],
   ['http://0.0.0.0:1,http://localhost:1,http://[::]:1,http://[::ffff:127.0.0.1]:1', undefined],
-])('with advertised %s calls to peers leave from %s', (urls, address) => {
+])('with advertised URLs %s, the local address for peer calls is %s', (urls, address) => {
   const config = (...flags: readonly string[]) =>
     configOf(given([`${PEERS}${urls}`, '--initial-cluster=default=http://a:1', ...flags]))
   expect(config('--feature-gates=SetMemberLocalAddr=true').peerLocalAddress).toBe(address)
@@ -16,7 +17,7 @@ test.each([
   expect(config().peerLocalAddress).toBeUndefined()
 })
 
-test('the v2 API is off from the first stage of its deprecation on', () => {
+test('--v2-deprecation=write-only disables the v2 API', () => {
   expect(configOf(given([]))).toMatchObject({ enableV2: true, v2Deprecation: 'not-yet' })
   const config = configOf(given(['--v2-deprecation=write-only']))
   expect(config).toMatchObject({ enableV2: false, v2Deprecation: 'write-only' })

@@ -1,4 +1,5 @@
-// Goal: every refusal of the sheet (flags.md 5) with its exact words. Method: one command line for each.
+// Goal: every invalid configuration is rejected with etcd's exact message. Method: one command line
+// for each.
 import { describe, expect, test } from 'vitest'
 import { configOf, errorOf, exitCodeOf, given, stderrOf } from './given.js'
 
@@ -174,7 +175,7 @@ const atStart: readonly (readonly [readonly string[], string])[] = [
   ],
 ]
 
-describe('refused with 1 before anything starts', () => {
+describe('rejected with exit code 1 before anything starts', () => {
   test.each(verified)('%j', (argv, text) => {
     const outcome = given(argv)
     expect(errorOf(outcome)).toBe(text)
@@ -185,7 +186,7 @@ describe('refused with 1 before anything starts', () => {
   })
 })
 
-describe('refused with 1 while starting, under the misleading words of etcd', () => {
+describe('rejected with exit code 1 during startup, with etcd\'s "discovery failed"', () => {
   test.each(atStart)('%j', (argv, text) => {
     const outcome = given(argv)
     expect(errorOf(outcome)).toBe(text)
@@ -201,7 +202,7 @@ test.each([
   ['--key-file=k'],
   ['--client-cert-file=c'],
   ['--peer-client-cert-file=c'],
-])('half a pair of files is passed over where no port uses it: %s', (flag) => {
+])('an incomplete certificate and key pair is ignored if no port uses it: %s', (flag) => {
   expect(errorOf(given([flag]))).toBe('')
 })
 
@@ -215,7 +216,7 @@ test('a missing advertised client URL is reported twice', () => {
   ])
 })
 
-test('an unknown log level panics before the addresses are looked at; capitals are fine', () => {
+test('an unknown log level panics before addresses are checked, and upper case is accepted', () => {
   const outcome = given(['--log-level=foo', '--listen-peer-urls=http://b:1'])
   expect(stderrOf(outcome)).toBe('panic: unrecognized level: "foo"')
   expect(exitCodeOf(outcome)).toBe(2)
@@ -238,7 +239,7 @@ test('compaction retention counts hours, revisions or a duration', () => {
   })
 })
 
-test('zero and negative numbers stand for what etcd says', () => {
+test("zero and negative values have etcd's special meanings", () => {
   const quota = (bytes: string): unknown =>
     configOf(given([`--quota-backend-bytes=${bytes}`])).quotaBackendBytes
   expect([quota('0'), quota('-1'), quota('7')]).toEqual([2 ** 31, undefined, 7])

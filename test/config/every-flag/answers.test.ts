@@ -1,5 +1,5 @@
-// Goal: flags decide what the client port answers, what is logged about it, and who must wait. Method: members with one flag
-// each are asked over HTTP and in the process.
+// Goal: flags control the client port's responses, logging and blocking. Method: query members with
+// one flag each, over HTTP and in-process.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -8,7 +8,7 @@ import { createFolder, startWith } from './running.js'
 const statusOf = async (url: string, init?: RequestInit): Promise<number> =>
   (await fetch(url, init)).status
 
-test('--cors', async () => {
+test('--cors allows only the listed origin', async () => {
   const { url } = await startWith(['--cors=http://a.example:80'])
   const allowed = async (origin: string): Promise<string | null> =>
     (await fetch(`${url}/v3/kv/range`, { method: 'OPTIONS', headers: { origin } })).headers.get(
@@ -18,7 +18,7 @@ test('--cors', async () => {
   expect(await allowed('http://b.example:80')).toBeNull()
 })
 
-test('--enable-grpc-gateway=false and --enable-console=false', async () => {
+test('--enable-grpc-gateway=false and --enable-console=false remove their endpoints', async () => {
   const read = { method: 'POST', body: '{"key":"aw=="}' }
   const both = await startWith([])
   expect(await statusOf(`${both.url}/v3/kv/range`, read)).toBe(200)
@@ -29,7 +29,7 @@ test('--enable-grpc-gateway=false and --enable-console=false', async () => {
   expect(await statusOf(`${quiet.url}/console/`)).toBe(404)
 })
 
-test('--warning-apply-duration and --warning-unary-request-duration', async () => {
+test('--warning-apply-duration and --warning-unary-request-duration log slow requests', async () => {
   const { client, line } = await startWith([
     ...['--warning-apply-duration=1ns', '--warning-unary-request-duration=1ns'],
   ])
@@ -38,7 +38,7 @@ test('--warning-apply-duration and --warning-unary-request-duration', async () =
   await line('request stats')
 })
 
-test('--watch-progress-notify-interval', async () => {
+test('--watch-progress-notify-interval sends periodic progress notifications', async () => {
   const { client } = await startWith(['--watch-progress-notify-interval=100ms'])
   const key = new TextEncoder().encode('k')
   const answers: number[] = []
@@ -52,7 +52,7 @@ test('--watch-progress-notify-interval', async () => {
 test.each([
   ['--audit-log-level=write', ['Put']],
   ['--audit-log-level=all', ['Put', 'Range']],
-])('--audit-log with %s', async (level, wanted) => {
+])('--audit-log records the calls for %s', async (level, wanted) => {
   const file = join(createFolder(), 'audit.log')
   const { client } = await startWith([`--audit-log=${file}`, level])
   await client.put('k', 'v')

@@ -1,5 +1,5 @@
-// Goal: flags about connections of clients hold on the wire. Method: an HTTP/2 client of Node.js, or a silent socket, beside
-// a member with short times.
+// Goal: the flags for client connections take effect on the wire. Method: Node's HTTP/2 client or a
+// silent socket, and a member with short intervals.
 import { type ClientHttp2Session, connect } from 'node:http2'
 import { connect as dial } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
@@ -13,12 +13,12 @@ async function session(url: string): Promise<ClientHttp2Session> {
   return opened
 }
 
-test('--max-concurrent-streams', async () => {
+test('--max-concurrent-streams is announced in SETTINGS', async () => {
   const { url } = await startWith(['--max-concurrent-streams=7'])
   expect((await session(url)).remoteSettings.maxConcurrentStreams).toBe(7)
 })
 
-test('--grpc-keepalive-interval and --grpc-keepalive-timeout', async () => {
+test('--grpc-keepalive-interval and --grpc-keepalive-timeout ping and close a silent connection', async () => {
   const { server } = await startWith([
     ...['--grpc-keepalive-interval=1s', '--grpc-keepalive-timeout=200ms'],
   ])
@@ -57,7 +57,7 @@ test.each([
   expect(wasSentAway).toBe(isSentAway)
 })
 
-test('--socket-reuse-address: a port is free again at once', async () => {
+test('--socket-reuse-address lets a port be reused at once', async () => {
   const first = await startWith(['--socket-reuse-address'])
   await fetch(`${first.url}/version`)
   await first.server.stop()
@@ -67,7 +67,7 @@ test('--socket-reuse-address: a port is free again at once', async () => {
 
 const canReusePort = Number(process.versions.node.split('.')[0]) > 22
 
-test.runIf(canReusePort)('--socket-reuse-port: two members on one port', async () => {
+test.runIf(canReusePort)('--socket-reuse-port lets two members share a port', async () => {
   const first = await startWith(['--socket-reuse-port'])
   const second = await startWith(['--socket-reuse-port', `--listen-client-urls=${first.url}`])
   expect(second.url).toBe(first.url)

@@ -1,17 +1,18 @@
-// Goal: flags about elections change when members vote. Method: two members in this process with short or long times.
+// Goal: the election flags change when members campaign. Method: two in-process members with short
+// or long timeouts.
 import { expect, test } from 'vitest'
 import { startPair } from './running.js'
 
 const QUICK = ['--heartbeat-interval=10', '--election-timeout=100']
 
-test('--pre-vote=false: a member that is alone raises its term again and again', async () => {
+test('with --pre-vote=false, an isolated member keeps raising its term', async () => {
   const [first, second] = await startPair('http', [...QUICK, '--pre-vote=false'])
   await second.server.stop()
   const { term } = first.server.member
   await expect.poll(() => first.server.member.term, { timeout: 10_000 }).toBeGreaterThan(term + 1)
 })
 
-test('--pre-vote=true: it asks first, and stays where it is', async () => {
+test('with --pre-vote=true, an isolated member keeps its term', async () => {
   const [first, second] = await startPair('http', [...QUICK, '--pre-vote=true'])
   await second.server.stop()
   const { term } = first.server.member
@@ -19,7 +20,7 @@ test('--pre-vote=true: it asks first, and stays where it is', async () => {
   expect(first.server.member.term).toBe(term)
 })
 
-test('--initial-election-tick-advance', async () => {
+test('--initial-election-tick-advance shortens the first election timeout', async () => {
   const tookMs = async (electionMs: number, flag: string): Promise<number> => {
     const startedMs = performance.now()
     const [first, second] = await startPair('http', [`--election-timeout=${electionMs}`, flag])

@@ -1,5 +1,6 @@
-// Goal: no flag is taken in silence. Method: each flag of the table has a test that shows what it does, or is warned of,
-// refused or ignored as by etcd. A new flag fails here until it has its line.
+// Goal: no flag is silently ignored. Method: each flag in the table either has a test of its
+// effect, or is warned about, rejected or ignored as in etcd. A new flag fails here until it is
+// listed.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -108,7 +109,7 @@ const isUnmet = ({ feature }: NamedFlag): boolean => limitationOf(feature) !== u
 /** etcd takes these without a word, or refuses them. */
 const isOfHistory = ({ kind }: NamedFlag): boolean => kind === 'ignored' || kind === 'removed'
 
-test('every flag has its place', () => {
+test('every flag is tested or known to be unsupported', () => {
   const without = flagTable.filter(
     (flag) => !shownIn.has(flag.name) && !isUnmet(flag) && !isOfHistory(flag),
   )

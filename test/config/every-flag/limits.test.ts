@@ -1,4 +1,5 @@
-// Goal: limits that are set by flags hold, each at its own value. Method: a member with the flag gets a call just beyond.
+// Goal: each limit flag takes effect at its value. Method: send a member with the flag a call just
+// beyond the limit.
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
@@ -19,7 +20,7 @@ async function silentMember(): Promise<{ readonly peerURLs: readonly string[] }>
   return { peerURLs: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] }
 }
 
-test('--max-txn-ops', async () => {
+test('--max-txn-ops rejects a larger transaction', async () => {
   const { client } = await startWith(['--max-txn-ops=1'])
   const { rpc } = client
   await rpc.call(METHODS.txn, { success: [put] })
@@ -28,18 +29,18 @@ test('--max-txn-ops', async () => {
   )
 })
 
-test('--max-request-bytes', async () => {
+test('--max-request-bytes rejects a larger request', async () => {
   const { client } = await startWith(['--max-request-bytes=1000'])
   await client.put('k', 'x'.repeat(900))
   await expect(client.put('k', 'x'.repeat(1001))).rejects.toThrow('request is too large')
 })
 
-test('--quota-backend-bytes', async () => {
+test('--quota-backend-bytes rejects a write beyond the quota', async () => {
   const { client } = await startWith(['--quota-backend-bytes=1'])
   await expect(client.put('k', 'v')).rejects.toThrow('database space exceeded')
 })
 
-test('--max-learners', async () => {
+test('--max-learners rejects a further learner', async () => {
   const { client } = await startWith(['--max-learners=2'])
   const add = async () =>
     client.rpc.call(METHODS.memberAdd, { ...(await silentMember()), isLearner: true })

@@ -1,5 +1,5 @@
-// Goal: flags decide where the log goes, in what form, and how much of it. Method: the log that the flags ask for is opened,
-// written to and read back.
+// Goal: flags control the destination, format and level of the server log. Method: open the
+// configured log, write to it, and read it back.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -31,17 +31,17 @@ test.each([
   expect([...text.matchAll(/"level":"(\w+)"/g)].map(([, level]) => level)).toEqual(levels)
 })
 
-test('--log-format=console', () => {
+test('--log-format=console writes tab-separated lines', () => {
   const [text] = written(['--log-format=console'], (log) => log.info('two', { n: 1 }))
   expect(text).toMatch(/^\S+\tinfo\ttwo\t\{"n":1\}\n$/)
 })
 
-test('--log-output, the older name', () => {
+test('--log-output works as the older name of --log-outputs', () => {
   const file = join(createFolder(), 'b.log')
   expect(configOf(given([`--log-output=${file}`])).log.outputs).toEqual([file])
 })
 
-test('--enable-log-rotation and --log-rotation-config-json', () => {
+test('--log-rotation-config-json applies only with --enable-log-rotation', () => {
   const rules = '--log-rotation-config-json={"maxsize": 1}'
   const write = (log: ProcessLog): void => {
     for (let at = 0; at < 3; at++) log.info('x'.repeat(600_000))

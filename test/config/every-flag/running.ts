@@ -1,4 +1,4 @@
-/** A member in this process, started with flags as typed, for tests of what the flags do. */
+/** An in-process member that is started with command-line flags, for testing their effect. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { onTestFinished } from 'vitest'

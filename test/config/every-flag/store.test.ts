@@ -1,5 +1,5 @@
-// Goal: flags about the store, compaction and checks change what the member does there. Method: members with short times and
-// small numbers, judged by what they log, count and keep.
+// Goal: the backend, compaction and corruption-check flags take effect. Method: members with short
+// intervals and low limits, checked by their logs, metrics and data.
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { METHODS } from '../../../src/client/methods.js'
 import type { Member } from '../../../src/member/member.js'
@@ -14,13 +14,13 @@ async function figure({ url }: Running, name: string): Promise<number> {
   return Number(new RegExp(`^${name} (.*)$`, 'm').exec(text)?.[1])
 }
 
-test('--snapshot-count', async () => {
+test('--snapshot-count triggers a snapshot after that many entries', async () => {
   const { client, line } = await startWith(['--snapshot-count=5'])
   for (let at = 0; at < 5; at++) await client.put('k', String(at))
   await line('saved snapshot')
 })
 
-test('--backend-batch-limit and --backend-batch-interval', async () => {
+test('--backend-batch-limit and --backend-batch-interval trigger backend commits', async () => {
   const commits = 'etcd_disk_backend_commit_duration_seconds_count'
   const slow = await startWith(['--backend-batch-interval=1h', '--backend-batch-limit=20'])
   const before = await figure(slow, commits)
@@ -35,7 +35,7 @@ test('--backend-batch-limit and --backend-batch-interval', async () => {
   await expect.poll(() => figure(quick, commits)).toBeGreaterThan(quickBefore)
 })
 
-test('--compaction-batch-limit and --compaction-sleep-interval', async () => {
+test('--compaction-batch-limit and --compaction-sleep-interval slow a compaction down', async () => {
   const { client, line } = await startWith([
     ...['--compaction-batch-limit=1', '--compaction-sleep-interval=100ms'],
   ])
@@ -46,7 +46,7 @@ test('--compaction-batch-limit and --compaction-sleep-interval', async () => {
   expect(performance.now() - startedMs).toBeGreaterThan(300)
 })
 
-test('--auto-compaction-mode=periodic', async () => {
+test('--auto-compaction-mode=periodic compacts old revisions', async () => {
   const { client, line } = await startWith(['--auto-compaction-retention=500ms'])
   for (const value of ['old', 'new']) await client.put('k', value)
   await line('completed auto periodic compaction')
@@ -54,7 +54,7 @@ test('--auto-compaction-mode=periodic', async () => {
   await expect.poll(early, { timeout: 5000 }).toContain('has been compacted')
 })
 
-test('--auto-compaction-mode=revision keeps as many as --auto-compaction-retention says', () => {
+test('--auto-compaction-mode=revision keeps --auto-compaction-retention revisions', () => {
   vi.useFakeTimers({ toFake: ['setInterval'] })
   onTestFinished(() => void vi.useRealTimers())
   const { autoCompaction } = configOf(
@@ -82,7 +82,7 @@ test.each([
   await line(message)
 })
 
-test('--compact-hash-check-time, with its gate', async () => {
+test('--compact-hash-check-time starts the check if its feature gate is enabled', async () => {
   const gate = '--feature-gates=CompactHashCheck=true'
   const running = await startWith([gate, '--compact-hash-check-time=50ms'])
   await running.line('starting compact hash check')
@@ -90,12 +90,12 @@ test('--compact-hash-check-time, with its gate', async () => {
   expect(await figure(running, shown)).toBe(1)
 })
 
-test('--bootstrap-defrag-threshold-megabytes', async () => {
+test('--bootstrap-defrag-threshold-megabytes skips a defragmentation below the threshold', async () => {
   const { line } = await startWith(['--bootstrap-defrag-threshold-megabytes=100'])
   await line('Skipping defragmentation')
 })
 
-test('--experimental-stop-grpc-service-on-defrag', async () => {
+test('--experimental-stop-grpc-service-on-defrag changes the gRPC health status', async () => {
   const { client, line } = await startWith(['--experimental-stop-grpc-service-on-defrag'])
   await client.rpc.call(METHODS.defragment, {})
   await line('grpc service status changed')

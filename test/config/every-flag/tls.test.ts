@@ -1,5 +1,5 @@
-// Goal: flags about TLS decide who gets a connection and how. Method: members with certificates of a test authority, and a
-// client that says what it was offered.
+// Goal: the TLS flags control which clients connect, and how. Method: members with certificates
+// from a test CA, and a client that reports what was negotiated.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
@@ -16,7 +16,7 @@ const PEER = [
   `--initial-cluster=default=${SECURE}`,
 ]
 
-/** Resolves with the connection once it answers a request, else rejects. */
+/** Resolves with the connection once it responds to a request, and rejects otherwise. */
 async function dial(address: string, options: ConnectionOptions): Promise<TLSSocket> {
   const [host, port] = address.split(':')
   const socket = connect({ host, port: Number(port), rejectUnauthorized: false, ...options })
@@ -33,20 +33,20 @@ const clientOf = (flags: readonly string[], options: ConnectionOptions = {}) =>
     dial(server.clientAddresses[0] ?? '', options),
   )
 
-test('--tls-max-version and --tls-min-version', async () => {
+test('--tls-max-version and --tls-min-version limit the protocol version', async () => {
   expect((await clientOf(['--tls-max-version=TLS1.2'])).getProtocol()).toBe('TLSv1.2')
   expect((await clientOf([])).getProtocol()).toBe('TLSv1.3')
   await expect(clientOf(['--tls-min-version=TLS1.3'], { maxVersion: 'TLSv1.2' })).rejects.toThrow()
 })
 
-test('--cipher-suites', async () => {
+test('--cipher-suites rejects a client with other suites', async () => {
   const wish = { ciphers: 'ECDHE-ECDSA-AES256-GCM-SHA384', maxVersion: 'TLSv1.2' } as const
   await clientOf([], wish)
   const suite = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256'
   await expect(clientOf([`--cipher-suites=${suite}`], wish)).rejects.toThrow()
 })
 
-test('--self-signed-cert-validity', async () => {
+test("--self-signed-cert-validity sets the certificate's lifetime", async () => {
   const { valid_to: end } = (await clientOf(['--self-signed-cert-validity=3'])).getPeerCertificate()
   const years = (Date.parse(end) - Date.now()) / (365 * 24 * 3600 * 1000)
   expect(Math.round(years)).toBe(3)
@@ -70,7 +70,7 @@ async function peerFlags(folder: string): Promise<{ flags: readonly string[]; ca
 
 const names = (value: string) => ({ names: [{ type: 'dns' as const, value }] })
 
-test('--peer-cert-allowed-hostname and --peer-skip-client-san-verification', async () => {
+test('--peer-cert-allowed-hostname and --peer-skip-client-san-verification select the accepted peers', async () => {
   const { ca, flags } = await peerFlags(createFolder())
   const { cert, key } = await issue('other', names('a.example'), ca)
   const peerOf = (more: readonly string[]) =>
@@ -84,7 +84,7 @@ test('--peer-cert-allowed-hostname and --peer-skip-client-san-verification', asy
   await expect(peerOf([skip, '--peer-cert-allowed-hostname=b.example'])).rejects.toThrow()
 })
 
-test('--client-cert-allowed-cn', async () => {
+test('--client-cert-allowed-cn rejects other common names', async () => {
   const folder = createFolder()
   const { ca } = await peerFlags(folder)
   const files = ['cert', 'key', 'ca'].map((name) => join(folder, name))
@@ -102,7 +102,7 @@ test('--client-cert-allowed-cn', async () => {
   await expect(dialAs('other')).rejects.toThrow()
 })
 
-test('--peer-client-cert-file and --peer-client-key-file', async () => {
+test('--peer-client-cert-file and --peer-client-key-file are used to dial peers', async () => {
   const folder = createFolder()
   const { flags } = await peerFlags(folder)
   // What the members show as servers is no certificate of a client.

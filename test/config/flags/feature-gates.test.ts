@@ -1,5 +1,5 @@
-// Goal: --feature-gates switches what etcd 3.7 switches, by name and by stage. Method: texts of the flag in, the state of
-// every gate out; the defaults are those that the help of etcd 3.7.4 lists.
+// Goal: --feature-gates controls the same features as in etcd 3.7, by name and by stage. Method:
+// parse flag values, and check every gate; the defaults are from the help of etcd 3.7.4.
 import { expect, test } from 'vitest'
 import { gateStates, isGateOn } from '../../../src/config/flags/feature-gates.js'
 import { configOf, given } from '../given.js'
@@ -31,7 +31,7 @@ test('every gate of etcd 3.7 has its stage, and its default', () => {
   for (const line of listed) expect(help.kind === 'print' && help.stdout).toContain(line)
 })
 
-test('a gate counts before its stage, and a repeated flag adds to the first', () => {
+test('a named gate overrides its stage, and repeated flags accumulate', () => {
   const beta = ['FastLeaseKeepAlive', 'TxnModeWriteWithSharedBuffer']
   expect(gatesBy('PriorityRequest=true', 'CompactHashCheck=1')).toEqual([
     ...['CompactHashCheck', 'FastLeaseKeepAlive', 'PriorityRequest'],

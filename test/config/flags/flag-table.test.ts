@@ -1,6 +1,6 @@
-// Goal: the table is one truth. Method: every flag is given a second value on the command line, in the
-// environment and in a YAML file, and must mean the same; flags of missing features warn or are refused by name;
-// docs/reference/configuration.md is what tools/generate/config-docs.ts writes.
+// Goal: the flag table is the single source of all settings. Method: every flag must mean the same
+// on the command line, in the environment and in YAML; flags of unsupported features warn or are
+// rejected by name; docs/reference/configuration.md must match tools/generate/config-docs.ts.
 import { describe, expect, test } from 'vitest'
 import { stringify } from 'yaml'
 import { limitationOf } from '../../../src/config/flags/availability.js'
@@ -85,7 +85,7 @@ function warned(argv: readonly string[]): readonly string[] {
   return (found[0]?.fields.settings ?? []) as readonly string[]
 }
 
-describe('a flag of a missing feature warns or is refused, by its name', () => {
+describe('a flag of an unsupported feature is named in a warning or an error', () => {
   const missing = flagTable.filter((flag) => limitationOf(flag.feature) !== undefined)
   test.each(missing)('$name', (flag) => {
     const text = flag.kind === 'boolean' ? 'true' : otherText(flag)
@@ -96,13 +96,13 @@ describe('a flag of a missing feature warns or is refused, by its name', () => {
     else expect(errorOf(given(argv))).toBe(wanted)
   })
 
-  test('a gate', () => {
+  test('a feature gate without effect', () => {
     const gate = '--feature-gates=TxnModeWriteWithSharedBuffer=false'
     expect(warned([gate])).toEqual([expect.stringContaining(`${gate}: `)])
   })
 })
 
-test('one warning names all settings without effect, one message all that are refused', () => {
+test('several such settings are all reported', () => {
   const harmless = ['--memory-mlock', '--experimental-txn-mode-write-with-shared-buffer=false']
   const list = ['--backend-bbolt-freelist-type=map']
   expect(warned([...harmless, ...list])).toEqual([

@@ -1,5 +1,5 @@
-// Goal: a refused setting and a failed start say what to do, behind etcd's own words. Method: what people type, in flags and
-// variables, and a port that this process has taken.
+// Goal: a rejected setting and a failed start add a hint after etcd's error text. Method: common
+// mistakes in flags and variables, and a port that this process holds.
 import { type AddressInfo, createServer } from 'node:net'
 import { expect, test } from 'vitest'
 import { startHint } from '../../../src/config/hints/start-hint.js'
@@ -45,11 +45,11 @@ test.each([
     'URL scheme must be http, https, unix, or unixs: ',
     'write NAME=URL, such as default=http://localhost:2380',
   ],
-])('the members of --initial-cluster, refused at the start: %s', (reason, hint) => {
+])('an invalid --initial-cluster gets a hint at startup: %s', (reason, hint) => {
   expect(startHint(`error setting up initial cluster: ${reason}`)).toBe(hint)
 })
 
-test('a variable is helped like a flag', () => {
+test('a variable gets the same hint as its flag', () => {
   const outcome = given([], { ETCD_QUOTA_BACKEND_BYTES: '8GB' })
   expect(errorOf(outcome)).toBe('invalid value "8GB" for ETCD_QUOTA_BACKEND_BYTES: parse error')
   expect(hintOf(outcome)).toContain('write 8GiB')
@@ -61,18 +61,18 @@ test.each([
   ['--quota-backend-bytes=8.589934592e+09', { quotaBackendBytes: 8_589_934_592 }],
   ['--heartbeat-interval=200ms', { heartbeatIntervalMs: 200 }],
   ['--election-timeout=2s', { electionTimeoutMs: 2000 }],
-])('%s can mean one thing only', (word, expected) => {
+])('%s is accepted, because it is unambiguous', (word, expected) => {
   expect(configOf(given([word]))).toMatchObject(expected)
 })
 
-test('a switch takes the word true or false behind it, and no other', () => {
+test('a boolean flag consumes a following true or false, but no other word', () => {
   const { enablePprof, name } = configOf(given(['--enable-pprof', 'true', '--name', 'a']))
   expect([enablePprof, name]).toEqual([true, 'a'])
   expect(configOf(given(['--enable-pprof', 'false'])).enablePprof).toBe(false)
   expect(errorOf(given(['--enable-pprof', 'yes']))).toBe('"yes" is not a valid flag')
 })
 
-test('a port that is taken is named, with the process that has it', async () => {
+test('a port in use is reported with the process that holds it', async () => {
   const server = createServer()
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as AddressInfo

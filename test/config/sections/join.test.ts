@@ -1,5 +1,5 @@
-// Goal: settings for joining that cannot work are refused with the way out, and secrets stay out of the log.
-// Method: command lines and variables as an operator gives them.
+// Goal: invalid join settings are rejected with a hint, and secrets are not logged. Method: command
+// lines and environment variables.
 import { expect, test } from 'vitest'
 import type { ConfigOutcome } from '../../../src/config/parse-config.js'
 import { parseServerConfig } from '../../../src/config/parse-config.js'
@@ -20,7 +20,7 @@ function refusalOf(...args: readonly string[]): unknown {
   return outcome.kind === 'refuse' ? outcome.notices.at(-1)?.fields?.error : outcome.kind
 }
 
-test('a member that joins never begins a cluster of its own', () => {
+test('--join implies the initial cluster state existing', () => {
   const outcome = parse(['--join', 'http://m1:2379, http://m3:2379'])
   expect(outcome.kind === 'run' && outcome.config).toMatchObject({
     join: { urls: ['http://m1:2379', 'http://m3:2379'], token: '', user: '' },
@@ -37,7 +37,7 @@ test.each([
   [['--join-token', TOKEN.slice(0, 9)], '--join-token is not a valid token'],
   [['--join-token', TOKEN, '--join-user', 'root', '--join-password', 'x'], 'not both'],
   [['--join-user', 'root'], '--join-user and --join-password must both be set'],
-])('refused beside %s', (flags, text) => {
+])('--join is rejected together with %s', (flags, text) => {
   expect(refusalOf('--join', 'http://m1:2379', ...flags)).toContain(text)
 })
 
@@ -47,7 +47,7 @@ test('--initial-cluster-state=existing rules out a bootstrap', () => {
   expect(outcome.kind === 'run' && outcome.config).toMatchObject({ join: { hasFounders: false } })
 })
 
-test('members that found the cluster when there is none are named beside it', () => {
+test('--initial-cluster with --join names the members that may bootstrap', () => {
   const outcome = parse([
     '--join',
     'http://m1:2379',
@@ -62,7 +62,7 @@ test('members that found the cluster when there is none are named beside it', ()
   expect(without.kind === 'run' && without.config).toMatchObject({ join: { hasFounders: false } })
 })
 
-test('a URL that leads nowhere is refused by its text', () => {
+test('a --join URL without a port is rejected by name', () => {
   expect(refusalOf('--join', 'http://m1')).toBe(
     '--join: endpoint "http://m1": missing port in address',
   )

@@ -1,4 +1,5 @@
-// Goal: --log-package-levels reads what etcd 3.4 reads, and says what it cannot read. Method: command lines are parsed.
+// Goal: --log-package-levels accepts the syntax of etcd 3.4, and reports invalid values. Method:
+// parse command lines.
 import { expect, test } from 'vitest'
 import { configOf, given } from '../given.js'
 
@@ -12,7 +13,7 @@ function noticeOf(text: string) {
   return notices.find(({ fields }) => fields.flag === '--log-package-levels')
 }
 
-test('levels by their long and short names', () => {
+test('levels are accepted by their long and short names', () => {
   expect(levelsOf('etcdserver=WARNING,security=INFO,*=DEBUG')).toEqual({
     etcdserver: 'warn',
     'etcdserver/auth': 'info',
@@ -34,12 +35,12 @@ test.each([
   ['wal=INFO=3', 'oddly structured `pkg=level` option: wal=INFO=3'],
   ['wal=LOUD', "couldn't parse log level LOUD"],
   ['wal=info', "couldn't parse log level info"],
-])('%s is told and sets nothing', (text, why) => {
+])('%s causes a warning and sets no level', (text, why) => {
   expect(levelsOf(text)).toEqual({})
   const message = `couldn't parse log level string: ${why}, continuing with default levels`
   expect(noticeOf(text)).toMatchObject({ level: 'warn', message })
 })
 
-test('a package that has no line here is reported', () => {
+test('an unknown package is reported', () => {
   expect(noticeOf('wal=INFO,mvccc=DEBUG')?.fields).toMatchObject({ unknown: ['mvccc'] })
 })

@@ -1,10 +1,11 @@
-// Goal: what the TLS flags of one side mean together. Method: command lines, and the settings that come of them.
+// Goal: the client and peer TLS flags combine correctly. Method: parse command lines, and check the
+// resulting settings.
 import { expect, test } from 'vitest'
 import { configOf, given } from '../given.js'
 
 const files = ['--cert-file=c', '--key-file=k', '--peer-cert-file=c', '--peer-key-file=k']
 
-test('a trusted authority alone does not make users of names in certificates', () => {
+test('a trusted CA alone does not enable certificate authentication', () => {
   const authority = ['--trusted-ca-file=a', '--peer-trusted-ca-file=b']
   const trusting = configOf(given([...files, ...authority]))
   expect(trusting.clientTls).toMatchObject({ trustedCaFile: 'a', certAuth: false })
@@ -14,7 +15,7 @@ test('a trusted authority alone does not make users of names in certificates', (
   expect(asking.peerTls.certAuth).toBe(false)
 })
 
-test('a side that makes its own certificates asks for none', () => {
+test('a listener with automatic TLS requests no client certificate', () => {
   const auto = ['--auto-tls', '--peer-auto-tls', '--client-cert-auth', '--peer-client-cert-auth']
   const authorities = ['--trusted-ca-file=a', '--peer-trusted-ca-file=b', '--client-crl-file=r']
   const { clientTls, peerTls } = configOf(

@@ -1,5 +1,5 @@
-// Goal: the command line reads as Go's flag package and etcd do, to the word.
-// Method: tables of command lines whose texts and exit codes were seen on etcd 3.4.23 or read in the sheet.
+// Goal: the command line is parsed exactly as by Go's flag package and etcd. Method: tables of
+// command lines with the texts and exit codes of etcd 3.4.23.
 import { describe, expect, test } from 'vitest'
 import { PROJECT_VERSION, SERVER_VERSION } from '../../../src/base/version.js'
 import { commandNames } from '../../../src/cmd/etcd/sub-commands.js'
@@ -82,7 +82,7 @@ const badUrls: readonly (readonly [string, string])[] = [
   ['://a', 'parse "://a": missing protocol scheme'],
 ]
 
-describe('a wrong command line prints the reason and the usage, and ends with 2', () => {
+describe('an invalid command line prints the reason and the usage, and exits with 2', () => {
   test.each(refusedWithUsage)('%j', (argv, text) => {
     const outcome = given(argv)
     expect(stderrOf(outcome)).toBe(text)
@@ -105,7 +105,7 @@ test.each([
     ['--initial-cluster-state=exisiting'],
     'invalid value "exisiting" for flag -initial-cluster-state: invalid value; valid values: new, existing',
   ],
-])('the reason stands below the usage too, with what was meant: %j', (argv, text) => {
+])('the reason is repeated after the usage, with a suggestion: %j', (argv, text) => {
   const outcome = given(argv)
   expect(outcome.kind === 'print' && outcome.stderr.endsWith(`\n\n${text}\n`)).toBe(true)
 })
@@ -115,7 +115,7 @@ test.each([
   [['--', 'word']],
   [['--name=a', 'word']],
   [['--pre-vote', 'word']],
-])('a word that is no flag is refused with 1: %j', (argv) => {
+])('a positional argument is rejected with exit code 1: %j', (argv) => {
   const outcome = given(argv)
   expect(errorOf(outcome)).toBe('"word" is not a valid flag')
   expect(exitCodeOf(outcome)).toBe(1)
@@ -133,7 +133,7 @@ test('integers are read in the bases of Go', () => {
   expect(configOf(given(['--quota-backend-bytes=1_000'])).quotaBackendBytes).toBe(1000)
 })
 
-test('ignored flags of 2.x are silent and take no separate word', () => {
+test('ignored 2.x flags cause no warning and consume no argument', () => {
   const outcome = given(['--force', '--vv=3', '-snapshot', '--name', 'a'])
   expect(configOf(outcome).name).toBe('a')
 })
@@ -166,13 +166,13 @@ test.each([
   for (const name of commandNames) expect(text).toContain(`\n  etcd ${name}`)
 })
 
-test('version is as good as --version, and a word behind help or version is a mistake', () => {
+test('version is an alias of --version, and neither it nor help takes an argument', () => {
   expect(given(['version'])).toEqual(given(['--version']))
   expect(errorOf(given(['version', 'x']))).toBe('"version" is not a valid flag')
   expect(errorOf(given(['help', 'x']))).toBe('"help" is not a valid flag')
 })
 
-test('a URL list is sorted, each URL once; an empty text or a URL it has changes nothing', () => {
+test('a URL list is sorted and deduplicated, and an empty value keeps the default', () => {
   const texts = (argv: readonly string[]): readonly string[] =>
     configOf(given([...argv, '--advertise-client-urls=http://a:1'])).listenClientUrls.map(
       (url) => url.text,

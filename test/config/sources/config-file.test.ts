@@ -33,7 +33,7 @@ test.each([
   ],
   ['election-timeout:\nheartbeat-interval: 0', '--heartbeat-interval must be >0 (set to 0ms)'],
   ['feature-gates: "X=true"', 'unrecognized feature gate: X'],
-])('%j is refused with 1', (text, error) => {
+])('%j is rejected with exit code 1', (text, error) => {
   const outcome = givenYaml(text)
   expect(errorOf(outcome)).toBe(error)
   expect(exitCodeOf(outcome)).toBe(1)
@@ -63,21 +63,21 @@ test.each([
   expect(outcome.kind === 'refuse' && outcome.notices).toEqual([])
 })
 
-test('bad YAML is refused with the line', () => {
+test('invalid YAML is rejected with its line number', () => {
   expect(errorOf(givenYaml('a: 1\nname: ['))).toMatch(
     /^error converting YAML to JSON: yaml: line \d+: .+/,
   )
   expect(errorOf(givenYaml('name: *y'))).toMatch(/^error converting YAML to JSON: yaml: /)
 })
 
-test('a missing file is refused in the words of Go', () => {
+test("a missing file is rejected with Go's error message", () => {
   expect(errorOf(given(['--config-file=nope']))).toBe('open nope: no such file or directory')
   expect(errorOf(given([], { ETCD_CONFIG_FILE: 'nope' }))).toBe(
     'open nope: no such file or directory',
   )
 })
 
-test('a file excludes flags and environment, and says so', () => {
+test('a file overrides all flags and variables, and logs that', () => {
   const outcome = given(
     ['--config-file=c.yml', '--name=flag', '--election-timeout=1'],
     { ETCD_NAME: 'variable', ETCD_FOO: 'x' },
@@ -110,7 +110,7 @@ test.each([
     'listen-peer-urls: ["http://127.0.0.1:2", "http://127.0.0.1:1"]',
     { listenPeerUrls: [{ host: '127.0.0.1:1' }, { host: '127.0.0.1:2' }] },
   ],
-])('%j has one meaning, though etcd refuses some of these', (text, wanted) => {
+])('%j is accepted as unambiguous, though etcd rejects some of these', (text, wanted) => {
   expect(configOf(givenYaml(text))).toMatchObject(wanted)
 })
 
@@ -122,7 +122,7 @@ test.each([
   ['log-outputs: [[a]]', 'array', 'log-outputs of type []string'],
   ['backend-batch-interval: 5 minutes', 'string', 'backend-batch-interval of type time.Duration'],
   ['backend-batch-interval: yes', 'bool', 'backend-batch-interval of type time.Duration'],
-])('%j has no clear meaning', (text, what, field) => {
+])('%j is rejected as ambiguous', (text, what, field) => {
   expect(errorOf(givenYaml(text))).toBe(
     `${JSON_ERROR} ${what} into Go struct field configYAML.Config.${field}`,
   )
@@ -162,7 +162,7 @@ peer-transport-security: {allowed-cn: [v, x], skip-client-san-verification: true
   expect(givenYaml('').kind).toBe('run')
 })
 
-test('keys that no setting has are named, not refused', () => {
+test('unknown keys cause a warning, not an error', () => {
   const outcome = givenYaml('auto-compaction-retension: 1h\npeer-transport-security:\n  crl: x\n')
   const notices = outcome.kind === 'run' ? outcome.notices : []
   const named = notices.filter(({ message }) => message.startsWith('unrecognized key'))

@@ -1,5 +1,5 @@
-// Goal: the default host is advertised only where nothing else was said. Method: a detector that always
-// finds one address, and a made-up routing table.
+// Goal: the detected default host is advertised only if no other is configured. Method: a fake
+// detector and a fake routing table.
 import { networkInterfaces } from 'node:os'
 import { expect, test } from 'vitest'
 import { parseServerConfig } from '../../../src/config/parse-config.js'

@@ -1,5 +1,6 @@
-// Goal: names that settings had in etcd 3.4 to 3.6 work on, and the log says what to write. Method: each of them is given as
-// flag, variable and key of the file, beside the configuration that its newer name makes; then both names at once.
+// Goal: the names that settings had in etcd 3.4 to 3.6 still work, and the log names their
+// replacements. Method: give each as flag, variable and file key, and compare with the newer name;
+// then give both names.
 import { describe, expect, test } from 'vitest'
 import { stringify } from 'yaml'
 import { limitationOf } from '../../../src/config/flags/availability.js'
@@ -39,7 +40,7 @@ describe.each(deprecatedFlags)('--$name', (older) => {
   }
   const flags = Object.entries(around).map(([flag, text]) => `--${flag}=${text}`)
 
-  test('means the newer name, in each place', () => {
+  test('is equivalent to the newer name as a flag, variable and file key', () => {
     const wanted = configOf(given([...flags, newer]))
     const isSeen = limitationOf(feature) === undefined
     if (isSeen) expect(wanted).not.toEqual(configOf(given(flags)))
@@ -54,7 +55,7 @@ describe.each(deprecatedFlags)('--$name', (older) => {
     }
   })
 
-  test('is refused beside the newer one', () => {
+  test('is rejected together with the newer name', () => {
     const text =
       gate === undefined
         ? `cannot set --${name} and --${successor} at the same time, please use --${successor} only`
@@ -63,7 +64,7 @@ describe.each(deprecatedFlags)('--$name', (older) => {
   })
 })
 
-test('one warning names all, and none comes without them', () => {
+test('one warning lists all deprecated flags, and there is none without them', () => {
   const outcome = given(['--experimental-max-learners=2', '--experimental-enable-lease-checkpoint'])
   expect(renamed(outcome)).toEqual([
     '--experimental-max-learners: use --max-learners',

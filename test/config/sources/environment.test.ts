@@ -32,11 +32,11 @@ test.each([
   [['--enable-pprof'], { ETCD_ENABLE_PPROF: '1' }],
   [['--log-outputs=stderr,stdout'], { ETCD_LOG_OUTPUTS: 'stdout,stderr' }],
   [['--grpc-keepalive-interval=60s'], { ETCD_GRPC_KEEPALIVE_INTERVAL: '1m' }],
-])('%j beside the variable that says the same, or nothing: %j', (argv, environment) => {
+])('%j may be combined with an equal or empty variable: %j', (argv, environment) => {
   expect(configOf(given(argv, environment))).toEqual(configOf(given(argv)))
 })
 
-test.each(['a', 'B'])('a flag and a variable that says something else (%j) are fatal', (text) => {
+test.each(['a', 'B'])('a flag and a conflicting variable (%j) are fatal', (text) => {
   const outcome = given(['--name', 'b'], { ETCD_NAME: text })
   expect(exitCodeOf(outcome)).toBe(1)
   expect(outcome.kind === 'refuse' && outcome.notices).toEqual([
@@ -49,7 +49,7 @@ test.each(['a', 'B'])('a flag and a variable that says something else (%j) are f
   ])
 })
 
-test('quotes that docker leaves around a value are no part of it, except of folders and passwords', () => {
+test('quotes from a Docker env file are stripped, except from directories and passwords', () => {
   const lines = {
     ETCD_NAME: '"n2"',
     ETCD_INITIAL_CLUSTER: '"n1=http://127.0.0.1:1,n2=http://127.0.0.1:2"',
@@ -67,7 +67,7 @@ test('quotes that docker leaves around a value are no part of it, except of fold
   expect(configOf(given([], lines)).dataDir).toBe('"n2"')
 })
 
-test('of an older and a newer variable the newer one counts', () => {
+test('a newer variable takes precedence over its older name', () => {
   for (const [older, newer] of [
     [{ ETCD_DEBUG: 'true' }, { ETCD_LOG_LEVEL: 'warn' }],
     [{ ETCD_LOG_OUTPUT: 'stdout' }, { ETCD_LOG_OUTPUTS: 'stderr' }],
@@ -78,7 +78,7 @@ test('of an older and a newer variable the newer one counts', () => {
   }
 })
 
-test('an empty variable is as good as none, but is a stranger', () => {
+test('an empty variable sets nothing, and is reported as unrecognized', () => {
   const outcome = given([], { ETCD_NAME: '' })
   expect(configOf(outcome).name).toBe('default')
   expect(messages(outcome)[0]).toBe('warn unrecognized environment variable')
@@ -127,20 +127,20 @@ test.each([
     { ETCD_ELECTION_TIMEOUT: 'x', ETCD_HEARTBEAT_INTERVAL: 'y' },
     'invalid value "y" for ETCD_HEARTBEAT_INTERVAL: parse error',
   ],
-])('a bad variable is refused with 1: %j', (environment, text) => {
+])('an invalid variable is rejected with exit code 1: %j', (environment, text) => {
   const outcome = given([], environment)
   expect(errorOf(outcome)).toBe(text)
   expect(exitCodeOf(outcome)).toBe(1)
 })
 
-test('ETCD_VERSION is set aside with a warning; ETCD_UNSUPPORTED_ARCH without', () => {
+test('ETCD_VERSION is ignored with a warning, and ETCD_UNSUPPORTED_ARCH silently', () => {
   const outcome = given([], { ETCD_VERSION: '3.4', ETCD_UNSUPPORTED_ARCH: 'arm' })
   expect(outcome.kind).toBe('run')
   expect(messages(outcome)[0]).toBe('warn cannot set special environment variable')
   expect(messages(outcome)).not.toContain('warn unrecognized environment variable')
 })
 
-test('what etcd 3.7 says of a setting is logged, from each source', () => {
+test("etcd 3.7's notices about a setting are logged for every source", () => {
   const kept = 'info --max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.'
   for (const outcome of [
     given(['--max-snapshots=5']),

@@ -1,5 +1,5 @@
-// Goal: the flags of etcd 2.x mean what they meant to etcd 2.3, and its variables harm no start. Method: command lines and
-// environments, and the URL lists, refusals and exit codes that etcd 2.3.8 makes of them.
+// Goal: the flags of etcd 2.x mean the same as in etcd 2.3, and its variables never break a start.
+// Method: compare URL lists, errors and exit codes with those of etcd 2.3.8.
 import { expect, test } from 'vitest'
 import { environmentName } from '../../../src/config/flags/flag-definition.js'
 import { legacyFlags } from '../../../src/config/flags/legacy.js'
@@ -97,7 +97,7 @@ test.each([
   })
 })
 
-test('certificates make the addresses https, authorities alone do not', () => {
+test('certificates switch the addresses to https, but CA files alone do not', () => {
   const client = ['-addr=10.0.0.1:4001', '-peer-addr=10.0.0.1:7001']
   const files = ['-cert-file=c', '-key-file=k', '-peer-ca-file=a']
   expect(urlsOf([...client, ...files])).toEqual({
@@ -110,7 +110,7 @@ test('certificates make the addresses https, authorities alone do not', () => {
   expect(peer.advertisePeer).toEqual(['https://10.0.0.1:7001'])
 })
 
-test('the older authority files also ask clients for certificates', () => {
+test('the legacy CA file flags also require client certificates', () => {
   const { clientTls, peerTls } = configOf(given(['-ca-file=a', '-peer-ca-file=b']))
   expect(clientTls).toMatchObject({ trustedCaFile: 'a', certAuth: true })
   expect(peerTls).toMatchObject({ trustedCaFile: 'b', certAuth: true })
@@ -148,7 +148,7 @@ const conflicts: readonly (readonly [readonly string[], string])[] = [
   ],
 ]
 
-test.each(conflicts)('%j is refused', (argv, text) => {
+test.each(conflicts)('%j is rejected', (argv, text) => {
   const outcome = given(argv)
   expect(errorOf(outcome)).toBe(text)
   expect(exitCodeOf(outcome)).toBe(1)
@@ -164,7 +164,7 @@ const malformed: readonly (readonly [string, string])[] = [
   ['10.0.0.1:', 'bad port in address specification'],
 ]
 
-test.each(malformed)('an address %j is refused', (text, reason) => {
+test.each(malformed)('the address %j is rejected', (text, reason) => {
   for (const name of ['addr', 'bind-addr', 'peer-addr', 'peer-bind-addr']) {
     const onLine = given([`-${name}=${text}`])
     expect(stderrOf(onLine)).toBe(`invalid value "${text}" for flag -${name}: ${reason}`)
@@ -172,7 +172,7 @@ test.each(malformed)('an address %j is refused', (text, reason) => {
   }
 })
 
-test('flags of 0.4 are ignored, take no separate word, and have variables', () => {
+test('flags of 0.4 and their variables are ignored, and consume no argument', () => {
   const ignored = legacyFlags.filter(({ kind }) => kind === 'ignored').map(({ name }) => name)
   expect(ignored).toContain('cluster-active-size')
   for (const name of ignored) {
@@ -183,7 +183,7 @@ test('flags of 0.4 are ignored, take no separate word, and have variables', () =
   }
 })
 
-test('lists of peers of 0.4 are refused', () => {
+test('the peer lists of 0.4 are rejected', () => {
   for (const name of ['peers', 'peers-file']) {
     const reason = `flag "-${name}" is no longer supported.`
     const onLine = given([`-${name}`, '10.0.0.1:7001'])

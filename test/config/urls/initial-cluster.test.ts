@@ -1,5 +1,5 @@
-// Goal: the checks of a first start, with etcd's words. Method: configurations seen on etcd 3.4.23 and
-// a resolver made of a table.
+// Goal: bootstrap checks give etcd's messages. Method: configurations observed on etcd 3.4.23, with
+// a table as the resolver.
 import { expect, test } from 'vitest'
 import {
   checkInitialCluster,
@@ -61,13 +61,13 @@ test('an advertised URL that is not listed is named', async () => {
   )
 })
 
-test('joining looks at the name and at duplicates only', async () => {
+test('joining checks only the name and duplicate URLs', async () => {
   const state = '--initial-cluster-state=existing'
   expect(await check('n=http://other:1', state)).toBe('n=http://other:1')
   expect(await check('n=http://x:1,b=http://x:1', state)).toContain('has duplicate url')
 })
 
-test('a name alone makes its own cluster; the default name keeps the default text', () => {
+test('--name alone implies a single-member cluster, and the default name keeps the default', () => {
   const text = (...argv: string[]): string => configOf(given(argv)).initialCluster.text
   expect(text('--name=n', `--initial-advertise-peer-urls=${P}`)).toBe(`n=${P}`)
   expect(text(`--initial-advertise-peer-urls=${P}`)).toBe('default=http://localhost:2380')

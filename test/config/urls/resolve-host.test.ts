@@ -1,5 +1,5 @@
-// Goal: a name becomes an address with the same port, and one that does not is named at each attempt. Method: the one
-// name every machine knows, and a look-up that fails for a while.
+// Goal: a host name resolves to an address with the same port, and each failed attempt is logged.
+// Method: localhost, and a lookup that fails for a while.
 import { expect, test } from 'vitest'
 import { dnsResolver } from '../../../src/config/urls/resolve-host.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
@@ -9,7 +9,7 @@ test('localhost resolves to a loopback address and keeps its port', async () => 
   expect(await resolve('localhost:2380')).toMatch(/^(127\.0\.0\.1|\[::1\]):2380$/)
 })
 
-test('an address without a port is refused without a look-up', async () => {
+test('an address without a port is rejected without a lookup', async () => {
   await expect(dnsResolver(new MemoryLog())('somewhere')).rejects.toThrow(
     'address somewhere: missing port in address',
   )
@@ -36,7 +36,7 @@ test('each attempt that fails is logged with the host and the reason', async () 
   ])
 })
 
-test('it gives up in the end, with the reason', async () => {
+test('resolution eventually fails with the reason', async () => {
   const find = findFrom(Number.POSITIVE_INFINITY)
   const resolve = dnsResolver(new MemoryLog(), { intervalMs: 1, find })
   await expect(resolve('never.test:1')).rejects.toThrow('lookup never.test: no such host')

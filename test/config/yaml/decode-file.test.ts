@@ -1,4 +1,5 @@
-// Goal: a file in another encoding is read, or refused by the name of what is wrong. Method: one text in several encodings.
+// Goal: a file in another encoding is read, or rejected with the cause. Method: one text in several
+// encodings.
 import { expect, test } from 'vitest'
 import { parseServerConfig } from '../../../src/config/parse-config.js'
 import { decodeConfigText } from '../../../src/config/yaml/decode-file.js'
@@ -11,27 +12,27 @@ const given = (bytes: Uint8Array) => parseServerConfig(['--config-file=c.yml'], 
 
 test.each([
   ['UTF-8', Buffer.from(TEXT)],
-  ['UTF-8 with a mark', Buffer.from(`\ufeff${TEXT}`)],
+  ['UTF-8 with a BOM', Buffer.from(`\ufeff${TEXT}`)],
   ['UTF-16 as PowerShell writes it', Buffer.concat([Buffer.from([0xff, 0xfe]), little])],
-  ['UTF-16, the other way round', Buffer.concat([Buffer.from([0xfe, 0xff]), big])],
-  ['UTF-16 without a mark', little],
-  ['UTF-16 without a mark, the other way round', big],
+  ['big-endian UTF-16', Buffer.concat([Buffer.from([0xfe, 0xff]), big])],
+  ['UTF-16 without a BOM', little],
+  ['big-endian UTF-16 without a BOM', big],
 ])('%s is read', (_encoding, bytes) => {
   expect(configOf(given(bytes)).name).toBe('Zürich')
 })
 
-test('Latin-1 is refused, with the line, the byte and what to do', () => {
+test('Latin-1 is rejected with the line, the byte and a hint', () => {
   expect(errorOf(given(Buffer.from(TEXT, 'latin1')))).toBe(
     'error converting YAML to JSON: yaml: line 2: byte 0xfc is not UTF-8; the file has another ' +
       'encoding, such as Latin-1. Save it as UTF-8',
   )
 })
 
-test('an empty file is an empty text', () => {
+test('an empty file decodes to an empty string', () => {
   expect(decodeConfigText(Buffer.alloc(0))).toEqual({ kind: 'value', value: '' })
 })
 
-test('megabytes under keys that are no settings do not hold up a start', () => {
+test('a file with megabytes of unknown keys is parsed', () => {
   const lines = Array.from({ length: 60_000 }, (_, at) => `key-${at}: [value,\n  "of ${at}"]`)
   const long = ['notes: |', ...Array(40_000).fill('  name: x [ "and so on" }'), ...lines]
   const text = ['snapshot-count: 7', ...long, 'name: last', '# the end'].join('\n')

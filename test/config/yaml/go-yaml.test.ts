@@ -1,5 +1,5 @@
-// Goal: a file is read as Go reads it. Method: documents whose meaning was seen with sigs.k8s.io/yaml; the interop suite
-// compares hundreds.
+// Goal: a file is parsed as in Go. Method: documents checked against sigs.k8s.io/yaml; the interop
+// suite compares hundreds.
 import { expect, test } from 'vitest'
 import { parseGoYaml, type YamlNode, YamlScalar } from '../../../src/config/yaml/go-yaml.js'
 
@@ -34,7 +34,7 @@ test.each([
   ['"12"', '12'],
   ['!!str 12', '12'],
   ['!!float 3', 3],
-])('the word %s', (word, value) => {
+])('parses the scalar %s', (word, value) => {
   expect(read(`a: ${word}`)).toEqual({ a: value })
   expect(read(`a: [${word}]`)).toEqual({ a: [value] })
 })
@@ -50,7 +50,7 @@ test.each([
   ['a: &x {b: 1, c: 2}\nd: {<<: *x, c: 3}', { a: { b: 1n, c: 2n }, d: { b: 1n, c: 3n } }],
   ['a: |\n  [x\nb: 1', { a: '[x\n', b: 1n }],
   ["a: it's [b\nc: 1", { a: "it's [b", c: 1n }],
-])('the document %j', (text, value) => {
+])('parses the document %j', (text, value) => {
   expect(read(text)).toEqual(value)
 })
 
@@ -66,11 +66,11 @@ test.each([
   ['? [a]\n: b', 'yaml: invalid map key'],
   ['a: {<<: 1}', 'yaml: map merge requires map or sequence of maps as the value'],
   ['a: !!binary "?"', 'yaml: !!binary value contains invalid base64 data'],
-])('%j is refused', (text, problem) => {
+])('%j is rejected', (text, problem) => {
   expect(read(text)).toEqual(problem instanceof RegExp ? expect.stringMatching(problem) : problem)
 })
 
-test('a few lines of aliases do not fill the memory', () => {
+test('excessive aliasing is rejected before it exhausts memory', () => {
   const lines = ['a0: &a0 [x, x, x, x, x, x, x, x, x, x]']
   for (let at = 1; at < 12; at++)
     lines.push(
