@@ -7,7 +7,7 @@ import {
   sizeText,
 } from '../../../console/data/format-numbers.js'
 
-test('figures are short', () => {
+test('numbers are formatted briefly', () => {
   expect([0, 1023, 1536, 2 ** 31].map(sizeText)).toEqual(['0 B', '1023 B', '1.5 KiB', '2.0 GiB'])
   expect([0, 59, 60, 3725, 90000].map(durationText)).toEqual([
     ...['0 s', '59 s', '1 min', '1 h 2 min', '1 d 1 h'],

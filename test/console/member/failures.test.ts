@@ -1,5 +1,5 @@
-// Goal: whatever the API refuses with, the console has its text. Method: the answers of the gateway and of the v2 API for each
-// error of their catalogues, and what proxies put in their place.
+// Goal: the console shows the text of every API error. Method: gateway and v2 responses for each
+// catalogued error, and the error pages of proxies.
 import { afterEach, expect, test, vi } from 'vitest'
 import { CallFailure, MemberClient } from '../../../console/member/member-client.js'
 import { V2Keys } from '../../../console/member/v2-keys.js'
@@ -28,7 +28,7 @@ test('each error of the v3 API is shown with its text', async () => {
   }
 })
 
-test('a call that the cluster does not answer in time says why', async () => {
+test('a timeout is reported with its likely cause', async () => {
   const message = 'etcdserver: request timed out'
   const asked = new MemberClient({
     base: new URL('http://127.0.0.1/'),
@@ -46,12 +46,12 @@ test('a call that the cluster does not answer in time says why', async () => {
   expect(await failureOf(asked.call('maintenance/status'))).toMatchObject({ message })
 })
 
-test('a member that stops is waited for', async () => {
+test('a stopping member counts as unreachable', async () => {
   answerWith(503, '{"code":14,"message":"etcdserver: server stopped"}')
   expect(await failureOf(calls.call('kv/range'))).toMatchObject({ kind: 'unreachable' })
 })
 
-test('a page of a proxy is text too', async () => {
+test("a proxy's error page is shown as text", async () => {
   const page = '<html><img src=x onerror=alert(1)></html>'
   for (const status of [200, 403, 500]) {
     answerWith(status, page)
@@ -63,7 +63,7 @@ test('a page of a proxy is text too', async () => {
   expect(await failureOf(calls.call('kv/range'))).toMatchObject({ kind: 'unreachable' })
 })
 
-test('errors of the v2 API have their cause', async () => {
+test('v2 errors include their cause', async () => {
   const keys = new V2Keys({ calls, signIn: async () => false })
   const { signal } = new AbortController()
   answerWith(404, '{"errorCode":100,"message":"Key not found","cause":"/a","index":7}')
@@ -74,14 +74,14 @@ test('errors of the v2 API have their cause', async () => {
   expect((await failureOf(keys.read('a', signal)))?.message).toBe('out of order')
 })
 
-test('who does not sign in to the v2 API is not asked for a user of the v3 API', async () => {
+test('declining the v2 login does not prompt for a v3 login', async () => {
   const keys = new V2Keys({ calls, signIn: async () => false })
   answerWith(401, '{"message":"Insufficient credentials"}')
   const failure = await failureOf(keys.read('a', new AbortController().signal))
   expect(failure).toMatchObject({ kind: 'denied', message: 'Insufficient credentials' })
 })
 
-test('a user of the v2 API is asked for once', async () => {
+test('v2 credentials are requested only once', async () => {
   const asked: string[] = []
   vi.stubGlobal('fetch', async (_url: URL, { headers }: { headers: Record<string, string> }) => {
     const isKnown = headers['Etcd-Authorization'] === `Basic ${btoa('ann:secret')}`

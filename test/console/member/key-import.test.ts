@@ -1,5 +1,5 @@
-// Goal: a file is compared with the cluster before anything is written, comes back as it was exported, and overwrites nothing that
-// changed since the look. Method: a small store in place of the member.
+// Goal: an import is previewed against the cluster, round-trips an export, and overwrites nothing
+// that changed since the preview. Method: a small fake store.
 import { expect, test } from 'vitest'
 import { readImport } from '../../../console/data/files/import-entries.js'
 import { exportKeys } from '../../../console/member/key-export.js'
@@ -9,10 +9,7 @@ import { SmallStore } from './small-store.js'
 const { signal } = new AbortController()
 const onProgress = (): void => undefined
 
-test.each([
-  'CSV',
-  'JSON',
-] as const)('what was exported as %s comes back byte by byte', async (form) => {
+test.each(['CSV', 'JSON'] as const)('an export as %s is imported byte for byte', async (form) => {
   const store = new SmallStore()
   store.set('=1+1', "'=2")
   store.set('a\\x41,"b"', 'two\nlines\n')
@@ -33,7 +30,7 @@ test.each([
   expect(await planImport(entries, options)).toMatchObject({ created: 0, changed: 0, same: 125 })
 })
 
-test('nothing is written over a key that changed since the look, nor with it', async () => {
+test('an import stops at the batch with a key that changed since the preview', async () => {
   const store = new SmallStore()
   const options = { calls: store.calls, signal, onProgress }
   store.set('key150', 'old', '7')

@@ -1,5 +1,5 @@
-// Goal: a scan brings each key of one revision once, in answers that stay small whatever the values are. Method: a store of
-// some thousand keys in place of the member, which notes what it is asked.
+// Goal: a scan returns each key of one revision once, in small responses for any value size.
+// Method: a fake store of a few thousand keys that records requests.
 import { expect, test } from 'vitest'
 import { fromBase64, toBase64 } from '../../../console/data/byte-string.js'
 import { scanKeys } from '../../../console/member/key-scan.js'
@@ -30,7 +30,7 @@ const storeOf = (keys: readonly string[], value: string) => {
   return { asked, calls: { call } as unknown as MemberClient }
 }
 
-test('all keys with a prefix come once, as they were when it began', async () => {
+test('returns all keys of a prefix once, at the revision of the first page', async () => {
   const keys = Array.from({ length: 3000 }, (_, at) => `a/${String(at).padStart(4, '0')}`)
   const { asked, calls } = storeOf(['a', ...keys, 'b'], 'eA==')
   const seen: string[] = []
@@ -50,7 +50,7 @@ test('all keys with a prefix come once, as they were when it began', async () =>
   expect(asked.length).toBeLessThan(10)
 })
 
-test('large values come in small parts', async () => {
+test('large values are fetched in small pages', async () => {
   const keys = Array.from({ length: 60 }, (_, at) => `k${String(at).padStart(2, '0')}`)
   const { asked, calls } = storeOf(keys, 'x'.repeat(400_000))
   let count = 0

@@ -1,5 +1,5 @@
-// Goal: many keys are copied, moved and restored without a loss, and nothing that others changed meanwhile is overwritten.
-// Method: a small store with all its revisions in place of the member.
+// Goal: many keys are copied, moved and restored without loss, and concurrent changes are never
+// overwritten. Method: a small fake store with all revisions.
 import { expect, test } from 'vitest'
 import { CallFailure, type MemberClient } from '../../../console/member/member-client.js'
 import { copyPrefix } from '../../../console/member/prefix-copy.js'
@@ -8,7 +8,7 @@ import { SmallStore } from './small-store.js'
 
 const { signal } = new AbortController()
 
-test('keys are copied, and moved with their leases, only to names that are free', async () => {
+test('a copy drops leases, a move keeps them, and neither overwrites a key', async () => {
   const store = new SmallStore()
   const { calls } = store
   store.set('a/1', 'one', '7')
@@ -39,7 +39,7 @@ test('keys are copied, and moved with their leases, only to names that are free'
   expect(store.leaseOf('c/1')).toBe('7')
 })
 
-test('a prefix becomes what it was at a revision', async () => {
+test('a prefix is restored to its state at a revision', async () => {
   const store = new SmallStore()
   const place = { calls: store.calls, signal, prefix: 'a/' }
   for (let at = 0; at < 250; at++) store.set(`a/${at}`, 'x'.repeat(at * 40))
@@ -63,7 +63,7 @@ test('a prefix becomes what it was at a revision', async () => {
   expect(Math.max(...store.transactions.map(({ success }) => success.length))).toBe(100)
 })
 
-test('a key that was changed meanwhile is left as it is', async () => {
+test('a restore does not overwrite a concurrently changed key', async () => {
   const store = new SmallStore()
   const place = { calls: store.calls, signal, prefix: 'a' }
   store.set('a', 'old')

@@ -1,5 +1,6 @@
-// Goal: all watches of a page share one web socket and lose no change, and where none gets through they take a connection of the
-// browser only while the page is seen. Method: a web socket of the test's own, which answers as a member does.
+// Goal: all watches of a page share one WebSocket and lose no event; without WebSockets, they hold
+// a connection only while the page is visible. Method: a fake WebSocket that responds like a
+// member.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { WatchResponse } from '../../../console/member/messages.js'
 import { Watches, type WatchesOptions } from '../../../console/member/watches.js'
@@ -84,7 +85,7 @@ beforeEach(() => {
 })
 afterEach(() => vi.unstubAllGlobals())
 
-test('two watches share a socket, and each has its own changes', async () => {
+test('two watches share a socket, and each gets its own events', async () => {
   const watches = make()
   const first = follow(watches)
   const socket = await socketWith(1)
@@ -108,7 +109,7 @@ test('two watches share a socket, and each has its own changes', async () => {
   expect(socket.readyState).toBe(3)
 })
 
-test('a watch that was given up before it began is cancelled, and the next is not taken for it', async () => {
+test('a watch aborted before its creation is cancelled, and not confused with the next', async () => {
   const watches = make()
   const stays = follow(watches)
   const socket = await socketWith(1)
@@ -127,7 +128,7 @@ test('a watch that was given up before it began is cancelled, and the next is no
   expect(await stays.ended).toBe('The connection was lost.')
 })
 
-test('a refused watch has its reason, and the next user another socket', async () => {
+test('a rejected watch reports its reason, and a new login opens a new socket', async () => {
   const watches = make()
   const answers: WatchResponse[] = []
   const refused = (async () => {
@@ -144,7 +145,7 @@ test('a refused watch has its reason, and the next user another socket', async (
   next.stop()
 })
 
-test('changes that no one takes end the watch at a limit', async () => {
+test('a watch fails when its unconsumed events exceed the limit', async () => {
   const watches = make()
   const { ended, seen } = follow(watches)
   const socket = await socketWith(1)
@@ -155,7 +156,7 @@ test('changes that no one takes end the watch at a limit', async () => {
   expect(seen.length).toBeLessThan(20_000)
 })
 
-test('without a web socket a hidden page gives its connection back and goes on where it was', async () => {
+test('without a WebSocket, a hidden page closes its connection and later resumes the watch', async () => {
   FakeSocket.isBarred = true
   const page = Object.assign(new EventTarget(), { hidden: false })
   const look = (hidden: boolean): void => {

@@ -1,5 +1,6 @@
-// Goal: a snapshot gives the keys that lived in it, slice by slice, and a bad file gives a sentence. Method: files of the
-// project's own writer, whole and with damage; the interop suite has those of running members and of etcd.
+// Goal: the live keys of a snapshot are read in chunks, and an invalid file gives a clear error.
+// Method: intact and corrupt files from our writer; the interop suite covers those of running
+// members and etcd.
 import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { CHUNK_BYTES } from '../../../console/snapshot/chunked-file.js'
@@ -67,7 +68,7 @@ const LIVING = [
 const many = (count: number): Change[] =>
   Array.from({ length: count }, (_, at) => [`many/${at % 100}`, String(at).padEnd(1000)])
 
-test('gives the newest value of each living key with the prefix', async () => {
+test('returns the newest value of each live key with the prefix', async () => {
   expect(await read(summed(await database(rowsOf(HISTORY))), { prefix: 'a/' })).toEqual({
     entries: LIVING,
     notes: [expect.stringContaining('1 key had a lease.')],
@@ -75,7 +76,7 @@ test('gives the newest value of each living key with the prefix', async () => {
   expect(await read(summed(await database([])))).toEqual({ entries: [], notes: [] })
 })
 
-test('takes rows in any order, as the pages of etcd are', () => {
+test("accepts rows in any order, as in etcd's pages", () => {
   const rows = rowsOf(HISTORY)
   for (let first = 0; first < rows.length; first++) {
     const newest = new NewestRows('a/', 1000)
@@ -86,7 +87,7 @@ test('takes rows in any order, as the pages of etcd are', () => {
   }
 })
 
-test('reads a large file in few slices, and a value that is longer than one', async () => {
+test('reads a large file in few chunks, including a value larger than a chunk', async () => {
   const large = 'x'.repeat(CHUNK_BYTES + 5)
   const file = new Blob([summed(await database(rowsOf([...many(4000), ['many/large', large]])))])
   const lengths: number[] = []
@@ -103,14 +104,14 @@ test('reads a large file in few slices, and a value that is longer than one', as
   expect(lengths.length).toBeLessThan((4 * file.size) / CHUNK_BYTES)
 })
 
-test('holds no more than its limit, and ends when it is aborted', async () => {
+test('enforces its memory limit, and stops when aborted', async () => {
   const file = summed(await database(rowsOf(many(300))))
   await expect(read(file, { bytesMax: 102_400 })).rejects.toThrow('exceed 100 KiB')
   expect((await read(file, { bytesMax: 102_400, prefix: 'many/1' })).entries).toHaveLength(11)
   await expect(read(file, { signal: AbortSignal.abort() })).rejects.toThrow('aborted')
 })
 
-test('says that a file is cut, wherever it is', async () => {
+test('reports a file truncated at any position', async () => {
   const file = summed(await database(rowsOf(many(20))))
   for (const length of [100, PAGE_BYTES, 3 * PAGE_BYTES + 32, file.length - 33, file.length - 1]) {
     await expect(read(file.subarray(0, length)), `${length}`).rejects.toThrow('is truncated')
@@ -118,14 +119,14 @@ test('says that a file is cut, wherever it is', async () => {
   await expect(read(file.subarray(0, 0))).rejects.toThrow('The file is empty.')
 })
 
-test('notices a changed byte in a value, or says that it cannot', async () => {
+test('detects a changed byte by the checksum, or notes that there is none', async () => {
   const file = summed(await database(rowsOf(HISTORY)))
   file.write('N', file.indexOf('new'))
   await expect(read(file)).rejects.toThrow('corrupt: its content does not match its checksum.')
   expect((await read(file.subarray(0, -32))).notes[0]).toMatch(/^This file has no checksum/)
 })
 
-test('names the page that is damaged in a file without a checksum', async () => {
+test('names the corrupt page in a file without a checksum', async () => {
   const whole = await database(rowsOf(many(20)))
   const branch = whole.length / PAGE_BYTES - 1
   const withChild = (child: number): Buffer => {
@@ -145,12 +146,12 @@ test('names the page that is damaged in a file without a checksum', async () => 
   }
 })
 
-test('says that a file is foreign', async () => {
+test('rejects a file that is not an etcd snapshot', async () => {
   await expect(read(await database([], 'users'))).rejects.toThrow('but not an etcd database')
   await expect(read(bytesOf('SQLite format 3\0 and more'))).rejects.toThrow('not an etcd snapshot')
 })
 
-test('knows a snapshot by its content or name, and leaves text alone', async () => {
+test('recognizes a snapshot by its content or name, but not a text file', async () => {
   const isMeant = (bytes: Uint8Array, name: string) => isMeantAsSnapshot(new File([bytes], name))
   expect(await isMeant(await database([]), 'monday')).toBe(true)
   expect(await isMeant(bytesOf('\x1f\x8b\x08\x08'), 'monday.db.gz')).toBe(true)

@@ -1,4 +1,4 @@
-// Goal: the charts show what members measured, and a hole where no one did.
+// Goal: charts show what members measured, and a gap where there is no sample.
 import { expect, test } from 'vitest'
 import {
   axisMax,
@@ -23,7 +23,7 @@ const answer = (values: readonly number[], ageMs = 0) => ({
   requests: values,
 })
 
-test('samples have their time and their unit', () => {
+test('samples get their timestamps and are scaled to their unit', () => {
   const history = new MemberHistory()
   history.update(answer([30, -1, 50], 4000), NOW_MS)
   expect(history.points(series('requests'))).toEqual([
@@ -34,7 +34,7 @@ test('samples have their time and their unit', () => {
   expect(history.points(series('leases'))[0]?.value).toBeUndefined()
 })
 
-test('what was seen before a restart stays, until it is an hour old', () => {
+test('samples from before a restart are kept until they are an hour old', () => {
   const history = new MemberHistory()
   history.update(answer([1, 2, 3]), NOW_MS)
   history.update({ outcome: 'UNREACHABLE' }, NOW_MS + 60_000)
@@ -71,7 +71,7 @@ test('members share a time axis that starts at the oldest sample of the last hou
   expect(columnsOf([[]], { nowMs: NOW_MS, stepMs: SAMPLE_MS })).toEqual({ times: [], values: [[]] })
 })
 
-test('a scale ends at a round number that no line exceeds', () => {
+test('an axis ends at a round number that no value exceeds', () => {
   expect([0, 0.003, 1, 7, 11, 499].map((value) => axisMax([value], 10))).toEqual([
     ...[1, 0.005, 1, 10, 20, 500],
   ])
@@ -79,7 +79,7 @@ test('a scale ends at a round number that no line exceeds', () => {
   expect(axisMax([1000 * 1024], 1024)).toBe(1000 * 1024)
 })
 
-test('says in words what the line shows', () => {
+test('a chart has a text summary', () => {
   const history = new MemberHistory()
   expect(summaryText(watchers, history.points(watchers))).toContain('no data')
   history.update(answer([7, 7]), NOW_MS)

@@ -1,5 +1,5 @@
-// Goal: an operator reads how the cluster is, what a change of members means for the votes, and how to start a new one.
-// Method: fixed cases.
+// Goal: the console explains the cluster's health, the effect of a membership change on the quorum,
+// and how to start a new member. Method: fixed cases.
 import { expect, test } from 'vitest'
 import { clusterHealth } from '../../../../console/data/cluster/cluster-health.js'
 import { quorumOf, votesText } from '../../../../console/data/cluster/quorum.js'
@@ -20,7 +20,7 @@ test.each([
   expect(votesText(voters)).toMatch(text)
 })
 
-test('a name is one word of a command, whatever is in it', () => {
+test('any member name is quoted as one shell word', () => {
   expect(shellWord('m1=http://10.0.0.1:2380')).toBe('m1=http://10.0.0.1:2380')
   expect(shellWord("a'; rm -rf $HOME")).toBe(`'a'\\''; rm -rf $HOME'`)
   expect(shellWord('')).toBe("''")
@@ -38,7 +38,7 @@ test('a cluster is healthy only with all of its members', () => {
   expect(clusterHealth({ ...well, hasLeader: false })).toMatchObject({ text: 'no leader' })
 })
 
-test('without a quorum it says what is missing and what to do', () => {
+test('without a quorum, the advice names the members to start', () => {
   const voters = { count: 3, connected: 1 }
   const alone = { ...well, voters, missing: ['m2', 'm3'], hasLeader: false }
   const { kind, text, advice } = clusterHealth(alone)

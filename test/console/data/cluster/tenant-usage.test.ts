@@ -1,9 +1,9 @@
-// Goal: the overview shows tenants as `/metrics` has them, and who is close to a limit.
+// Goal: the overview shows the tenants from `/metrics`, and which of them are near a limit.
 import { expect, test } from 'vitest'
 import { tenantsOf } from '../../../../console/data/cluster/tenant-usage.js'
 import { MemberMetrics } from '../../../../src/diagnosis/member-metrics.js'
 
-test('reads what each tenant uses and may use', () => {
+test("reads each tenant's usage and limits", () => {
   const page = [
     'etcd_server_tenant_bytes{tenant="b"} 1048576',
     'etcd_server_tenant_bytes{tenant="a"} 95',

@@ -1,5 +1,5 @@
-// Goal: a file of keys is read as what was meant, however it was saved, or refused with the line that is wrong. Method: files as
-// people, editors and spreadsheets save them.
+// Goal: an import file is read correctly however it was saved, or rejected with the line of the
+// error. Method: files as people, editors and spreadsheets save them.
 import { describe, expect, test } from 'vitest'
 import { fromText } from '../../../../console/data/byte-string.js'
 import { decodeTextFile } from '../../../../console/data/files/file-text.js'
@@ -20,10 +20,10 @@ describe('a CSV file', () => {
     ['as the console writes it', TABLE],
     ['with a byte order mark', `\ufeff${TABLE}`],
     ['in UTF-16', utf16(`\ufeff${TABLE}`)],
-    ['in UTF-16 without its mark', utf16(TABLE)],
-    ['in UTF-16 with the other order', utf16(`\ufeff${TABLE}`).swap16()],
-    ['with line breaks of Unix', TABLE.replaceAll('\r\n', '\n')],
-    ['with line breaks of Windows, in values too', TABLE.replace(/\r?\n/g, '\r\n')],
+    ['in UTF-16 without a byte order mark', utf16(TABLE)],
+    ['in big-endian UTF-16', utf16(`\ufeff${TABLE}`).swap16()],
+    ['with Unix line breaks', TABLE.replaceAll('\r\n', '\n')],
+    ['with Windows line breaks, also in values', TABLE.replace(/\r?\n/g, '\r\n')],
     ['with mixed line breaks', 'key,value\r\napp/a,one\napp/ü,"two\nlines, ""quoted"""\r\n'],
     ['with CR line breaks', 'key,value\rapp/a,one\rapp/ü,"two\nlines, ""quoted"""\r'],
     ['without its last line break', TABLE.trimEnd()],
@@ -52,7 +52,7 @@ describe('a CSV file', () => {
     expect(entriesOf(file)).toEqual(READ)
   })
 
-  test('has its values in base64 where it says so, and no mark of a formula', () => {
+  test('decodes base64 values where marked, and removes formula escapes', () => {
     const file = "key,value,encoding,lease\na\\xff,/wA=,base64,\n'=1,'=2,text,7\nb,/wA=,,\n"
     expect(entriesOf(file)).toEqual({ 'a\xff': '\xff\0', '=1': '=2', b: '/wA=' })
   })
@@ -83,13 +83,13 @@ describe('a CSV file', () => {
       'Line 5 has the key a again, with a different value than Line 2',
     ],
     ['\ufeff \r\n', 'The file is empty'],
-  ])('is refused with the line: %j', (file, message) => {
+  ])('is rejected with the line number: %j', (file, message) => {
     expect(() => entriesOf(file)).toThrow(message)
   })
 })
 
 describe('a JSON file', () => {
-  test('of etcdctl is base64, all others are text unless the user says otherwise', () => {
+  test('from etcdctl is base64, and any other is text by default', () => {
     const etcdctl =
       '{"header":{"revision":9},"kvs":[{"key":"YQ==","value":"Yg=="},{"key":"Yw=="}]}\n'
     expect(entriesOf(etcdctl)).toEqual({ a: 'b', c: '' })
@@ -109,7 +109,7 @@ describe('a JSON file', () => {
     ['["a"]', 'Key 1 of the file'],
     ['{"kvs":[{"key":"YQ=="}]}', '--keys-only'],
     ['{"kvs":[{"key":"a b","value":"*"}]}', 'Key 1 of the file is not base64'],
-  ])('is refused with the place: %s', (file, message) => {
+  ])('is rejected with the position: %s', (file, message) => {
     expect(() => entriesOf(file)).toThrow(message)
   })
 })
@@ -128,7 +128,7 @@ test.each<[string, Record<string, string>, string]>([
   ['{"a": {"b": [1, "}"]}, "c": []}', { a: '{"b": [1, "}"]}', c: '[]' }, 'not split into keys'],
   ['[{"key":"abcd","flags":0,"value":"Yg=="}]', { abcd: 'b' }, 'Consul export'],
   ['[{"Key":"a/","Flags":42,"Value":null}]', { 'a/': '' }, '1 key had Consul flags'],
-])('the import of %j says what it assumed', (file, entries, note) => {
+])('the import of %j reports its assumptions', (file, entries, note) => {
   expect(entriesOf(file)).toEqual(entries)
   expect(readImport(file, 'file').notes).toContainEqual(expect.stringContaining(note))
 })
@@ -137,7 +137,7 @@ test('an empty result of etcdctl has no keys', () => {
   expect(entriesOf('{"header":{"cluster_id":1,"revision":9}}')).toEqual({})
 })
 
-test('the keys below a prefix can go elsewhere', () => {
+test('keys under a prefix can be imported under another', () => {
   const entries = ['a/1', 'a/2', 'b/1'].map((key) => ({ key, value: key }))
   const moved = movedEntries(entries, { prefix: 'a/', target: 'new/a/' })
   expect(moved.map(({ key }) => key)).toEqual(['new/a/1', 'new/a/2'])

@@ -1,12 +1,12 @@
-// Goal: keys are found again: by a part of their name or value, by what changed last, and because they were looked at or pinned.
-// Method: fixed cases, and a storage that refuses, as that of a browser may.
+// Goal: keys can be found by part of their name or value, by modification order, and as recent or
+// pinned keys. Method: fixed cases, and a browser storage that throws.
 import { describe, expect, test } from 'vitest'
 import { fromText } from '../../../../console/data/byte-string.js'
 import { KeyBookmarks } from '../../../../console/data/keys/key-bookmarks.js'
 import { excerptAt, matcher, sortedKeys } from '../../../../console/data/keys/key-match.js'
 
 describe('a search', () => {
-  test('finds a text in capitals or not, in bytes that are no text too', () => {
+  test('is case-insensitive, and works in binary values', () => {
     const find = matcher('Größe')
     expect(find(fromText('die größe'))).toBe(4)
     expect(find(`\xff\0${fromText('GRößE')}`)).toBe(2)
@@ -14,13 +14,13 @@ describe('a search', () => {
     expect(matcher('')('')).toBe(0)
   })
 
-  test('shows what is around it, with a sign where that is cut', () => {
+  test('shows an excerpt around the match, with ellipses', () => {
     const value = `${'a'.repeat(50)}needle${'b'.repeat(100)}`
     expect(excerptAt(value, 50, 6)).toBe(`…${'a'.repeat(30)}needle${'b'.repeat(60)}…`)
     expect(excerptAt('a needle', 2, 6)).toBe('a needle')
   })
 
-  test('sorts what it has found', () => {
+  test('sorts its results by name, modification, creation or version', () => {
     const keys = [
       { key: 'a', createRevision: 2, modRevision: 9, version: 1 },
       { key: 'b', createRevision: 3, modRevision: 3, version: 5 },
@@ -38,7 +38,7 @@ describe('a search', () => {
   })
 })
 
-describe('the keys that a browser keeps', () => {
+describe('key bookmarks', () => {
   const storage = () => {
     const stored = new Map<string, string>()
     return {
@@ -47,7 +47,7 @@ describe('the keys that a browser keeps', () => {
     }
   }
 
-  test('are the last ones and those that are pinned, each once', () => {
+  test('list the last ten and the pinned keys, without duplicates', () => {
     const shared = storage()
     const kept = new KeyBookmarks(shared, '/console/')
     for (let at = 0; at < 20; at++) kept.visit(`\xff${at % 12}`)
@@ -62,7 +62,7 @@ describe('the keys that a browser keeps', () => {
     expect(kept.read()).toEqual({ recent: [], pinned: ['q'] })
   })
 
-  test('are those of this page where the browser stores nothing', () => {
+  test('work in memory if browser storage is blocked or corrupt', () => {
     const refuse = () => {
       throw new Error('refused')
     }

@@ -1,5 +1,5 @@
-// Goal: keys of any bytes are shown, typed, linked and paged without a loss. Method: fixed cases, and random keys against
-// a twin that reads all of them at once.
+// Goal: binary keys are displayed, typed, linked and paged losslessly. Method: fixed cases, and
+// random keys compared with an unpaged read.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { readAddress, writeAddress } from '../../../../console/data/address.js'
@@ -22,7 +22,7 @@ const bytes = fc
   .map((key) => Buffer.from(key).toString('latin1'))
 
 describe('the name of a key', () => {
-  test('shows text as it is, and what cannot be seen as its bytes', () => {
+  test('shows text unchanged, and invisible bytes as escapes', () => {
     expect(nameOfKey(fromText('/größe/日本'))).toBe('/größe/日本')
     expect(nameOfKey('a\0\x07\xff')).toBe('a\\x00\\x07\\xff')
     expect(nameOfKey(fromText('a\u202eb'))).toBe('a\\xe2\\x80\\xaeb')
@@ -30,7 +30,7 @@ describe('the name of a key', () => {
     expect(nameOfKey('\\x41')).toBe('\\\\x41')
   })
 
-  test('is read back as the same key', () => {
+  test('parses back to the same key', () => {
     const escapes = fc.stringMatching(/^[\\x4a\xff]{0,8}$/)
     fc.assert(
       fc.property(fc.oneof(bytes, escapes), (key) => {
@@ -40,7 +40,7 @@ describe('the name of a key', () => {
   })
 })
 
-test('an address keeps the bytes of its parameters', () => {
+test('a URL preserves the bytes of its parameters', () => {
   expect(writeAddress('keys', { prefix: '/a/', key: '/a/b&c=%', rev: '' })).toBe(
     '#/keys?prefix=/a/&key=/a/b%26c%3D%25',
   )
@@ -52,7 +52,7 @@ test('an address keeps the bytes of its parameters', () => {
   )
 })
 
-test('the end of a prefix is that of the daemon', () => {
+test("prefixEnd matches the server's", () => {
   fc.assert(
     fc.property(bytes, (prefix) => {
       expect(toBytes(prefixEnd(prefix))).toEqual(new Uint8Array(prefixEndOfBytes(toBytes(prefix))))
@@ -60,7 +60,7 @@ test('the end of a prefix is that of the daemon', () => {
   )
 })
 
-test('a range is named by what it holds', () => {
+test('a key range is described as text', () => {
   expect(rangeText('a', '')).toBe('a')
   expect(rangeText('a/', 'a0')).toBe('a/…')
   expect(rangeText('a', '\0')).toBe('a and all later keys')
@@ -89,7 +89,7 @@ describe('a level of the tree', () => {
     return { entries, requests }
   }
 
-  test('has each folder once, and passes over what is in it', () => {
+  test('lists each folder once, and skips its content', () => {
     const many = Array.from({ length: 1000 }, (_, at) => `a/${String(at).padStart(4, '0')}`)
     const { entries, requests } = readLevel([...many, 'b', 'b/c', 'd/'], '', 10)
     expect(entries.map(({ kind, name }) => [kind, name])).toEqual([
@@ -106,7 +106,7 @@ describe('a level of the tree', () => {
     expect(entries.map(({ name }) => name)).toEqual(['pods/', 'ports'])
   })
 
-  test('is the same for every size of page', () => {
+  test('is the same for every page size', () => {
     const key = fc.string({
       unit: fc.constantFrom('a', 'b', '/', '\xff'),
       minLength: 1,

@@ -1,4 +1,5 @@
-// Goal: a time leads to a revision that is never later than it, and the user learns how exact that is. Method: fixed sightings.
+// Goal: a time maps to a revision that is never later than that time, and the user is told how
+// exact it is. Method: fixed observations.
 import { expect, test, vi } from 'vitest'
 import {
   exactnessText,
@@ -22,7 +23,7 @@ const said = (...sources: RevisionObservation[][]): string | undefined => {
   return found && exactnessText(found, { timeMs, nowMs })
 }
 
-test('a sighting that may be on either side of the time counts for neither', () => {
+test('an observation that could be on either side of the time is ignored', () => {
   const sightings = [seen(-70, 3), seen(-9, 5), seen(0.5, 6), seen(10, 8), seen(20, 9)]
   expect(revisionAt(timeMs, [sightings])).toEqual({ before: seen(-9, 5), after: seen(10, 8) })
   expect(revisionAt(timeMs, [[], sightings.slice(2)])).toBeUndefined()
@@ -47,7 +48,7 @@ test('a member that lags neither chooses the revision nor makes it seem exact', 
   expect(said(lagging, [seen(-5, 5), seen(5, 7)])).toMatch(/2 more revisions/)
 })
 
-test('a slow answer makes no revision seem older than it is', async () => {
+test('a slow response does not make a revision seem older than it is', async () => {
   const clock = vi.spyOn(Date, 'now').mockReturnValue(100_000)
   const call = async (path: string, { member_id }: Readonly<{ member_id?: string }>) => {
     if (path === 'cluster/member/list') return { members: [{ ID: '1' }, { ID: '2' }] }

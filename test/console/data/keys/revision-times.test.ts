@@ -1,10 +1,11 @@
-// Goal: a time of day leads to the revision that the cluster had then, if the browser noted one. Method: fixed times.
+// Goal: a time of day maps to the cluster's revision at that time, if the browser recorded one.
+// Method: fixed times.
 import { expect, test } from 'vitest'
 import { lastTimeOfDay, RevisionTimes } from '../../../../console/data/keys/revision-times.js'
 
 const MINUTE = 60_000
 
-test('revisions are noted once a minute and found by their time', () => {
+test('revisions are recorded once a minute, and found by their time', () => {
   let stored: string | null = null
   const storage = {
     getItem: () => stored,
@@ -33,7 +34,7 @@ test('revisions are noted once a minute and found by their time', () => {
   expect(noted()).toEqual([])
 })
 
-test('a time of day is the last one that a clock showed', () => {
+test('a time of day means its most recent occurrence', () => {
   const now = new Date(2024, 5, 10, 14, 0, 0).getTime()
   expect(lastTimeOfDay('13:59', now)).toBe(new Date(2024, 5, 10, 13, 59).getTime())
   expect(lastTimeOfDay(' 14:05 ', now)).toBe(new Date(2024, 5, 9, 14, 5).getTime())

@@ -1,8 +1,8 @@
-// Goal: what comes in pieces is added up, and a million folders take no more room than a few.
+// Goal: space usage is summed across pages, in bounded memory even for a million folders.
 import { expect, test } from 'vitest'
 import { SpaceUsage } from '../../../../console/data/keys/space-usage.js'
 
-test('a folder that two pieces have is one', () => {
+test('a folder that spans two pages is summed', () => {
   const sum = new SpaceUsage('')
   sum.add([{ prefix: 'a/', keys: 2, bytes: 10 }])
   sum.add([
@@ -16,7 +16,7 @@ test('a folder that two pieces have is one', () => {
   })
 })
 
-test('forgets the names of the smallest when there are many, and counts them', () => {
+test('the smallest folders are merged into a remainder when there are many', () => {
   const sum = new SpaceUsage('')
   for (let from = 0; from < 10_000; from += 1000) {
     const folders = Array.from({ length: 1000 }, (_, at) => ({

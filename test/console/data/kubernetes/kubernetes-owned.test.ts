@@ -1,5 +1,5 @@
-// Goal: no value that Kubernetes alone can write is offered for editing, and the command that is shown instead is safe to paste.
-// Method: values as Kubernetes stores them, sound, damaged, encrypted and hostile.
+// Goal: values that only Kubernetes may write are not editable, and the suggested command is safe
+// to paste. Method: valid, corrupt, encrypted and hostile values in Kubernetes' format.
 import { expect, test } from 'vitest'
 import { kubernetesOwns } from '../../../../console/data/kubernetes/kubernetes-owned.js'
 
@@ -15,18 +15,18 @@ test('an object comes with the command that edits it', () => {
   expect(kubernetesOwns(stored('Node', 'one'))?.command).toBe('kubectl edit node/one')
 })
 
-test('names in it are words for a shell, whatever they are', () => {
+test('names in the command are quoted for a shell', () => {
   const owned = kubernetesOwns(stored('Pod', '$(reboot)', "a'; ls"))
   expect(owned?.command).toBe("kubectl edit 'pod/$(reboot)' -n 'a'\\''; ls'")
 })
 
-test('what is damaged or encrypted has a reason and no command', () => {
+test('a corrupt or encrypted value has a reason and no command', () => {
   for (const value of ['k8s\0\xff', 'k8s:enc:aescbc:v1:key1:\x01\x02']) {
     expect(kubernetesOwns(value)).toEqual({ reason: expect.stringContaining('cannot be edited') })
   }
 })
 
-test('all other values are for editing', () => {
+test('all other values are editable', () => {
   for (const value of ['', 'k8s', '{"kind":"Pod","apiVersion":"example.com/v1"}', '\0\x01']) {
     expect(kubernetesOwns(value)).toBeUndefined()
   }

@@ -1,5 +1,6 @@
-// Goal: a value is read as what it is, and no value can hold up the page or change on the way. Method: objects encoded here as
-// Kubernetes does, random data against a YAML library, and random text, also of the characters that languages are made of.
+// Goal: a value is shown in its own format, and no value can block the page or be altered by
+// rendering. Method: objects in Kubernetes' encoding, random data compared with a YAML library, and
+// random text with syntax characters.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
@@ -44,7 +45,7 @@ const metadata = message(
   ] as const),
 )
 
-describe('an object of Kubernetes', () => {
+describe('a Kubernetes object', () => {
   test('is shown as kubectl shows it', () => {
     const port = message([1, 'http'], [2, 0], [3, 8080], [4, 'TCP'], [5, ''])
     const limits = message([1, message([1, 'memory'], [2, message([1, '1Gi'])])])
@@ -78,13 +79,13 @@ status: {}
     expect(supportsFormat('protobuf', pod)).toBe(false)
   })
 
-  test('of a kind that is not described has its fields by their numbers', () => {
+  test('of an unknown kind shows its fields by number', () => {
     const object = stored('example.org/v1', 'Shop', message([1, metadata], [5, message([1, 7])]))
     expect(readKubernetes(object)?.yaml()).toContain('unknown field 5:\n  "1": 7\n')
     expect(readKubernetes(object)?.yaml()).toContain('  name: web\n')
   })
 
-  test('that is damaged is shown as bytes', () => {
+  test('that is corrupt is shown as hex', () => {
     const whole = stored('v1', 'ConfigMap', message([1, metadata]))
     for (let length = 4; length < whole.length; length++) {
       const cut = whole.slice(0, length)
@@ -95,7 +96,7 @@ status: {}
   })
 })
 
-test('a message of protobuf is shown by its fields', () => {
+test('a protobuf message is shown by field numbers', () => {
   const inner = message([1, fromText('größe')], [2, 300])
   const value = message([1, 'abc'], [3, inner], [3, inner], [4, '\0\xff'])
   expect(bestFormat(value)).toBe('protobuf')
@@ -143,8 +144,8 @@ test('YAML is read back as the same data', () => {
   )
 })
 
-describe('colours', () => {
-  test('belong to the parts of each language', () => {
+describe('syntax highlighting', () => {
+  test('classifies the tokens of each language', () => {
     const parts = (language: Language, text: string) =>
       highlight(language, text).flatMap(({ kind, text: part }) =>
         kind === 'plain' ? [] : [`${kind} ${part}`],
@@ -175,7 +176,7 @@ describe('colours', () => {
     ])
   })
 
-  test('go by a guess of the language', () => {
+  test('guesses the language', () => {
     expect(languageOf('{"a":1}')).toBe('json')
     expect(languageOf('a: 1\nb:\n  - c')).toBe('yaml')
     expect(languageOf('[a]\nb = 1\n')).toBe('toml')
@@ -185,7 +186,7 @@ describe('colours', () => {
     }
   })
 
-  test('change no text, however it is made', () => {
+  test('never changes the text, and terminates on pathological input', () => {
     const text = fc.string({ unit: fc.constantFrom(...Array.from('a1 :#-"\'\\\n=[]{}<>/!')) })
     const languages = fc.constantFrom<Language>('json', 'yaml', 'toml', 'xml')
     const check = (language: Language, value: string): void => {
@@ -205,7 +206,7 @@ describe('colours', () => {
   })
 })
 
-test('numbers are also said as dates and durations', () => {
+test('numbers are annotated as dates and durations', () => {
   expect(numberMeaning('created', '1700000000')).toBe('2023-11-14 22:13:20 UTC')
   expect(numberMeaning('at', '1700000000123')).toBe('2023-11-14 22:13:20 UTC')
   expect(numberMeaning('leaseDurationSeconds', '5400')).toBe('1 h 30 min')

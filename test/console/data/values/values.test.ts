@@ -17,7 +17,7 @@ import {
 } from '../../../../console/data/values/value-formats.js'
 
 describe('a value', () => {
-  test('is first shown in the form that says most', () => {
+  test('is first shown in the most informative format', () => {
     expect(bestFormat('hello')).toBe('text')
     expect(bestFormat('12')).toBe('text')
     expect(bestFormat('{"a":1}')).toBe('json')
@@ -29,7 +29,7 @@ describe('a value', () => {
     expect(supportsFormat('base64', '\xff')).toBe(true)
   })
 
-  test('is text from its start on, wherever that is cut', () => {
+  test('stays valid UTF-8 wherever it is truncated', () => {
     const value = fromText('aé€😀b')
     const starts = Array.from({ length: 12 }, (_, length) => toText(truncateUtf8(value, length)))
     const [none, a, e, euro, smile, all] = ['', 'a', 'aé', 'aé€', 'aé€😀', 'aé€😀b']
@@ -37,7 +37,7 @@ describe('a value', () => {
     expect(starts).toEqual(expected)
   })
 
-  test('keeps every digit and the order of its fields when JSON is laid out', () => {
+  test('keeps every digit and the field order when JSON is pretty-printed', () => {
     expect(prettyJson('{"b":9007199254740993,"a":[],"10":[{"x":"a,{}"}], "c":{}}')).toBe(
       `{
   "b": 9007199254740993,
@@ -69,7 +69,7 @@ describe('a value', () => {
     expect(hexDump('a'.repeat(0x10001))).toMatch(/^00000000 {2}61/)
   })
 
-  test('comes back from a text field as it was', () => {
+  test('round-trips through a text field', () => {
     /** What browsers do to the text of such a field. */
     const field = (text: string): string => text.replace(/\r\n?/g, '\n')
     const value = fc.oneof(
@@ -87,8 +87,8 @@ describe('a value', () => {
   })
 })
 
-describe('a difference', () => {
-  test('is shown in a form that both values have, and that has it', () => {
+describe('a diff', () => {
+  test('uses a format that both values support and that shows the difference', () => {
     const changes = (before: string, after: string) =>
       diffValues(before, after).flatMap(({ kind, text }) => (kind === 'same' ? [] : [text]))
     expect(changes('{"a":1,"b":2}', '{"a":1,"b":3}')).toEqual(['  "b": 2', '  "b": 3'])
@@ -101,14 +101,14 @@ describe('a difference', () => {
     ])
   })
 
-  test('names the lines that changed', () => {
+  test('marks the changed lines', () => {
     const lines = diffText('a\nb\nc\nd', 'a\nx\nc\nd\ne')
     expect(lines.map(({ kind, text }) => `${kind} ${text}`)).toEqual([
       ...['same a', 'removed b', 'added x', 'same c', 'same d', 'added e'],
     ])
   })
 
-  test('holds both texts, however long they are', () => {
+  test('contains both texts completely, at any length', () => {
     const text = fc.array(fc.constantFrom('a', 'b', 'c', '')).map((lines) => lines.join('\n'))
     const long = Array.from({ length: 2000 }, (_, at) => at).join('\n')
     const check = (before: string, after: string): void => {
