@@ -1,8 +1,7 @@
-// Goal: damage to the files of a member that is down is repaired by the rules for writes that were cut off, or refused
-// with a message that names the file, the offset and the reason; never is anything acknowledged lost in silence.
-// Method: three members with snapshots and a store of several files; one is stopped or killed, its files are damaged
-// in one way after the other, each time from the newest good copy, and it is started. Where it runs, its hash must be that of
-// the others; where it does not, the message must say why.
+// Goal: corruption in a stopped member's files is either repaired as a torn write, or rejected with
+// the file, offset and reason; no acknowledged write is lost silently. Method: stop or kill one of
+// three members, corrupt a fresh copy of its files in each way, and start it. If it runs, its hash
+// must match the others; otherwise its error must say why.
 import {
   cpSync,
   existsSync,
@@ -107,7 +106,7 @@ function tornRecord(): Buffer {
   return Buffer.concat([header, Buffer.from(record)])
 }
 
-describeWith(['daemon', 'etcdctl'], 'a member with damaged files', () => {
+describeWith(['daemon', 'etcdctl'], 'a member with corrupt files', () => {
   let cluster: Cluster
   let member: MemberProcess
   let pristine = ''
@@ -206,12 +205,12 @@ describeWith(['daemon', 'etcdctl'], 'a member with damaged files', () => {
       expect(outcome.log).toContain(`"code":"${code}","advice":"replace-member"`)
   }
 
-  test('without damage it runs', () => expectMended(() => undefined))
+  test('starts if nothing is corrupt', () => expectMended(() => undefined))
 
-  describe('the log', () => {
+  describe('in the WAL', () => {
     const tail = (bytes: number): number => usedBytes(newest(wal(), /\.wal$/)) - bytes
 
-    test('a write that was cut off is repaired, and kept in a copy', async () => {
+    test('repairs a torn write, and keeps a copy', async () => {
       await expectMended(() => {
         const path = newest(wal(), /\.wal$/)
         const used = readFileSync(path).subarray(0, tail(0))
@@ -220,34 +219,34 @@ describeWith(['daemon', 'etcdctl'], 'a member with damaged files', () => {
       expect(filesOf(wal(), /\.broken$/)).toHaveLength(1)
     })
 
-    test('acknowledged records cut off are refused: the store has them', () =>
+    test('fails to start if acknowledged records that the backend has are truncated', () =>
       expectRefused(
         () => truncateSync(newest(wal(), /\.wal$/), tail(120_000)),
         /^wal: the log ends/,
       ))
 
-    test('a flipped bit is refused', () =>
+    test('fails to start after a flipped bit', () =>
       expectRefused(() => flipInLog(wal(), 90_000), /\(.*\.wal at offset \d+\)/))
 
-    test('no file left is refused: there is a store', () =>
+    test('fails to start with a backend but no WAL file', () =>
       expectRefused(() => rmSync(newest(wal(), /\.wal$/)), /^wal: file not found: no log in .*wal/))
   })
 
-  describe('snapshot files', () => {
-    test('none left: the log is played from its beginning', () =>
+  describe('in the snapshot directory', () => {
+    test('replays the WAL from its beginning if no snapshot file is left', () =>
       expectMended(() => {
         for (const path of filesOf(snap(), SNAPSHOT)) rmSync(path)
       }))
   })
 
-  describe('the store', () => {
-    test('removed: refused, the log goes on from a snapshot', () =>
+  describe('in the backend', () => {
+    test('fails to start without a backend if the WAL starts at a snapshot', () =>
       expectRefused(
         () => rmSync(store(), { recursive: true }),
         /^database file \(leveldb index 0\) does not match/,
       ))
 
-    test('a log with a flipped bit at its beginning is repaired, or refused', () =>
+    test('repairs or rejects a flipped bit at the start of a LevelDB log', () =>
       expectMendedOrRefused((path) => flip(path, 20)))
 
     test('a backend older than the snapshot is rolled forward from the WAL, or refused', () =>
@@ -261,7 +260,7 @@ describeWith(['daemon', 'etcdctl'], 'a member with damaged files', () => {
     test('a segment cut short is completed from the WAL, or refused', () =>
       expectMendedOrRefused(() => truncateSync(segment(), statSync(segment()).size - 3000)))
 
-    test('a flipped bit in the open segment is refused', () =>
+    test('fails to start after a flipped bit in the open segment', () =>
       expectRefused(
         () => flip(segment(), 1000),
         /^store: .*\.seg at offset 16: a row has a wrong checksum; replace this member/,
@@ -274,13 +273,13 @@ describeWith(['daemon', 'etcdctl'], 'a member with damaged files', () => {
     }
   })
 
-  test('a member with a lost disk does not begin anew', () =>
+  test('does not bootstrap again after losing its disk', () =>
     expectRefused(
       () => rmSync(join(member.dataDir, 'member'), { recursive: true }),
       /has already been bootstrapped, but its data is missing: replace it/,
     ))
 
-  test('with two of three damaged each says why, and nothing is served', async () => {
+  test('serves nothing if two of three are corrupt, and each reports why', async () => {
     const [first, second] = cluster.members
     if (first === undefined || second === undefined) throw new Error('no members')
     await member.kill()

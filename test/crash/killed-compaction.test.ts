@@ -1,7 +1,7 @@
-// Goal: a member that is killed while it compacts, seals and merges segments comes back with everything. Method: rounds
-// (KILLED_COMPACTION_ROUNDS, default 6) on one member with small segments: each compacts, changes thousands of rows, and
-// kills the member at a random moment. A second member gets the same changes and is never killed: after each start both
-// list the same keys with the same revisions, which come from the segments' indexes, and have the same HashKV.
+// Goal: a member that is killed while it compacts, seals and merges segments loses nothing. Method:
+// each of KILLED_COMPACTION_ROUNDS rounds (default 6) compacts, changes thousands of rows, and
+// kills a member with small segments at a random moment. After each restart, its keys, revisions
+// and HashKV must match those of a second member that got the same changes and is never killed.
 import { describe, expect, test } from 'vitest'
 import { freePlace, loneMembers, type Place, serves } from '../interop/support/lone-members.js'
 import { pause } from '../interop/support/until.js'
@@ -52,7 +52,7 @@ const revisionOf = async (place: Place): Promise<number> =>
 describe(`a member that merges segments (TEST_SEED=${SEED})`, () => {
   const members = loneMembers('killed-compaction', ['--max-txn-ops', String(KEYS)])
 
-  test(`${ROUNDS} kills`, async () => {
+  test(`loses nothing in ${ROUNDS} kills`, async () => {
     const random = createRandom(SEED)
     const [place, twin] = [await freePlace(), await freePlace()]
     const member = await members.start('ours', 'killed', place)

@@ -1,9 +1,10 @@
-// Goal: programs that use Go's clientv3 as it comes, with all members as endpoints, notice no more of an outage than an
-// election. Method: `go-client outages` writes, watches, renews leases and locks, while members are killed, frozen for
-// 20 s, cut off, and find their disk full. Calls under way may fail; what was acknowledged is there, each revision is
-// watched once, no lease ends, no lock has two owners. INTEROP_LONG=true plays all of them, for ten minutes instead of
-// one; OUTAGE_MINUTES says how long, OUTAGES which, by the names of the functions here. What happened, every call that failed and the memory of the members are
-// in .tmp/outages.txt.
+// Goal: for default clientv3 programs with all members as endpoints, an outage costs no more than
+// an election. Method: `go-client outages` writes, watches, renews leases and locks while members
+// are killed, frozen for 20 s, partitioned, and given a full disk. Calls in flight may fail, but
+// acknowledged writes survive, each revision is watched once, no lease expires, and no lock has two
+// owners. INTEROP_LONG=true runs all outages for ten minutes instead of one; OUTAGE_MINUTES sets
+// the duration, and OUTAGES selects by function name. .tmp/outages.txt records events, failed calls
+// and memory use.
 import { spawn } from 'node:child_process'
 import { appendFileSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -102,7 +103,7 @@ describeWith(['daemon', 'etcdctl', 'go-client'], 'clientv3 during outages', () =
   }
 
   test(
-    'keeps all it was promised',
+    'loses no acknowledged write, event, lease or lock',
     async () => {
       rmSync(NOTES, { force: true })
       const { members } = arena.cluster

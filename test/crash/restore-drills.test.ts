@@ -1,6 +1,7 @@
-// Goal: a restore gives exactly what was asked for, or says that it cannot. Method: a member that saves itself all the time,
-// whose directory is put back, whose clock is set, and restores that are killed; what comes back is compared row by row with
-// what the member had. RESTORE_DRILLS sets the rounds of each (default 2), TEST_SEED repeats the choices.
+// Goal: a restore gives exactly the requested state, or fails. Method: a member backs up
+// continuously while its directory is rolled back, its clock is stepped, and restores are killed;
+// results are compared row by row with the member's data. RESTORE_DRILLS sets the rounds (default
+// 2), and TEST_SEED repeats the choices.
 import { spawn } from 'node:child_process'
 import { cpSync, existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -84,7 +85,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
     return { of, member, backups }
   }
 
-  test('have the history that went on, whatever was put back', async () => {
+  test('follow the current timeline after the data directory was rolled back', async () => {
     const { of, member, backups } = await start()
     const { dataDir } = member
     const writeSome = async (what: string): Promise<number> => {
@@ -129,7 +130,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
     }
   })
 
-  test('never have a later state than that of the time, however the clock was set', async () => {
+  test('never give a state later than the target time, despite clock steps', async () => {
     const { of, member, backups } = await start('--backup-retention=3')
     const clock = join(member.options.folder, 'clock')
     const moments: { readonly time: string; readonly revision: number }[] = []
@@ -170,7 +171,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
     expect(certain).toBe(last)
   })
 
-  test('that are killed leave nothing that a member begins on', async () => {
+  test('that are killed leave no directory that a member would start on', async () => {
     const { of, member } = await start()
     for (let at = 0; at < 40; at += 1) await put(member, 'x'.repeat(100_000))
     await member.stop()
