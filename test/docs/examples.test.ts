@@ -1,7 +1,7 @@
 /**
- * The examples of the manuals for programs are right. Method: the compiler looks at each of them as
- * at a strict TypeScript program that has the built package installed. (That they run, and print
- * what the manual says, is in test/interop.)
+ * Goal: the examples in the programming manuals are correct. Method: type-check each as a strict
+ * TypeScript program against the built package. test/interop checks that they run and print the
+ * documented output.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
