@@ -1,5 +1,6 @@
-// Goal: `etcdctl doctor` reads clusters of every kind, also with users, without a quorum, and over TLS. Method: three real members;
-// one is killed, then another one; what it says is compared with what was done.
+// Goal: `etcdctl doctor` examines clusters of every kind, also with authentication, without a
+// quorum, and over TLS. Method: kill one and then another of three real members, and check the
+// findings.
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Authority } from '../support/certificates.js'
@@ -32,7 +33,7 @@ for (const [members, needs] of kinds) {
     })
     afterAll(() => cluster?.destroy())
 
-    test('nothing is broken; then one is down; then the quorum is lost, with users on', async () => {
+    test('reports a healthy cluster, then one member down, then a lost quorum, with authentication', async () => {
       const [one, two, three] = cluster.members
       if (one === undefined || two === undefined || three === undefined) throw new Error('three')
       const whole = await doctor([one.clientUrl])
@@ -83,7 +84,7 @@ describeWith(['daemon'], 'doctor over TLS', () => {
   })
   afterAll(() => cluster?.destroy())
 
-  test('the certificates of the tests last for a day', async () => {
+  test('reports certificates that expire within a day', async () => {
     let said = await doctor(cluster.endpoints, ...flags)
     for (let look = 0; look < 60 && said.code === 2; look += 1)
       said = await doctor(cluster.endpoints, ...flags)

@@ -1,6 +1,6 @@
-// Goal: Debian's etcdctl prints the same with our daemon as with etcd. Method: one long session on a single
-// etcd, then the same on a single member of ours with the same ports (hence the same ids); standard output, standard
-// error and exit code of every command are compared, times, sizes, the version and random ids aside.
+// Goal: Debian's etcdctl prints the same with our server as with etcd. Method: run one long session
+// on etcd and on our member with the same ports, and hence the same ids. Output and exit codes must
+// be equal, except for times, sizes, the version and random ids.
 import { beforeAll, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
 import { freePort } from '../support/ports.js'
@@ -34,7 +34,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'etcdctl on ours and on etcd', () =>
 if (process.env.INTEROP_CHECK_PERF === 'true') {
   describeWith(['etcdctl', 'daemon'], 'etcdctl check', () => {
     /* Whether the machine was fast enough is not asked: only that each write was taken, and counted. */
-    test('perf runs the small load to its end', async () => {
+    test('perf completes the small workload', async () => {
       const cluster = await Cluster.start({ name: 'check-perf', kinds: ['ours'] })
       try {
         const output = await cluster.tryCtl(['check', 'perf'], { timeoutMs: 120_000 })

@@ -1,5 +1,6 @@
-// Goal: commands that go on, wait for others, or run further commands behave as those of etcd 3.7, also when a signal ends
-// them. Method: the same short stories with both programs on one member; what they said is compared, lease ids aside.
+// Goal: commands that keep running, block, or run subcommands behave as in etcdctl 3.7, also on a
+// signal. Method: run the same short scenarios with both programs on one member, and compare their
+// output except for lease ids.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -143,16 +144,20 @@ const stories: Readonly<Record<string, (whose: Whose) => Promise<readonly string
   },
 }
 
-describeWith(['etcdctl-3.7', 'etcdutl-3.7', 'etcdctl', 'daemon'], 'etcdctl that goes on', () => {
-  beforeAll(async () => {
-    cluster = await Cluster.start({ name: 'ctl-long', kinds: ['ours'] })
-  })
-  afterAll(async () => {
-    for (const child of started) child.kill('SIGKILL')
-    await cluster.destroy()
-  })
+describeWith(
+  ['etcdctl-3.7', 'etcdutl-3.7', 'etcdctl', 'daemon'],
+  'long-running etcdctl commands',
+  () => {
+    beforeAll(async () => {
+      cluster = await Cluster.start({ name: 'ctl-long', kinds: ['ours'] })
+    })
+    afterAll(async () => {
+      for (const child of started) child.kill('SIGKILL')
+      await cluster.destroy()
+    })
 
-  test.each(Object.entries(stories))('%s', async (_title, story) => {
-    expect(await story('ours')).toEqual(await story('theirs'))
-  })
-})
+    test.each(Object.entries(stories))('%s', async (_title, story) => {
+      expect(await story('ours')).toEqual(await story('theirs'))
+    })
+  },
+)

@@ -1,6 +1,7 @@
-// Goal: our etcdutl does what etcd's does: that of 3.7, and that of 3.5 for commands that 3.7 no longer has. Method: both
-// run every line of a table, each in a copy of the same folder: a snapshot and a data directory of a real etcd, and damaged
-// ones. Output, errors and exit codes must be equal, log lines aside; so must be what they leave behind.
+// Goal: our etcdutl behaves like that of etcd 3.7, or of 3.5 for commands that 3.7 has dropped.
+// Method: both run every command line of a table in copies of one directory, with intact and
+// corrupt etcd snapshots and data directories. Output, exit codes and resulting files must be
+// equal, except for log lines.
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
-// Goal: etcd's etcdctl of the newest version can be replaced by ours. Method: the same long session by each of the two
-// programs on a member of its own; standard output, standard error and exit code of every command are compared, times,
-// sizes and random ids aside. To compare with the next minor version, name its program in NEWEST.
+// Goal: our etcdctl can replace etcd's newest one. Method: each program runs the same long session
+// on its own member; output and exit codes must be equal, except for times, sizes and random ids.
+// To compare with the next minor version, name its program in NEWEST.
 import { join } from 'node:path'
 import { beforeAll, expect, test } from 'vitest'
 import { ETCDCTL_35, ETCDCTL_37, type MemberKind, ROOT } from '../support/member-process.js'
@@ -56,7 +56,7 @@ const newest = isLong ? [...parts, ...laterParts] : laterParts
 describeWith(['etcdctl-3.7', 'daemon'], 'our etcdctl and that of etcd 3.7', () =>
   compare('ours', newest, NEWEST),
 )
-describeWith(['etcdctl-3.5', 'daemon'], 'what etcdutl has now, and etcdctl of 3.5 had', () =>
+describeWith(['etcdctl-3.5', 'daemon'], 'commands that moved from etcdctl 3.5 to etcdutl', () =>
   compare('ours', [['moved', movedSteps]], ETCDCTL_35),
 )
 // `npm run clients`: all of it, and on a member of etcd 3.7 too.

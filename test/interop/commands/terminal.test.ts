@@ -1,4 +1,5 @@
-// Goal: etcdctl is pleasant at a terminal. Method: tmux types what a person would, and the screen is read.
+// Goal: etcdctl works well in an interactive terminal. Method: type through tmux, and read the
+// screen.
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { temporaryFolder } from '../support/cluster.js'
@@ -45,7 +46,7 @@ describeWith(['daemon', 'tmux', 'zsh', 'fish'], 'at a terminal', () => {
     return terminal
   }
 
-  test('many keys are shown page by page, few are not', async () => {
+  test('long output is paged, and short output is not', async () => {
     const terminal = terminalOf({ rows: 10, environment: { PAGER: 'head -n 3; echo paged' } })
     terminal.line('etcdctl put many "$(seq 20)" && etcdctl get many')
     expect(await terminal.shows(/paged\n\$/)).toMatch(/OK\nmany\n1\n2\npaged\n\$$/)
@@ -53,7 +54,7 @@ describeWith(['daemon', 'tmux', 'zsh', 'fish'], 'at a terminal', () => {
     expect(await terminal.shows(/few\n1\n\$/)).toBe('OK\nfew\n1\n$')
   })
 
-  test('a shell runs commands over one connection, completes keys and remembers lines', async () => {
+  test('a shell runs commands over one connection, completes keys and keeps a history', async () => {
     const terminal = terminalOf()
     terminal.line('etcdctl shell --hex=false')
     await terminal.shows(/etcdctl>$/m)
@@ -104,7 +105,7 @@ describeWith(['daemon', 'tmux', 'zsh', 'fish'], 'at a terminal', () => {
     await terminal.shows(/^found/m)
   })
 
-  test('passwords are not shown, and Ctrl-C leaves the terminal as it was', async () => {
+  test('passwords are not echoed, and Ctrl-C restores the terminal', async () => {
     const terminal = terminalOf()
     terminal.line('etcdctl user add bob')
     await terminal.shows(/Password of bob:$/m)
