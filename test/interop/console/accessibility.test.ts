@@ -1,5 +1,5 @@
-// Goal: people who hear the console, or cannot see its colours well, can use every view. Method: axe in the page, on each view of
-// the menu and what can be opened there, in light and in dark colours.
+// Goal: every console view is accessible to screen-reader and low-vision users. Method: run axe on
+// each view and its dialogs, in the light and dark colour schemes.
 import { readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import type { Browser, Page } from 'playwright-core'
@@ -13,7 +13,7 @@ const MORE = ['#/import', '#/watch?on=1', '#/keys?key=app/a', '#/keys?key=gone',
 const FIND_ALL = `axe.run(document, { resultTypes: ['violations'] }).then(({ violations }) =>
   violations.flatMap(({ id, nodes }) => nodes.map(({ html }) => id + ': ' + html)))`
 
-describeWith(['daemon', 'chromium'], 'what axe finds in the console', () => {
+describeWith(['daemon', 'chromium'], 'console accessibility', () => {
   let cluster: Cluster
   let browser: Browser
   let axe = ''
@@ -46,7 +46,10 @@ describeWith(['daemon', 'chromium'], 'what axe finds in the console', () => {
     await cluster?.destroy()
   })
 
-  test.each(['light', 'dark'] as const)('is nothing, in %s colours', async (colorScheme) => {
+  test.each([
+    'light',
+    'dark',
+  ] as const)('axe finds no violation in the %s colour scheme', async (colorScheme) => {
     const page = await browser.newPage({ colorScheme })
     page.setDefaultTimeout(20_000)
     await open(page, '')

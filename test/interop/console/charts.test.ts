@@ -1,5 +1,5 @@
-// Goal: an operator sees in one place how all members were in the last hour, what takes the space and what was slow.
-// Method: Chromium on the first of three members, of which the last is killed; then with users.
+// Goal: the console shows the last hour of all members, space usage and slow requests. Method:
+// Chromium on the first of three members, of which the last is killed; then with authentication.
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startBrowser } from '../support/clients/browser.js'
@@ -47,7 +47,7 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
     await cluster?.destroy()
   })
 
-  test('counts no key before someone asks for it, and none where there are none', async () => {
+  test('counts keys only on request, and shows 0 for an empty store', async () => {
     await open('#/space')
     await see('Counts the current keys')
     await page.getByRole('button', { name: 'Count' }).waitFor()
@@ -56,7 +56,7 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
     await see('0 keys use 0 B.')
   })
 
-  test('shows what takes the space, and opens a folder of it', async () => {
+  test('shows space usage by prefix, and opens a folder', async () => {
     for (let from = 0; from < 2000; from += 100) {
       const success = Array.from({ length: 100 }, (_, at) => ({
         request_put: {
@@ -77,7 +77,7 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
     await see(/^2,000 keys use/)
   })
 
-  test('shows the last hour of each member, with the figures in words and as a table', async () => {
+  test('shows the last hour of each member, also as text and as a table', async () => {
     await open('#/charts')
     for (const { name } of cluster.members)
       await card('Database')
@@ -108,7 +108,7 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
     await page.getByRole('heading', { name: 'Charts of the last hour' }).waitFor()
   })
 
-  test('a browser that was not open then restores keys as they were at a time', async () => {
+  test('restores keys to a past time in a browser that was not open then', async () => {
     const key = '/registry/pods/space-0/1'
     const revision = String(Math.max(...(await cluster.status()).map((row) => row.revision)))
     await until(
@@ -149,7 +149,7 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
     await other.close()
   })
 
-  test('the line of a member that is down ends, and its neighbours go on', async () => {
+  test('ends the line of a member that is down, and continues the others', async () => {
     const third = cluster.members[2]
     const name = third?.name ?? ''
     const image = card('Memory').getByRole('img', { name: new RegExp(`${name}: [\\d.]+ MiB`) })
@@ -168,7 +168,7 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
     await see(`${name} is not responding.`)
   })
 
-  test('fits a telephone', async () => {
+  test('fits a phone screen', async () => {
     await page.setViewportSize({ width: 400, height: 800 })
     await expect.poll(width, { timeout: 60_000 }).toBeLessThanOrEqual(400)
     await open('#/space?on=1')
@@ -177,7 +177,7 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
     await page.setViewportSize({ width: 1280, height: 800 })
   })
 
-  test('with users on, figures are for all of them and keys for those who may read them', async () => {
+  test('with authentication, shows metrics to all users, and keys only to those who may read them', async () => {
     for (const name of ['root', 'eve']) await call('auth/user/add', { name, password: 'pw' })
     await call('auth/user/grant', { user: 'root', role: 'root' })
     await call('auth/enable', {})

@@ -1,5 +1,6 @@
-// Goal: an operator can do with the console what they came for, and what others put into the store can do nothing there.
-// Method: Chromium opens each view of a real member's console, clicks and types as a user does; the member is asked beside it.
+// Goal: the console's main workflows work, and stored data cannot inject anything into the page.
+// Method: Chromium clicks and types through each view of a real member, whose state is checked
+// directly.
 import { spawn } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -87,7 +88,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     expect(await stored('app/flags/checkout')).toBe('{"new":false}')
   })
 
-  test('saves nothing over a newer value until it was seen', async () => {
+  test('overwrites a concurrently changed value only after confirmation', async () => {
     await press('Edit')
     await page.getByLabel('New value').fill('mine')
     await see('Invalid JSON in line 1')
@@ -207,7 +208,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     expect(await page.evaluate('window.hit')).toBeUndefined()
   })
 
-  test('creates a key, and deletes all with a prefix after it said how many', async () => {
+  test('creates a key, and deletes a prefix after confirming the count', async () => {
     await open('#/keys?prefix=app/')
     await press('New key…')
     await page.getByLabel('Key', { exact: true }).fill('app/new')
@@ -222,14 +223,14 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     expect(await stored('app/new')).toBe('')
   })
 
-  test('brings back a key that was deleted', async () => {
+  test('restores a deleted key', async () => {
     await press('Find its last value')
     await press('Restore')
     await see('The key was restored.')
     expect(await stored('app/new')).toBe('1')
   })
 
-  test('watches changes as they come', async () => {
+  test('shows watch events live', async () => {
     await open('#/watch?prefix=live/&on=1')
     await see('Watching since revision')
     await put('live/one', HOSTILE)
@@ -267,7 +268,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await page.getByRole('cell', { name: HOSTILE }).waitFor()
   })
 
-  test('changes the keys of the v2 API, and nothing that is newer', async () => {
+  test('edits v2 keys, but does not overwrite a newer value', async () => {
     const field = (name: string) => page.getByRole('textbox', { name, exact: true })
     const done = (name: string) =>
       page.getByRole('dialog').getByRole('button', { name, exact: true }).click()
@@ -297,7 +298,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     expect((await fetch(keys)).status).toBe(404)
   })
 
-  test('saves keys as CSV in which they stay text', async () => {
+  test('exports keys as CSV with formulas escaped', async () => {
     await put('=1+1', '@SUM(A1)')
     await open('#/keys?prefix=%3D')
     const downloading = page.waitForEvent('download')
@@ -308,7 +309,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     expect(text).toMatch(/^key,value,.*\r\n'=1\+1,'@SUM\(A1\),text,/)
   })
 
-  test('adds a member, promotes it and removes it, and says what that means', async () => {
+  test('adds, promotes and removes a member, and explains the effect', async () => {
     const name = 'it is 2'
     const [peer, client] = [await freePort(), await freePort()]
     const rowOf = (text: string) => page.getByRole('row').filter({ hasText: text })
@@ -349,7 +350,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     }
   })
 
-  test('shows as text what the API refuses with, in each view', async () => {
+  test('shows API errors as text in each view', async () => {
     const apis = /\/v[23]\//
     const refusal = { error: HOSTILE, code: 3, message: HOSTILE }
     await page.route(apis, (route) => route.fulfill({ status: 400, json: refusal }))
@@ -365,7 +366,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     expect(await page.locator('img').count()).toBe(0)
   })
 
-  test('goes on when the member is back', async () => {
+  test('recovers when the member restarts', async () => {
     await open('#/cluster')
     await see('this member')
     const [member] = cluster.members
@@ -377,7 +378,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     complaints.length = 0
   })
 
-  test('turns authentication on and asks for user and password', async () => {
+  test('enables authentication, and prompts for user and password', async () => {
     await open('#/users')
     await press('Enable…')
     await page.getByLabel('Password for the root user').fill('secret')
@@ -396,7 +397,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await page.getByRole('button', { name: 'Enable…' }).waitFor()
   })
 
-  test('gave the browser nothing to complain of', () => {
+  test('caused no browser errors', () => {
     expect(complaints.filter((text) => !/status of 40[013]/.test(text))).toEqual([])
   })
 })

@@ -1,6 +1,6 @@
-// Goal: the console works where members stand: over TLS with a certificate that the member made, and below a path of a proxy;
-// and that certificate is taken by other clients too. Method: one member with --auto-tls, nginx with the lines of docs/operate/console.md
-// in front of it, and Chromium, curl, etcdctl and Node.js.
+// Goal: the console works over TLS with a self-signed certificate, and under a proxy's subpath;
+// other clients accept that certificate too. Method: one member with --auto-tls behind nginx as
+// configured in docs/operate/console.md, with Chromium, curl, etcdctl and Node.js.
 import type { ChildProcess } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { get } from 'node:https'
@@ -16,7 +16,7 @@ import { docsLocation, startNginx } from '../support/nginx.js'
 import { describeWith } from '../support/requirements.js'
 import { untilReady } from '../support/until.js'
 
-describeWith(['daemon', 'chromium', 'nginx', 'etcdctl'], 'the console of --auto-tls', () => {
+describeWith(['daemon', 'chromium', 'nginx', 'etcdctl'], 'the console with --auto-tls', () => {
   const flags = ['--auto-tls', '--peer-auto-tls']
   const cluster = new Cluster({ name: 'places', scheme: 'https', flags })
   let browser: Browser
@@ -50,7 +50,7 @@ describeWith(['daemon', 'chromium', 'nginx', 'etcdctl'], 'the console of --auto-
     await cluster.destroy()
   })
 
-  test('its certificate is good for Go, curl and Node.js', async () => {
+  test('has a certificate that Go, curl and Node.js accept', async () => {
     const trusting = ['--cacert', certificate()]
     await mustEtcdctl({ endpoints: [url()], args: [...trusting, 'put', 'a', 'b'] })
     const log = join(cluster.folder, 'curl.log')
@@ -62,7 +62,7 @@ describeWith(['daemon', 'chromium', 'nginx', 'etcdctl'], 'the console of --auto-
     expect(readFileSync(log, 'utf8')).toContain('"health":"true"')
   })
 
-  test('opens over TLS and below a path, and shows changes as they come', async () => {
+  test('opens over TLS and under a subpath, and shows live events', async () => {
     for (const address of [`${url()}/console/`, proxied]) {
       const page = await browser.newPage({ ignoreHTTPSErrors: true })
       const failures: string[] = []

@@ -1,5 +1,5 @@
-// Goal: keys go from one cluster to another by a file, and are written only after a look at what changes. Method: Chromium, with
-// what etcdctl and the console themselves write as files.
+// Goal: keys move between clusters through a file, and are written only after a preview. Method:
+// Chromium, with files from etcdctl and from the console.
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
@@ -35,7 +35,7 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the import of the conso
     await cluster?.destroy()
   })
 
-  test('puts what etcdctl wrote below another prefix', async () => {
+  test("writes etcdctl's JSON output under another prefix", async () => {
     const json = await cluster.ctl(['get', '--prefix', 'old/', '-w', 'json'])
     await open('#/keys?prefix=old/')
     await page.getByRole('link', { name: 'Import…' }).click()
@@ -50,7 +50,7 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the import of the conso
     expect(await storedAt('new/7')).toBe('value 7')
   })
 
-  test('takes back what the console exported, and says what is wrong with a file', async () => {
+  test("reads the console's own export, and explains an invalid file", async () => {
     await open('#/keys?prefix=new/')
     const downloading = page.waitForEvent('download')
     await press('Export as JSON')
@@ -66,7 +66,7 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the import of the conso
     await see('Line 2 is not UTF-8. In Windows-1252 it has “é” there.')
   })
 
-  test('writes nothing over a key that changed since the look', async () => {
+  test('does not overwrite a key that changed since the preview', async () => {
     await choose(Buffer.from('key,value\r\nnew/1,mine\r\nnew/2,mine\r\n'))
     await press('Preview')
     await see('0 new, 2 changed')
@@ -76,7 +76,7 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the import of the conso
     expect([await storedAt('new/1'), await storedAt('new/2')]).toEqual(['value 1', 'theirs'])
   })
 
-  test('a new look takes the place of one that is under way', async () => {
+  test('replaces a preview in flight with a new one', async () => {
     // The first comparison is never answered.
     await page.route('**/v3/kv/txn', () => undefined, { times: 1 })
     const asked = page.waitForRequest('**/v3/kv/txn')
@@ -87,7 +87,7 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the import of the conso
     await see('0 new, 1 changed, 0 unchanged, 1 outside the prefix.')
   })
 
-  test.each(['ours', 'etcd'] as const)('takes a prefix of a snapshot: %s', async (kind) => {
+  test.each(['ours', 'etcd'] as const)('imports a prefix of a snapshot: %s', async (kind) => {
     const source = await Cluster.start({ name: 'console-snapshot', kinds: [kind] })
     const file = join(cluster.folder, `${kind}.db`)
     try {

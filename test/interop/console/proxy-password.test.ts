@@ -1,6 +1,7 @@
-// Goal: the console works behind a proxy that asks for a password of its own, while the cluster has users, and the browser never
-// has to ask for the proxy's again. Method: nginx with the lines of docs/operate/console.md and auth_basic. Chromium gets the password
-// with the first address only: it has no one to ask when it forgets it.
+// Goal: the console works behind a password-protected proxy while the cluster has authentication,
+// and the browser never forgets the proxy's password. Method: nginx as configured in
+// docs/operate/console.md, with auth_basic. Chromium gets the password only in the first URL, and
+// cannot prompt for it again.
 import type { ChildProcess } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -63,7 +64,7 @@ describeWith(['daemon', 'chromium', 'nginx'], 'the console behind a password', (
     await cluster?.destroy()
   })
 
-  test('signs in, watches over a web socket, and signs in anew when its token is gone', async () => {
+  test('logs in, watches over a WebSocket, and logs in again when its token is invalid', async () => {
     const sockets: string[] = []
     page.on('websocket', (socket) => sockets.push(socket.url()))
     await page.goto(`${proxied.replace('//', '//ops:door@')}/etcd/console/#/keys`)
@@ -80,7 +81,7 @@ describeWith(['daemon', 'chromium', 'nginx'], 'the console behind a password', (
     await page.getByText('Watching since revision').waitFor()
   })
 
-  test('a wrong token is no reason for the browser to forget the password of the proxy', async () => {
+  test("does not respond to an invalid token with 401, which would clear the proxy's password", async () => {
     const range = { key: 'YQ==' }
     const refused = await ask('v3/kv/range', range, { 'Etcd-Authorization': 'x.1' })
     expect(refused.status).toBe(403)
@@ -91,7 +92,7 @@ describeWith(['daemon', 'chromium', 'nginx'], 'the console behind a password', (
     expect(await (await ask('v3/kv/range', range, both)).text()).toContain('user name is empty')
   })
 
-  test('pages of other sites may not send its header', async () => {
+  test('does not allow Etcd-Authorization in cross-origin requests', async () => {
     const preflight = await fetch(`${url()}/v3/kv/range`, {
       method: 'OPTIONS',
       headers: {

@@ -1,5 +1,5 @@
-// Goal: any number of tabs of the console watch at a time. Browsers allow six connections to a host, for all tabs together.
-// Method: eight tabs of Chromium, and one more that has to read other things meanwhile.
+// Goal: any number of console tabs can watch at once, although browsers allow six connections per
+// host for all tabs. Method: eight watching Chromium tabs, and a ninth that loads other data.
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startBrowser } from '../support/clients/browser.js'
@@ -22,7 +22,7 @@ describeWith(['daemon', 'chromium'], 'eight tabs of the console', () => {
     await cluster?.destroy()
   })
 
-  test('watch, and one more still shows the cluster', async () => {
+  test('all get watch events, and a ninth still shows the cluster', async () => {
     // Pages of one context share their connections, as tabs do.
     const context = await browser.newContext()
     const tabs = await Promise.all(Array.from({ length: TABS }, () => context.newPage()))

@@ -1,5 +1,6 @@
-// Goal: the console says what is wrong with a cluster, reads what is stored, and can be used by keyboard alone, on a telephone
-// and on a slow line. Method: Chromium on the first of three members, of which others are killed.
+// Goal: the console explains cluster problems, renders stored values, and works by keyboard, on a
+// phone and on a slow connection. Method: Chromium on the first of three members, while the others
+// are killed.
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startBrowser } from '../support/clients/browser.js'
@@ -59,7 +60,7 @@ describeWith(['daemon', 'chromium'], 'the console of three members', () => {
     await cluster?.destroy()
   })
 
-  test('shows its frame before its script has come, and is small', async () => {
+  test('shows its layout before its script has loaded, and is small', async () => {
     let bytes = 0
     const slow = await browser.newPage()
     let arrive: () => void = () => undefined
@@ -84,7 +85,7 @@ describeWith(['daemon', 'chromium'], 'the console of three members', () => {
     await slow.close()
   })
 
-  test('reads objects of Kubernetes without an offer to edit them, and hex rows fit', async () => {
+  test('shows Kubernetes objects read-only, and fits hex rows to the width', async () => {
     await put('registry/configmaps/kube/dns', `k8s\0${configMap}`)
     await open('#/keys?key=registry/configmaps/kube/dns')
     await see('ConfigMap kube/dns')
@@ -98,7 +99,7 @@ describeWith(['daemon', 'chromium'], 'the console of three members', () => {
     expect(width).toBe(0)
   })
 
-  test('many keys are one stop of the Tab key, and the value is the next', async () => {
+  test('has one tab stop for the key tree, followed by the value', async () => {
     for (let from = 0; from < KEYS; from += 100) {
       const success = Array.from({ length: 100 }, (_, at) => ({
         request_put: { key: base64(`many/${String(from + at).padStart(4, '0')}`), value: 'eA==' },
@@ -158,7 +159,7 @@ describeWith(['daemon', 'chromium'], 'the console of three members', () => {
     expect(await page.getByLabel('Prefix').inputValue()).toBe('held/')
   })
 
-  test('has no view that is wider than a telephone', async () => {
+  test('has no view that is wider than a phone screen', async () => {
     await page.setViewportSize({ width: 400, height: 800 })
     for (const view of [...VIEWS, 'keys?key=registry/configmaps/kube/dns']) {
       await open(`#/${view}`)
@@ -169,7 +170,7 @@ describeWith(['daemon', 'chromium'], 'the console of three members', () => {
     await page.setViewportSize({ width: 1280, height: 800 })
   })
 
-  test('says which members are down, and what is missing without a quorum', async () => {
+  test('shows which members are down, and what a quorum needs', async () => {
     const [, second, third] = cluster.members
     await open('#/cluster')
     await see('healthy')
