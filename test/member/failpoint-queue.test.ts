@@ -1,5 +1,5 @@
-// Goal: what a sleeping failpoint holds up keeps its order, and is let go of when the failpoint is disarmed. Method:
-// steps that write down that they ran, and delays that end when the test says so.
+// Goal: steps delayed by a sleeping failpoint keep their order, and are released when it is
+// disarmed. Method: steps that record their execution, with manually completed delays.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import {
   armFailpoint,
@@ -26,7 +26,7 @@ afterEach(() => {
   disarmFailpoint('raftBeforeLeaderSend')
 })
 
-test('steps behind a held one wait for it, and each may be held', () => {
+test('steps wait for an earlier delayed step, and each may be delayed itself', () => {
   const ran: string[] = []
   const line = new FailpointQueue()
   const pass = (text: string): void => line.pass('raftBeforeLeaderSend', () => ran.push(text))
@@ -42,7 +42,7 @@ test('steps behind a held one wait for it, and each may be held', () => {
   expect(ran.at(-1)).toBe('e')
 })
 
-test('a step may come past a second failpoint', () => {
+test('a step may pass a second failpoint', () => {
   const ran: string[] = []
   const line = new FailpointQueue()
   armFailpoint('raftBeforeLeaderSend', 'sleep(5)')

@@ -1,5 +1,6 @@
-// Goal: a member comes past etcd's failpoints in the documented order, and one that sleeps holds up only its own step.
-// Method: whole members in memory; failpoints that print their names, and sleeps that end when the test says so.
+// Goal: a member passes etcd's failpoints in the documented order, and a sleeping one delays only
+// its own step. Method: in-memory members, with failpoints that print their names and manually
+// completed sleeps.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import {
   armFailpoint,
@@ -55,7 +56,7 @@ test.each([
   expect(passed).toEqual(expected)
 })
 
-test('leader and follower send past failpoints of their own', async () => {
+test('leader and follower pass different failpoints when they send', async () => {
   const group = await MemberGroup.start(2)
   print(/^raft.*Send/)
   await group.advance(100)
@@ -65,7 +66,7 @@ test('leader and follower send past failpoints of their own', async () => {
   expect(passed).toContain('raftBeforeAdvance')
 })
 
-test('a received snapshot that fails is sent again, saved, opened and applied', async () => {
+test('a snapshot whose receipt fails is sent again, and passes the save and apply failpoints', async () => {
   const group = await MemberGroup.start(3, { settings: { catchUpEntries: 1 } })
   const behind = group.seat(2)
   behind.isCutOff = true
@@ -89,7 +90,7 @@ test('a received snapshot that fails is sent again, saved, opened and applied', 
   expect([behind.member.isServing, reads]).toEqual([true, [[undefined, 5]]])
 })
 
-test('each entry sleeps once before it is applied, and those behind it wait', async () => {
+test('an apply failpoint delays each entry once, and later entries wait', async () => {
   const group = await MemberGroup.start(1)
   const { member } = group.seat(0)
   armFailpoint(APPLY, 'sleep(1)')
@@ -104,7 +105,7 @@ test('each entry sleeps once before it is applied, and those behind it wait', as
   expect([member.currentRevision, passed]).toEqual([3, ['beforeApplyOneConfChange']])
 })
 
-test('renewals and watchers come past theirs; a sleep there keeps watchers behind', async () => {
+test('renewals and watchers pass their failpoints, and a sleep there keeps watchers unsynced', async () => {
   const group = await MemberGroup.start(1)
   const { member } = group.seat(0)
   await group.put(0, 'a')

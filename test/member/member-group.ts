@@ -1,4 +1,4 @@
-/** Whole members in one process, on disks in memory. Their time passes only when the test says so. */
+/** Complete members in one process, on in-memory disks. The test advances their time. */
 
 import { type MemberId, NO_MEMBER } from '../../src/base/ids.js'
 import type { Caller } from '../../src/core/auth/authorise.js'

@@ -1,5 +1,5 @@
-// Goal: a member stands for election by itself only when no one else may vote, and its end has an order that loses nothing.
-// Method: a member of which each part writes down what it is asked for.
+// Goal: a member campaigns at once only if it is the single voter, and shuts down in an order that
+// loses nothing. Method: a member whose parts record their calls.
 import { expect, test } from 'vitest'
 import { logIndex, memberId, NO_MEMBER } from '../../src/base/ids.js'
 import { MemberLifecycle, type MemberLifecycleOptions } from '../../src/member/member-lifecycle.js'
@@ -8,10 +8,10 @@ import { optionsWith } from './options-with.js'
 const SELF = memberId(1n)
 
 test.each([
-  ['the only voter stands for election', [SELF], ['campaign']],
-  ['one of two voters does not', [SELF, memberId(2n)], []],
-  ['nor does a learner beside the only voter', [memberId(2n)], []],
-])('%s, once what was committed is applied', (_what, voters, expected) => {
+  ['the only voter campaigns', [SELF], ['campaign']],
+  ['one of two voters does not campaign', [SELF, memberId(2n)], []],
+  ['a learner with one voter does not campaign', [memberId(2n)], []],
+])('%s, once the committed entries are applied', (_what, voters, expected) => {
   const asked: string[] = []
   const looks: (() => void)[] = []
   const confState = { voters: [SELF] }
@@ -35,7 +35,7 @@ test.each([
   expect([asked, looks.length]).toEqual([expected, 0])
 })
 
-test('a stop hands over, finishes, refuses the rest, and closes the log before the store', () => {
+test('a stop transfers leadership, drains requests, and closes the WAL before the backend', () => {
   const asked: string[] = []
   const note =
     (what: string) =>

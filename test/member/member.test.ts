@@ -1,5 +1,5 @@
-// Goal: a member says what it is, refuses what it cannot take, and reports what it did. Method: whole members in memory, with
-// a clock that the test moves.
+// Goal: a member reports its status, rejects what it cannot accept, and reports what it did.
+// Method: in-memory members with a fake clock.
 import { describe, expect, test } from 'vitest'
 import { idToHex, leaseId, memberId, revision } from '../../src/base/ids.js'
 import { MemoryBudget } from '../../src/base/scheduling/memory-budget.js'
@@ -28,7 +28,7 @@ function putting(group: MemberGroup, key: string, value = new Uint8Array(0)): st
   return outcomes
 }
 
-test('a member says who it is, who leads, and how far it has come', async () => {
+test('a member reports its id, its leader and its indexes', async () => {
   const group = await MemberGroup.start(2)
   const [leader, { member }] = [group.seat(0).member, group.seat(1)]
   await group.advance(300)
@@ -76,7 +76,7 @@ test('a member says who it is, who leads, and how far it has come', async () => 
   expect(new Set(ids.filter((id) => id > 0n && id < 2n ** 63n)).size).toBe(2)
 })
 
-describe('a request is refused', () => {
+describe('a request is rejected', () => {
   test('while memory is short, if it adds data', async () => {
     const asked: number[] = []
     let isShort = false
@@ -115,7 +115,7 @@ describe('a request is refused', () => {
     expect(memoryBudget.bytesOf('proposals')).toBe(0)
   })
 
-  test('from the byte on that makes its entry too large', async () => {
+  test('as soon as its entry exceeds the size limit by one byte', async () => {
     const sizes: number[] = []
     const onEntryApplied = ({ data }: { data: Uint8Array }) => sizes.push(data.length)
     const group = await MemberGroup.start(1, { ports: { onEntryApplied } })
@@ -177,7 +177,7 @@ describe('a request is refused', () => {
   })
 })
 
-test('without a quorum requests end in time, and are counted', async () => {
+test('without a quorum, requests time out and are counted', async () => {
   const group = await MemberGroup.start(2)
   const { member } = group.seat(0)
   group.seat(1).isCutOff = true
@@ -202,7 +202,7 @@ test('without a quorum requests end in time, and are counted', async () => {
   expect([await waiting, member.store.countNow('a', 'z')]).toEqual(['applied', 1])
 })
 
-test('a leader that stood still is late with its heartbeats', async () => {
+test('a paused leader counts late heartbeats', async () => {
   const group = await MemberGroup.start(2)
   await group.advance(100)
   group.nowMs += 500
@@ -210,7 +210,7 @@ test('a leader that stood still is late with its heartbeats', async () => {
   expect(group.seat(0).member.counts.lateHeartbeats).toBe(1)
 })
 
-test('the observer gets each request with how it ended', async () => {
+test('the observer gets each request with its outcome', async () => {
   const group = await MemberGroup.start(1)
   const seat = group.seat(0)
   seat.observed.length = 0
@@ -241,7 +241,7 @@ test('the observer gets each request with how it ended', async () => {
   ])
 })
 
-test('a tracer follows a write through the log to its answer, and a read', async () => {
+test('a tracer sees the steps of a write and of a read', async () => {
   const steps: string[] = []
   const around =
     <Outcome>(name: string, done: (outcome: Outcome) => void) =>
@@ -265,8 +265,8 @@ test('a tracer follows a write through the log to its answer, and a read', async
   expect(steps).toEqual(['written', 'applying', 'answered', 'read'])
 })
 
-describe('a member ends', () => {
-  test('once when its log cannot be written, and takes nothing more', async () => {
+describe('a member stops', () => {
+  test('once when its WAL cannot be written, and accepts nothing more', async () => {
     const group = await MemberGroup.start(1)
     const { disk, endings, member } = group.seat(0)
     disk.failure = diskError('IO', 'wal')
@@ -278,7 +278,7 @@ describe('a member ends', () => {
     ])
   })
 
-  test('when its store cannot be written', async () => {
+  test('when its backend cannot be written', async () => {
     const group = await MemberGroup.start(1)
     group.seat(0).engines.failsNextWrite = true
     await group.put(0, 'a')
@@ -292,7 +292,7 @@ describe('a member ends', () => {
     expect(group.seat(0).endings).toEqual([expect.stringMatching(/^failed: invalid downgrade/)])
   })
 
-  test('when it is removed, and the others forget its address', async () => {
+  test('when it is removed, and the others drop it as a peer', async () => {
     const group = await MemberGroup.start(3)
     const [leader, gone] = [group.seat(0), group.seat(2)]
     const { id } = leader.member
@@ -314,7 +314,7 @@ describe('a member ends', () => {
   })
 })
 
-test('the network follows members that come and move, except the member itself', async () => {
+test('the transport follows added and updated members, except the member itself', async () => {
   const group = await MemberGroup.start(1)
   const { member, peers } = group.seat(0)
   const change = (begin: (done: (outcome: MembershipOutcome) => void) => void) =>
@@ -336,7 +336,7 @@ test('the network follows members that come and move, except the member itself',
   expect([...(await group.restart(0)).peers]).toEqual([[learner.id, ['http://x:1']]])
 })
 
-test('versions and names that come by the v2 API are taken, unless they cannot be read', async () => {
+test('versions and attributes in v2 entries are applied, unless they are malformed', async () => {
   const group = await MemberGroup.start(1)
   const seat = group.seat(0)
   const { membership, id, clusterId } = seat.member
@@ -391,7 +391,7 @@ test('a compaction frees rows with pauses, and is reported once it is on disk', 
   expect(observedOf(seat, 'worked')).toEqual([['defragmentation', 0]])
 })
 
-test('a compaction that a stop cut off goes on after the start', async () => {
+test('a compaction that a stop interrupted resumes after the restart', async () => {
   const group = await MemberGroup.start(1)
   for (const key of 'aa') await group.put(0, key)
   await group.propose(0, 'compaction', rpc.CompactionRequest.encode({ revision: revision(3) }))
@@ -404,7 +404,7 @@ test('a compaction that a stop cut off goes on after the start', async () => {
 describe('a lease', () => {
   const id = leaseId(1n)
 
-  test('is renewed through any member, and ends with its keys', async () => {
+  test('is renewed through any member, and its keys are deleted when it expires', async () => {
     const group = await MemberGroup.start(2)
     const [leader, { member }] = [group.seat(0).member, group.seat(1)]
     await group.propose(1, 'leaseGrant', grant(id, 2))
@@ -421,7 +421,7 @@ describe('a lease', () => {
     expect((await group.restart(1)).member.leaseIds()).toEqual([])
   })
 
-  test('is kept by the next leader, with its whole time', async () => {
+  test('gets its full TTL from the next leader', async () => {
     const group = await MemberGroup.start(2)
     const [old, next] = [group.seat(0).member, group.seat(1).member]
     await group.propose(0, 'leaseGrant', grant(id))
@@ -449,7 +449,7 @@ describe('a lease', () => {
     expect(await group.outcome((done) => old.moveLeader(next.id, done))).toBe('NOT_LEADER')
   })
 
-  test('ends while authentication is on, and users outlive a restart', async () => {
+  test('expires with authentication enabled, and users survive a restart', async () => {
     const seen: string[] = []
     const note = (what: string) => () => void seen.push(what)
     const authObserver = {
@@ -489,7 +489,7 @@ describe('a lease', () => {
   })
 })
 
-test('a transfer to a member that is not reached ends in time', async () => {
+test('a transfer to an unreachable member times out', async () => {
   const group = await MemberGroup.start(3)
   const { member } = group.seat(0)
   group.seat(2).isCutOff = true
@@ -500,7 +500,7 @@ test('a transfer to a member that is not reached ends in time', async () => {
   expect([outcome, group.nowMs]).toEqual(['TIMEOUT_LEADER_TRANSFER', 500])
 })
 
-test('a leader that stops hands over, and answers what it was asked for', async () => {
+test('a stopping leader transfers leadership, and completes its pending requests', async () => {
   const group = await MemberGroup.start(3)
   const { member } = group.seat(0)
   const put = putting(group, 'a')

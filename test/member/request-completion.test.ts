@@ -1,5 +1,5 @@
-// Goal: the end of a proposal, a read, a compaction or a renewal is reported exactly once. Method: each
-// keeper alone, with time as a number.
+// Goal: a proposal, read, compaction or renewal completes exactly once. Method: each component
+// alone, with explicit times.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
@@ -36,7 +36,7 @@ const drawn = (...numbers: readonly number[]): Entropy => {
 const ids = new RequestIds(memberId(0xc9f751f0b0b4fa5an), drawn(0, 0))
 
 describe('RequestIds', () => {
-  test('are two bytes of the member and six that count on from what is drawn', () => {
+  test('have two bytes of the member id and a six-byte counter with a random start', () => {
     const made = new RequestIds(memberId(0xc9f751f0b0b4fa5an), drawn(0x123456, 0x789a00))
     expect(made.next()).toBe(0xfa5a_1234_5678_9a01n)
     expect(made.next()).toBe(0xfa5a_1234_5678_9a02n)
@@ -45,12 +45,12 @@ describe('RequestIds', () => {
     expect(Buffer.from(made.nextBytes()).toString('hex')).toBe('fa5a123456789b30')
   })
 
-  test('keep the bytes of the member when the counter runs over', () => {
+  test("keep the member's bytes when the counter overflows", () => {
     const made = new RequestIds(memberId(1n), drawn(0xff_ffff, 0xff_ffff))
     expect(made.next()).toBe(0x0001_0000_0000_0000n)
   })
 
-  test('begin elsewhere at each start, whatever the clock says', () => {
+  test('start at a different value after each restart, regardless of the clock', () => {
     const id = memberId(0xc9f751f0b0b4fa5an)
     const first = new Set(
       Array.from({ length: 100 }, () => new RequestIds(id, systemEntropy).next()),
@@ -106,7 +106,7 @@ describe('Proposals', () => {
     expect(outcomes.at(-1)).toBe('c STOPPED')
   })
 
-  test('come and go as in a Map, in order, with many in a bucket', () => {
+  test('match a Map in content and order, even with many ids in one bucket', () => {
     // Ids that share their lowest bits, as those of other members and of other starts may.
     const id = fc.nat(600).map((at) => requestId(BigInt(at % 300) | (BigInt(at) << 40n)))
     const step = fc.tuple(fc.constantFrom('add', 'add', 'add', 'add', 'settle', 'expire'), id)
@@ -147,7 +147,7 @@ describe('Proposals', () => {
     )
   })
 
-  test('refuse an id that is in use', () => {
+  test('reject a duplicate id', () => {
     const proposals = new PendingProposals()
     const proposal = {
       id: ids.next(),
@@ -193,7 +193,7 @@ describe('Reads', () => {
   const TIMEOUT_MS = 7000
   const context = (value: number): Uint8Array => new Uint8Array([value])
 
-  test('share one question, and those that come meanwhile share the next', () => {
+  test('share one ReadIndex request, and those that arrive meanwhile share the next', () => {
     const { reads, asked, ended, add, submit } = setup()
     add('a')
     add('b')
@@ -243,7 +243,7 @@ describe('Reads', () => {
     expect([ended, reads.waitingCount]).toEqual([['quorum ok', 'read ok'], 0])
   })
 
-  test('ask nothing when no one reads, and ignore answers that no one waits for', () => {
+  test('send no ReadIndex request without readers, and ignore unexpected responses', () => {
     const { reads, asked, ended, add, submit } = setup()
     submit()
     reads.onAnswer(context(9), logIndex(1))
@@ -255,7 +255,7 @@ describe('Reads', () => {
     expect([asked, ended]).toEqual([[1], []])
   })
 
-  test('ask again each half second under another context, and take a late answer', () => {
+  test('retry every 500 ms with a new context, and accept a late response', () => {
     const { reads, asked, ended, add, submit } = setup()
     add('a')
     submit()
@@ -286,7 +286,7 @@ describe('Reads', () => {
     expect(ended.at(-1)).toBe('later ok')
   })
 
-  test('give a question up when no one waits for it any more', () => {
+  test('abandon a ReadIndex request when no read waits for it', () => {
     const { reads, asked, add, submit } = setup()
     add('a', 100)
     submit()
@@ -296,7 +296,7 @@ describe('Reads', () => {
     expect(asked).toEqual([1, 2])
   })
 
-  test('that were put to a leader fail when it changes; others wait for the next', () => {
+  test('in flight fail at a leader change, and queued ones wait for the next leader', () => {
     const { reads, asked, ended, add, submit } = setup()
     add('answered')
     submit()
@@ -314,7 +314,7 @@ describe('Reads', () => {
     expect(reads.waitingCount).toBe(0)
   })
 
-  test('wait for the oldest rounds when too many are answered but not applied', () => {
+  test('send no new request while too many confirmed rounds wait for apply', () => {
     const { reads, asked, add, submit } = setup()
     for (let round = 1; round <= 1024; round++) {
       add('a')
@@ -331,7 +331,7 @@ describe('Reads', () => {
 })
 
 describe('Compactor', () => {
-  test('frees rows in slices with pauses, and notifies those who wait for them', () => {
+  test('frees rows in batches with pauses, and notifies waiters', () => {
     const scheduler = new ManualScheduler()
     const slices: number[] = []
     const figures: string[] = []
@@ -436,7 +436,7 @@ describe('LeaseKeeper', () => {
     return { lessor, keeper, proposed, answers, forwarded, clock, renew }
   }
 
-  test('proposes revokes of what ended, each half second at most, and on the leader only', () => {
+  test('revokes expired leases at most every 500 ms, and only on the leader', () => {
     const { lessor, keeper, proposed, clock } = setup()
     lessor.grant(id, 2, 0)
     clock.nowMs = 10_000
@@ -453,7 +453,7 @@ describe('LeaseKeeper', () => {
     expect([proposed, keeper.expiredCount]).toEqual([['leaseRevoke 7'], 1])
   })
 
-  test('renews on the leader, and carries the rest to it', () => {
+  test('renews locally on the leader, and otherwise forwards to it', () => {
     const { lessor, answers, forwarded, renew } = setup()
     lessor.grant(id, 60, 0)
     renew()
@@ -467,7 +467,7 @@ describe('LeaseKeeper', () => {
   })
 
   // --experimental-enable-lease-checkpoint
-  test('writes a checkpoint of what is left, and takes it back on renewal', () => {
+  test('checkpoints the remaining TTL, and clears the checkpoint on renewal', () => {
     const { lessor, keeper, proposed, answers, clock, renew } = setup({ checkpoints: true })
     lessor.promote(0, 0)
     lessor.grant(id, 1000, 0)
@@ -480,7 +480,7 @@ describe('LeaseKeeper', () => {
     expect(answers, 'not before it is applied').toEqual([])
   })
 
-  test('lets a renewal wait for a revoke that never comes no longer than for a proposal', () => {
+  test('times out a renewal that waits for a revocation, like a proposal', () => {
     const { lessor, keeper, answers, clock, renew } = setup()
     lessor.promote(0, 0)
     lessor.grant(id, 2, 0)
@@ -496,7 +496,7 @@ describe('LeaseKeeper', () => {
     expect(new Set(answers.slice(1))).toEqual(new Set(['TIMEOUT']))
   })
 
-  test('lets a renewal that came too late wait for the revoke, or for the next leader', () => {
+  test('holds the renewal of an expired lease until its revocation or a demotion', () => {
     for (const end of ['revoked', 'demoted'] as const) {
       const { lessor, keeper, answers, forwarded, clock, renew } = setup()
       lessor.promote(0, 0)

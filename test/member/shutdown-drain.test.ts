@@ -1,5 +1,5 @@
-// Goal: a member that stops passes on what others sent it while it led, and answers its own clients. Method: a clock
-// that moves with each look, and requests that end at a given time.
+// Goal: a stopping member forwards the proposals that it got as leader, and responds to its own
+// clients. Method: a clock that advances at each poll, and requests that complete at given times.
 import { expect, test } from 'vitest'
 import { memberId, NO_MEMBER } from '../../src/base/ids.js'
 import { ShutdownDrain, type ShutdownDrainOptions } from '../../src/member/shutdown-drain.js'
@@ -14,14 +14,18 @@ interface Given {
 }
 
 test.each<[what: string, given: Given, endMs: number]>([
-  ['a follower without requests ends at once', {}, 0],
-  ['a former leader stays for a heartbeat interval', { hasLed: true }, 100],
-  ['a leader of itself alone does not', { hasLed: true, isLeader: true }, 0],
-  ['requests under way are waited for', { answeredMs: 250 }, 250],
-  ['also behind that interval', { hasLed: true, answeredMs: 250 }, 250],
-  ['not for longer than an election', { answeredMs: 5000 }, 1000],
-  ['nor without a leader', { answeredMs: 250, hasLeader: false }, 0],
-  ['but for the next one', { hasLed: true, answeredMs: 250, hasLeader: false }, 250],
+  ['a follower without requests stops immediately', {}, 0],
+  ['a former leader waits one heartbeat interval', { hasLed: true }, 100],
+  ['the leader of a single-member cluster does not wait', { hasLed: true, isLeader: true }, 0],
+  ['in-flight requests are awaited', { answeredMs: 250 }, 250],
+  ['a former leader also awaits in-flight requests', { hasLed: true, answeredMs: 250 }, 250],
+  ['the wait is limited to an election timeout', { answeredMs: 5000 }, 1000],
+  ['a follower without a leader does not wait', { answeredMs: 250, hasLeader: false }, 0],
+  [
+    'a former leader waits even before the next leader is known',
+    { hasLed: true, answeredMs: 250, hasLeader: false },
+    250,
+  ],
 ])('%s', (_what, given, endMs) => {
   const { hasLed = false, isLeader = false, hasLeader = true, answeredMs = 0 } = given
   let nowMs = 0

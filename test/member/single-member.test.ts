@@ -1,5 +1,5 @@
-// Goal: what an operator does to a cluster is done, answered, and in the log in etcd's words. Method: a whole member in memory,
-// alone in its cluster.
+// Goal: operator actions are applied, acknowledged, and logged in etcd's words. Method: a single
+// in-memory member.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { ErrorCode } from '../../src/base/errors.js'
 import { idToHex, leaseId, memberId } from '../../src/base/ids.js'
@@ -30,7 +30,7 @@ const lines = () =>
     .filter(({ fields }) => fields.logger !== 'raft')
     .map(({ message, fields }) => [message, fields])
 
-test('a learner comes, moves and goes', async () => {
+test('a learner is added, updated and removed', async () => {
   const { id: self, clusterId, members } = local.member
   const changed = async (begin: (done: MembershipDone) => void): Promise<string> => {
     const outcome = await outcomeOf(begin)
@@ -91,7 +91,7 @@ test('a learner comes, moves and goes', async () => {
   ])
 })
 
-test('the name of a member, and who may vote, are in the store', async () => {
+test('member attributes and the ConfState are stored in the backend', async () => {
   const { member } = local
   const path = memberAttributesPath(member.id)
   const attributes = JSON.stringify({ name: 'm0', clientURLs: ['http://m0:2379'] })
@@ -107,7 +107,7 @@ test('the name of a member, and who may vote, are in the store', async () => {
   expect(row).toContain(`"learners":[${learner.id}]`)
 })
 
-test('only a learner that has the log becomes a voter, and failures are counted', async () => {
+test('only a caught-up learner is promoted, and failures are counted', async () => {
   const { id: self, members } = local.member
   const learner = members.newMember(['http://m1:2380'], true)
   await outcomeOf((done: MembershipDone) => members.add(learner, done))
@@ -132,7 +132,7 @@ test('only a learner that has the log becomes a voter, and failures are counted'
   expect(members.refusalToAdd(members.newMember(['http://m2:2380'], false))).toBeUndefined()
 })
 
-test('the cluster goes a version down and comes up again', async () => {
+test('the cluster is downgraded by one version and upgraded again', async () => {
   const { downgrades, membership } = local.member
   const answer = (begin: (done: (code: ErrorCode | undefined) => void) => void) => outcomeOf(begin)
   const valid: unknown[] = []
@@ -172,7 +172,7 @@ test('the cluster goes a version down and comes up again', async () => {
   )
 })
 
-test('a lease shows its time and its keys', async () => {
+test('a lease reports its TTL and its keys', async () => {
   const { member } = local
   const id = leaseId(7n)
   await proposed('leaseGrant', LeaseGrantRequest.encode({ ID: id, TTL: 60 }))
@@ -185,7 +185,7 @@ test('a lease shows its time and its keys', async () => {
   expect(await asked(leaseId(8n))).toEqual({ kind: 'failed', code: 'LEASE_NOT_FOUND' })
 })
 
-test('the store is compacted, and rewritten without what that freed', async () => {
+test('the store is compacted and defragmented', async () => {
   const { member } = local
   for (let at = 0; at < 5; at++)
     await proposed('put', PutRequest.encode({ key: Buffer.from('k'), value: Buffer.alloc(1000) }))
@@ -201,7 +201,7 @@ test('the store is compacted, and rewritten without what that freed', async () =
   ])
 })
 
-test('leadership stays where no other voter is', async () => {
+test('leadership cannot be transferred without another voter', async () => {
   const { member } = local
   const learner = member.members.newMember(['http://m1:2380'], true)
   await outcomeOf((done: MembershipDone) => member.members.add(learner, done))
@@ -212,7 +212,7 @@ test('leadership stays where no other voter is', async () => {
   expect(member.isLeader).toBe(true)
 })
 
-test('a member that has stopped refuses everything', async () => {
+test('a stopped member rejects every request', async () => {
   const { member } = local
   await local.stop()
   const { members } = member
@@ -226,7 +226,7 @@ test('a member that has stopped refuses everything', async () => {
   ]).toEqual(['STOPPED', stopped, stopped, stopped])
 })
 
-test('a quota that is used up is reported once, and what is too large is refused', async () => {
+test('NOSPACE is raised once, and an oversized request is rejected', async () => {
   const { member } = local
   member.raiseNoSpace()
   member.raiseNoSpace()

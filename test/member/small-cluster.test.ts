@@ -1,5 +1,6 @@
-// Goal: what members do together is right: elections, reads, leases, watches, snapshots, changes of membership, restarts. Method:
-// one short run of the simulator, whose checkers look at every answer and event; `npm run sim` has the long ones.
+// Goal: elections, reads, leases, watches, snapshots, membership changes and restarts are correct
+// together. Method: one short simulator run, whose checkers verify every response and event; `npm
+// run sim` has the long runs.
 import { expect, test } from 'vitest'
 import { FAULTS, type SimulationOptions, WORK } from '../simulation/options.js'
 import { runSimulation } from '../simulation/simulation.js'
@@ -62,7 +63,7 @@ const options: SimulationOptions = {
   }),
 }
 
-test('a small cluster keeps its promises while members come and go', async () => {
+test('a small cluster passes all checkers during membership changes', async () => {
   const { violation, marks } = await runSimulation({ seed: 1, options })
   expect(violation).toBeUndefined()
   for (const reached of ['leader', 'member-added', 'move-leader', 'snapshot-sent'] as const)

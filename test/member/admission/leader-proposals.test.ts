@@ -1,5 +1,6 @@
-// Goal: what a leader decided by itself is not proposed by it after it was deposed and elected again: a lease that was
-// renewed meanwhile would end. Method: an intake over a core that takes nothing until the test lets it.
+// Goal: a leader's own proposals are not submitted after it was deposed and re-elected, or a lease
+// that was renewed meanwhile would be revoked. Method: the admission with a Raft core that accepts
+// nothing until the test allows it.
 import { expect, test } from 'vitest'
 import { logIndex, memberId, requestId } from '../../../src/base/ids.js'
 import {
@@ -44,7 +45,7 @@ function intakeOfLeader() {
   return { core, admission, outcomes }
 }
 
-test('what waits for raft ends with the leadership that it came from, and nothing else does', () => {
+test('a demotion fails the queued leader-only proposals, and no others', () => {
   const { core, admission, outcomes } = intakeOfLeader()
   admission.submit()
   admission.onDemoted()
@@ -54,7 +55,7 @@ test('what waits for raft ends with the leadership that it came from, and nothin
   expect(core.taken).toBe(1)
 })
 
-test('a leader that was deposed a moment ago passes on what clients want, not what it decided', () => {
+test('a just deposed leader forwards client proposals, but not its own', () => {
   const { core, admission, outcomes } = intakeOfLeader()
   core.isTaking = true
   core.role = 'follower'

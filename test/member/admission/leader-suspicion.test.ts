@@ -1,5 +1,5 @@
-// Goal: writes that come while the leader may be gone wait for news instead of being lost. Method: the doubts of a
-// member with a network, a clock and a leader that are set by hand.
+// Goal: while the leader may be gone, writes are held instead of lost. Method: LeaderSuspicion with
+// a fake network, clock and leader.
 import { expect, test } from 'vitest'
 import type { MemberId } from '../../../src/base/ids.js'
 import {
@@ -30,14 +30,14 @@ function setup(leaderId: MemberId, voters = 3) {
   return { doubts, tickUntil, reach }
 }
 
-test('a leader that is connected is not in doubt', () => {
+test('a connected leader is not suspected', () => {
   const { doubts, tickUntil } = setup(OTHER)
   tickUntil(5000)
   doubts.onTime(5050)
   expect(doubts.isSuspected).toBe(false)
 })
 
-test('a leader whose connection is lost is, but not for ever', () => {
+test('a disconnected leader is suspected, for a limited time', () => {
   const { doubts, tickUntil, reach } = setup(OTHER)
   tickUntil(5000)
   reach(undefined)
@@ -52,7 +52,10 @@ test('a leader whose connection is lost is, but not for ever', () => {
   expect(doubts.isSuspected).toBe(true)
 })
 
-test.each([OTHER, SELF])('after a pause news of the cluster are awaited: %s led', (leaderId) => {
+test.each([
+  OTHER,
+  SELF,
+])('after a process pause, the leader is suspected for a while: %s led', (leaderId) => {
   const { doubts, tickUntil } = setup(leaderId)
   tickUntil(5000)
   // A request may be read before the timers run.
@@ -64,7 +67,7 @@ test.each([OTHER, SELF])('after a pause news of the cluster are awaited: %s led'
   expect(doubts.isSuspected).toBe(false)
 })
 
-test('after a pause the connection must have stood for a while', () => {
+test('after a process pause, suspicion lasts until the connection has been up for a while', () => {
   const { doubts, tickUntil, reach } = setup(OTHER)
   tickUntil(5000)
   doubts.onTime(25_000)
@@ -78,7 +81,7 @@ test('after a pause the connection must have stood for a while', () => {
   expect(doubts.isSuspected).toBe(false)
 })
 
-test('a member that votes alone awaits nothing', () => {
+test('a single voter never suspects itself', () => {
   const { doubts, tickUntil } = setup(SELF, 1)
   tickUntil(5000)
   doubts.onTime(25_000)

@@ -1,5 +1,5 @@
-// Goal: under overload a member with the gate PriorityRequest takes revokes of leases where it refuses the rest. Method: a
-// whole member whose applying is held up while more than it lets gather is proposed.
+// Goal: with the PriorityRequest gate, an overloaded member accepts lease revocations while it
+// rejects other requests. Method: block a member's apply, and propose more than its backlog limit.
 import { afterEach, expect, test } from 'vitest'
 import {
   armFailpoint,
@@ -19,7 +19,10 @@ afterEach(() => void disarmFailpoint(POINT))
 test.each([
   { hasPriorityRequests: false, wanted: ['TOO_MANY_REQUESTS', 'TOO_MANY_REQUESTS'] },
   { hasPriorityRequests: true, wanted: ['TOO_MANY_REQUESTS'] },
-])('with $hasPriorityRequests', async ({ hasPriorityRequests, wanted }) => {
+])('an overloaded member with PriorityRequest=$hasPriorityRequests rejects the expected requests', async ({
+  hasPriorityRequests,
+  wanted,
+}) => {
   const { member, stop } = await startLocalMember({ hasPriorityRequests })
   await expect.poll(() => member.isLeader && member.appliedIndex === member.lastIndex).toBe(true)
   enableFailpoints({

@@ -48,7 +48,7 @@ test('a batch has at most 1 MiB or one proposal, and ends at the capacity', () =
   expect(batches).toEqual([[0], [1, 2], [3], [4, 5]])
 })
 
-test("the member's own proposals go first, and a user's connections share one turn", () => {
+test("the member's own proposals go first, and a user's connections share one quantum", () => {
   const ann = [1, 2, 3].map((id) => proposalOf(id, QUANTUM_BYTES, `connection ${id}`, 'ann'))
   const bob = [4, 5].map((id) => proposalOf(id, QUANTUM_BYTES, 'connection 1', 'bob'))
   expect(drain(queueOf([...ann, ...bob, proposalOf(6, 100_000)]))).toEqual([6, 1, 4, 2, 5, 3])

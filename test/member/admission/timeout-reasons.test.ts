@@ -1,5 +1,5 @@
-// Goal: who waits in vain learns why, in the words that etcd's clients tell apart. Method: an intake whose proposal runs
-// out of time in each state of the leadership and of the connections.
+// Goal: a timeout names its likely cause, in the texts that etcd's clients distinguish. Method:
+// time out a proposal in each state of leadership and connectivity.
 import { expect, test } from 'vitest'
 import { logIndex, type MemberId, memberId, NO_MEMBER, requestId } from '../../../src/base/ids.js'
 import {
@@ -65,20 +65,24 @@ const connectedAt = (second?: number, third?: number): ReadonlyMap<bigint, numbe
 
 test.each([
   ['up to two election timeouts before the new leader', 2 * ELECTION_MS - 1, 'LEADER_FAILURE'],
-  ['longer before it', 2 * ELECTION_MS, undefined],
-  ['behind its election', 0, undefined],
-])('a request from %s', (_when, electedAfterMs, failure) => {
+  ['more than two election timeouts before the new leader', 2 * ELECTION_MS, undefined],
+  ['after the election', 0, undefined],
+])('the timeout reason for a request from %s', (_when, electedAfterMs, failure) => {
   const electedMs = ASKED_MS + electedAfterMs
   const reason = reasonFor({ leaderId: SECOND, electedMs, activeSince: connectedAt(0, 0) })
   expect(reason).toBe(failure === undefined ? 'TIMEOUT' : `TIMEOUT_${failure}`)
 })
 
 test.each([
-  ['no other', connectedAt(), 'TIMEOUT_CONNECTION_LOST'],
-  ['one other since before', connectedAt(ASKED_MS), 'TIMEOUT'],
-  ['one other, but only since', connectedAt(ASKED_MS + 1), 'TIMEOUT_CONNECTION_LOST'],
-  ['both', connectedAt(0, 0), 'TIMEOUT'],
-])('a leader that is connected to %s', (_others, activeSince, reason) => {
+  ['no other member', connectedAt(), 'TIMEOUT_CONNECTION_LOST'],
+  ['one other member since before the request', connectedAt(ASKED_MS), 'TIMEOUT'],
+  [
+    'one other member only since after the request',
+    connectedAt(ASKED_MS + 1),
+    'TIMEOUT_CONNECTION_LOST',
+  ],
+  ['both other members', connectedAt(0, 0), 'TIMEOUT'],
+])('the timeout reason on a leader that is connected to %s', (_others, activeSince, reason) => {
   expect(reasonFor({ leaderId: SELF, electedMs: 0, activeSince })).toBe(reason)
 })
 
@@ -86,7 +90,7 @@ test.each([
   ['no leader', NO_MEMBER, connectedAt(0, 0), 'TIMEOUT'],
   ['a connection to its leader', SECOND, connectedAt(ASKED_MS), 'TIMEOUT'],
   ['a new connection to its leader', SECOND, connectedAt(ASKED_MS + 1), 'TIMEOUT_CONNECTION_LOST'],
-  ['none to its leader', SECOND, connectedAt(undefined, 0), 'TIMEOUT_CONNECTION_LOST'],
-])('a follower with %s', (_what, leaderId, activeSince, reason) => {
+  ['no connection to its leader', SECOND, connectedAt(undefined, 0), 'TIMEOUT_CONNECTION_LOST'],
+])('the timeout reason on a follower with %s', (_what, leaderId, activeSince, reason) => {
   expect(reasonFor({ leaderId, electedMs: 0, activeSince })).toBe(reason)
 })

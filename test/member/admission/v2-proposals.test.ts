@@ -1,5 +1,5 @@
-// Goal: an entry of the v2 API is applied as what was proposed only if it is that very payload, and its
-// texts survive their bytes. Method: an intake over a core that only keeps what it is given.
+// Goal: a v2 entry skips decoding only if it is the very payload that was proposed here, and its
+// strings survive encoding. Method: the admission with a Raft core that records its input.
 import { describe, expect, test } from 'vitest'
 import { logIndex, memberId, requestId } from '../../../src/base/ids.js'
 import {
@@ -41,7 +41,7 @@ function createIntake(): {
 }
 
 describe('a v2 entry', () => {
-  test('that was proposed here is known without decoding it', () => {
+  test('that was proposed here is recognized without decoding', () => {
     const { admission, proposals, datas } = createIntake()
     admission.proposeV2(put('x'), () => undefined)
     admission.submit()
@@ -52,7 +52,7 @@ describe('a v2 entry', () => {
     expect(proposals.ofPayload(data)).toBeUndefined()
   })
 
-  test('with the same id in other bytes is not, nor one of v3 or none', () => {
+  test('is not recognized from a copy with the same id, or from a v3 or empty payload', () => {
     const { admission, proposals, datas } = createIntake()
     admission.proposeV2(put('x'), () => undefined)
     admission.propose('put', new Uint8Array(3), () => undefined)
@@ -62,7 +62,7 @@ describe('a v2 entry', () => {
     expect(proposals.ofPayload(new Uint8Array(0))).toBeUndefined()
   })
 
-  test('whose text is not Unicode is decoded, so that all members have the same', () => {
+  test('with a lone surrogate is decoded, so that all members get the same string', () => {
     const { admission, proposals, datas } = createIntake()
     for (const value of ['\ud800', 'a\udc00b', '😀']) {
       admission.proposeV2(put(value), () => undefined)

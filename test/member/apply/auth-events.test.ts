@@ -1,5 +1,5 @@
-// Goal: the observer gets each entry that gives or ends tokens, and the log has each change, in etcd's words.
-// Method: entries and their outcomes, one after the other, to an observer that writes down its calls.
+// Goal: the observer is told of each entry that creates or invalidates tokens, and each auth change
+// is logged in etcd's words. Method: pass entries and outcomes to a recording observer.
 import { beforeEach, expect, test } from 'vitest'
 import { requestId, revision } from '../../../src/base/ids.js'
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
@@ -30,7 +30,7 @@ function apply(operation: Operation, request: object, response: object = {}): vo
   events.applied(entry, { kind: 'applied', response, revision: revision(1) })
 }
 
-test('tokens begin with their entry, and end with their user, its password or authentication', () => {
+test('the observer is told of logins, user changes, and enabling or disabling auth', () => {
   apply('authenticate', { name: 'ann', simpleToken: 'x' }, { token: 'x.9' })
   apply('authenticate', { name: 'ann' }, { token: '' })
   apply('authUserGrantRole', { user: 'ann', role: 'r' })
@@ -64,12 +64,12 @@ test.each([
     'granted/updated a permission to a user',
     { 'user-name': 'r', 'permission-name': 'WRITE' },
   ],
-] as const)('%s has its line', (operation, request, message, fields) => {
+] as const)('%s is logged', (operation, request, message, fields) => {
   apply(operation, request)
   expect(log.lines).toEqual([{ message, fields }])
 })
 
-test('each change has its line, and a refusal none', () => {
+test('each applied change is logged, and a rejected one is not', () => {
   apply('authUserAdd', { name: 'ann', password: 'secret' })
   apply('authRoleRevokePermission', { role: 'r', key: new Uint8Array([97]) })
   apply('authUserList', {})
@@ -84,7 +84,7 @@ test('each change has its line, and a refusal none', () => {
   ])
 })
 
-test('a snapshot ends tokens if anything about users changed meanwhile', () => {
+test('a snapshot invalidates tokens if the auth state may have changed', () => {
   const rows = { putAuth: () => undefined, deleteAuth: () => undefined }
   const stateWith = (...names: readonly string[]): V3AuthState => {
     const auth = new V3AuthState(rows)
@@ -100,7 +100,7 @@ test('a snapshot ends tokens if anything about users changed meanwhile', () => {
   expect(told).toEqual(['disabled', 'disabled'])
 })
 
-test('only what may narrow a right has watches looked at again', () => {
+test('only operations that can revoke a permission trigger a recheck of watches', () => {
   const asked = ['put', 'authUserAdd', 'authUserGrantRole', 'authRoleDelete', 'authEnable'] as const
   expect(asked.filter(mayRevokePermissions)).toEqual(['authRoleDelete', 'authEnable'])
 })

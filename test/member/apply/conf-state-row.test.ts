@@ -1,4 +1,5 @@
-// Goal: who may vote stands in the store as etcd writes it. Method: the JSON of a plain and of a joint configuration.
+// Goal: the backend stores the ConfState in etcd's format. Method: the JSON of a simple and a joint
+// configuration.
 import { expect, test } from 'vitest'
 import { memberId } from '../../../src/base/ids.js'
 import { encodeConfState } from '../../../src/member/apply/conf-state-row.js'

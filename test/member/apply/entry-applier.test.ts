@@ -1,5 +1,5 @@
-// Goal: a restart replays the log without doing anything twice. Method: entries around the one up to which the store is
-// whole, and a machine that notes what it is given.
+// Goal: a restart replays the Raft log without applying anything twice. Method: entries around the
+// consistent index, and a state machine that records its input.
 import { expect, test } from 'vitest'
 import { logIndex, term } from '../../../src/base/ids.js'
 import { EntryApplier, type EntryApplierOptions } from '../../../src/member/apply/entry-applier.js'
@@ -49,7 +49,7 @@ const putAt = (index: number): Entry => {
   return { type: 'EntryNormal', term: term(1), index: logIndex(index), data }
 }
 
-test('an entry that the store has already is not applied again; the next one is', () => {
+test('entries up to the consistent index are skipped, and later ones are applied', () => {
   const { applier, applied, replayed, reached } = applierOver()
   for (const index of [STORED - 1, STORED, STORED + 1, STORED + 2]) applier.apply(putAt(index))
   expect(applied).toEqual([`at ${STORED + 1}`, `at ${STORED + 2}`])
@@ -57,7 +57,7 @@ test('an entry that the store has already is not applied again; the next one is'
   expect(reached).toEqual([STORED + 1, STORED + 2])
 })
 
-test('what the store has already and may concern the cluster is replayed', () => {
+test('a cluster entry at or below the consistent index is replayed', () => {
   const { applier, applied, replayed, reached } = applierOver()
   const header = { ID: 1n, username: '', authRevision: 0 }
   const data = sealEncoded('clusterMemberAttrSet', new Uint8Array(0), header as never)

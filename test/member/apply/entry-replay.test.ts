@@ -1,5 +1,5 @@
-// Goal: a log is applied to a restored state as members applied it, up to the first entry that cannot be. Method: the state of a
-// member in memory, and entries that follow its own.
+// Goal: a Raft log is replayed onto a restored state as members applied it, up to the first
+// unsupported entry. Method: an in-memory member's state, and the entries that follow it.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { logIndex, requestId } from '../../../src/base/ids.js'
 import { EntryReplay } from '../../../src/member/apply/entry-replay.js'
@@ -29,7 +29,7 @@ afterEach(() => local.stop())
 const behind = (distance: number, entry: Partial<Entry>): Entry =>
   Entry.create({ ...entry, index: logIndex(local.member.appliedIndex + distance) })
 
-test('what changes keys and members is applied, without a word', async () => {
+test('key and membership changes are applied without logging', async () => {
   const { member } = local
   const header = { ID: requestId(7n), username: '', authRevision: 0 }
   const put = PutRequest.encode({ key: Buffer.from('k'), value: Buffer.from('v') })
@@ -41,7 +41,7 @@ test('what changes keys and members is applied, without a word', async () => {
   expect(local.log.lines).toEqual([])
 })
 
-test('an entry that is not known ends it with a reason', async () => {
+test('an unknown entry type fails the replay with a reason', async () => {
   const unknown = behind(1, { type: 'UNKNOWN' })
   await expect(replay.apply(unknown)).rejects.toThrow('(unknown entry type)')
 })

@@ -1,5 +1,5 @@
-// Goal: a password that a member of etcd 3.4 logged as it is gets hashed before its entry is applied, with what follows
-// it behind it. Method: a member in memory, given the entries that 3.4 writes.
+// Goal: a plaintext password in an etcd 3.4 entry is hashed before the entry is applied, and later
+// entries wait. Method: give an in-memory member the entries that 3.4 writes.
 import { compareSync } from 'bcryptjs'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { term } from '../../../src/base/ids.js'
@@ -32,7 +32,7 @@ function propose(...entries: readonly string[]): void {
   )
 }
 
-test('it is hashed here, and what follows waits for that', async () => {
+test('a plaintext password is hashed, and later entries wait for it', async () => {
   const { member } = local
   propose(ADD_USER, ADD_ROLE)
   await until('the role is there', () => member.auth.roleNames().length === 1)
@@ -40,7 +40,7 @@ test('it is hashed here, and what follows waits for that', async () => {
   expect(compareSync('secret', member.auth.user('ann')?.passwordHash ?? '')).toBe(true)
 })
 
-test('it is asked for again while no hash can be made', async () => {
+test('hashing is retried while the password threads are busy', async () => {
   const { member, passwords } = local
   passwords.isBusy = true
   propose(ADD_USER)

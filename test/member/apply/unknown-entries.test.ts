@@ -1,6 +1,6 @@
-// Goal: an entry of a kind that this version does not know ends the member, in words that say what to do, and does not
-// count as applied; what only etcd's tests send does not end it. Method: a member in memory, given such entries as another
-// member would give them.
+// Goal: an unknown kind of entry stops the member with advice, and is not marked as applied;
+// entries that only etcd's tests send are harmless. Method: commit such entries on an in-memory
+// member.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { term } from '../../../src/base/ids.js'
 import { ConfChange, Entry, Message } from '../../../src/wire/raftpb.js'
@@ -33,7 +33,7 @@ function requestWith(field: number): Uint8Array {
   return new Uint8Array([8, 1, ...bytes, rest, 0])
 }
 
-test('a request of a later version ends the member, and does not count as applied', async () => {
+test('a request from a later version stops the member, and is not marked as applied', async () => {
   const index = await commit({ data: requestWith(1400) })
   expect(local.endings).toEqual([
     expect.stringContaining(
@@ -44,7 +44,7 @@ test('a request of a later version ends the member, and does not count as applie
   expect(local.member.backend.consistentIndex).toBe(index - 1)
 })
 
-test('a change of membership of an unknown kind ends the member', async () => {
+test('an unknown type of membership change stops the member', async () => {
   const data = ConfChange.encode({ ...ConfChange.create(), type: 'ConfChangeAddNode' })
   // The type is the second field; 9 is none.
   const at = data.indexOf(0x10)
@@ -54,7 +54,7 @@ test('a change of membership of an unknown kind ends the member', async () => {
   expect(local.endings[0]).toContain('(unknown type of membership change)')
 })
 
-test('what only tests of etcd send changes nothing', async () => {
+test("a request that only etcd's tests send has no effect", async () => {
   await commit({ data: requestWith(9900) })
   expect([local.endings, local.member.isServing]).toEqual([[], true])
 })

@@ -1,5 +1,5 @@
-// Goal: changes reach the store's files in time, and never before the log. Method: a store that is as the test says, and a clock
-// whose intervals the test ends.
+// Goal: changes are flushed to the backend in time, and never before the WAL. Method: a fake
+// backend, and manually triggered intervals.
 import { beforeEach, expect, test } from 'vitest'
 import { type Revision, revision } from '../../../src/base/ids.js'
 import { BackendMaintenance } from '../../../src/member/backend/backend-maintenance.js'
@@ -48,7 +48,7 @@ beforeEach(() => {
   story.length = 0
 })
 
-test('at each interval, when there is something', () => {
+test('a dirty backend is flushed at each interval, after the WAL', () => {
   endInterval()
   expect(story).toEqual(['log', 'store'])
   store.isDirty = false
@@ -56,7 +56,7 @@ test('at each interval, when there is something', () => {
   expect(story).toHaveLength(2)
 })
 
-test('not when another state is about to take its place, nor when the member has stopped', () => {
+test('nothing is flushed during a snapshot installation or after a stop', () => {
   world.isReplacing = true
   endInterval()
   Object.assign(world, { isReplacing: false, isStopped: true })
@@ -64,7 +64,7 @@ test('not when another state is about to take its place, nor when the member has
   expect(story).toEqual([])
 })
 
-test('before the interval ends, when there is much', () => {
+test('a large batch is flushed before the interval ends', () => {
   maintenance.onApplied()
   expect(story).toEqual([])
   store.isFlushDue = true
@@ -72,7 +72,7 @@ test('before the interval ends, when there is much', () => {
   expect(story).toEqual(['log', 'store'])
 })
 
-test('and nothing more is taken while there is too much', () => {
+test('apply pauses until an overloaded backend has been flushed', () => {
   const resume = (): void => void story.push('go on')
   expect(maintenance.keepsUp(resume)).toBe(true)
   store.isOverloaded = true

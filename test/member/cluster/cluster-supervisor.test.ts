@@ -1,5 +1,5 @@
-// Goal: a new cluster gets its version once, so that the v2 index after the first start is always the same. Method: the
-// supervisor of a leader whose proposals are applied when the test says so.
+// Goal: a new cluster's version is set only once, so that the v2 index after the first start is
+// deterministic. Method: a leader's supervisor whose proposals the test completes.
 import { expect, test } from 'vitest'
 import { clusterId, memberId } from '../../../src/base/ids.js'
 import { API_VERSION, SERVER_VERSION } from '../../../src/base/version.js'
@@ -38,7 +38,7 @@ function setup() {
   return { clock, membership, proposed, supervisor }
 }
 
-test('the version is not proposed again while a proposal of it is under way', () => {
+test('the version is not proposed again while a proposal is in flight', () => {
   const { clock, membership, proposed, supervisor } = setup()
   supervisor.tick()
   supervisor.decideNow()
@@ -53,7 +53,7 @@ test('the version is not proposed again while a proposal of it is under way', ()
   expect(proposed).toHaveLength(1)
 })
 
-test('a proposal that failed is made again', () => {
+test('a failed version proposal is retried', () => {
   const { clock, proposed, supervisor } = setup()
   supervisor.tick()
   proposed[0]?.done()
@@ -62,7 +62,7 @@ test('a proposal that failed is made again', () => {
   expect(proposed).toHaveLength(2)
 })
 
-test('v2 keys end together: the leader names the time to all members twice a second', () => {
+test('the leader proposes SYNC twice a second while v2 keys have TTLs', () => {
   const clock = { nowMs: 0 }
   const v2 = { hasTtlKeys: true }
   const proposed: unknown[] = []

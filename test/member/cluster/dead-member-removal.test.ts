@@ -1,5 +1,5 @@
-// Goal: a member that died for good gives its place to another one, and only then. Method: the notes of one member over a clock
-// set by hand, with connections, answers of the others and a log that the test looks at.
+// Goal: a permanently dead member is removed once it has a replacement, and only then. Method: one
+// member's tracking with a fake clock, connections, peer reports and log.
 import { expect, test } from 'vitest'
 import { clusterId, type MemberId, memberId } from '../../../src/base/ids.js'
 import type { Silence, SilenceReport } from '../../../src/core/membership/dead-members.js'
@@ -86,7 +86,7 @@ const reportOf = (id: MemberId, silence: Silence, isJoinWaiting = false): Silenc
   isJoinWaiting,
 })
 
-test('a dead member goes once another one votes in its place', () => {
+test('a dead member is removed once a replacement is a voter', () => {
   const world = new World()
   world.pass(10)
   world.connected.delete(C)
@@ -125,7 +125,7 @@ test('a dead member goes once another one votes in its place', () => {
   expect([world.dead.removedCount, world.dead.deadCount, world.removals.length]).toEqual([1, 0, 1])
 })
 
-test('a removal that is refused is tried again, and the log says why', () => {
+test('a rejected removal is logged and retried', () => {
   const world = new World()
   world.connected.delete(C)
   world.pass(1)
@@ -142,7 +142,7 @@ test('a removal that is refused is tried again, and the log says why', () => {
   expect([world.removals.length, world.dead.removedCount]).toEqual([2, 0])
 })
 
-test('no member goes while one that is connected does not say whom it hears', () => {
+test('no member is removed while a connected member withholds its report', () => {
   const world = new World()
   world.connected.delete(C)
   world.pass(1)
@@ -159,7 +159,7 @@ test('no member goes while one that is connected does not say whom it hears', ()
   expect(world.removals.length).toBe(1)
 })
 
-test('only a leader asks, and only while a member is silent', () => {
+test('only the leader requests reports, and only while a member is silent', () => {
   const world = new World()
   world.pass(2 * 60)
   world.leadership.isLeader = false
@@ -171,7 +171,7 @@ test('only a leader asks, and only while a member is silent', () => {
   expect(world.asked).toEqual(['http://2'])
 })
 
-test('a member reports since when it has not heard the others, and who wants to join', () => {
+test('a member reports how long each peer has been silent, and whether a join is waiting', () => {
   const world = new World()
   world.connected.delete(C)
   world.pass(10)
@@ -196,7 +196,7 @@ test('a member reports since when it has not heard the others, and who wants to 
   ])
 })
 
-test('a member that keeps no notes reports who is connected', () => {
+test('a member that tracks no silences reports its connected peers', () => {
   const world = new World()
   world.connected.delete(C)
   expect(connectedReport(world.options)).toEqual(reportOf(B, heard(0)))

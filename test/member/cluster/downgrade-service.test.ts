@@ -1,5 +1,5 @@
-// Goal: a downgrade ends by itself when every member is there, and no member is sent an entry that ends it.
-// Method: the service with a membership of its own, and peers that name the versions that the test sets.
+// Goal: a downgrade completes once every member is at the target, and no member gets an entry that
+// would crash it. Method: the service with its own membership, and peers with fake versions.
 import { expect, test } from 'vitest'
 import { clusterId, memberId } from '../../../src/base/ids.js'
 import { parseVersion } from '../../../src/core/membership/cluster-version.js'
@@ -61,12 +61,32 @@ function serviceWith({ cluster, target, others, checkMs = 1000 }: Given): {
 }
 
 test.each<[what: string, given: Given, count: number]>([
-  ['one holds the version', { cluster: '3.6.0', target: '3.6.0', others: ['3.6.1', '3.6.17'] }, 1],
-  ['no one is to look', { cluster: '3.6.0', target: '3.6.0', others: ['3.6.1'], checkMs: 0 }, 0],
-  ['one is above', { cluster: '3.6.0', target: '3.6.0', others: ['3.7.1', '3.6.17'] }, 0],
-  ['one does not answer', { cluster: '3.6.0', target: '3.6.0', others: [undefined, '3.6.1'] }, 0],
-  ['none is under way', { cluster: '3.6.0', others: ['3.6.1', '3.6.17'] }, 0],
-  ['one would end at the entry', { cluster: '3.4.0', target: '3.4.0', others: ['3.4.23'] }, 0],
+  [
+    'the other members run the target version',
+    { cluster: '3.6.0', target: '3.6.0', others: ['3.6.1', '3.6.17'] },
+    1,
+  ],
+  [
+    'the periodic check is disabled',
+    { cluster: '3.6.0', target: '3.6.0', others: ['3.6.1'], checkMs: 0 },
+    0,
+  ],
+  [
+    'a member is above the target version',
+    { cluster: '3.6.0', target: '3.6.0', others: ['3.7.1', '3.6.17'] },
+    0,
+  ],
+  [
+    'a member does not respond',
+    { cluster: '3.6.0', target: '3.6.0', others: [undefined, '3.6.1'] },
+    0,
+  ],
+  ['no downgrade is in progress', { cluster: '3.6.0', others: ['3.6.1', '3.6.17'] }, 0],
+  [
+    'a member would exit on the entry',
+    { cluster: '3.4.0', target: '3.4.0', others: ['3.4.23'] },
+    0,
+  ],
 ])('the leader ends a downgrade or waits: %s', (_what, given, count) => {
   const { service, proposed } = serviceWith(given)
   service.tick()
@@ -77,7 +97,7 @@ test.each<[others: Given['others'], failure: string | undefined]>([
   [['3.5.1', '3.5.33'], undefined],
   [['3.4.23', '3.5.33'], 'DOWNGRADE_UNKNOWN_TO_MEMBER'],
   [[undefined, '3.5.33'], 'DOWNGRADE_UNKNOWN_TO_MEMBER'],
-])('beside members of %j an operator may end it: %s', (others, failure) => {
+])('cancelling a downgrade with peers %j gives %s', (others, failure) => {
   const { service, proposed } = serviceWith({ cluster: '3.4.0', target: '3.4.0', others })
   let answer: string | undefined
   service.cancel((code) => {

@@ -1,4 +1,5 @@
-// Goal: the log says what a stopping member did with its leadership, in the words of etcd 3.5. Method: each case by itself.
+// Goal: a stopping member logs what it did with its leadership, in the words of etcd 3.5. Method:
+// one test per case.
 import { expect, test } from 'vitest'
 import { type MemberId, memberId } from '../../../src/base/ids.js'
 import {
@@ -47,7 +48,7 @@ test.each<[line: string, given: Given]>([
 
 // Members that stop together must not hand leadership to each other. Method: a clock of ticks, voters that are lost or
 // stand still, and what the core is asked for.
-test('a voter that ends, or does not answer, is followed by the next', () => {
+test('the transfer moves on to the next voter if one disconnects or does not respond', () => {
   const [self, ending, stuck, next] = [1n, 2n, 3n, 4n].map(memberId)
   const members = [self, ending, stuck, next].map((id) => ({ id }))
   const connected = new Set([ending, stuck, next])

@@ -33,7 +33,7 @@ test.each([
   ['lags', { match: 990 }, 0],
   ['is down', { sinceMs: undefined }, 0],
   ['has just connected', { sinceMs: 9000 }, 0],
-  ['a follower sees', { isLeader: false }, 0],
+  ['is checked by a follower', { isLeader: false }, 0],
 ])('a learner that %s', (_what, change, count) => {
   expect(promotionsOf({ ...READY, ...change })).toBe(count)
 })

@@ -1,5 +1,5 @@
-// Goal: no change of membership is proposed that leaves a cluster unable to decide, even without the strict checks.
-// Method: the service of the only voter, beside a learner that never ran.
+// Goal: even without the strict checks, no membership change is proposed that would leave the
+// cluster without a quorum. Method: the service of a single voter with an unstarted learner.
 import { expect, test } from 'vitest'
 import { clusterId, memberId, ZERO_INDEX } from '../../../src/base/ids.js'
 import { Membership } from '../../../src/core/membership/membership.js'
@@ -41,7 +41,7 @@ function setup() {
   return { service, outcomes, done }
 }
 
-test('a leader that was deposed in this very turn promotes no learner', () => {
+test('a leader deposed in the same event-loop iteration promotes no learner', () => {
   const { service, outcomes, done } = setup()
   service.promote(LEARNER, done)
   expect(outcomes).toEqual(['LEARNER_NOT_READY'])

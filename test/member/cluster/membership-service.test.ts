@@ -1,5 +1,5 @@
-// Goal: the log says what became of a change of membership, in the words of etcd 3.5. Method: the service of a member that
-// no other one is connected to.
+// Goal: the outcome of a membership change is logged in the words of etcd 3.5. Method: the service
+// of a member without connected peers.
 import { expect, test } from 'vitest'
 import { clusterId, memberId } from '../../../src/base/ids.js'
 import { Membership } from '../../../src/core/membership/membership.js'
@@ -42,7 +42,7 @@ function setup(names: readonly string[], leadership = { isLeader: true, leaderId
 
 const own = { 'local-member-id': 'a' }
 
-test('members that are added or removed while the cluster is not healthy', () => {
+test('logs the rejection of additions and removals in an unhealthy cluster', () => {
   const { lines, service } = setup(['a', 'b', 'c'])
   const added = { id: memberId(0xddn), peerUrls: ['http://d'], clientUrls: [], name: '' }
   service.add({ ...added, isLearner: false }, () => undefined)
@@ -65,7 +65,7 @@ test('members that are added or removed while the cluster is not healthy', () =>
   ])
 })
 
-test('too few started members, and a change that is done', () => {
+test('logs a rejection for too few started members, and a completed change', () => {
   const { lines, service } = setup(['a', ''])
   service.remove(memberId(10n), () => undefined)
   service.update(memberId(11n), ['http://e'], () => undefined)
@@ -89,7 +89,7 @@ test('too few started members, and a change that is done', () => {
   ])
 })
 
-test('a follower leaves a promotion to its leader, and says so when there is none', () => {
+test('a follower forwards a promotion to the leader, and fails without one', () => {
   const leadership = { isLeader: false, leaderId: 11n }
   const { lines, service } = setup(['a', 'b'], leadership)
   service.promote(memberId(12n), () => undefined)

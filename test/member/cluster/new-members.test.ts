@@ -1,5 +1,5 @@
-// Goal: members come in as the rules say: learners become voters whichever member is asked, and dead members are noticed.
-// Method: whole members in memory, with a clock that the test moves.
+// Goal: learners can be promoted through any member, and dead members are detected. Method:
+// in-memory members with a fake clock.
 import { expect, test } from 'vitest'
 import { idToHex } from '../../../src/base/ids.js'
 import type { MembershipOutcome } from '../../../src/member/cluster/membership-service.js'
@@ -51,7 +51,7 @@ test('with the strict check a voter is added only when the others have been conn
   expect(members.refusalToAdd(voter)).toBeUndefined()
 })
 
-test('the same address gives another id a second later', async () => {
+test('the same peer URL gets a different id one second later', async () => {
   const group = await MemberGroup.start(1)
   const ids = [0, 999, 1000].map((nowMs) => {
     group.nowMs = nowMs
@@ -60,7 +60,7 @@ test('the same address gives another id a second later', async () => {
   expect([ids[0] === ids[1], ids[1] === ids[2]]).toEqual([true, false])
 })
 
-test('a member counts as dead after its time, and one that finds no place counts as waiting', async () => {
+test('a member counts as dead after the timeout, and a rejected join counts as waiting', async () => {
   const group = await MemberGroup.start(3, { settings: { replaceDeadAfterMs: 2000 } })
   const [leader, follower] = [group.seat(0).member, group.seat(1).member]
   await group.advance(100)

@@ -1,5 +1,6 @@
-// Goal: a leader judges a promotion by all that is committed, since another member may have reported it as done. Method: whole
-// members in memory; the store of the leader takes nothing while a follower adds the learner.
+// Goal: a leader evaluates a promotion against all committed entries, because another member may
+// already have acknowledged them. Method: in-memory members; the leader's apply is blocked while a
+// follower adds the learner.
 import { expect, test, vi } from 'vitest'
 import type { MembershipOutcome } from '../../../src/member/cluster/membership-service.js'
 import { MemberGroup, wordOf } from '../member-group.js'
@@ -30,21 +31,21 @@ async function behindItsFollower() {
   return { group, leader, outcomes, catchUp }
 }
 
-test('a learner that the leader has not applied yet is not called unknown', async () => {
+test('a learner that the leader has not applied yet is not reported as unknown', async () => {
   const { outcomes, catchUp } = await behindItsFollower()
   expect(outcomes).toEqual([])
   await catchUp()
   expect(outcomes).toEqual(['LEARNER_NOT_READY'])
 })
 
-test('a leader that stays behind says so, and counts the failure', async () => {
+test('a leader whose apply stays blocked times out, and counts the failure', async () => {
   const { group, leader, outcomes } = await behindItsFollower()
   await group.advance(10_000)
   expect(outcomes).toEqual(['TIMEOUT_WAIT_APPLIED'])
   expect([...leader.members.promotions.failures]).toEqual([['TIMEOUT_WAIT_APPLIED', 1]])
 })
 
-test('a leader that is deposed meanwhile asks its successor', async () => {
+test('a leader that is deposed meanwhile forwards the promotion to its successor', async () => {
   const { group, leader, outcomes, catchUp } = await behindItsFollower()
   group.seat(0).isCutOff = true
   await group.advance(3000)

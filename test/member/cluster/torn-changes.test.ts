@@ -1,5 +1,6 @@
-// Goal: a member whose log kept two changes of membership, and lost the commit index of the first, does not campaign with the
-// voters from before both. Method: whole members in memory; one of them gets the log that a torn write leaves.
+// Goal: a member whose WAL kept two membership changes, but lost the commit index of the first,
+// does not campaign with the voters from before both. Method: in-memory members, one of which gets
+// the WAL that a torn write leaves.
 import { expect, test } from 'vitest'
 import { ZERO_INDEX, ZERO_TERM } from '../../../src/base/ids.js'
 import { promisedVoid } from '../../../src/store/backend/promised.js'
@@ -34,7 +35,7 @@ function connectOnly(group: MemberGroup, connected: readonly number[]): void {
   for (const [at, seat] of group.seats.entries()) seat.isCutOff = !connected.includes(at)
 }
 
-test('two of the old three do not go on without what three of the five acknowledged', async () => {
+test('two of the former three voters cannot overwrite a write that three of five acknowledged', async () => {
   const group = await tornGroup()
   connectOnly(group, [0, 3, 4])
   expect(await group.put(0, 'acknowledged')).toBe('applied')
@@ -48,7 +49,7 @@ test('two of the old three do not go on without what three of the five acknowled
   expect(group.seats.map(({ member }) => member.store.currentRevision)).toEqual([2, 2, 2, 2, 2])
 })
 
-test('a snapshot of what the log proves is one that the next start goes on from', async () => {
+test('a snapshot at the inferred commit index is used by the next start', async () => {
   const group = await tornGroup()
   connectOnly(group, [])
   const { member } = group.seat(TORN)

@@ -1,5 +1,5 @@
-// Goal: the parts of a member work together: snapshots that it saves, sends and takes over, its files, and its watchers.
-// Method: whole members in memory, with a clock that the test moves.
+// Goal: a member's parts work together for saving, sending and installing snapshots, purging files,
+// and watches. Method: in-memory members with a fake clock.
 import { expect, test, vi } from 'vitest'
 import type { MembershipOutcome } from '../../../src/member/cluster/membership-service.js'
 import type { StartPoint } from '../../../src/member/compose/start-point.js'
@@ -10,7 +10,7 @@ import { TestClient } from '../watch/test-client.js'
 const revisionsOf = (client: TestClient) =>
   client.take().flatMap(({ events }) => events.map(({ kv }) => kv?.modRevision))
 
-test('a member that is far behind takes over the state, the members and the events that it missed', async () => {
+test('a lagging member gets the state, the membership and missed events from a snapshot', async () => {
   const group = await MemberGroup.start(3, { settings: { catchUpEntries: 1 } })
   const [leader, behind] = [group.seat(0), group.seat(2)]
   const { members } = leader.member
@@ -54,7 +54,7 @@ test('a member that is far behind takes over the state, the members and the even
   expect(restarted.member.currentRevision).toBe(6)
 })
 
-test('a restart replays the log, and changes nothing twice', async () => {
+test('a restart replays the WAL, and applies nothing twice', async () => {
   const group = await MemberGroup.start(1)
   const { members } = group.seat(0).member
   for (const key of 'aa') await group.put(0, key)
@@ -71,7 +71,7 @@ test('a restart replays the log, and changes nothing twice', async () => {
   ])
 })
 
-test('files beyond their number are removed each half minute', async () => {
+test('surplus WAL and snapshot files are purged every 30 s', async () => {
   const settings = { snapshotCount: 2, walFilesMax: 2, snapshotFilesMax: 1 }
   const group = await MemberGroup.start(1, { settings })
   for (let at = 0; at < 12; at++) await group.put(0, 'a', { value: new Uint8Array(9000) })
@@ -125,7 +125,7 @@ test('watchers catch up at once, get previous values, and progress when it is du
   expect(observedOf(seat, 'watchAnswered')).toEqual([[0]])
 })
 
-test('what the Raft core says is in the log under its name, its details only when wanted', async () => {
+test('Raft messages are logged under their logger name, and debug lines only if enabled', async () => {
   const lines: string[] = []
   const writer =
     (level: string) =>
@@ -153,7 +153,7 @@ test('what the Raft core says is in the log under its name, its details only whe
   }
 })
 
-test('a start makes room for the tree of its snapshot, and does not keep the JSON', async () => {
+test('a start frees memory before it loads the v2 snapshot, and does not retain the JSON', async () => {
   const rooms: number[] = []
   const group = await MemberGroup.start(1, {
     ports: { collectBeforeAllocating: (bytes) => rooms.push(bytes) },

@@ -1,5 +1,5 @@
-// Goal: no directory vanishes with a loss of power after something durable was written in it. Method: a disk that notes what was
-// asked of it.
+// Goal: a directory with durable content survives a power loss. Method: a disk that records its
+// operations.
 import { expect, test } from 'vitest'
 import { makeDurableDirectory } from '../../../src/member/compose/durable-directory.js'
 import { MemoryDisk } from '../../store/wal/memory-disk.js'
@@ -7,7 +7,7 @@ import { MemoryDisk } from '../../store/wal/memory-disk.js'
 test.each([
   ['data/member/snap', ['make data', 'sync .', 'make data/member', 'sync data']],
   ['/data/member/snap', ['make /data', 'sync /', 'make /data/member', 'sync /data']],
-])('each missing parent of %s is made and synced first', (path, parents) => {
+])('each missing parent of %s is created and synced first', (path, parents) => {
   const disk = new MemoryDisk()
   const story: string[] = []
   const make = disk.makeDirectory.bind(disk)

@@ -1,5 +1,5 @@
-// Goal: a received snapshot takes the place of the store whole or not at all, also across a crash. Method: the snapshot of a
-// store with one key, sent in small pieces to engines in memory.
+// Goal: a received snapshot replaces the backend atomically, even across a crash. Method: send the
+// snapshot of a backend with one key in small chunks to in-memory engines.
 import { expect, test, vi } from 'vitest'
 import { logIndex } from '../../../src/base/ids.js'
 import {
@@ -72,7 +72,7 @@ test.each([
 
 test.each([
   0, 3, -1,
-])('a snapshot that ends at byte %i is refused, and the next one is taken', async (end) => {
+])('a snapshot truncated at byte %i is rejected, and the next one is accepted', async (end) => {
   const [engines, bytes] = [new SimulatedEngines(defer), await snapshotBytes()]
   await expect(stageSnapshot(engines, INDEX, inChunks(bytes.subarray(0, end)))).rejects.toThrow()
   expect(await startAt(engines, INDEX)).toEqual({ keys: 0, staged: [], lines: [] })
@@ -80,7 +80,7 @@ test.each([
   expect((await startAt(engines, INDEX)).keys).toBe(1)
 })
 
-test('the database file of etcd goes whole to its own reader; without one it is let go', async () => {
+test('an etcd database file is passed whole to its own reader, or discarded if there is none', async () => {
   const file = Buffer.alloc(100, 1)
   file.writeUInt32LE(0xed0c_daed, 16)
   const engines = new SimulatedEngines(defer)

@@ -1,8 +1,8 @@
-// Goal: a completion becomes a promise with its result or its failure. Method: both.
+// Goal: a completion callback is converted to a promise. Method: one result and one failure.
 import { expect, test } from 'vitest'
 import { promised, promisedVoid } from '../../../src/store/backend/promised.js'
 
-test('a result resolves, and a failure rejects with itself', async () => {
+test('a result resolves the promise, and a failure rejects it unchanged', async () => {
   const failure = new Error('failed')
   expect(await promised<number>((done) => done(undefined, 0))).toBe(0)
   expect(await promisedVoid((done) => done(undefined))).toBe(true)

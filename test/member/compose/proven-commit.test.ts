@@ -1,5 +1,5 @@
-// What the backend has applied was committed: a restart goes on from there (simulation seed 260790830). So was a change of
-// membership that a leader put another one behind.
+// A restart raises the commit index to what is provably committed: entries that the backend has
+// applied (simulation seed 260790830), and a membership change that is followed by another.
 import { expect, test } from 'vitest'
 import { logIndex, NO_MEMBER, term } from '../../../src/base/ids.js'
 import { MemoryStorage } from '../../../src/core/raft/memory-storage.js'

@@ -1,4 +1,4 @@
-// Goal: only a backend that is behind its snapshot is raised to it. Method: examples.
+// Goal: the backend's index is raised only if it is below the snapshot's. Method: examples.
 import { expect, test } from 'vitest'
 import { logIndex, term } from '../../../src/base/ids.js'
 import { raiseBackendToSnapshot } from '../../../src/member/compose/raise-backend.js'
@@ -10,7 +10,7 @@ test.each([
   [5, 5, []],
   [5, 7, []],
   [0, 0, []],
-])('behind a snapshot at %i a store at %i is raised to %j', (from, at, expected) => {
+])('with a snapshot at %i, a backend at %i is raised to %j', (from, at, expected) => {
   const raised: number[] = []
   const backend = {
     consistentIndex: logIndex(at),

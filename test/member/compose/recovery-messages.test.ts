@@ -1,4 +1,5 @@
-// Goal: a restart from a snapshot says what etcd 3.5 says, with its fields. Method: the lines for a state that is known.
+// Goal: a restart from a snapshot logs the same lines and fields as etcd 3.5. Method: compare the
+// lines for a known state.
 import { expect, test } from 'vitest'
 import { clusterId, logIndex, memberId, term } from '../../../src/base/ids.js'
 import { logRecovery } from '../../../src/member/compose/recovery-messages.js'

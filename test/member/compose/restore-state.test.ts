@@ -1,5 +1,5 @@
-// Goal: what a store holds is untrusted until its files are verified: nonsense in any bucket refuses the start with a
-// text that says what to do, and breaks no invariant. Method: one entry of nonsense each in a store that is sound.
+// Goal: stored content is untrusted: an invalid row in any bucket fails the start with advice, not
+// with an invariant violation. Method: add one invalid row to an intact backend in each case.
 import { expect, test } from 'vitest'
 import { clusterId, leaseId, ZERO_INDEX } from '../../../src/base/ids.js'
 import { parseLeaseRow } from '../../../src/core/lease/lease-row.js'
@@ -60,7 +60,7 @@ const storeWith = async (
   return engines
 }
 
-test('the store of a cluster that is at a later version is refused', async () => {
+test('the backend of a cluster with a later version is rejected', async () => {
   const start = restored(await storeWith('cluster', bytes('clusterVersion'), bytes('3.99.0')))
   await expect(start).rejects.toThrow(
     /^invalid downgrade; server .* lower than 3\.99\); start 3\.99/,
@@ -75,7 +75,7 @@ test.each<readonly [what: string, bucket: Bucket, key: Uint8Array, value: Uint8A
   ['how far compactions got', 'meta', bytes('finishedCompactRev'), bytes('1')],
   ['an alarm', 'alarm', CUT_OFF, bytes('')],
   ['a user or role', 'authUsers', bytes('root'), CUT_OFF],
-])('%s that makes no sense in bucket %s is refused', async (what, bucket, key, value) => {
+])('an unreadable %s in bucket %s fails the start', async (what, bucket, key, value) => {
   const start = restored(await storeWith(bucket, key, value))
   await expect(start).rejects.toThrow(`store: ${what} cannot be read: `)
   await expect(start).rejects.toThrow('; replace this member (')
@@ -95,7 +95,7 @@ test('a backend with rows in both data formats is rejected, not migrated without
 test.each([
   ['3.5.0', undefined],
   ['3.7.0', '3.7.0'],
-])('a store of a cluster of %s says for which etcd it is', async (cluster, expected) => {
+])('a backend of cluster version %s gets the matching storage version', async (cluster, expected) => {
   const engines = await storeWith('cluster', bytes('clusterVersion'), bytes(cluster))
   const { backend } = await restored(engines)
   const stored = backend.rows.getMeta('storageVersion')
@@ -126,7 +126,7 @@ test.each([
   expect(parseLeaseRow(row?.value ?? bytes('')).RemainingTTL).toBe(expected)
 })
 
-test('without nonsense it is restored', async () => {
+test('a backend with only an unknown meta key is restored', async () => {
   const engines = await storeWith('meta', bytes('unknown'), bytes(''))
   await expect(restored(engines)).resolves.toBeDefined()
 })

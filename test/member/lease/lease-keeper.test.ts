@@ -45,7 +45,7 @@ function setup(isRenewalPatient = false) {
   return { lessor, keeper, clock, proposed, dones, forwarded, questions, answer }
 }
 
-test('what ended is revoked only when a quorum says that this member leads', () => {
+test('expired leases are revoked only after a quorum confirms the leadership', () => {
   const { keeper, clock, proposed, questions, answer } = setup()
   clock.nowMs = 5000
   keeper.tick()
@@ -58,7 +58,7 @@ test('what ended is revoked only when a quorum says that this member leads', () 
   expect(proposed).toEqual(['leaseRevoke'])
 })
 
-test('of many leases that end together the next are revoked as soon as most of the last are', () => {
+test('the next batch of expired leases is revoked once half of the previous batch is applied', () => {
   const { lessor, keeper, clock, proposed, dones, answer } = setup()
   for (let id = 100; id < 1399; id++) lessor.grant(leaseId(BigInt(id)), 2, 0)
   const end = (count: number, kind: 'applied' | 'failed'): void => {
@@ -88,7 +88,7 @@ test('of many leases that end together the next are revoked as soon as most of t
   expect(proposed).toHaveLength(1300)
 })
 
-test('an answer that comes when it was deposed and leads again revokes nothing', () => {
+test('a confirmation from before a demotion revokes nothing', () => {
   const { keeper, clock, proposed, answer } = setup()
   clock.nowMs = 5000
   keeper.tick()
@@ -97,7 +97,7 @@ test('an answer that comes when it was deposed and leads again revokes nothing',
   expect(proposed).toEqual([])
 })
 
-test('a member that stood still asks before it renews, and asks the leader when it is not', () => {
+test('after a pause, a renewal first confirms the leadership, and is forwarded if that fails', () => {
   const { keeper, clock, forwarded, answer } = setup()
   const answers: string[] = []
   clock.nowMs = 200
@@ -113,7 +113,7 @@ test('a member that stood still asks before it renews, and asks the leader when 
   expect(forwarded).toEqual([7n])
 })
 
-test('a lease that is not found may be in what is committed and not applied', () => {
+test('a renewal of an unknown lease waits for committed entries to be applied', () => {
   const { lessor, keeper, questions } = setup()
   const answers: string[] = []
   const renew = (id: bigint): void =>
@@ -131,7 +131,7 @@ test('a lease that is not found may be in what is committed and not applied', ()
   expect(answers).toEqual(['renewed', 'renewed', 'LEASE_NOT_FOUND', 'TIMEOUT_WAIT_APPLIED'])
 })
 
-test('with FastLeaseKeepAlive=false every renewal waits for what is committed', () => {
+test('with FastLeaseKeepAlive=false, every renewal waits for committed entries', () => {
   const { keeper, questions } = setup(true)
   const answers: string[] = []
   keeper.renew(leaseId(7n), (answer) => answers.push(answer.kind))
@@ -140,7 +140,7 @@ test('with FastLeaseKeepAlive=false every renewal waits for what is committed', 
   expect([answers, questions]).toEqual([['renewed'], []])
 })
 
-test('a tick that comes before the renewal does not hide that the member stood still', () => {
+test('a tick before the renewal does not hide a pause', () => {
   const { keeper, clock, questions, answer } = setup()
   const answers: string[] = []
   const renew = (): void => keeper.renew(leaseId(7n), ({ kind }) => answers.push(kind))
@@ -153,7 +153,7 @@ test('a tick that comes before the renewal does not hide that the member stood s
   expect([answers, questions]).toEqual([['renewed', 'renewed'], []])
 })
 
-test('a new leader renews once it answers for leases, and does not ask itself', () => {
+test('a new leader renews once its lessor is promoted, and does not forward to itself', () => {
   const { lessor, keeper, forwarded, answer } = setup()
   const answers: string[] = []
   lessor.demote()
@@ -163,7 +163,7 @@ test('a new leader renews once it answers for leases, and does not ask itself', 
   expect([answers, forwarded]).toEqual([['renewed'], []])
 })
 
-test('a renewal is reported only when the next leader would not go by an older checkpoint', () => {
+test('a renewal is acknowledged only after an older checkpoint has been cleared', () => {
   const { lessor, keeper, dones } = setup()
   const answers: string[] = []
   lessor.checkpoint(leaseId(7n), 1, 0)
@@ -180,7 +180,7 @@ test('a renewal is reported only when the next leader would not go by an older c
   expect(answers).toEqual(['TIMEOUT', 'renewed', 'LEASE_NOT_FOUND'])
 })
 
-test('a thousand renewals wait for a revoke, for seven seconds; one more is refused', () => {
+test('up to 1,000 renewals wait seven seconds for a revocation, and one more is rejected', () => {
   const { keeper, clock, answer } = setup()
   clock.nowMs = 5000
   keeper.tick()
@@ -199,14 +199,14 @@ test('a thousand renewals wait for a revoke, for seven seconds; one more is refu
 test.each([
   [300, 0],
   [301, 1],
-])('after %i ms without a tick a renewal asks %i times whether this member leads', (ms, count) => {
+])('after %i ms without a tick, a renewal confirms the leadership %i times', (ms, count) => {
   const { keeper, clock, questions } = setup()
   clock.nowMs = ms
   keeper.renew(leaseId(7n), () => undefined)
   expect(questions).toHaveLength(count)
 })
 
-test('a question that fails confirms no leadership, and fails a renewal that waited for it', () => {
+test('a failed ReadIndex request revokes nothing, and fails the renewal that waited for it', () => {
   const { keeper, clock, proposed, questions } = setup()
   const outcomes: unknown[] = []
   keeper.renew(leaseId(8n), (outcome) => outcomes.push(outcome))

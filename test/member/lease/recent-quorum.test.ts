@@ -53,7 +53,7 @@ test('a slow check does not cover a renewal that came an election timeout after 
   expect(outcomes).toEqual(['0 ok', '1000 ok'])
 })
 
-test('a check that fails, or that a successor answers, confirms nothing', () => {
+test('a check that fails, or completes after a demotion, confirms nothing', () => {
   const { leadership, checks, outcomes, ensureAt } = setup()
   ensureAt(0)
   checks.shift()?.('TIMEOUT')

@@ -1,5 +1,5 @@
-// Goal: what a leader says of the time of a lease is not out of date, and only a new leadership gives leases more time.
-// Method: the parts that deal with leases, over a lessor and a quorum that answers when the test says so.
+// Goal: a leader never reports a stale lease TTL, and only a new leadership extends leases. Method:
+// the lease components, with a real lessor and manually confirmed quorum checks.
 import { expect, test } from 'vitest'
 import type { ErrorCode } from '../../../src/base/errors.js'
 import { leaseId, logIndex, memberId, term } from '../../../src/base/ids.js'
@@ -67,7 +67,7 @@ test('a lease whose grant is committed is found, although the leader has yet to 
   expect(answers).toEqual(['LEASE_NOT_FOUND', 5, 'TIMEOUT_WAIT_APPLIED'])
 })
 
-test('a leader that stood still leaves the answer to its successor', () => {
+test('a leader that was paused and deposed forwards the request to its successor', () => {
   const { lessor, clock, leadership, questions, answers, ask } = setup()
   clock.nowMs = 5000
   ask()
@@ -77,7 +77,7 @@ test('a leader that stood still leaves the answer to its successor', () => {
   expect(answers).toEqual(['asks http://2'])
 })
 
-test('a new leader answers once it answers for leases, and does not ask itself', () => {
+test('a new leader responds once its lessor is promoted, and does not forward to itself', () => {
   const { lessor, questions, answers, ask } = setup()
   lessor.grant(LEASE, 5, 0)
   lessor.demote()
@@ -87,7 +87,7 @@ test('a new leader answers once it answers for leases, and does not ask itself',
   expect(answers).toEqual([5])
 })
 
-test('a later empty entry of the term does not revive a lease whose revoke is under way', () => {
+test('a later empty entry of the term does not revive a lease whose revocation is in flight', () => {
   const { member, lessor, clock } = setup()
   lessor.grant(LEASE, 5, 0)
   clock.nowMs = 6000

@@ -1,5 +1,5 @@
-// Goal: figures and warnings say how long a client waited, and the slowest requests are kept with what they asked. Method: a clock
-// set by hand, and an observer and a log that write down their calls.
+// Goal: metrics and warnings report client latency, and the slowest requests are kept with their
+// content. Method: a fake clock, and a recording observer and log.
 import { beforeEach, expect, test } from 'vitest'
 import { requestId, revision } from '../../../src/base/ids.js'
 import type { ApplyOutcome } from '../../../src/core/apply/outcome.js'
@@ -52,7 +52,7 @@ beforeEach(() => {
   )
 })
 
-test('a range, from its arrival on', () => {
+test("records a range's latency from its arrival", () => {
   const answer = { reply: { header: undefined, more: false, count: 0, kvs: [] }, revision: 2 }
   const query = { key: 'k\xff' }
   for (const tookMs of [SLOWEST_ABOVE_MS, WARNING_MS, WARNING_MS + 1])
@@ -70,7 +70,7 @@ test('a range, from its arrival on', () => {
   expect(times.slowCount).toBe(1)
 })
 
-test('a read that failed, and a transaction that only reads', () => {
+test('records failed reads and read-only transactions', () => {
   const request = TxnRequest.create()
   times.readEnded('range', false, nowMs - 60)
   times.readEnded('readonlyTxn', true, nowMs - 50, request)
@@ -84,7 +84,7 @@ test('a read that failed, and a transaction that only reads', () => {
   expect(slowest).toEqual([{ asked, isSuccess: false, tookMs: 60 }])
 })
 
-test('a proposal, with what it asked', () => {
+test("records a proposal's latency with its request", () => {
   const data = sealEncoded('put', PutRequest.encode({ key }), header)
   const proposal = { operation: 'put', data, startedMs: nowMs - 60 } as unknown as Proposal
   times.ended(proposal, applied)
@@ -113,7 +113,7 @@ test('a proposal, with what it asked', () => {
   expect(slowest[0]?.asked).toMatchObject({ operation: 'put', request: { key } })
 })
 
-test('an applied request, slow or refused', () => {
+test('records applied requests, and warns of slow and failed ones', () => {
   const entry = (operation: 'put' | 'leaseGrant', encoded: Uint8Array): V3Request =>
     ({ kind: 'v3', id: header.ID, header, ...openOperation(operation, encoded) }) as V3Request
   const put = entry('put', PutRequest.encode({ key }))
@@ -143,7 +143,7 @@ test('an applied request, slow or refused', () => {
   expect(times.slowCount).toBe(1)
 })
 
-test('long work that ended well, and requests of the v2 API', () => {
+test('records long operations and v2 requests', () => {
   const end = times.begin('hash')
   nowMs += 30
   expect(calls).toEqual([])

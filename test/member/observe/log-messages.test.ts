@@ -1,5 +1,5 @@
-// Goal: alerts and runbooks made for etcd find their lines. Method: each event is reported, and the line is compared with
-// etcd 3.5.33's for the same event.
+// Goal: alerts and runbooks for etcd find their log lines. Method: report each event, and compare
+// the line with that of etcd 3.5.33.
 import { expect, test } from 'vitest'
 import { memberId, NO_MEMBER, requestId, revision, term } from '../../../src/base/ids.js'
 import type { MemberSettings } from '../../../src/member/member-settings.js'
@@ -22,7 +22,7 @@ function setup(settings: Partial<MemberSettings> = {}) {
   return { lines, events: new LogMessages(log, memberId(0xabcn), given) }
 }
 
-test('the quota in force, or that there is none', () => {
+test('logs whether the backend quota is enabled', () => {
   const fields = {
     'quota-name': 'v3-applier',
     'quota-size-bytes': 1_000_000,
@@ -33,7 +33,7 @@ test('the quota in force, or that there is none', () => {
   expect(lines).toEqual([['info', 'disabled backend quota', { 'quota-name': 'v3-applier' }]])
 })
 
-test('leaders that come, change and go', () => {
+test('logs elected, changed and lost leaders', () => {
   const { lines, events } = setup()
   events.leaderChanged(NO_MEMBER, memberId(1n), term(2))
   events.leaderChanged(memberId(1n), memberId(0xabcn), term(3))
@@ -45,7 +45,7 @@ test('leaders that come, change and go', () => {
   ])
 })
 
-test('a version that came with a snapshot, once', () => {
+test('logs a cluster version from a snapshot once', () => {
   const { lines, events } = setup()
   events.clusterVersionRestored(undefined, undefined)
   const version = { major: 3, minor: 5, patch: 0, preRelease: '' }
@@ -56,7 +56,7 @@ test('a version that came with a snapshot, once', () => {
   ])
 })
 
-test('alarms, compactions and slow requests', () => {
+test('logs alarms, compactions and slow requests', () => {
   const { lines, events } = setup()
   events.alarmApplied({ action: 'ACTIVATE', alarm: 'NOSPACE', memberID: memberId(0xb7n) })
   events.alarmApplied({ action: 'GET', alarm: 'NONE', memberID: NO_MEMBER })
@@ -113,7 +113,7 @@ test('alarms, compactions and slow requests', () => {
   ])
 })
 
-test('a slow range shows its keys, which its own bytes may have lost', () => {
+test('logs a slow range with its keys', () => {
   const { lines, events } = setup()
   const request = RangeRequest.decode(RangeRequest.encode({ key: Buffer.from('gone'), limit: 3 }))
   events.slowRange(request, { key: 'a\xe9', end: 'b' }, 250, 'size:4')
@@ -130,7 +130,7 @@ test('a slow range shows its keys, which its own bytes may have lost', () => {
   ])
 })
 
-test('a defragmentation says what it won', () => {
+test('logs the space that a defragmentation reclaimed', () => {
   const { lines, events } = setup()
   const before = { sizeBytes: 20_000, inUseBytes: 12_000 }
   events.defragmenting(before)

@@ -1,5 +1,5 @@
-// Goal: the log names the size that an answer to a slow range has, without writing it again. Method: the size is compared
-// with that of the answer as written.
+// Goal: the log has the size of a slow range's response without encoding it again. Method: compare
+// with the size of the encoded response.
 import { expect, test } from 'vitest'
 import { framedBytes } from '../../../src/api/v3/kv/large-range.js'
 import { revision } from '../../../src/base/ids.js'
@@ -13,7 +13,7 @@ test.each([
   [0],
   [50, 127, 128],
   [100, 16_383, 20_000, 3_000_000],
-])('values of %j bytes', (...sizes) => {
+])('the logged response size is exact for values of %j bytes', (...sizes) => {
   const kvs = sizes.map((size) =>
     preEncoded<KeyValue>(KeyValue.encode({ key: Buffer.from('k'), value: Buffer.alloc(size) })),
   )

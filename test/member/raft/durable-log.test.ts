@@ -8,7 +8,7 @@ import { snapshotName } from '../../../src/store/snapshot/snapshot-name.js'
 import { Snapshot } from '../../../src/wire/raftpb.js'
 import { createWal, DIRECTORY, entryAt, saved, stateOf } from '../../store/wal/wal-under-test.js'
 
-test('a snapshot stays while the log has no record of the next one', async () => {
+test('a snapshot file is kept until the WAL has a record of the next one', async () => {
   const { wal, disk } = createWal()
   const snapshots = new SnapshotFiles({ disk, directory: 'member/snap' })
   snapshots.prepare()

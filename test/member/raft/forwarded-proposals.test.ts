@@ -1,5 +1,6 @@
-// Goal: proposals that other members send to a leader that hands over, or leads no more, are neither lost nor made
-// twice. Method: the inbox of a member over a real raft core whose role the test changes; its log and what leaves it.
+// Goal: proposals forwarded to a leader that is transferring or has lost leadership are neither
+// lost nor duplicated. Method: a member's inbox on a real Raft core whose role the test changes;
+// inspect its Raft log and outgoing messages.
 import { expect, test } from 'vitest'
 import {
   type MemberId,
@@ -82,7 +83,7 @@ function handingOver(budgetBytes?: number) {
   return { member, inbox, clock, warnings, deliver, propose, submit, passedOn, logged }
 }
 
-test('they go to the next leader once it is known, each once and in order', () => {
+test('held proposals go to the next leader once it is known, once and in order', () => {
   const { member, deliver, propose, submit, passedOn, logged } = handingOver()
   propose('during the transfer')
   submit()
@@ -98,7 +99,7 @@ test('they go to the next leader once it is known, each once and in order', () =
   expect(logged()).toEqual([''])
 })
 
-test('thousands go in few messages, and a change of membership in one of its own', () => {
+test('thousands of held proposals are batched, and a membership change is sent separately', () => {
   const { deliver, propose, submit, passedOn } = handingOver()
   for (let count = 0; count < 5000; count++) propose('x'.repeat(300))
   propose('change', 'EntryConfChange')
@@ -110,7 +111,7 @@ test('thousands go in few messages, and a change of membership in one of its own
   expect(passed.at(-2)).toEqual([OTHER, 'change'])
 })
 
-test('a leader whose transfer came to nothing takes them itself, once', () => {
+test('a leader whose transfer timed out appends the held proposals once', () => {
   const { member, deliver, propose, submit, passedOn, logged } = handingOver()
   propose('a')
   propose('b')
@@ -122,7 +123,7 @@ test('a leader whose transfer came to nothing takes them itself, once', () => {
   expect(passedOn()).toEqual([])
 })
 
-test('those whose clients have given up are forgotten', () => {
+test('held proposals are dropped after the request timeout', () => {
   const { inbox, clock, deliver, propose, submit, passedOn } = handingOver()
   propose('old')
   clock.ms = 1
@@ -133,7 +134,7 @@ test('those whose clients have given up are forgotten', () => {
   expect(passedOn()).toEqual([[OTHER, 'young']])
 })
 
-test('what there is no room for is dropped, and logged', () => {
+test('proposals beyond the limit are dropped and logged', () => {
   const { deliver, propose, submit, passedOn, warnings } = handingOver(8)
   propose('1234')
   propose('5678')

@@ -1,11 +1,11 @@
-// Goal: a leader that is late with its heartbeats says so as etcd does, once for each. Method: times are given.
+// Goal: a leader logs each late heartbeat once, as etcd does. Method: explicit timestamps.
 import { expect, test } from 'vitest'
 import { memberId } from '../../../src/base/ids.js'
 import { createMessage } from '../../../src/core/raft/message.js'
 import { LateHeartbeats } from '../../../src/member/raft/late-heartbeats.js'
 import type { Log } from '../../../src/ports/log.js'
 
-test('a heartbeat after more than two intervals is named, with etcd’s fields', () => {
+test('a heartbeat after more than two intervals is logged with etcd’s fields', () => {
   const lines: unknown[] = []
   const log = { warn: (text: string, fields: unknown) => lines.push([text.slice(0, 46), fields]) }
   const late = new LateHeartbeats({ tickMs: 100, log: log as unknown as Log })

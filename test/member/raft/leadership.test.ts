@@ -1,11 +1,12 @@
-// Goal: a member knows who leads since when, and callers that wait for a leader are answered once. Method: a sequence of soft states.
+// Goal: a member tracks its leader and the election time, and completes each wait for a leader
+// once. Method: a sequence of soft states.
 import { expect, test } from 'vitest'
 import { memberId, NO_MEMBER } from '../../../src/base/ids.js'
 import { Leadership } from '../../../src/member/raft/leadership.js'
 
 const [SELF, SECOND, THIRD] = [memberId(1n), memberId(2n), memberId(3n)]
 
-test('a change counts when another leader appears, and a demotion when this member led', () => {
+test('a new leader counts as a change, and losing leadership as a demotion', () => {
   const leadership = new Leadership({ lead: NO_MEMBER, role: 'follower' })
   const states = [
     [SELF, 'leader'],
@@ -25,7 +26,7 @@ test('a change counts when another leader appears, and a demotion when this memb
   ])
 })
 
-test('a wait ends once: when its member leads, at its deadline, or when it is in vain', () => {
+test('a wait ends once: when its member leads, at its deadline, or when it cannot succeed', () => {
   const leadership = new Leadership({ lead: SELF, role: 'leader' })
   const ends: string[] = []
   const end = (name: string) => (failure: string | undefined) => ends.push(`${name} ${failure}`)

@@ -1,5 +1,5 @@
-// Goal: a change of membership gets through while leaders come and go, and is refused only by what is true. Method: the
-// changes of one member over a core that takes them, drops them or forgets them.
+// Goal: a membership change survives leader changes, and is rejected only for a reason that still
+// holds. Method: one member's changes on a Raft core that accepts, drops or loses them.
 import { expect, test } from 'vitest'
 import type { ErrorCode } from '../../../src/base/errors.js'
 import { type MemberId, memberId, NO_MEMBER, requestId } from '../../../src/base/ids.js'
@@ -52,7 +52,7 @@ function setup(type: 'ConfChangeRemoveNode' | 'ConfChangeUpdateNode' = 'ConfChan
   return { world, proposals, outcomes, changes, begin }
 }
 
-test('waits while leadership is handed over, and while there is no leader', () => {
+test('a change waits during a leadership transfer, and while there is no leader', () => {
   const { world, outcomes, changes, begin } = setup()
   world.takes = false
   begin()
@@ -64,7 +64,7 @@ test('waits while leadership is handed over, and while there is no leader', () =
   expect(world.proposed).toBe(1)
 })
 
-test('ends after some election timeouts when there is no leader', () => {
+test('a change fails after a few election timeouts without a leader', () => {
   const { world, outcomes, changes, begin } = setup()
   world.leader = NO_MEMBER
   begin()
@@ -72,7 +72,7 @@ test('ends after some election timeouts when there is no leader', () => {
   expect(outcomes).toEqual([{ kind: 'failed', code: 'NO_LEADER' }])
 })
 
-test('is proposed again when its entry was lost, and no more once its outcome is known', () => {
+test('a change is proposed again if its entry was lost, until its outcome is known', () => {
   const { world, proposals, changes, begin } = setup()
   begin()
   changes.submit(999)
@@ -84,14 +84,14 @@ test('is proposed again when its entry was lost, and no more once its outcome is
   expect(world.proposed).toBe(2)
 })
 
-test('an update is proposed once: the second entry would undo a later one', () => {
+test('an update is proposed only once, because a duplicate could undo a later one', () => {
   const { world, changes, begin } = setup('ConfChangeUpdateNode')
   begin()
   changes.submit(5000)
   expect(world.proposed).toBe(1)
 })
 
-test('what must not be done any more is refused before it is proposed, and left open after that', () => {
+test('a change that became unsafe is rejected if not yet proposed, and otherwise stays pending', () => {
   const { world, outcomes, changes, begin } = setup()
   begin()
   world.refusal = 'UNHEALTHY_CLUSTER'

@@ -1,5 +1,5 @@
-// Goal: whatever another member sends, this one goes on, and says what it dropped. Method: an inbox over a core and a log that
-// answer as the test says.
+// Goal: a member survives any peer message, and logs what it drops. Method: an inbox with a fake
+// Raft core and WAL.
 
 import { beforeEach, expect, test } from 'vitest'
 import { clusterId, logIndex, memberId, ZERO_TERM } from '../../../src/base/ids.js'
@@ -79,7 +79,7 @@ test('entries are dropped while too many bytes wait for the disk, other messages
   ])
 })
 
-test('an unreadable message is dropped; a mistake of ours is not hidden', () => {
+test('an unreadable message is dropped, but other errors are rethrown', () => {
   failure = new WireError('unexpected EOF')
   deliver('MsgProp')
   expect(log.lines).toEqual([
@@ -92,7 +92,7 @@ test('an unreadable message is dropped; a mistake of ours is not hidden', () => 
   expect(() => deliver('MsgProp')).toThrow('ours')
 })
 
-test('a member that is about to end takes over from no one', () => {
+test('a draining member ignores MsgTimeoutNow', () => {
   world.runState.setDraining(true)
   deliver('MsgTimeoutNow')
   expect(story).toEqual([])
@@ -100,7 +100,7 @@ test('a member that is about to end takes over from no one', () => {
   expect(story).toEqual(['MsgApp', 'follow'])
 })
 
-test('the core learns what became of messages, until the member has stopped', () => {
+test('transport reports reach the Raft core until the member stops', () => {
   const all = (): void => {
     inbox.unreachable(OTHER)
     inbox.snapshotSent(OTHER, 'failure')
@@ -118,7 +118,7 @@ test('the core learns what became of messages, until the member has stopped', ()
   expect([story, log.lines.length]).toEqual([told, 1])
 })
 
-test('it knows who is a member, and who was', () => {
+test('the inbox knows current and removed members', () => {
   const ids = [OTHER, memberId(9n), memberId(8n), memberId(5n)]
   expect(ids.filter((id) => inbox.isMember(id))).toEqual([OTHER])
   expect(ids.filter((id) => inbox.isRemoved(id))).toEqual([9n, 8n])

@@ -49,7 +49,7 @@ describe('one member', () => {
     expect(told).toEqual([3, 4, 5])
   })
 
-  test('applies nothing while the store does not keep up, and goes on once it does', () => {
+  test('applies nothing while the backend is overloaded, and resumes afterwards', () => {
     const member = leaderOfOne()
     member.isStoreFull = true
     member.propose('a')
@@ -64,7 +64,7 @@ describe('one member', () => {
     expect(member.applied.slice(-2)).toEqual(['a', 'b'])
   })
 
-  test('puts everything that comes during a write into the next one', () => {
+  test('batches all proposals that arrive during a write into the next one', () => {
     const member = leaderOfOne()
     member.propose('a')
     member.scheduler.runSoon()
@@ -78,7 +78,7 @@ describe('one member', () => {
     expect(member.applied.slice(-4)).toEqual(['a', 'b', 'c', 'd'])
   })
 
-  test('asks for a sync for entries, and for a commit alone writes nothing', () => {
+  test('syncs entries, and writes nothing for a commit index alone', () => {
     const member = leaderOfOne()
     member.propose('a')
     member.scheduler.runSoon()
@@ -105,7 +105,7 @@ describe('one member', () => {
     expect(member.writing).toHaveLength(0)
   })
 
-  test('lets a deferred commit ride along with the next write', () => {
+  test('includes a deferred commit index in the next write', () => {
     const member = leaderOfOne()
     member.propose('a')
     member.settle()
@@ -114,7 +114,7 @@ describe('one member', () => {
     expect(member.writing[0]?.write.hardState).toMatchObject({ commit: 3 })
   })
 
-  test('votes for itself only on disk: the term and vote are synced first', () => {
+  test('becomes leader only after its term and vote are synced', () => {
     const member = new LoopMember(1, [1])
     member.campaign()
     member.scheduler.runSoon()
@@ -125,7 +125,7 @@ describe('one member', () => {
     expect(member.story).toContain('is leader')
   })
 
-  test('does nothing more once stopped, even when a write ends', () => {
+  test('does nothing after a stop, even when a write completes', () => {
     const member = leaderOfOne()
     member.propose('a')
     member.scheduler.runSoon()
@@ -137,7 +137,7 @@ describe('one member', () => {
     expect(member.story.filter((line) => line.startsWith('apply'))).toEqual([])
   })
 
-  test('answers reads of one member at its commit', () => {
+  test('serves reads at its commit index', () => {
     const member = leaderOfOne()
     member.node.readIndex(new Uint8Array([1]))
     member.loop.poke()
@@ -145,7 +145,7 @@ describe('one member', () => {
     expect(member.reads).toEqual([{ context: new Uint8Array([1]), index: 2 }])
   })
 
-  test('yields to the event loop while it applies much, and then goes on', () => {
+  test('yields to the event loop during a long apply, and then continues', () => {
     const member = leaderOfOne()
     member.clockStepMs = 5
     const texts = Array.from({ length: 10 }, (_, at) => `e${at}`)
@@ -200,7 +200,7 @@ describe('three members', () => {
     expect(follower.outbox).toMatchObject([{ type: 'MsgAppResp', index: 3, reject: false }])
   })
 
-  test('a follower writes nothing for a commit alone, and answers it behind its last write', () => {
+  test('a follower writes nothing for a commit index alone, and responds after its last write', () => {
     const group = started()
     const leader = byId(group, 1)
     const follower = byId(group, 2)
@@ -226,7 +226,7 @@ describe('three members', () => {
     expect(follower.writing[0]?.write.hardState).toMatchObject({ commit: 3 })
   })
 
-  test('a follower answers a heartbeat at once', () => {
+  test('a follower responds to a heartbeat at once', () => {
     const group = started()
     const follower = byId(group, 2)
     follower.node.step(createMessageFrom(byId(group, 1), 'MsgHeartbeat', {}))
@@ -279,7 +279,7 @@ describe('three members', () => {
     for (const member of group.members) expect(member.applied.at(-1)).toBe('a')
   })
 
-  test('all apply the same, whatever the order of disks, turns and messages', () => {
+  test('all apply the same entries for any interleaving of disks, iterations and messages', () => {
     const steps = fc.array(
       fc.record({ member: fc.nat(2), what: fc.constantFrom('turn', 'disk', 'net', 'propose') }),
       { maxLength: 120 },
@@ -312,7 +312,7 @@ describe('three members', () => {
     )
   })
 
-  test('a snapshot is installed before what comes behind it is written', () => {
+  test('a snapshot is installed before later entries are written', () => {
     const group = started()
     const follower = byId(group, 2)
     const leader = byId(group, 1)
@@ -363,7 +363,7 @@ function createMessageFrom(
   }
 }
 
-test('a leader that is alone comes past the place of sending; sleeping there holds up no write', () => {
+test('a single leader passes the send failpoint, and a sleep there blocks no WAL write', () => {
   const delays: (() => void)[] = []
   enableFailpoints({
     random: () => 0,

@@ -1,9 +1,10 @@
-// Goal: nothing that the log could not write goes unsaid. Method: a log whose disk fails while it is closed.
+// Goal: no WAL write failure goes unreported. Method: a WAL whose disk fails during a write or the
+// close.
 import { expect, test, vi } from 'vitest'
 import { WalWriter, type WalWriterOptions } from '../../../src/member/raft/wal-writer.js'
 import { optionsWith } from '../options-with.js'
 
-test('a log that cannot write its end says so, and is closed all the same', () => {
+test('a failed final flush is reported, and the WAL is closed anyway', () => {
   const failure = new Error('EIO')
   const onFatal = vi.fn()
   const options = optionsWith<WalWriterOptions>({
@@ -17,7 +18,7 @@ test('a log that cannot write its end says so, and is closed all the same', () =
   expect(onClosed).toHaveBeenCalledOnce()
 })
 
-test('what was written is reported, a failure ends the member, and a closed log takes nothing', () => {
+test('a completed write is reported, a failed one is fatal, and a closed WAL accepts nothing', () => {
   const story: string[] = []
   let failure: Error | undefined
   const options = optionsWith<WalWriterOptions>({

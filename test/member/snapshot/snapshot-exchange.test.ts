@@ -1,5 +1,5 @@
-// Goal: a snapshot that fails on its way is asked for again, and one that cannot be installed ends the member. Method: an exchange
-// whose disk, store and state fail when the test says so.
+// Goal: a snapshot whose transfer fails is requested again, and one that cannot be installed stops
+// the member. Method: an exchange with scripted failures of its disk, backend and state machine.
 import { expect, test } from 'vitest'
 import { logIndex, memberId } from '../../../src/base/ids.js'
 import { createMessage } from '../../../src/core/raft/message.js'
@@ -75,7 +75,7 @@ function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?:
   return { exchange, install, log, logWriter, send, snapshots, story }
 }
 
-test('a snapshot goes in the form that its receiver reads', () => {
+test('a snapshot is sent in the format that its receiver accepts', () => {
   const { send, story } = exchangeThat({})
   send(2n)
   const rest = ['sent 5', 'let go', 'timed store-snapshot', 'let go']
@@ -85,7 +85,7 @@ test('a snapshot goes in the form that its receiver reads', () => {
   expect(story).toEqual(['3 gets 5', '3 needs from 5', 'as etcd', ...rest])
 })
 
-test('raft learns of one that cannot be sent', () => {
+test('a snapshot that cannot be sent is reported to Raft', () => {
   const broken = exchangeThat({ fails: 'read' })
   broken.send(2n)
   expect(broken.story.at(-1)).toBe('2: failure')
@@ -98,7 +98,7 @@ test('raft learns of one that cannot be sent', () => {
   expect(ahead.story).toEqual(['as segments', 'let go', '2: failure'])
 })
 
-test('a received one is durable before it takes the place of the state', () => {
+test('a received snapshot is durable before it replaces the state', () => {
   const { exchange, install, log, snapshots, story } = exchangeThat({})
   install()
   expect(story).toEqual(['log written', 'replaced', 'done'])
@@ -112,7 +112,7 @@ test('a received one is durable before it takes the place of the state', () => {
 test.each([
   ['save', 'failed to save Raft snapshot'],
   ['replace', 'failed to apply the snapshot'],
-] as const)('a member ends when it cannot %s one, but not when it stops', (fails, message) => {
+] as const)('failing to %s a snapshot is fatal, except during shutdown', (fails, message) => {
   const { exchange, install, logWriter, story } = exchangeThat({ fails })
   install()
   expect([story.at(-1), exchange.isReplacing]).toEqual([`fatal: ${message}`, true])

@@ -45,7 +45,7 @@ async function laggingFollower() {
 test.each([
   'during',
   'after',
-])('a list that continues %s the installation fails, and its retry succeeds', async (when) => {
+])('a range that continues %s the installation fails, and its retry succeeds', async (when) => {
   const { group, follower, beginInstallation } = await laggingFollower()
   const answers = new ResponseMemoryBudget()
   const context = {

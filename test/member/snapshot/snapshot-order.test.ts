@@ -85,7 +85,7 @@ function setup() {
   return { loop, readies, done, installs, host }
 }
 
-test('writes that waited for a snapshot come before those that come up when it is installed', () => {
+test('writes queued during a snapshot installation precede those that arrive afterwards', () => {
   const { loop, readies, done, installs } = setup()
   readies.push([append([], snapshotAt(10))], [append([11])], [append([12])])
   loop.run()
@@ -105,7 +105,7 @@ test('a newer snapshot waits for the one that is being installed', () => {
   expect(done).toEqual(['install 10', 'install 20', 'write 21'])
 })
 
-test('what was left to apply when a snapshot came is part of it', () => {
+test('a snapshot supersedes the entries that were still waiting to be applied', () => {
   const { loop, readies, done, installs, host } = setup()
   const entries = Array.from({ length: 100 }, (_, at) => entryAt(at + 1))
   host.onApply = () => {

@@ -1,4 +1,5 @@
-// Goal: the log is cut only behind what the backend has on disk. Method: a keeper over fakes that the test completes.
+// Goal: the Raft log is compacted only up to what the backend has on disk. Method: a Snapshotter
+// with fakes that the test completes.
 import { describe, expect, test } from 'vitest'
 import { type LogIndex, logIndex, memberId, term } from '../../../src/base/ids.js'
 import { MemoryStorage } from '../../../src/core/raft/memory-storage.js'
@@ -68,7 +69,7 @@ function setup(options: Options, v2Bytes = 2, ports: object = {}) {
   return { storage, story, flushes, saves, keeper, grow }
 }
 
-describe('at rest', () => {
+describe('when idle', () => {
   const entry = (at: number): Entry => ({
     type: 'EntryNormal',
     term: term(1),
@@ -95,12 +96,12 @@ describe('at rest', () => {
     return storage.firstIndex()
   }
 
-  test('a follower, and a leader whose followers have all, keep 4 MiB', () => {
+  test('a follower, and a leader with caught-up followers, keep 4 MiB of entries', () => {
     expect(firstLeft([])).toBe(17)
     expect(firstLeft([20, 20, 19])).toBe(17)
   })
 
-  test('what a follower lacks stays, and what is not applied', () => {
+  test('entries that a follower lacks or that are not applied are kept', () => {
     expect(firstLeft([20, 20, 4])).toBe(5)
     expect(firstLeft([20, 0, 20])).toBe(1)
     expect(firstLeft([], 3)).toBe(4)
@@ -170,7 +171,7 @@ describe('a member that was sent a snapshot', () => {
 })
 
 describe('Snapshotter', () => {
-  test('saves a snapshot once the backend is on disk, every so many entries', () => {
+  test('saves a snapshot every snapshotCount entries, after the backend is synced', () => {
     const { keeper, story, flushes, saves, grow } = setup({ snapshotCount: 10, catchUpEntries: 5 })
     keeper.maybeSave(grow(10), false)
     expect(story).toEqual([])
@@ -188,7 +189,7 @@ describe('Snapshotter', () => {
   test.each([
     [2, 32],
     [UNSAVED_BYTES_MAX / 2, 64],
-  ])('behind one of %i bytes saves the next after %i entries of 1 MiB', (v2Bytes, count) => {
+  ])('after a snapshot of %i bytes, saves the next after %i entries of 1 MiB', (v2Bytes, count) => {
     const options = { snapshotCount: 1_000_000, catchUpEntries: 5 }
     const { keeper, flushes, saves, grow } = setup(options, v2Bytes)
     keeper.maybeSave(grow(32, 1024 ** 2), false)
@@ -221,7 +222,7 @@ describe('Snapshotter', () => {
     expect(flushes).toHaveLength(2)
   })
 
-  test('saves one when it must, but not twice of the same state', () => {
+  test('saves a forced snapshot, but not twice for the same index', () => {
     const { keeper, story, flushes, saves, grow } = setup({ snapshotCount: 10, catchUpEntries: 5 })
     keeper.maybeSave(grow(3), true)
     flushes[0]?.()
@@ -242,7 +243,7 @@ describe('Snapshotter', () => {
     expect(story.includes('save 3')).toBe(what === 'save')
   })
 
-  test('cuts the log in memory, and keeps exactly what a slow follower may need', () => {
+  test('compacts the in-memory Raft log, and keeps exactly the catch-up entries', () => {
     const { keeper, storage, grow } = setup({ snapshotCount: 1_000_000, catchUpEntries: 50 })
     keeper.maybeSave(grow(50), false)
     expect(storage.firstIndex()).toBe(1)
@@ -253,7 +254,7 @@ describe('Snapshotter', () => {
     expect(storage.lastIndex()).toBe(1100)
   })
 
-  test('puts one in the place of all entries up to a given one, once that is applied', () => {
+  test('replaces all entries up to a requested index with a snapshot, once it is applied', () => {
     const options = { snapshotCount: 1_000_000, catchUpEntries: 1_000_000 }
     const { keeper, storage, story, flushes, saves, grow } = setup(options)
     grow(20)
@@ -268,7 +269,7 @@ describe('Snapshotter', () => {
     expect([storage.firstIndex(), story.length]).toEqual([11, 3])
   })
 
-  test('with a limit of bytes the log lets go of half of them, and begins anew on disk in time', () => {
+  test('at the byte limit, drops half of the Raft log and saves a snapshot in time', () => {
     const options = { snapshotCount: 1_000_000, catchUpEntries: 1_000_000, logBytesMax: 1000 }
     const { keeper, storage, story, flushes, saves, grow } = setup(options)
     keeper.maybeSave(grow(10, 100), false)

@@ -1,5 +1,5 @@
-// Goal: each key and range counts for the tenants that it belongs to, and for no others. Method: tenants within tenants, and a
-// look at all prefixes as the twin.
+// Goal: each key and range is charged to exactly the tenants that it belongs to. Method: nested
+// tenants, compared with a scan of all prefixes.
 import { expect, test } from 'vitest'
 import { type TenantAccount, TenantAccounts } from '../../../src/member/tenants/tenant-accounts.js'
 
@@ -15,7 +15,7 @@ function chain(first: TenantAccount | undefined): string[] {
 }
 const longestFirst = [...PREFIXES].sort((a, b) => b.length - a.length)
 
-test('a key is of all tenants whose prefix it has', () => {
+test('a key belongs to all tenants whose prefix it has', () => {
   const keys = [
     '/a',
     '/a/',
@@ -42,11 +42,11 @@ test.each([
   ['/a/b/1', '/b/1', ['/']],
   ['/a/b/1', '\0', []],
   ['~', '~1', []],
-])('the range from %j to %j', (key, end, prefixes) => {
+])('finds the tenants of the range from %j to %j', (key, end, prefixes) => {
   expect(chain(accounts.ofRange(key, end))).toEqual(prefixes)
 })
 
-test('what a tenant has used stays its own when others come and its limits change', () => {
+test('a tenant keeps its usage when others are added and its limits change', () => {
   const [first] = accounts.all
   if (first !== undefined) first.usage.bytes = 7
   const changed = { ...tenantOf('/'), limits: { maxKeys: 3 } }

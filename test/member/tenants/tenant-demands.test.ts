@@ -47,9 +47,9 @@ test.each([
   ['a larger value', putting('a1', 9), { a: [41, 0, 1] }],
   ['a value of the same size', putting('a1', 8), { a: [0, 0, 1] }],
   ['an empty value', putting('a1'), { a: [-10, 0, 1] }],
-  ['the value that is there', putting('a1', 0, true), { a: [0, 0, 1] }],
+  ['the existing value', putting('a1', 0, true), { a: [0, 0, 1] }],
   ['a key of no tenant', putting('b'), {}],
-])('a put of %s', (_, request, expected) => {
+])('the charge for a put of %s', (_, request, expected) => {
   expect(demands({ operation: 'put', request })).toEqual(expected)
 })
 
@@ -57,11 +57,11 @@ test.each([
   ['a key', deleting('a1'), { a: [-20, -1, 1] }],
   ['a range', deleting('a', 'b'), { a: [-40, -2, 1] }],
   ['more than a tenant has', deleting('a', 'z'), {}],
-])('a deletion of %s', (_, request, expected) => {
+])('the charge for a deletion of %s', (_, request, expected) => {
   expect(demands({ operation: 'deleteRange', request })).toEqual(expected)
 })
 
-test('a transaction adds up each branch, and takes the most of either', () => {
+test('a transaction is charged the maximum of its two branches', () => {
   const nested = txn([], [{ requestPut: putting('a4') }, { requestPut: putting('c1') }])
   const success = [
     { requestPut: putting('a3') },

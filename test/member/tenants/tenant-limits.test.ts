@@ -40,7 +40,7 @@ async function together(
   return words.join(' ')
 }
 
-test('bytes: the last one fits, and what is about to be freed does not count yet', async () => {
+test('the byte limit is exact, and pending deletions free nothing yet', async () => {
   const group = await limitedTo({ maxBytes: 200 })
   // A row is charged its key, its value and 50 bytes.
   const outcome = await group.outcome<ProposalOutcome>((done) =>
@@ -59,7 +59,7 @@ test('bytes: the last one fits, and what is about to be freed does not count yet
   expect(figuresOf(group)).toMatchObject({ bytes: 161, keys: 1, refusals: 3 })
 })
 
-test('keys: the last one fits, and one that is there may change', async () => {
+test('the key limit is exact, and an existing key may be overwritten', async () => {
   const group = await limitedTo({ maxKeys: 2 })
   const puts = (...keys: string[]) =>
     together(group, ...keys.map((key): ['put', Uint8Array] => ['put', putOf(key)]))
@@ -85,7 +85,7 @@ test('a tenant that is beyond its limits may still shrink', async () => {
   expect(outcomes).toBe('applied applied refused')
 })
 
-test('writes: a deletion of many keys is one, the end of a lease none, and time pays them off', async () => {
+test('the write limit counts a range deletion once, ignores lease expiry, and refills over time', async () => {
   const group = await MemberGroup.start(1)
   const lease = leaseId(1n)
   await group.propose(0, 'leaseGrant', rpc.LeaseGrantRequest.encode({ ID: lease, TTL: 60 }))
@@ -103,7 +103,7 @@ test('writes: a deletion of many keys is one, the end of a lease none, and time 
   expect(await twoPuts()).toBe('applied applied')
 })
 
-test('what is used is counted anew after a restart and after a snapshot, and watches stay counted', async () => {
+test('usage is recounted after a restart and a snapshot, and watches stay counted', async () => {
   const group = await MemberGroup.start(3, { settings: { catchUpEntries: 1 } })
   await addTenant(group, { maxWatches: 1 })
   const client = new TestClient(group.seat(2).member.hub)

@@ -1,5 +1,5 @@
-// Goal: tenants are held to their limits whatever a request looks like, and what they use is what their keys take.
-// Method: a whole member in memory; tenants are made as `etcdctl tenant` makes them.
+// Goal: tenant limits hold for any kind of request, and usage equals the size of the tenant's keys.
+// Method: an in-memory member, with tenants created as by `etcdctl tenant`.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { bytesFromText } from '../../../src/base/bytes/byte-text.js'
 import { leaseId } from '../../../src/base/ids.js'
@@ -78,7 +78,7 @@ const refused = (name: string, limit: string) =>
     ),
   })
 
-test('bytes: a new value counts with what it replaces, and other keys are free', async () => {
+test('the byte limit credits the replaced value, and ignores keys of other prefixes', async () => {
   await write('/a/old', 500)
   await setTenant('a', '/a/', { maxBytes: 2000 })
   await worksUntil('what was there is counted', () => figures('a').bytes === counted('/a/').bytes)
@@ -92,7 +92,7 @@ test('bytes: a new value counts with what it replaces, and other keys are free',
   expect(figures('a')).toMatchObject({ bytes: counted('/a/').bytes, keys: 1, refusals: 2 })
 })
 
-test('a transaction is refused when one of its branches would not fit', async () => {
+test('a transaction is rejected if either branch would exceed a limit', async () => {
   await setTenant('t', '/t/', { maxBytes: 1000, maxKeys: 3 })
   const some = (...sizes: number[]) =>
     sizes.map((size, at) => ({ requestPut: putting(`/t/${at}`, size) }) as rpc.RequestOp)
@@ -113,14 +113,14 @@ test('a transaction is refused when one of its branches would not fit', async ()
   expect(figures('t')).toMatchObject({ bytes: counted('/t/').bytes, keys: 1 })
 })
 
-test('many requests at once do not pass together what one may not', async () => {
+test('concurrent requests cannot exceed a limit together', async () => {
   await setTenant('m', '/m/', { maxKeys: 10 })
   const all = await Promise.allSettled(Array.from({ length: 50 }, (_, at) => write(`/m/${at}`)))
   expect(all.filter(({ status }) => status === 'fulfilled')).toHaveLength(10)
   expect(figures('m').keys).toBe(10)
 })
 
-test('keys of a lease are used until the lease ends', async () => {
+test('leased keys count until their lease is revoked', async () => {
   await setTenant('l', '/l/', { maxKeys: 2 })
   const granted = await local.channel.unary(grant, { TTL: 600, ID: leaseId(7n) })
   const lease = granted.ID
@@ -131,7 +131,7 @@ test('keys of a lease are used until the lease ends', async () => {
   expect(figures('l')).toMatchObject({ bytes: counted('/l/').bytes, keys: 1 })
 })
 
-test('writes a second: time pays them off', async () => {
+test('the write rate limit refills over time', async () => {
   await setTenant('w', '/w/', { writesPerSecond: 5 })
   for (let at = 0; at < 5; at++) await write(`/w/${at}`)
   await expect(write('/w/5')).rejects.toEqual(refused('w', '5 writes per second'))
@@ -142,7 +142,7 @@ test('writes a second: time pays them off', async () => {
   await expect(write('/w/6')).rejects.toEqual(refused('w', '5 writes per second'))
 })
 
-test('a tenant within another uses both', async () => {
+test('a key of a nested tenant counts toward both tenants', async () => {
   await setTenant('outer', '/o/', { maxKeys: 3 })
   await setTenant('inner', '/o/i/', { maxKeys: 2 })
   for (const key of ['/o/1', '/o/i/1', '/o/i/2']) await write(key)
@@ -151,7 +151,7 @@ test('a tenant within another uses both', async () => {
   expect([figures('outer').keys, figures('inner').keys]).toEqual([3, 2])
 })
 
-test('a limit changes while clients write, and no change is without one', async () => {
+test('a limit stays enforced while it is changed under load', async () => {
   await setTenant('c', '/c/', { maxKeys: 20 })
   const results = Array.from({ length: 60 }, (_, at) =>
     write(`/c/${at}`).then(
@@ -210,7 +210,7 @@ test('watches are counted while they are open', async () => {
   expect(figures('v').watches).toBe(0)
 })
 
-test('without a tenant nothing is counted', async () => {
+test('a removed tenant is no longer counted or limited', async () => {
   await setTenant('a', '/a/', { maxBytes: 2000 })
   await local.channel.unary(roleDelete, { role: tenantRole('a') })
   expect(local.member.tenants).toEqual([])

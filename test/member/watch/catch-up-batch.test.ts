@@ -1,5 +1,5 @@
-// Goal: watchers that want the same share one response, which ends between revisions when it is full. Method: a batch that
-// is given the events of a model of the store.
+// Goal: watchers with the same request share one response, which ends at a revision boundary when
+// it is full. Method: feed a batch with events from a model store.
 import { expect, test } from 'vitest'
 import { CatchUpBatch } from '../../../src/member/watch/catch-up-batch.js'
 import { SharedEvent } from '../../../src/member/watch/shared-event.js'
@@ -43,7 +43,7 @@ function batchOf(watchers: readonly Watcher[], revisionsMax = 9, bytesMax = 999)
   return { batch, shown }
 }
 
-test('only watchers with the same place, range and form of events are one group', () => {
+test('watchers are grouped only if revision, range and event options are equal', () => {
   const forms = Array.from({ length: 16 }, (_, bits) => {
     const [noPut = false, noDelete = false, wantsPrevious = false, wantsFragments = false] = [
       1, 2, 4, 8,
@@ -62,7 +62,7 @@ test('only watchers with the same place, range and form of events are one group'
   ])
 })
 
-test('each group gets what it wants from its own place on, and nothing twice', () => {
+test('each group gets its matching events from its own revision on, without duplicates', () => {
   const watchers = [
     watcherOf('a'),
     watcherOf('a', 'z', 3),
@@ -74,7 +74,7 @@ test('each group gets what it wants from its own place on, and nothing twice', (
   expect(shown()).toEqual(['235>6', '3345>6', '>9', '>6'])
 })
 
-test('a group is full at so many revisions, and the batch when all groups are', () => {
+test('a group is full at the revision limit, and the batch when all groups are', () => {
   const { batch, shown } = batchOf([watcherOf('a', 'z'), watcherOf('b')], 2)
   expect([batch.take(EVENTS.slice(0, 3), 4), batch.take(EVENTS, 6)]).toEqual([true, false])
   expect(shown()).toEqual(['233>4', '34>6'])
@@ -85,7 +85,7 @@ test.each([
   [31, false, '233>4'],
   [150, false, '23345>6'],
   [151, true, '23345>6'],
-])('with room for %i bytes an event counts once, in its larger form', (bytesMax, hasRoom, taken) => {
+])('with a limit of %i bytes, an event counts once, in its larger encoding', (bytesMax, hasRoom, taken) => {
   const forms = [false, true, false].map((wantsPrevious, at) =>
     watcherOf('a', `z${at}`, 2, { wantsPrevious }),
   )

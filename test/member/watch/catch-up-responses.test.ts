@@ -1,6 +1,6 @@
-// Goal: a watcher that is behind gets responses as big as those of etcd (everything up to the present, or 1,000
-// revisions that it wants), or fragments of them; and no client makes the member hold any amount of bytes. Method:
-// clients over a model store.
+// Goal: an unsynced watcher gets responses as large as etcd's (up to the current revision, or 1,000
+// matching revisions), or fragments of them, and no client can make the member buffer unbounded
+// data. Method: clients of a model store.
 import { expect, test } from 'vitest'
 import {
   FRAGMENT_BYTES,
@@ -29,7 +29,7 @@ test('ten puts of a mebibyte come as one response, or as fragments of one', () =
   for (const parts of cut.parts) expect(Buffer.concat(parts).length).toBeLessThan(FRAGMENT_BYTES)
 })
 
-test('a response has 1,000 revisions that the watcher wants, never half of one', () => {
+test('a response has up to 1,000 matching revisions, and never splits one', () => {
   const { hub, commit, settle } = setUp()
   for (let at = 0; at < 1_500; at++) {
     commit({ key: 'a', value: '' }, { key: 'b', value: '' })
@@ -45,7 +45,7 @@ test('a response has 1,000 revisions that the watcher wants, never half of one',
   expect(of(1).map(({ events }) => events.length)).toEqual([0, 500])
 })
 
-test('a response ends after some reads of the store, and the next goes on', () => {
+test('a response ends after a limited number of store reads, and the next continues', () => {
   const { hub, put, settle } = setUp({ revisionsPerResponseMax: 2 })
   put('a', 'first')
   for (let at = 0; at < 2 * READS_PER_RESPONSE_MAX; at++) put('z', '')
@@ -56,7 +56,7 @@ test('a response ends after some reads of the store, and the next goes on', () =
   expect(counts(client)).toEqual([0, 1, 1])
 })
 
-test('beyond a size responses end early, previous values counted', () => {
+test('a response ends at the size limit, including previous values', () => {
   const { hub, put, del, settle } = setUp()
   const pairs = (1.5 * RESPONSE_BYTES_MAX) / MEBIBYTE.length
   for (let at = 0; at < pairs; at++) {

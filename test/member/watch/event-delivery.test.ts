@@ -1,5 +1,5 @@
-// Goal: events are encoded once for all who get the same, cut where etcd cuts them, and counted. Method: clients of a hub
-// over a model of the store; the parts of their responses.
+// Goal: events are encoded once for all equivalent watchers, fragmented as in etcd, and counted.
+// Method: inspect the response parts that clients of a hub get from a model store.
 import { expect, test, vi } from 'vitest'
 import { term } from '../../../src/base/ids.js'
 import { contentOfFields } from '../../../src/member/watch/event-delivery.js'
@@ -86,7 +86,7 @@ test('watchers of a whole transaction share its bytes, and others get their part
   expect(clients[1]?.parts.at(-1)?.[1]).toBe(clients[2]?.parts.at(-1)?.[1])
 })
 
-test('a response is cut from exactly the size on, into fragments that stay below it', () => {
+test('a response is fragmented from exactly the size limit on, into smaller fragments', () => {
   const responses = (fragmentBytes: number, keys: string) => {
     const { hub, commit } = setUp({ fragmentBytes })
     const client = watching(hub, { fragment: true, id: 5 })
@@ -116,7 +116,7 @@ test('a header follows the term, also at the same revision', () => {
   ])
 })
 
-test('the observer gets how many responses and events were sent, and how long that took', () => {
+test('the observer gets the number of responses and events, and the time taken', () => {
   const observed: string[] = []
   const note =
     (what: string) =>

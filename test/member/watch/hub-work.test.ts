@@ -1,12 +1,12 @@
-// Goal: the hub asks for a pass exactly when it has work, and keeps its limits on watches and on what waits. Method: clients
-// of a hub over a model of the store; its calls for work are counted.
+// Goal: the hub requests a sync pass exactly when it has work, and enforces its limits on watches
+// and queued output. Method: clients of a hub on a model store; its work requests are counted.
 import { expect, test, vi } from 'vitest'
 import { setUp } from './setup.js'
 import { TestClient } from './test-client.js'
 
 const NEVER = Number.POSITIVE_INFINITY
 
-test('the first watcher that is behind asks for a pass, and so does a read that leaves some behind', () => {
+test('a pass is requested by the first unsynced watcher, and by a read that leaves some unsynced', () => {
   const onWork = vi.fn()
   const { hub, store, put, settle } = setUp({ onWork, revisionsPerResponseMax: 1 })
   for (const value of '12') put('a', value)
@@ -22,7 +22,7 @@ test('the first watcher that is behind asks for a pass, and so does a read that 
   expect([onWork.mock.calls.length, hub.slowWatcherCount]).toEqual([2, 0])
 })
 
-test('a client that is full is looked at each 10 ms, until it has read or gone', () => {
+test('a blocked client is polled every 10 ms, until it reads or closes', () => {
   const { hub, put } = setUp({ streamResponsesMax: 2 })
   const client = new TestClient(hub)
   client.create({ key: 'a' })
@@ -40,7 +40,7 @@ test('a client that is full is looked at each 10 ms, until it has read or gone',
   expect([hub.nextPassInMs(0), hub.streamCount]).toEqual([NEVER, 0])
 })
 
-test('answers to requests fill a client too, and it gets no progress until it has read', () => {
+test('control responses also block a client, which gets no progress until it reads', () => {
   const { hub, put, settle } = setUp()
   const client = new TestClient(hub, { limit: 1 })
   client.isSlow = true
@@ -61,7 +61,7 @@ test('answers to requests fill a client too, and it gets no progress until it ha
   ])
 })
 
-test('limits count the watches that are there and those that come and go, and may refuse one', () => {
+test('watch limits count existing, new and cancelled watches, and may reject one', () => {
   const { hub } = setUp()
   const client = new TestClient(hub)
   client.create({ key: 'a', end: 'b' })
@@ -82,7 +82,7 @@ test('limits count the watches that are there and those that come and go, and ma
   expect([counted, client.stream.watcherCount]).toEqual([['a-b 1', 'c- 1', 'a-b -1'], 2])
 })
 
-test('rights are checked for 512 watches a pass, once each, and not for those made since', () => {
+test('permissions are rechecked for 512 watches per pass, once each, except for newer watches', () => {
   const [onWork, mayGoOn] = [vi.fn(), vi.fn(() => undefined)]
   const { hub, put } = setUp({ onWork })
   const client = new TestClient(hub, { mayGoOn })
@@ -97,7 +97,7 @@ test('rights are checked for 512 watches a pass, once each, and not for those ma
   expect([hub.syncSome(0), counts()]).toEqual([false, [520, 1]])
 })
 
-test('with another store only watchers that missed something fall behind, and an old read is dropped', () => {
+test('a replaced store unsyncs only watchers that missed events, and drops a stale read', () => {
   const onWork = vi.fn()
   const { hub, store, put, settle } = setUp({ onWork })
   put('a', '1')

@@ -1,4 +1,6 @@
-/** A naive store to watch: all its past in one list, reads that end when the test says so. */
+/**
+ * A model store for watch tests: its whole history in one list, and reads that the test completes.
+ */
 
 import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
 import { type Revision, revision } from '../../../src/base/ids.js'

@@ -1,7 +1,7 @@
-// Goal: whatever a store does under its watchers, each of them gets every revision once and in order: while batches are
-// written, rows leave memory, compactions run, clients stop reading, and snapshots of another member take the store's
-// place. Method: two stores over the real engine; one leads, the other applies the same changes later or is sent a
-// snapshot; watchers come and go on both, at revisions drawn at random, and each looks at what it gets.
+// Goal: every watcher gets every revision once and in order, during flushes, cache evictions,
+// compactions, stalled clients and snapshot installations. Method: two stores on the real engine;
+// the second applies the first one's changes later, or gets a snapshot. Watchers start and stop on
+// both at random revisions, and verify their events.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'

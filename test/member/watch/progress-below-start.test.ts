@@ -1,5 +1,6 @@
-// Goal: no client gets progress at a revision before the start of its watch, and a stream of which a watch ended
-// by compaction gets none until it cancels that watch: so it is on etcd 3.5. Method: one client over a model store.
+// Goal: as in etcd 3.5, no progress notification is below a watch's start revision, and a stream
+// with a compacted watch gets none until that watch is cancelled. Method: one client of a model
+// store.
 import { expect, test } from 'vitest'
 import { setUp } from './setup.js'
 import { TestClient } from './test-client.js'
@@ -7,7 +8,7 @@ import { TestClient } from './test-client.js'
 const revisions = (client: TestClient) =>
   client.take().map(({ watchId, header }) => [watchId, header?.revision])
 
-test('a progress request has no answer until the store has reached every start', () => {
+test('a progress request gets no response until the store has reached every start revision', () => {
   const { hub, put } = setUp()
   const client = new TestClient(hub)
   client.create({ key: 'a' })
@@ -22,7 +23,7 @@ test('a progress request has no answer until the store has reached every start',
   expect(revisions(client)).toEqual([[-1, 3]])
 })
 
-test('a cancelled watch of the future keeps the others waiting no longer', () => {
+test('a cancelled future watch no longer blocks progress for the others', () => {
   const { hub } = setUp()
   const client = new TestClient(hub)
   client.create({ key: 'a' })
@@ -33,7 +34,7 @@ test('a cancelled watch of the future keeps the others waiting no longer', () =>
   expect(revisions(client)).toEqual([[-1, 1]])
 })
 
-test('notifications by themselves begin at the start too', () => {
+test('periodic notifications also wait for the start revision', () => {
   const { hub, put } = setUp({ progressIntervalMs: 1_000 })
   const client = new TestClient(hub)
   client.create({ key: 'a', progress: true })
@@ -50,7 +51,7 @@ test('notifications by themselves begin at the start too', () => {
   ])
 })
 
-test('after a cancel by compaction the id stays taken and progress silent, until it is cancelled', () => {
+test('a compacted watch keeps its id and blocks progress until the client cancels it', () => {
   const { hub, store, put, settle } = setUp()
   for (const value of ['1', '2', '3']) put('a', value)
   store.compact(3)

@@ -1,4 +1,5 @@
-// Goal: each stream is due once in its own period, and none is looked at before. Method: streams without watchers, and a clock.
+// Goal: each stream is due once per period, and is not visited earlier. Method: streams without
+// watchers, and a fake clock.
 import { expect, test } from 'vitest'
 import { ProgressSchedule } from '../../../src/member/watch/progress-schedule.js'
 import { passMs } from '../../../src/member/watch/watch-limits.js'
@@ -46,7 +47,7 @@ test('a period begins with the next run, and is up to a tenth longer than the in
   ])
 })
 
-test('a stream is due while one of its watchers wants progress, and keeps its time', () => {
+test('a stream is scheduled while one of its watchers wants progress, and keeps its due time', () => {
   const { schedule, due, first, second } = setup()
   for (const stream of [first, first]) schedule.add(stream)
   schedule.run(0, 1)
@@ -63,6 +64,6 @@ test('a stream is due while one of its watchers wants progress, and keeps its ti
   expect(due).toEqual(['second'])
 })
 
-test('watchers are looked at ten times in a short interval, and each 100 ms at least', () => {
+test('passes run every tenth of the interval, clamped to between 10 and 100 ms', () => {
   expect([1, 100, 500, 600_000].map(passMs)).toEqual([10, 10, 50, 100])
 })

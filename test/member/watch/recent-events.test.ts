@@ -1,4 +1,5 @@
-// Goal: what is in memory has no hole, and not too much of it is kept. Method: transactions of all sizes beside a plain list.
+// Goal: the in-memory event history has no gaps, and is bounded. Method: transactions of all sizes,
+// compared with a plain list.
 import { expect, test } from 'vitest'
 import { RecentEvents } from '../../../src/member/watch/recent-events.js'
 import type { SharedEvent } from '../../../src/member/watch/shared-event.js'
@@ -11,7 +12,7 @@ const revisions = (events: readonly SharedEvent[]): number[] =>
 const upTo = (from: number, to: number): number[] =>
   Array.from({ length: to - from + 1 }, (_, at) => from + at)
 
-test('the newest transactions are there, from a revision on', () => {
+test('keeps the newest transactions without gaps', () => {
   const recent = new RecentEvents(50)
   expect(recent.isKeeping).toBe(false)
   recent.start(10)
@@ -31,7 +32,7 @@ test('the newest transactions are there, from a revision on', () => {
   expect([recent.isKeeping, recent.since(0)]).toEqual([false, []])
 })
 
-test('large ones are kept as far as they fit one response', () => {
+test('keeps large transactions only as far as they fit in one response', () => {
   const recent = new RecentEvents(1000)
   recent.start(1)
   const half = CATCH_UP_BYTES_MAX / 2

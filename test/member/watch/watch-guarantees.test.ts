@@ -147,7 +147,7 @@ function play(commands: readonly Command[]): void {
   expect([hub.watcherCount, hub.streamCount, hub.pendingEventCount]).toEqual([0, 0, 0])
 }
 
-test('whatever happens, watches keep their guarantees', () => {
+test('watches keep their guarantees under random histories', () => {
   fc.assert(fc.property(fc.array(command, { maxLength: 150, size: 'max' }), play), {
     numRuns: Number(process.env.WATCH_RUNS ?? 200),
   })

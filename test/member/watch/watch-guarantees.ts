@@ -1,6 +1,4 @@
-/**
- * Checks what a client read against all that ever happened: the guarantees of watching, one by one.
- */
+/** Checks what a client read against the complete history, one watch guarantee at a time. */
 import { expect } from 'vitest'
 import type { StoreEvent } from '../../../src/core/mvcc/store-event.js'
 import { type Event, KeyValue } from '../../../src/wire/mvccpb.js'

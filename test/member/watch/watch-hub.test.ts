@@ -16,7 +16,7 @@ const revisionsOf = (client: TestClient): number[] =>
     .map((event) => event.kv?.modRevision ?? 0)
 
 describe('a slow client', () => {
-  test('has at most its limit waiting, and gets the rest from memory once it has read', () => {
+  test('has at most its byte limit queued, and catches up from memory after it reads', () => {
     const { hub, store, put, settle } = setUp({ streamBytesMax: 2_000 })
     const client = new TestClient(hub)
     client.create({ key: 'a' })
@@ -39,7 +39,7 @@ describe('a slow client', () => {
     expect(revisionsOf(client)).toEqual([102])
   })
 
-  test('is limited by responses as well', () => {
+  test('is also limited by the number of responses', () => {
     const { hub, put, settle } = setUp({ streamResponsesMax: 5 })
     const client = new TestClient(hub)
     client.create({ key: 'a' })
@@ -52,7 +52,7 @@ describe('a slow client', () => {
     expect(revisionsOf(client)).toEqual(Array.from({ length: 15 }, (_, at) => at + 7))
   })
 
-  test('is served again at once when its sink says that it has drained', () => {
+  test('is served again as soon as its sink drains', () => {
     let calls = 0
     const { hub, put, settle } = setUp({ onWork: () => calls++ })
     const client = new TestClient(hub, { limit: 10 })
@@ -68,7 +68,7 @@ describe('a slow client', () => {
     expect(revisionsOf(client)).toEqual([2, 3])
   })
 
-  test('that misses more than memory keeps reads it from the store', () => {
+  test('catches up from the store if it missed more than memory keeps', () => {
     const { hub, store, put, settle } = setUp({ streamBytesMax: 100 })
     const client = new TestClient(hub)
     client.create({ key: 'a' })
@@ -81,7 +81,7 @@ describe('a slow client', () => {
     expect(store.reads).toBe(2)
   })
 
-  test('does not hold up others', () => {
+  test('does not block other clients', () => {
     const { hub, put } = setUp({ streamBytesMax: 10 })
     const [slow, quick] = [new TestClient(hub), new TestClient(hub)]
     slow.create({ key: 'a' })
@@ -91,7 +91,7 @@ describe('a slow client', () => {
     expect(revisionsOf(quick)).toHaveLength(10)
   })
 
-  test('whose missed events are compacted gets that reason once it reads', () => {
+  test('whose missed events were compacted gets a compaction error once it reads', () => {
     const { hub, store, put, settle } = setUp({ streamBytesMax: 10 })
     const client = new TestClient(hub)
     client.create({ key: 'a' })
@@ -123,7 +123,7 @@ describe('a slow client', () => {
 })
 
 describe('catching up', () => {
-  test('reads no further once everyone who was behind has hung up', () => {
+  test('stops reading once all unsynced watchers have closed', () => {
     const { hub, store, put } = setUp()
     put('a', '1')
     const client = new TestClient(hub)
@@ -134,7 +134,7 @@ describe('catching up', () => {
     expect([store.reads, hub.watcherCount]).toEqual([1, 0])
   })
 
-  test('serves many watchers with one read, and no more than a pass may take', () => {
+  test('serves many watchers with one read, up to the limit per pass', () => {
     const { hub, store, put } = setUp()
     for (let at = 0; at < 10; at++) put('a', `${at}`)
     const clients = Array.from({ length: WATCHERS_PER_PASS_MAX + 10 }, () => new TestClient(hub))
@@ -150,7 +150,7 @@ describe('catching up', () => {
     })
   })
 
-  test('shares the bytes between watchers that want the same', () => {
+  test('shares encoded events between equivalent watchers', () => {
     const { hub, put, settle } = setUp()
     for (let at = 0; at < 3; at++) put('a', `${at}`)
     const clients = [1, 1, 1].map((from) => {
@@ -163,7 +163,7 @@ describe('catching up', () => {
     for (const other of others) expect(other).toBe(first)
   })
 
-  test('ends although the store changes during every read', () => {
+  test('completes although the store changes during every read', () => {
     const { hub, store, put } = setUp()
     for (let at = 0; at < 10; at++) put('a', '')
     const client = new TestClient(hub)
@@ -177,7 +177,7 @@ describe('catching up', () => {
     expect(store.reads).toBe(1)
   })
 
-  test('works with a store that answers at once', () => {
+  test('works with a store that responds synchronously', () => {
     const { hub, store, put, settle } = setUp()
     store.isInstant = true
     for (let at = 0; at < 10; at++) put('a', '')
@@ -188,7 +188,7 @@ describe('catching up', () => {
     expect(hub.nextPassInMs(0)).toBe(Number.POSITIVE_INFINITY)
   })
 
-  test('of watchers without events costs no response', () => {
+  test('sends no response to watchers without events', () => {
     const { hub, put, settle } = setUp()
     put('a', '')
     const client = new TestClient(hub)
@@ -251,8 +251,8 @@ describe('a store replaced by a snapshot', () => {
   })
 })
 
-describe('telling', () => {
-  test('is refused out of order and for nothing', () => {
+describe('notify', () => {
+  test('throws for an out-of-order revision or an empty change', () => {
     const { hub, store } = setUp()
     const events = store.commit([{ key: 'a', value: '' }])
     hub.notify(2, events)

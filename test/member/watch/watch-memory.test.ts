@@ -4,7 +4,7 @@ import { MemoryBudget, memoryRejection } from '../../../src/base/scheduling/memo
 import { setUp } from './setup.js'
 import { TestClient } from './test-client.js'
 
-test('a watch beyond the budget is rejected, and a cancelled one makes room', () => {
+test('a watch beyond the budget is rejected, and a cancelled one frees its share', () => {
   const budget = new MemoryBudget(2000)
   const client = new TestClient(setUp({ budget }).hub)
   for (const key of ['a', 'b', 'c']) client.create({ key })

@@ -26,7 +26,7 @@ function told(response: WatchResponse | undefined): string[] {
 const allTold = (client: TestClient): string[] => client.take().flatMap(told)
 
 describe('creating', () => {
-  test('answers with the current revision, the header of the member and an id from 0 on', () => {
+  test("responds with the current revision, the member's header and ids from 0", () => {
     const { hub, put } = setUp()
     put('a', '1')
     const client = new TestClient(hub)
@@ -45,7 +45,7 @@ describe('creating', () => {
     expect(hub.watcherCount).toBe(2)
   })
 
-  test('takes the id that the client chose, and passes over it when numbering others', () => {
+  test('accepts a client-chosen id, and skips it when assigning others', () => {
     const { hub } = setUp()
     const client = new TestClient(hub)
     client.create({ key: 'a', id: 1 })
@@ -54,7 +54,7 @@ describe('creating', () => {
     expect(client.take().map((response) => response.watchId)).toEqual([1, 0, 2])
   })
 
-  test('refuses an id in use, an empty range and a negative revision, each with its text', () => {
+  test('rejects a duplicate id, an empty range and a negative revision, each with its reason', () => {
     const { hub } = setUp()
     const client = new TestClient(hub)
     client.create({ key: 'a', id: 7 })
@@ -84,7 +84,7 @@ describe('creating', () => {
     expect(client.take()[2]).toMatchObject({ watchId: 7, created: true, canceled: false })
   })
 
-  test('asks for permission with the key and end as they are watched', () => {
+  test('checks permission for the normalized key range', () => {
     const { hub, put } = setUp()
     const asked: string[][] = []
     const client = new TestClient(hub, {
@@ -148,7 +148,7 @@ describe('events', () => {
     expect(told(response)).toEqual(['PUT a=1@2', 'PUT b=2@2'])
   })
 
-  test('carry the previous value when asked for, except when none was or it is compacted', () => {
+  test('carry the previous value on request, unless there is none or it was compacted', () => {
     const { hub, store, put, del } = setUp()
     const client = new TestClient(hub)
     client.create({ key: 'a', prevKv: true })
@@ -179,7 +179,7 @@ describe('events', () => {
     expect(allTold(late)).toEqual(['DELETE a=@4', 'PUT a=3@5'])
   })
 
-  test('are left out by filters, whole responses too', () => {
+  test('are removed by filters, and an empty response is not sent', () => {
     const { hub, put, del, commit } = setUp()
     const client = new TestClient(hub)
     client.create({ key: 'a', end: 'c', filters: ['NOPUT'] })
@@ -235,7 +235,7 @@ describe('events', () => {
     for (const parts of others) expect(parts).toBe(first)
   })
 
-  test('come again from an old revision, then go on', () => {
+  test('are replayed from an old revision, followed by live events', () => {
     const { hub, put, settle } = setUp()
     put('a', '1')
     put('b', '1')
@@ -254,7 +254,7 @@ describe('events', () => {
 })
 
 describe('ending', () => {
-  test('a cancel is answered once and without a reason; unknown ids are ignored', () => {
+  test('a cancel gets one response without a reason, and unknown ids are ignored', () => {
     const { hub, put } = setUp()
     const client = new TestClient(hub)
     client.create({ key: 'a' })
@@ -268,7 +268,7 @@ describe('ending', () => {
     expect(hub.watcherCount).toBe(0)
   })
 
-  test('watches that lost their right end with the reason, and get nothing more', () => {
+  test('a watch that lost its permission is cancelled with the reason, and gets no more events', () => {
     const { hub, put } = setUp()
     const open = new Set(['a', 'b'])
     const client = new TestClient(hub, {
@@ -287,7 +287,7 @@ describe('ending', () => {
     expect(hub.watcherCount).toBe(1)
   })
 
-  test('of many watches that lost their right none gets an event before its turn to end', () => {
+  test('watches that lost their permission get no event while they await their recheck', () => {
     let isOpen = true
     const onWork = vi.fn()
     const { hub, put, commit, settle } = setUp({ onWork })
@@ -317,7 +317,7 @@ describe('ending', () => {
     }
   })
 
-  test('rights that change while they are looked at are looked at again', () => {
+  test('a permission change during a recheck restarts it', () => {
     const { hub, settle } = setUp()
     let closed = ''
     const client = new TestClient(hub, {
@@ -353,7 +353,7 @@ describe('ending', () => {
     expect(hub.watcherCount).toBe(1)
   })
 
-  test('a compaction during a read cancels instead of giving events with a hole', () => {
+  test('a compaction during a read cancels the watch instead of leaving a gap', () => {
     const { hub, store, put, settle } = setUp()
     for (let at = 0; at < 5; at++) put('a', `${at}`)
     const client = new TestClient(hub)
@@ -396,7 +396,7 @@ describe('ending', () => {
     expect(hub.nextPassInMs(0)).toBe(Number.POSITIVE_INFINITY)
   })
 
-  test('a client that asks and never reads overflows', () => {
+  test('a client that sends requests and never reads overflows its control queue', () => {
     const { hub } = setUp()
     const reason = 'no'.repeat(50_000)
     const client = new TestClient(hub, { mayWatch: () => reason })
@@ -430,7 +430,7 @@ describe('progress', () => {
     expect(progress?.header?.revision).toBe(2)
   })
 
-  test('comes by itself to idle, synced watchers that want it, after interval and jitter', () => {
+  test('is sent periodically to idle, synced watchers that want it, with jitter', () => {
     const { hub, put } = setUp({
       progressIntervalMs: 1_000,
       entropy: { below: (bound) => bound - 1 },
@@ -456,7 +456,7 @@ describe('progress', () => {
     expect(hub.nextPassInMs(3_000)).toBe(Number.POSITIVE_INFINITY)
   })
 
-  test('is not sent more often than the minimum, nor to watchers that are behind', () => {
+  test('is not sent more often than the minimum interval, or to unsynced watchers', () => {
     const { hub, put } = setUp({ progressIntervalMs: 1 })
     put('a', '1')
     const client = new TestClient(hub)
@@ -479,7 +479,7 @@ describe('progress', () => {
 })
 
 describe('fragments', () => {
-  test('cut big responses between events when asked for, and say so on all but the last', () => {
+  test('split large responses between events on request, and mark all but the last', () => {
     const { hub, commit, settle } = setUp({ fragmentBytes: 250 })
     const client = new TestClient(hub)
     client.create({ key: 'a', end: 'z', fragment: true })
@@ -498,7 +498,7 @@ describe('fragments', () => {
     expect(late.take().map((one) => one.events.length)).toEqual([0, 2, 2, 1])
   })
 
-  test('never cut a single event', () => {
+  test('never split a single event', () => {
     const { hub, put } = setUp({ fragmentBytes: 100 })
     const client = new TestClient(hub)
     client.create({ key: 'a', fragment: true })

@@ -1,8 +1,9 @@
-// Goal: no watcher gets the settings of another one. Method: all combinations, each asked for twice.
+// Goal: interning never gives a watcher another watcher's settings. Method: intern every
+// combination twice.
 import { expect, test } from 'vitest'
 import { internSettings } from '../../../src/member/watch/watcher.js'
 
-test('equal settings are one object, others are not', () => {
+test('equal settings are interned to one object, and different ones are not', () => {
   const all = Array.from({ length: 32 }, (_, number) => {
     const bit = (at: number): boolean => ((number >> at) & 1) === 1
     return {

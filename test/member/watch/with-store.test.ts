@@ -1,4 +1,4 @@
-/** The hub over the real store, with real leases: what fits by type here fits in behaviour too. */
+/** Tests the hub with the real store and real leases. */
 import { expect, test } from 'vitest'
 import { latin1FromBytes } from '../../../src/base/bytes/latin1.js'
 import { clusterId, leaseId, memberId, NO_LEASE, term } from '../../../src/base/ids.js'
@@ -97,7 +97,7 @@ const told = (client: TestClient): string[] =>
       .join(' '),
   )
 
-test('a revoked lease is one response of deletions in key order, live and from the past', () => {
+test('a lease revocation is one response of deletions in key order, live and from history', () => {
   const { lessor, store, hub, write, settle } = setUp()
   const lease = leaseId(7n)
   lessor.grant(lease, 10, 0)
@@ -129,7 +129,7 @@ test('a revoked lease is one response of deletions in key order, live and from t
   expect(told(tooLate).at(-1)).toBe('DELETE a@6 DELETE c@6')
 })
 
-test('the stream of a call is a sink as it is', () => {
+test('a StreamCall is assignable to WatchSink', () => {
   const asSink = (call: StreamCall<never>): WatchSink => call
   expect(asSink).toBeTypeOf('function')
 })
