@@ -1,5 +1,6 @@
-// Goal: who installs the Debian package keeps cluster, settings and service, whatever he does next. Method: the package in a
-// real systemd, over Debian's own etcd-server with data: test/places/support/debian-steps.sh.
+// Goal: the Debian package keeps the cluster, settings and service through every package operation.
+// Method: test/places/support/debian-steps.sh installs it under a real systemd, over Debian's
+// etcd-server with data.
 import { type ExecFileSyncOptionsWithStringEncoding, execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'

@@ -1,5 +1,5 @@
-// Goal: the image is started, set up and looked at in the ways that people know from other images of etcd. Method: the image
-// of examples/Dockerfile in real containers, on a network of their own.
+// Goal: the image is started, configured and inspected like other etcd images. Method: run the
+// image of examples/Dockerfile in real containers on their own network.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -46,7 +46,7 @@ describe.skipIf(!canRun)('the image', () => {
   afterEach(() => void podman('rm', '--force', '--volumes', NAME))
   afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-  test('has its programs where they are called', () => {
+  test('has its programs at the usual paths', () => {
     expect(run('etcd-server', 'etcd', '--version').stdout).toMatch(/^etcd Version: /)
     expect(run('etcd-server', '--version').stdout).toMatch(/^etcd Version: /)
     expect(run('etcd-server', '/usr/local/bin/etcdutl', 'version').stdout).toMatch(
@@ -54,7 +54,7 @@ describe.skipIf(!canRun)('the image', () => {
     )
   })
 
-  test('serves other containers, with a flag of its own too, in little memory', async () => {
+  test('serves other containers with an extra flag and 128 MB of memory', async () => {
     await member('--memory', '128m', 'etcd-server', 'etcd', '--name', 'one')
     expect(inside('etcdctl', 'endpoint', 'health').stdout).toContain('is healthy')
     expect(inside('pidof', 'etcd').stdout).toBe('1')
@@ -64,7 +64,7 @@ describe.skipIf(!canRun)('the image', () => {
     }
   })
 
-  test('is well under TLS', async () => {
+  test('is healthy with TLS', async () => {
     await member('etcd-server', '--auto-tls')
     const words = ['--endpoints', 'https://localhost:2379', '--insecure-skip-tls-verify']
     expect(inside('etcdctl', ...words, 'endpoint', 'health').stdout).toContain('is healthy')
@@ -72,14 +72,14 @@ describe.skipIf(!canRun)('the image', () => {
 
   test.each([
     ['another user', ['--user', '12345']],
-    ['a file system that is read only', ['--read-only', '--read-only-tmpfs=false']],
+    ['a read-only file system', ['--read-only', '--read-only-tmpfs=false']],
     ['variables in place of the defaults', ['--env', 'ETCD_DATA_DIR=/data/other']],
   ])('runs with %s', async (_, words) => {
     await member(...words, 'etcd-server')
     expect(inside('etcdctl', 'put', 'a', 'b').stdout).toBe('OK')
   })
 
-  test('ends when it is asked to, also while it waits for others', async () => {
+  test('stops gracefully, also while it waits for other members', async () => {
     const others = 'default=http://localhost:2380,other=http://localhost:9'
     podman('run', '--detach', '--name', NAME, 'etcd-server', '--initial-cluster', others)
     for (let attempt = 0; !podman('logs', NAME).stderr.includes('became'); attempt += 1) {
@@ -91,7 +91,7 @@ describe.skipIf(!canRun)('the image', () => {
     expect(podman('inspect', '--format', '{{.State.ExitCode}}', NAME).stdout).toBe('0')
   })
 
-  test('is closed by a password, which the log does not show', async () => {
+  test('enables authentication with ETCD_ROOT_PASSWORD, which is not logged', async () => {
     await member('--env', 'ETCD_ROOT_PASSWORD=hunter2', 'etcd-server')
     expect(inside('etcdctl', 'get', 'a').stderr).toContain('user name is empty')
     expect(inside('etcdctl', '--user', 'root:hunter2', 'put', 'a', 'b').stdout).toBe('OK')
@@ -100,7 +100,7 @@ describe.skipIf(!canRun)('the image', () => {
     expect(stdout + stderr).not.toContain('hunter2')
   })
 
-  test('names the owner of a folder that it may not use', () => {
+  test('names the owner of a directory that it cannot access', () => {
     const { stdout, stderr } = run('--volume', `${folder}:/data`, 'etcd-server')
     expect(stdout + stderr).toContain(
       '/data belongs to user 0, group 0; this process runs as user 1000',
