@@ -1,5 +1,6 @@
-// Goal: a start that fails, in any phase, leaves nothing open: the same process can start again at once.
-// Method: a whole daemon on loopback is started into each kind of trouble, then without it.
+// Goal: a start that fails in any phase leaves nothing open, so the same process can start again
+// immediately. Method: start a full server on loopback with each kind of fault, and then without
+// it.
 
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:net'
@@ -125,7 +126,11 @@ function fillDisk(terms: string) {
   armFailpoint('diskNoSpace', terms)
 }
 
-test.each(['client', 'peer', 'metrics'] as const)('a taken %s port', async (side) => {
+test.each([
+  'client',
+  'peer',
+  'metrics',
+] as const)('a start fails cleanly if the %s port is in use', async (side) => {
   const blocker = await taken()
   const before = await settled()
   await expect(start({ ...ANY, [side]: blocker.port })).rejects.toThrow('address already in use')
@@ -135,7 +140,7 @@ test.each(['client', 'peer', 'metrics'] as const)('a taken %s port', async (side
   await expectStarts({ ...ANY, [side]: blocker.port })
 })
 
-test('a bad certificate', async () => {
+test('a start fails cleanly with an invalid certificate', async () => {
   const file = join(folder, 'bad.pem')
   writeFileSync(file, 'no certificate')
   const before = await settled()
@@ -149,9 +154,9 @@ test('a bad certificate', async () => {
 })
 
 test.each([
-  ['before the log exists', 'return', 'no space left'],
-  ['once the log exists', '1*off->return', 'no space left'],
-])('a disk that is full %s', async (_when, terms, message) => {
+  ['before the WAL exists', 'return', 'no space left'],
+  ['once the WAL exists', '1*off->return', 'no space left'],
+])('a start fails cleanly if the disk is full %s', async (_when, terms, message) => {
   const before = await settled()
   fillDisk(terms)
   try {
@@ -193,7 +198,7 @@ test('a write waits while the disk is full, and a shutdown fails it', async () =
   await expectStarts(ANY)
 })
 
-test('a disk that is full when the server stops, which the log says', async () => {
+test('a full disk at shutdown is logged, and leaves nothing open', async () => {
   const error = vi.fn()
   const server = await EtcdServer.start({
     config: configOf(ANY),
@@ -213,7 +218,7 @@ test('a disk that is full when the server stops, which the log says', async () =
   await expectStarts(ANY)
 })
 
-test('a damaged store, until it is whole again', async () => {
+test('a start fails cleanly with a corrupt backend, and succeeds once it is repaired', async () => {
   await expectStarts(ANY)
   const current = join(folder, 'data', 'member', LIVE, 'CURRENT')
   const whole = readFileSync(current)
@@ -225,7 +230,7 @@ test('a damaged store, until it is whole again', async () => {
   await expectStarts(ANY)
 })
 
-test('a data directory that another server of the process uses', async () => {
+test('a start fails if another server in the process uses the data directory', async () => {
   const server = await start(ANY)
   await expect(start(ANY)).rejects.toThrow('locked')
   await server.stop()

@@ -1,5 +1,5 @@
-// Goal: a program can have members in its own process. Method: they are started on free ports with settings alone, asked
-// through the v2 API, stopped, and started again.
+// Goal: a program can embed members in its own process. Method: start members on free ports from
+// settings alone, query them through the v2 API, stop them and restart them.
 
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
@@ -41,7 +41,7 @@ async function get(etcd: Etcd) {
   return node?.value
 }
 
-test('two members in one process keep apart, and each keeps its data', async () => {
+test('two members in one process are independent, and each keeps its data', async () => {
   const [first, second] = [await start('first'), await start('second')]
   expect(first.clientUrl).toMatch(/^http:\/\/127\.0\.0\.1:[1-9]\d*$/)
   expect(first.clientUrl).toBe(`http://${first.clientAddresses[0]}`)
@@ -56,7 +56,7 @@ test('two members in one process keep apart, and each keeps its data', async () 
   await Promise.all([again.stop(), second.stop(), again.stop()])
 })
 
-test('a member that listens on port 0 advertises the port that it got', async () => {
+test('a member that listens on port 0 advertises the assigned port', async () => {
   const etcd = await start('first')
   const answer = await fetch(`${etcd.clientUrl}/v2/members`)
   expect(await answer.json()).toMatchObject({
@@ -71,7 +71,7 @@ test('a member that listens on port 0 advertises the port that it got', async ()
   await etcd.stop()
 })
 
-test('a limit of 0 calls at a time is none', async () => {
+test('maxConcurrentStreams of 0 means no limit', async () => {
   const etcd = await start('first', { maxConcurrentStreams: 0 })
   const session = connect(etcd.clientUrl)
   const [settings] = (await once(session, 'remoteSettings')) as [Settings]
@@ -85,7 +85,7 @@ test('a limit of 0 calls at a time is none', async () => {
   await etcd.stop()
 })
 
-test('log and metrics go where the program wants them', async () => {
+test('logs and metrics go to the logger and registry that the program provides', async () => {
   const lines: string[] = []
   const note = (message: string) => void lines.push(message)
   const log = { isDebugEnabled: false, debug: note, info: note, warn: note, error: note }
@@ -100,7 +100,7 @@ test('log and metrics go where the program wants them', async () => {
 test.each([
   { enableV2: true, warnings: 1 },
   { enableV2: false, warnings: 0 },
-])('who turns on users of v3 reads that v2 keys stay open: %o', async ({ enableV2, warnings }) => {
+])('enabling v3 auth warns that v2 keys remain unprotected: %o', async ({ enableV2, warnings }) => {
   const warned: string[] = []
   const quiet = () => undefined
   const warn = (message: string) => void warned.push(message)
@@ -118,11 +118,11 @@ test.each([
   [{ heartbeatInterval: 5000 }, '--election-timeout'],
   [{ listenClientUrls: ['127.0.0.1:0'] }, 'listen-client-urls'],
   [{ initialCluster: ['other=http://127.0.0.1:1'] }, 'first'],
-])('settings are checked as flags are: %o', async (more, words) => {
+])('settings are validated like flags: %o', async (more, words) => {
   await expect(start('first', more)).rejects.toThrow(words)
 })
 
-test('a member alone needs no name, wherever it listens', async () => {
+test('a single member needs no name, whatever address it listens on', async () => {
   const anywhere = ['http://127.0.0.1:0']
   const etcd = await Etcd.start({
     dataDir: join(folder, 'nameless'),
@@ -136,7 +136,7 @@ test('a member alone needs no name, wherever it listens', async () => {
   await etcd.stop()
 })
 
-test('a first start that could not make its folders is made again', async () => {
+test('a first start that failed to create its directories can be retried', async () => {
   symlinkSync('absent/disk', join(folder, 'link'))
   await expect(start('m1', { walDir: join(folder, 'link/wal') })).rejects.toThrow('link')
   const etcd = await start('m1')

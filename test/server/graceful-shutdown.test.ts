@@ -1,5 +1,5 @@
-// Goal: a member that stops in good order ends long answers over HTTP/1 properly, and lets those arrive that are on their
-// way. Method: a member in this process, clients of each kind, then its stop.
+// Goal: a graceful shutdown ends HTTP/1 streaming responses properly and lets in-flight responses
+// complete. Method: stop an in-process member that has clients of each kind.
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { connect } from 'node:http2'
@@ -50,7 +50,7 @@ function readerOf({ body }: Response): ReadableStreamDefaultReader<Uint8Array> {
   return body.getReader()
 }
 
-test('streams of the gateway end with a line that names the error', async () => {
+test('gateway streams end with an error line on shutdown', async () => {
   const watch = readerOf(await ask('watch', WATCH))
   await watch.read()
   await ask('lease/grant', { TTL: 60, ID: 7 })
@@ -75,7 +75,7 @@ test('streams of the gateway end with a line that names the error', async () => 
   ])
 })
 
-test('a page that is being sent arrives whole', async () => {
+test('an in-flight HTTP response is delivered completely on shutdown', async () => {
   const value = base64('v'.repeat(1_000_000))
   for (let at = 0; at < 12; at++) await ask('kv/put', { key: base64(`k${at}`), value })
   const range = { key: base64('k'), range_end: base64('l') }
@@ -88,7 +88,7 @@ test('a page that is being sent arrives whole', async () => {
   expect((JSON.parse(text) as { kvs: object[] }).kvs).toHaveLength(12)
 })
 
-test('so does a list by gRPC, which may take longer than other calls', async () => {
+test('a large in-flight gRPC response is delivered completely, even to a slow client', async () => {
   const value = base64('v'.repeat(1_000_000))
   for (let at = 0; at < 12; at++) await ask('kv/put', { key: base64(`k${at}`), value })
   const session = connect(etcd.clientUrl)

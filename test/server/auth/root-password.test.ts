@@ -1,5 +1,6 @@
-// Goal: a store that was given a password is never open, and the password is never shown. Method: a whole daemon on
-// loopback, asked by a client that calls from the first moment on; the variables as an image gets them.
+// Goal: a server with a root password never serves without authentication, and never reveals the
+// password. Method: a server on loopback, with a client that calls from the first moment, and the
+// variables of the image.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
@@ -46,7 +47,7 @@ function start(rootPassword?: string): Promise<Server.EtcdServer> {
   return EtcdServer.start({ config, log, rootPassword, onEnd: () => undefined })
 }
 
-test('turns authentication on before it serves, also where there are data', async () => {
+test('enables authentication before it serves, also with existing data', async () => {
   const open = await start()
   const writer = connect({ endpoints: [...open.clientUrls] })
   await writer.put('secret', 'treasure')
@@ -66,7 +67,7 @@ test('turns authentication on before it serves, also where there are data', asyn
   expect(lines.join('\n')).not.toContain(PASSWORD)
 })
 
-test('takes the password away from the variables, or reads the file that they name', () => {
+test('removes the password from the environment, or reads it from the named file', () => {
   const variables = { ETCD_ROOT_PASSWORD: PASSWORD, ETCD_NAME: 'one' }
   expect(takeRootPassword(variables)).toBe(PASSWORD)
   expect(variables).toEqual({ ETCD_NAME: 'one' })
@@ -76,7 +77,7 @@ test('takes the password away from the variables, or reads the file that they na
   expect(takeRootPassword({})).toBeUndefined()
 })
 
-test('an empty password opens the store only where that is asked for', () => {
+test('an empty password is rejected unless ALLOW_NONE_AUTHENTICATION is set', () => {
   expect(() => takeRootPassword({ ETCD_ROOT_PASSWORD: '' })).toThrow('ETCD_ROOT_PASSWORD is empty')
   const open = { ETCD_ROOT_PASSWORD: '', ALLOW_NONE_AUTHENTICATION: 'yes' }
   expect(takeRootPassword(open)).toBeUndefined()

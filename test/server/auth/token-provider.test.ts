@@ -1,5 +1,5 @@
-// Goal: `--auth-token` gives the tokens that it names, or ends the start with etcd's words and the reason in the log.
-// Method: tokens made from a flag's text, with keys of this test on disk.
+// Goal: `--auth-token` selects the token type, or fails the start with etcd's message and a logged
+// reason. Method: create providers from flag values, with test keys on disk.
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -51,7 +51,7 @@ function create(flag: string, log = new MemoryLog()): { tokens: TokenProvider; l
 
 const ANN = { username: 'ann', authRevision: 2 }
 
-test('each kind of token is made', () => {
+test('each token type is created from its flag value', () => {
   for (const flag of ['simple', 'simple,no=matter']) {
     expect(create(flag).tokens.issue(ANN, 'x.1')).toEqual({ kind: 'token', token: 'x.1' })
   }
@@ -71,7 +71,7 @@ test('each kind of token is made', () => {
   }
 })
 
-test('a public key that is of another pair is said, and the private one is used', () => {
+test('a mismatched public key is logged, and the private key is used', () => {
   const { tokens, log } = create(
     `jwt,sign-method=RS256,priv-key=${paths.rsa},pub-key=${paths.otherPublic}`,
   )
@@ -105,7 +105,7 @@ test.each([
     'auth: ES384 signs with a key of the kind secp384r1, not prime256v1',
     '',
   ],
-])('%s is refused', (flag, reason, logged) => {
+])('%s is rejected', (flag, reason, logged) => {
   const log = new MemoryLog()
   expect(() => create(flag, log)).toThrow(reason)
   expect(log.lines.map(({ fields }) => fields.error)).toEqual(logged === '' ? [] : [logged])

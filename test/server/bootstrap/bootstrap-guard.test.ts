@@ -1,5 +1,5 @@
-// Goal: a member does not begin a cluster of its own beside the one that it is meant for, and says what to do. Method: what
-// a running member answers, and the cluster that the flags describe.
+// Goal: a member does not bootstrap a second cluster alongside its intended one, and gives advice.
+// Method: compare a running member's response with the cluster that the flags describe.
 import { expect, test } from 'vitest'
 import { memberId } from '../../../src/base/ids.js'
 import { type ClusterMember, encodeMembers } from '../../../src/core/membership/cluster-member.js'
@@ -35,16 +35,16 @@ function refusal(
   )
 }
 
-test('the others may have begun the same cluster', () => {
+test('a bootstrap is allowed if the others have just bootstrapped the same cluster', () => {
   expect(refusal(membershipOf('t', 'a', 'b'))).toBeUndefined()
 })
 
-test('a member whose data are gone is replaced', () => {
+test('a member that lost its data is told to get replaced', () => {
   const started = (member: ClusterMember) => ({ ...member, clientUrls: ['http://b:2'] })
   expect(refusal(membershipOf('t', 'a', 'b'), started)).toContain('its data is missing: replace')
 })
 
-test('a member that was added joins, and one that was not is added', () => {
+test('an added member is told to join, and an unknown one to get added', () => {
   const unnamed = (member: ClusterMember) =>
     member.peerUrls.includes(B) ? { ...member, name: '' } : member
   const added = refusal(membershipOf('first', 'a', 'b'), unnamed)
@@ -53,12 +53,12 @@ test('a member that was added joins, and one that was not is added', () => {
   expect(refusal(membershipOf('t', 'a'))).toContain(command)
 })
 
-test('a new cluster with a token of its own takes the place of one that runs', () => {
+test('a new cluster with its own token may replace a running one', () => {
   const started = (member: ClusterMember) => ({ ...member, clientUrls: [`${member.peerUrls[0]}0`] })
   expect(refusal(membershipOf('old', 'a', 'b'), started)).toBeUndefined()
 })
 
-test('a member that lost its data begins none beside its cluster, whatever changed since', () => {
+test('a member that lost its data does not bootstrap, even after membership changes', () => {
   // `b` was replaced, so its id is another one; that of `a` shows the token.
   const replaced = (member: ClusterMember) =>
     member.peerUrls.includes(B)
@@ -68,7 +68,7 @@ test('a member that lost its data begins none beside its cluster, whatever chang
   expect(refusal(running, replaced)).toContain('the same --initial-cluster')
 })
 
-test('the common token does not say that another cluster is meant', () => {
+test('the default token does not mark a new cluster as distinct', () => {
   const other = membershipOf('restored', 'a', 'b')
   const text = refusal(other, (member) => member, 'etcd-cluster')
   expect(text).toContain('needs an --initial-cluster-token of its own')

@@ -97,7 +97,7 @@ test.each<[string, Start]>([
   ['restarts with an empty log', {}],
   ['starts from a later snapshot', { snapshotAt: [3, 2], applied: logOf('a').slice(3) }],
   ['has received a snapshot', { isNew: true, applied: logOf('a').slice(3) }],
-])('a member that %s claims nothing', (_, how) => {
+])('a member that %s has an unknown history', (_, how) => {
   expect(start(how).id).toEqual(UNKNOWN_HISTORY)
 })
 

@@ -35,7 +35,7 @@ const additions = [VOTER, LEARNER].map((id, at) => {
 test.each([
   'log',
   'snapshot',
-])('a learner by its %s is promoted before the voters go', async (by) => {
+])('a learner according to its %s is promoted before the voters are removed', async (by) => {
   const storage = new MemoryStorage()
   const lists = { voters: [VOTER], learners: [LEARNER], votersOutgoing: [], learnersNext: [] }
   const metadata = { confState: { ...lists, autoLeave: false }, index: logIndex(2), term: term(1) }
@@ -59,7 +59,7 @@ test.each([
   expect(voters).toEqual([[VOTER], [VOTER], [VOTER, LEARNER], [LEARNER]])
 })
 
-test('terms do not go back behind entries whose hard state was lost', () => {
+test('the term is not lower than that of entries whose hard state was lost', () => {
   const storage = new MemoryStorage()
   storage.append([...additions, Entry.create({ term: term(5), index: logIndex(3) })])
   storage.setHardState({ term: term(4), vote: VOTER, commit: logIndex(2) })

@@ -1,5 +1,5 @@
-// Goal: a start with --force-new-cluster that is refused leaves the log as it was. Method: a member with a learner, in this
-// process; its files are exchanged while it is stopped.
+// Goal: a rejected start with --force-new-cluster leaves the WAL unchanged. Method: an in-process
+// member with a learner, whose files are replaced while it is stopped.
 import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -50,7 +50,7 @@ beforeEach(async () => {
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 
-test('a store that is ahead of the log is refused, and the log stays', async () => {
+test('a backend ahead of the WAL is rejected, and the WAL is unchanged', async () => {
   cpSync(inMember('wal'), join(folder, 'older'), { recursive: true })
   await withMember({}, (client) => client.put('a', 'b'))
   rmSync(inMember('wal'), { recursive: true })
@@ -61,7 +61,7 @@ test('a store that is ahead of the log is refused, and the log stays', async () 
   expect(refusal).toContain(`the log ends at entry ${before.lastIndex}, but the store has`)
 })
 
-test('v2 keys that a stage of deprecation hides are refused, and the log stays', async () => {
+test('v2 keys that the deprecation stage disallows are rejected, and the WAL is unchanged', async () => {
   await withMember({}, (_, url) => ask(`${url}/v2/keys/a?value=b`, 'PUT'))
   const before = loggedState()
   const hiding = { ...FORCED, enableV2: false, v2Deprecation: 'write-only' } as const
@@ -71,7 +71,7 @@ test('v2 keys that a stage of deprecation hides are refused, and the log stays',
   expect(await withMember(hiding, memberCount)).toBe(1)
 })
 
-test('a start that is not refused is alone for good', async () => {
+test('an accepted start removes the other members permanently', async () => {
   expect(await withMember({}, memberCount)).toBe(2)
   expect(await withMember(FORCED, memberCount)).toBe(1)
   expect(await withMember({}, memberCount)).toBe(1)

@@ -1,5 +1,5 @@
-// Goal: a member on the directory of another says so, once, in words that lead to the mistake. Method: a membership of two
-// and the flags of either.
+// Goal: a member that starts on another member's directory warns once, with the cause. Method: a
+// membership of two, and the flags of either.
 import { expect, test } from 'vitest'
 import type { MemberId } from '../../../src/base/ids.js'
 import { parseServerUrls, type ServerUrl } from '../../../src/config/urls/server-url.js'
@@ -30,7 +30,7 @@ function warned(name: string, url: string): readonly unknown[] {
   return lines
 }
 
-test('the flags of another member are noticed', () => {
+test('the flags of another member cause a warning', () => {
   expect(warned('m2', 'http://127.0.0.1:2')).toEqual([
     {
       'data-dir': 'm1.etcd',
@@ -44,6 +44,6 @@ test.each([
   ['m1', 'http://127.0.0.1:1'],
   ['renamed', 'http://127.0.0.1:2'],
   ['m2', 'http://127.0.0.1:9'],
-])('%s at %s may be flags of before', (name, url) => {
+])('%s at %s causes no warning, because those may be outdated flags', (name, url) => {
   expect(warned(name, url)).toEqual([])
 })

@@ -1,5 +1,5 @@
-// Goal: a second member joins a first one that can confirm nothing without it. Method: a server that answers for its
-// version, and is silent when it is asked for what needs a quorum.
+// Goal: a second member can join a first one that has no quorum without it. Method: a server that
+// reports its version, and never responds to requests that need a quorum.
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, test } from 'vitest'
@@ -9,7 +9,7 @@ import { isJoinableVersion } from '../../../src/server/bootstrap/join-version-ch
 
 const silent = { warn: () => undefined } as unknown as Log
 
-test('does not wait for an answer that the running member cannot give without this one', async () => {
+test('the version check does not wait for a response that needs the joining member', async () => {
   const server = createServer((request, response) => {
     if (request.url === '/version') response.end('{"etcdserver":"3.5.9","etcdcluster":"3.5.0"}')
   })

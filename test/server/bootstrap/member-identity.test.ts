@@ -1,5 +1,5 @@
-// Goal: no member answers for another one, and the log names what repairs URLs. Method: what the store of one member knows,
-// and a server in the place of the member that its directory was copied from.
+// Goal: no member impersonates another, and the log says how to repair URLs. Method: one member's
+// stored membership, and a fake server for the member whose directory was copied.
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -45,7 +45,7 @@ function refusal(name: string, url: string): Promise<string | undefined> {
   return directoryOwnerProblem({ id: memberId(1n), members }, flags, calls)
 }
 
-test('a directory is refused to the flags of another member', async () => {
+test('a directory is rejected with the flags of another member', async () => {
   const text = await refusal('m2', 'http://127.0.0.1:2')
   expect(text).toContain('belongs to member m1 (1), but the flags describe m2 (2)')
 })
@@ -57,25 +57,25 @@ test('a row that an old restore left with the same name and URL is not another m
   expect(await directoryOwnerProblem({ id: own.id, members }, flags, calls)).toBeUndefined()
 })
 
-test('a copy is refused while the member runs that it was made of, and only then', async () => {
+test('a copied directory is rejected only while the original member runs', async () => {
   expect(await refusal('copy', 'http://127.0.0.1:3')).toContain(`which runs at ${place.url}`)
   place.id = '2'
   expect(await refusal('moved', 'http://127.0.0.1:3')).toBeUndefined()
 })
 
-test('a copy of a cluster of one runs beside its original', async () => {
+test('a copy of a single-member cluster may run alongside its original', async () => {
   place.id = '1'
   const flags = { name: 'm1', dataDir: 'd', initialAdvertisePeerUrls: urlsOf('http://127.0.0.1:3') }
   const alone = { id: memberId(1n), members: [memberOf(1n, place.url)] }
   expect(await directoryOwnerProblem(alone, flags, calls)).toBeUndefined()
 })
 
-test('its own flags are no question to anyone', async () => {
+test('a member with its own peer URL is accepted under a new name', async () => {
   place.id = '1'
   expect(await refusal('renamed', place.url)).toBeUndefined()
 })
 
-test('a member takes a new name, unless it is that of another one', () => {
+test('a member publishes a new name, unless another member has it', () => {
   const known = { id: memberId(1n), members: [memberOf(1n, 'http://a'), memberOf(2n, 'http://b')] }
   const lines: unknown[] = []
   const log = { warn: (line: string) => void lines.push(line) }
@@ -85,7 +85,7 @@ test('a member takes a new name, unless it is that of another one', () => {
   expect(lines).toHaveLength(1)
 })
 
-test('a cluster that went to TLS gets the commands that update its URLs', () => {
+test('a cluster that switched to TLS logs the commands that update its peer URLs', () => {
   const members = [memberOf(10n, 'http://a:2380'), memberOf(11n, 'https://b:2380')]
   const membership = { members: () => members, member: () => members[0] }
   const fields: (LogFields | undefined)[] = []
@@ -100,7 +100,7 @@ test('a cluster that went to TLS gets the commands that update its URLs', () => 
   expect(fields).toEqual([{ 'local-member-id': 'a', commands }])
 })
 
-test('with --force-new-cluster the others of the store count no more', () => {
+test('--force-new-cluster ignores the other stored members', () => {
   const members = [memberOf(1n, 'http://a'), memberOf(2n, 'http://b')]
   const idsWith = (forceNewCluster: boolean) =>
     storedIdentity({ id: memberId(1n), members }, { forceNewCluster }).members.map(({ id }) => id)

@@ -1,5 +1,5 @@
-// Goal: a member is published in a form that every member reads, and the log names a failed publication in etcd's words.
-// Method: a member that answers from a list and notes which form it was given, and a clock that the test moves.
+// Goal: a member publishes its attributes in a form that every member reads, and logs failures in
+// etcd's words. Method: a member with scripted outcomes that records the form, and a fake clock.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { clusterId, memberId } from '../../../src/base/ids.js'
 import { parseVersion } from '../../../src/core/membership/cluster-version.js'
@@ -66,7 +66,7 @@ function publicationOf({ version, memberCount, outcomes = [], etcd = '3.7.4' }: 
   return { publication, membership, forms, log }
 }
 
-test('a member is published in the end; only failures are warned of', async () => {
+test('publishing is retried until it succeeds, and failures are logged', async () => {
   const failed = (code: 'TOO_MANY_REQUESTS' | 'TIMEOUT') => ({ kind: 'failed', code }) as const
   const outcomes = [failed('TOO_MANY_REQUESTS'), failed('TIMEOUT')]
   const { publication, log } = publicationOf({ version: '3.7.0', memberCount: 3, outcomes })
@@ -83,7 +83,7 @@ test.each<[given: Given, form: string]>([
   [{ memberCount: 1, version: '3.4.0' }, 'v2'],
   [{ memberCount: 3, version: '3.4.0' }, 'v2'],
   [{ memberCount: 3, version: '3.5.0' }, 'clusterMemberAttrSet'],
-])('with %j as %s', async (given, form) => {
+])('with %j, attributes are published as %s', async (given, form) => {
   const { publication, forms } = publicationOf(given)
   await published({ ...publication, isEnding: () => true })
   expect(forms).toEqual([form])
@@ -92,7 +92,7 @@ test.each<[given: Given, form: string]>([
 test.each([
   ['3.7.4', ['v2', 'clusterMemberAttrSet']],
   ['3.6.17', ['v2']],
-])('beside etcd %s, once the cluster is at 3.5: %j', async (etcd, expected) => {
+])('with etcd %s, the forms used once the cluster is at 3.5 are %j', async (etcd, expected) => {
   const { publication, membership, forms } = publicationOf({ memberCount: 3, etcd })
   let isAsked = false
   const askOthers: typeof publication.member.askOthers = (done) => {

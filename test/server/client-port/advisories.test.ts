@@ -1,5 +1,5 @@
-// Goal: what published advisories of etcd let happen at its ports does not happen here. Method: a whole daemon on loopback;
-// those about the rights of users are in test/api/v3/advisories.test.ts.
+// Goal: the port-level attacks in etcd's published advisories fail here. Method: a server on
+// loopback; test/api/v3/advisories.test.ts covers those about permissions.
 import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { connect } from 'node:tls'
@@ -26,7 +26,7 @@ const BEGINNINGS: Readonly<Record<string, string | Uint8Array>> = {
   'http/1.1': 'GET /health HTTP/1.1\r\nHost: x\r\n\r\n',
 }
 
-test('GHSA-3wh4-j44w-pg92: a revoked certificate is refused by gRPC too when pages have a port of their own', async () => {
+test('GHSA-3wh4-j44w-pg92: gRPC rejects a revoked certificate even if HTTP has a separate port', async () => {
   const root = await issue('root', { authority: true })
   const [own, good, bad] = [
     await issue('own', {}, root),
@@ -70,7 +70,7 @@ test('GHSA-3wh4-j44w-pg92: a revoked certificate is refused by gRPC too when pag
   }
 })
 
-test('a peer port takes no endless request, and data is for its owner', async () => {
+test('the peer port limits request bodies, and the data directory is owner-only', async () => {
   const etcd = await Etcd.start({
     name: 'n',
     dataDir: join(folder, 'data'),

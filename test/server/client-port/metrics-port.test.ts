@@ -1,5 +1,6 @@
-// Goal: the port for metrics says that a member lives while it waits for a quorum, or its supervisor would start it again
-// for ever. Method: the first member of two, asked before the second is there.
+// Goal: the metrics port reports a member as live while it waits for a quorum, so that its
+// supervisor does not keep restarting it. Method: query the first of two members before the second
+// starts.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

@@ -1,5 +1,6 @@
-// Goal: a browser, which cannot set headers, gets its token to the gateway, and is answered with what it offered. Method: the
-// upgrade handler in a server that answers with the Authorization header that it got.
+// Goal: a browser, which cannot set headers, can pass its token to the gateway, and gets back a
+// subprotocol that it offered. Method: the upgrade handler in a server that echoes the
+// Authorization header.
 import { once } from 'node:events'
 import type { AddressInfo, Server } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -38,10 +39,10 @@ const offers = (protocols: string) => ({ 'Sec-WebSocket-Protocol': protocols })
 const COOKIE = { Cookie: 'a=b; token="abc.1"; c=d' }
 
 test.each([
-  ['nothing', {}, 'none', undefined],
+  ['no credentials', {}, 'none', undefined],
   ['a header', { Authorization: 'abc' }, 'abc', undefined],
   ['a token as a protocol', offers('Bearer, abc'), 'Bearer abc', 'Bearer'],
-  ['that behind another one', offers('chat,Bearer,abc'), 'Bearer abc', 'Bearer'],
+  ['a token after another protocol', offers('chat,Bearer,abc'), 'Bearer abc', 'Bearer'],
   ['another protocol', offers('chat'), 'none', undefined],
   [
     'a token that leaves the header to a proxy',
@@ -50,7 +51,12 @@ test.each([
     'Etcd-Authorization',
   ],
   ['a cookie', COOKIE, 'Bearer abc.1', undefined],
-  ['both', { ...COOKIE, ...offers('Bearer, x') }, 'Bearer abc.1', 'Bearer'],
+  [
+    'a cookie and a protocol token',
+    { ...COOKIE, ...offers('Bearer, x') },
+    'Bearer abc.1',
+    'Bearer',
+  ],
   [
     'a cookie, from a page that --cors names',
     { ...COOKIE, Origin: FRIEND },
@@ -71,7 +77,7 @@ test.each([
   expect(client.headers['sec-websocket-protocol']).toBe(protocol)
 })
 
-test('a cookie counts for the own page', async () => {
+test('a token cookie is accepted from the same origin', async () => {
   const headers = { ...COOKIE, Origin: `http://${host}` }
   const client = await WebSocketClient.open(`http://${host}/v3/watch`, headers)
   client.send('{}')
@@ -79,7 +85,7 @@ test('a cookie counts for the own page', async () => {
   expect(client.texts).toEqual(['Bearer abc.1'])
 })
 
-test('a page of another site may not use what its reader gave to a proxy', async () => {
+test("a cross-origin page cannot use the browser's proxy credentials", async () => {
   const open = (headers: Readonly<Record<string, string>>): Promise<string> =>
     WebSocketClient.open(`http://${host}/v3/watch`, headers).then((client) => {
       client.close()

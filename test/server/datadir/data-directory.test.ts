@@ -1,4 +1,5 @@
-// Goal: a data directory goes on being what it was, and belongs to one owner. Method: folders with each content.
+// Goal: a data directory keeps its role, and has only one. Method: directories with each kind of
+// content.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -26,35 +27,35 @@ function kindOf(name: string, ...content: readonly string[]): string {
   return identifyDataDirectory(nodeDisk, path, log)
 }
 
-test('nothing there is empty', () => {
+test('a missing directory counts as empty', () => {
   expect(kindOf('nothing')).toBe('empty')
   expect(said).toEqual([])
 })
 
-test('what is neither is named and passed over', () => {
+test('unknown entries are logged and ignored', () => {
   expect(kindOf('other', 'fixtures')).toBe('empty')
   expect(said).toEqual(['found invalid file under data directory'])
 })
 
-test('a member stays a member, a proxy a proxy', () => {
+test('member and proxy directories are recognized', () => {
   expect(kindOf('member', 'member')).toBe('member')
   expect(said).toEqual(['server has been already initialized'])
   expect(kindOf('proxy', 'proxy', 'fixtures')).toBe('proxy')
 })
 
-test('both is refused', () => {
+test('a directory with both member and proxy data is rejected', () => {
   const text = 'invalid datadir; both member and proxy directories exist'
   expect(() => kindOf('both', 'member', 'proxy')).toThrow(text)
 })
 
-test('what a command of etcdutl did not finish is refused', () => {
+test('the output of an interrupted etcdutl command is rejected', () => {
   expect(() => kindOf('cut-off', 'unfinished/member/snap')).toThrow('is incomplete: a restore')
   expect(() => kindOf('of-earlier-version', 'member/snap')).toThrow(
     'of an earlier version left behind when it was interrupted: run that command again, or remove',
   )
 })
 
-test('the data of a member of etcd 0.4 or 2.0 is not passed over', () => {
+test('the layouts of etcd 0.4 and 2.0 are rejected, not treated as empty', () => {
   expect(() => kindOf('layout-2.0', 'wal', 'snap')).toThrow(
     'has the layout of etcd 2.0 (snap, wal), which cannot be imported: start etcd 2.3 on it once, ' +
       'or move snap and wal into a new subdirectory named member',
@@ -64,7 +65,7 @@ test('the data of a member of etcd 0.4 or 2.0 is not passed over', () => {
   expect(kindOf('moved', 'wal', 'snap', 'member')).toBe('member')
 })
 
-test('a directory that this user may not read is refused in the words of etcd', () => {
+test("an unreadable directory is rejected with etcd's message", () => {
   const cause = Object.assign(new Error('EACCES: permission denied, scandir'), { code: 'EACCES' })
   const list = (path: string): never => {
     throw new Error(`readdir ${path}: EACCES: permission denied`, { cause })

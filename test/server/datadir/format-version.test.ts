@@ -1,4 +1,5 @@
-// Goal: data of a later format is refused by name, and never touched. Method: the real disk, with notes of several kinds.
+// Goal: data in a later format is rejected by name, and never modified. Method: the real disk, with
+// several kinds of format file.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'

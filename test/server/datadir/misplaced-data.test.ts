@@ -1,4 +1,5 @@
-// Goal: data that were copied a level too deep are not passed over. Method: folders as `cp -r backup DIR` leaves them.
+// Goal: data that was copied one level too deep is noticed. Method: directories as `cp -r backup
+// DIR` leaves them.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -20,7 +21,7 @@ function check(name: string, ...flags: readonly string[]): readonly string[] {
   return said
 }
 
-test('a start beside data of a member says where they are', () => {
+test('member data in a subdirectory is reported with its path', () => {
   mkdirSync(join(folder, 'm1/backup/member/snap'), { recursive: true })
   const problem = `data directory ${folder}/m1 has no member data, but ${folder}/m1/backup has`
   expect(() => check('m1', '--force-new-cluster')).toThrow(`${problem}: point --data-dir at`)

@@ -1,5 +1,5 @@
-// Goal: databases that members of etcd send become staged snapshots, whole or not at all. Method: a built database file,
-// sent in pieces to real LevelDB directories.
+// Goal: databases from etcd members are staged atomically as snapshots. Method: send a generated
+// database file in chunks to real LevelDB directories.
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -27,7 +27,7 @@ async function* sent(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += 100_000) yield bytes.subarray(at, at + 100_000)
 }
 
-test('two of one entry at once leave one that is whole', async () => {
+test('two concurrent transfers for one index leave one complete snapshot', async () => {
   const engines = new LevelEngines(join(folder, 'member'))
   const stage = databaseStage(engines, join(folder, 'snap'))
   const outcomes = await Promise.allSettled([stage(INDEX, sent(image)), stage(INDEX, sent(image))])
@@ -37,7 +37,7 @@ test('two of one entry at once leave one that is whole', async () => {
   expect(await readAndClose(engine)).toEqual(digests(rows))
 })
 
-test('those of two leaders at once are both staged', async () => {
+test('concurrent transfers from two leaders are both staged', async () => {
   const engines = new LevelEngines(join(folder, 'member'))
   const stage = databaseStage(engines, join(folder, 'snap'))
   const indexes = [INDEX, logIndex(9)]
@@ -45,7 +45,7 @@ test('those of two leaders at once are both staged', async () => {
   expect(readdirSync(join(folder, 'member')).sort()).toEqual(indexes.map(stagedName).sort())
 })
 
-test('one that was cut off leaves nothing', async () => {
+test('a truncated transfer leaves no files', async () => {
   const engines = new LevelEngines(join(folder, 'member'))
   const stage = databaseStage(engines, join(folder, 'snap'))
   await expect(stage(INDEX, sent(image.subarray(0, image.length - 100_000)))).rejects.toThrow()
@@ -53,7 +53,7 @@ test('one that was cut off leaves nothing', async () => {
   expect(readdirSync(join(folder, 'member'))).toEqual([])
 })
 
-test('a member that starts at a staged snapshot takes its content, and says so', async () => {
+test('a start at a staged snapshot installs it, and logs that once', async () => {
   const engines = new LevelEngines(join(folder, 'member'))
   await databaseStage(engines, join(folder, 'snap'))(INDEX, sent(image))
   const lines: string[] = []

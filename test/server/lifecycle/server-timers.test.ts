@@ -9,7 +9,7 @@ const give = (work: () => void): void => void given.push(work)
 const timers = new ServerTimers({ soon: give, next: give })
 afterEach(() => timers.close())
 
-test('work with the same interval runs in one turn, and behind it what it asked for', async () => {
+test('callbacks with the same interval run together, before the work that they defer', async () => {
   const story: string[] = []
   const isOver = new Promise<void>((resolve) => {
     timers.every(5, () => {

@@ -1,5 +1,5 @@
-// Goal: at the limit of connections clients wait in the system's queue and are served later; none is refused. Method: a
-// listener with room for a few, more clients than that, and a look at who was accepted when.
+// Goal: at the connection limit, clients wait in the listen backlog and are served later; none is
+// refused. Method: connect more clients than a small limit allows, and check when each is accepted.
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { afterEach, expect, test, vi } from 'vitest'
@@ -18,7 +18,7 @@ afterEach(() => {
   listening?.close()
 })
 
-test('clients beyond the limit wait, and are served when there is room', async () => {
+test('clients beyond the limit wait, and are served when a connection closes', async () => {
   const log = new MemoryLog()
   const limit = new ConnectionLimit(4, log)
   const accepted: Socket[] = []
@@ -50,7 +50,7 @@ test('clients beyond the limit wait, and are served when there is room', async (
   }
 })
 
-test('a port that was lost to another program is taken back once it is free', async () => {
+test('a port that another program took is bound again once it is free', async () => {
   const other = createServer()
   const hold = vi.spyOn(BacklogKeeper, 'hold').mockImplementation((server) => {
     server.close()
@@ -82,14 +82,14 @@ test('a port that was lost to another program is taken back once it is free', as
   await expect.poll(() => answered().catch(() => ''), { timeout: 10_000 }).toBe('hello')
 })
 
-test('a member needs more descriptors than those that it keeps for itself', () => {
+test('the file descriptor limit must exceed the reserved descriptors', () => {
   expect(() => allocateDescriptors(new MemoryLog(), 150)).toThrow(
     /limit of etcd process is too low/,
   )
   expect(allocateDescriptors(new MemoryLog(), 151).clients?.isFull).toBe(false)
 })
 
-test('0.0.0.0 is every address, of IPv6 too where the machine has it', async () => {
+test('0.0.0.0 listens on all addresses, including IPv6 if available', async () => {
   const onConnection = (socket: Socket): void => {
     socket.end(unmapIpv4(socket.remoteAddress ?? ''))
   }
@@ -105,7 +105,7 @@ test('0.0.0.0 is every address, of IPv6 too where the machine has it', async () 
   }
 })
 
-test('localhost is the address that clients dial, whatever the machine lists first', async () => {
+test('localhost binds to 127.0.0.1, regardless of resolver order', async () => {
   const address = { kind: 'tcp', host: 'localhost', port: 0 } as const
   listening = new AcceptingSocket({ address, log: new MemoryLog(), onConnection: () => undefined })
   await listening.listen()

@@ -9,7 +9,7 @@ import {
 
 afterEach(() => void vi.useRealTimers())
 
-test('the oldest excess connection makes room, and one that fits later is kept', () => {
+test('the oldest excess connection is closed first, and one that later fits the budget is kept', () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   const budget = new MemoryBudget(30_000)
   const memory = new ConnectionMemory(budget, { hasTls: false })

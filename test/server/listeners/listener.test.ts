@@ -1,5 +1,6 @@
-// Goal: who connects and then does nothing, or only begins, is cut off in time and costs the others nothing. Method: a
-// listener with short limits, plain and TLS; sockets that stop at each point, beside one that is served.
+// Goal: a client that connects and then stalls times out without affecting others. Method: a
+// listener with short timeouts, plaintext and TLS; sockets stall at each stage while another is
+// served.
 import { once } from 'node:events'
 import { mkdirSync, rmSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
@@ -106,7 +107,7 @@ const firstText = (socket: Socket): Promise<string> =>
   })
 
 /** Both wait for the limits: together. */
-test('a client that stops half-way is cut off, in plain text, in the TLS handshake and behind it', async () => {
+test('a stalled client times out in plaintext, during the TLS handshake and after it', async () => {
   const plain = async () => {
     const port = await listen({})
     // Without a byte, and inside the preface of HTTP/2.
@@ -146,11 +147,11 @@ test('a client that stops half-way is cut off, in plain text, in the TLS handsha
   await Promise.all([plain(), overTls()])
 })
 
-describe('a client that speaks the wrong protocol gets an error that says so, and the log has it once', () => {
+describe('a client with the wrong protocol gets an explanatory error, which is logged once', () => {
   test.each([
     'GET /health HTTP/1.1\r\nHost: a\r\n\r\n',
     'DELETE /v2/keys/a HTTP/1.1\r\nHost: a\r\n\r\n',
-  ])('HTTP at a port with TLS: %j', async (request) => {
+  ])('HTTP on a TLS port: %j', async (request) => {
     const log = new MemoryLog()
     const port = await listen({ tls, log })
     for (let time = 0; time < 2; time++) {
@@ -165,7 +166,7 @@ describe('a client that speaks the wrong protocol gets an error that says so, an
     expect(log.lines.map(({ fields }) => fields.error)).toEqual([error])
   })
 
-  test('gRPC at a port with TLS', async () => {
+  test('plaintext gRPC on a TLS port', async () => {
     const port = await listen({ tls })
     const channel = new NetworkChannel([parseEndpoint(`127.0.0.1:${port}`)], {
       connectionTo: () => ({
@@ -191,7 +192,7 @@ describe('a client that speaks the wrong protocol gets an error that says so, an
     channel.close()
   })
 
-  test('TLS at a port without it', async () => {
+  test('TLS on a plaintext port', async () => {
     const log = new MemoryLog()
     const port = await listen({ log })
     for (let time = 0; time < 2; time++) {
@@ -204,7 +205,7 @@ describe('a client that speaks the wrong protocol gets an error that says so, an
   })
 })
 
-describe('who hangs up while it is being looked at harms no one else', () => {
+describe('a client that disconnects during certificate verification does not affect others', () => {
   /** Connects, hangs up while `admit` waits, and lets it go on then. */
   async function hangUp(verdict: () => string | undefined): Promise<MemoryLog> {
     const log = new MemoryLog()
@@ -244,16 +245,16 @@ describe('who hangs up while it is being looked at harms no one else', () => {
     return log
   }
 
-  test('refused', async () => {
+  test('a rejection is logged with its reason', async () => {
     const log = await hangUp(() => 'its name is wrong')
     await expect.poll(() => log.lines[0]?.fields.error).toBe('its name is wrong')
   })
 
-  test('let in', async () => {
+  test('an accepted client is not logged', async () => {
     expect((await hangUp(() => undefined)).lines).toEqual([])
   })
 
-  test('asked for what it no longer has', async () => {
+  test('an exception from reading the closed socket is logged', async () => {
     const log = await hangUp(() => {
       throw new TypeError('no address')
     })
@@ -261,7 +262,7 @@ describe('who hangs up while it is being looked at harms no one else', () => {
   })
 })
 
-test('who connects before anything is served waits, and is served then', async () => {
+test('a client that connects before serving starts waits, and is then served', async () => {
   const early = new Listener({
     address: { kind: 'tcp', host: '127.0.0.1', port: 0 },
     side: 'client',
@@ -281,7 +282,7 @@ test('who connects before anything is served waits, and is served then', async (
   client.destroy()
 })
 
-test('http and https share an address: the first byte shows which one is meant', async () => {
+test('http and https share an address, and the first byte selects the protocol', async () => {
   const shared = new UrlListeners()
   const urls = ['http://127.0.0.1:0', 'https://127.0.0.1:0'].map((text) => {
     const parsed = parseServerUrl(text)

@@ -1,5 +1,5 @@
-// Goal: who is accused of damaged data, and who is not. Method: a leader of which only the hashes, the alarms and the
-// membership exist, and peers behind a server that answers /members/hashkv as the test says.
+// Goal: the corruption check blames only the right members. Method: a mock leader with hashes,
+// alarms and membership, and mock peers that serve scripted /members/hashkv responses.
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, describe, expect, test } from 'vitest'
@@ -90,26 +90,35 @@ const OTHER: Hash = { hash: 8 }
 test.each<[what: string, hashes: readonly number[], members: number, verdict: object]>([
   ['equal hashes', [7, 7, 7], 3, { kind: 'equal' }],
   ['one of three differs', [7, 8, 7], 3, { kind: 'minority', members: [{ id: 2n, hash: 8 }] }],
-  ['the one that asks differs', [8, 7, 7], 3, { kind: 'minority', members: [{ id: 1n, hash: 8 }] }],
+  [
+    'the checking member differs',
+    [8, 7, 7],
+    3,
+    { kind: 'minority', members: [{ id: 1n, hash: 8 }] },
+  ],
   ['two members, two hashes', [7, 8], 2, { kind: 'undecided' }],
-  ['the third could not be asked', [7, 8], 3, { kind: 'undecided' }],
-  ['two of four are no quorum', [7, 7, 8, 8], 4, { kind: 'undecided' }],
+  ['the third member does not respond', [7, 8], 3, { kind: 'undecided' }],
+  ['two of four are not a quorum', [7, 7, 8, 8], 4, { kind: 'undecided' }],
 ])('%s', (_what, hashes, members, verdict) => {
   const given = hashes.map((hash, at) => ({ id: memberId(BigInt(at + 1)), hash }))
   expect(judgeHashes(given, members)).toMatchObject(verdict)
 })
 
-describe('a comparison of everything', () => {
+describe('the periodic hash check', () => {
   test.each<[what: string, peers: readonly (readonly (Hash | undefined)[])[], accused: bigint[]]>([
-    ['accuses nobody when all agree', [[SOUND], [SOUND]], []],
-    ['accuses the one that differs', [[SOUND], [OTHER]], [3n]],
-    ['accuses the leader when the others agree', [[OTHER], [OTHER]], [1n]],
-    ['accuses the whole cluster of two', [[OTHER]], [0n]],
-    ['forgives what is gone a moment later', [[SOUND], [OTHER, SOUND]], []],
-    ['passes over another compaction', [[SOUND], [{ hash: 8, compactRevision: 4 }]], []],
-    ['passes over who does not answer', [[SOUND], [undefined]], []],
-    ['accuses a follower that is ahead', [[SOUND], [{ hash: 7, revision: 11 }]], [3n]],
-    ['accuses one with a later compaction', [[SOUND], [{ hash: 8, compactRevision: 9 }]], [3n]],
+    ['reports no member when all agree', [[SOUND], [SOUND]], []],
+    ['reports the member that differs', [[SOUND], [OTHER]], [3n]],
+    ['reports the leader when the others agree', [[OTHER], [OTHER]], [1n]],
+    ['reports the whole cluster if it has two members', [[OTHER]], [0n]],
+    ['ignores a transient mismatch', [[SOUND], [OTHER, SOUND]], []],
+    ['skips a member with an earlier compaction', [[SOUND], [{ hash: 8, compactRevision: 4 }]], []],
+    ['skips a member that does not respond', [[SOUND], [undefined]], []],
+    ['reports a follower that is ahead', [[SOUND], [{ hash: 7, revision: 11 }]], [3n]],
+    [
+      'reports a member with a later compaction',
+      [[SOUND], [{ hash: 8, compactRevision: 9 }]],
+      [3n],
+    ],
   ])('%s', async (_what, peers, accused) => {
     const leader = leaderWith(await Promise.all(peers.map((answers) => peer(...answers))))
     await leader.checker.compareAll()
@@ -118,13 +127,17 @@ describe('a comparison of everything', () => {
   })
 })
 
-describe('a comparison of what compactions hashed', () => {
+describe('the compaction hash check', () => {
   test.each<[what: string, peers: readonly (readonly (Hash | undefined)[])[], accused: bigint[]]>([
-    ['accuses nobody when all agree', [[SOUND], [SOUND]], []],
-    ['accuses the one that differs', [[SOUND], [OTHER]], [3n]],
-    ['accuses the whole cluster of two', [[OTHER]], [0n]],
-    ['forgives a member that compacts just now', [[SOUND], [OTHER, SOUND]], []],
-    ['passes over a member that did not hash', [[SOUND], [{ hash: 8, compactRevision: 10 }]], []],
+    ['reports no member when all agree', [[SOUND], [SOUND]], []],
+    ['reports the member that differs', [[SOUND], [OTHER]], [3n]],
+    ['reports the whole cluster if it has two members', [[OTHER]], [0n]],
+    ['ignores a member that is still compacting', [[SOUND], [OTHER, SOUND]], []],
+    [
+      'skips a member that has no hash for the revision',
+      [[SOUND], [{ hash: 8, compactRevision: 10 }]],
+      [],
+    ],
   ])('%s', async (_what, peers, accused) => {
     const leader = leaderWith(await Promise.all(peers.map((answers) => peer(...answers))))
     await leader.checker.compareCompactions()
@@ -132,7 +145,7 @@ describe('a comparison of what compactions hashed', () => {
     expect(leader.log.at(-1)).toBe('finished compaction hash check')
   })
 
-  test('does not repeat one that was equal everywhere', async () => {
+  test('skips a revision whose hash already matched on all members', async () => {
     const leader = leaderWith([await peer(SOUND)])
     await leader.checker.compareCompactions()
     await leader.checker.compareCompactions()

@@ -1,4 +1,5 @@
-// Goal: the gRPC health service is SERVING only while nothing speaks against it. Method: overlapping causes, and the Check method.
+// Goal: the gRPC health service reports SERVING only while no cause for NOT_SERVING is active.
+// Method: overlapping causes, observed through the Check method.
 import { expect, test } from 'vitest'
 import type { HealthState } from '../../../src/base/health-state.js'
 import { HealthService } from '../../../src/net/grpc/health.js'

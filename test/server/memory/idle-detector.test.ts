@@ -1,5 +1,5 @@
-// Goal: a member gives memory back once after its start and after each load, and not between two requests. Method: processor
-// times as the daemon's clock would give them, a second apart.
+// Goal: a member releases memory once after startup and after each load, but not between two
+// requests. Method: feed the detector CPU times sampled one second apart.
 import { expect, test } from 'vitest'
 import { IdleDetector } from '../../../src/server/memory/idle-detector.js'
 
@@ -17,25 +17,25 @@ function begunIn(begun: 'pause' | 'rest', usedMs: readonly number[]): number[] {
 }
 const restsIn = (usedMs: readonly number[]): number[] => begunIn('rest', usedMs)
 
-test('the first rest is behind the start', () => {
+test('the first idle period is reported after startup', () => {
   expect(restsIn(idle(30))).toEqual([7])
 })
 
-test('each load is followed by one rest', () => {
+test('each load is followed by one idle report', () => {
   expect(restsIn([900, ...idle(20), 800, 700, ...idle(20)])).toEqual([8, 30])
 })
 
-test('a pause of a client is no rest', () => {
+test('a short client pause is not an idle period', () => {
   expect(restsIn([900, ...idle(7), 900, ...idle(7), 900])).toEqual([])
 })
 
-test('a pause comes before each rest, and once where a client goes on', () => {
+test('a pause is reported before each idle period, and once if the client resumes', () => {
   expect(begunIn('pause', [...idle(20), 900, 30, 900, ...idle(3), 900, ...idle(20)])).toEqual([
     1, 24, 28,
   ])
 })
 
-test('a look that comes late counts the time that has passed', () => {
+test('a late sample accounts for the elapsed time', () => {
   const rest = new IdleDetector()
   const looks = idle(8).map(() =>
     rest.sample({ usedMs: 200, entryCount: 500, entryBytes: 0, sinceMs: 10 * SECOND }),
@@ -43,7 +43,7 @@ test('a look that comes late counts the time that has passed', () => {
   expect(looks.indexOf('rest')).toBe(7)
 })
 
-test('many entries are a load, however little processor time they take', () => {
+test('many entries count as load, even with little CPU time', () => {
   const rest = new IdleDetector()
   const entryCounts = [...Array(10).fill(0), ...Array(20).fill(2000), ...Array(20).fill(50)]
   const looks = entryCounts.map((entryCount) =>
@@ -52,7 +52,7 @@ test('many entries are a load, however little processor time they take', () => {
   expect(looks.flatMap((begun, at) => (begun === 'rest' ? [at] : []))).toEqual([7, 37])
 })
 
-test('a member works as long as the last look says so, and not at its start', () => {
+test('isWorking follows the last sample, and is false initially', () => {
   const rest = new IdleDetector()
   const seen = [rest.isWorking]
   for (const usedMs of [900, 30]) {
@@ -62,7 +62,7 @@ test('a member works as long as the last look says so, and not at its start', ()
   expect(seen).toEqual([false, true, false])
 })
 
-test('a few large entries are a load', () => {
+test('a few large entries count as load', () => {
   const detector = new IdleDetector()
   const areWorking = [2 ** 20, 2 ** 20 + 1].map((entryBytes) => {
     detector.sample({ usedMs: 30, entryCount: 3, entryBytes, sinceMs: SECOND })

@@ -1,5 +1,5 @@
-// Goal: what is kept in memory follows the limit, and a member near it takes nothing more. Method: budgets of some limits;
-// the guard with limits far above and below what this process uses.
+// Goal: cache sizes follow the memory limit, and a member near the limit rejects requests. Method:
+// cache sizes for several limits; the guard with limits far above and below this process's usage.
 import { totalmem } from 'node:os'
 import { expect, test } from 'vitest'
 import {
@@ -11,23 +11,23 @@ import {
 
 const MIB = 1024 ** 2
 
-test('a limit that is named counts before that of the container', () => {
+test("a configured limit takes precedence over the container's limit", () => {
   expect(memoryLimit(5 * MIB)).toBe(5 * MIB)
   expect(memoryLimit(0) ?? Number.POSITIVE_INFINITY).toBeGreaterThan(5 * MIB)
 })
 
-test('with a gigabyte or more nothing is smaller than usual', () => {
+test('cache sizes keep their defaults with 1 GiB or more', () => {
   expect(cacheSizes(undefined)).toBeUndefined()
   expect(cacheSizes(1024 * MIB)).toBeUndefined()
 })
 
-test('the Raft log is bounded in proportion to any limit, and without one', () => {
+test('the Raft log limit is proportional to the memory limit, or to total memory', () => {
   const sizes = [1008, 1024, 8192].map((mebibytes) => raftLogBytesMax(mebibytes * MIB) / MIB)
   expect(sizes).toEqual([63, 64, 512])
   expect(raftLogBytesMax(undefined)).toBe(raftLogBytesMax(totalmem()))
 })
 
-test.each([64, 128, 512])('all that is kept fits into %d MiB', (mebibytes) => {
+test.each([64, 128, 512])('all caches together use less than a quarter of %d MiB', (mebibytes) => {
   const budget = cacheSizes(mebibytes * MIB)
   if (budget === undefined) throw new Error('no budget')
   const { backend, engine } = budget
@@ -37,7 +37,7 @@ test.each([64, 128, 512])('all that is kept fits into %d MiB', (mebibytes) => {
   for (const part of parts) expect(part).toBeGreaterThanOrEqual(MIB)
 })
 
-test('the guard says so once when memory runs short', () => {
+test('the guard logs memory pressure once', () => {
   const lines: string[] = []
   const tell = (text: string): void => void lines.push(text)
   const log = { isDebugEnabled: false, debug: tell, info: tell, warn: tell, error: tell }
@@ -50,7 +50,7 @@ test('the guard says so once when memory runs short', () => {
   expect([ample.isUnderPressure, lines.length]).toEqual([false, 1])
 })
 
-test('the guard looks as soon as much was taken, without waiting for its time', () => {
+test('the guard samples immediately after a large request', () => {
   const log = { isDebugEnabled: false, debug() {}, info() {}, warn() {}, error() {} }
   const guard = new MemoryGuard(16 * MIB, log)
   expect([guard.shouldReject(1000), guard.shouldReject(MIB)]).toEqual([false, true])

@@ -1,4 +1,5 @@
-// Goal: what a member does moves the metrics that etcd moves for it. Method: its observer is called, and the page is read.
+// Goal: member activity updates the same metrics as in etcd. Method: call the member's observer and
+// read the metrics text.
 import { expect, test } from 'vitest'
 import { Metrics } from '../../../src/api/ops/metrics.js'
 import { memberObserver } from '../../../src/server/metrics/member-metrics.js'
@@ -20,7 +21,7 @@ test('applied requests are timed by operation and outcome', async () => {
   expect(text).toContain(`${name}_count{op="PUT",success="true",version="v2"} 1\n`)
 })
 
-test('a compaction moves its durations and the rows that it freed', async () => {
+test('a compaction updates its duration and deleted-key metrics', async () => {
   const metrics = new Metrics()
   const observer = memberObserver(metrics)
   observer.compactionPaused(3, 40)
@@ -37,7 +38,7 @@ test('a compaction moves its durations and the rows that it freed', async () => 
   expect(text).not.toContain('\netcd_debugging_mvcc_db_compaction_last 0\n')
 })
 
-test('the v2 store shows the actions that there were', async () => {
+test('v2 store metrics list only the actions that occurred', async () => {
   const metrics = new Metrics()
   const counts = { getsSuccess: 2, getsFail: 1, setsSuccess: 3, compareAndSwapFail: 4, watchers: 5 }
   for (let scrape = 0; scrape < 2; scrape++) writeV2Metrics(metrics, JSON.stringify(counts))
@@ -54,7 +55,7 @@ test('the v2 store shows the actions that there were', async () => {
   ])
 })
 
-test('long work is timed by its kind', async () => {
+test('defragmentation and hashing durations are recorded separately', async () => {
   const metrics = new Metrics()
   const observer = memberObserver(metrics)
   observer.worked('defragmentation', 1500)
@@ -65,7 +66,7 @@ test('long work is timed by its kind', async () => {
   expect(text).toContain('\netcd_mvcc_hash_duration_seconds_count 0\n')
 })
 
-test('requests are timed by what they ask for, and watches by what they get', async () => {
+test('request durations are recorded by type, and watch send durations by stream', async () => {
   const metrics = new Metrics()
   const observer = memberObserver(metrics)
   observer.rangeServed(2)

@@ -40,7 +40,7 @@ test('slow unary calls are reported, slow streams are not, and all are counted b
   expect(text).toMatch(/etcd_network_client_grpc_received_bytes_total 100/)
 })
 
-test('durations are counted for each method, from zero, when the metrics are extensive', async () => {
+test('extensive metrics include a duration histogram per method, starting at zero', async () => {
   const slow = { aboveMs: 300, onSlow: () => undefined }
   const [basic, extensive] = [new Metrics(), new Metrics()]
   for (const counts of [

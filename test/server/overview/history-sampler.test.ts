@@ -1,4 +1,5 @@
-// Goal: a sample says what happened since the one before, from the histograms of the metrics page.
+// Goal: each sample covers the interval since the previous one, and is derived from the metrics
+// histograms.
 import { expect, test } from 'vitest'
 import { bucketQuantile } from '../../../src/api/ops/bucket-quantile.js'
 import { Metrics } from '../../../src/api/ops/metrics.js'
@@ -12,7 +13,7 @@ const member = {
   state: { lessor: { size: 5 } },
 } as never
 
-test('counts and times are those since the last sample', () => {
+test('counts and latencies cover the interval since the last sample', () => {
   const metrics = new Metrics()
   const observer = memberObserver(metrics)
   observer.proposalEnded('put', true, 5000)
@@ -42,7 +43,7 @@ test('counts and times are those since the last sample', () => {
   expect(sampler.take(41_000)).toMatchObject({ requests: 0, writeMicros: undefined })
 })
 
-test('a quantile is even within its bucket, and at most the last bound', () => {
+test('a quantile is interpolated within its bucket, and capped at the last bound', () => {
   expect(bucketQuantile([1, 2, 4], [0, 0, 0, 0], 0.99)).toBeUndefined()
   expect(bucketQuantile([1, 2, 4], [0, 10, 0, 0], 0.5)).toBe(1.5)
   expect(bucketQuantile([1, 2, 4], [5, 0, 5, 0], 0.75)).toBe(3)

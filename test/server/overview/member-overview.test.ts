@@ -1,5 +1,6 @@
-// Goal: a member answers for itself and asks others on behalf of an operator. Method: a daemon in this process, asked over
-// its JSON API and on its peer port; a second place in the cluster is that of a server made here.
+// Goal: a member serves its own overview data and fetches that of other members for an operator.
+// Method: query an in-process member through its JSON API and peer port; a mock server is the
+// second member.
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
@@ -63,7 +64,7 @@ const history = (memberId: bigint | number) =>
   ask('overview/history', { member_id: String(memberId) })
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
-test('shows its own samples, to clients and to members', async () => {
+test('serves its own history to clients and peers', async () => {
   expect(await history(0)).toMatchObject({ interval_ms: 10_000 })
   const page = await fetch(`http://${etcd.peerAddresses[0]}/members/overview/history`)
   const samples = HistoryResponse.decode(new Uint8Array(await page.arrayBuffer()))
@@ -71,7 +72,7 @@ test('shows its own samples, to clients and to members', async () => {
   expect((await fetch(`http://${etcd.peerAddresses[0]}/members/overview/x`)).status).toBe(404)
 })
 
-test('asks another member for its own, and says when there is none', async () => {
+test("fetches another member's history, and reports when it is unavailable", async () => {
   answer = { status: 200, body: HistoryResponse.encode({ intervalMs: 10_000, watchers: [-1, 7] }) }
   expect(await history(otherId)).toMatchObject({ watchers: [-1, 7] })
   expect(asked).toEqual(['/members/overview/history'])
@@ -84,7 +85,7 @@ test('asks another member for its own, and says when there is none', async () =>
   expect(await history(12345)).toMatchObject({ message: 'etcdserver: member not found' })
 })
 
-test('says what keys take, a folder at a time and as far as one answer goes', async () => {
+test('reports key space usage by prefix, in pages', async () => {
   const put = (key: string, value = '') => ask('kv/put', { key: base64(key), value: base64(value) })
   await put('/registry/pods/a/b', 'x'.repeat(1000))
   await put('/registry/pods/a/c')
@@ -115,7 +116,7 @@ test('says what keys take, a folder at a time and as far as one answer goes', as
   expect(rest.next).toBeUndefined()
 })
 
-test('passes on which revisions another member had when, and shows members its own', async () => {
+test("relays another member's revision history, and serves its own to peers", async () => {
   const ofOther = () => ask('overview/revisions', { member_id: String(otherId) })
   answer = { status: 200, body: RevisionsResponse.encode({ marks: [{ ageMs: 7, revision: 5 }] }) }
   expect(await ofOther()).toEqual({ marks: [{ age_ms: '7', revision: '5' }] })
@@ -142,7 +143,7 @@ test('serves the metrics for a diagnosis, and relays those of other members', as
   })
 })
 
-test('shows its slowest requests to root alone, and passes them on where that is safe', async () => {
+test('serves its slowest requests only to root, and to peers only where that is safe', async () => {
   const { requests } = await ask('overview/slow-requests', {})
   const keys = (requests as { type: string; key: string }[]).map(({ type, key }) => [type, key])
   expect(keys).toContainEqual(['Put', base64('plain')])

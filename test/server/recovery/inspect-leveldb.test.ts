@@ -1,5 +1,6 @@
-// Goal: damage to a store's files is found before LevelDB opens them, or costs no more than the newest batches. Method:
-// a small real store with tables and a log; bytes of every file are changed, or the file is cut or removed.
+// Goal: corruption in the backend's files is detected before LevelDB opens them, or loses only the
+// newest batches. Method: a small real backend with tables and a log; change bytes in every file,
+// or truncate or remove the file.
 
 import {
   cpSync,
@@ -112,7 +113,7 @@ const LIVE_FILE = /^(\d+\.(ldb|log)|CURRENT|MANIFEST-\d+)$/
 const filesOf = (): readonly string[] =>
   readdirSync(pristine).filter((name) => LIVE_FILE.test(name))
 
-test('a whole store passes, and so do a new one and none', async () => {
+test('an intact, empty or missing database passes', async () => {
   expect(await outcomeOf(() => undefined)).toBe(BATCHES)
   expect(filesOf().some((name) => name.endsWith('.ldb'))).toBe(true)
   expect(filesOf().some((name) => name.endsWith('.log'))).toBe(true)
@@ -121,7 +122,7 @@ test('a whole store passes, and so do a new one and none', async () => {
   repairLevelDb(join(parent, 'empty'))
 })
 
-test('a changed byte anywhere is refused with file and offset, or costs the newest batches', async () => {
+test('any changed byte is rejected with file and offset, or loses only the newest batches', async () => {
   const seen = new Set<string>()
   for (const file of filesOf()) {
     const { length } = readFileSync(join(pristine, file))
@@ -147,7 +148,7 @@ test('a changed byte anywhere is refused with file and offset, or costs the newe
 const seenFooter = (seen: ReadonlySet<string>): string[] =>
   seen.has('ldb number') ? ['ldb number'] : []
 
-test('a file that is cut or missing is refused, or costs the newest batches', async () => {
+test('a truncated or missing file is rejected, or loses only the newest batches', async () => {
   for (const file of filesOf()) {
     const cut = await outcomeOf((folder) => {
       const bytes = readFileSync(join(folder, file))
@@ -161,7 +162,7 @@ test('a file that is cut or missing is refused, or costs the newest batches', as
   }
 })
 
-test('what comes behind a damaged record of a log is cut off and kept', () => {
+test('log data after a corrupt record is truncated and saved in a .broken file', () => {
   const name = damaged((folder) => {
     const file = filesOf().find((one) => one.endsWith('.log')) ?? ''
     const bytes = readFileSync(join(folder, file))
@@ -177,7 +178,7 @@ test('what comes behind a damaged record of a log is cut off and kept', () => {
   expect(readdirSync(join(parent, name))).toContain(kept[0])
 })
 
-test('a log is set aside when the one before, or the list of files, lacks its end', () => {
+test('a log is set aside when the previous log or the manifest is truncated', () => {
   const changes = (...keys: string[]): Changes => keys.map((key) => [key, bytesOf(key)])
   const whole = {
     layers: [changes('a', 'b'), changes('c')],
@@ -201,7 +202,7 @@ test('a log is set aside when the one before, or the list of files, lacks its en
   expect(rowsAfter((folder) => cutInHalf(join(folder, 'MANIFEST-000002')))).toBe('ab')
 })
 
-test('zeros at the end of a log or a manifest are a write that was cut off', async () => {
+test('trailing zeros in a log or manifest are treated as a torn write', async () => {
   for (const file of filesOf().filter((name) => /\.log$|^MANIFEST/.test(name))) {
     const outcome = await outcomeOf((folder) => {
       const bytes = readFileSync(join(folder, file))
@@ -211,7 +212,7 @@ test('zeros at the end of a log or a manifest are a write that was cut off', asy
   }
 })
 
-describe('what earlier releases left', () => {
+describe('files left by earlier releases', () => {
   const firstTable = (): string =>
     join(pristine, filesOf().find((name) => name.endsWith('.ldb')) ?? '')
 
@@ -241,7 +242,7 @@ describe('what earlier releases left', () => {
   })
 })
 
-test('what only LevelDB finds wrong is refused with what to do', async () => {
+test('an error that only LevelDB detects is reported with recovery advice', async () => {
   const folder = join(parent, 'without-next-file')
   mkdirSync(folder)
   // The numbers of the log and of the last change, and no number for the next file.
@@ -254,7 +255,7 @@ test('what only LevelDB finds wrong is refused with what to do', async () => {
   )
 })
 
-test('neither scan throws over garbage', () => {
+test('log and table scans do not throw on garbage', () => {
   for (const length of [0, 3, 7, 47, 48, 200, 40_000]) {
     for (const fill of [0, 1, 0xff]) {
       const bytes = new Uint8Array(length).fill(fill)

@@ -1,5 +1,6 @@
-// Goal: a copy of a running member can be made, and starts or names a way to its data. Method: members in this process;
-// one part of the directory is put back to an earlier moment, as when cp reaches that part first.
+// Goal: a copy of a running member's directory either starts or explains how to recover its data.
+// Method: in-process members; one part of the directory is reverted to an earlier state, as when cp
+// reaches that part first.
 import { cpSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -52,7 +53,7 @@ async function overwriteAndMerge({ client, http }: RunningMember): Promise<void>
 test.each([
   ['before', /\.seg$/],
   ['after', /leveldb\/[^/]+$/],
-])('a copy starts whose segments were copied %s its LevelDB files', async (order, first) => {
+])('a copy starts if its segments were copied %s its LevelDB files', async (order, first) => {
   vi.stubEnv('ETCD_TEST_SEGMENT_BYTES', '4000')
   onTestFinished(() => void vi.unstubAllEnvs())
   const data = new DirectoryUnderTest()
@@ -90,7 +91,7 @@ test('a single member resumes from a backend that is ahead of its WAL', async ()
 test.each([
   ['the WAL', addLearner, nothing],
   ['only the backend', nothing, addLearner],
-])('where %s knows another member, the error names a rescue that works', async (_, before, after) => {
+])('if %s lists another member, the error suggests a working rescue command', async (_, before, after) => {
   const data = await copyWithOlder('wal', before, after)
   await expect(data.run(nothing)).rejects.toThrow(`etcdutl rescue ${data.dataDir} --data-dir`)
   await rescue(data)
@@ -107,7 +108,7 @@ test.each(['start', 'rescue'])('a %s rolls an older backend forward', async (way
   expect(await data.run(all)).toEqual([['12'], 'kept', way === 'start' ? 2 : 1])
 })
 
-test('an older backend that the WAL does not reach is refused, and can be rescued', async () => {
+test('a backend older than the start of the WAL is rejected, and can be rescued', async () => {
   const data = await copyWithOlder('leveldb', nothing)
   const older = join(data.root, 'older')
   await data.run(nothing)

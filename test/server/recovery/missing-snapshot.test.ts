@@ -1,5 +1,6 @@
-// Goal: a member starts without its snapshot files, and never loses v2 data in silence. Method: an export, whose WAL
-// begins at a snapshot as a purged one does; members in this process; files removed or emptied while none runs.
+// Goal: a member starts without its snapshot files, and never loses v2 data silently. Method:
+// in-process members on an export, whose WAL begins at a snapshot like a purged one; files are
+// removed or emptied while the member is stopped.
 import { cpSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -44,7 +45,7 @@ test('a directory of etcd 3.7 is imported with its members', async () => {
   expect(await data.run(memberCount)).toBe(2)
 })
 
-test('where v2 data may be lost, the start needs the v2 API off once, and warns', async () => {
+test('if v2 data may be lost, startup requires --enable-v2=false once, and warns', async () => {
   const data = await exported('3.5', putV2)
   for (const file of data.snapshotFiles()) writeFileSync(file, 'corrupt')
   for (const _attempt of [1, 2])
@@ -69,7 +70,7 @@ test('the backend of another cluster is rejected, also after a membership change
   )
 })
 
-test('a rescue does without snapshot files', async () => {
+test('rescue works without snapshot files', async () => {
   const data = await exported('3.5', addLearner)
   for (const file of data.snapshotFiles()) rmSync(file)
   const rescued = join(data.root, 'rescued')
@@ -78,7 +79,7 @@ test('a rescue does without snapshot files', async () => {
   expect(await data.run(valuesOf('a'))).toEqual(['12'])
 })
 
-test('without backend and snapshots a complete WAL is replayed, whatever the spare has', async () => {
+test('without backend and snapshots a complete WAL is replayed, regardless of the spare snapshot', async () => {
   const data = new DirectoryUnderTest()
   await data.run((member) => countUp(member, 'a', 12), { snapshotCount: 5 })
   for (const name of ['leveldb', 'snap']) rmSync(data.path(name), { recursive: true })

@@ -1,5 +1,5 @@
-// Goal: failed starts and reading commands change nothing, repairs survive a kill, and the habits of etcd's operators
-// get advice that works. Method: members in this process on real directories.
+// Goal: failed starts and read-only commands change nothing, repairs survive a kill, and common
+// etcd operator procedures get working advice. Method: in-process members on real directories.
 import { createHash } from 'node:crypto'
 import {
   cpSync,
@@ -53,7 +53,7 @@ function replace(path: string, source: string): void {
   cpSync(source, path, RECURSIVE)
 }
 
-test('commands that read change no file', async () => {
+test('read-only commands modify no file', async () => {
   const data = await filled()
   const { dataDir, root } = data
   const before = fingerprint(data)
@@ -92,7 +92,7 @@ test('a shutdown waits for a snapshot file that is being saved', async () => {
   expect(saves.finished).toBe(saves.started)
 })
 
-test('a segment that is absent for a while costs nothing', async () => {
+test('a temporarily missing segment causes no data loss', async () => {
   const data = await filled()
   // The WAL of an export begins at the newest snapshot, as a purged WAL does.
   await run('export', data.dataDir, '--to', join(data.root, 'exported'))
@@ -113,7 +113,7 @@ test('a segment that is absent for a while costs nothing', async () => {
   expect(await data.run(valuesOf('a'))).toEqual(['20'])
 })
 
-test('a zeroed WAL sector before acknowledged writes is not taken for a torn write', async () => {
+test('a zeroed WAL sector before acknowledged writes is not mistaken for a torn write', async () => {
   const data = new DirectoryUnderTest()
   await data.run(async (member) => {
     await member.client.put('large', 'v'.repeat(2000))
@@ -132,7 +132,7 @@ test('a directory that is in use is not inspected', async () => {
   await data.run(() => expect(data.run(valuesOf('a'))).rejects.toMatchObject({ code: 'IN_USE' }))
 })
 
-test('a read error is reported as one', async () => {
+test('a read error is reported as READ_FAILED', async () => {
   const data = await filled()
   replace(data.path('leveldb/CURRENT'), data.path('snap'))
   expect(await failedStart(data)).toMatchObject({ code: 'READ_FAILED' })

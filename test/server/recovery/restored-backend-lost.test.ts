@@ -1,5 +1,6 @@
-// Goal: a restored member that loses its store never goes on without the keys of the backup, and its advice loses none.
-// Method: a restore, a member in this process, and files removed while it is stopped.
+// Goal: a restored member that loses its backend never runs without the keys of the backup, and its
+// recovery advice loses no keys. Method: restore, run an in-process member, and remove files while
+// it is stopped.
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -34,7 +35,7 @@ beforeEach(async () => {
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 
-test('without the restored file it refuses to start, and asks for the backup', async () => {
+test('without the restored file, startup fails and asks for a backup', async () => {
   rmSync(inMember('leveldb'), { recursive: true })
   rmSync(inMember('imported.db'))
   await expect(withMember(values)).rejects.toThrow(/does not match with snapshot.*restore a backup/)

@@ -1,5 +1,5 @@
-// Goal: a start refuses v2 keys that a stage of deprecation hides, and rewrites a store that has enough to win.
-// Method: a member of which only the v2 store, the sizes and the rewriting are real.
+// Goal: startup rejects v2 keys that the --v2-deprecation stage would hide, and defragments a
+// backend with enough free space. Method: a mock member with a v2 store, sizes and defragmentation.
 import { expect, test } from 'vitest'
 import type { ServerConfig } from '../../../src/config/server-config.js'
 import { V2Store } from '../../../src/core/v2store/store.js'
@@ -44,7 +44,7 @@ async function prepared(given: Given): Promise<readonly string[] | string> {
   }
 }
 
-test('write-only refuses keys of v2', async () => {
+test('write-only rejects v2 keys', async () => {
   expect(await prepared({ stage: 'write-only', keys: ['/1/a'] })).toBe(
     'detected disallowed custom content in v2store for stage --v2-deprecation=write-only',
   )
@@ -54,14 +54,14 @@ test('write-only refuses keys of v2', async () => {
   expect(await prepared({ stage: 'write-only', keys: ['/0/version'] })).toEqual([])
 })
 
-test('keys of v2 are nothing to say at first, and a warning where the check is skipped', async () => {
+test('v2 keys cause no message by default, and a warning with write-only-skip-check', async () => {
   expect(await prepared({ keys: ['/1/a'] })).toEqual([])
   expect(await prepared({ stage: 'write-only-skip-check', keys: ['/1/a'] })).toEqual([
     expect.stringContaining('validation check is being bypassed'),
   ])
 })
 
-test('the store is rewritten from the threshold on, and never without one', async () => {
+test('the backend is defragmented only if a threshold is set and reached', async () => {
   const sizes = { sizeBytes: 5 * MIB, inUseBytes: 3 * MIB }
   expect(await prepared(sizes)).toEqual([])
   expect(await prepared({ ...sizes, threshold: 2 * MIB + 1 })).toEqual(['Skipping defragmentation'])

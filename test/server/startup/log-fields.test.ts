@@ -1,5 +1,5 @@
-// Goal: the first line of a life says what is in force, as operators of etcd know it. Method: the flags of a start in, the
-// fields out, compared with those that etcd 3.7.4 logged for the same flags.
+// Goal: the first log line lists the effective configuration, as in etcd. Method: compare the
+// fields for given flags with those that etcd 3.7.4 logged for the same flags.
 import { expect, test } from 'vitest'
 import { clusterId, memberId } from '../../../src/base/ids.js'
 import { SERVER_VERSION } from '../../../src/base/version.js'
@@ -19,7 +19,7 @@ function fieldsOf(...flags: readonly string[]) {
   return startingFields(outcome.config)
 }
 
-test("the settings in force are there by etcd's names", () => {
+test("effective settings are logged under etcd's field names", () => {
   const fields = fieldsOf(
     ...['--name=n', '--data-dir=/nowhere/d', '--experimental-snapshot-catchup-entries=1000'],
     ...['--listen-client-urls=http://127.0.0.1:39200'],
@@ -62,7 +62,7 @@ test.each([
   })
 })
 
-test('gates are named that were set, by name or with their stage', () => {
+test('feature gates are logged if set individually or through their stage', () => {
   const fieldsBy = (gates: string) => fieldsOf(`--feature-gates=${gates}`)['feature-gates']
   expect(fieldsBy('')).toBe('')
   expect(fieldsBy('AllAlpha=true,CompactHashCheck=false')).toBe(
@@ -72,7 +72,7 @@ test('gates are named that were set, by name or with their stage', () => {
   )
 })
 
-test('the stage of the v2 store is the one in force', () => {
+test('the effective --v2-deprecation stage is logged', () => {
   for (const given of ['write-only', 'write-only-drop-data', 'gone'])
     expect(fieldsOf(`--v2-deprecation=${given}`)['v2-deprecation']).toBe('write-only')
   expect(fieldsOf()['v2-deprecation']).toBe('not-yet')
@@ -81,7 +81,7 @@ test('the stage of the v2 store is the one in force', () => {
 test.each([
   [undefined, { 'cluster-version': 'to_be_decided' }],
   ['3.6.0', { 'cluster-id': 'bb', 'cluster-version': '3.6' }],
-])('a member of a cluster at %s names both versions', (text, cluster) => {
+])('a member logs its own version and the cluster version %s', (text, cluster) => {
   const version = text === undefined ? undefined : parseVersion(text)
   const stored = { members: [], removed: [], version }
   const membership = new Membership({ clusterId: clusterId(0xbbn), stored })

@@ -1,4 +1,5 @@
-// Goal: an operator learns of a certificate that ends before it has. Method: one certificate seen from several days.
+// Goal: an operator is warned before a certificate expires. Method: check one certificate at
+// several points in time.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -14,7 +15,7 @@ mkdirSync(base, { recursive: true })
 const folder = mkdtempSync(join(base, 'certificate-ends-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-test('a certificate is shown always, and warned of once on its last day and once after it', async () => {
+test('certificate expiry is always reported, with one warning on the last day and one after expiry', async () => {
   const [certFile, keyFile] = [join(folder, 'cert.pem'), join(folder, 'key.pem')]
   const renew = async (days: number): Promise<void> => {
     // The authority that goes along ends first.

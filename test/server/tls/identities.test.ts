@@ -1,5 +1,5 @@
-// Goal: a member starts without certificates behind a proxy that terminates TLS, and trusts the authorities in its flags.
-// Method: its URLs as it advertises them, and a server with a self-signed certificate.
+// Goal: a member starts without certificates behind a proxy that terminates TLS, and trusts the CAs
+// in its flags. Method: advertised URLs, and a server with a self-signed certificate.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -24,7 +24,7 @@ test('advertised https URLs alone need no certificate', async () => {
   expect(await createIdentities(config, log)).toEqual({ client: undefined, peer: undefined })
 })
 
-test('without a certificate it trusts the authority of its peers, where they speak TLS', async () => {
+test('a member without a certificate trusts the peer CA for TLS peers', async () => {
   const base = new URL('../../../.tmp/', import.meta.url).pathname
   mkdirSync(base, { recursive: true })
   const directory = mkdtempSync(join(base, 'dialling-'))

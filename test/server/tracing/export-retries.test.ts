@@ -1,5 +1,6 @@
-// Goal: a collector that says "again" gets the same spans again, with growing pauses that have an end, and one that refuses
-// does not. Method: the pause after each answer; then an exporter before a collector that has to be asked twice.
+// Goal: spans are resent with bounded exponential backoff after a retryable error, and not after
+// other errors. Method: check the backoff for each status; then run an exporter against a collector
+// that fails once.
 import { expect, test } from 'vitest'
 import { ClientError } from '../../../src/client/client-error.js'
 import type { GrpcStatus } from '../../../src/ports/rpc.js'
@@ -29,11 +30,11 @@ test.each([
   [7, false],
   [12, false],
   [16, false],
-] as const)('status %i is tried again: %s', (status, isTriedAgain) => {
+] as const)('status %i is retried: %s', (status, isTriedAgain) => {
   expect(retryBackoffMs(1, failure(status), 0) !== undefined).toBe(isTriedAgain)
 })
 
-test('pauses grow, and end after a minute', () => {
+test('the backoff grows, and retries stop after a minute', () => {
   for (const [failures, wholeMs] of [
     [1, 1000],
     [3, 4000],
@@ -46,12 +47,12 @@ test('pauses grow, and end after a minute', () => {
   expect(retryBackoffMs(1, failure(14), 59_900)).toBeUndefined()
 })
 
-test('a collector may say when', () => {
+test("the backoff follows the collector's RetryInfo", () => {
   expect(retryBackoffMs(1, failure(8, RETRY_INFO), 0)).toBe(7500)
   expect(retryBackoffMs(1, failure(8, Buffer.from('rubbish')), 0)).toBeUndefined()
 })
 
-test('the stop ends the pause with one more attempt', async () => {
+test('shutdown interrupts the backoff with one last attempt', async () => {
   const requests: unknown[] = []
   const counts = { exported: 0, dropped: 0 }
   const failures: unknown[] = []

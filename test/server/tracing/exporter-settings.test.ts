@@ -1,5 +1,5 @@
-// Goal: traces go where etcd's flags say, and where these are silent the variables of OpenTelemetry. Method: flags and
-// variables in, settings out.
+// Goal: the trace exporter is configured by etcd's flags, falling back to the OpenTelemetry
+// environment variables. Method: check the settings that flags and variables produce.
 import { expect, test } from 'vitest'
 import { exporterSettings } from '../../../src/server/tracing/exporter-settings.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
@@ -15,7 +15,7 @@ function settingsOf(variables: Readonly<Record<string, string>>, flags = {}) {
   return { ...settings, ignored: log.lines.map(({ fields }) => fields.variable) }
 }
 
-test('without a word spans go to the collector of this machine, as of etcd', () => {
+test('spans go to localhost:4317 by default, as in etcd', () => {
   expect(settingsOf({})).toMatchObject({
     endpoint: { address: { host: 'localhost', port: 4317 } },
     tls: undefined,
@@ -32,18 +32,18 @@ test.each([
   ['c.test', undefined, 'c.test', 4317, false],
   ['https://c.test/', undefined, 'c.test', 443, true],
   ['http://c.test:1', 'd.test:2', 'd.test', 2, false],
-])('the endpoint %s, and the flag %s', (variable, address, host, port, isTls) => {
+])('resolves the endpoint from the variable %s and the flag %s', (variable, address, host, port, isTls) => {
   const { endpoint, tls } = settingsOf({ EXPORTER_OTLP_ENDPOINT: variable }, { address })
   expect([endpoint.address, tls !== undefined]).toEqual([{ host, port }, isTls])
 })
 
-test('a certificate turns TLS on, unless the address says http', () => {
+test('a certificate enables TLS, unless the endpoint is an http URL', () => {
   const CA = { EXPORTER_OTLP_CERTIFICATE: '/ca' }
   expect(settingsOf(CA, { address: 'c.test:1' }).tls).toMatchObject({ caFile: '/ca' })
   expect(settingsOf({ ...CA, EXPORTER_OTLP_ENDPOINT: 'http://c.test:1' }).tls).toBeUndefined()
 })
 
-test('variables for traces count before those for all signals', () => {
+test('trace-specific variables take precedence over generic ones', () => {
   const settings = settingsOf({
     EXPORTER_OTLP_HEADERS: 'a=b',
     EXPORTER_OTLP_TRACES_HEADERS: 'X-Key=one%20two=, y=3',
@@ -56,7 +56,7 @@ test('variables for traces count before those for all signals', () => {
   expect(settings.headers).toEqual({ 'x-key': 'one two=', y: '3' })
 })
 
-test('flags name the service before variables do', () => {
+test('flags take precedence over variables for the service name', () => {
   const variables = { RESOURCE_ATTRIBUTES: 'service.name=a,zone=b%2C', SERVICE_NAME: 'c' }
   expect(settingsOf(variables).resource).toEqual({ 'service.name': 'c', zone: 'b,' })
   const flags = { serviceName: 'd', instanceId: 'e' }
@@ -67,7 +67,7 @@ test('flags name the service before variables do', () => {
   })
 })
 
-test('what cannot be read is named and passed over; an address ends the start', () => {
+test('invalid variables are reported and ignored, but an invalid endpoint fails startup', () => {
   const { ignored } = settingsOf({
     EXPORTER_OTLP_TIMEOUT: '1s',
     EXPORTER_OTLP_HEADERS: 'a b=c,d',

@@ -1,5 +1,5 @@
-// Goal: a call is traced as its client asks, and a collector that is away costs dropped spans and nothing else. Method:
-// calls in memory to one method, and a channel to the collector that the test answers.
+// Goal: a call is traced as its client requests, and an unavailable collector only causes dropped
+// spans. Method: in-memory calls to one method, and a mock channel to the collector.
 import { expect, test } from 'vitest'
 import { MemoryChannel } from '../../../src/net/grpc/memory-channel.js'
 import { systemClock } from '../../../src/platform/system.js'
@@ -56,7 +56,7 @@ test.each([
   expect(parseTraceParent(text)).toEqual(context)
 })
 
-test('a call belongs to the trace of its client, which says whether it is traced', async () => {
+test("a call joins the client's trace and follows its sampling flag", async () => {
   const metadata = (flags: string) => ({
     metadata: { traceparent: `00-${TRACE}-${PARENT}-${flags}`, tracestate: 'a=b' },
   })
@@ -68,7 +68,7 @@ test('a call belongs to the trace of its client, which says whether it is traced
   expect(await service(0).call('replies')).toEqual([])
 })
 
-test('a call has one span, however it ends', async () => {
+test('a call has exactly one span, however it ends', async () => {
   const { call } = service(1_000_000)
   const ends = async (kind: 'replies' | 'fails' | 'throws' | 'waits', options = {}) =>
     (await call(kind, options)).map(({ attributes, failure }) => [
@@ -85,7 +85,7 @@ test('a call has one span, however it ends', async () => {
   expect(await waiting).toEqual([[1, undefined]])
 })
 
-test('while a collector does not answer, spans beyond a number are dropped and counted', async () => {
+test('while the collector does not respond, spans beyond the queue limit are dropped and counted', async () => {
   const counts = { exported: 0, dropped: 0 }
   const asked: ((error: Error) => void)[] = []
   const exporter = new SpanExporter({

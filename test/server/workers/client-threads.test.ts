@@ -1,5 +1,5 @@
-// Goal: threads that start on demand lose no connection, and end when they have none. Method: real threads behind a port
-// of the echo service, and clients with a connection each.
+// Goal: on-demand threads lose no connection, and exit when they have none. Method: real threads
+// serving the echo service, and clients with one connection each.
 import { type AddressInfo, createConnection, createServer } from 'node:net'
 import { afterEach, expect, test, vi } from 'vitest'
 import { parseEndpoint } from '../../../src/client/transport/endpoint.js'
@@ -95,7 +95,7 @@ async function startPort(options: Partial<ClientThreadsOptions> = {}, limit?: Co
   return { connect, shares, logged, port: (server.address() as AddressInfo).port }
 }
 
-test('few connections start no thread, and one that closes makes room for the next', async () => {
+test('a few connections start no thread, and a closed connection frees its slot', async () => {
   const { connect, shares } = await startPort()
   const [first] = await connect(CONNECTIONS_PER_THREAD)
   expect(shares()).toEqual([CONNECTIONS_PER_THREAD])
@@ -107,7 +107,7 @@ test('few connections start no thread, and one that closes makes room for the ne
   expect(shares()).toEqual([CONNECTIONS_PER_THREAD, 2])
 })
 
-test('many connections at once wait for the threads, and are shared among them', async () => {
+test('a burst of connections waits for the threads, and is distributed among them', async () => {
   const { connect, shares, logged } = await startPort()
   await connect(5 * CONNECTIONS_PER_THREAD)
   expect(shares()).toEqual([
@@ -118,7 +118,7 @@ test('many connections at once wait for the threads, and are shared among them',
   expect(logged).toEqual([])
 })
 
-test('what a client sends while its thread starts is not lost', async () => {
+test('data that a client sends while its thread starts is not lost', async () => {
   const onSign = "new Promise((go) => { new BroadcastChannel('thread-start').onmessage = go })"
   const text = `await ${onSign}; await import(${JSON.stringify(BUILT.href)})`
   const program = new URL(`data:text/javascript,${encodeURIComponent(text)}`)
@@ -144,7 +144,7 @@ test('what a client sends while its thread starts is not lost', async () => {
   }, PATIENCE)
 })
 
-test('a thread without connections ends, and starts again when it is needed', async () => {
+test('a thread without connections exits, and restarts on demand', async () => {
   const { connect, shares, logged } = await startPort({ idleTimeoutMs: 20 })
   await connect(CONNECTIONS_PER_THREAD)
   const [last] = await connect(1)
@@ -158,9 +158,9 @@ test('a thread without connections ends, and starts again when it is needed', as
 })
 
 test.each([
-  ['fails while it loads', 'data:text/javascript,throw new Error("broken")'],
+  ['fails while loading', 'data:text/javascript,throw new Error("broken")'],
   ['cannot be started', 'unknown:program'],
-])("the member's thread serves who waited for a thread that %s", async (_, address) => {
+])('the main thread serves connections that waited for a thread that %s', async (_, address) => {
   const { connect, shares, logged } = await startPort({ program: new URL(address) })
   await connect(CONNECTIONS_PER_THREAD + 3)
   expect(shares()).toEqual([CONNECTIONS_PER_THREAD + 3])
@@ -170,7 +170,7 @@ test.each([
 test.each([
   true,
   false,
-])('a thread that fails takes its connections along, and another follows; on demand: %s', async (isOnDemand) => {
+])('a failed thread closes its connections and is replaced; on demand: %s', async (isOnDemand) => {
   const onSign = "new BroadcastChannel('thread-fault').onmessage = () => process.exit(1)"
   const text = `import ${JSON.stringify(BUILT.href)}; ${onSign}`
   const program = new URL(`data:text/javascript,${encodeURIComponent(text)}`)
@@ -193,7 +193,7 @@ test.each([
   }, PATIENCE)
 })
 
-test('threads of a fixed number run from the start and take every connection', async () => {
+test('a fixed number of threads starts immediately and takes every connection', async () => {
   const { connect, shares } = await startPort({ isOnDemand: false })
   expect(shares()).toEqual([0, 0, 0])
   await connect(2)

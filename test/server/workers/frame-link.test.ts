@@ -1,5 +1,6 @@
-// Goal: frames arrive whole and in order, whatever their sizes and that of the ring, and a turn wakes the other side once.
-// Method: two ends in one thread over rings much smaller than what is sent.
+// Goal: frames arrive complete and in order for any frame and ring buffer size, and the other side
+// is woken once per event-loop iteration. Method: two ends in one thread, over ring buffers much
+// smaller than the data.
 import { expect, test } from 'vitest'
 import { RingReader, RingWriter, ringMemory } from '../../../src/server/workers/ring-buffer.js'
 import { linkPair } from './link-pair.js'
@@ -14,7 +15,7 @@ async function until(isDone: () => boolean): Promise<void> {
   }
 }
 
-test('a ring goes round, gives what it has, and takes what fits', () => {
+test('a ring buffer wraps around, and supports partial reads and writes', () => {
   const memory = ringMemory(8)
   const [writer, reader] = [new RingWriter(memory), new RingReader(memory)]
   expect(reader.read(100)).toBeUndefined()
@@ -31,7 +32,7 @@ test('a ring goes round, gives what it has, and takes what fits', () => {
   expect(reader.sleep()).toBe(false)
 })
 
-test('frames of all sizes come through a ring of 64 bytes', async () => {
+test('frames of all sizes pass through a 64-byte ring buffer', async () => {
   const seen: string[] = []
   const { thread, rings } = linkPair(
     {
@@ -58,7 +59,7 @@ test('frames of all sizes come through a ring of 64 bytes', async () => {
   expect(thread.waitingBytes).toBe(0)
 })
 
-test('what many calls get is written once, with their ids behind it', async () => {
+test('a payload shared by many calls is written once, followed by their ids', async () => {
   const seen: unknown[] = []
   const { member, rings } = linkPair({
     member: none,

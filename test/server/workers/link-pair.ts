@@ -1,4 +1,4 @@
-/** Two ends of a link in one thread, with bells that ring in a later turn. */
+/** Both ends of a link in one thread. Wake-ups are delivered in a later event-loop iteration. */
 
 import {
   FrameLink,

@@ -1,5 +1,5 @@
-// Goal: a call that goes through a client thread is answered as one that does not. Method: the echo service, whose methods
-// stand behind a link, and a client of grpc-js.
+// Goal: a call relayed through a client thread gets the same response as a direct call. Method: the
+// echo service behind a link, and a grpc-js client.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { parseEndpoint } from '../../../src/client/transport/endpoint.js'
 import { NetworkChannel } from '../../../src/client/transport/network-channel.js'
@@ -74,7 +74,7 @@ async function until(isDone: () => boolean): Promise<void> {
   while (!isDone()) await new Promise((resolve) => setImmediate(resolve))
 }
 
-test('unary calls: answers, metadata, failures', async () => {
+test('unary calls relay responses, metadata and errors', async () => {
   const ask = (note: NoteValue, metadata = {}) => channel.unary(called('Unary'), note, { metadata })
   expect(await ask({ text: 'x', count: 3 })).toMatchObject({ text: 'x', count: 3 })
   const metadata = { 'x-note': 'plain', 'x-note-bin': '/w==' }
@@ -87,7 +87,7 @@ test('unary calls: answers, metadata, failures', async () => {
   expect((await Promise.all(many)).map(({ count }) => count)).toEqual(many.map((_, at) => at))
 })
 
-test('a deadline and a client that leaves cancel the call behind the link', async () => {
+test('a deadline or client cancellation cancels the relayed call', async () => {
   // Connect first, so that the deadline cannot pass before the call is sent.
   await channel.unary(called('Unary'), {}, {})
   const late = channel.unary(called('Unary'), { text: 'wait' }, { timeoutMs: 50 })
@@ -102,7 +102,7 @@ test('a deadline and a client that leaves cancel the call behind the link', asyn
   expect(await channel.unary(called('Unary'), { text: 'next' })).toMatchObject({ text: 'next' })
 })
 
-test('streams in both directions, and a handler that waits for a slow client', async () => {
+test('streams are relayed in both directions, with backpressure from a slow client', async () => {
   const sum = channel.stream(called('Sum'))
   for (const count of [1, 2, 3]) await sum.send({ count })
   await sum.end()
@@ -119,7 +119,7 @@ test('streams in both directions, and a handler that waits for a slow client', a
   expect(await countsOf(count.responses)).toHaveLength(300)
 })
 
-test('a call that is cancelled while the ring is full never reaches the member', async () => {
+test('a call cancelled while the ring buffer is full never reaches the member', async () => {
   const handled: unknown[] = []
   const handle = (note: NoteValue): void => void handled.push(note.count)
   const methods = [{ ...called('Unary'), kind: 'unary', handle }] as unknown as RpcMethod[]

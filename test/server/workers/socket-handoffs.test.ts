@@ -1,4 +1,4 @@
-// Goal: a socket is paired with its own metadata in any order of arrival, and nothing stays behind.
+// Goal: a socket is paired with its own metadata in any order of arrival, and nothing leaks.
 // Method: random interleavings of the two channels, in which some descriptors are lost.
 import type { Socket } from 'node:net'
 import fc from 'fast-check'
