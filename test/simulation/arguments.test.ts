@@ -3,7 +3,7 @@ import { parseArguments, USAGE, UsageError } from './arguments.js'
 
 // Goal: the simulator's command line is understood, or refused with the reason. Method: command lines as they are typed.
 describe('the command line', () => {
-  test('says which runs are wanted', () => {
+  test('is parsed into run options', () => {
     const given = parseArguments([
       '--seed',
       '42',
@@ -29,12 +29,12 @@ describe('the command line', () => {
     [['--bug', 'vote'], '--bug needs --known-bugs'],
     [['--nightly', '--seed', '1'], '--nightly has its own seeds'],
     [['--everything', '--options', 'x.json'], 'exclude each other'],
-  ])('%j is refused in words', (given, message) => {
+  ])('%j is rejected with a usage error', (given, message) => {
     expect(() => parseArguments(given)).toThrow(UsageError)
     expect(() => parseArguments(given)).toThrow(message)
   })
 
-  test('has every option in its usage', () => {
+  test('lists every option in its usage text', () => {
     const known = Object.keys(parseArguments([])).length
     expect(USAGE.match(/^ {2}--/gm)).toHaveLength(known)
   })

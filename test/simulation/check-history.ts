@@ -1,4 +1,4 @@
-/** npm run checker -- HISTORY: exit code 0 = sound, 1 = not, 2 = not readable. */
+/** npm run checker -- HISTORY: exit code 0 = valid, 1 = violation, 2 = unreadable. */
 import { checkHistory } from './linearizability/check-history.js'
 import { HistoryFileError, readHistory } from './linearizability/history-file.js'
 

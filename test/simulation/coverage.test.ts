@@ -14,7 +14,7 @@ describe('the nightly runs', () => {
     expect(result.violation === undefined ? '' : reportFailure(result, options, '')).toBe('')
   })
 
-  test('know each mark once', () => {
+  test('list each coverage marker once', () => {
     expect(new Set(COVERAGE).size).toBe(COVERAGE.length)
     expect(unhit(new Map(COVERAGE.map((mark) => [mark, 1])))).toEqual([])
     expect(unhit(new Map())).toEqual(COVERAGE)

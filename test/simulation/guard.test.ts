@@ -3,7 +3,7 @@ import { withoutRealWorld, withRejections } from './guard.js'
 
 // Goal: what a run must not do is seen. Method: runs that do it.
 
-test('a run that sets a timer of the machine fails, and afterwards timers are there again', async () => {
+test('a run that sets a real timer fails, and real timers are restored afterwards', async () => {
   await expect(withoutRealWorld(async () => setTimeout(() => undefined, 0))).rejects.toThrow(
     'outside the simulated',
   )
@@ -22,7 +22,7 @@ test('ticks run in order within a run, which yields only to microtasks', async (
   expect(process.nextTick).toBe(nextTick)
 })
 
-test('a rejection is reported only when no one handles it', async () => {
+test('only unhandled rejections are reported', async () => {
   const looked = await withRejections(async () => {
     await Promise.reject(new Error('seen')).catch(() => undefined)
     return 1

@@ -1,4 +1,4 @@
-/** What a run must not ask: each differs from run to run. */
+/** The APIs that a run must not call, because they are nondeterministic. */
 const FORBIDDEN = ['setTimeout', 'setInterval', 'setImmediate', 'Date'] as const
 
 function forbid(name: string): () => never {

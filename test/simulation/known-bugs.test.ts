@@ -9,8 +9,8 @@ import { findBug } from './known-bugs/find-bug.js'
 const SEEDS = 20
 const SAMPLED_BUGS = 25
 
-describe('a known bug is found', () => {
-  test('and there are enough of them, each with a name of its own', () => {
+describe('the simulator detects injected bugs', () => {
+  test('there are at least 40, with unique names', () => {
     expect(KNOWN_BUGS.length).toBeGreaterThanOrEqual(40)
     expect(new Set(KNOWN_BUGS.map(({ name }) => name)).size).toBe(KNOWN_BUGS.length)
   })

@@ -7,7 +7,7 @@ import { runSimulation } from './simulation.js'
 const SEEDS = 300
 
 describe('the options of a run', () => {
-  test('have every fault, kind of work and size of cluster in some seeds and not in others', () => {
+  test('include each fault, workload and cluster size for some seeds but not all', () => {
     const drawn = Array.from({ length: SEEDS }, (_, seed) => swarm(seed))
     for (const kind of FAULTS) {
       const count = drawn.filter(({ faults }) => faults[kind] > 0).length
@@ -22,7 +22,7 @@ describe('the options of a run', () => {
     expect(swarm(7)).toEqual(swarm(7))
   })
 
-  test('of an earlier day are run as they were', async () => {
+  test('recorded by an older version reproduce the same run', async () => {
     const drawn = { ...swarm(7), safetySeconds: 2 }
     const now: SimulationOptions = {
       ...drawn,

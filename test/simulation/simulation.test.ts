@@ -33,7 +33,7 @@ async function expectSound(seed: number, options = swarm(seed)): Promise<void> {
 }
 
 describe('a run', () => {
-  test('does the same again for the same seed, and something else for another', async () => {
+  test('is deterministic for a seed, and differs between seeds', async () => {
     const hashes = new Set<string>()
     for (let seed = 1; seed <= REPLAYED_SEEDS; seed++) {
       const drawn = swarm(seed)
@@ -48,14 +48,13 @@ describe('a run', () => {
     expect(hashes.size).toBe(REPLAYED_SEEDS)
   })
 
-  test.each(sampled(regressions, SAMPLED_REGRESSIONS))('of seed $seed is sound: $title', async ({
-    seed,
-    options,
-  }) => {
+  test.each(
+    sampled(regressions, SAMPLED_REGRESSIONS),
+  )('with seed $seed has no violation: $title', async ({ seed, options }) => {
     await expectSound(seed, completed(options))
   })
 
-  test('of further seeds is sound', async () => {
+  test('with additional seeds has no violation', async () => {
     const first = testSeed()
     const startedMs = Date.now()
     let runs = 0

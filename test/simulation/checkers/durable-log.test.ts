@@ -51,7 +51,7 @@ describe('the durable log', () => {
     log = new DurableLog(disk)
   })
 
-  test('has nothing of a write that is under way, and all of it afterwards', () => {
+  test('excludes an in-flight write, and includes it once complete', () => {
     settle()
     save([entry(1), entry(2)], state(2, 7n))
     log.look()
@@ -64,7 +64,7 @@ describe('the durable log', () => {
     expect(log.holds(2, 1)).toBe(false)
   })
 
-  test('follows an overwritten end, and segments', () => {
+  test('tracks overwritten entries and new WAL segments', () => {
     save([entry(1), entry(2), entry(3)])
     save([entry(2, 3)])
     settle()
@@ -80,7 +80,7 @@ describe('the durable log', () => {
     expect(log.lastIndex).toBe(39)
   })
 
-  test('takes a recorded snapshot for the state only when a hard state proves it', () => {
+  test('accepts a snapshot record only once a hard state commits it', () => {
     save([entry(1), entry(2)], state(2, 7n, 2))
     wal.saveSnapshot({ index: logIndex(9), term: term(2), confState: undefined }, () => undefined)
     settle()
@@ -94,7 +94,7 @@ describe('the durable log', () => {
     expect(log.holds(2, 2)).toBe(true)
   })
 
-  test('begins again after a power loss with what is left', () => {
+  test('restarts from the surviving data after a power loss', () => {
     save([entry(1)])
     settle()
     log.look()

@@ -89,8 +89,8 @@ const record = (...all: WatchNews[]): WatchRecord => ({
 })
 const WHOLE = [news(FIRST, SECOND), progress(3), news(THIRD), news(...FOURTH), news(LAST)]
 
-describe('what a watch got', () => {
-  test('is sound when it is all, in any portions of whole revisions', () => {
+describe('the events that a watch received', () => {
+  test('are valid if complete, in any batches of whole revisions', () => {
     expect(checkWatch(record(...WHOLE), model())).toBeUndefined()
     const all = news(FIRST, SECOND, THIRD, ...FOURTH, LAST)
     expect(checkWatch(record(all, progress(6)), model())).toBeUndefined()
@@ -112,11 +112,11 @@ describe('what a watch got', () => {
     ['PrevKV', record(news(FIRST, SECOND, event(4, 'k00', 'c@2/4/2/0', 'b@3/3/1/0')))],
     ['PrevKV', record(news(FIRST, SECOND, event(4, 'k00', 'c@2/4/2/0')))],
     ['PrevKV', { ...record(news(FIRST, SECOND, THIRD)), wantsPrevious: false }],
-  ])('breaks %s', (guarantee, broken) => {
+  ])('violate %s', (guarantee, broken) => {
     expect(checkWatch(broken, model())).toMatch(new RegExp(`^${guarantee}: `))
   })
 
-  test('may end at a compaction of what it had not seen, and at no other', () => {
+  test('may end only with a compaction of revisions not yet delivered', () => {
     expect(checkWatch(record(cancelled(4)), model(4))).toBeUndefined()
     expect(checkWatch(record(cancelled(3)), model(4))).toMatch(/^Resumable: .*never compacted/)
     const seen = record(news(FIRST, SECOND), cancelled(4))

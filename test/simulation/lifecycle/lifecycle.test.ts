@@ -15,7 +15,7 @@ const events = {
   'cluster-forced': 2,
 }
 
-test('lifecycle runs are sound, and come across everything', async () => {
+test('lifecycle runs have no violations, and reach every coverage marker', async () => {
   const unhit = new Set<string>(LIFECYCLE_MARKS)
   for (let seed = 1; seed <= SEEDS_MAX && unhit.size > 0; seed++) {
     const world = new World(seed, undefined)

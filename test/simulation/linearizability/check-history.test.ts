@@ -50,7 +50,7 @@ function problems(lines: readonly HistoryLine[]): Record<string, string> {
 }
 
 describe('a history', () => {
-  test('that some order explains is sound, with writes that were never answered', () => {
+  test('that is linearizable passes, including writes without a response', () => {
     const lines = [
       watch(1, 1),
       put('a', [0, 10], 2),
@@ -63,7 +63,7 @@ describe('a history', () => {
     expect(problems(lines)).toEqual({})
   })
 
-  test('with a stale read fails the search, in a window of what matters', () => {
+  test('with a stale read fails the search, which reports only the relevant operations', () => {
     const lines = [
       ...noise,
       put('a', [100, 110], 32),
@@ -75,7 +75,7 @@ describe('a history', () => {
     expect(search?.window).toEqual(lines.slice(-3))
   })
 
-  test('with a revision that goes back in time fails the replay', () => {
+  test('with a decreasing revision fails the replay', () => {
     const lines = [put('a', [0, 10], 5), get('a', [11, 12], 4)]
     expect(problems(lines).replay).toContain('older than one')
   })
@@ -85,7 +85,7 @@ describe('a history', () => {
     expect(problems(lines).replay).toContain('watchers saw no event of the key')
   })
 
-  test('is known over reconnections of a watcher, as far as each went on where it had been', () => {
+  test("spans a watcher's reconnections only if each resumed without a gap", () => {
     const seen = [watch(1, 1), event(1, 2, 'a')]
     const progress: HistoryLine = { kind: 'progress', watcher: 1, revision: 5 }
     const lost = put('b', [11, 12], 4)
@@ -96,7 +96,7 @@ describe('a history', () => {
     expect(problems([...writes, lost, ...torn]).replay).toBeUndefined()
   })
 
-  test('with a read of another value than there was fails the replay', () => {
+  test('with a read of a wrong value fails the replay', () => {
     const lines = [
       watch(1, 1),
       put('a', [0, 10], 2),
@@ -116,11 +116,11 @@ describe('a history', () => {
     ['Reliable', [watch(1, 1), watch(2, 1), event(1, 2, 'a'), event(1, 3, 'b'), event(2, 3, 'b')]],
     ['different events', [watch(1, 1), watch(2, 1), event(1, 2, 'a'), event(2, 2, 'b')]],
     ['nobody wrote', [put('a', [0, 1], 2), watch(1, 1), event(1, 2, 'z')]],
-  ])('that breaks a promise of watches is told so: %s', (name, lines) => {
+  ])('that violates a watch guarantee is reported: %s', (name, lines) => {
     expect(problems(lines).watch).toContain(name)
   })
 
-  test('is read line by line, and a line that is none is named', () => {
+  test('is parsed line by line, and an invalid line is reported by number', () => {
     const lines = [put('a', [0, 10], 2), watch(1, 1), event(1, 2, 'a')]
     const text = lines.map((line) => JSON.stringify(line)).join('\n\n')
     expect(parseHistory(text)).toEqual(lines)

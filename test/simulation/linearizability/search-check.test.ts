@@ -10,24 +10,24 @@ const op = (
 ): RegisterOperation => ({ kind, value, calledUs, returnedUs })
 const NEVER = Number.POSITIVE_INFINITY
 
-describe('the search for an order', () => {
-  test('finds one for reads that overlap a write', () => {
+describe('the search for a linearization', () => {
+  test('succeeds for reads that overlap a write', () => {
     const history = [op('write', 'a', 0, 10), op('read', undefined, 1, 3), op('read', 'a', 4, 6)]
     expect(isLinearizable(history, undefined)).toBe(true)
   })
 
-  test('finds none when a read goes back behind another', () => {
+  test('fails when a later read returns an older value', () => {
     const history = [op('write', 'a', 0, 10), op('read', 'a', 1, 3), op('read', undefined, 4, 6)]
     expect(isLinearizable(history, undefined)).toBe(false)
   })
 
-  test('finds none when an answered write is not seen', () => {
+  test('fails when an acknowledged write is not visible', () => {
     expect(isLinearizable([op('write', 'a', 0, 1), op('read', undefined, 2, 3)], undefined)).toBe(
       false,
     )
   })
 
-  test('lets a write without answer happen, later or never', () => {
+  test('allows a write without a response to take effect later or never', () => {
     const open = op('write', 'a', 0, NEVER)
     expect(isLinearizable([open, op('read', undefined, 2, 3)], undefined)).toBe(true)
     expect(isLinearizable([open, op('read', 'a', 5, 6)], undefined)).toBe(true)
@@ -35,7 +35,7 @@ describe('the search for an order', () => {
     expect(isLinearizable(twice, undefined)).toBe(false)
   })
 
-  test('lets one of two compare-and-sets win', () => {
+  test('allows only one of two compare-and-sets to succeed', () => {
     const cas = (succeeded: boolean, value: string): RegisterOperation => ({
       ...op('compare-and-set', value, 0, 10),
       needs: 'old',

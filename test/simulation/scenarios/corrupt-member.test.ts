@@ -54,7 +54,7 @@ const isRightAt = (node: SimulatedNode): boolean => {
   return found.kind === 'range' && latin1FromBytes(found.kvs[0] ?? NOTHING).includes(RIGHT)
 }
 
-test('a member with other data is accused and replaced', async () => {
+test('a member with divergent data is reported as corrupt and replaced', async () => {
   const scenario = new Scenario(1)
   const { cluster } = scenario
   const first = await scenario.settled()

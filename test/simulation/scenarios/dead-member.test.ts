@@ -1,5 +1,6 @@
-// Goal: a dead member gives its place to another one, whatever happens meanwhile, and the cluster never has fewer voters than
-// before. Method: simulated members that replace dead ones after 20 virtual seconds; a script ends, cuts off and brings back.
+// Goal: a dead member is replaced despite concurrent failures, and the number of voters never
+// drops. Method: simulated members that replace dead ones after 20 virtual seconds; a script
+// crashes, partitions and restarts them.
 import { expect, test } from 'vitest'
 import type { SimulatedNode } from '../node.js'
 import { drawFirst } from '../options.js'
@@ -48,7 +49,9 @@ const all = (...nodes: readonly (SimulatedNode | undefined)[]): string =>
     .sort()
     .join(' ')
 
-test.each([1, 5, 12])('a successor comes, votes, and the dead one goes, seed %d', async (seed) => {
+test.each([
+  1, 5, 12,
+])('a replacement joins and is promoted before the dead member is removed, seed %d', async (seed) => {
   const { scenario, leader, others, sleep, places } = await begin(seed)
   const [dead, other] = others
   dead?.kill('crash')
@@ -65,7 +68,9 @@ test.each([1, 5, 12])('a successor comes, votes, and the dead one goes, seed %d'
   expect(fewest).toBe(3)
 })
 
-test.each([2, 7])('the leader changes when the successor has come, seed %d', async (seed) => {
+test.each([
+  2, 7,
+])('replacement completes if the leader changes after the new member joined, seed %d', async (seed) => {
   const { scenario, leader, others, places } = await begin(seed)
   const [dead, other] = others
   dead?.kill('crash')
@@ -77,7 +82,7 @@ test.each([2, 7])('the leader changes when the successor has come, seed %d', asy
   await scenario.until('the dead member goes', () => places() === all(leader, other, next))
 })
 
-test('a member that comes back in time stays, and one that comes back later is out', async () => {
+test('a member that returns in time stays, and one that returns later is removed', async () => {
   const { scenario, leader, others, sleep, places } = await begin(3)
   const [late, other] = others
   if (late === undefined) throw new Error('there are three')
@@ -100,7 +105,7 @@ test('a member that comes back in time stays, and one that comes back later is o
   expect(places()).toBe(all(leader, other, next, fifth))
 })
 
-test('two dead of five are replaced one after the other', async () => {
+test('two dead members of five are replaced one at a time', async () => {
   const { scenario, leader, others, places } = await begin(4, 5)
   const [first, second, ...healthy] = others
   first?.kill('crash')

@@ -6,7 +6,7 @@ import { Scenario } from './scenario.js'
 
 // Goal: a leader whose disk fails while it hands leadership over still gets to the end of its stop. Method: the others
 // stand still, and a write that fails is followed by a stop.
-test('a leader that fails while it stops has stopped', async () => {
+test('shutdown completes if the leader fails during it', async () => {
   const scenario = new Scenario(1, { world: PLAIN_WORLD })
   const leader = await scenario.settled()
   for (const node of scenario.cluster.nodes) if (node !== leader) node.pause()

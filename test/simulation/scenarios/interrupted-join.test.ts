@@ -9,7 +9,7 @@ import { Scenario } from './scenario.js'
 
 // Goal: an initial member that had joined a running cluster never bootstraps a second one in the WAL of that cluster.
 // Method: the only initial member has the empty WAL of a join, and starts while no other machine responds.
-test('an initial member with the empty WAL of a join waits for that cluster', async () => {
+test('an initial member with the empty WAL of an interrupted join waits for that cluster', async () => {
   const scenario = new Scenario(1, { memberCount: 1 })
   const { cluster } = scenario
   const node = await scenario.settled()

@@ -16,7 +16,9 @@ const LATE_US = 1_500_000
 // election timeout, and never while its client renews it. Method: two leases, one renewed through followers, while
 // leadership is handed over or leaders crash.
 for (const how of ['move', 'crash'] as const) {
-  test.each([1, 2, 3])(`leases over three changes of leader (${how}), seed %d`, async (seed) => {
+  test.each([
+    1, 2, 3,
+  ])(`leases expire correctly across three leader changes (${how}), seed %d`, async (seed) => {
     const scenario = new Scenario(seed, { world: PLAIN_WORLD })
     const { cluster, world } = scenario
     const { queue } = world

@@ -10,7 +10,7 @@ const QUOTA_BYTES = 60_000
 const VALUE_BYTES = 3000
 const WRITES = 19
 
-test('a follower that runs out of space raises the alarm for all', async () => {
+test('a follower that exceeds its quota raises a cluster-wide alarm', async () => {
   const scenario = new Scenario(1, { world: { ...PLAIN_WORLD, quotaBytes: QUOTA_BYTES } })
   const leader = await scenario.settled()
   const put = PutRequest.encode({

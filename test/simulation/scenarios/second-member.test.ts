@@ -14,7 +14,7 @@ const PAUSE_US = 1_000_000
 // member is added, a write waits for it, and it starts some seconds later.
 test.each([
   1, 2, 3,
-])('a second member joins a leader that has waited for it, seed %d', async (seed) => {
+])('a second member joins a waiting leader without an election, seed %d', async (seed) => {
   const scenario = new Scenario(seed, { memberCount: 1, world: PLAIN_WORLD })
   const { cluster, world } = scenario
   const leader = await scenario.settled()

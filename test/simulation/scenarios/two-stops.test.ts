@@ -16,7 +16,9 @@ const stop = (node: SimulatedNode): void => {
 
 // Goal: a leader does not hand leadership to a member that stops too, and every write through the others is answered.
 // Method: five members under load, of which the leader and another are stopped at one moment.
-test.each([27, 28, 51])('two of five members stop at once, seed %d', async (seed) => {
+test.each([
+  27, 28, 51,
+])('no write fails when two of five members stop at once, seed %d', async (seed) => {
   const { member, network } = drawFirst(seed)
   const scenario = new Scenario(seed, {
     world: PLAIN_WORLD,

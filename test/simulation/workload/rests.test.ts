@@ -16,8 +16,8 @@ function restingShare(rests: Rests, stepUs: number): number {
   return resting / asked
 }
 
-describe('rests', () => {
-  test('begin after some work, end when they said, and make up their share of the time', () => {
+describe('idle periods', () => {
+  test('begin after some work, last as announced, and take their share of the time', () => {
     const rests = new Rests(new Prng(1), 6000)
     expect(rests.leftUs(0)).toBe(0)
     let nowUs = 0
@@ -28,7 +28,7 @@ describe('rests', () => {
     expect(restingShare(new Rests(new Prng(1), 6000), 100_000)).toBeGreaterThan(0.5)
   })
 
-  test('are the same however often somebody asks', () => {
+  test('do not depend on how often they are queried', () => {
     const [often, seldom] = [new Rests(new Prng(7), 3000), new Rests(new Prng(7), 3000)]
     for (let nowUs = 0; nowUs < 100_000_000; nowUs += 1000) {
       const leftUs = often.leftUs(nowUs)
@@ -36,7 +36,7 @@ describe('rests', () => {
     }
   })
 
-  test('do not happen where none are asked for', () => {
+  test('do not occur when disabled', () => {
     expect(restingShare(new Rests(new Prng(1), 0), 1_000_000)).toBe(0)
   })
 })

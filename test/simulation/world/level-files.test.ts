@@ -19,7 +19,7 @@ const rows = (from: number, to: number, text: string): Changes =>
     bytesFromLatin1(text.repeat(90)),
   ])
 
-test('LevelDB finds in the files what was written, and so does the simulator', async () => {
+test('LevelDB and the simulator both read back the generated files', async () => {
   const content = {
     layers: [rows(0, 300, 'old'), [...rows(200, 250, 'new'), ['key7', undefined]] as Changes],
     logs: [
