@@ -1,5 +1,6 @@
-// Goal: a snapshot of the store is of one moment, and takes everything to another member or nothing; a hash is etcd's.
-// Method: the simulated engine, with a crash at every step and each part of a stream broken; LevelDB for one round trip.
+// Goal: a backend snapshot is consistent and is transferred to another member atomically; hashes
+// match etcd's. Method: the simulated engine, with a crash at every step and each part of a stream
+// corrupted; LevelDB for one round trip.
 import { mkdirSync, mkdtempSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -62,7 +63,7 @@ async function receive(
   await stageSnapshot(engines, logIndex(index), Readable.from(chunks))
 }
 
-test('buckets are hashed in the order of their names, but for the consistent index', async () => {
+test('buckets are hashed in name order, excluding the consistent index', async () => {
   const { backend } = await openFixture()
   const names = (until: string): string => BUCKETS.filter((name) => name <= until).join('')
   const empty = bytes(BUCKETS.join(''))
@@ -96,7 +97,7 @@ describe('snapshot', () => {
     ['LevelDB', 'rows'],
     ['simulated', 'segments'],
     ['simulated', 'rows'],
-  ] as const)('moves everything to another member (%s, %s)', async (kind, form) => {
+  ] as const)('transfers all data to another member (%s, %s)', async (kind, form) => {
     mkdirSync('.tmp', { recursive: true })
     const directory = mkdtempSync(join('.tmp', 'backend-'))
     const create = (name: string): KeyValueEngines =>
@@ -161,7 +162,7 @@ describe('snapshot', () => {
     expect(await given<readonly string[]>((done) => engines.list(done))).toEqual([])
   })
 
-  test('that comes twice does not take away what is being installed', async () => {
+  test('received twice does not disturb the one being installed', async () => {
     const source = await filled(new SimulatedEngines(defer))
     const chunks = await chunksOf(await snapshotOf(source.backend))
     const engines = new SimulatedEngines(defer)
@@ -179,7 +180,7 @@ describe('snapshot', () => {
     }
   })
 
-  test('is installed wholly or not at all, wherever a crash cuts in', async () => {
+  test('is installed atomically, with a crash at any step', async () => {
     const source = await filled(new SimulatedEngines(defer))
     const chunks = await chunksOf(await snapshotOf(source.backend))
     const outcomes: string[] = []
@@ -217,7 +218,7 @@ describe('snapshot', () => {
   test.each([
     false,
     true,
-  ])('is of the index it says, whatever is written next (thread is early: %s)', async (isEarly) => {
+  ])('matches its index despite later writes (thread is early: %s)', async (isEarly) => {
     const engines = new SimulatedEngines(defer, () => isEarly)
     const { backend, store } = await openFixture({ engines })
     put(store, 'a', '1')
@@ -241,7 +242,7 @@ describe('snapshot', () => {
     await closed(moved.backend)
   })
 
-  test('leaves nothing open', async () => {
+  test('leaks no engine handles', async () => {
     const engines = new SimulatedEngines(defer)
     const { backend, store } = await filled(engines)
     await chunksOf(await snapshotOf(backend))
@@ -290,7 +291,7 @@ test('a snapshot whose last write failed can be received again', async () => {
   }
 })
 
-test('a start removes what was received in part', async () => {
+test('startup removes a partially received snapshot', async () => {
   const engines = new SimulatedEngines(defer)
   await openNamed(engines, 'leveldb.receiving')
   engines.crash()

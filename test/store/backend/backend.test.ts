@@ -1,5 +1,5 @@
-// Goal: what the backend says is written survives, whole batches only; reads see the buffer. Method: the simulated engine,
-// crashes and power losses at every point.
+// Goal: writes that the backend reports as done survive, in whole batches only; reads see buffered
+// changes. Method: the simulated engine, with crashes and power losses at every point.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { encodeRowKey } from '../../../src/core/mvcc/row-key.js'
@@ -19,7 +19,7 @@ import {
 } from './store-fixture.js'
 
 describe('buckets', () => {
-  test('show changes before, while and after they are written', async () => {
+  test('reflect changes before, during and after a flush', async () => {
     const { backend, engines } = await openFixture()
     backend.put('lease', bytes('b'), bytes('1'))
     backend.put('lease', bytes('a'), bytes('1'))
@@ -39,7 +39,7 @@ describe('buckets', () => {
 })
 
 describe('flush', () => {
-  test('gathers what comes while a batch is being written into the next one', async () => {
+  test('collects changes made during a write into the next batch', async () => {
     const { backend, store } = await openFixture()
     const order: string[] = []
     put(store, 'a', '1')
@@ -58,7 +58,7 @@ describe('flush', () => {
     await flushed(backend, true)
   })
 
-  test('is due after so many changes, and too many unwritten bytes are an overload', async () => {
+  test('is due after 10,000 changes, and too many unwritten bytes signal overload', async () => {
     const { backend, store } = await openFixture()
     for (let at = 0; at < 9_999; at++) put(store, 'a', '')
     expect(backend.isFlushDue).toBe(false)
@@ -72,7 +72,7 @@ describe('flush', () => {
     expect(backend.pendingBytes).toBe(0)
   })
 
-  test('a power loss takes whole batches from the end, and the log is replayed from the index', async () => {
+  test('a power loss drops only whole trailing batches, and the log is replayed from the consistent index', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.record({ changes: fc.integer({ min: 1, max: 4 }), sync: fc.boolean() }), {
@@ -118,13 +118,13 @@ test('a backend in data format 1 is rejected instead of seeming empty', async ()
 })
 
 describe('size', () => {
-  test("of an empty store is in use by the engine's files, as tools divide by what is in use", async () => {
+  test("in use of an empty backend includes the engine's files, because tools divide by it", async () => {
     const { backend, engine } = await openFixture()
     Object.assign(engine, { overheadBytes: 20_480 })
     expect([backend.inUseBytes, backend.sizeBytes]).toEqual([20_480, 20_480])
   })
 
-  test('grows with what is put, and shrinks in use by compaction, in all by defragmentation', async () => {
+  test('grows with puts; compaction reduces the size in use, and defragmentation the total', async () => {
     const { backend, store, engines } = await openFixture({ hashesCompactions: false })
     for (let at = 0; at < 100; at++) put(store, 'a', 'x'.repeat(1000))
     const full = backend.sizeBytes
@@ -143,7 +143,7 @@ describe('size', () => {
   })
 })
 
-test('a store that is closed twice is closed once, and both hear of it', async () => {
+test('closing twice closes the backend once and completes both calls', async () => {
   const { backend, store } = await openFixture()
   put(store, 'a', '1')
   applied(backend, 1)

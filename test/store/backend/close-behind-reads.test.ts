@@ -1,6 +1,7 @@
-// Goal: a store that is closed, to stop or because a received snapshot takes its place, first lets the reads under way
-// end, and their last answer is the whole one. LevelDB refuses to be read on once it is closed, which was taken for a
-// failed disk and ended the process. Method: the real engine; reads of many slices, and the store closed in their midst.
+// Goal: when the backend closes, for shutdown or to install a snapshot, in-flight reads first
+// complete with full results. LevelDB rejects reads after it is closed, which was once mistaken for
+// a disk failure and ended the process. Method: the real engine; close the backend during reads
+// that span many slices.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -32,7 +33,7 @@ const eventsOf = ({ store }: Fixture): Promise<EventsOutcome> =>
     store.eventsSince({ from: 2, to: ROWS + 1, revisionsMax: ROWS }, resolve),
   )
 
-test('a catch-up of watchers is read to its end', async () => {
+test('a watcher catch-up read completes when the backend closes', async () => {
   const fixture = await filled()
   const events = eventsOf(fixture)
   const end = closed(fixture.backend)
@@ -41,7 +42,7 @@ test('a catch-up of watchers is read to its end', async () => {
   await end
 })
 
-test('so are hashes, and many rows at once', async () => {
+test('hashes and multi-row reads complete when the backend closes', async () => {
   const fixture = await filled()
   const { backend, store } = fixture
   const { hash } = await hashKvOf(store, ROWS)

@@ -84,7 +84,7 @@ test.each([
   'segments',
   'rows',
   'etcd',
-] as const)('a snapshot in %s form is never cut short', async (form) => {
+] as const)('a snapshot in %s form is never truncated', async (form) => {
   const { backend } = fixture
   const open = (): Promise<StoreSnapshot> =>
     promised((done) => backend.whole.openSnapshot(done, undefined, form))

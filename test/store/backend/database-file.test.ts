@@ -1,6 +1,6 @@
-// Goal: the store as etcd's database file is whole and right. Method: random stores in the real engine, among them empty
-// buckets, values larger than a page and trees of three levels; the file is read back by the reader, and each page is
-// reached once, as bbolt's own check wants.
+// Goal: the backend exports a complete and valid bbolt file. Method: random data in the real
+// engine, including empty buckets, values larger than a page and three-level trees; the reader
+// reads the file back, and each page must be reachable exactly once, as bbolt's check requires.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
@@ -62,7 +62,7 @@ async function check(rows: readonly Row[]): Promise<void> {
   expect(checkDatabase(file)).toEqual([])
 }
 
-test('random stores are read back, and each page is reached once', async () => {
+test('random data round-trips, and each page is reachable exactly once', async () => {
   const row = fc.tuple(
     fc.constantFrom(...BUCKETS),
     fc.uint8Array({ minLength: 1, maxLength: 40 }),
@@ -74,7 +74,7 @@ test('random stores are read back, and each page is reached once', async () => {
   await fc.assert(fc.asyncProperty(fc.array(row, { maxLength: 120 }), check), { numRuns: 25 })
 })
 
-test('a tree of three levels', async () => {
+test('a three-level tree round-trips', async () => {
   // A page has about 28 of these rows, and one above it the names of 80 pages.
   const rows = Array.from(
     { length: 6000 },
@@ -83,14 +83,14 @@ test('a tree of three levels', async () => {
   await check(rows)
 })
 
-test('keys of which no two fit a page, as names of users may be', async () => {
+test('keys too large for two to fit a page round-trip', async () => {
   const rows = Array.from({ length: 5 }, (_, at): Row => {
     return ['authUsers', `${at}`.repeat(3000), new Uint8Array(10)]
   })
   await check(rows)
 })
 
-test('an empty store', () => check([]))
+test('an empty backend round-trips', () => check([]))
 
 test.each([1, 5, 3000])('the live rows of segments with %i puts are read back', async (count) => {
   // Segments of several blocks.
@@ -116,7 +116,7 @@ test.each([1, 5, 3000])('the live rows of segments with %i puts are read back', 
   expect(checkDatabase(file)).toEqual([])
 })
 
-test('a file that is cancelled while it is planned leaves nothing open', async () => {
+test('an export cancelled during planning leaks no handles', async () => {
   const engines = new SimulatedEngines(defer)
   const { backend, store } = await openFixture({ engines })
   for (let at = 0; at < 100; at++) put(store, `k${at}`, 'v'.repeat(1000))

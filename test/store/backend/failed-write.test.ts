@@ -1,12 +1,13 @@
-// Goal: a member whose disk fails while it stops gets to its end: once a write failed, every flush and the close are
-// answered with that failure. Method: the simulated engine, one write of which fails while another flush waits for it.
+// Goal: shutdown completes if the disk fails during it: after a failed write, every flush and the
+// close reject with that error. Method: the simulated engine fails one write while another flush
+// waits for it.
 import { expect, test } from 'vitest'
 import { Backend } from '../../../src/store/backend/backend.js'
 import { openNamed } from '../../contract/key-value-engine.contract.js'
 import { SimulatedEngines } from '../../simulation/world/engine.js'
 import { applied, closed, defer, flushed } from './store-fixture.js'
 
-test('flushes and the close end after a write that failed', async () => {
+test('flushes and close reject after a failed write', async () => {
   const engines = new SimulatedEngines(defer)
   const failures: Error[] = []
   const backend = new Backend({

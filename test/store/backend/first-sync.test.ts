@@ -6,7 +6,7 @@ import { bytes, defer, openFixture } from './store-fixture.js'
 // Goal: what an earlier process wrote without a sync is not durable because a new process reads it. A synced flush with
 // nothing to write must say so to the engine all the same: a log is cut on the strength of it. Found by the simulator
 // (seed 4).
-test('the first synced flush makes durable what an earlier process left unsynced', async () => {
+test("the first synced flush also makes an earlier process's unsynced writes durable", async () => {
   const engines = new SimulatedEngines(defer)
   const before = await openFixture({ engines })
   before.backend.put('meta', bytes('a'), bytes('b'))

@@ -103,7 +103,7 @@ test('rows that a compaction deletes during a merge stay deleted', async () => {
   }
 })
 
-test('a merge that finds the disk full leaves no file, and succeeds later', async () => {
+test('a merge on a full disk leaves no file, and succeeds later', async () => {
   const { backend, engine, engines, store, wanted } = await withGarbage()
   await reclaimed(backend)
   const before = engine.segmentFiles.list()

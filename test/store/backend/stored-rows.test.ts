@@ -36,7 +36,7 @@ test('a small row is read from its file once, and again after the cache was drop
   expect(read(2)).toBe('old from file')
 })
 
-test('an idle engine flushes its memtable if much was written since it last did', async () => {
+test('an idle engine flushes its memtable only after substantial writes', async () => {
   const { backend, engine } = await openFixture()
   const compactRange = vi.spyOn(engine, 'compactRange')
   const counts: number[] = []
@@ -60,7 +60,7 @@ test('rows that are in no segment yet are read from the write buffer', async () 
   expect([read(2), read(3)]).toEqual(['being written from file', 'waiting from memory'])
 })
 
-test('adjacent rows share one read, in whatever order they are wanted, and are cached', async () => {
+test('adjacent rows share one read in any request order, and are cached', async () => {
   const { backend, engine } = await openCounted()
   for (let main = 10; main < 40; main++) append(backend, main, `v${main}`)
   await flushed(backend)
@@ -74,7 +74,7 @@ test('adjacent rows share one read, in whatever order they are wanted, and are c
   expect(readMany.mock.calls.map(([spans]) => spans.length)).toEqual([2])
 })
 
-test('rows of many segments and of the buffer are found, walked and deleted', async () => {
+test('rows in many segments and in the buffer can be read, iterated and deleted', async () => {
   const engines = new SimulatedEngines(defer, undefined, { segmentBytes: 100 })
   const { backend } = await openFixture({ engines })
   const mains = Array.from({ length: 100 }, (_, at) => 10 + 3 * at)
@@ -110,7 +110,7 @@ test('rows of many segments and of the buffer are found, walked and deleted', as
   expect(await walked(14, 19)).toBe('b16 a19')
 })
 
-test('the value cache forgets what was not asked for, never more than half at once', () => {
+test('the value cache evicts unused values, at most half at a time', () => {
   const cache = new ValueCache(100_000)
   const value = bytes('x'.repeat(100))
   for (let at = 0; at < 2000; at++) {

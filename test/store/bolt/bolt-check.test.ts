@@ -1,6 +1,7 @@
-// Goal: damage to a database is reported with its page, as by bbolt's check, and none makes the reader crash or run on.
-// Method: a file of the writer with trees of two levels, a list of free pages and a small bucket; single wounds with
-// bbolt's words, and thousands of files that are cut, changed at random, or random altogether.
+// Goal: corruption in a database is reported with its page, as by bbolt's check, and never makes
+// the reader crash or hang. Method: a generated file with two-level trees, a freelist and a small
+// bucket; targeted corruptions checked against bbolt's messages, and thousands of truncated,
+// mutated or random files.
 import fc from 'fast-check'
 import { beforeAll, expect, test } from 'vitest'
 import { checkDatabase } from '../../../src/store/bolt/bolt-check.js'
@@ -58,7 +59,7 @@ function branchOffset(): number {
   return Number(root.getBigUint64(value, true)) * PAGE
 }
 
-test('a sound file has no problems, with a list of free pages and without', () => {
+test('a valid file passes, with or without a freelist', () => {
   expect(checkDatabase(open(image))).toEqual([])
   const unlisted = boltImage({
     small: ['a', [['k', 'v']]],
@@ -67,7 +68,7 @@ test('a sound file has no problems, with a list of free pages and without', () =
   expect(checkDatabase(open(unlisted))).toEqual([])
 })
 
-test('the words of bbolt for pages that are lost, shared, free or of another kind', () => {
+test("unreachable, shared, freed and wrong-type pages are reported with bbolt's messages", () => {
   const branch = branchOffset()
   const id = branch / PAGE
   const free =
@@ -95,7 +96,7 @@ test('the words of bbolt for pages that are lost, shared, free or of another kin
   ])
 })
 
-test('the words of bbolt for keys that are out of order', () => {
+test("out-of-order keys are reported with bbolt's messages", () => {
   const leaf = FIRST_LEAF * PAGE
   const view = new DataView(image.buffer)
   const keyAt = (element: number): number => {
@@ -115,12 +116,12 @@ test('the words of bbolt for keys that are out of order', () => {
   ])
 })
 
-test('a file that is cut off is reported as that', () => {
+test('a truncated file is reported as truncated', () => {
   const short = checkDatabase(open(image.slice(0, image.length - PAGE)))
   expect(short[0]).toMatch(/^the file ends after \d+ of \d+ pages$/)
 })
 
-test('trees that share all their pages end', () => {
+test('the check terminates on a tree whose branches share all their pages', () => {
   // Each branch leads twice to the next one: 2^60 ways to the last leaf.
   const levels = 60
   const whole = new Uint8Array((levels + 8) * PAGE)
@@ -166,7 +167,7 @@ function readAll(bytes: Uint8Array): void {
   }
 }
 
-test('no garbage makes the reader crash or run on', () => {
+test('garbage never makes the reader crash or hang', () => {
   const wounds = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 })), { maxLength: 8 })
   fc.assert(
     fc.property(wounds, fc.nat(), fc.boolean(), (changes, cut, isCut) => {

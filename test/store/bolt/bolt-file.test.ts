@@ -1,5 +1,6 @@
-// Goal: etcd's database file is read as bbolt reads it, and a damaged one is refused. Method: files that are built page by
-// page; a real one of Debian's etcd is read in test/interop/storage/disaster-recovery.test.ts.
+// Goal: etcd's database file is read as bbolt reads it, and a corrupt one is rejected. Method:
+// files built page by page; a real file from Debian's etcd is read in
+// test/interop/storage/disaster-recovery.test.ts.
 import { expect, test } from 'vitest'
 import { BoltFile } from '../../../src/store/bolt/bolt-file.js'
 import { boltImage } from './bolt-image.js'
@@ -51,7 +52,7 @@ function damaged(image: Uint8Array, offset: number, byte: number): Uint8Array {
   return copy
 }
 
-test('buckets inside the root and below branches, values longer than a page', () => {
+test('reads inline buckets, branch pages and values larger than a page', () => {
   const file = open(boltImage(content))
   expect(file.buckets()).toEqual(['key', 'meta'])
   expect(textsOf(file, 'meta')).toEqual(content.small[1])
@@ -59,19 +60,19 @@ test('buckets inside the root and below branches, values longer than a page', ()
   expect(textsOf(file, 'none')).toEqual([])
 })
 
-test('the meta page of the later transaction counts, unless it is torn', () => {
+test('the meta page with the later transaction is used, unless it is torn', () => {
   const later = boltImage({ ...content, transactions: [7, 8] })
   expect(open(later).buckets()).toEqual([])
   const torn = damaged(later, PAGE_BYTES + 16 + 20, 0xff)
   expect(open(torn).buckets()).toEqual(['key', 'meta'])
 })
 
-test('a torn first meta page is made up for by the second, whatever the page size', () => {
+test('the second meta page is used if the first is torn, for any page size', () => {
   const image = boltImage({ ...content, transactions: [7, 8] })
   expect(open(damaged(image, 16, 0)).buckets()).toEqual([])
 })
 
-test('what is no database is refused', () => {
+test('a file that is not a database is rejected', () => {
   expect(() => open(new Uint8Array(0))).toThrow('invalid database')
   expect(() => open(new Uint8Array(100_000))).toThrow('invalid database')
   const image = boltImage(content)
@@ -79,7 +80,7 @@ test('what is no database is refused', () => {
   expect(() => open(both)).toThrow('invalid database')
 })
 
-test('damaged pages are refused, none is taken for another', () => {
+test('a page with a wrong id or type is rejected', () => {
   const image = boltImage(content)
   const read = (broken: Uint8Array): unknown => textsOf(open(broken), 'key')
   const leaf = 4 * PAGE_BYTES
@@ -99,7 +100,7 @@ test('damaged pages are refused, none is taken for another', () => {
   expect(() => read(image.slice(0, image.length - PAGE_BYTES))).toThrow('out of bounds')
 })
 
-test('a branch that leads back to itself ends', () => {
+test('a branch that points to itself is reported as a loop', () => {
   const image = boltImage(content)
   const branch = image.length - PAGE_BYTES
   const toItself = damaged(image, branch + 16 + 8, branch / PAGE_BYTES)

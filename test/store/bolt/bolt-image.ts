@@ -1,4 +1,4 @@
-/** Builds small bbolt files, page by page, so that tests can have any shape and any damage. */
+/** Builds small bbolt files page by page, so that tests can choose any shape and any corruption. */
 
 const PAGE_BYTES = 4096
 const HEADER_BYTES = 16

@@ -1,5 +1,5 @@
-// Goal: nodes come back as they were given, whatever their keys have in common. Method: keys of all kinds, more than a
-// chunk of memory holds.
+// Goal: nodes round-trip, whatever prefixes their keys share. Method: arbitrary keys, with more
+// data than one chunk holds.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NodeList, type PlannedNode } from '../../../src/store/bolt/node-list.js'
@@ -22,11 +22,11 @@ function check(nodes: readonly PlannedNode[]): void {
   expect(list.pages).toBe(nodes.reduce((sum, { pages }) => sum + pages, 0))
 }
 
-test('any nodes', () => {
+test('arbitrary nodes round-trip', () => {
   fc.assert(fc.property(fc.array(node), check))
 })
 
-test('more than a chunk, among them a key that is larger than one', () => {
+test('nodes round-trip across chunks, including a key larger than a chunk', () => {
   const keyOf = (at: number): Uint8Array =>
     at === 700 ? new Uint8Array(100_000).fill(7) : Buffer.from(`${at * 7919}${'_'.repeat(at % 90)}`)
   const nodes = Array.from({ length: 9000 }, (_, at) => ({

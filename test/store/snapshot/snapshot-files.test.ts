@@ -1,4 +1,4 @@
-/** Goal: a snapshot's file is whole or has another name. Method: disk in memory. */
+/** Goal: a snapshot file has its final name only when it is complete. Method: an in-memory disk. */
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { logIndex, memberId, term } from '../../../src/base/ids.js'
 import type { Log } from '../../../src/ports/log.js'
@@ -49,8 +49,8 @@ const put = (name: string, bytes = new Uint8Array(0)): void => {
   disk.files.set(`${DIRECTORY}/${name}`, { bytes, isLocked: false })
 }
 
-describe('one file', () => {
-  test('reads what was written', () => {
+describe('a snapshot file', () => {
+  test('round-trips', () => {
     expect(decodeSnapshotFile(encodeSnapshotFile(snapshotOf(7)))).toEqual(snapshotOf(7))
   })
 
@@ -59,7 +59,7 @@ describe('one file', () => {
     2 ** 20,
     2 ** 21 - 8,
     2 ** 21,
-  ])('has the same bytes when %d of data are written from where they are', async (bytes) => {
+  ])('has the same bytes when %d bytes of data are written without a copy', async (bytes) => {
     const snapshot = { ...snapshotOf(7), data: new Uint8Array(bytes).fill(7) }
     expect(snapshotFileParts(snapshot).includes(snapshot.data)).toBe(bytes >= 2 ** 20)
     expect(await save(snapshot)).toBeUndefined()
@@ -67,13 +67,13 @@ describe('one file', () => {
     expect(Buffer.compare(written, encodeSnapshotFile(snapshot))).toBe(0)
   })
 
-  test('is not there when a later part cannot be written', async () => {
+  test('is not created when a later part cannot be written', async () => {
     const saved = save({ ...snapshotOf(7), data: new Uint8Array(2 ** 20) })
     disk.failure = diskError('NO_SPACE', DIRECTORY)
     expect([await saved, disk.list(DIRECTORY)]).toEqual([disk.failure, []])
   })
 
-  test('no truncation and no flipped bit gives another snapshot', () => {
+  test('no truncation or bit flip decodes to a different snapshot', () => {
     const bytes = encodeSnapshotFile(snapshotOf(7))
     for (let length = 0; length < bytes.length; length++) {
       expect(() => decodeSnapshotFile(bytes.slice(0, length))).toThrow(/^snap: /)
@@ -87,7 +87,7 @@ describe('one file', () => {
     }
   })
 
-  test('the errors are those of etcd', () => {
+  test("errors match etcd's", () => {
     const data = Snapshot.encode(snapshotOf(1))
     const error = (bytes: Uint8Array): unknown => {
       try {
@@ -109,7 +109,7 @@ describe('one file', () => {
 })
 
 describe('saving', () => {
-  test('a file is written under another name, then renamed and listed newest first', async () => {
+  test('a file is written under a temporary name, then renamed and listed newest first', async () => {
     expect(await save(snapshotOf(9, 2))).toBeUndefined()
     expect(await save(snapshotOf(10, 2))).toBeUndefined()
     expect(disk.writes[0]?.path).toBe(`${DIRECTORY}/tmp.${nameOf(9, 2)}`)
@@ -132,14 +132,14 @@ describe('saving', () => {
     expect(disk.list(DIRECTORY)).toEqual([])
   })
 
-  test('a file that cannot be made gives the same error as a write that fails', async () => {
+  test('a failed create is reported like a failed write', async () => {
     disk.open = () => {
       throw diskError('NO_SPACE', 'x')
     }
     expect(await save(snapshotOf(1))).toMatchObject({ code: 'NO_SPACE' })
   })
 
-  test('an empty snapshot and two at a time are contradictions', () => {
+  test('an empty snapshot or two concurrent saves violate an invariant', () => {
     expect(() => files.save(Snapshot.create(), () => undefined)).toThrow('empty snapshot')
     files.save(snapshotOf(1), () => undefined)
     expect(() => files.save(snapshotOf(2), () => undefined)).toThrow('one snapshot')
@@ -147,14 +147,14 @@ describe('saving', () => {
 })
 
 describe('the directory', () => {
-  test('unfinished files are removed at start, everything else stays', () => {
+  test('temporary files are removed at startup, and other files are kept', () => {
     for (const name of ['tmp123', 'db.tmp42', 'db', nameOf(1), '0000000000000001.snap.db'])
       put(name)
     expect(files.prepare()).toEqual(['db.tmp42', 'tmp123'])
     expect(disk.list(DIRECTORY)).toEqual([nameOf(1), '0000000000000001.snap.db', 'db'])
   })
 
-  test('only files that do not belong here are warned of', () => {
+  test('only unexpected files cause a warning', () => {
     for (const name of ['db', 'tmp1', nameOf(1), `${nameOf(2)}.broken`, 'letter.txt']) put(name)
     expect(files.list()).toEqual([nameOf(1)])
     expect(warn.mock.calls).toEqual([
@@ -176,7 +176,7 @@ describe('the directory', () => {
     expect(files.list()).toEqual([nameOf(4), nameOf(3)])
   })
 
-  test('purging leaves the one that the log goes on from beside newer ones without a record', () => {
+  test('purging keeps the snapshot that the WAL starts from, and newer unrecorded ones', () => {
     for (const index of [1, 2, 3]) put(nameOf(index))
     expect(files.purge(1, logIndex(2))).toEqual([nameOf(1)])
     expect(files.list()).toEqual([nameOf(3), nameOf(2)])

@@ -1,8 +1,8 @@
-// Goal: buffers of batches are used again, and few of them are kept. Method: their identity.
+// Goal: batch buffers are reused, and only a few are pooled. Method: compare buffer identities.
 import { expect, test } from 'vitest'
 import { BatchPool } from '../../../src/store/wal/batch.js'
 
-test('three buffers that were given back serve the next batches, emptied', () => {
+test('three released buffers are reset and reused for the next batches', () => {
   const pool = new BatchPool(1024 * 1024)
   const five = () => Array.from({ length: 5 }, () => pool.take())
   const used = five()

@@ -1,5 +1,6 @@
-// Goal: a new log is durable in its directory or leaves nothing open, and what is wrong with an old one is named. Method: a disk
-// in memory that notes what is asked of it, and records whose type was changed, which no checksum covers.
+// Goal: a new WAL is either durable in its directory or leaves nothing open, and corruption in an
+// existing one is reported. Method: an in-memory disk that records its operations, and records with
+// a changed type, which no checksum covers.
 import { expect, test, vi } from 'vitest'
 import { logIndex } from '../../../src/base/ids.js'
 import type { Log } from '../../../src/ports/log.js'
@@ -16,7 +17,7 @@ test.each([
   ['wal', '.'],
   ['/wal', '/'],
   ['/data/member/wal', '/data/member'],
-])('the directory %s is durable in %s before the log is used', async (directory, parent) => {
+])('the directory %s is durable in %s before the WAL is used', async (directory, parent) => {
   const disk = new MemoryDisk()
   const synced: string[] = []
   disk.syncDirectory = (path?: string) => synced.push(path ?? '')
@@ -25,7 +26,7 @@ test.each([
   await closed(wal)
 })
 
-test('a directory that is there already gets the log, and keeps what is in it', async () => {
+test('an existing directory gets the WAL, and keeps its other contents', async () => {
   const disk = new MemoryDisk()
   disk.makeDirectory(`${DIRECTORY}/lost+found`)
   const { wal } = createWal({}, disk)
@@ -36,7 +37,7 @@ test('a directory that is there already gets the log, and keeps what is in it', 
 test.each([
   false,
   true,
-])('only the segment that is written waits for the disk (--unsafe-no-fsync: %s)', async (unsafeNoFsync) => {
+])('only the active segment is opened for synced writes (--unsafe-no-fsync: %s)', async (unsafeNoFsync) => {
   const { wal, disk } = createWal({ segmentBytes: 300 })
   for (let index = 1; index <= 3; index++)
     await saved(wal, { entries: [entryAt(index, 'x'.repeat(300))] })
@@ -54,7 +55,7 @@ test.each([
   await closed(opened.wal)
 })
 
-test('a log whose beginning was purged is not read from there', async () => {
+test('a WAL cannot be read from a start that was purged', async () => {
   const { wal, disk } = createWal({ segmentBytes: 300 })
   for (let index = 1; index <= 3; index++)
     await saved(wal, { entries: [entryAt(index, 'x'.repeat(300))] })
@@ -64,7 +65,7 @@ test('a log whose beginning was purged is not read from there', async () => {
   expect(open).toThrow('wal: file not found: no files in member/wal that contain entry 1')
 })
 
-test('a log that cannot be created leaves no file open', () => {
+test('a WAL that cannot be created leaves no file open', () => {
   const disk = new MemoryDisk()
   const close = vi.fn()
   const open = disk.open.bind(disk)
@@ -129,15 +130,15 @@ test.each([
   ['a state', 3, new Uint8Array(9).fill(0xff), 'wal: record cannot be decoded'],
   ['a state of 34 bytes', 3, new Uint8Array(34).fill(8), 'wal: record cannot be decoded'],
   ['a snapshot', 5, new Uint8Array(9).fill(0xff), 'wal: record cannot be decoded'],
-  ['something unknown', 9, new Uint8Array(9), 'unexpected block type 9'],
-])('what is no %s is refused, with the place', async (_, type, metadata, reason) => {
+  ['an unknown type', 9, new Uint8Array(9), 'unexpected block type 9'],
+])('an invalid record for %s is rejected with its location', async (_, type, metadata, reason) => {
   const disk = await renamed(type, metadata)
   const read = () => readWal({ disk, directory: DIRECTORY, from: BEGINNING })
   expect(read).toThrow(reason)
   expect(read).toThrow(`${FIRST} at offset`)
 })
 
-test('a log without metadata is refused', async () => {
+test('a WAL without metadata is rejected', async () => {
   // An entry of index 1 in term 1, from the fields that it is written with.
   const disk = await renamed(2, Uint8Array.of(8, 0, 16, 1, 24, 1))
   const open = () => Wal.open({ disk, directory: DIRECTORY, from: BEGINNING })
@@ -166,7 +167,7 @@ test('a record of which only the first sector was written is torn, wherever the 
   expect(places.has(8) || places.has(16)).toBe(true)
 })
 
-test('valid snapshots are not read from what is no record', async () => {
+test('the snapshot scan rejects invalid records', async () => {
   for (const type of [3, 5]) {
     const disk = await renamed(type, new Uint8Array(9).fill(0xff))
     expect(() => validSnapshots({ disk, directory: DIRECTORY })).toThrow('cannot be decoded')
@@ -177,7 +178,7 @@ test('valid snapshots are not read from what is no record', async () => {
   expect(() => validSnapshots({ disk, directory: DIRECTORY })).toThrow('cannot be decoded')
 })
 
-test('segments are put in order by their names, others are left out', () => {
+test('segments are sorted by name, and other files are ignored', () => {
   const names = [
     [2, 9],
     [10, 40],

@@ -1,6 +1,7 @@
 /**
- * Goal: an interrupted write is repaired, damage is refused, and nothing else happens. Method: every prefix of a small
- * log, every bit of it, sectors of zeros, and the same in a segment that is not the last.
+ * Goal: a torn write is repaired, corruption is rejected, and there is no third outcome. Method:
+ * every prefix and every bit flip of a small WAL, zeroed sectors, and the same in an earlier
+ * segment.
  */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { logIndex, term } from '../../../src/base/ids.js'
@@ -87,8 +88,8 @@ beforeAll(async () => {
 const entriesBelow = (offset: number): number =>
   borders.filter((border, at) => border <= offset && at >= 4 && (at - 4) % 2 === 0).length
 
-describe('a log that ends early', () => {
-  test('every prefix opens with the entries that are whole, the rest is cut and kept in a copy', async () => {
+describe('a truncated WAL', () => {
+  test('every prefix opens with its complete entries; the torn tail is truncated and backed up', async () => {
     const headEnd = borders[3] as number
     for (let length = headEnd; length <= used.length; length++) {
       const disk = diskOf(used.slice(0, length))
@@ -104,7 +105,7 @@ describe('a log that ends early', () => {
     }
   })
 
-  test('without the snapshot record at its beginning a log is refused, unchanged', async () => {
+  test('a WAL without its initial snapshot record is rejected and not modified', async () => {
     for (let length = 0; length < (borders[3] as number); length++) {
       const disk = diskOf(used.slice(0, length))
       expect(await outcomeOf(disk)).toMatchObject({ kind: 'refused', code: 'SNAPSHOT_NOT_FOUND' })
@@ -113,14 +114,14 @@ describe('a log that ends early', () => {
     }
   })
 
-  test('reading alone leaves out what is torn and changes nothing', () => {
+  test('a read-only open skips the torn tail and modifies nothing', () => {
     const disk = diskOf(used.slice(0, used.length - 3))
     const contents = readWal({ disk, directory: DIRECTORY, from: BEGINNING })
     expect(contents).toMatchObject({ isTorn: true, entries: ENTRIES })
     expect(disk.read(FIRST).length).toBe(used.length - 3)
   })
 
-  test('a zero length ends the log; what was behind it is zeroed before it can be reached', async () => {
+  test('a zero length ends the WAL, and later bytes are zeroed on open', async () => {
     const border = borders[6] as number
     const bytes = new Uint8Array(8192)
     bytes.set(used.subarray(0, border))
@@ -138,8 +139,8 @@ describe('a log that ends early', () => {
   })
 })
 
-describe('a log with damage', () => {
-  test('a length that became zero is damage: the rest of its sector was written with it', async () => {
+describe('a corrupt WAL', () => {
+  test('a zeroed length with data later in the same sector is rejected as corruption', async () => {
     for (const border of borders.slice(3, -1)) {
       // At the end of a sector a length is alone in it, and may have been lost with it.
       if (border % 512 === 504) continue
@@ -152,7 +153,7 @@ describe('a log with damage', () => {
     }
   })
 
-  test('a flipped bit is refused, or no entry and no order of entries changes', async () => {
+  test('a bit flip is either rejected or leaves the entries and their order unchanged', async () => {
     const answers = new Map<string, number>()
     // The format's checksum does not cover a record's type: docs/internals/formats/wal.md says what that can do.
     const types = new Set(borders.map((border) => border + 9))
@@ -176,13 +177,13 @@ describe('a log with damage', () => {
   })
 
   test.each([
-    ['flags that do not fit its length', 7, 0x81],
-    ['flags without their mark', 7, 0x01],
-    ['no type in front', 8, 0x10],
-    ['a type below all', 9, 0],
-    ['a type above all', 9, 6],
-    ['no checksum behind the type', 10, 0x18],
-  ])('a last record that is cut and has %s is refused', async (_what, at, byte) => {
+    ['flags that do not match its length', 7, 0x81],
+    ['flags without their marker bit', 7, 0x01],
+    ['no leading type field', 8, 0x10],
+    ['a type below the valid range', 9, 0],
+    ['a type above the valid range', 9, 6],
+    ['no checksum after the type', 10, 0x18],
+  ])('a truncated last record with %s is rejected', async (_what, at, byte) => {
     // One with padding: its flags say how much.
     const start = borders.slice(3).find((border) => ((used[border + 7] ?? 0) & 7) > 1) ?? 0
     const bytes = used.slice(0, start + 30)
@@ -191,7 +192,7 @@ describe('a log with damage', () => {
     expect(await outcomeOf(diskOf(bytes))).toMatchObject({ kind: 'refused' })
   })
 
-  test('a value with a flipped bit in the middle is refused although records follow', async () => {
+  test('a bit flip in a value is rejected when records follow it', async () => {
     const bytes = used.slice()
     const at = (borders[5] as number) + 30
     bytes[at] = (bytes[at] as number) ^ 1
@@ -201,7 +202,7 @@ describe('a log with damage', () => {
   })
 })
 
-describe('a record over several sectors', () => {
+describe('a record that spans several sectors', () => {
   const big = entryAt(1, 'z'.repeat(3000))
 
   async function bigLog(): Promise<{ bytes: Uint8Array; start: number; end: number }> {
@@ -213,7 +214,7 @@ describe('a record over several sectors', () => {
     return { bytes, start: found[3] as number, end: found[4] as number }
   }
 
-  test('with one sector of zeros it is torn and cut off', async () => {
+  test('is truncated as torn if one sector is zero', async () => {
     const { bytes, end } = await bigLog()
     for (let sector = 512; sector + 512 < end; sector += 512) {
       const torn = bytes.slice()
@@ -223,7 +224,7 @@ describe('a record over several sectors', () => {
     }
   })
 
-  test('with a damaged sector that is not zero, or zeros that are no whole sector, it is refused', async () => {
+  test('is rejected if a sector has garbage or is only partly zero', async () => {
     const { bytes } = await bigLog()
     const garbage = bytes.slice().fill(0xa5, 1024, 1536)
     expect(await outcomeOf(diskOf(garbage))).toMatchObject({ code: 'RECORD_CRC_MISMATCH' })
@@ -231,7 +232,7 @@ describe('a record over several sectors', () => {
     expect(await outcomeOf(diskOf(hole))).toMatchObject({ code: 'RECORD_CRC_MISMATCH' })
   })
 
-  test('with a length that its content denies it is damaged, not torn', async () => {
+  test('is corrupt, not torn, if its length contradicts its content', async () => {
     const { bytes, start, end } = await bigLog()
     const long = bytes.slice(0, end)
     long[start + 2] = 1
@@ -254,7 +255,7 @@ describe('several segments', () => {
     return disk
   }
 
-  test('a torn record is damage anywhere but in the last one', async () => {
+  test('a torn record is corruption in any segment but the last', async () => {
     const disk = await segmentsLog()
     const content = disk.content(FIRST)
     content.bytes = content.bytes.slice(0, -5)
@@ -262,7 +263,7 @@ describe('several segments', () => {
     expect(() => validSnapshots({ disk, directory: DIRECTORY })).toThrow('unexpected EOF')
   })
 
-  test('a segment that lost its last record does not fit the next one', async () => {
+  test('a segment that lost its last record breaks the CRC chain', async () => {
     const disk = await segmentsLog()
     const content = disk.content(FIRST)
     content.bytes = content.bytes.slice(0, bordersOf(content.bytes).at(-2))
@@ -270,7 +271,7 @@ describe('several segments', () => {
     expect(() => validSnapshots({ disk, directory: DIRECTORY })).toThrow('wal: crc mismatch')
   })
 
-  test('a last segment that lost its beginning gets a new one', async () => {
+  test('a last segment that lost its header records gets new ones', async () => {
     const disk = await segmentsLog()
     const last = disk.list(DIRECTORY).at(-1)
     const content = disk.content(`${DIRECTORY}/${last}`)
@@ -312,7 +313,7 @@ describe('several segments', () => {
   })
 })
 
-describe('contradictions with right checksums', () => {
+describe('inconsistent records with valid checksums', () => {
   async function append(write: (wal: Wal) => Promise<void>): Promise<MemoryDisk> {
     const { wal, disk } = createWal()
     await write(wal)
@@ -320,7 +321,7 @@ describe('contradictions with right checksums', () => {
     return disk
   }
 
-  test('an entry that is missing between two others is refused', async () => {
+  test('a gap between entries is rejected', async () => {
     const disk = await append(async (wal) => {
       await saved(wal, { entries: [entryAt(1)] })
       await savedSnapshot(wal, snapshotAt(7))
@@ -332,7 +333,7 @@ describe('contradictions with right checksums', () => {
     })
   })
 
-  test('two metadata records that differ are refused', async () => {
+  test('conflicting metadata records are rejected', async () => {
     const one = createWal({ segmentBytes: 100 })
     await saved(one.wal, { entries: [entryAt(1, 'x'.repeat(100))] })
     await saved(one.wal, { entries: [entryAt(2)] })

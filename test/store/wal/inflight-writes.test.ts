@@ -1,4 +1,5 @@
-// Goal: a few writes go to the disk side by side, and count in the order in which they began. Method: batches of given sizes.
+// Goal: several writes can be in flight at once, and complete in the order in which they started.
+// Method: batches of given sizes.
 import { expect, test } from 'vitest'
 import { logIndex } from '../../../src/base/ids.js'
 import type { DiskFile } from '../../../src/ports/disk.js'
@@ -35,18 +36,18 @@ test.each([
   [[400, 400, 400], 400, false],
   [[65_536], 1, false],
   [[65_537], 1, true],
-])('beside writes of %j bytes one of %i begins: %s', (before, bytes, mayJoin) => {
+])('with writes of %j bytes in flight, one of %i bytes can start: %s', (before, bytes, mayJoin) => {
   const { all } = underWay(...before.map((size) => batchOf(size)))
   expect(all.canStart(batchOf(bytes))).toBe(mayJoin)
 })
 
-test('the first write of a segment is alone on the disk', () => {
+test('the first write of a segment never runs concurrently with another', () => {
   expect(underWay().all.canStart(batchOf(8, true))).toBe(true)
   expect(underWay(batchOf(8)).all.canStart(batchOf(8, true))).toBe(false)
   expect(underWay(batchOf(8, true)).all.canStart(batchOf(8))).toBe(false)
 })
 
-test('a write counts once all before it have ended', () => {
+test('a write completes only after all earlier writes', () => {
   const { all, end } = underWay(batchOf(1), batchOf(2), batchOf(3))
   const ended = () => sizes(all.takeFinished().map(({ batch }) => batch))
   end(1)
@@ -57,7 +58,7 @@ test('a write counts once all before it have ended', () => {
   expect([ended(), all.isEmpty]).toEqual([[3], true])
 })
 
-test('a failure fails all, and those that the disk still has are waited for', () => {
+test('a failure fails all writes, and those still in flight are awaited', () => {
   const { all, end } = underWay(batchOf(1), batchOf(2), batchOf(3))
   end(1)
   expect(sizes(all.fail())).toEqual([1, 2, 3])

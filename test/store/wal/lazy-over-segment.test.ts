@@ -14,7 +14,7 @@ import {
 // Goal: records that wait in memory may be what fills a segment. What is saved next begins a new one
 // and must not come to lie in front of them. Found by the simulator (seed 2). Method: every size of a segment around
 // the place where the waiting record ends.
-test('a record that waits in memory and fills the segment comes before the next segment', async () => {
+test('a buffered record that fills a segment is written before the next segment', async () => {
   for (let segmentBytes = 300; segmentBytes < 420; segmentBytes += 8) {
     const { wal, disk } = createWal({ segmentBytes })
     let index = 0
@@ -33,7 +33,7 @@ test('a record that waits in memory and fills the segment comes before the next 
 
 // Goal: saves that need no sync are reported as done too when they fill a segment. Found by the simulator
 // (seed 20000490): a follower's refusals waited for it, and its leader for the refusals.
-test('a save that needs no sync is reported as done though it fills a segment and no other follows', async () => {
+test('an unsynced save that fills a segment completes without a following save', async () => {
   const { wal, disk } = createWal({ segmentBytes: 300 })
   for (let commit = 1; commit <= 50; commit++)
     await saved(wal, { hardState: stateOf(commit), mustSync: false })

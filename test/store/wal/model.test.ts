@@ -1,4 +1,7 @@
-/** Goal: any sequence of saves, snapshots, restarts and purges reads as a list would. Method: fast-check and a list. */
+/**
+ * Goal: after any sequence of saves, snapshots, restarts and purges, the WAL matches a list model.
+ * Method: fast-check.
+ */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { readWal, type WalPosition } from '../../../src/store/wal/replay.js'
@@ -138,7 +141,7 @@ class Model {
   }
 }
 
-test('random saves, overwrites, snapshots, purges and restarts equal a list', async () => {
+test('random saves, overwrites, snapshots, purges and restarts match a list model', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.integer({ min: 100, max: 3000 }),

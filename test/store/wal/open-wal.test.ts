@@ -1,5 +1,5 @@
-// Goal: a log is made and repaired in an order that a loss of power cannot spoil, and a whole one is left as it is. Method:
-// a disk that notes what it is asked for.
+// Goal: a WAL is created and repaired in an order that is safe against power loss, and an intact
+// one is not modified. Method: a disk that records its operations.
 import { expect, test } from 'vitest'
 import { createWalFiles, openWalFiles } from '../../../src/store/wal/open-wal.js'
 import { MemoryDisk } from './memory-disk.js'
@@ -16,7 +16,7 @@ test.each([
   ['member/wal', 'member'],
   ['wal', '.'],
   ['/wal', '/'],
-])('%s is built under another name, and then synced in %s', (directory, parent) => {
+])('%s is built under a temporary name, and then synced in %s', (directory, parent) => {
   const disk = new MemoryDisk()
   disk.makeDirectory(`${directory}.tmp`)
   disk.open(`${directory}.tmp/left-over`, { create: true, isDurable: false })
@@ -38,7 +38,7 @@ test.each([
   expect(contents).toEqual(open(diskWith(OPENING)).contents)
 })
 
-test('in a directory that is there, the segment is built under another name', () => {
+test('in an existing directory, the segment is built under a temporary name', () => {
   const disk = diskWith()
   const steps = stepsOn(disk)
   createWalFiles({ disk, directory: DIRECTORY, metadata: METADATA })
@@ -53,14 +53,14 @@ test('in a directory that is there, the segment is built under another name', ()
 test.each([
   [false, ' durable'],
   [true, ''],
-])('a whole log is not written to; only its last segment may sync (unsafe: %s)', (isUnsafe, how) => {
+])('opening an intact WAL writes nothing, and only its last segment may sync (unsafe: %s)', (isUnsafe, how) => {
   const disk = diskWith(OPENING, [records.chain, records.metadata(), new Uint8Array(70_000)])
   const steps = stepsOn(disk)
   expect(open(disk, isUnsafe).tailHasMetadata).toBe(true)
   expect(steps).toEqual([`open ${pathOf(0)}`, `open ${pathOf(1)}${how}`])
 })
 
-test('a torn record is cut off only after its copy is durable', () => {
+test('a torn record is truncated only after its backup is durable', () => {
   const disk = diskWith([...OPENING, frameOf({ ...records.entry(1), crc: 1 }).subarray(0, 12)])
   const steps = stepsOn(disk)
   open(disk)
@@ -75,7 +75,7 @@ test.each([
   [600, 0],
   [600, 140_000],
   [140_000, 65_536],
-])('a stray byte %i behind the log, in front of %i zeros, is zeroed durably', (gap, behind) => {
+])('a stray byte %i bytes after the last record, followed by %i zeros, is zeroed durably', (gap, behind) => {
   const stray = new Uint8Array(gap + 1 + behind).fill(1, gap, gap + 1)
   const disk = diskWith([...OPENING, stray])
   const steps = stepsOn(disk)

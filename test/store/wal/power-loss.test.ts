@@ -1,6 +1,7 @@
 /**
- * Goal: whatever a loss of power leaves of writes that were under way together, the log opens, and has all that was
- * acknowledged. Method: the simulated disk, entries of zeros and of text, and a loss in each of many lives.
+ * Goal: after a power loss during concurrent writes, the WAL opens and has every acknowledged
+ * entry. Method: the simulated disk, entries of zeros and of text, and many restarts with a power
+ * loss each.
  */
 import { expect, test } from 'vitest'
 import { validSnapshots } from '../../../src/store/wal/valid-snapshots.js'
@@ -56,7 +57,7 @@ function run(seed: number): void {
   }
 }
 
-test('a log survives a loss of power in the middle of several writes', () => {
+test('the WAL survives a power loss with several writes in flight', () => {
   const first = testSeed()
   for (let seed = first; seed < first + SEEDS; seed++) {
     try {

@@ -1,4 +1,5 @@
-// Goal: zeros in front of the log never keep a write waiting for long. Method: a file whose fills end when the test says so.
+// Goal: preallocation never blocks a write for long. Method: a file whose zero fills the test
+// completes by hand.
 import { expect, test } from 'vitest'
 import type { DiskDone, DiskError, DiskFile } from '../../../src/ports/disk.js'
 import { WalPreallocator } from '../../../src/store/wal/preallocator.js'
@@ -30,7 +31,7 @@ function setup(limit = 64 * MIB) {
   return { ahead, pieces, endPiece, bytes: () => bytes }
 }
 
-test('a write waits for the piece that it reaches, not for the whole step', () => {
+test('a write waits only for the chunk that it overlaps, not for the whole step', () => {
   const { ahead, endPiece } = setup()
   expect(ahead.maybeFill(600_000)).toBe(true)
   expect([ahead.isFree(MIB), ahead.isFree(MIB + 1)]).toEqual([true, false])
@@ -41,7 +42,7 @@ test('a write waits for the piece that it reaches, not for the whole step', () =
   expect(ahead.isFree(MIB + 300_000)).toBe(true)
 })
 
-test('a step is filled to its end, and the next begins when half of it is used', () => {
+test('a step is filled completely, and the next begins when half of it is used', () => {
   const { ahead, pieces, endPiece, bytes } = setup()
   while (ahead.maybeFill(MIB)) endPiece()
   expect(bytes()).toBe(2 * MIB)
@@ -51,7 +52,7 @@ test('a step is filled to its end, and the next begins when half of it is used',
   expect(bytes()).toBe(6 * MIB)
 })
 
-test('no piece ends inside a frame or behind the limit', () => {
+test('no chunk ends inside a frame or beyond the limit', () => {
   const { ahead, endPiece, bytes } = setup(2 * MIB + 4096)
   for (let end = MIB + 1001; ahead.maybeFill(end); end = bytes() + 1001) {
     endPiece()
@@ -60,7 +61,7 @@ test('no piece ends inside a frame or behind the limit', () => {
   expect(bytes()).toBe(2 * MIB + 4096)
 })
 
-test('steps grow to 16 MiB and stay there; a step begins when less than half of the last is left', () => {
+test('steps grow up to 16 MiB, and each begins when less than half of the last is left', () => {
   const { ahead, endPiece, bytes } = setup()
   const ends: number[] = []
   for (const lastMib of [1, 1, 4, 16]) {
@@ -72,13 +73,13 @@ test('steps grow to 16 MiB and stay there; a step begins when less than half of 
   expect(ends).toEqual([2, 6, 22, 38])
 })
 
-test('one piece is under way at a time, and none follows one that failed', () => {
+test('one chunk is in flight at a time, and preallocation stops after a failure', () => {
   const { ahead, pieces, endPiece } = setup()
   expect([ahead.maybeFill(MIB), ahead.maybeFill(MIB), ahead.isFilling]).toEqual([true, false, true])
   endPiece(diskError('NO_SPACE', 'wal'))
   expect([ahead.maybeFill(2 * MIB), ahead.isFilling, pieces.length]).toEqual([false, false, 1])
 })
 
-test('a file that has reached its limit gets no zeros', () => {
+test('a file at its size limit is not preallocated', () => {
   expect(setup(MIB).ahead.maybeFill(MIB)).toBe(false)
 })

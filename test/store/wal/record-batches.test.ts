@@ -1,5 +1,5 @@
-// Goal: what is saved waits in batches that each belong to one segment, and its bytes are counted. Method: batches of a new
-// log that are never written.
+// Goal: saved records are queued in batches that each belong to one segment, and their bytes are
+// counted. Method: batches of a new WAL that are never written.
 import { expect, test, vi } from 'vitest'
 import { createWalFiles } from '../../../src/store/wal/open-wal.js'
 import { RecordBatches } from '../../../src/store/wal/record-batches.js'
@@ -19,13 +19,13 @@ test.each([
   ['a commit index', stateOf(1, 0, 0n), true],
   ['a term', stateOf(0, 1, 0n), true],
   ['a vote', stateOf(0, 0, 1n), true],
-])('a hard state is a record unless it is empty: %s', (_, state, isRecord) => {
+])('a hard state is recorded unless it is empty: %s', (_, state, isRecord) => {
   const { batches } = batchesWith()
   batches.add([], state)
   expect(batches.queuedBytes > 0).toBe(isRecord)
 })
 
-test('a segment is full at exactly its size, and only a record begins the next one', () => {
+test('a segment is full at exactly its size, and the next starts only with a new record', () => {
   const sample = batchesWith().batches
   sample.add([entryAt(1)], undefined)
   const [full, roomy] = [0, 1].map((more) => {
@@ -39,7 +39,7 @@ test('a segment is full at exactly its size, and only a record begins the next o
   expect([full, roomy].map((batches) => batches?.lastSealed !== undefined)).toEqual([true, false])
 })
 
-test('full batches go first, oldest first; the last one waits until a save needs it', () => {
+test('sealed batches are written oldest first, and the open one waits until a save needs it', () => {
   const { batches } = batchesWith(8)
   for (const index of [1, 2]) batches.add([entryAt(index, 'x'.repeat(100))], undefined)
   batches.addSnapshot(snapshotAt(9))
@@ -59,7 +59,7 @@ test('full batches go first, oldest first; the last one waits until a save needs
   expect([written, batches.queuedBytes]).toEqual([[undefined, 2, 3], 0])
 })
 
-test('after a failure all batches are given up, and nothing counts as waiting', () => {
+test('after a failure all batches are dropped, and no bytes count as queued', () => {
   const { batches } = batchesWith(8)
   for (const index of [1, 2]) batches.add([entryAt(index)], undefined)
   const { lastSealed, filling } = batches
@@ -77,7 +77,7 @@ test('a snapshot raises the last index and never lowers it', () => {
   expect([7, 3].map(after)).toEqual([7, 7])
 })
 
-test('records that need no sync wait until they are 64 KiB', () => {
+test('records that need no sync are buffered up to 64 KiB', () => {
   const { batches } = batchesWith()
   batches.filling.out.raw(new Uint8Array(LAZY_BYTES_MAX - 1))
   expect(batches.isLazyFull).toBe(false)
@@ -85,7 +85,7 @@ test('records that need no sync wait until they are 64 KiB', () => {
   expect(batches.isLazyFull).toBe(true)
 })
 
-test('the buffer grows once for a save of large entries, and is used again', () => {
+test('the buffer grows once for a save of large entries, and is reused', () => {
   const { batches } = batchesWith()
   const batch = batches.filling
   const reserve = vi.spyOn(batch.out, 'reserve')
@@ -98,7 +98,7 @@ test('the buffer grows once for a save of large entries, and is used again', () 
   expect(batches.filling.out === batch.out).toBe(true)
 })
 
-test('buffers that are freed at rest lose no record that waits', () => {
+test('freeing buffers when idle loses no queued record', () => {
   const { batches } = batchesWith()
   const written = batches.filling
   batches.take(written)

@@ -1,4 +1,5 @@
-// Goal: a record is whole wherever the buffer ends. Method: buffers of every small size, beside the codec of records.
+// Goal: a record is encoded completely wherever the buffer ends. Method: buffers of every small
+// size, compared with the record codec.
 import { expect, test } from 'vitest'
 import { crc32c } from '../../../src/base/bytes/crc32c.js'
 import { RecordEncoder } from '../../../src/store/wal/record-encoder.js'
@@ -19,7 +20,9 @@ test.each([0, 1, 127, 128, 16_384])('a record of %i bytes grows a buffer of any 
   }
 })
 
-test.each([0, 0x80, 0xffff_ffff])('a segment opens with the checksum %i and no data', (crc) => {
+test.each([
+  0, 0x80, 0xffff_ffff,
+])('a segment starts with a CRC record of %i without data', (crc) => {
   const expected = hex(frameOf({ type: 4, crc }))
   for (let size = 1; size < 24; size++) {
     const out = new Writer(size)

@@ -1,5 +1,5 @@
-// Goal: reading a log gives what its records say, and names what is wrong and where. The search for snapshots agrees with
-// it. Method: segments that are put together record by record.
+// Goal: replay returns what the records contain, and reports corruption with its location. The
+// snapshot scan agrees with it. Method: segments assembled record by record.
 import { describe, expect, test } from 'vitest'
 import { logIndex, memberId, term } from '../../../src/base/ids.js'
 import { decodeRecord, readWal } from '../../../src/store/wal/replay.js'
@@ -31,7 +31,7 @@ const damage = (code: string, text = '') => ({
   message: expect.stringContaining(`${text} (${pathOf(0)} at offset ${OPENING_BYTES})`),
 })
 
-describe('a record that is damaged', () => {
+describe('a corrupt record', () => {
   const unreadable = frameOf({ type: 2, crc: 1, data: Uint8Array.of(1, 2, 3) }).fill(0xff, 8)
 
   test.each([
@@ -39,26 +39,26 @@ describe('a record that is damaged', () => {
     ['RECORD_CRC_MISMATCH', { ...state(1), crc: 1 }],
     ['RECORD_CRC_MISMATCH', { ...snapshot(1), crc: 1 }],
     ['CHAIN_CRC_MISMATCH', { ...chain, crc: 1 }],
-  ])('is refused with %s, its file and its offset', (code, record) => {
+  ])('is rejected with %s, its file and its offset', (code, record) => {
     const disk = diskWith([...OPENING, record, state(1)])
     expect(failureOf(() => read(disk))).toMatchObject(damage(code))
     expect(failureOf(() => snapshotsOf(disk))).toMatchObject(damage(code))
   })
 
-  test('keeps why it cannot be decoded', () => {
+  test('keeps the decoding error as its cause', () => {
     for (const record of [unreadable, { type: 2, data: Uint8Array.of(0xff) }]) {
       const failure = failureOf(() => read(diskWith([...OPENING, record])))
       expect(failure).toMatchObject({ code: 'BAD_RECORD', cause: { name: 'WireError' } })
     }
   })
 
-  test('is left to the opening of the log when it is an entry', () => {
+  test('is detected by replay, not by the snapshot scan, if it is an entry', () => {
     const disk = diskWith([...OPENING, { ...entry(1), crc: 1 }])
     expect(snapshotsOf(disk)).toEqual([0])
     expect(failureOf(() => read(disk))).toMatchObject(damage('RECORD_CRC_MISMATCH'))
   })
 
-  test('in its length is refused with the figures of etcd', () => {
+  test("with an excessive length is rejected with etcd's message", () => {
     const frame = frameOf({ type: 2, crc: 1, data: Uint8Array.of(1, 2, 3) })
     frame[1] = 1
     const size = OPENING_BYTES + 24
@@ -69,14 +69,14 @@ describe('a record that is damaged', () => {
     expect(failure).toMatchObject(damage('RECORD_TOO_LONG', text))
   })
 
-  test('in the flags of its length is refused', () => {
+  test('with invalid flags in its length is rejected', () => {
     const frame = frameOf({ type: 4, crc: 1 })
     frame[7] = 0x40
     expect(failureOf(() => read(diskWith([...OPENING, frame])))).toMatchObject(damage('BAD_LENGTH'))
   })
 })
 
-describe('a record that was written in part', () => {
+describe('a partially written record', () => {
   const whole = frameOf({ ...entry(1, 1, 'x'.repeat(1500)), crc: 1 })
   const withHole = whole.slice().fill(0, 512 - OPENING_BYTES, 1024 - OPENING_BYTES)
 
@@ -84,39 +84,39 @@ describe('a record that was written in part', () => {
     ['its end', whole.subarray(0, 100), 'TORN'],
     ['all but its length', whole.subarray(0, 8), 'TORN'],
     ['a sector', withHole, 'RECORD_CRC_MISMATCH'],
-  ])('without %s ends the last segment, and is damage in another', (_, bytes, code) => {
+  ])('without %s ends the last segment, and is corruption in any other', (_, bytes, code) => {
     expect(read(diskWith([...OPENING, bytes]))).toMatchObject({ entries: [], isTorn: true })
     expect(snapshotsOf(diskWith([...OPENING, bytes]))).toEqual([0])
     expect(failureOf(() => read(diskWith([...OPENING, bytes], NEXT)))).toMatchObject(damage(code))
   })
 
-  test('hides the snapshots behind it', () => {
+  test('hides the snapshots after it', () => {
     expect(snapshotsOf(diskWith([...OPENING, withHole, snapshot(1), state(1)]))).toEqual([0])
   })
 
-  test.each([8, 100])('ends the search for snapshots in an older segment (%i bytes)', (bytes) => {
+  test.each([8, 100])('fails the snapshot scan in an older segment (%i bytes)', (bytes) => {
     const disk = diskWith([...OPENING, whole.subarray(0, bytes)], NEXT)
     expect(failureOf(() => snapshotsOf(disk))).toMatchObject(damage('TORN'))
   })
 
-  test('is not one whose data is zeros', () => {
+  test('is distinguished from a record whose data is zeros', () => {
     const disk = diskWith([...OPENING, entry(1, 1, '\0'.repeat(1500)), snapshot(1), state(1)])
     expect(read(disk)).toMatchObject({ lastIndex: 1, isTorn: false })
     expect(snapshotsOf(disk)).toEqual([0, 1])
   })
 })
 
-describe('records with right checksums', () => {
+describe('records with valid checksums', () => {
   const refusalOf = (record: PlainRecord) => failureOf(() => read(diskWith([...OPENING, record])))
 
-  test('of an unknown type are refused', () => {
+  test('of an unknown type are rejected', () => {
     expect(refusalOf({ type: 9 })).toMatchObject({
       code: 'UNKNOWN_RECORD',
       message: expect.stringMatching(/^unexpected block type 9 /),
     })
   })
 
-  test('of a hard state are refused when they are longer than any', () => {
+  test('are rejected if they exceed the maximum length of a hard state', () => {
     // Term, vote and commit index of ten bytes each.
     const longest = ['08', '10', '18'].map((tag) => `${tag}81${'80'.repeat(8)}00`).join('')
     const stateIn = (hex: string) => ({ type: 3, data: Buffer.from(hex, 'hex') })
@@ -126,24 +126,24 @@ describe('records with right checksums', () => {
 
   test.each([
     ['in one byte', METADATA.with(3, 9)],
-    ['by a byte more', Uint8Array.of(...METADATA, 0)],
-  ])('of metadata are refused when they differ %s', (_, other) => {
+    ['by an extra byte', Uint8Array.of(...METADATA, 0)],
+  ])('are rejected if their metadata differs %s', (_, other) => {
     expect(refusalOf(metadata(other))).toMatchObject({ code: 'METADATA_CONFLICT' })
   })
 
-  test('of a snapshot behind the entries give the last index', () => {
+  test('set the last index from a snapshot beyond the entries', () => {
     const disk = diskWith([...OPENING, entry(1), entry(2), snapshot(7), snapshot(1)])
     expect(read(disk).lastIndex).toBe(7)
   })
 
-  test('of the snapshot that is read from keep the entries behind it', () => {
+  test('keep the entries that follow the starting snapshot', () => {
     const disk = diskWith([...OPENING, entry(6), entry(7), snapshot(5)])
     expect(read(disk, 5, 1)).toMatchObject({ entries: [{ index: 6 }, { index: 7 }], lastIndex: 7 })
     expect(read(disk, 6, 1).isSnapshotFound).toBe(false)
   })
 })
 
-test('a log that is missing says which entry was looked for', () => {
+test('the error for a missing WAL file names the wanted entry', () => {
   const disk = diskWith(OPENING, NEXT)
   const text = (wanted: string) =>
     `wal: file not found: no files in ${DIRECTORY} that contain ${wanted} and all later entries without a gap`
@@ -154,7 +154,7 @@ test('a log that is missing says which entry was looked for', () => {
   expect(() => read(disk, 4)).toThrow(text('any entry'))
 })
 
-test('a failure of the disk or of the program is not taken for damage', () => {
+test('a disk or programming error is not reported as corruption', () => {
   const failure = new Error('not of the log')
   const fail = (): never => {
     throw failure

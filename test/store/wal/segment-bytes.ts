@@ -1,4 +1,7 @@
-/** Segments put together record by record, with right checksums, also as no writer would. */
+/**
+ * Assembles segments record by record with valid checksums, including sequences that no writer
+ * produces.
+ */
 import { crc32c } from '../../../src/base/bytes/crc32c.js'
 import { logIndex } from '../../../src/base/ids.js'
 import { writeFrameHeader } from '../../../src/store/wal/record.js'

@@ -1,4 +1,4 @@
-// Goal: names of segments are etcd's, and say which of them are read. Method: examples.
+// Goal: segment names match etcd's, and determine which segments are read. Method: examples.
 import { expect, test } from 'vitest'
 import { logIndex } from '../../../src/base/ids.js'
 import {
@@ -20,16 +20,16 @@ test.each([
   '0020000000000000-0000000000000001.wal',
   '0000000000000001-0020000000000000.wal',
   '0000000000000001-0000000000000001.wal.broken',
-])('%s is no segment', (name) => {
+])('%s is not a segment name', (name) => {
   expect(parseSegmentName(name)).toBeUndefined()
 })
 
-test('the sequence decides the order, then the index', () => {
+test('segments are ordered by sequence, then by index', () => {
   const ordered = [named(1, 50), named(2, 7), named(2, 9), named(3, 1)]
   expect(segmentsAmong(ordered.map(({ name }) => name).reverse())).toEqual(ordered)
 })
 
-test('reading begins with the last segment that may hold an entry, and allows no gap behind it', () => {
+test('reading starts at the last segment that may hold the entry, and allows no gap after it', () => {
   const all = [named(2, 10), named(4, 20), named(5, 30)]
   const from = (index: number) => segmentsFrom(all, logIndex(index))?.map((one) => one.sequence)
   expect([9, 10, 19].map(from)).toEqual([undefined, undefined, undefined])

@@ -1,4 +1,5 @@
-// Goal: segments that are needed stay locked, and only the others are removed. Method: five empty segments on a disk in memory.
+// Goal: needed segments stay locked, and only the others are removed. Method: five empty segments
+// on an in-memory disk.
 import { expect, test, vi } from 'vitest'
 import { logIndex } from '../../../src/base/ids.js'
 import { segmentName } from '../../../src/store/wal/segment-name.js'
@@ -28,7 +29,7 @@ test.each([
   [11, 4],
   [40, 2],
   [41, 1],
-])('what follows entry %i needs %i segments', (index, count) => {
+])('releasing up to entry %i keeps %i segments locked', (index, count) => {
   const { held, locked } = holdAll()
   held.releaseTo(logIndex(index))
   expect([locked(), held.tail.segment]).toEqual([count, SEGMENTS[4]])
@@ -42,7 +43,7 @@ test.each([
   [5, 0],
   [4, 1],
   [1, 2],
-])('with %i files at most, %i of two that were released are discarded', (filesMax, count) => {
+])('with a limit of %i files, %i of two released segments are discarded', (filesMax, count) => {
   const { disk, held } = holdAll()
   const discard = vi.spyOn(disk, 'discard')
   held.releaseTo(logIndex(25))
@@ -51,13 +52,13 @@ test.each([
   expect(discard).toHaveBeenCalledTimes(count)
 })
 
-test('a log that is closed removes nothing', () => {
+test('a closed WAL purges nothing', () => {
   const { disk, held } = holdAll()
   held.close()
   expect(held.purge(disk, 'wal', 1)).toEqual([])
 })
 
-test('a segment that another process holds is refused by name', () => {
+test('a segment locked by another process is rejected with its path', () => {
   const { disk } = holdAll()
   const file = disk.open(`wal/${NAMES[0]}`, { create: false, isDurable: true })
   expect(() => new LockedSegments(undefined).add(segmentName(0, logIndex(0)), file)).toThrow(
@@ -65,7 +66,7 @@ test('a segment that another process holds is refused by name', () => {
   )
 })
 
-test('a disk without locks is used, and named once where there is a log', () => {
+test('a disk without lock support works, with one warning if there is a logger', () => {
   const log = new MemoryLog()
   holdAll(log)
   holdAll(log, false)

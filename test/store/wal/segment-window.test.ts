@@ -1,5 +1,6 @@
-// Goal: a log that is read in parts gives what it does when it is read whole: content, end, and each refusal. Method:
-// segments with records of many lengths, damaged or cut at random, through windows of a sector or two.
+// Goal: reading a WAL through a window gives the same content, end and errors as reading it whole.
+// Method: segments with records of many lengths, randomly corrupted or truncated, read through
+// windows of one or two sectors.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { listSegments, replaySegments } from '../../../src/store/wal/replay.js'
@@ -24,7 +25,7 @@ const harm = fc.record({
   place: fc.nat(20_000),
 })
 
-test('the size of the window changes nothing', () => {
+test('the result does not depend on the window size', () => {
   const lengths = fc.array(fc.oneof(fc.nat(40), fc.nat(1500)), { maxLength: 12 })
   fc.assert(
     fc.property(lengths, lengths, fc.nat(1500), harm, (first, second, zeros, harmed) => {
@@ -50,7 +51,7 @@ test('the size of the window changes nothing', () => {
   )
 })
 
-test('a file that is cut while it is read ends there', () => {
+test('a file truncated during the read ends at its new length', () => {
   const disk = diskWith([new Uint8Array(2000).fill(7)])
   const window = new SegmentWindow(disk, 512)
   window.open(pathOf(0))

@@ -1,4 +1,5 @@
-// Goal: only what an interrupted write can leave counts as torn. Method: sectors and beginnings of records, byte by byte.
+// Goal: only states that an interrupted write can leave count as torn. Method: sectors and record
+// prefixes, byte by byte.
 import { describe, expect, test } from 'vitest'
 import {
   hasZeroSector,
@@ -17,14 +18,14 @@ test.each([
   ['the part of the last sector', 1024, 1100, true],
   ['a sector but its first byte', 513, 1024, false],
   ['a sector but its last byte', 512, 1023, false],
-  ['as many as a sector has, across two', 520, 1032, false],
-  ['what lies in front', 0, 500, false],
-  ['what lies behind', 1100, 1536, false],
+  ["a sector's length across two sectors", 520, 1032, false],
+  ['the bytes before the record', 0, 500, false],
+  ['the bytes after the record', 1100, 1536, false],
 ])('zeros in %s (%i to %i) are a lost sector: %s', (_, start, end, isLost) => {
   expect(hasZeroSector(zeroed(start, end), 500, 1100)).toBe(isLost)
 })
 
-test('the rest of a sector is zero up to its end, or up to a limit', () => {
+test('isZeroToSectorEnd checks up to the end of the sector, or up to a limit', () => {
   expect(isZeroToSectorEnd(zeroed(600, 1024), 600)).toBe(true)
   expect(isZeroToSectorEnd(zeroed(600, 1023), 600)).toBe(false)
   expect(isZeroToSectorEnd(zeroed(601, 1024), 600)).toBe(false)
@@ -32,14 +33,14 @@ test('the rest of a sector is zero up to its end, or up to a limit', () => {
   expect(isZeroToSectorEnd(zeroed(600, 700), 600, 701)).toBe(false)
 })
 
-describe('the beginning of a record', () => {
+describe('a record prefix', () => {
   /** An entry with a checksum of five bytes and 300 bytes of data. */
   const START = Buffer.from('080210ffffffff0f1aac02', 'hex')
   const RECORD_BYTES = START.length + 300
   const begins = (hex: string, recordBytes: number): boolean =>
     isStartOfRecord(Buffer.from(`${'01'.repeat(8)}${hex}`, 'hex'), 8, headerOf(recordBytes))
 
-  test('may end anywhere, and denies another length once its own is whole', () => {
+  test('may end anywhere, and contradicts a wrong frame length once its own length is complete', () => {
     for (let bytes = 0; bytes <= START.length; bytes++) {
       const hex = START.toString('hex', 0, bytes)
       expect(begins(hex, RECORD_BYTES), hex).toBe(true)
@@ -52,18 +53,18 @@ describe('the beginning of a record', () => {
     ['a snapshot', '080510051a01', 7, true],
     ['a checksum that ends in 0x80 0x01', '08021080011a01', 8, true],
     ['a checksum alone', '0804100577', 4, true],
-    ['a checksum of five bytes that says there is more', '080210ffffffffff1a01', 11, true],
+    ['a five-byte checksum with a continuation bit', '080210ffffffffff1a01', 11, true],
     ['type 0', '080010051a01', 7, false],
     ['type 6', '080610051a01', 7, false],
     ['another first tag', '090210051a01', 7, false],
     ['another second tag', '080211051a01', 7, false],
-    ['another tag of the data', '080210051b01', 7, false],
-    ['another tag of the data, and nothing behind it', '080210051b', 7, false],
+    ['another data tag', '080210051b01', 7, false],
+    ['another data tag, and nothing after it', '080210051b', 7, false],
   ])('with %s', (_, hex, recordBytes, isStart) => {
     expect(begins(hex, recordBytes)).toBe(isStart)
   })
 
-  test('is none behind a length that no writer makes', () => {
+  test('is not recognized after an implausible length', () => {
     const header = { ...headerOf(RECORD_BYTES), isPlausible: false }
     expect(isStartOfRecord(START, 0, header)).toBe(false)
   })

@@ -1,4 +1,5 @@
-// Goal: the snapshots that a start may go on from are found, and no more of the log is read for that than it takes.
+// Goal: the snapshots that startup can resume from are found without reading more of the WAL than
+// necessary.
 import { expect, test, vi } from 'vitest'
 import { logIndex } from '../../../src/base/ids.js'
 import { hasSnapshotRecord, validSnapshots } from '../../../src/store/wal/valid-snapshots.js'

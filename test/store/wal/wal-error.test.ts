@@ -1,4 +1,4 @@
-// Goal: an error of the log has etcd's text, and says where the damage is. Method: examples.
+// Goal: a WAL error has etcd's message, and gives the location of the corruption. Method: examples.
 import { expect, test } from 'vitest'
 import { WalError } from '../../../src/store/wal/wal-error.js'
 
@@ -8,7 +8,7 @@ test('an error has the text of its code, and a cause only when it was given one'
   expect('cause' in error).toBe(false)
 })
 
-test('damage names file and offset, and keeps code and cause', () => {
+test('a corruption error names file and offset, and keeps code and cause', () => {
   const cause = new Error('why')
   const error = new WalError('BAD_RECORD', { message: 'bad', cause }).at('wal/0.wal', 24)
   expect([error.code, error.cause]).toEqual(['BAD_RECORD', cause])

@@ -1,4 +1,7 @@
-/** Goal: what is saved is read again, in few writes and in order. Method: a disk in memory whose writes can be held. */
+/**
+ * Goal: saved records are read back, and are written in order with few writes. Method: an in-memory
+ * disk whose writes can be held.
+ */
 import { describe, expect, test, vi } from 'vitest'
 import { logIndex, term } from '../../../src/base/ids.js'
 import type { Log } from '../../../src/ports/log.js'
@@ -29,8 +32,8 @@ const never = (): never => {
   throw new Error('must not complete')
 }
 
-describe('bytes', () => {
-  test('a new log of a 3.4 member is what etcd 3.4 wrote', async () => {
+describe('encoding', () => {
+  test('a new WAL matches the bytes that etcd 3.4 wrote', async () => {
     const metadata = WalMetadata.encode(
       WalMetadata.decode(Buffer.from('08daf4d3858bbed4fbc90110bfe6aa9ce2fd9c9f6c', 'hex')),
     )
@@ -67,7 +70,7 @@ describe('bytes', () => {
     expect(shortChecksums).toBeGreaterThan(0)
   })
 
-  test('padding is zero although the buffer held something else before', async () => {
+  test('padding is zero even in a reused buffer', async () => {
     const { wal, disk } = createWal()
     await saved(wal, { entries: [entryAt(1, '\xff'.repeat(400))] })
     await saved(wal, { entries: [entryAt(2, 'a')] })
@@ -100,7 +103,7 @@ describe('saving', () => {
     await closed(again.wal)
   })
 
-  test('what is saved while a larger write is under way is the next write, and completes in order', async () => {
+  test('saves during a larger in-flight write are batched into the next write, and complete in order', async () => {
     const { wal, disk } = createWal()
     const before = disk.writes.length
     disk.isHolding = true
@@ -129,7 +132,7 @@ describe('saving', () => {
     await closed(wal)
   })
 
-  test('a small write does not wait for a large one, and completes behind it', async () => {
+  test('a small write starts during a large one, and completes after it', async () => {
     const { wal, disk } = createWal()
     disk.isHolding = true
     const order: number[] = []
@@ -148,7 +151,7 @@ describe('saving', () => {
     await closed(wal)
   })
 
-  test('writes of one size go to the disk together, and whichever ends first completes in order', async () => {
+  test('writes of similar size run concurrently, and complete in order', async () => {
     const { wal, disk } = createWal()
     disk.isHolding = true
     const order: number[] = []
@@ -173,7 +176,7 @@ describe('saving', () => {
     await closed(again)
   })
 
-  test('a write that fails takes those beside it along, and a close waits for all of them', async () => {
+  test('a failed write also fails concurrent writes, and close waits for all of them', async () => {
     const { wal, disk } = createWal()
     disk.isHolding = true
     const failed: number[] = []
@@ -198,7 +201,7 @@ describe('saving', () => {
     expect(isClosed).toBe(true)
   })
 
-  test('a close ends behind the saves that it waits for', () => {
+  test('close completes after pending saves', () => {
     const { wal, disk } = createWal()
     disk.isHolding = true
     const order: string[] = []
@@ -209,7 +212,7 @@ describe('saving', () => {
     expect(order).toEqual(['saved', 'closed'])
   })
 
-  test('a write that was lost in front of one that was not ends the log there', async () => {
+  test('a lost write ends the WAL, even if a later write reached the disk', async () => {
     const { wal, disk } = createWal()
     await saved(wal, { entries: [entryAt(1)] })
     disk.isHolding = true
@@ -229,7 +232,7 @@ describe('saving', () => {
     ])
   })
 
-  test('a save made by a completion does not complete before those that wait already', async () => {
+  test('a save made in a completion callback completes after those already pending', async () => {
     const { wal, disk } = createWal()
     disk.isHolding = true
     const order: string[] = []
@@ -254,7 +257,7 @@ describe('saving', () => {
     await closed(wal)
   })
 
-  test('a commit index alone costs no write, rides along with the next, and is kept by a close', async () => {
+  test('a commit index alone causes no write, and is persisted by the next write or by close', async () => {
     const { wal, disk } = createWal()
     await saved(wal, { entries: [entryAt(1), entryAt(2)] })
     const before = disk.writes.length
@@ -270,7 +273,7 @@ describe('saving', () => {
     await closed(again.wal)
   })
 
-  test('a save without need to sync completes behind those before it', () => {
+  test('a save that needs no sync completes after earlier saves', () => {
     const { wal, disk } = createWal()
     disk.isHolding = true
     const order: string[] = []
@@ -282,7 +285,7 @@ describe('saving', () => {
     expect(order).toEqual(['a', 'b', 'c'])
   })
 
-  test('an empty save with need to sync makes durable what waits in memory', async () => {
+  test('an empty synced save makes buffered records durable', async () => {
     const { wal, disk } = createWal()
     await saved(wal, { hardState: stateOf(0, 1), mustSync: false })
     expect(readWal({ disk, directory: DIRECTORY, from: BEGINNING }).hardState).toBeUndefined()
@@ -292,7 +295,7 @@ describe('saving', () => {
     )
   })
 
-  test('states that wait in memory are written once they are many', async () => {
+  test('buffered hard states are written when the buffer fills', async () => {
     const { wal, disk } = createWal()
     const before = disk.writes.length
     for (let at = 0; at < 3000; at++) {
@@ -309,7 +312,7 @@ describe('saving', () => {
     expect(disk.writes.length).toBe(before)
   })
 
-  test('each durable write is reported with its length and its time', async () => {
+  test('each durable write is reported with its length and duration', async () => {
     let nowMs = 0
     const onSync = vi.fn()
     const clock = { monotonicMs: () => (nowMs += 2), wallMs: () => 0 }
@@ -323,7 +326,7 @@ describe('saving', () => {
     await closed(wal)
   })
 
-  test('an entry that leaves a gap is a contradiction', () => {
+  test('an entry that leaves a gap violates an invariant', () => {
     const { wal } = createWal()
     const write = { hardState: undefined, entries: [entryAt(2)], mustSync: true }
     expect(() => wal.save(write, never)).toThrow('entries are saved without a gap')
@@ -331,7 +334,7 @@ describe('saving', () => {
 })
 
 describe('failures', () => {
-  test('a failed write fails everything that waits, and nothing is taken afterwards', async () => {
+  test('a failed write fails all pending and later saves', async () => {
     const { wal, disk } = createWal()
     disk.isHolding = true
     const failures: (string | undefined)[] = []
@@ -367,7 +370,7 @@ describe('failures', () => {
     })
   })
 
-  test('a durable write of more than a second is named, unless no one waits for the disk', async () => {
+  test('a sync of more than a second is logged, unless fsync is disabled', async () => {
     for (const unsafeNoFsync of [false, true]) {
       const lines: unknown[] = []
       const log = { warn: (...line: unknown[]) => lines.push(line), info: () => undefined }
@@ -389,7 +392,7 @@ describe('failures', () => {
     }
   })
 
-  test('what waits for the disk is counted, and all of it is written', async () => {
+  test('queued bytes are counted, and all of them are written', async () => {
     const { wal, disk } = createWal()
     disk.isHolding = true
     const codes: (string | undefined)[] = []
@@ -407,7 +410,7 @@ describe('failures', () => {
     expect(wal.queuedBytes).toBe(0)
   })
 
-  test('nothing is taken while closing', async () => {
+  test('saves are rejected while closing', async () => {
     const { wal } = createWal()
     const closing = closed(wal)
     await expect(saved(wal, { entries: [entryAt(1)] })).rejects.toMatchObject({ code: 'CLOSED' })
@@ -416,7 +419,7 @@ describe('failures', () => {
 })
 
 describe('segments', () => {
-  test('a full segment is followed by one that can be read alone', async () => {
+  test('a full segment is followed by one that can be read on its own', async () => {
     const { wal, disk } = createWal({ segmentBytes: 2000 })
     for (let index = 1; index <= 30; index++) {
       await saved(wal, { entries: [entryAt(index, 'x'.repeat(200))], hardState: stateOf(index) })
@@ -440,7 +443,7 @@ describe('segments', () => {
     await closed(tail.wal)
   })
 
-  test('saves that wait across the end of a segment go to the next one', async () => {
+  test('pending saves beyond the end of a segment go to the next one', async () => {
     const { wal, disk } = createWal({ segmentBytes: 1000 })
     disk.isHolding = true
     const order: number[] = []
@@ -465,7 +468,7 @@ describe('segments', () => {
     await closed(again.wal)
   })
 
-  test('a crash before a new segment has its name loses nothing that was acknowledged', async () => {
+  test('a crash before a new segment is renamed loses no acknowledged entry', async () => {
     const { wal, disk } = createWal({ segmentBytes: 200 })
     await saved(wal, { entries: [entryAt(1, 'x'.repeat(300))] })
     disk.rename = never
@@ -480,7 +483,7 @@ describe('segments', () => {
     await closed(again.wal)
   })
 
-  test('segments below an index are let go but the last of them; only those are purged (--max-wals)', async () => {
+  test('segments below an index are released, except the last, and only those are purged (--max-wals)', async () => {
     const { wal, disk } = createWal({ segmentBytes: 300 })
     for (let index = 1; index <= 10; index++) {
       await saved(wal, { entries: [entryAt(index, 'x'.repeat(300))] })
@@ -501,7 +504,7 @@ describe('segments', () => {
     await closed(wal)
   })
 
-  test('room in front of the writes grows by steps and stays small when idle', async () => {
+  test('preallocated space grows in steps and stays small when idle', async () => {
     const { wal, disk } = createWal()
     const filledLength = async (): Promise<number> => {
       await new Promise((resolve) => setImmediate(resolve))
@@ -526,7 +529,7 @@ describe('segments', () => {
   })
 })
 
-describe('entries that another leader overwrote, and a snapshot', () => {
+describe('replay from a snapshot after a new leader overwrote entries', () => {
   const termsBehind = (disk: MemoryDisk, index: number, inTerm: number): unknown =>
     readWal({
       disk,
@@ -534,7 +537,7 @@ describe('entries that another leader overwrote, and a snapshot', () => {
       from: { index: logIndex(index), term: term(inTerm) },
     }).entries.map((entry) => [entry.index, entry.term])
 
-  test('what was behind them is not behind a snapshot of the new ones', async () => {
+  test('drops the old entries that follow a snapshot of the new ones', async () => {
     const { wal, disk } = createWal()
     await saved(wal, { entries: [entryAt(1), entryAt(2), entryAt(3), entryAt(4)] })
     const entries = [entryAt(2, 'other', 2), entryAt(3, 'other', 2)]
@@ -544,7 +547,7 @@ describe('entries that another leader overwrote, and a snapshot', () => {
     expect(termsBehind(disk, 3, 2)).toEqual([])
   })
 
-  test('nor behind one that the new leader sent in their place', async () => {
+  test('drops the old entries that follow a snapshot received from the new leader', async () => {
     const { wal, disk } = createWal()
     const entries = [entryAt(1), entryAt(2), entryAt(3, 'old', 3), entryAt(4, 'old', 3)]
     await saved(wal, { entries })
@@ -554,7 +557,7 @@ describe('entries that another leader overwrote, and a snapshot', () => {
     expect(termsBehind(disk, 3, 2)).toEqual([])
   })
 
-  test('but what is behind the same entries stays', async () => {
+  test('keeps entries that were not overwritten', async () => {
     const { wal, disk } = createWal()
     const entries = [entryAt(1), entryAt(2, 'x', 2), entryAt(3, 'x', 2), entryAt(4, 'x', 3)]
     await saved(wal, { entries, hardState: stateOf(2, 3) })
@@ -568,7 +571,7 @@ describe('entries that another leader overwrote, and a snapshot', () => {
 })
 
 describe('opening', () => {
-  test('a later entry of the same index replaces it and all behind it', async () => {
+  test('a later entry with the same index replaces that entry and all after it', async () => {
     const { wal, disk } = createWal()
     await saved(wal, { entries: [entryAt(1), entryAt(2), entryAt(3)] })
     await saved(wal, { entries: [entryAt(2, 'other', 2)], hardState: stateOf(1, 2) })
@@ -579,7 +582,7 @@ describe('opening', () => {
     await closed(again.wal)
   })
 
-  test('what is appended after opening continues the chain', async () => {
+  test('appends after reopening continue the CRC chain', async () => {
     const { wal, disk } = createWal()
     await saved(wal, { entries: [entryAt(1)] })
     await closed(wal)
@@ -591,7 +594,7 @@ describe('opening', () => {
     expect(readWal({ disk, directory: DIRECTORY, from: BEGINNING }).entries.length).toBe(5)
   })
 
-  test('entries of all types come back as they were', async () => {
+  test('entries of all types round-trip', async () => {
     const { wal, disk } = createWal()
     const change = ConfChange.encode({ id: 7n, type: 'ConfChangeAddNode' })
     const entries = [
@@ -604,7 +607,7 @@ describe('opening', () => {
     expect(readWal({ disk, directory: DIRECTORY, from: BEGINNING }).entries).toEqual(entries)
   })
 
-  test('a snapshot must be in the log, with its term', async () => {
+  test('the starting snapshot must be in the WAL, with the same term', async () => {
     const { wal, disk } = createWal()
     await saved(wal, { entries: [entryAt(1), entryAt(2)] })
     await savedSnapshot(wal, snapshotAt(2))
@@ -620,7 +623,7 @@ describe('opening', () => {
     await closed(again.wal)
   })
 
-  test('a log that is open elsewhere is refused, and one that exists is not created again', async () => {
+  test('a WAL that is open elsewhere is rejected, and an existing one is not recreated', async () => {
     const { wal, disk } = createWal()
     expect(() => open(disk)).toThrow(`fileutil: file already locked: ${FIRST}`)
     expect(() => createWal({}, disk)).toThrow('file already exists')
@@ -649,7 +652,7 @@ describe('opening', () => {
     await closed(wal)
   })
 
-  test('no directory, no segment and a missing segment give the errors of etcd', async () => {
+  test("a missing directory, an empty directory and a missing segment give etcd's errors", async () => {
     const { wal, disk } = createWal({ segmentBytes: 100 })
     for (let index = 1; index <= 3; index++) {
       await saved(wal, { entries: [entryAt(index, 'x'.repeat(200))] })

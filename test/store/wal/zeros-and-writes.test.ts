@@ -1,5 +1,5 @@
-// Goal: zeros that make room never land on records, and a segment is whole before it has its name. Method: a log on a disk
-// whose writes and fills end when the test says so.
+// Goal: preallocation never overwrites records, and a segment is valid before it gets its final
+// name. Method: a WAL on a disk whose writes and zero fills the test completes by hand.
 import { expect, test } from 'vitest'
 import { InvariantViolation } from '../../../src/base/invariant.js'
 import { readWal } from '../../../src/store/wal/replay.js'
@@ -58,7 +58,7 @@ function setup(options: Partial<WalOptions> = {}) {
   }
 }
 
-test('a write that would reach zeros under way waits for them; one in front of them does not', () => {
+test('a write waits for an in-flight zero fill only if it would overlap it', () => {
   const { disk, wal, fills, ends, save, saveSmall, saveSync, endFill } = setup()
   expect([saveSmall(), fills.length]).toEqual([true, 1])
   expect(saveSync(KIB)).toBe(true)
@@ -71,7 +71,7 @@ test('a write that would reach zeros under way waits for them; one in front of t
   expect(readWal({ disk, directory: DIRECTORY, from: BEGINNING }).entries).toHaveLength(62)
 })
 
-test('a close waits for zeros under way, and no more of them follow', () => {
+test('close waits for an in-flight zero fill, and starts no more', () => {
   const { wal, fills, ends, saveSmall, close, endFill } = setup()
   saveSmall()
   expect(wal.isClosing).toBe(false)
@@ -81,7 +81,7 @@ test('a close waits for zeros under way, and no more of them follow', () => {
   expect([ends, fills]).toEqual([['closed well'], []])
 })
 
-test('no zeros follow a write that failed', () => {
+test('preallocation stops after a failed write', () => {
   const { disk, fills, ends, save, saveSmall, endFill } = setup()
   saveSmall()
   save(1)
@@ -95,7 +95,7 @@ test('no zeros follow a write that failed', () => {
 test.each([
   [false, ' durable'],
   [true, ''],
-])('a segment gets its name after its first write, then the one before is cut (unsafe: %s)', (unsafeNoFsync, how) => {
+])('a segment is renamed after its first write, then the previous one is truncated (unsafe: %s)', (unsafeNoFsync, how) => {
   const { disk, steps, ends, save, saveSync } = setup({ segmentBytes: 100, unsafeNoFsync })
   saveSync(100)
   const { offset = 0, bytes = 0 } = disk.writes.at(-1) ?? {}
@@ -114,7 +114,7 @@ test.each([
   expect(ends).toEqual(['saved'])
 })
 
-test('a segment is not left while its zeros are under way', () => {
+test('segment rotation waits for an in-flight zero fill', () => {
   const { disk, fills, ends, save, saveSync, endFill } = setup({ segmentBytes: 100 })
   saveSync(100)
   expect([saveSync(100), fills.length]).toEqual([true, 1])
@@ -125,7 +125,7 @@ test('a segment is not left while its zeros are under way', () => {
   expect(ends).toEqual(['saved'])
 })
 
-test('a segment whose first write fails is closed, and never gets its name', () => {
+test('a segment whose first write fails is closed, and never renamed', () => {
   const { disk, steps, ends, save, saveSync, close } = setup({ segmentBytes: 100 })
   saveSync(100)
   save(1)
@@ -137,7 +137,7 @@ test('a segment whose first write fails is closed, and never gets its name', () 
   expect(ends).toEqual(['WRITE_FAILED', 'closed WRITE_FAILED'])
 })
 
-test('a segment that cannot get its name fails its saves, with the reason', () => {
+test('a failed segment rename fails its saves, with the reason', () => {
   const { disk, ends, save, saveSync } = setup({ segmentBytes: 100 })
   saveSync(100)
   save(1)
@@ -149,7 +149,7 @@ test('a segment that cannot get its name fails its saves, with the reason', () =
   expect(() => saveSync(1)).toThrow('wal: write failed: DENIED here')
 })
 
-test('a contradiction in the program is not reported as a failure of the disk', () => {
+test('an invariant violation is not reported as a disk failure', () => {
   const { disk, saveSync } = setup({ segmentBytes: 100 })
   saveSync(100)
   disk.rename = () => {
@@ -158,7 +158,7 @@ test('a contradiction in the program is not reported as a failure of the disk', 
   expect(() => saveSync(1)).toThrow(InvariantViolation)
 })
 
-test('no zeros are written ahead of a stream of large writes, and again ahead of small ones', () => {
+test('preallocation pauses during large writes, and resumes for small ones', () => {
   const { fills, saveSync, endFill } = setup()
   const fillsBy = (writes: number, bytes: number): number => {
     let count = 0
