@@ -21,7 +21,7 @@ const documents = [
     .map((name) => join('docs', name)),
 ].map((name) => ({ name, text: readFileSync(join(root, name), 'utf8') }))
 
-/** Flags of programs that the documents call beside the daemon. */
+/** Flags of other programs that the documents mention. */
 const OF_OTHER_PROGRAMS = new Set([
   'enable-source-maps',
   'env-file',
@@ -107,11 +107,11 @@ const OF_OTHER_PROGRAMS = new Set([
   ...['unpacked', 'out', 'packages', 'uid', 'create-home'],
 ])
 
-/** Whole flags: `--name`, not part of a word and not the `--` that ends npm's own. */
+/** Complete flags: `--name`, not part of a word and not npm's `--` separator. */
 const flagsIn = (text: string): string[] =>
   [...text.matchAll(/(?<![\w-])--([a-z][\w.-]*\w)/g)].map((match) => match[1] ?? '')
 
-/** Flags of a command and of all below it. */
+/** Flags of a command and of all its subcommands. */
 const flagNamesBelow = (command: Command<unknown>): string[] => {
   const { flags = [], sharedFlags = [], commands = [] } = command
   return [
