@@ -89,12 +89,14 @@ export interface LocalMember {
   readonly channel: MemoryChannel
   readonly log: MemoryLog
   readonly passwords: QuickPasswords
-  /** Why the member ended by itself. */
+  /** The reasons for which the member stopped itself. */
   readonly endings: readonly string[]
   readonly context: ServiceContext
   /** What `channel` calls. */
   readonly methods: readonly RpcMethod[]
-  /** Lets time pass for the member: elections, leases, time limits. Real time does not. */
+  /**
+   * Advances the member's clock for elections, leases and timeouts. Real time has no effect on it.
+   */
   readonly advance: (ms: number) => void
   readonly stop: () => Promise<void>
 }
@@ -106,7 +108,9 @@ export const called = <Request, Response>(
   response: Codec<Response, never>,
 ): CalledMethod<Request, Response> => ({ path: `/etcdserverpb.${name}`, request, response })
 
-/** Callers who say who they are by `user` in their metadata are believed; others need a token or a certificate. */
+/**
+ * Trusts the `user` metadata as the caller's identity; other callers need a token or a certificate.
+ */
 function byName(member: Member, tokens: TokenProvider): Access {
   const access = accessByIdentity({ member, tokens, hasCertificateNames: true })
   return {
@@ -228,7 +232,7 @@ export async function startLocalMember(
       }
     },
     stop: async () => {
-      // A member that stops finishes what it was asked for, within some time.
+      // A stopping member needs its clock to advance while it drains its requests.
       const passing = setInterval(() => {
         nowMs += TICK_MS
       }, 1)
