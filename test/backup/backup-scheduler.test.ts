@@ -22,7 +22,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 const HOUR_MS = 3_600_000
 const START_MS = Date.parse('2026-03-01T00:00:00Z')
 
-/** A member whose store is one page of text. */
+/** A mock member whose database is one page of text. */
 function setup(name: string, { reservedBytes = 0, retention = 2 } = {}) {
   const directory = join(folder, name)
   const world = { nowMs: START_MS, fails: false, flushMs: 0, capacity: Infinity, revision: 5 }

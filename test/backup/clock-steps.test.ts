@@ -26,17 +26,17 @@ test('the clock reports the size of wall-clock steps', () => {
   expect(clock.now()).toEqual({ timeMs: 5_000_000 + HOUR_MS, setMs: 0 })
   at.wall -= HOUR_MS
   expect(clock.now()).toEqual({ timeMs: 5_000_000, setMs: -HOUR_MS })
-  // The machine sleeps: its counter for short times stands still.
+  // The machine suspends, so its monotonic clock stops.
   at.wall += HOUR_MS
   at.up += HOUR_MS
   expect(clock.now().setMs).toBe(-HOUR_MS)
   at.wall += 300
   expect(clock.now().setMs).toBe(-HOUR_MS)
-  // Put right while no member runs.
+  // The clock is corrected while no member runs.
   at.wall += HOUR_MS - 290
   at.steady = 0
   expect(open(clock.mark).now().setMs).toBe(0)
-  // After a start of the machine there is nothing to compare with.
+  // After a reboot there is no reference to compare with.
   Object.assign(at, { boot: 'second', up: 0, wall: at.wall + 9 * HOUR_MS })
   expect(open(clock.mark).now().setMs).toBe(-HOUR_MS)
 })

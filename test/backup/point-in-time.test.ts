@@ -60,7 +60,7 @@ async function restore(from: string, to: string, ...words: readonly string[]) {
     },
   }
   const target = join(folder, to)
-  // With a slash, as shells complete names.
+  // With a trailing slash, as shell completion adds.
   const all = ['snapshot', 'restore', from, '--data-dir', `${target}/`, ...words]
   const code = await runUtl(all, terminal)
   return { code, err: err.replace(/^\d{4}-.*\n/gm, ''), db: join(target, 'member/snap/db'), target }
@@ -99,7 +99,7 @@ beforeAll(async () => {
   await new Promise((resolve) => setTimeout(resolve, 20))
   middle.time = new Date().toISOString()
   await new Promise((resolve) => setTimeout(resolve, 20))
-  // The log goes on over a restart.
+  // The WAL archive continues across a restart.
   await etcd.stop()
   etcd = await start()
   await etcd.client().rpc.call(METHODS.userAdd, { name: 'late', options: { noPassword: true } })

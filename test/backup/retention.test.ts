@@ -61,7 +61,7 @@ test('WAL archive files expire with the oldest full backup that needs them', () 
   ]
   const gone = [
     ...[store(0), place(0, old, 10), log(old, 11, 17), log(old, 15, 20)],
-    // A store that was never finished, and a chain that no store is of.
+    // An unfinished full backup, and a chain that belongs to no full backup.
     ...[place(1.5, current, 45), log('0000000c', 1, 99), log(current, 40, 50)],
   ]
   const found = expiredFiles(groupBackupFiles([...kept, ...gone]), {

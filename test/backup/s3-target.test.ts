@@ -52,7 +52,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** So many parts of a megabyte. */
+/** A source of `count` parts of one megabyte each. */
 function megabytes(count: number) {
   let left = count
   return async () => {
@@ -157,20 +157,20 @@ test('a member backs up to S3, and is restored from it', async () => {
   expect(await statusOf(store)).toMatchObject({ revision })
   await store.close()
   expect(readdirSync(dataDir)).toEqual(['member'])
-  // So are those of one member, by what their names begin with.
+  // The backups of one member can be selected by their name prefix.
   const own = location.replace(
     '?',
     `/${formatNamePrefix({ member: newest.member, chain: undefined })}?`,
   )
   const ownDir = join(folder, 'own')
   expect(await runUtl(['snapshot', 'restore', own, '--data-dir', ownDir], terminal)).toBe(0)
-  // One store by its name is that store, without the log behind it, as a file is.
+  // A full backup selected by name is restored without the archived WAL, like a file.
   const name = storeName(newest.member, newest.timeMs)
   const exact = location.replace('?', `/${name}?`)
   const exactDir = join(folder, 'exact')
   expect(await runUtl(['snapshot', 'restore', exact, '--data-dir', exactDir], terminal)).toBe(0)
   const one = await openDatabase(join(exactDir, 'member/snap/db'))
-  // A store without keys shows no revision.
+  // A backup without keys reports no revision.
   const shown = newest.revision === 1 ? 0 : newest.revision
   expect(await statusOf(one)).toMatchObject({ revision: shown })
   await one.close()
@@ -193,7 +193,7 @@ test('path-style addressing is used for endpoints other than AWS', () => {
   expect(parseS3Location('s3://b/x', elsewhere)).toEqual({ ...parsed, isPathStyle: true })
 })
 
-/** A server that keeps one file in memory, and writes down what it was asked. */
+/** A server that keeps one file in memory, and records its requests. */
 async function mockServer(answer: (request: IncomingMessage, response: ServerResponse) => void) {
   const asked: { readonly method: string; readonly url: string; readonly bytes: number }[] = []
   const server = createHttpServer((request, response) => {
@@ -224,13 +224,13 @@ test('all parts of an upload but the last have the same size', async () => {
     response.writeHead(200, { etag: '"e"' }).end(text)
   })
   const target = await openTarget(`s3://saved/x?endpoint=${mock.endpoint}&region=auto`, 'ab1')
-  // Blocks of a store have all lengths.
+  // The chunks of a backup vary in length.
   let left = 40
   const next = async () => {
     left -= 1
     return left < 0 ? undefined : Buffer.alloc(700_001)
   }
-  // What is read back is none of it.
+  // The data that is read back does not match.
   await expect(target.write('etcd-odd', withChecksum(next), signal)).rejects.toThrow()
   const parts = mock.asked.filter(({ url }) => url.includes('partNumber')).map(({ bytes }) => bytes)
   expect(parts.slice(0, -1)).toEqual(Array.from({ length: 3 }, () => 8 * MIB))

@@ -19,7 +19,7 @@ const stores = () => groupBackupFiles(readdirSync(saved)).stores
 const originOf = (name: string): string =>
   `${stores()[0]?.member.split('.')[0]}.${backupIdOf(join(folder, name, 'member/backup-id'))}`
 
-/** Runs a member with the default names until it has saved its store, and writes its name. */
+/** Runs a member with the default names until it has saved a backup, and writes its name. */
 async function run(name: string): Promise<void> {
   const before = new Set(stores().map((store) => store.name))
   const etcd = await Etcd.start({
@@ -83,7 +83,7 @@ test('members of one cluster may share a backup directory', async () => {
   const own = originOf('second')
   for (const name of readdirSync(saved).filter((each) => each.includes(own))) {
     copyFileSync(join(saved, name), join(shared, name))
-    // Without the second part, as files of earlier versions are.
+    // Without the second part of the name, as in files from earlier versions.
     copyFileSync(join(saved, name), join(shared, name.replace(own, 'abcdef0123456789')))
   }
   expect(await restore(shared, 'of-one')).toContain('second')

@@ -57,10 +57,10 @@ test('two copies of a directory that both continued are two histories', () => {
 })
 
 test('chains from version 0.2.0, which have no start records, are linked only if nothing was abandoned', () => {
-  // With a gap the next chain begins with a store.
+  // After a gap, the next chain starts with a full backup.
   const gap = [...store(a, 3), log(a, 4, 10), ...store(b, 30), log(b, 31, 40)]
   expect(linesOf(gap)).toEqual(['a:4-10,b:31-40'])
-  // From where on the two differ is not known: 0.2.0 left entries behind that place out.
+  // The point of divergence is unknown: 0.2.0 omitted the entries after it.
   const putBack = [...store(a, 3), log(a, 4, 10), log(a, 11, 20), ...store(b, 15), log(b, 16, 18)]
   expect(linesOf(putBack)).toEqual(['a:4-10,a:11-20', 'b:16-18'])
   expect(linesOf(putBack, {}, { member: one, chain: b })).toEqual(['b:16-18'])

@@ -21,7 +21,7 @@ const [saved, positionPath] = [join(folder, 'saved'), join(folder, 'archived')]
 
 const clock = { wallMs: () => 0, steadyMs: () => 0, machine: () => ({ boot: 'b', upMs: 0 }) }
 
-/** Archives these entries in a run of its own. */
+/** Archives these entries in a separate run. */
 async function run(logEnd: number, first: number, last: number) {
   const archive = new WalArchive({
     target: new DirectoryTarget(saved, 'ab1'),
@@ -57,7 +57,7 @@ test('a chain continues across a restart, but not from a rolled-back state', asy
     ],
   ])
   expect(starts).toMatchObject([{ chain: other, parent: chain, last: 4, hasGap: false }])
-  // --force-new-cluster leaves out entries that were archived.
+  // --force-new-cluster discards entries that were archived.
   copyFileSync(`${positionPath}.old`, positionPath)
   expect(await run(3, 4, 5)).not.toBe(chain)
 })
