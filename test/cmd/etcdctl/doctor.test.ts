@@ -28,7 +28,7 @@ const NOW_MS = Date.parse('2026-03-01T12:00:00Z')
 const DAY_S = 86_400
 const GB = 1e9
 
-/** The metrics of a member that is well, with these changed. */
+/** The metrics of a healthy member, with these overrides. */
 const page = (changes: Readonly<Record<string, number>> = {}): string => {
   const all: Readonly<Record<string, number>> = {
     'etcd_disk_wal_fsync_duration_seconds_bucket{le="0.001"}': 1000,
@@ -490,7 +490,7 @@ async function doctor(endpoints: string, ...words: readonly string[]) {
   return { code, out: console.stdout, err: console.stderr }
 }
 
-/** An address where no one listens, and no one will while the test runs: it was asked of the system. */
+/** An address that nothing listens on during the test; the operating system assigned the port. */
 async function deadUrl(): Promise<string> {
   const server = createServer().listen(0, '127.0.0.1')
   await new Promise((resolve) => server.once('listening', resolve))

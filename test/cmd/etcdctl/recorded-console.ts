@@ -1,6 +1,6 @@
 import type { Console, Screen } from '../../../src/cli/console.js'
 
-/** Keeps what a command writes, and gives it lines to read. */
+/** Records a command's output, and supplies its input lines. */
 export class RecordedConsole implements Console {
   readonly isTerminal: boolean
   readonly screen: Screen | undefined

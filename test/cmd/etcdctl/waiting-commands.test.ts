@@ -21,7 +21,7 @@ afterAll(() => member.stop())
 /** A busy machine may need seconds. */
 const PATIENCE = { timeout: 10_000 }
 
-/** A command that runs, what it has printed, and how to end it. */
+/** A running command, its output so far, and a way to stop it. */
 function begin(line: string) {
   const console = new RecordedConsole()
   let end: () => void = () => undefined

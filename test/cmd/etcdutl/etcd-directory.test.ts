@@ -51,7 +51,7 @@ test('migrate writes the storage version, and removes it for 3.5', async () => {
 })
 
 test('a file that etcd has locked fails after --timeout', async () => {
-  // What every flock ends with when another program has the lock.
+  // The exit code of flock when another process holds the lock.
   writeFileSync(join(folder, 'flock'), '#!/bin/sh\nexit 1\n', { mode: 0o755 })
   const { PATH } = process.env
   process.env.PATH = folder

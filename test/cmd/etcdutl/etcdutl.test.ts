@@ -215,7 +215,8 @@ test.each([
 test('a failed restore leaves no files, and keeps an existing directory', async () => {
   const path = await database()
   const bytes = readFileSync(path)
-  // Bucket key is inside the root: three elements of 16 bytes, then the first key. Its value now reaches out of the page.
+  // Bucket key is inline: three 16-byte elements, then the first key. Its value now extends beyond
+  // the page.
   const firstKey = bytes.indexOf(revisionBytes(2))
   expect(firstKey).toBeGreaterThan(0)
   bytes.writeUInt32LE(0xffff, firstKey - 3 * 16 + 12)

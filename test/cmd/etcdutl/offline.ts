@@ -10,7 +10,7 @@ import { planDatabase } from '../../../src/store/bolt/database-writer.js'
 export interface Ended {
   readonly code: number
   readonly out: string
-  /** Without the lines of the log. */
+  /** Without log lines. */
   readonly err: string
 }
 
@@ -41,7 +41,7 @@ const content: Readonly<Record<string, readonly BoltEntry[]>> = {
   meta: [textRow('consistent_index', new Uint8Array(8).fill(1))],
 }
 
-/** Saves the snapshot `saved.db` into a folder, and gives its path. */
+/** Saves the snapshot `saved.db` in a directory, and returns its path. */
 export async function savedDatabase(folder: string): Promise<string> {
   const names = Object.keys(content)
   const sources = names.map((name) => ({ name, rows: () => content[name] ?? [] }))

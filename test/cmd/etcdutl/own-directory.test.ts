@@ -33,7 +33,7 @@ async function run(...words: readonly string[]): Promise<readonly [code: number,
   return [await runUtl(words, { out: write, err: write }), said]
 }
 
-/** Writes into the store of the member, which does not run. */
+/** Writes to the backend of the stopped member. */
 async function setRow(bucket: Bucket, key: string, value: string): Promise<void> {
   await changeBackend(dataDir, new MemoryLog(), async ({ engine }) => {
     const batch = engine.batch()

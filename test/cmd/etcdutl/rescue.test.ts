@@ -31,7 +31,7 @@ const TMP = join(import.meta.dirname, '../../../.tmp')
 let folder = ''
 const at = (name: string): string => join(folder, name)
 
-/** Every file below a folder, with its content and times. */
+/** Every file under a directory, with its content and timestamps. */
 function pictureOf(path: string): readonly string[] {
   return readdirSync(path, { recursive: true, encoding: 'utf8' })
     .sort()
@@ -106,7 +106,7 @@ test('the new cluster has the whole Raft log of the newest directory', async () 
   expect(header?.revision).toBe(1005)
   await client.close()
   await member.stop()
-  // A folder that is taken is refused, and nothing is half-made.
+  // An existing directory is rejected, and no partial output is left.
   expect((await run('rescue', at('new'), '--data-dir', made)).err).toContain('not empty')
 })
 

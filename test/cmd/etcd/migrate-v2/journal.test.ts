@@ -83,7 +83,7 @@ test('the journal file has a bounded size', () => {
     longest = Math.max(longest, readFileSync(path).length)
   }
   journal.close()
-  // Not rewritten, it would be four times as long.
+  // Without rewriting, the journal would be four times as long.
   expect(longest).toBeLessThan(150_000)
 })
 

@@ -13,7 +13,7 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** A console at a terminal of four lines. */
+/** A console on a terminal with four rows. */
 const atTerminal = () => new RecordedConsole('', true, { rows: 4, columns: 10 })
 
 const LONG = ['one\n', 'two\n', 'three\nfour\n', 'five\n']

@@ -30,12 +30,12 @@ async function ctl(words: readonly string[], stdin = '', variables = {}): Promis
   const console = new RecordedConsole(stdin)
   const environment = { ETCDCTL_ENDPOINTS: member.url, ...variables }
   const code = await runEtcdctl(words, { console, environment })
-  // What the client logs of failed attempts has times in it.
+  // The client's log lines about failed attempts contain timestamps.
   const stderr = console.stderr.replace(/^\{"level":"warn".*\n/gm, '')
   return { stdout: console.stdout, stderr, code }
 }
 
-/** Words, what is said, and what is on standard input. */
+/** Arguments, expected output, and standard input. */
 const session: readonly (readonly [words: string, stdout: string, stdin?: string])[] = [
   ['put a 1', 'OK\n'],
   ['put a 2 --prev-kv', 'OK\na\n1\n'],

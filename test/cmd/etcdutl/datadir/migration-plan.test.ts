@@ -30,7 +30,7 @@ test('a plan lists each intermediate minor version', () => {
   expect(plan('3.7', '3.5')).toEqual(['3.6.0', '3.5.0'])
 })
 
-/** Minor versions behind the newest that is known. */
+/** Minor versions later than the newest known one. */
 const [LATER, LATEST] = [1, 9].map((more) => `3.${Number(SERVER_VERSION.split('.')[1]) + more}`)
 
 test.each([

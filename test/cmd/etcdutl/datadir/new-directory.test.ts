@@ -15,7 +15,7 @@ import { incompleteRestoreProblem } from '../../../../src/server/datadir/incompl
 const base = mkdtempSync(join(tmpdir(), 'etcdutl-'))
 afterAll(() => rmSync(base, { recursive: true }))
 
-/** Where a member of this name has its data, with its log inside or beside it. */
+/** The paths of a member with this name, with its WAL inside or outside the data directory. */
 const placeOf = (name: string, wal = `${name}/member/wal`) => ({
   dataDir: join(base, name),
   walDir: join(base, wal),
@@ -68,7 +68,7 @@ test('the next run removes the remains of a killed run, but not those of a runni
   const other = `\n\n${JSON.stringify({ process: process.ppid })}\n`
   writeFileSync(join(place.dataDir, 'member'), other)
   expect(() => removeIncomplete(place.dataDir)).toThrow(`process ${process.ppid} writes`)
-  // Killed between the last two steps: the marker is gone, and the folder has not its name yet.
+  // Killed between the last two steps: the marker is gone, and the directory is not yet renamed.
   rmSync(join(place.dataDir, 'member'))
   mkdirSync(join(place.dataDir, 'unfinished/member/wal'), { recursive: true })
   expect(incompleteRestoreProblem(nodeDisk, place.dataDir)).toContain('is incomplete')

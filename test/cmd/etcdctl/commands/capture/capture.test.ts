@@ -44,7 +44,7 @@ async function ctl(member: number, ...words: string[]) {
 
 const key = (text: string): Buffer => Buffer.from(text)
 
-/** Some of everything that is replayed, with a secret in each value. */
+/** Sends every kind of request that is replayed, with a secret in each value. */
 async function work(client: EtcdClient): Promise<void> {
   const { ID: lease } = await client.call(METHODS.leaseGrant, { TTL: 100 as never })
   await client.call(METHODS.put, { key: key('/team/one'), value: key('secret-1'), lease })
@@ -55,7 +55,7 @@ async function work(client: EtcdClient): Promise<void> {
   } as never)
   for await (const { events } of watch) if (events.length > 0) break
   await client.call(METHODS.range, { key: key('/team/'), rangeEnd: key('/team0') })
-  // Whether it can be hashed here does not matter: what was asked must not be shown.
+  // Hashing may fail here, which is irrelevant: the password must not appear in the capture.
   await client.call(METHODS.userAdd, { name: 'ann', password: 'secret-333' }).catch(() => undefined)
 }
 

@@ -31,7 +31,7 @@ test("a key under a prefix stays within that prefix's anonymized range", () => {
       const start = cover.anonymize(prefix)
       const end = cover.anonymizeEnd(prefixEnd(prefix))
       expect(covered.subarray(0, prefix.length).equals(start)).toBe(true)
-      // Without a last byte to count up from, the range goes to the end of all keys.
+      // With no byte that can be incremented, the range extends to the end of the key space.
       if (prefix.every((byte) => byte === 255)) expect(end).toEqual(Uint8Array.of(0))
       else if (prefix.at(-1) !== 255) expect(end).toEqual(prefixEnd(start))
     }),
