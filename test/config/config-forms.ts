@@ -13,12 +13,12 @@ export interface FormPlaces {
   readonly keyFile: string
 }
 
-/** One way to start a member: flags, variables, and a file that `--config-file` names. */
+/** One way to configure a member: flags, environment variables, and a `--config-file`. */
 export interface ConfigForm {
   readonly name: string
-  /** Whether clients come over TLS. */
+  /** Whether clients connect over TLS. */
   readonly isSecure: boolean
-  /** Whether the pages are on a port of their own. */
+  /** Whether the metrics and health endpoints have a separate port. */
   readonly hasPagesApart?: boolean
   readonly flags?: readonly string[]
   readonly environment?: Readonly<Record<string, string>>
@@ -144,7 +144,7 @@ snapshot-count: 10000
 `
 }
 
-/** Every form, for these places. */
+/** Every configuration form, for these addresses and paths. */
 export function configForms(place: FormPlaces): readonly ConfigForm[] {
   const secure = [...common(place, 'https'), ...tlsFlags(place)]
   const metrics = `--listen-metrics-urls=http://${place.metrics}`

@@ -2,7 +2,7 @@ import { type ConfigOutcome, parseServerConfig } from '../../src/config/parse-co
 import type { ServerConfig } from '../../src/config/server-config.js'
 import type { Environment } from '../../src/config/sources/environment.js'
 
-/** Parses a command line with nothing around it but `environment` and the given files. */
+/** Parses a command line with only `environment` and the given files available. */
 export function given(
   argv: readonly string[],
   environment: Environment = {},
@@ -20,7 +20,7 @@ export function givenYaml(text: string): ConfigOutcome {
   return given(['--config-file', 'c.yml'], {}, { 'c.yml': text })
 }
 
-/** The configuration of an outcome that runs; the test ends when it does not. */
+/** The configuration of an outcome that runs. Fails the test for any other outcome. */
 export function configOf(outcome: ConfigOutcome): ServerConfig {
   if (outcome.kind === 'run') return outcome.config
   throw new Error(`expected a configuration, got ${JSON.stringify(outcome)}`)
@@ -35,7 +35,7 @@ export function errorOf(outcome: ConfigOutcome): string {
   return ''
 }
 
-/** First line on stderr of an outcome that prints or is refused without a log line. */
+/** First line on stderr of an outcome that prints or is rejected without a log line. */
 export function stderrOf(outcome: ConfigOutcome): string {
   return outcome.kind === 'run' ? '' : (outcome.stderr ?? '').split('\n', 1).join('')
 }

@@ -21,7 +21,7 @@ const ALWAYS_SO: Readonly<Record<string, string>> = {
   'experimental-v3demo': 'the v3 API is always served',
 }
 
-/** Fields whose feature is missing: the setting warns, and the field waits for its feature. */
+/** Fields of unimplemented features: the setting causes a warning, and the field is unused. */
 const WAITING: Readonly<Record<string, Parameters<typeof limitationOf>[0]>> = {}
 
 test('every flag and gate is read, or says that it has no effect', () => {
@@ -42,7 +42,7 @@ test('every flag and gate is read, or says that it has no effect', () => {
   expect(unreadGates).toEqual([])
 })
 
-/** Names taken from something called config, by a dot or by destructuring. */
+/** The properties read from anything named config, by member access or destructuring. */
 function namesRead(text: string): readonly string[] {
   const dotted = [...text.matchAll(/\b[cC]onfig\??\.(\w+)/g)].map(([, name = '']) => name)
   const taken = text.matchAll(

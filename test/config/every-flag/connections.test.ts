@@ -28,7 +28,7 @@ test('--grpc-keepalive-interval and --grpc-keepalive-timeout ping and close a si
   const startedMs = performance.now()
   const frames: Buffer[] = []
   socket.on('data', (bytes) => frames.push(bytes))
-  // The preface and empty settings, and then nothing: no ping is answered.
+  // Send the preface and empty settings, and then ignore all pings.
   socket.write(Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0', 'latin1'))
   await new Promise((done) => socket.once('close', done))
   const tookMs = performance.now() - startedMs

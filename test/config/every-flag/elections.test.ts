@@ -25,7 +25,7 @@ test('--initial-election-tick-advance shortens the first election timeout', asyn
     const startedMs = performance.now()
     const [first, second] = await startPair('http', [`--election-timeout=${electionMs}`, flag])
     const startMs = performance.now() - startedMs
-    // Otherwise the leader would wait for it to take over.
+    // Otherwise the leader would wait to transfer leadership to it.
     await second.server.stop()
     await first.line('peer became inactive')
     return startMs

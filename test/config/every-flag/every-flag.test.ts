@@ -104,9 +104,9 @@ const shownIn = new Map(
   ),
 )
 
-/** flag-table.test.ts shows that these warn or are refused, by their names. */
+/** flag-table.test.ts shows that these cause a warning or an error that names them. */
 const isUnmet = ({ feature }: NamedFlag): boolean => limitationOf(feature) !== undefined
-/** etcd takes these without a word, or refuses them. */
+/** etcd accepts these silently, or rejects them. */
 const isOfHistory = ({ kind }: NamedFlag): boolean => kind === 'ignored' || kind === 'removed'
 
 test('every flag is tested or known to be unsupported', () => {

@@ -9,7 +9,7 @@ import { startWith } from './running.js'
 const key = new TextEncoder().encode('k')
 const put = { requestPut: { key } } as never
 
-/** Where a member that never says anything can be dialled: a server of this test. */
+/** The peer URL of a member that never responds: a server started by this test. */
 async function silentMember(): Promise<{ readonly peerURLs: readonly string[] }> {
   const server = createServer((socket) => {
     socket.on('error', () => undefined).resume()
@@ -55,6 +55,6 @@ test.each([
 ])('%s', async (flag, wanted) => {
   const { client } = await startWith([flag, '--heartbeat-interval=10', '--election-timeout=100'])
   await client.rpc.call(METHODS.memberAdd, await silentMember())
-  // The second of two members is silent: what is tried all the same cannot be agreed on.
+  // The second of two members is unresponsive, so a change that is attempted cannot commit.
   await expect(client.rpc.call(METHODS.memberAdd, await silentMember())).rejects.toThrow(wanted)
 })

@@ -18,7 +18,7 @@ export interface Running {
   readonly server: EtcdServer
   readonly client: SimpleClient
   readonly lines: readonly LogLine[]
-  /** The first line that begins so, once it is there. */
+  /** Waits for the first log line with this prefix. */
   readonly line: (start: string) => Promise<LogLine>
   /** Where HTTP and gRPC are served. */
   readonly url: string
@@ -28,7 +28,7 @@ export interface Running {
 const LOCAL = 'http://127.0.0.1:0'
 const parent = resolve('.tmp')
 
-/** A folder that goes when the test ends. */
+/** A directory that is removed when the test ends. */
 export function createFolder(): string {
   mkdirSync(parent, { recursive: true })
   const folder = mkdtempSync(join(parent, 'flags-'))
@@ -36,7 +36,9 @@ export function createFolder(): string {
   return folder
 }
 
-/** Starts a member; it ends with the test. Flags given here come after those for free ports. */
+/**
+ * Starts a member that stops when the test ends. These flags follow those that select free ports.
+ */
 export async function startWith(
   flags: readonly string[],
   dataDir = join(createFolder(), 'data'),

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { type Issued, issue } from '../../platform/tls/issuer.js'
 import { createFolder, startPair, startWith } from './running.js'
 
-/** The usage of certificates that are for servers alone. */
+/** The extended key usage of server-only certificates. */
 const SERVER_ONLY = '1.3.6.1.5.5.7.3.1'
 const SECURE = 'https://127.0.0.1:0'
 const CLIENT = [`--listen-client-urls=${SECURE}`, `--advertise-client-urls=${SECURE}`, '--auto-tls']
@@ -105,7 +105,7 @@ test('--client-cert-allowed-cn rejects other common names', async () => {
 test('--peer-client-cert-file and --peer-client-key-file are used to dial peers', async () => {
   const folder = createFolder()
   const { flags } = await peerFlags(folder)
-  // What the members show as servers is no certificate of a client.
+  // The members' server certificate is not valid as a client certificate.
   const [first, second] = await startPair('https', [
     ...flags,
     `--peer-client-cert-file=${join(folder, 'client-cert')}`,

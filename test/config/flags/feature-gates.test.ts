@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { gateStates, isGateOn } from '../../../src/config/flags/feature-gates.js'
 import { configOf, given } from '../given.js'
 
-/** The gates that are on with these flags. */
+/** The gates that these flags enable. */
 const gatesBy = (...flags: readonly string[]): readonly string[] =>
   gateStates(configOf(given(flags.map((text) => `--feature-gates=${text}`))).featureGates)
     .filter(({ isOn }) => isOn)

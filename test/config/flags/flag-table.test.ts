@@ -14,7 +14,7 @@ import { configurationDocument } from '../../../tools/generate/config-docs.js'
 import { errorOf, given } from '../given.js'
 import { golden } from '../golden.js'
 
-/** A legal text other than the default. */
+/** A valid value other than the default. */
 function otherText(flag: NamedFlag): string {
   switch (flag.kind) {
     case 'boolean':

@@ -6,7 +6,7 @@ import { configOf, given } from '../given.js'
 const levelsOf = (text: string) =>
   Object.fromEntries(configOf(given([`--log-package-levels=${text}`])).log.packageLevels)
 
-/** The line about the flag, without that of a start on defaults. */
+/** The log line about the flag, excluding the notice about default settings. */
 function noticeOf(text: string) {
   const outcome = given([`--log-package-levels=${text}`])
   const notices = outcome.kind === 'run' ? outcome.notices : []

@@ -24,7 +24,7 @@ test('a listener with automatic TLS requests no client certificate', () => {
   const none = { isAuto: true, trustedCaFile: '', certAuth: false, revocationListFile: '' }
   expect(clientTls).toMatchObject(none)
   expect(peerTls).toMatchObject({ ...none, allowedCommonNames: [] })
-  // Files go first, and with them all that is about certificates.
+  // Certificate files take precedence, along with all certificate settings.
   const both = configOf(given([...auto, ...authorities, ...files]))
   expect(both.clientTls).toMatchObject({ isAuto: false, trustedCaFile: 'a', certAuth: true })
 })

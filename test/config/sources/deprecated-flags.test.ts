@@ -17,7 +17,7 @@ function otherValue({ kind, default: byDefault, yamlList }: DeprecatedFlag): unk
   return yamlList === true ? 'stdout' : 77
 }
 
-/** What the one warning names; empty when there is none. */
+/** The flags that the single warning names; empty if there is none. */
 function renamed(outcome: ConfigOutcome): readonly string[] {
   const notices = outcome.kind === 'run' ? outcome.notices : []
   const found = notices.filter(({ message }) => message.startsWith('deprecated flag names'))

@@ -15,7 +15,7 @@ test('an address without a port is rejected without a lookup', async () => {
   )
 })
 
-/** A look-up that answers from the `first` attempt on. */
+/** A lookup that succeeds from attempt `first` on. */
 const findFrom = (first: number) => {
   let attempt = 0
   return async (hostname: string): Promise<string> => {
