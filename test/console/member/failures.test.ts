@@ -42,7 +42,7 @@ test('a timeout is reported with its likely cause', async () => {
     kind: 'late',
     message: `Start m2 again. (${message})`,
   })
-  // These are what the reason is found with.
+  // These calls are used to diagnose the failure.
   expect(await failureOf(asked.call('maintenance/status'))).toMatchObject({ message })
 })
 

@@ -41,7 +41,7 @@ test('an import stops at the batch with a key that changed since the preview', a
   await expect(runImport(plan, options)).rejects.toThrow('100 of 250 keys were written')
   expect(Object.keys(store.all())).toHaveLength(101)
   expect(store.all().key150).toBe('theirs')
-  // Another look shows what is left.
+  // Planning again shows what is left.
   const rest = await planImport(entries, options)
   expect(rest).toMatchObject({ created: 149, changed: 1, same: 100 })
   await runImport(rest, options)

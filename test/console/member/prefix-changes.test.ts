@@ -56,7 +56,7 @@ test('a prefix is restored to its state at a revision', async () => {
   expect((await restorePrefix(place, difference, false)).count).toBe(201)
   expect(store.all()).toEqual({ ...before, 'a/new': 'newer' })
   expect((await restorePrefix(place, await diffSince(place, revision), true)).count).toBe(
-    // Those that were created again have other revisions, and the same values.
+    // Recreated keys have new revisions and the same values.
     202,
   )
   expect(store.all()).toEqual(before)

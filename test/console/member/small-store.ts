@@ -17,7 +17,7 @@ interface Txn {
   }>[]
 }
 
-/** What the console asks of a member's keys, over a copy of them for each revision. */
+/** A mock of the KV calls that the console makes, with a copy of the keys for each revision. */
 export class SmallStore {
   /** By revision, from 1 on. */
   readonly #states: ReadonlyMap<string, KeyValue>[] = [new Map(), new Map()]

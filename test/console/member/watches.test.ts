@@ -11,7 +11,7 @@ type Message = Readonly<{
   cancel_request?: Readonly<{ watch_id: string }>
 }>
 
-/** What a browser has, with the member's end in the hands of the test. */
+/** A mock of the browser's WebSocket, whose server side the test controls. */
 class FakeSocket extends EventTarget {
   static readonly OPEN = 1
   static readonly made: FakeSocket[] = []
@@ -96,7 +96,7 @@ test('two watches share a socket, and each gets its own events', async () => {
   socket.answer({ created: true, watch_id: '1' })
   socket.answer({ watch_id: '1', ...change('8') })
   socket.answer(change('9'))
-  // Says how far the member is, to no watch of its own.
+  // A progress notification that belongs to no particular watch.
   socket.answer({ watch_id: '-1' })
   await until('both have theirs', () => first.seen.length === 1 && second.seen.length === 1)
   expect([first.seen, second.seen]).toEqual([['9'], ['8']])
@@ -150,7 +150,7 @@ test('a watch fails when its unconsumed events exceed the limit', async () => {
   const { ended, seen } = follow(watches)
   const socket = await socketWith(1)
   socket.answer({ created: true })
-  // All in one turn: the page has no time to take them.
+  // All in one event-loop iteration, so the page cannot consume them.
   for (let revision = 8; revision < 20_000; revision++) socket.answer(change(String(revision)))
   expect(await ended).toContain('faster than the console could show them')
   expect(seen.length).toBeLessThan(20_000)

@@ -46,7 +46,7 @@ test('samples from before a restart are kept until they are an hour old', () => 
   expect(points.map(({ value }) => value)).toEqual([1, 2, 3, 4])
   const { values } = columnsOf([points], { nowMs: laterMs, stepMs: SAMPLE_MS })
   expect(values).toEqual([[1, 2, 3, ...Array(11).fill(null), 4]])
-  // The same samples again, a little later, are no new ones.
+  // The same samples, fetched again a little later, are not added twice.
   history.update(answer([4, 5], 200), laterMs + SAMPLE_MS)
   expect(history.points(watchers).map(({ value }) => value)).toEqual([1, 2, 3, 4, 5])
   history.update(answer([6]), laterMs + HOUR_MS)

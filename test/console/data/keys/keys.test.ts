@@ -69,7 +69,7 @@ test('a key range is described as text', () => {
 })
 
 describe('a level of the tree', () => {
-  /** Pages through sorted keys as the member would give them. */
+  /** Pages through sorted keys as the member would return them. */
   function readLevel(all: readonly ByteString[], prefix: ByteString, limit: number) {
     const entries: Entry[] = []
     let requests = 0

@@ -12,7 +12,7 @@ import { readRevisionObservations } from '../../../../console/member/overview-re
 
 const timeMs = new Date(2024, 5, 10, 14, 5).getTime()
 const nowMs = timeMs + 3_600_000
-/** Seen within the second that ends so many seconds after the time. */
+/** An observation within the second that ends `seconds` after the time. */
 const seen = (seconds: number, revision: number): RevisionObservation => ({
   earliestMs: timeMs + (seconds - 1) * 1000,
   latestMs: timeMs + seconds * 1000,

@@ -24,7 +24,7 @@ test('revisions are recorded once a minute, and found by their time', () => {
     [10, 5],
     [12, 9],
   ])
-  // A cluster that was made anew begins at 1.
+  // A recreated cluster starts at revision 1.
   times.note(14 * MINUTE, 1)
   expect(noted()).toEqual([[14, 1]])
   stored = JSON.stringify(Array.from({ length: 2880 }, (_, at) => [at * MINUTE, at]))

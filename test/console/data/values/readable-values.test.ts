@@ -16,7 +16,7 @@ import {
 } from '../../../../console/data/values/value-formats.js'
 import { type YamlNode, yamlText } from '../../../../console/data/values/yaml-text.js'
 
-/** Fields of a message: a number is a varint below 128, all else has its length in front. */
+/** Encodes message fields: a number is a varint below 128, and anything else is length-prefixed. */
 const message = (...fields: readonly (readonly [number, string | number])[]): string =>
   fields
     .map(([number, value]) => {
@@ -194,8 +194,8 @@ describe('syntax highlighting', () => {
       expect(pieces.map(({ text: part }) => part).join('') === value).toBe(true)
     }
     fc.assert(fc.property(languages, text, check))
-    // Each would take minutes if a rule tried all ways to read it.
-    // The beginning of a long value may end within a string.
+    // Each would take minutes with catastrophic backtracking. A truncated value may end inside a
+    // string.
     check('json', `"${'\\"'.repeat(32 * 1024)}`)
     const units = [' ', '- ', '"\\', '<!--', 'a', '"', '1', '=', '[', "'a", ': ', '<a b="']
     for (const unit of units) {

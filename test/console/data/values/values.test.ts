@@ -70,7 +70,7 @@ describe('a value', () => {
   })
 
   test('round-trips through a text field', () => {
-    /** What browsers do to the text of such a field. */
+    /** How browsers normalize the text of such a field. */
     const field = (text: string): string => text.replace(/\r\n?/g, '\n')
     const value = fc.oneof(
       fc.string({ unit: fc.constantFrom('a', '\r', '\n', '\r\n', '\0', '\xff') }),
@@ -93,7 +93,7 @@ describe('a diff', () => {
       diffValues(before, after).flatMap(({ kind, text }) => (kind === 'same' ? [] : [text]))
     expect(changes('{"a":1,"b":2}', '{"a":1,"b":3}')).toEqual(['  "b": 2', '  "b": 3'])
     expect(changes('{"a":1}', '{"a": 1}')).toEqual(['{"a":1}', '{"a": 1}'])
-    // The second is a message of protobuf too.
+    // The second value is also a valid protobuf message.
     const [text, bytes] = changes('on', '\x08\x01\x12\x04\xff\x00\xff\x00')
     expect([text, bytes]).toEqual([
       expect.stringMatching(/^0000 {2}6f 6e /),
