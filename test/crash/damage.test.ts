@@ -26,9 +26,9 @@ const WRITES = 300
 const WRITES_BETWEEN = 110
 const AT_ONCE = 20
 const VALUE = 'v'.repeat(2000)
-/** Frames of the log begin at multiples of this, in bytes. */
+/** WAL frames start at multiples of this many bytes. */
 const RECORD_ALIGNMENT = 8
-/** A snapshot's file that is whole: one that is being written has `tmp.` in front. */
+/** A complete snapshot file. One that is being written has the prefix `tmp.`. */
 const SNAPSHOT = /^[0-9a-f-]+\.snap$/
 const ENDS_WITHIN_MS = 30_000
 const FLAGS = [
@@ -43,7 +43,7 @@ type Outcome =
   | { readonly kind: 'runs' }
   | { readonly kind: 'refused'; readonly error: string; readonly log: string }
 
-/** The files of one kind in a folder, oldest first. */
+/** The files of one kind in a directory, oldest first. */
 const filesOf = (folder: string, pattern: RegExp): string[] =>
   readdirSync(folder)
     .filter((name) => pattern.test(name))
@@ -62,7 +62,7 @@ function flip(path: string, offset: number): void {
   writeFileSync(path, bytes)
 }
 
-/** The frames of a log segment: where each begins, and the length of its record. */
+/** The frames of a WAL segment: the offset of each, and the length of its record. */
 function framesOf(path: string): { readonly start: number; readonly recordBytes: number }[] {
   const bytes = readFileSync(path)
   const frames: { start: number; recordBytes: number }[] = []
@@ -75,13 +75,16 @@ function framesOf(path: string): { readonly start: number; readonly recordBytes:
   return frames
 }
 
-/** Bytes of a log segment that have records: the rest is zeros, which a record may end with as well. */
+/**
+ * The bytes of a WAL segment that hold records. The rest is zeros, but a record can also end in
+ * zeros.
+ */
 function usedBytes(path: string): number {
   const { start = 0, recordBytes = 0 } = framesOf(path).at(-1) ?? {}
   return RECORD_ALIGNMENT * Math.ceil((start + RECORD_ALIGNMENT + recordBytes) / RECORD_ALIGNMENT)
 }
 
-/** The middle of the first value from `offset` on: zeros between records, and some bits of a length, say nothing. */
+/** The middle of the first value from `offset` on. Padding and some length bits are not checked. */
 function insideValue(path: string, offset: number): number {
   const found = framesOf(path).find(
     ({ start, recordBytes }) => start >= offset && recordBytes > VALUE.length,
@@ -90,13 +93,13 @@ function insideValue(path: string, offset: number): number {
   return found.start + RECORD_ALIGNMENT + Math.floor(found.recordBytes / 2)
 }
 
-/** Flips a bit of a value in the newest file of a log, so many bytes before its end. */
+/** Flips a bit of a value in the newest WAL file, `bytesFromEnd` before its end. */
 function flipInLog(folder: string, bytesFromEnd: number): void {
   const path = newest(folder, /\.wal$/)
   flip(path, insideValue(path, usedBytes(path) - bytesFromEnd))
 }
 
-/** The beginning of a record of an entry whose 2,000 bytes of data follow, or do not. */
+/** The start of an entry record that declares 2,000 bytes of data. */
 function tornRecord(): Buffer {
   const record = [0x08, 2, 0x10, 0xff, 0xff, 0xff, 0xff, 0x0f, 0x1a, 0xd0, 0x0f]
   const length = record.length + 2000
@@ -110,9 +113,9 @@ describeWith(['daemon', 'etcdctl'], 'a member with corrupt files', () => {
   let cluster: Cluster
   let member: MemberProcess
   let pristine = ''
-  /** The store of the copy before the last one: at least one snapshot of the log was made since. */
+  /** The backend from the second-to-last copy. At least one Raft snapshot was taken since. */
   let earlierStore = ''
-  /** The newest snapshot's file when the last copy was made. */
+  /** The newest snapshot file at the time of the last copy. */
   let lastSnapshot = ''
 
   async function write(prefix: string, count: number): Promise<void> {
@@ -152,15 +155,15 @@ describeWith(['daemon', 'etcdctl'], 'a member with corrupt files', () => {
     cpSync(pristine, member.dataDir, { recursive: true })
   }
 
-  /** Starts the member with files that `damage` was done to. */
+  /** Applies `damage` to the member's files, and starts it. */
   async function startWith(damage: () => void): Promise<Outcome> {
     if (member.isRunning) {
-      // What the member promised meanwhile must be in the copy that it goes on from.
+      // The copy that the member restarts from must include what it acknowledged meanwhile.
       await write('between/', WRITES_BETWEEN)
       await cluster.hashes()
       await until('a snapshot since the last copy', () => newest(snap(), SNAPSHOT) > lastSnapshot)
       lastSnapshot = newest(snap(), SNAPSHOT)
-      // What is asked of the others at the end of a leader may be lost with it.
+      // Requests to the other members may be lost when the leader stops.
       const [other] = cluster.members
       if (other !== undefined && (await cluster.leader()) === member)
         await cluster.moveLeader(other)

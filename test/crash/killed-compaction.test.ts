@@ -74,7 +74,7 @@ describe(`a member that merges segments (TEST_SEED=${SEED})`, () => {
         await ask(twin, 'kv/txn', changeOf(count))
         revision++
       }
-      // Every other time one more change is under way, which may be lost.
+      // In every other round one more change is in flight, and may be lost.
       const isChanging = round % 2 === 0
       if (isChanging) ask(place, 'kv/txn', changeOf(++count)).catch(() => undefined)
       await pause((random(1000) / 1000) * 2 * changeMs)

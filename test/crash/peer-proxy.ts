@@ -2,10 +2,10 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { pause } from '../interop/support/until.js'
 
-/** What happens to bytes on their way from one member to another. */
+/** What happens to bytes in transit between two members. */
 export type Flow =
   | { readonly kind: 'pass' }
-  /** Nothing arrives until it is over, as when packets are lost: what was sent comes then. */
+  /** Data is held back until the fault ends, as with packet loss, and is then delivered. */
   | { readonly kind: 'hold' }
   /** Connections between the two are closed, and refused. */
   | { readonly kind: 'cut' }
@@ -17,17 +17,18 @@ export type Flow =
   | { readonly kind: 'delay'; readonly ms: number }
   | { readonly kind: 'slow'; readonly bytesPerSecond: number }
 
-/** A header that every Raft request between members has; in hexadecimal. */
+/** A header in every Raft request between members. The value is hexadecimal. */
 const SENDER = /^x-server-from: *([0-9a-f]+)\r$/im
-/** Who dials is known after so many bytes, or not at all. */
+/** The sender is identified within this many bytes, or never. */
 const HEAD_BYTES_MAX = 8192
-/** How long one look at a flow that is held lasts, and how slow bytes are portioned, milliseconds. */
+/** The polling interval for held flows, and the pacing interval for slow ones, in milliseconds. */
 const LOOK_MS = 20
 const PASS: Flow = { kind: 'pass' }
 
 /**
- * The network between members: each advertises a port here, behind which its own is. A request says in its header who
- * sends it, so each direction between each pair can be disturbed alone, whichever side dialled.
+ * The network between members: each advertises a proxy port that forwards to its own. A request
+ * header identifies the sender, so each direction between each pair can be disturbed independently,
+ * whichever side dialled.
  */
 export class PeerProxy {
   /** By member name. */
@@ -35,7 +36,7 @@ export class PeerProxy {
   readonly #connections = new Set<Connection>()
   /** By `from>to`, ids in hexadecimal. */
   readonly #flows = new Map<string, Flow>()
-  /** Ids of members by their names; a member that was added again has a new one. */
+  /** Member ids and their names. A member that was added again has a new id. */
   readonly #ids = new Map<string, string>()
 
   /**
@@ -58,7 +59,7 @@ export class PeerProxy {
         targetName: name,
         onEnd: (ended) => this.#connections.delete(ended),
       })
-      // A connection between members that are cut off ends in its constructor.
+      // A connection between partitioned members is closed in its constructor.
       if (!socket.destroyed) this.#connections.add(connection)
     })
     this.#servers.set(name, server)
@@ -74,7 +75,7 @@ export class PeerProxy {
     return () => listen(server, port)
   }
 
-  /** Says which id a member has now. */
+  /** Records a member's current id. */
   name(name: string, id: string): void {
     this.#ids.set(id, name)
   }
@@ -85,12 +86,12 @@ export class PeerProxy {
     for (const connection of this.#connections) connection.maybeCut()
   }
 
-  /** Everything passes again. */
+  /** Removes all faults. */
   heal(): void {
     this.#flows.clear()
   }
 
-  /** Both are a member's name, or the id in a request, which is looked up. */
+  /** Each argument is a member name, or an id from a request, which is resolved to a name. */
   #flowBetween(from: string, to: string): Flow {
     const nameOf = (one: string): string => this.#ids.get(one) ?? one
     return this.#flows.get(`${nameOf(from)}>${nameOf(to)}`) ?? PASS
@@ -168,7 +169,7 @@ class Connection {
     return direction === 'request' ? flow(sender, targetName) : flow(targetName, sender)
   }
 
-  /** Closes the connection when either direction is cut; says whether it did. */
+  /** Closes the connection if either direction is cut, and returns whether it did. */
   maybeCut(): boolean {
     const isStream = this.#head.includes('GET /raft/stream')
     const isCut = (flow: Flow): boolean =>
@@ -187,7 +188,7 @@ class Connection {
         if (this.#isOver) return
       }
     } catch {
-      // The connection was lost, which is what this is about.
+      // A lost connection is expected here.
     }
     to.end()
   }

@@ -1,7 +1,7 @@
 /** Whole numbers from 0 to `below`, exclusive. */
 export type Random = (below: number) => number
 
-/** A small linear congruential generator: the same seed chooses the same. */
+/** A small linear congruential generator, deterministic for a seed. */
 export function createRandom(seed: number): Random {
   let state = seed >>> 0
   return (below) => {
@@ -10,14 +10,14 @@ export function createRandom(seed: number): Random {
   }
 }
 
-/** One of them; throws when there is none. */
+/** A random item. Throws if there is none. */
 export function pick<Item>(random: Random, items: readonly Item[]): Item {
   const item = items[random(items.length)]
   if (item === undefined) throw new Error('nothing to choose from')
   return item
 }
 
-/** All of them, in another order. */
+/** The items in random order. */
 export function shuffled<Item>(random: Random, items: readonly Item[]): Item[] {
   const left = [...items]
   const out: Item[] = []

@@ -23,7 +23,7 @@ import { createRandom } from './random.js'
 const ROUNDS = Number(process.env.RESTORE_DRILLS ?? 2)
 const SEED = testSeed()
 const SAVED = '../saved'
-/** By how much the clock is set, ms: less than a drill takes, so that some times are certain. */
+/** The clock step in ms. It is shorter than a drill, so that some timestamps are unambiguous. */
 const STEP_MS = 4000
 
 async function rowsOf(store: StoredRows, revisionMax: number): Promise<readonly string[]> {
@@ -59,7 +59,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
     cluster = undefined
   })
 
-  /** A member that saves itself, and has done so once. */
+  /** Starts a member with automatic backups, and waits for the first one. */
   async function start(...flags: readonly string[]) {
     const times = ['--backup-interval=3s', '--backup-log-interval=200ms', '--snapshot-count=50']
     const of = await Cluster.start({
@@ -91,7 +91,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
     const writeSome = async (what: string): Promise<number> => {
       let revision = 0
       for (let left = 5 + below(40); left > 0; left -= 1) revision = await put(member, what)
-      // Some of it is archived, and some is not.
+      // Only some of the writes are archived.
       await pause(below(500))
       return revision
     }
@@ -99,7 +99,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
     for (let round = 0; round < ROUNDS; round += 1) {
       await writeSome(`kept ${round}`)
       await member.kill()
-      // What is renamed keeps its inodes, as a snapshot of a disk does, and a copy does not.
+      // A rename keeps the inodes, as a disk snapshot does. A copy does not.
       const before = `${dataDir}.before`
       renameSync(dataDir, before)
       cpSync(before, dataDir, { recursive: true })
@@ -187,7 +187,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
       child.kill('SIGKILL')
       await ended
       const isWhole = incompleteRestoreProblem(nodeDisk, to) === undefined
-      // The next run of the command needs no help.
+      // Rerunning the command needs no manual cleanup.
       if (!isWhole) expect(await utl(...words)).toMatchObject({ code: 0 })
       expect(await rowsOf(await openDatabase(join(to, 'member/snap/db')), Infinity)).toEqual(rows)
       rmSync(to, { recursive: true })
