@@ -22,10 +22,10 @@ const SETTINGS = {
   types: ['node'],
 }
 
-/** What the compiler says of programs, by the names of their files. */
+/** The compiler's diagnostics for programs, keyed by file name. */
 function problemsOf(programs: Readonly<Record<string, string>>): string {
   mkdirSync(join(ROOT, '.tmp'), { recursive: true })
-  // Inside the package, where its own name leads to what it exports.
+  // Inside the package, where its own name resolves to its exports.
   const folder = mkdtempSync(join(ROOT, '.tmp', 'examples-'))
   try {
     for (const [name, code] of Object.entries(programs)) writeFileSync(join(folder, name), code)
@@ -43,14 +43,14 @@ test('the examples of the manuals compile in strict TypeScript', () => {
   const programs = PAGES.flatMap((page) =>
     examplesOf(page).map(({ line, code }) => [
       `${basename(page)}.${line}.mts`,
-      // The lines are those of the page.
+      // Line numbers match those of the page.
       '\n'.repeat(line - 1) + code,
     ]),
   )
   expect(programs.length).toBeGreaterThan(5)
   const wrong = "import { connect } from 'etcd-server/client'\nconnect({}).get(5)\n"
   const problems = problemsOf({ ...Object.fromEntries(programs), 'wrong.mts': wrong })
-  // One that is wrong on purpose shows that the compiler has looked.
+  // A deliberately invalid program proves that the compiler ran.
   expect(problems.trim().split('\n')).toEqual([
     expect.stringMatching(/^wrong\.mts\(2,17\): error TS2345: Argument of type 'number'/),
   ])

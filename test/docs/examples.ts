@@ -8,11 +8,11 @@ export interface Example {
   /** The line on which its code begins. */
   readonly line: number
   readonly code: string
-  /** What the manual says that it prints; undefined if it does not. */
+  /** The output that the manual shows, or undefined if it shows none. */
   readonly printed: string | undefined
 }
 
-/** Each block of JavaScript, with the block of text behind it. */
+/** Each JavaScript block, with the text block that follows it. */
 export function examplesOf(page: string): readonly Example[] {
   const text = readFileSync(join(ROOT, page), 'utf8')
   const blocks = text.matchAll(/^```js\n(.*?)^```\n(?:\n```text\n(.*?)^```)?/gms)
