@@ -45,7 +45,7 @@ for (const [members, needs] of kinds) {
       await three.kill()
       const ask = (): Promise<Output> => doctor([one.clientUrl], '--user', 'root:secret')
       let wounded = await ask()
-      // No one can log in before there is another leader.
+      // Authentication fails until a new leader is elected.
       for (let look = 0; look < 20 && wounded.stdout === ''; look += 1) wounded = await ask()
       expect(wounded.code).toBe(6)
       expect(wounded.stdout).toMatch(new RegExp(`BROKEN {2}${three.name}: It is unreachable`))
@@ -53,7 +53,7 @@ for (const [members, needs] of kinds) {
       await two.kill()
       const lost = await doctor([three.clientUrl, one.clientUrl], '--user', 'root:secret')
       expect(lost.code).toBe(6)
-      // Members of 3.7 say nothing to those who are not logged in.
+      // etcd 3.7 members report nothing to unauthenticated clients.
       const isKnown = members[0] === 'etcd'
       expect(isKnown ? lost.stdout : lost.stderr).toContain(
         isKnown

@@ -33,7 +33,9 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'etcdctl on ours and on etcd', () =>
 
 if (process.env.INTEROP_CHECK_PERF === 'true') {
   describeWith(['etcdctl', 'daemon'], 'etcdctl check', () => {
-    /* Whether the machine was fast enough is not asked: only that each write was taken, and counted. */
+    /**
+     * Checks only that each write was accepted and counted, not that the machine was fast enough.
+     */
     test('perf completes the small workload', async () => {
       const cluster = await Cluster.start({ name: 'check-perf', kinds: ['ours'] })
       try {

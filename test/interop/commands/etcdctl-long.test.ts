@@ -16,7 +16,7 @@ type Whose = keyof typeof PROGRAMS
 let cluster: Cluster
 const started: ChildProcess[] = []
 
-/** A run of etcdctl that may go on. */
+/** A long-running etcdctl process. */
 class Running {
   stdout = ''
   stderr = ''
@@ -45,7 +45,7 @@ class Running {
     return until(`it says ${JSON.stringify(text)}`, async () => this.stdout.includes(text))
   }
 
-  /** All that it said and how it ended, without lease ids, times and log lines. */
+  /** Its output and exit code, without lease ids, timestamps and log lines. */
   async outcome(): Promise<string> {
     const code = await this.ended
     const said = `${this.stdout}--\n${this.stderr.replace(/^\{"level":.*\n/gm, '')}--\n${code}`
@@ -53,7 +53,7 @@ class Running {
   }
 }
 
-/** Each story gives what is to be equal. */
+/** Each scenario returns the values to compare. */
 const stories: Readonly<Record<string, (whose: Whose) => Promise<readonly string[]>>> = {
   'a lock runs a command and ends with its code': async (whose) => {
     const run = (script: string) =>

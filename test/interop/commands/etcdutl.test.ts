@@ -23,10 +23,10 @@ import { untilReady } from '../support/until.js'
 
 const OURS = join(ROOT, 'bin/etcdutl')
 const PAGE = 4096
-/** What only ours lists: its own commands and those of other versions of etcd. */
+/** Commands that only our etcdutl lists: its own, and those of other etcd versions. */
 const OWN =
   /^ {2}(backup|check|completion|downgrade-format|export|hashkv|inspect|migrate|rescue|verify) .*\n|^ {6}--(timeout|to-revision|to-time) .*\n/gm
-/** With the stack that Go shows behind an error. */
+/** Includes the stack trace that Go prints after an error. */
 const LOG_LINE = /^\d{4}-\d\d-\d\dT[^\t]*\t.*\n(?:[\w.]+\/?[^ \n]*\n\t\/.*\n)*/gm
 
 const CLUSTER = ['--name', 'm1', '--initial-cluster', 'm1=http://127.0.0.1:1,m2=http://127.0.0.1:2']
@@ -42,7 +42,7 @@ const migrate = (dataDir: string, target: string, ...more: readonly string[]) =>
 ]
 
 const FORMATS = ['simple', 'json', 'table', 'fields', 'protobuf', 'xml', '']
-/** What asks for help, or is mistyped. */
+/** Help requests and usage errors. */
 const ASKING: readonly (readonly string[])[] = [
   [],
   ['help'],
@@ -94,7 +94,7 @@ const READING: readonly (readonly string[])[] = [
   ...['sound', 'order-0', 'order-1', 'freed', 'twice'].map((name) => [
     ...['snapshot', 'status', `${name}.db`],
   ]),
-  // That of etcd writes into the file.
+  // etcd's etcdutl modifies the file.
   ...FORMATS.map((format) => ['hashkv', 'sound.db', '-w', format]),
   ...['40', '10', '1000'].map((revision) => ['hashkv', 'sound.db', '--rev', revision]),
   ['hashkv', 'nothing.db'],
@@ -118,7 +118,7 @@ const REFUSED: readonly (readonly string[])[] = [
   migrate('nothing', '3.6'),
   ...['3.7', '3.8', '4.0', '3.4', '3', '3.7.0', '3.x', 'x'].map((target) => migrate('m1', target)),
 ]
-/** Each with the data directory that it makes or changes, and where its log goes. */
+/** Each with the data directory that it creates or modifies, and its WAL directory. */
 const WRITING: readonly (readonly [dir: string, args: readonly string[], walDir?: string])[] = [
   ['r1', restore('r1')],
   ['r2', restore('r2', ...CLUSTER, ...OWN_URL)],
@@ -211,7 +211,7 @@ describeWith(['etcd-3.7', 'etcdutl-3.7', 'etcdutl-3.5', 'daemon'], 'etcdutl', ()
       return { ...rest, tree: treeOf(snapshot?.data), metadata: snapshot?.metadata }
     })
     expect(own).toEqual(theirs)
-    // The size says how the pages lie, and theirs has free ones.
+    // The size depends on the page layout, and etcd's file has free pages.
     const status = ['snapshot', 'status', `${dir}/member/snap/db`, '-w', 'json']
     const content = (text: string) => ({ ...JSON.parse(text), totalSize: 0 })
     expect(content(run('ours', status).stdout)).toEqual(content(run('go', status).stdout))
@@ -222,7 +222,7 @@ describeWith(['etcd-3.7', 'etcdutl-3.7', 'etcdutl-3.5', 'daemon'], 'etcdutl', ()
 
 const trimmed = (stderr: string): string => stderr.replace(LOG_LINE, '').replace(OWN, '')
 
-/** What a snapshot says of the cluster. In which order it came there is chance in etcd. */
+/** The cluster state in a snapshot. Its order is nondeterministic in etcd. */
 function treeOf(state: Uint8Array = new Uint8Array(0)): unknown {
   const counters = /^(CurrentIndex|CreatedIndex|ModifiedIndex|Stats)$/
   const tree = JSON.parse(new TextDecoder().decode(state), (name, value) =>
@@ -246,7 +246,7 @@ async function fill(endpoint: string, snapshot: string): Promise<void> {
   await ctl('snapshot', 'save', snapshot)
 }
 
-/** Files that a check finds something in, and that etcd's tool says it of without a crash. */
+/** Creates corrupt files that etcd's tool can report on without crashing. */
 function damage(folder: string): void {
   writeFileSync(join(folder, 'text.db'), 'This is no database.\n'.repeat(500))
   const saved = readFileSync(join(folder, 'saved.db'))
@@ -259,7 +259,7 @@ function damage(folder: string): void {
     const value = copy.indexOf('again')
     copy.write('AGAIN', value, 'latin1')
   })
-  // In files of etcd free pages are not listed: its tool crashes there when it finds damage.
+  // etcd's files have no freelist, and its tool then crashes when it finds corruption.
   cpSync(join(folder, 'm1'), join(folder, 'listed'), { recursive: true })
   const defragment = [OURS, 'defrag', '--data-dir', join(folder, 'listed')]
   expect(spawnSync(process.execPath, defragment).status).toBe(0)
@@ -289,7 +289,7 @@ function damage(folder: string): void {
   wound('twice.db', free(leaf / PAGE, leaf / PAGE))
 }
 
-/** Where the leaf with the most rows begins. */
+/** The offset of the leaf page with the most rows. */
 function leafOfKeys(file: Buffer): number {
   let best = 0
   let rows = 0

@@ -12,20 +12,20 @@ import { runTranscript } from '../support/transcript.js'
 
 const NEWEST = ETCDCTL_37
 
-/** What this program has beside that of etcd: lines of help, and of what helps against an error. */
+/** Output that only our etcdctl has: extra help lines and error hints. */
 const ADDED = [
   /\n\nCommands that etcd's etcdctl does not have(?:\n {2}.*)+/g,
   /^(?:Authentication is enabled: pass|No member listens at|Add a unit| {6}--timestamps| {6}--context ).*\n/gm,
 ]
-/** Go asks \`stty\` to hide what is typed, which has its own word where no one types. */
+/** Go runs `stty` to hide input, which prints an error if there is no terminal. */
 const STTY = /^stty: .*\n/gm
-/** Which of both it is, the library of Go decides anew with each build. */
+/** Go's protobuf library varies this whitespace between builds. */
 const ALARM_BLANKS = /(?<=memberID:\d+) {1,2}(?=alarm:)/g
 
 const without = (text: string | undefined, patterns: readonly RegExp[]): string =>
   patterns.reduce((rest, pattern) => rest.replace(pattern, ''), text ?? 'no such step')
 
-/** Runs the table by both programs, each on a member of this kind. */
+/** Runs the table with both programs, each against a member of this kind. */
 const compare = (kind: MemberKind, all: typeof parts, program: string) => {
   const steps = all.flatMap(([, some]) => some)
   let theirs: readonly string[] = []
@@ -59,7 +59,7 @@ describeWith(['etcdctl-3.7', 'daemon'], 'our etcdctl and that of etcd 3.7', () =
 describeWith(['etcdctl-3.5', 'daemon'], 'commands that moved from etcdctl 3.5 to etcdutl', () =>
   compare('ours', [['moved', movedSteps]], ETCDCTL_35),
 )
-// `npm run clients`: all of it, and on a member of etcd 3.7 too.
+// `npm run clients` runs everything, and also against etcd 3.7.
 if (isLong) {
   describeWith(['etcdctl-3.7', 'etcd-3.7', 'daemon'], 'the same on a member of etcd 3.7', () =>
     compare('etcd-3.7', laterParts, NEWEST),

@@ -67,7 +67,7 @@ describeWith(['daemon', 'tmux', 'zsh', 'fish'], 'at a terminal', () => {
     await terminal.shows(/shell\/key\ntwo words/)
     terminal.line('get --nosuch')
     await terminal.shows(/Error: unknown flag: --nosuch/)
-    // A command that goes on ends by Ctrl-C, and the shell does not.
+    // Ctrl-C ends a running command, but not the shell.
     terminal.line('watch shell/key --rev 1')
     await terminal.shows(/PUT\nshell\/key\ntwo words/)
     terminal.keys('C-c')
