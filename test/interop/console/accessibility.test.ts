@@ -8,7 +8,7 @@ import { startBrowser } from '../support/clients/browser.js'
 import { Cluster } from '../support/cluster.js'
 import { describeWith } from '../support/requirements.js'
 
-/** Views that are not in the menu, or have more to show with these addresses. */
+/** Views that are not in the menu, or that show more at these URLs. */
 const MORE = ['#/import', '#/watch?on=1', '#/keys?key=app/a', '#/keys?key=gone', '#/keys?find=a']
 const FIND_ALL = `axe.run(document, { resultTypes: ['violations'] }).then(({ violations }) =>
   violations.flatMap(({ id, nodes }) => nodes.map(({ html }) => id + ': ' + html)))`

@@ -14,7 +14,7 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
   let cluster: Cluster
   let browser: Browser
   let page: Page
-  /** Calls that the page made, by what follows `/v3/`. */
+  /** Calls that the page made, by their path after `/v3/`. */
   const asked: string[] = []
   const failures: string[] = []
 
@@ -131,7 +131,7 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
     }
     await show(timeMs - 3_600_000)
     await other.getByText(/^No revision is known for .* The earliest known time is/).waitFor()
-    // A slow answer makes the mark too uncertain to count: the user then asks again.
+    // A slow response makes the observation too imprecise to use, so the user retries.
     await until(
       'the time leads to the revision',
       async () => {
@@ -158,7 +158,7 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
     await see(`No response from ${name}.`)
     await card('Memory').getByText('unreachable', { exact: true }).waitFor()
     expect(await image.count()).toBe(1)
-    // A page that is opened now knows nothing of it, and draws nothing.
+    // A newly opened page has no data for that member, and draws nothing.
     await page.reload()
     await see(`No response from ${name}.`)
     await card('Memory')

@@ -20,7 +20,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
   let cluster: Cluster
   let browser: Browser
   let page: Page
-  /** What the browser complained of: a script that was refused, a request that failed. */
+  /** Browser errors, such as blocked scripts and failed requests. */
   const complaints: string[] = []
 
   const url = (): string => cluster.members[0]?.clientUrl ?? ''
@@ -250,7 +250,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     const downloading = page.waitForEvent('download')
     await press('Download a snapshot')
     const download = await downloading
-    // bbolt's mark is in the first page of the file.
+    // bbolt's magic number is in the first page of the file.
     const bytes = await readFile(await download.path())
     expect(bytes.readUInt32LE(16).toString(16)).toBe('ed0cdaed')
     await press('Compact…')

@@ -77,7 +77,7 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the import of the conso
   })
 
   test('replaces a preview in flight with a new one', async () => {
-    // The first comparison is never answered.
+    // The first comparison never gets a response.
     await page.route('**/v3/kv/txn', () => undefined, { times: 1 })
     const asked = page.waitForRequest('**/v3/kv/txn')
     await press('Preview')

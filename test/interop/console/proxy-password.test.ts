@@ -85,9 +85,9 @@ describeWith(['daemon', 'chromium', 'nginx'], 'the console behind a password', (
     const range = { key: 'YQ==' }
     const refused = await ask('v3/kv/range', range, { 'Etcd-Authorization': 'x.1' })
     expect(refused.status).toBe(403)
-    // All other clients get what etcd answers.
+    // All other clients get the same response as from etcd.
     expect((await ask('v3/kv/range', range, { Authorization: 'x.1' })).status).toBe(401)
-    // What is for the proxy is no token.
+    // The proxy's credentials are not treated as a token.
     const both = { Authorization: PROXY_USER, 'Etcd-Authorization': '' }
     expect(await (await ask('v3/kv/range', range, both)).text()).toContain('user name is empty')
   })
