@@ -81,7 +81,7 @@ test('a snapshot whose receipt fails is sent again, and passes the save and appl
     ...['raftBeforeSaveSnap', 'raftAfterSaveSnap', 'raftAfterWALRelease'],
   ])
   expect(behind.member).toMatchObject({ isInstallingSnapshot: true, isServing: false })
-  // A read waits for the state that takes the place of this one.
+  // A read waits for the state that replaces this one.
   const reads: unknown[] = []
   behind.member.linearize((failure) => reads.push([failure, behind.member.currentRevision]))
   await group.settle()

@@ -12,7 +12,7 @@ const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const nothing = (): void => undefined
 const textOf = (entry: Entry): string => new TextDecoder().decode(entry.data)
 
-/** A scheduler whose work runs when the test says so. */
+/** A scheduler that the test runs by hand. */
 export class ManualScheduler implements Scheduler {
   readonly #soon: (() => void)[] = []
   readonly later_: { delayMs: number; work: () => void }[] = []
@@ -34,7 +34,7 @@ export class ManualScheduler implements Scheduler {
     }
   }
 
-  /** Whether there was something to run. */
+  /** Returns whether there was work to run. */
   runSoon(): boolean {
     const work = this.#soon.shift()
     work?.()
@@ -48,14 +48,14 @@ export class ManualScheduler implements Scheduler {
   }
 }
 
-/** One loop over a real core, with a disk that completes writes when the test says so. */
+/** One Raft loop on a real core, with a disk whose writes the test completes by hand. */
 export class LoopMember {
   readonly id: MemberId
   readonly node: RawNode
   readonly storage = new MemoryStorage()
   readonly scheduler = new ManualScheduler()
   readonly loop: RaftLoop
-  /** Writes that were asked for and are not durable yet, oldest first. */
+  /** Requested writes that are not durable yet, oldest first. */
   readonly writing: { readonly write: DurableWrite; readonly done: () => void }[] = []
   /** Entries that are on the fake disk. */
   readonly durable: Entry[] = []
@@ -65,11 +65,11 @@ export class LoopMember {
   readonly story: string[] = []
   readonly installing: { snapshot: Snapshot; write: DurableWrite; done: () => void }[] = []
   readonly proposals: string[] = []
-  /** What to call once the store keeps up; undefined while it does. */
+  /** Called once the backend has caught up; undefined while it is not overloaded. */
   resume: (() => void) | undefined
   isStoreFull = false
   clockMs = 0
-  /** How far the clock moves each time the loop looks at it. */
+  /** How far the clock advances each time the loop reads it. */
   clockStepMs = 0
 
   constructor(id: number, voters: readonly number[], startedAt = 1) {
@@ -161,7 +161,7 @@ export class LoopMember {
     this.loop.poke()
   }
 
-  /** Makes the oldest write durable; whether there was one. */
+  /** Makes the oldest write durable, and returns whether there was one. */
   completeWrite(): boolean {
     const oldest = this.writing.shift()
     if (oldest === undefined) return false
@@ -182,7 +182,7 @@ export class LoopMember {
   }
 }
 
-/** Members whose messages travel when the test says so. */
+/** Members whose messages the test delivers by hand. */
 export class LoopGroup {
   readonly members: readonly LoopMember[]
 
@@ -190,7 +190,7 @@ export class LoopGroup {
     this.members = ids.map((id) => new LoopMember(id, ids))
   }
 
-  /** Delivers what is under way; messages to members that are not here are lost. */
+  /** Delivers in-flight messages. Messages to unknown members are dropped. */
   deliver(): boolean {
     let delivered = false
     for (const member of this.members) {

@@ -56,7 +56,7 @@ const SETTINGS: CompositionSettings = {
   fragmentBytes: 2_000_000,
 }
 
-/** Rounds of work in which members have to come to rest. */
+/** The number of rounds within which the members must become idle. */
 const ROUNDS_MAX = 10_000
 
 type FindStart = (place: WalLocation) => StartPoint | Promise<StartPoint>
@@ -66,19 +66,19 @@ export interface GroupOptions {
   readonly ports?: Partial<MemberPorts<PeerNetwork>>
 }
 
-/** One member, and what it said to the world. */
+/** One member, and a record of its outputs. */
 export interface Seat {
   readonly member: Member
   readonly disk: MemoryDisk
   readonly engines: SimulatedEngines
   readonly log: MemoryLog
-  /** How the network reports to it. */
+  /** The callbacks through which the network notifies it. */
   readonly events: PeerEvents
   /** The addresses that its network knows. */
   readonly peers: Map<MemberId, readonly string[]>
-  /** What its observer got, by the name of the method. */
+  /** The calls to its observer, with the method name. */
   readonly observed: (readonly [keyof MemberObserver, ...unknown[]])[]
-  /** Why it ended by itself. */
+  /** The reasons for which it stopped on its own. */
   readonly endings: string[]
   /** No message reaches it or leaves it. */
   isCutOff: boolean
@@ -103,7 +103,7 @@ export class MemberGroup {
     this.#options = options
   }
 
-  /** So many members, of which the first leads, once the cluster has its version. */
+  /** Starts `count` members with the first as leader, and waits for the cluster version. */
   static async start(count: number, options: GroupOptions = {}): Promise<MemberGroup> {
     const group = new MemberGroup(options)
     const names = Array.from({ length: count }, (_, at) => `m${at}`)
@@ -126,7 +126,7 @@ export class MemberGroup {
     return seat
   }
 
-  /** Runs all that can be done without time passing. */
+  /** Runs all work that needs no time to pass. */
   async settle(): Promise<void> {
     for (let round = 0; round < ROUNDS_MAX; round++) {
       for (const task of this.#tasks.splice(0)) task()
@@ -136,7 +136,7 @@ export class MemberGroup {
     throw new Error('the members do not come to rest')
   }
 
-  /** Lets time pass, tick by tick. */
+  /** Advances the time tick by tick. */
   async advance(ms: number): Promise<void> {
     for (const untilMs = this.nowMs + ms; this.nowMs < untilMs; await this.settle()) {
       this.nowMs += TICK_MS
@@ -149,7 +149,7 @@ export class MemberGroup {
     }
   }
 
-  /** What a call has come to after so much time; 'waiting' when it has not ended. */
+  /** The outcome of a call after the given time; 'waiting' if it has not completed. */
   async outcome<Outcome>(
     begin: (done: (outcome: Outcome) => void) => void,
     withinMs = 0,
@@ -180,7 +180,7 @@ export class MemberGroup {
     return this.propose(at, 'put', encoded, { withinMs })
   }
 
-  /** Stops a member in order, and starts it from its files, which `findStart` reads. */
+  /** Stops a member gracefully, and restarts it from the files that `findStart` reads. */
   async restart(at: number, findStart: FindStart = restart): Promise<Seat> {
     const { member, disk, engines } = this.seat(at)
     await this.outcome<void>((done) => member.life.stop(done), 10_000)
@@ -195,7 +195,7 @@ export class MemberGroup {
     return this.add(true)
   }
 
-  /** The same for any new member. */
+  /** Adds a learner or a voter in the same way. */
   async add(isLearner: boolean): Promise<Seat> {
     const { members, membership, clusterId } = this.seat(0).member
     const [at, remotes] = [this.seats.length, membership.members()]
@@ -319,7 +319,7 @@ export function wordOf(
   return outcome === 'waiting' ? outcome : (outcome.code ?? outcome.kind)
 }
 
-/** The fields of each line of a member's log with this message. */
+/** The fields of each line in a member's log with this message. */
 export const linesOf = ({ log }: Seat, message: string) =>
   log.lines.filter((line) => line.message === message).map(({ fields }) => fields)
 

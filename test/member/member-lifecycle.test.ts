@@ -26,7 +26,7 @@ test.each([
   })
   new MemberLifecycle(options).campaignWhenAlone()
   expect([asked, looks.length]).toEqual([[], 1])
-  // The last entry says who may vote, and is applied within the next look.
+  // The last entry defines the voters, and is applied during the next check.
   loop.run = () => {
     loop.appliedIndex = logIndex(4)
     confState.voters = voters

@@ -20,7 +20,10 @@ const proposeV2 = async (group: MemberGroup, request: Partial<V2Request>, at = 0
     ),
   )
 
-/** Begins a put at the first member, and lets nothing run. The list gets its outcome. */
+/**
+ * Starts a put on the first member without running any work. The returned list receives its
+ * outcome.
+ */
 function putting(group: MemberGroup, key: string, value = new Uint8Array(0)): string[] {
   const outcomes: string[] = []
   const encoded = rpc.PutRequest.encode({ key: Buffer.from(key), value })
@@ -196,7 +199,7 @@ test('without a quorum, requests time out and are counted', async () => {
   ).toEqual({
     'retry-timeout': '500ms',
   })
-  // What timed out is not made later, and what waits for a leader is.
+  // A request that timed out is not applied later, but one that waits for a leader is.
   const waiting = group.put(0, 'b', {}, 5000)
   group.seat(1).isCutOff = false
   expect([await waiting, member.store.countNow('a', 'z')]).toEqual(['applied', 1])
@@ -357,7 +360,7 @@ test('versions and attributes in v2 entries are applied, unless they are malform
   expect([membership.member(id)?.name, seat.endings]).toEqual(['new', []])
   await group.advance(4000)
   expect(membership.version?.minor).toBe(7)
-  // What is replayed after a restart lowers nothing anew.
+  // Replay after a restart does not trigger the downgrade again.
   const lowered = 'Cluster version downgrade detected, forcing snapshot'
   expect([linesOf(seat, lowered).length, linesOf(await group.restart(0), lowered).length]).toEqual([
     1, 0,

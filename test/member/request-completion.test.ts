@@ -28,7 +28,7 @@ import { LeaseCheckpointRequest, LeaseRevokeRequest } from '../../src/wire/rpc.j
 import { ManualScheduler } from './loop-group.js'
 import { optionsWith } from './options-with.js'
 
-/** Draws these numbers one after the other, and then no more. */
+/** Returns these numbers in order, and no more. */
 const drawn = (...numbers: readonly number[]): Entropy => {
   const rest = [...numbers]
   return { below: () => rest.shift() ?? Number.NaN }
@@ -107,7 +107,7 @@ describe('Proposals', () => {
   })
 
   test('match a Map in content and order, even with many ids in one bucket', () => {
-    // Ids that share their lowest bits, as those of other members and of other starts may.
+    // Ids that share their low bits, as ids from other members or other processes may.
     const id = fc.nat(600).map((at) => requestId(BigInt(at % 300) | (BigInt(at) << 40n)))
     const step = fc.tuple(fc.constantFrom('add', 'add', 'add', 'add', 'settle', 'expire'), id)
     fc.assert(
@@ -189,7 +189,7 @@ describe('Reads', () => {
     }
     return { reads, asked, ended, add, submit }
   }
-  /** 5 s and two elections. */
+  /** 5 s plus two election timeouts. */
   const TIMEOUT_MS = 7000
   const context = (value: number): Uint8Array => new Uint8Array([value])
 
@@ -375,7 +375,7 @@ describe('Compactor', () => {
     compactor.whenFinished(revision(10), () => reported.push('ten'))
     expect(scheduler.later_.map(({ delayMs }) => delayMs)).toEqual([10])
     scheduler.runLater()
-    // Nothing is freed in a store that a received snapshot is about to replace.
+    // No compaction runs in a backend that a received snapshot is about to replace.
     exchange.isReplacing = true
     scheduler.runLater()
     expect(slices).toEqual([100])

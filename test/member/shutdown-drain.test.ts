@@ -9,7 +9,7 @@ interface Given {
   readonly hasLed?: boolean
   readonly isLeader?: boolean
   readonly hasLeader?: boolean
-  /** When the outcome of the last request comes, ms. */
+  /** When the last request completes, in ms. */
   readonly answeredMs?: number
 }
 
@@ -54,7 +54,7 @@ test.each<[what: string, given: Given, endMs: number]>([
     endedMs = nowMs
   })
   for (let look = looks.shift(); look !== undefined; look = looks.shift()) {
-    // While others may still send to it, its own clients are served too.
+    // While peers may still forward to it, it also serves its own clients.
     expect(options.runState.isDraining).toBe(!hasLed || isLeader || nowMs > 100)
     look()
   }

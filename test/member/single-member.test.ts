@@ -24,7 +24,7 @@ const outcomeOf = <Outcome>(begin: (done: (outcome: Outcome) => void) => void): 
   new Promise(begin)
 const proposed = (operation: Operation, encoded: Uint8Array): Promise<ProposalOutcome> =>
   outcomeOf((done) => local.member.propose(operation, encoded, done))
-/** What the log says beside raft's own lines. */
+/** The log lines other than Raft's own. */
 const lines = () =>
   local.log.lines
     .filter(({ fields }) => fields.logger !== 'raft')
@@ -164,7 +164,7 @@ test('the cluster is downgraded by one version and upgraded again', async () => 
     ],
     ...moved('3.6', '3.7'),
   ])
-  // An older etcd that joins must not read what came before.
+  // An older etcd that joins must not read the earlier entries.
   const messages = lines().map(([message]) => message)
   expect(messages).toContain('Cluster version downgrade detected, forcing snapshot')
   await worksUntil('a snapshot stands for the log', () =>

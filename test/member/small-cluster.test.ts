@@ -6,7 +6,7 @@ import { FAULTS, type SimulationOptions, WORK } from '../simulation/options.js'
 import { runSimulation } from '../simulation/simulation.js'
 import { PLAIN_WORLD } from '../simulation/world-options.js'
 
-/** How often each kind is drawn: as `chosen` says, others `rest` times. */
+/** The weight of each kind: as in `chosen`, and `rest` for all others. */
 const weights = <Kind extends string>(
   kinds: readonly Kind[],
   rest: number,

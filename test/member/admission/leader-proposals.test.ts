@@ -14,7 +14,7 @@ import {
 import { LeaseRevokeRequest, PutRequest } from '../../../src/wire/rpc.js'
 import { optionsWith } from '../options-with.js'
 
-/** An intake with a put and a decision of the leader in it. */
+/** An intake that holds a put and a proposal by the leader itself. */
 function intakeOfLeader() {
   const core = { isTaking: false, taken: 0, role: 'leader' }
   let ids = 0n

@@ -100,7 +100,7 @@ export class ModelledCluster {
     return tally
   }
 
-  /** So many writes at once. */
+  /** Starts `count` writes at once. */
   burst(connection: string, count: number, bytes: number): Tally {
     const tally = new Tally()
     for (let at = 0; at < count; at++) this.write(connection, bytes, tally)

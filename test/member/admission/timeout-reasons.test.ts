@@ -14,7 +14,7 @@ import { PutRequest } from '../../../src/wire/rpc.js'
 import { optionsWith } from '../options-with.js'
 
 const ELECTION_MS = 1000
-/** When the proposal is made; it has run out of time at LATE_MS. */
+/** When the proposal is made. It has timed out by LATE_MS. */
 const ASKED_MS = 10_000
 const LATE_MS = ASKED_MS + 3_600_000
 const SELF = memberId(1n)
@@ -24,7 +24,7 @@ const THIRD = memberId(3n)
 interface Situation {
   readonly leaderId: MemberId
   readonly electedMs: number
-  /** Since when each other member is connected. */
+  /** When each other member's connection became active. */
   readonly activeSince: ReadonlyMap<bigint, number>
 }
 

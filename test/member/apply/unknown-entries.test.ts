@@ -14,7 +14,7 @@ beforeEach(async () => {
 })
 afterEach(() => local.stop())
 
-/** Commits an entry; the result is its index. */
+/** Commits an entry, and returns its index. */
 async function commit(entry: Partial<Entry>): Promise<number> {
   const { member } = local
   await new Promise((resolve) => member.linearize(resolve))
@@ -46,7 +46,7 @@ test('a request from a later version stops the member, and is not marked as appl
 
 test('an unknown type of membership change stops the member', async () => {
   const data = ConfChange.encode({ ...ConfChange.create(), type: 'ConfChangeAddNode' })
-  // The type is the second field; 9 is none.
+  // The type is the second field, and 9 is not a valid type.
   const at = data.indexOf(0x10)
   data[at + 1] = 9
   const index = await commit({ type: 'EntryConfChange', data })

@@ -31,12 +31,12 @@ const membersOf = (ids: readonly MemberId[], learners: readonly MemberId[] = [])
     },
   })
 
-/** Member A of a cluster, and what it asks, says and does. */
+/** Member A of a cluster, with a record of its requests, logs and actions. */
 class World {
   nowMs = 1000
-  /** Who is connected, since when. */
+  /** The connected members, and when each connected. */
   readonly connected = new Map([B, C].map((id) => [id, 0]))
-  /** What the others answer, by their URLs; who is not in it hears the same as A. */
+  /** The other members' reports, by URL. A member without an entry reports the same as A. */
   readonly answers = new Map<string, SilenceReport | 'silent' | 'unable'>()
   readonly asked: string[] = []
   readonly removals: { id: MemberId; isBack: () => boolean; done: MembershipDone }[] = []
@@ -61,7 +61,7 @@ class World {
   })
   readonly dead = new DeadMembers(this.options, DEAD_AFTER_MS)
 
-  /** Lets time pass as the member's own clock does. */
+  /** Advances the time in the member's own tick interval. */
   pass(seconds: number): void {
     for (let left = seconds * 10; left > 0; left--) {
       this.nowMs += 100
@@ -94,7 +94,7 @@ test('a dead member is removed once a replacement is a voter', () => {
   expect([world.asked, world.dead.deadCount]).toEqual([[], 0])
   world.pass(12)
   expect([world.asked, world.dead.deadCount]).toEqual([Array(3).fill('http://2'), 1])
-  // Each look finds the same, and it is said once.
+  // Every check finds the same problem, which is logged once.
   expect(world.lines).toEqual([
     [
       'a dead member stays in the cluster',
@@ -189,7 +189,7 @@ test('a member reports how long each peer has been silent, and whether a join is
   expect(world.dead.report().isJoinWaiting).toBe(true)
   world.pass(60)
   expect(world.dead.report().isJoinWaiting).toBe(false)
-  // The size to keep is the smallest that there was since.
+  // The target size is the smallest cluster size since then.
   world.state.membership = membersOf([A, C])
   expect([...world.dead.report().silences]).toEqual([
     [C, expect.objectContaining({ voterCount: 2, wasHeard: false })],

@@ -13,9 +13,9 @@ import { optionsWith } from '../options-with.js'
 
 interface Given {
   readonly cluster: string
-  /** Target of the downgrade under way. */
+  /** Target of the downgrade in progress. */
   readonly target?: string
-  /** What the other two members answer as their versions. */
+  /** The versions that the other two members report. */
   readonly others: readonly (string | undefined)[]
   /** `--downgrade-check-time`, ms. */
   readonly checkMs?: number

@@ -46,8 +46,8 @@ test.each<[line: string, given: Given]>([
   expect([lines.at(-1), ended]).toEqual([line, 1])
 })
 
-// Members that stop together must not hand leadership to each other. Method: a clock of ticks, voters that are lost or
-// stand still, and what the core is asked for.
+// Members that stop together must not transfer leadership to each other. Method: a tick clock,
+// voters that disconnect or stall, and a record of the calls to the Raft core.
 test('the transfer moves on to the next voter if one disconnects or does not respond', () => {
   const [self, ending, stuck, next] = [1n, 2n, 3n, 4n].map(memberId)
   const members = [self, ending, stuck, next].map((id) => ({ id }))

@@ -26,7 +26,7 @@ function setup() {
       id: VOTER,
       settings: { strictReconfigCheck: false },
       leadership: { isLeader: true },
-      // Only a core that leads knows how far members are.
+      // Only a leader's Raft core tracks the progress of members.
       node: { status: () => ({ progress: new Map() }), committed: ZERO_INDEX },
       loop: { appliedIndex: ZERO_INDEX },
       leases: { isUnconfirmed: false },

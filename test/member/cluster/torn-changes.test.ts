@@ -10,8 +10,8 @@ import { linesOf, MemberGroup, restart } from '../member-group.js'
 const TORN = 2
 
 /**
- * Three members become five while the third is cut off. It loses power in the write that brings it both changes: the entries are
- * on its disk, and the hard state behind them is not.
+ * Three members become five while the third is partitioned. It loses power during the write with
+ * both changes: the entries reach its disk, but the hard state after them does not.
  */
 async function tornGroup(): Promise<MemberGroup> {
   const group = await MemberGroup.start(3)
@@ -42,7 +42,7 @@ test('two of the former three voters cannot overwrite a write that three of five
   const acknowledged = group.seat(0).member.appliedIndex
   connectOnly(group, [1, TORN])
   await group.advance(5000)
-  // As their leader it would commit an entry of its own in that place.
+  // As their leader, it would commit a different entry at that index.
   expect(group.seat(TORN).member.committedIndex).toBeLessThan(acknowledged)
   connectOnly(group, [0, 1, TORN, 3, 4])
   await group.advance(5000)

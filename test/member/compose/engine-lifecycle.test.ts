@@ -41,7 +41,7 @@ async function* inChunks(bytes: Uint8Array, onEnd = () => {}): AsyncGenerator<Ui
   }
 }
 
-/** The keys that a member has when it starts at a snapshot, and what its log says. */
+/** The keys that a member has when it starts from a snapshot, and its log messages. */
 async function startAt(engines: SimulatedEngines, index: number) {
   const log = new MemoryLog()
   const engine = await openLive(engines, logIndex(index), { log })

@@ -30,7 +30,10 @@ test.each([
 const changeWith = (id: bigint) =>
   ({ type: 'EntryConfChange', data: ConfChange.encode({ id, type: 'ConfChangeAddNode' }) }) as const
 
-/** An entry for each letter: normal, a proposed change, one of the second form, one without a leader. */
+/**
+ * An entry for each letter: normal, a proposed ConfChange, a ConfChangeV2, and a change made
+ * without a leader.
+ */
 const KINDS: Readonly<Record<string, Partial<Entry>>> = {
   n: {},
   p: changeWith(7n),

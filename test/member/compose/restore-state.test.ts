@@ -18,7 +18,7 @@ import { completed, openNamed } from '../../contract/key-value-engine.contract.j
 import { SimulatedEngines } from '../../simulation/world/engine.js'
 import { bytes, closed, defer, openFixture, put } from '../../store/backend/store-fixture.js'
 
-/** A length that goes beyond the end. */
+/** A length that exceeds the data. */
 const CUT_OFF = Uint8Array.of(10, 200)
 const SUB_TOO_LARGE = 2 ** 40
 
@@ -49,7 +49,7 @@ const storeWith = async (
 ): Promise<SimulatedEngines> => {
   const engines = new SimulatedEngines(defer)
   const { store, backend } = await openFixture({ engines })
-  // A row in the engine itself is one of data format 1, which has no segments.
+  // A row stored in the engine itself means data format 1, which has no segments.
   if (bucket !== 'key') put(store, 'a', '1')
   await closed(backend)
   const engine = await openNamed(engines, LIVE)
@@ -102,7 +102,7 @@ test.each([
   expect(stored && new TextDecoder().decode(stored)).toBe(expected)
 })
 
-// As in etcd; up to 3.5 it takes a flag.
+// As in etcd; up to 3.5 this requires a flag.
 test.each([
   ['3.5.0', 0],
   ['3.6.0', 700],

@@ -6,8 +6,9 @@ import type { ProposalDone } from '../../../src/member/admission/proposal-admiss
 import { LeaseKeeper, type LeaseKeeperOptions } from '../../../src/member/lease/lease-keeper.js'
 import { optionsWith } from '../options-with.js'
 
-// Goal: a leader that stood still and has a successor does neither revoke nor renew leases on its own word. Found by the
-// simulator (seed 1200). Method: the keeper over a lessor that believes to be primary, and a quorum that knows better.
+// Goal: a leader that stalled and was replaced neither revokes nor renews leases without confirming
+// its leadership. Found by the simulator (seed 1200). Method: the keeper on a lessor that still
+// considers itself primary, and a quorum that disagrees.
 function setup(isRenewalPatient = false) {
   const lessor = new Lessor({ minimumTtl: 2 })
   const proposed: string[] = []
@@ -20,7 +21,7 @@ function setup(isRenewalPatient = false) {
     clock: { monotonicMs: () => clock.nowMs },
     settings: { renewsAfterApply: isRenewalPatient, tickMs: 100, electionTimeoutMs: 1000 },
     leadership,
-    // Behind what is committed: a renewal that has to wait for it does.
+    // The applied index lags the commit index, so a renewal may have to wait.
     loop: { appliedIndex: logIndex(1) },
     node: { committed: logIndex(2) },
     admission: {
@@ -34,7 +35,7 @@ function setup(isRenewalPatient = false) {
     current: { state: { lessor, auth: { isEnabled: false } } },
   })
   const keeper = new LeaseKeeper(options)
-  /** A quorum answers the oldest question. */
+  /** A quorum responds to the oldest leadership check. */
   const answer = (isLeading: boolean): void => {
     leadership.isLeader = isLeading
     questions.shift()?.(undefined)
@@ -78,7 +79,7 @@ test('the next batch of expired leases is revoked once half of the previous batc
   end(1, 'applied')
   answer(true)
   expect(proposed).toHaveLength(1000)
-  // What is refused is not asked for again at once.
+  // Rejected revocations are not retried immediately.
   end(750, 'failed')
   answer(true)
   expect(proposed).toHaveLength(1000)

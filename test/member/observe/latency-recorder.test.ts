@@ -90,7 +90,7 @@ test("records a proposal's latency with its request", () => {
   times.ended(proposal, applied)
   times.ended(proposal, { kind: 'failed', code: 'TIMEOUT' }, nowMs + 10)
   times.ended({ ...proposal, startedMs: nowMs - 50 }, applied)
-  // The leader's own, and what is of the v2 API, are no request of a client of v3.
+  // The leader's own proposals and v2 requests are not v3 client requests.
   times.ended({ ...proposal, isLeaderDecision: true }, applied)
   times.ended({ ...proposal, operation: undefined }, applied)
   const v2 = encodeV2Operation(V2Request.create({ Method: 'PUT' }), header.ID)

@@ -31,7 +31,7 @@ test('a snapshot file is kept until the WAL has a record of the next one', async
   expect(await save(1)).toBeUndefined()
   disk.isHolding = true
   const second = save(2)
-  // The file; its record in the log is held up still.
+  // Completes the file. Its WAL record is still held.
   disk.held.shift()?.()
   log.purge()
   expect(snapshots.list()).toEqual([2, 1].map((index) => snapshotName(position(index))))

@@ -19,12 +19,12 @@ import { optionsWith } from '../options-with.js'
 
 const [SELF, OTHER, NEXT] = [1n, 2n, 3n].map(memberId) as [MemberId, MemberId, MemberId]
 const ELECTION_TICKS = 10
-/** On a vote: the leader itself gave way. */
+/** The context of a vote that follows a leadership transfer. */
 const TRANSFER = new TextEncoder().encode('CampaignTransfer')
-/** 5 s and two elections. */
+/** 5 s plus two election timeouts. */
 const TIMEOUT_MS = 7000
 
-/** A member that is handing leadership over, and the inbox in front of it. */
+/** A member that is transferring leadership, and its inbox. */
 function handingOver(budgetBytes?: number) {
   const member = new LoopMember(1, [1, 2, 3])
   const warnings: string[] = []
@@ -48,7 +48,7 @@ function handingOver(budgetBytes?: number) {
     },
   })
   const inbox = new PeerInbox(parts)
-  /** `terms`: how much later than the present one the message's is. */
+  /** `terms`: how far the message's term is ahead of the current one. */
   const deliver = (type: MessageType, from: MemberId, terms = 0): void => {
     const fields = { type, to: SELF, context: TRANSFER }
     inbox.deliver(createMessage(fields, from, term(member.node.term + terms)))
@@ -71,7 +71,7 @@ function handingOver(budgetBytes?: number) {
   deliver('MsgVoteResp', OTHER)
   expect(member.node.basicStatus().softState.role).toBe('leader')
   member.node.transferLeader(NEXT)
-  /** The texts that left for the next leader, with who proposed them. */
+  /** The texts forwarded to the next leader, with their proposers. */
   const passedOn = (): unknown[] =>
     member.outbox
       .filter(({ type, to }) => type === 'MsgProp' && to === NEXT)

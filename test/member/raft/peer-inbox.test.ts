@@ -15,7 +15,7 @@ import { optionsWith } from '../options-with.js'
 const OTHER = memberId(0xabn)
 let story: string[]
 let log: MemoryLog
-/** What the core throws, when it does. */
+/** The error that the core throws, if set. */
 let failure: Error | undefined
 let world: { runState: RunState; wal: { queuedBytes: number } }
 let inbox: PeerInbox

@@ -118,7 +118,7 @@ describe('one member', () => {
     const member = new LoopMember(1, [1])
     member.campaign()
     member.scheduler.runSoon()
-    // The round of pre-votes changes nothing on disk, and writes nothing.
+    // The pre-vote round changes no persistent state, and writes nothing.
     expect(member.writing[0]?.write).toMatchObject({ hardState: { vote: 1n }, mustSync: true })
     expect(member.story).not.toContain('is leader')
     member.settle()

@@ -92,7 +92,7 @@ test('a snapshot that cannot be sent is reported to Raft', () => {
   expect(broken.log.lines).toEqual([
     { message: 'failed to open a database snapshot', fields: { error: 'EIO' } },
   ])
-  // After a restart the store may be ahead of what was applied again.
+  // After a restart the backend may be ahead of the replayed entries.
   const ahead = exchangeThat({ storeIndex: 6 })
   ahead.send(2n)
   expect(ahead.story).toEqual(['as segments', 'let go', '2: failure'])

@@ -12,8 +12,8 @@ import type { DurableWrite } from '../../../src/member/raft/wal-writer.js'
 import { Entry, Snapshot } from '../../../src/wire/raftpb.js'
 import { optionsWith } from '../options-with.js'
 
-// Goal: while a snapshot is installed, what the core wants meanwhile keeps its order. Method: the loop over a core that
-// says what the test says, and a host that completes an installation when the test lets it.
+// Goal: the core's output during a snapshot installation is handled in order. Method: the loop on a
+// scripted core, and a host whose installation the test completes by hand.
 const SELF = memberId(1n)
 const entryAt = (index: number): Entry => Entry.create({ index: logIndex(index), term: term(1) })
 const append = (indexes: readonly number[], snapshot?: Snapshot): RaftMessage =>

@@ -77,7 +77,7 @@ describe('when idle', () => {
     data: new Uint8Array(1024 ** 2),
   })
 
-  /** The first of 20 entries of 1 MiB that is left, when others are known to have so many. */
+  /** The first of 20 entries of 1 MiB that is retained, given the followers' match indexes. */
   function firstLeft(matches: readonly number[], applied = 20): number {
     const storage = new MemoryStorage()
     storage.append(Array.from({ length: 20 }, (_, at) => entry(at + 1)))
@@ -109,7 +109,7 @@ describe('when idle', () => {
 })
 
 describe('a member that was sent a snapshot', () => {
-  /** A leader with 1,000 entries, of which it keeps 10 anyway; the snapshot ends at entry 500. */
+  /** A leader with 1,000 entries, of which it always retains 10. The snapshot ends at entry 500. */
   function truncate(
     match: number,
     options: Partial<{

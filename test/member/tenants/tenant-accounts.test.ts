@@ -7,7 +7,7 @@ const PREFIXES = ['/a/b/', '/', '/a/b/c/d/', '/a/', '/a/d/', '/b/']
 const tenantOf = (prefix: string) => ({ name: `of ${prefix}`, prefix, limits: {} })
 const accounts = new TenantAccounts(PREFIXES.map(tenantOf))
 
-/** The prefixes of an account and of those that it is within. */
+/** The prefixes of an account and of its enclosing accounts. */
 function chain(first: TenantAccount | undefined): string[] {
   const found: string[] = []
   for (let at = first; at !== undefined; at = at.parent) found.push(at.tenant.prefix)

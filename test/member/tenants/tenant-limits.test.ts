@@ -8,7 +8,7 @@ import * as rpc from '../../../src/wire/rpc.js'
 import { MemberGroup, wordOf } from '../member-group.js'
 import { TestClient } from '../watch/test-client.js'
 
-/** Makes tenant `t`, whose keys begin with `t`. */
+/** Creates tenant `t`, whose keys begin with `t`. */
 async function addTenant(group: MemberGroup, limits: Tenant['limits']): Promise<MemberGroup> {
   const name = tenantRole('t')
   const { grant: perm } = tenantChange({ name: 't', prefix: 't', limits }, [])
@@ -25,7 +25,7 @@ const putOf = (key: string, bytes = 0) =>
 const deletionOf = (key: string, end = '') =>
   rpc.DeleteRangeRequest.encode({ key: Buffer.from(key), rangeEnd: Buffer.from(end) })
 
-/** Proposes all in one turn. */
+/** Proposes all requests in one event-loop iteration. */
 async function together(
   group: MemberGroup,
   ...requests: readonly ['put' | 'deleteRange', Uint8Array][]

@@ -66,7 +66,7 @@ function figures(name: string): TenantMetrics {
   if (found === undefined) throw new Error(`no tenant ${name}`)
   return found
 }
-/** What the keys of a prefix take, counted anew. */
+/** The size of the keys with a prefix, recomputed. */
 const counted = (prefix: string) =>
   local.member.store.liveBytes.within(prefix, `${prefix.slice(0, -1)}0`, 1e9)
 
@@ -105,7 +105,7 @@ test('a transaction is rejected if either branch would exceed a limit', async ()
   await expect(run([], some(1, 1, 1, 1))).rejects.toEqual(refused('t', '3 keys'))
   expect(figures('t')).toMatchObject({ bytes: 0, keys: 0 })
   await run([nested(some(300, 300))])
-  // What a transaction deletes makes room in it.
+  // Space that a transaction frees is available within it.
   const gone = { key: bytes('/t/0'), rangeEnd: bytes('/t/2'), prevKv: false }
   const moved = { requestPut: putting('/t/7', 800) } as rpc.RequestOp
   await expect(run([moved])).rejects.toEqual(refused('t', '1000 bytes'))
@@ -203,7 +203,7 @@ test('watches are counted while they are open', async () => {
   other.onRequest(watch('/v/2'))
   expect(last()).toMatchObject({ created: true, canceled: false })
   expect(figures('v').watches).toBe(2)
-  // Another limit finds the watches that there are.
+  // A changed limit counts the existing watches.
   await setTenant('v', '/v/', { maxWatches: 1 })
   expect(figures('v').watches).toBe(2)
   other.close()

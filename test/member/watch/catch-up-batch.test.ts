@@ -30,12 +30,12 @@ for (const keys of ['a', 'ab', 'b', 'a'])
   store.commit([...keys].map((key) => ({ key, value: 'v' })))
 const EVENTS = store.all.map((event) => new SharedEvent(event))
 
-/** An event takes 10 bytes, and 30 with the value before it. */
+/** An event takes 10 bytes, and 30 with its previous value. */
 function batchOf(watchers: readonly Watcher[], revisionsMax = 9, bytesMax = 999) {
   const fieldOf = ({ event }: SharedEvent, wantsPrevious: boolean) =>
     new Uint8Array(wantsPrevious ? 30 : 10).fill(event.modRevision)
   const batch = new CatchUpBatch(watchers, { revisionsMax, bytesMax, fieldOf })
-  /** For each group the revisions of its events, and where it goes on. */
+  /** For each group, the revisions of its events and its next revision. */
   const shown = () =>
     [...batch.groups].map(
       (group) => `${group.fields.map(([at]) => at).join('')}>${batch.nextOf(group)}`,

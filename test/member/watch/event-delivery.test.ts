@@ -67,7 +67,7 @@ test.each([
   const [first, second, third, fourth] = clients.map(({ parts }) => parts.at(-1))
   expect([first === second, third === fourth]).toEqual([isShared, isShared])
   expect([first?.[1] === second?.[1], third?.[1] === fourth?.[1]]).toEqual([true, true])
-  // One read serves all, and a new key has no value before.
+  // One read serves all watchers, and a new key has no previous value.
   put('b', '1')
   expect(reads).toHaveBeenCalledOnce()
 })
@@ -97,7 +97,7 @@ test('a response is fragmented from exactly the size limit on, into smaller frag
     responses(bytes, keys).map(({ events }) => events.length)
   const two = WatchResponse.encode(responses(9999, 'ab')[0] ?? {}).length
   expect([cut(two + 1, 'ab'), cut(two, 'ab')]).toEqual([[2], [1, 1]])
-  // A fragment takes two bytes to say that it is one.
+  // The fragment flag takes two bytes.
   expect([cut(two + 3, 'abcde'), cut(two + 2, 'abc')]).toEqual([
     [2, 2, 1],
     [1, 1, 1],

@@ -27,7 +27,7 @@ export class ModelStore implements WatchHistory {
   compactedRevision: Revision = revision(-1)
   /** How often the store was read. */
   reads = 0
-  /** Reads end at once instead of in `completeReads`. */
+  /** Reads complete immediately instead of in `completeReads`. */
   isInstant = false
   /** Calls of `prevKv` until the read budget is spent. */
   blockingReadsLeft = Number.POSITIVE_INFINITY
@@ -77,7 +77,7 @@ export class ModelStore implements WatchHistory {
     return this.#previous.get(event)
   }
 
-  /** What prev_kv of the event is, compacted or not. */
+  /** The event's prev_kv, even if compacted. */
   previousOf(event: StoreEvent): Uint8Array | undefined {
     return this.#previous.get(event)
   }

@@ -15,7 +15,7 @@ const STEPS = 1500
 const WATCHERS_MAX = 24
 const TMP = join(import.meta.dirname, '../../../.tmp')
 
-/** What happens, step by step. */
+/** One randomized run, step by step. */
 class Run {
   readonly #random: Random
   readonly #sides: readonly [leader: WatchedStore, follower: WatchedStore]
@@ -119,7 +119,7 @@ class Run {
     }
   }
 
-  /** In the end everybody has read everything. */
+  /** In the end every watcher has read all events. */
   async #finish(): Promise<void> {
     await this.#transfer
     this.#follow(this.#log.length)

@@ -18,7 +18,7 @@ test('keeps the newest transactions without gaps', () => {
   recent.start(10)
   recent.start(12)
   expect([recent.isKeeping, recent.coversFrom]).toEqual([true, 10])
-  // Long enough for the places of dropped ones to be given back.
+  // Long enough for the slots of dropped events to be released.
   const wrong = upTo(10, 3000).filter((revision) => {
     recent.add(revision, [eventOf(revision, 1)])
     const [first, last] = [recent.since(0).at(0), recent.since(0).at(-1)]

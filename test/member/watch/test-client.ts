@@ -18,15 +18,15 @@ export interface CreateOptions {
   readonly progress?: boolean
 }
 
-/** Reads at once unless `isSlow`; then responses wait until `read`. */
+/** Reads immediately unless `isSlow`; then responses wait until `read`. */
 export class TestClient implements WatchSink {
   readonly responses: WatchResponse[] = []
-  /** The bytes of each response, in its parts as they were given. */
+  /** The bytes of each response, in their original chunks. */
   readonly parts: (readonly Uint8Array[])[] = []
   readonly stream: WatchStream
   isSlow = false
   queuedBytes = 0
-  /** Bytes from which on the sink says that it is full. */
+  /** The number of queued bytes at which the sink reports that it is full. */
   readonly limit: number
   #queue: (readonly Uint8Array[])[] = []
   #wasFull = false
@@ -57,7 +57,7 @@ export class TestClient implements WatchSink {
     this.#onDrain = listener
   }
 
-  /** Reads everything that waits. */
+  /** Reads all queued responses. */
   read(): void {
     const queue = this.#queue
     this.#queue = []

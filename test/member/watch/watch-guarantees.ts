@@ -9,7 +9,7 @@ import type { CreateOptions, TestClient } from './test-client.js'
 interface Watch {
   readonly asked: CreateOptions
   readonly from: number
-  /** All events that it is owed, ever. */
+  /** All events that it must ever receive. */
   readonly owed: readonly StoreEvent[]
   seen: number
   lastRevision: number
@@ -17,7 +17,7 @@ interface Watch {
 }
 
 /**
- * `asked` are the client's create requests in order. `isAtRest`: everything owed has been
+ * `asked` are the client's create requests in order. `isAtRest`: all expected events have been
  * delivered.
  */
 export function checkGuarantees(
@@ -26,7 +26,7 @@ export function checkGuarantees(
   asked: readonly CreateOptions[],
 ): void {
   const open = new Map<number, Watch>()
-  /** Ended by compaction: the client may cancel them as well, which is answered. */
+  /** Ended by compaction. The client may still cancel them, and gets a response. */
   const compacted = new Set<number>()
   const requests = [...asked]
   for (const response of client.responses) {
@@ -76,7 +76,7 @@ function onProgress(open: Map<number, Watch>, response: WatchResponse): void {
     expect(watch).toBeDefined()
     if (watch === undefined) continue
     expect(watch.fragments).toEqual([])
-    // No client goes on from a revision below its own start.
+    // No client resumes from a revision below its start revision.
     expect(revision).toBeGreaterThanOrEqual(watch.asked.from ?? 0)
     const next = watch.owed[watch.seen]
     if (next !== undefined) expect(next.modRevision).toBeGreaterThan(revision)
@@ -95,12 +95,12 @@ function onEvents(store: ModelStore, open: Map<number, Watch>, response: WatchRe
   watch.fragments = []
   const [first] = events
   const last = events.at(-1)
-  // Atomic: a revision is never continued in another response; ordered: it never goes back.
+  // Atomic: a revision never spans two responses. Ordered: revisions never decrease.
   expect(first?.kv?.modRevision).toBeGreaterThan(watch.lastRevision)
   watch.lastRevision = last?.kv?.modRevision ?? 0
   expect(response.header?.revision).toBeGreaterThanOrEqual(watch.lastRevision)
   for (const event of events) {
-    // Unique, ordered, filtered, resumable: exactly the next event that is owed.
+    // Unique, ordered, filtered, resumable: exactly the next expected event.
     const owed = watch.owed[watch.seen++]
     expect(owed).toBeDefined()
     if (owed !== undefined) checkEvent(store, watch.asked, event, owed)

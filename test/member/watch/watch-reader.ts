@@ -4,10 +4,10 @@ import type { WatchSink } from '../../../src/member/watch/watch-sink.js'
 import type { WatchStream } from '../../../src/member/watch/watch-stream.js'
 import { WatchCreateRequest, WatchRequest, WatchResponse } from '../../../src/wire/rpc.js'
 
-/** A slow client is full from so many bytes on. */
+/** The number of queued bytes at which a slow client is full. */
 const QUEUED_BYTES_MAX = 200
 
-/** One watch of everything, whose client may stop reading for a while. */
+/** One watch of all keys, whose client may stop reading for a while. */
 export class WatchReader implements WatchSink {
   readonly stream: WatchStream
   readonly problems: string[] = []

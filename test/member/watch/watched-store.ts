@@ -18,9 +18,9 @@ import {
 } from '../../store/backend/store-fixture.js'
 import type { WatchReader } from './watch-reader.js'
 
-/** Few rows stay in the cache, so that all mixtures of files and memory are read. */
+/** A small cache, so that reads mix files and memory in every way. */
 const CACHE_BYTES_MAX = 1500
-/** Revisions in one answer of the store. */
+/** The number of revisions in one response from the store. */
 const REVISIONS_MAX = 7
 
 /** A change of the store: keys and their new values; undefined = deleted. */
@@ -116,7 +116,7 @@ export class WatchedStore {
     if (events.length > 0) this.hub.notify(revision, events)
   }
 
-  /** What this side holds takes the place of what `other` holds. */
+  /** Replaces the contents of `other` with a snapshot of this store. */
   async sendTo(other: WatchedStore): Promise<void> {
     let at = 0
     const snapshot = await promised<{ index: number; body: SnapshotBody }>((done) =>
