@@ -24,7 +24,7 @@ describe.skipIf(!canRun)('the Debian package', () => {
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'ignore'],
     }
-    // What is packed is built already.
+    // The package contents are already built.
     const env = { ...process.env, npm_config_ignore_scripts: 'true' }
     const made = execFileSync(join(ROOT, 'tools/debian-package.sh'), [folder], { ...options, env })
     const steps = join(SUPPORT, 'debian-steps.sh')
@@ -41,7 +41,7 @@ describe.skipIf(!canRun)('the Debian package', () => {
 
   test.each([
     ['after the installation', 'active, hello'],
-    // As in the units of Debian and RHEL: systemd hears the process that it started, and no other.
+    // As in the Debian and RHEL units: systemd accepts notifications only from the main process.
     ['who may report', 'main'],
     ['found by pidof', 'yes'],
     ['after a crash', 'hello'],

@@ -8,7 +8,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { onPath } from '../interop/support/member-process.js'
 
 const ROOT = resolve(import.meta.dirname, '..', '..')
-/** Kept for the next run: the first one takes some minutes. */
+/** Kept for the next run, because the first takes several minutes. */
 const PLACE = process.env.PLACES_IMAGES ?? join(ROOT, '.tmp', 'places')
 const NAME = `etcd-places-${process.pid}`
 const programs = ['podman', 'runc', 'iptables'].map(onPath)
@@ -26,7 +26,7 @@ function podman(...words: readonly string[]) {
 const run = (...words: readonly string[]) => podman('run', '--rm', ...words)
 const inside = (...words: readonly string[]) => podman('exec', NAME, ...words)
 
-/** Starts a member and waits until its own health check finds it well. */
+/** Starts a member and waits until its health check passes. */
 async function member(...words: readonly string[]): Promise<void> {
   const started = podman('run', '--detach', '--name', NAME, ...words)
   expect(started.status, started.stderr).toBe(0)
@@ -87,7 +87,7 @@ describe.skipIf(!canRun)('the image', () => {
       await sleep(300)
     }
     podman('stop', '--time', '60', NAME)
-    // 137 is that of a process that was killed.
+    // A killed process would exit with 137.
     expect(podman('inspect', '--format', '{{.State.ExitCode}}', NAME).stdout).toBe('0')
   })
 
