@@ -18,7 +18,7 @@ export interface RunningMember {
 export class DirectoryUnderTest {
   readonly root = mkdtempSync(join(tmpdir(), 'data-directory-'))
   dataDir = join(this.root, 'data')
-  /** Of all runs. */
+  /** Collected over all runs. */
   readonly warnings: string[] = []
 
   constructor() {

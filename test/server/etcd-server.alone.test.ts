@@ -75,11 +75,11 @@ function configOf(ports: Ports, more: readonly string[] = []) {
 const start = (ports: Ports, more?: readonly string[]) =>
   EtcdServer.start({ config: configOf(ports, more), log: quiet, onEnd: () => undefined })
 
-/** What keeps this process alive: sockets and timers by kind. */
+/** The handles that keep this process alive: sockets and timers by kind. */
 const resources = (): readonly string[] =>
   process.getActiveResourcesInfo().filter((kind) => /Timeout|TCP|Pipe|Worker/.test(kind))
 
-/** Those that the test's own runner has: at times it has a timer more. */
+/** The test runner's own handles. It sometimes has one extra timer. */
 async function settled(): Promise<readonly string[]> {
   let fewest: readonly string[] | undefined
   for (let look = 0; look < 5; look++) {

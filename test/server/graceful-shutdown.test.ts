@@ -35,7 +35,7 @@ afterEach(async () => {
 const ask = (path: string, body: object): Promise<Response> =>
   fetch(`${etcd.clientUrl}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) })
 
-/** Resolves with the rest of a body; rejects when it is cut in the middle. */
+/** Resolves with the rest of a body; rejects if the body is truncated. */
 async function rest(reader: ReadableStreamDefaultReader<Uint8Array>): Promise<string> {
   const parts: Uint8Array[] = []
   for (;;) {

@@ -12,7 +12,7 @@ import { bootstrapRootAuth, takeRootPassword } from '../../../src/server/auth/ro
 import type * as Server from '../../../src/server/etcd-server.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 
-/** As built: passwords are hashed in a thread, whose program must be there. */
+/** Uses the build, because passwords are hashed in a worker thread that needs its script. */
 const BUILT = '../../../dist/server/etcd-server.js'
 const { EtcdServer } = (await import(BUILT)) as typeof Server
 

@@ -21,7 +21,9 @@ function file(name: string, content: string | Buffer): string {
 const privatePem = (key: KeyObject) => key.export({ type: 'pkcs8', format: 'pem' })
 const publicPem = (key: KeyObject) => key.export({ type: 'spki', format: 'pem' })
 
-/** As many as the longest signature needs; one of 2048 takes several times as long to make. */
+/**
+ * The minimum for the longest signature. A 2048-bit key takes several times as long to generate.
+ */
 const RSA_BITS = 1280
 const rsa = generateKeyPairSync('rsa', { modulusLength: RSA_BITS })
 const otherRsa = generateKeyPairSync('rsa', { modulusLength: RSA_BITS })

@@ -21,7 +21,10 @@ function own(membership: Membership): ClusterMember {
   return found
 }
 
-/** What `b` gets to read when a member of another cluster, or of its own, has these members. */
+/**
+ * The error that `b` gets when a running member, of its own cluster or another, has this
+ * membership.
+ */
 function refusal(
   running: Membership,
   change: (member: ClusterMember) => ClusterMember = (m) => m,
@@ -59,7 +62,7 @@ test('a new cluster with its own token may replace a running one', () => {
 })
 
 test('a member that lost its data does not bootstrap, even after membership changes', () => {
-  // `b` was replaced, so its id is another one; that of `a` shows the token.
+  // `b` was replaced and has a new id; the id of `a` identifies the cluster token.
   const replaced = (member: ClusterMember) =>
     member.peerUrls.includes(B)
       ? { ...member, id: memberId(7n), clientUrls: ['http://b:2'] }

@@ -8,7 +8,7 @@ import type { ProposalOutcome } from '../../../src/member/raft/pending-proposals
 import { type Publication, publishMember } from '../../../src/server/bootstrap/publish-member.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 
-/** Longer than a member waits for the version of a new cluster, and between two attempts. */
+/** Longer than the wait for a new cluster's version, and than the retry interval. */
 const LONG_MS = 5000
 
 beforeEach(() => void vi.useFakeTimers())
@@ -25,7 +25,7 @@ interface Given {
   readonly memberCount: number
   /** One for each attempt; later attempts succeed. */
   readonly outcomes?: ProposalOutcome[]
-  /** The etcd beside it. */
+  /** The version of the etcd peer. */
   readonly etcd?: string
 }
 

@@ -45,7 +45,7 @@ test('GHSA-3wh4-j44w-pg92: gRPC rejects a revoked certificate even if HTTP has a
     trustedCaFile: file('root.pem', root.cert),
     clientCrlFile: file('list', await revocationListOf(root, [bad.serial])),
   })
-  /** Whether the server answers a client with this certificate that begins so. */
+  /** Whether the server responds to a client with this certificate and protocol. */
   const isLetIn = (address: string, protocol: string, { cert, key }: typeof good) =>
     new Promise<boolean>((done) => {
       const port = Number(address.split(':').at(-1))

@@ -11,7 +11,7 @@ mkdirSync('.tmp', { recursive: true })
 const folder = mkdtempSync('.tmp/misplaced-data-')
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** What a start with these flags warns of. */
+/** The warnings of a start with these flags. */
 function check(name: string, ...flags: readonly string[]): readonly string[] {
   const argv = ['--data-dir', join(folder, name), ...flags]
   const outcome = parseServerConfig(argv, {}, () => new Uint8Array(0))

@@ -1,8 +1,8 @@
 import { afterEach, expect, test } from 'vitest'
 import { ServerTimers } from '../../../src/server/lifecycle/server-timers.js'
 
-// Goal: periodic work shares a timer, and what it asks for runs behind it. Method: real timers of a few milliseconds, and
-// a scheduler that only notes what it is given.
+// Goal: periodic work shares a timer, and work that it defers runs after it. Method: real timers of
+// a few milliseconds, and a scheduler that only records its tasks.
 
 const given: (() => void)[] = []
 const give = (work: () => void): void => void given.push(work)
@@ -16,7 +16,7 @@ test('callbacks with the same interval run together, before the work that they d
       story.push('first')
       timers.soon(() => {
         story.push('behind')
-        // No periodic work runs now: this is for a later turn.
+        // No periodic work is running now, so this runs in a later event-loop iteration.
         timers.soon(resolve)
         timers.close()
       })

@@ -43,7 +43,7 @@ test('clients beyond the limit wait, and are served when a connection closes', a
   expect(log.lines.map(({ message }) => message)).toEqual([
     'no file descriptors left for more connections; clients wait',
   ])
-  // Twice: the socket that comes back is left again at once.
+  // Twice: the resumed listener reaches the limit again immediately.
   for (const total of [8, 10]) {
     for (const socket of accepted.slice(-4)) socket.destroy()
     await expect.poll(() => served, { timeout: 15_000 }).toBe(total)

@@ -23,7 +23,7 @@ import { RangeRequest, RangeResponse } from '../../../src/wire/rpc.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 
 const folder = join(import.meta.dirname, '../../../.tmp/listener')
-/** Short, as the tests wait for it; clients are served well within it, on a machine that stalls too. */
+/** Short, because the tests wait for it, but long enough to serve clients on a slow machine. */
 const LIMIT_MS = 2000
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
 let tls: TlsIdentity
@@ -65,7 +65,7 @@ const targets: ConnectionTargets = {
   http2: (socket) => socket.write('http2'),
 }
 
-/** A listener that says which protocol it found; returns its port. */
+/** Starts a listener that responds with the detected protocol, and returns its port. */
 async function listen(
   options: Partial<ListenerOptions & SecureService> & { tls?: TlsIdentity },
 ): Promise<number> {
@@ -93,7 +93,7 @@ const closed = (socket: Socket): Promise<void> =>
     socket.once('close', () => resolve())
   })
 
-/** All that the other side says. */
+/** Everything that the other side sends. */
 const text = async (socket: Socket): Promise<string> => {
   let all = ''
   for await (const bytes of socket) all += String(bytes)
@@ -106,11 +106,11 @@ const firstText = (socket: Socket): Promise<string> =>
     socket.once('error', reject)
   })
 
-/** Both wait for the limits: together. */
+/** Both cases wait for the timeouts, so they run concurrently. */
 test('a stalled client times out in plaintext, during the TLS handshake and after it', async () => {
   const plain = async () => {
     const port = await listen({})
-    // Without a byte, and inside the preface of HTTP/2.
+    // Before the first byte, and within the HTTP/2 preface.
     const ends = ['', PREFACE.slice(0, 10)].map((begun) => {
       const silent = connect(port, '127.0.0.1')
       silent.write(begun)
@@ -120,13 +120,13 @@ test('a stalled client times out in plaintext, during the TLS handshake and afte
     served.write(PREFACE)
     expect(await firstText(served)).toBe('http2')
     await Promise.all(ends)
-    // What is known is not cut off here: its own engine has limits of its own.
+    // A detected protocol does not time out here: its server has its own timeouts.
     expect(served.closed).toBe(false)
     served.destroy()
   }
   const overTls = async () => {
     const port = await listen({ tls })
-    // Without a byte, inside the first record, and behind a record of rubbish.
+    // Before the first byte, within the first record, and after a garbage record.
     const ends = ['', '160301', '16030100050100000100'].map((begun) => {
       const silent = connect(port, '127.0.0.1')
       silent.write(Buffer.from(begun, 'hex'))
@@ -206,7 +206,7 @@ describe('a client with the wrong protocol gets an explanatory error, which is l
 })
 
 describe('a client that disconnects during certificate verification does not affect others', () => {
-  /** Connects, hangs up while `admit` waits, and lets it go on then. */
+  /** Connects, disconnects while `admit` is pending, and then lets it continue. */
   async function hangUp(verdict: () => string | undefined): Promise<MemoryLog> {
     const log = new MemoryLog()
     let goOn = (): void => undefined

@@ -20,7 +20,7 @@ afterEach(() => {
   for (const server of servers.splice(0)) server.close()
 })
 
-/** A peer that gives one answer after the other, the last one again and again; undefined = none. */
+/** A peer that gives these responses in order and repeats the last; undefined = no response. */
 async function peer(...answers: readonly (Hash | undefined)[]): Promise<string> {
   let asked = 0
   const server = createServer((_request, response) => {

@@ -6,7 +6,7 @@ import { IdleDetector } from '../../../src/server/memory/idle-detector.js'
 const SECOND = 1000
 const idle = (seconds: number): number[] => Array.from({ length: seconds }, () => 30)
 
-/** At which looks a rest or pause begins, when so many ms of processor time were used before each. */
+/** The samples at which an idle period or a pause begins, given the CPU time in ms before each. */
 function begunIn(begun: 'pause' | 'rest', usedMs: readonly number[]): number[] {
   const rest = new IdleDetector()
   return usedMs.flatMap((used, at) =>

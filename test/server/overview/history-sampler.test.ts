@@ -32,7 +32,7 @@ test('counts and latencies cover the interval since the last sample', () => {
   observer.rangeServed(0.5)
   observer.readEnded('range', false, 0.5)
   transport.longestRoundTripMs = 0.25
-  // The timer is late by an interval: the rate is half of the count.
+  // The timer is one interval late, so the rate is half of the count.
   const sample = sampler.take(31_000)
   expect(sample.requests).toBe(2)
   expect(sample.writeMicros).toBeGreaterThan(1000)

@@ -20,7 +20,7 @@ let folder = ''
 let etcd: Etcd
 let other: Server
 let otherId = 0n
-/** What the other member answers on its peer port. */
+/** The other member's response on its peer port. */
 let answer: { status: number; body: Uint8Array } = { status: 404, body: new Uint8Array(0) }
 const asked: (string | undefined)[] = []
 
@@ -39,7 +39,7 @@ beforeAll(async () => {
   }).listen(0, '127.0.0.1')
   await once(other, 'listening')
   const url = `http://127.0.0.1:${(other.address() as AddressInfo).port}`
-  // A learner has no vote: the cluster goes on without it.
+  // A learner does not vote, so the cluster works without it.
   const { member } = await etcd
     .client()
     .rpc.call(METHODS.memberAdd, { peerURLs: [url], isLearner: true })
@@ -101,7 +101,7 @@ test('reports key space usage by prefix, in pages', async () => {
   const below = await ask('overview/space', { prefix: base64('/registry/pods/') })
   expect(below.parts).toMatchObject([{ prefix: base64('/registry/pods/a/'), keys: '2' }])
   expect(await ask('overview/space', { from: base64('q') })).toEqual({})
-  // Each folder is a part: their number has a limit.
+  // Each prefix is one part, and the number of parts is limited.
   const operations = (from: number) =>
     Array.from({ length: 100 }, (_, at) => ({
       request_put: { key: base64(`many/${1000 + from + at}/x`), value: '' },

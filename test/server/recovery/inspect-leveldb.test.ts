@@ -98,7 +98,7 @@ function damaged(damage: (folder: string) => void): string {
   return name
 }
 
-/** Opens a copy: the number of the last batch, or the file that is complained of. */
+/** Opens a copy. Returns the number of the last batch, or the error that names a file. */
 async function outcomeOf(damage: (folder: string) => void): Promise<number | string> {
   const name = damaged(damage)
   try {
@@ -144,7 +144,7 @@ test('any changed byte is rejected with file and offset, or loses only the newes
   )
 })
 
-/** Whether a byte was changed that LevelDB does not read depends on where the steps fall. */
+/** Whether a byte that LevelDB ignores was changed depends on the sampled offsets. */
 const seenFooter = (seen: ReadonlySet<string>): string[] =>
   seen.has('ldb number') ? ['ldb number'] : []
 
@@ -196,7 +196,7 @@ test('a log is set aside when the previous log or the manifest is truncated', ()
     writeFileSync(path, bytes.subarray(0, bytes.length / 2))
   }
   expect(rowsAfter(() => undefined)).toBe('abcdef')
-  // Both records are of one size: the log ends where a record does.
+  // Both records have the same size, so the log ends at a record boundary.
   expect(rowsAfter((folder) => cutInHalf(join(folder, '000006.log')))).toBe('abcd')
   expect(rowsAfter((folder) => writeFileSync(join(folder, '000006.log'), ''))).toBe('abc')
   expect(rowsAfter((folder) => cutInHalf(join(folder, 'MANIFEST-000002')))).toBe('ab')
@@ -245,7 +245,7 @@ describe('files left by earlier releases', () => {
 test('an error that only LevelDB detects is reported with recovery advice', async () => {
   const folder = join(parent, 'without-next-file')
   mkdirSync(folder)
-  // The numbers of the log and of the last change, and no number for the next file.
+  // A manifest record with the log number and last sequence, but no next file number.
   const record = Buffer.from([0, 0, 0, 0, 6, 0, 1, 2, 0, 9, 0, 4, 0])
   record.writeUInt32LE(masked(crc32c(record, 6)), 0)
   writeFileSync(join(folder, 'MANIFEST-000001'), record)

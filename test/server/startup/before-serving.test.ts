@@ -17,7 +17,7 @@ interface Given {
   readonly hasSnapshot?: boolean
 }
 
-/** What was logged and done, or the reason of the refusal. */
+/** The logged messages and actions, or the reason for the rejection. */
 async function prepared(given: Given): Promise<readonly string[] | string> {
   const { keys = [], sizeBytes = 0, inUseBytes = 0, stage = 'not-yet', threshold = 0 } = given
   const { hasSnapshot = true } = given

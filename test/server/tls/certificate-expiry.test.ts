@@ -18,7 +18,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 test('certificate expiry is always reported, with one warning on the last day and one after expiry', async () => {
   const [certFile, keyFile] = [join(folder, 'cert.pem'), join(folder, 'key.pem')]
   const renew = async (days: number): Promise<void> => {
-    // The authority that goes along ends first.
+    // The bundled CA certificate expires first.
     const authority = await issue('authority', { authority: true, days: [-1, days] })
     const own = await issue('own', { days: [-1, days + 5] }, authority)
     writeFileSync(certFile, own.cert + authority.cert)

@@ -109,7 +109,7 @@ test('while the collector does not respond, spans beyond the queue limit are dro
     failure: undefined,
   }
   for (let count = 0; count < 5000; count++) exporter.add(span)
-  // 512 are on their way, 2048 wait.
+  // 512 are in flight, and 2048 are queued.
   expect([asked.length, counts]).toEqual([1, { exported: 0, dropped: 2440 }])
   const closed = exporter.close()
   for (const reject of asked) reject(new Error('away'))

@@ -67,7 +67,7 @@ async function startPort(options: Partial<ClientThreadsOptions> = {}, limit?: Co
     return threads.close()
   })
 
-  /** Connects so many clients at once, each with a request larger than its first window. */
+  /** Connects `count` clients at once, each with a request larger than its initial window. */
   async function connect(count: number): Promise<NetworkChannel[]> {
     const endpoint = parseEndpoint(`127.0.0.1:${(server.address() as AddressInfo).port}`)
     const one = async (at: number) => {
@@ -90,7 +90,7 @@ async function startPort(options: Partial<ClientThreadsOptions> = {}, limit?: Co
     return Promise.all(Array.from({ length: count }, (_, at) => one(at)))
   }
 
-  /** Connections of the member's thread, and of each other. */
+  /** The connection counts of the main thread and of each client thread. */
   const shares = () => [here.size, ...threads.running.map((one) => one.connectionCount)]
   return { connect, shares, logged, port: (server.address() as AddressInfo).port }
 }
@@ -136,7 +136,7 @@ test('data that a client sends while its thread starts is not lost', async () =>
   })
   socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
   await vi.waitFor(() => expect(shares()).toEqual([CONNECTIONS_PER_THREAD, 1]), PATIENCE)
-  // Empty settings, and a ping whose answer repeats its eight bytes.
+  // Empty settings, and a ping whose acknowledgement echoes its eight bytes.
   socket.write('\0\0\0\x04\0\0\0\0\0' + '\0\0\x08\x06\0\0\0\0\0not lost', 'latin1')
   await vi.waitFor(() => {
     sign.postMessage(null)
@@ -186,7 +186,7 @@ test.each([
   await expect(waiting).rejects.toThrow()
   lost?.close()
   await vi.waitFor(() => expect(logged).toHaveLength(1), PATIENCE)
-  // Until the pause is over the member's thread serves those who come.
+  // During the restart backoff, the main thread serves new connections.
   await vi.waitFor(async () => {
     await connect(1)
     expect(shares()[1]).toBeGreaterThan(0)

@@ -7,7 +7,7 @@ import { linkPair } from './link-pair.js'
 
 const none = (): void => undefined
 
-/** Lets a few turns pass. */
+/** Waits a few event-loop iterations. */
 async function until(isDone: () => boolean): Promise<void> {
   for (let turns = 0; !isDone(); turns++) {
     if (turns > 100_000) throw new Error('it does not happen')
