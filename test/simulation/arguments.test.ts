@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { parseArguments, USAGE, UsageError } from './arguments.js'
 
-// Goal: the simulator's command line is understood, or refused with the reason. Method: command lines as they are typed.
+// Goal: the simulator's command line is parsed, or rejected with a reason. Method: example command
+// lines.
 describe('the command line', () => {
   test('is parsed into run options', () => {
     const given = parseArguments([

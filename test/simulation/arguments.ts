@@ -26,10 +26,10 @@ Ends with 1 when a run failed, or when --nightly leaves something unreached; wit
   --help              this text
 `
 
-/** A command line that makes no sense; the message says what is wrong with it. */
+/** An invalid command line. The message explains the problem. */
 export class UsageError extends Error {}
 
-/** What the command line asks for. */
+/** The parsed command line. */
 export interface Arguments {
   readonly seed: number | undefined
   readonly count: number | undefined
@@ -55,7 +55,7 @@ export interface Arguments {
 const TEXT = { type: 'string' } as const
 const SWITCH = { type: 'boolean', default: false } as const
 
-/** Throws a `UsageError` for what is not understood. */
+/** Throws a `UsageError` for invalid arguments. */
 export function parseArguments(given: readonly string[]): Arguments {
   const values = parsed(given)
   const isMany = values.count !== undefined || values.minutes !== undefined

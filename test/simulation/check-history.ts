@@ -2,7 +2,7 @@
 import { checkHistory } from './linearizability/check-history.js'
 import { HistoryFileError, readHistory } from './linearizability/history-file.js'
 
-/** Lines of a window that are printed at most. */
+/** The maximum number of lines printed for a window. */
 const WINDOW_LINES_MAX = 40
 
 function main(path: string | undefined): number {

@@ -14,23 +14,25 @@ import { SEGMENT_DAMAGES } from './world/segment-damage.js'
 import { STORE_DAMAGES } from './world/stored-engine.js'
 import type { World } from './world/world.js'
 
-/** How long after an end a process is started again, microseconds. */
+/** The mean delay before an exited process is restarted, microseconds. */
 const RESTART_MEAN_US = 1_000_000
-/** Chance that a store is damaged while its process runs. */
+/** The chance that a backend is corrupted while its process runs. */
 const RUNNING_PER_MILLE = 300
-/** Between two looks at a change of membership under way, microseconds. */
+/** The polling interval for a membership change in progress, microseconds. */
 const SUPERVISE_US = 300_000
 
-/** A member that is being replaced by an empty one, step by step, each known to be committed before the next. */
+/**
+ * A member that is being replaced by an empty one. Each step is committed before the next begins.
+ */
 interface Replacement {
   readonly node: SimulatedNode
-  /** The id that has to go first; undefined when the node is new. */
+  /** The id to remove first; undefined if the node is new. */
   readonly oldId: MemberId | undefined
   readonly isLearner: boolean
   stage: 'removing' | 'adding' | 'promoting'
 }
 
-/** The machines and what is between them. */
+/** The machines and the network between them. */
 export class Cluster {
   readonly world: World
   readonly options: SimulationOptions
@@ -43,7 +45,9 @@ export class Cluster {
   readonly #prng: Prng
   readonly #storePrng: Prng
   #replacement: Replacement | undefined
-  /** Members that stay as they are: what ended is not started again, and no change of membership goes on. */
+  /**
+   * Members that are left as they are: they are not restarted, and no membership change proceeds.
+   */
   outside: ReadonlySet<SimulatedNode> = new Set()
 
   readonly #configuration: () => Configuration
@@ -111,7 +115,7 @@ export class Cluster {
     )
   }
 
-  /** The member that has applied most: what it says of membership is committed. */
+  /** The member with the highest applied index. Its membership is committed. */
   get foremost(): Member | undefined {
     let best: Member | undefined
     for (const { isUp, member } of this.nodes) {
@@ -121,7 +125,7 @@ export class Cluster {
     return best
   }
 
-  /** Nodes that the cluster counts on now. */
+  /** The nodes that are currently members. */
   get currentNodes(): SimulatedNode[] {
     const known = new Set(this.foremost?.membership.members().map(({ id }) => id) ?? [])
     return this.nodes.filter(({ memberId }) => memberId !== undefined && known.has(memberId))
@@ -139,7 +143,7 @@ export class Cluster {
 
   crash(node: SimulatedNode, kind: 'crash' | 'power-loss'): void {
     const { isDown } = node
-    // A machine whose process has ended can lose power as well, and what the process left unsynced.
+    // A machine whose process has exited can still lose power, and with it any unsynced writes.
     if (!isDown || kind === 'power-loss') node.kill(kind)
     if (!isDown) this.restartLater(node)
   }
@@ -151,7 +155,7 @@ export class Cluster {
     this.world.queue.after(delayUs, () => this.restart(node))
   }
 
-  /** Starts a machine again that was a member and may be one still. */
+  /** Restarts a machine that was a member and may still be one. */
   restart(node: SimulatedNode): void {
     const isReplaced = this.#replacement?.node === node && this.#replacement.stage !== 'promoting'
     if (!node.isDown || isReplaced || node.memberId === undefined) return
@@ -164,7 +168,7 @@ export class Cluster {
     node.boot({ kind: 'restart' })
   }
 
-  /** Whatever was done to a machine on purpose is done no more; a process that is down begins soon. */
+  /** Removes all injected faults from a machine. A process that is down restarts soon. */
   heal(node: SimulatedNode): void {
     node.resume()
     node.diskDelays.heal()
@@ -174,7 +178,7 @@ export class Cluster {
     if (node.isDown) this.restartLater(node)
   }
 
-  /** Who votes, as the last committed change of membership says. */
+  /** The voters after the last committed membership change. */
   get votersCommitted(): ReadonlySet<bigint> {
     return this.#configuration().voters
   }
@@ -184,15 +188,15 @@ export class Cluster {
     return this.#replacement?.node
   }
 
-  /** Replaces a member by an empty one, if nothing of the kind is under way. */
+  /** Replaces a member by an empty one, unless a replacement is in progress. */
   replace(node: SimulatedNode): boolean {
     const voters = this.foremost?.membership.votingMembers() ?? []
     const isVoter = voters.some(({ id }) => id === node.memberId)
     if (this.#replacement !== undefined || voters.length < 3 || !isVoter) return false
-    // A damaged member may be gone for good already: no other may be taken away beside it.
+    // A corrupted member may already be lost for good, so no other may be removed.
     if (this.nodes.some(({ isDamaged, isStoreDamaged }) => isDamaged || isStoreDamaged))
       return false
-    // From now on it may end and not come back.
+    // From now on it may exit and never return.
     const { voters: voting, index } = this.#configuration()
     if (!this.#isKnownBeside(node, voting, index)) return false
     this.#replacement = {
@@ -206,8 +210,9 @@ export class Cluster {
   }
 
   /**
-   * A member loses power, and its disk is damaged meanwhile. The atlas: with every member that may have to be replaced
-   * at one time, a quorum of whole ones is left, by the voters that those know of.
+   * A member loses power, and its disk is corrupted while it is down. Even if all members that may
+   * need replacement are lost at once, a quorum of intact ones remains, by the voter sets that they
+   * know.
    */
   damage(node: SimulatedNode, kind: Damage): boolean {
     if (!this.#mayBeLost(node)) return false
@@ -216,7 +221,7 @@ export class Cluster {
     return node.isDamaged
   }
 
-  /** The same with the files of its store, which a start may be able to do without. */
+  /** Likewise, but corrupts its backend files, which startup may be able to recover from. */
   damageStore(node: SimulatedNode): boolean {
     if (!this.#mayBeLost(node)) return false
     const kind = this.#storePrng.pick(STORE_DAMAGES)
@@ -228,7 +233,7 @@ export class Cluster {
       return isHit
     }
     if (node.isUp && this.#storePrng.perMille(RUNNING_PER_MILLE)) {
-      // The process goes on with what it has in memory, and the next one finds the damage.
+      // The process continues from memory, and the next one finds the corruption.
       node.isStoreDamaged = true
       node.onDeath(strike)
       return true
@@ -237,7 +242,7 @@ export class Cluster {
     return strike()
   }
 
-  /** The same with one of its segment files. */
+  /** Likewise, but corrupts one of its segment files. */
   damageSegment(node: SimulatedNode): boolean {
     const isFoundAtOnce = this.options.autoRepair && this.#storePrng.perMille(RUNNING_PER_MILLE)
     if (isFoundAtOnce) return this.#findCorruption(node)
@@ -277,8 +282,8 @@ export class Cluster {
   }
 
   /**
-   * Whether every whole voter but `node` has on its disk that this change of voters is committed. One that has not
-   * counts by the voters before, of which too few may be left.
+   * Whether every intact voter except `node` has persisted the commit of this voter change. One
+   * that has not still uses the previous voters, of which too few may remain.
    */
   #isKnownBeside(node: SimulatedNode, voters: ReadonlySet<bigint>, index: number): boolean {
     for (const other of this.nodes) {
@@ -291,7 +296,7 @@ export class Cluster {
     return true
   }
 
-  /** Adds one machine more, as a learner first. */
+  /** Adds another machine, initially as a learner. */
   grow(): boolean {
     if (this.#replacement !== undefined || this.nodes.length > this.options.memberCount + 1) {
       return false
@@ -301,7 +306,7 @@ export class Cluster {
     return true
   }
 
-  /** One machine more, which is no member yet. */
+  /** Creates another machine, which is not yet a member. */
   addNode(): SimulatedNode {
     const node = new SimulatedNode(this.nodes.length, this.#context)
     this.nodes.push(node)
@@ -309,7 +314,9 @@ export class Cluster {
     return node
   }
 
-  /** Its log was never made durable, so no other member has heard from it: it may begin as the first time. */
+  /**
+   * Its log never became durable, so no other member has heard from it, and it may bootstrap again.
+   */
   #beginAgain(node: SimulatedNode): void {
     const members = this.foremost?.membership
     const id = node.memberId
@@ -356,7 +363,10 @@ export class Cluster {
     })
   }
 
-  /** Who refused to start is replaced as a new member, once it is known what the cluster thinks of it. */
+  /**
+   * A member that refused to start is replaced by a new one, once its status in the cluster is
+   * known.
+   */
   #replaceRuined(view: Member): void {
     const node = this.nodes.find(({ isRuined }) => isRuined)
     if (node === undefined) return
@@ -373,7 +383,7 @@ export class Cluster {
     }
   }
 
-  /** Another member that will never be back: it must be removed before one may be added. */
+  /** Another member that will never return. It must be removed before one can be added. */
   #ruinedIn(view: Member): MemberId | undefined {
     return this.nodes.find(
       ({ isRuined, memberId }) =>
@@ -386,7 +396,7 @@ export class Cluster {
     const leader = this.leader
     const asked = leader?.member
     const isActing = this.#prng.perMille(300)
-    // After a power loss of all, members may not know yet what they had committed.
+    // After all members lose power, they may not yet know what they had committed.
     const here = view.membership
       .members()
       .find(({ id, peerUrls }) => id !== oldId && peerUrls[0] === node.peerUrls[0])
@@ -406,7 +416,8 @@ export class Cluster {
       case 'adding':
         if (here === undefined) {
           if (asked === undefined || !isActing) return
-          // The member that was asked before may not have known yet that the old one had been added.
+          // The member that was asked earlier may not have known yet that the old one had been
+          // added.
           const goes = knows(view, oldId) ? oldId : this.#ruinedIn(view)
           if (goes !== undefined) {
             leader?.run(leader.incarnation, () => asked.members.remove(goes, () => undefined))
@@ -431,7 +442,7 @@ export class Cluster {
       case 'promoting':
         if (here === undefined) return
         if (!here.isLearner) {
-          // Until it has the log that makes it one, it is a voter that could not stand in for another.
+          // Until it has applied its own promotion, it cannot substitute for another voter.
           const own = node.member?.membership.member(here.id)
           if (own?.isLearner === false) this.#replacement = undefined
           return

@@ -6,20 +6,20 @@ import type { Prng } from './world/prng.js'
 /** A leader in these states may still be able to commit. An idle one cannot know about its disk. */
 const MAY_LEAD: ReadonlySet<OutsideState> = new Set(['slow', 'slow-disk', 'stalled-disk'])
 
-/** What a slow member's messages take longer, both ways, microseconds. */
+/** The additional latency of a slow member's messages in both directions, microseconds. */
 const SLOW_US_MIN = 50_000
 const SLOW_US_MAX = 300_000
 
-/** A part of the cluster that has to go on, and what is wrong with the others. */
+/** A part of the cluster that must make progress, and the faults of the other members. */
 export interface Core {
   readonly nodes: readonly SimulatedNode[]
   readonly outside: ReadonlyMap<SimulatedNode, OutsideState>
 }
 
 /**
- * A quorum of members, drawn at random, that nothing is wrong with from now on; undefined when there is no member to leave
- * out. It is a quorum whatever becomes of a change of membership under way, for no further one is begun. It includes
- * `avoided` only if it has to.
+ * A random quorum of members that has no faults from now on; undefined if no member can be left
+ * out. It remains a quorum whatever the outcome of a membership change in progress, because no
+ * further change is started. It includes `avoided` only if it has to.
  */
 export function drawCore(cluster: Cluster, prng: Prng, avoided?: SimulatedNode): Core | undefined {
   const { nodes, changing, votersCommitted } = cluster
@@ -32,7 +32,7 @@ export function drawCore(cluster: Cluster, prng: Prng, avoided?: SimulatedNode):
       !node.isStoreDamaged &&
       !node.isRuined,
   )
-  // The member that changes may come to vote, or go: counted as a voter in any case.
+  // The changing member may be promoted or removed, so it is counted as a voter in either case.
   const isOneMore = changing !== undefined && !votersCommitted.has(changing.memberId ?? 0n)
   const voterCount = votersCommitted.size + (isOneMore ? 1 : 0)
   const least = Math.floor(voterCount / 2) + 1
@@ -48,7 +48,7 @@ export function drawCore(cluster: Cluster, prng: Prng, avoided?: SimulatedNode):
   return { nodes: core, outside }
 }
 
-/** From now on the members outside are as their states say, and the links of the core are whole. */
+/** Applies the faults of the outside members, and heals the links within the core. */
 export function separate(
   cluster: Cluster,
   { nodes, outside }: Core,
@@ -93,14 +93,14 @@ export function separate(
   for (const node of nodes) cluster.heal(node)
 }
 
-/** Everybody is whole again. */
+/** Heals all members. */
 export function reunite(cluster: Cluster): void {
   cluster.outside = new Set()
   cluster.network.limits.clear()
   for (const node of cluster.nodes) cluster.heal(node)
 }
 
-/** Whether all of them serve, and have applied the same with nothing left to do. */
+/** Whether all nodes serve, have applied the same entries, and are idle. */
 export function areLevel(nodes: readonly SimulatedNode[]): boolean {
   const applied = nodes[0]?.member?.appliedIndex
   return nodes.every(
@@ -122,7 +122,7 @@ export const lastIndexOf = (nodes: readonly SimulatedNode[]): number =>
 export const haveApplied = (nodes: readonly SimulatedNode[], index: number): boolean =>
   nodes.every(({ isUp, member }) => isUp && (member?.appliedIndex ?? 0) >= index)
 
-/** Whether a leader leads the core, and all of it is equal with nothing left to do. */
+/** Whether the core has a leader, and all its members are level and idle. */
 export function isCoreSettled({ nodes, outside }: Core): boolean {
   const term = Math.max(...nodes.map(({ member }) => member?.term ?? 0))
   const slow = [...outside].filter(([, state]) => MAY_LEAD.has(state)).map(([node]) => node)
@@ -131,7 +131,7 @@ export function isCoreSettled({ nodes, outside }: Core): boolean {
   return areLevel(nodes) && (nodes.some(isLeading) || slow.some(isLeading))
 }
 
-/** Role, term, commit/applied and the extent of the log, aligned: for the lines of a trace. */
+/** Role, term, commit/applied and the extent of the log, aligned for trace lines. */
 export function describeShortly({ raft, storage, member, isDown }: SimulatedNode): string {
   if (raft === undefined || member === undefined) return (isDown ? 'down' : 'booting').padEnd(36)
   const { softState, hardState, applied } = raft.basicStatus()
@@ -144,7 +144,7 @@ export function describeShortly({ raft, storage, member, isDown }: SimulatedNode
   ].join(' ')
 }
 
-/** Where each member stands in consensus, for the report of a run that makes no progress. */
+/** The Raft state of each member, for the report of a run that makes no progress. */
 export function describeMembers(cluster: Cluster, core?: Core): string {
   const nameOf = (id: bigint): string => {
     const node = cluster.nodes.find(({ memberId }) => memberId === id)

@@ -6,7 +6,7 @@ import { type Mark, WORLD_MARKS } from './world/marks.js'
 import { Prng } from './world/prng.js'
 import { SMALL_CHUNKS } from './world/thresholds.js'
 
-/** Everything that a set of runs has to come across. */
+/** Everything that a set of runs must reach. */
 export const COVERAGE: readonly Mark[] = [
   ...new Set<Mark>([
     ...FAULTS,
@@ -20,7 +20,7 @@ export const COVERAGE: readonly Mark[] = [
 export const unhit = (marks: ReadonlyMap<Mark, number>): readonly Mark[] =>
   COVERAGE.filter((name) => !marks.has(name))
 
-/** The runs of a night: together they come across everything. */
+/** The seeds of the nightly runs, which together reach every mark. */
 export const NIGHTLY_SEEDS: readonly number[] = Array.from({ length: 200 }, (_, at) => 31_000 + at)
 
 const withEverySocketFault = (seed: number): TransportOptions => ({
@@ -35,10 +35,10 @@ const withEverySocketFault = (seed: number): TransportOptions => ({
   },
 })
 
-/** A run in which everything may happen, often; each drawn differently. */
+/** Options with every fault enabled and frequent, varied by the seed. */
 export function everything(seed: number): SimulationOptions {
   const options = swarm(seed)
-  // Power that is lost while much is on its way to a disk tears it.
+  // A power loss with many writes in flight causes torn writes.
   const hasSlowDisks = seed % 4 >= 2
   const each = Object.fromEntries(FAULTS.map((kind) => [kind, 2])) as SimulationOptions['faults']
   const work = Object.fromEntries(Object.keys(options.workload).map((kind) => [kind, 3]))

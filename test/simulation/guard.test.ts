@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { withoutRealWorld, withRejections } from './guard.js'
 
-// Goal: what a run must not do is seen. Method: runs that do it.
+// Goal: the guard detects what a run must not do. Method: runs that do it.
 
 test('a run that sets a real timer fails, and real timers are restored afterwards', async () => {
   await expect(withoutRealWorld(async () => setTimeout(() => undefined, 0))).rejects.toThrow(

@@ -45,8 +45,8 @@ export function withRealTicks(print: (line: string) => void): (line: string) => 
 }
 
 /**
- * Runs something with the clocks, timers and dice of Node out of reach: a call of them throws. A run only ever
- * yields to microtasks, so no other code of the process runs meanwhile and needs them.
+ * Runs a function with Node's clocks, timers and random sources disabled: calling them throws. A
+ * run yields only to microtasks, so no other code that needs them runs meanwhile.
  */
 export async function withoutRealWorld<T>(run: () => Promise<T>): Promise<T> {
   const globals = globalThis as unknown as Record<string, unknown>
@@ -77,8 +77,8 @@ export async function withoutRealWorld<T>(run: () => Promise<T>): Promise<T> {
 }
 
 /**
- * Runs something, and gives beside its result the promises that were rejected meanwhile without anybody having looked:
- * in the daemon each of them ends the process.
+ * Runs a function, and returns its result along with the unhandled rejections that occurred
+ * meanwhile. In the server, each of them would end the process.
  */
 export async function withRejections<T>(
   run: () => Promise<T>,
@@ -90,7 +90,7 @@ export async function withRejections<T>(
   process.on('unhandledRejection', onRejection)
   try {
     const result = await run()
-    // Node reports them between two turns of its event loop.
+    // Node reports them between two event-loop iterations.
     await new Promise<void>((resolve) => setImmediate(resolve))
     return { result, rejections }
   } finally {

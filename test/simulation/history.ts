@@ -1,7 +1,7 @@
 import type { ErrorCode } from '../../src/base/errors.js'
 import type { RangeRequest } from '../../src/wire/rpc.js'
 
-/** What a client asks. Writes carry the bytes that go into the log, so that they are found there again. */
+/** A client request. Writes carry their log entry's bytes, so that they can be found in the log. */
 export type ClientRequest =
   | {
       readonly kind: 'write'
@@ -18,10 +18,10 @@ export type ClientRequest =
   | { readonly kind: 'renew'; readonly lease: bigint }
 
 export type ClientOutcome =
-  /** `response` in the canonical words of `describe-response.ts`. */
+  /** `response` is in the canonical form of `describe-response.ts`. */
   | { readonly kind: 'answered'; readonly revision: number; readonly response: string }
   | { readonly kind: 'failed'; readonly code: ErrorCode }
-  /** No answer: it may have happened, may happen later, or never. */
+  /** No response: the request may have taken effect, may do so later, or never. */
   | { readonly kind: 'unknown' }
 
 export interface Operation {
@@ -29,7 +29,7 @@ export interface Operation {
   readonly place: number
   readonly request: ClientRequest
   readonly calledUs: number
-  /** Infinity while, or if for ever, nothing came. */
+  /** Infinity if no response has arrived. */
   returnedUs: number
   outcome: ClientOutcome
 }
@@ -38,18 +38,18 @@ export interface Operation {
 export interface V2Operation {
   readonly client: number
   readonly place: number
-  /** Goes into the log with the request, so that its entry is found again. */
+  /** Stored in the log with the request, so that its entry can be found. */
   readonly mark: number
   readonly path: string
   readonly method: string
   readonly value: string
-  /** Answered by the member alone, from what it has. */
+  /** Served from the member's local state. */
   readonly isLocal: boolean
-  /** The key is given an end. */
+  /** The key gets a TTL. */
   readonly expires: boolean
   readonly calledUs: number
   returnedUs: number
-  /** `response` in the words of `V2Model`. */
+  /** `response` is in the form that `V2Model` uses. */
   outcome: ClientOutcome
 }
 
@@ -57,7 +57,7 @@ export interface V2Operation {
 export class History {
   readonly operations: Operation[] = []
   readonly v2: V2Operation[] = []
-  /** Gets each call, and each answer when its client has it. */
+  /** Called for each request, and for each response when its client receives it. */
   onCalled: (operation: Operation) => void = () => undefined
   onAnswered: (operation: Operation) => void = () => undefined
 

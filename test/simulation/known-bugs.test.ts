@@ -3,9 +3,9 @@ import { sampled } from '../support/sampled.js'
 import { KNOWN_BUGS } from './known-bugs/catalogue.js'
 import { findBug } from './known-bugs/find-bug.js'
 
-// Goal: the simulator finds what it is there to find. Method: mistakes that a member could make are brought in from
-// outside, and each must be seen within the first seeds by a checker that can see it. `npm run sim -- --known-bugs` goes
-// on to 500; known-bugs.jsonl has what it found last.
+// Goal: the simulator detects the bugs that it is meant to detect. Method: inject bugs into
+// members; a suitable checker must detect each within the first seeds. `npm run sim --
+// --known-bugs` tries up to 500 seeds; known-bugs.jsonl has its latest results.
 const SEEDS = 20
 const SAMPLED_BUGS = 25
 

@@ -7,10 +7,10 @@ import type { SimulatedNode } from './node.js'
 import type { SimulatedNetwork } from './world/network.js'
 import type { World } from './world/world.js'
 
-/** How long a call waits for its answer, microseconds. */
+/** The timeout of a call, microseconds. */
 const CALL_TIMEOUT_US = 2_000_000
 
-/** What members ask their leader beside consensus, over the same links as everything else. */
+/** The calls that members make to their leader outside Raft, over the same simulated links. */
 export function simulatedLeaderCalls(
   from: SimulatedNode,
   network: SimulatedNetwork,

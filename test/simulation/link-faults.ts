@@ -2,12 +2,12 @@ import type { Cluster } from './cluster.js'
 import type { SimulatedNode } from './node.js'
 import type { Prng } from './world/prng.js'
 
-/** How long a partition or a clog lasts beyond its least, mean microseconds. */
+/** The mean duration of a partition or a clog beyond its minimum, microseconds. */
 const LASTS_MEAN_US = 3_000_000
-/** Between two steps of a swizzle, at most, microseconds. */
+/** The maximum time between two steps of a swizzle, microseconds. */
 const SWIZZLE_STEP_US = 800_000
 
-/** What goes wrong between machines: partitions of several shapes, and links that stand still. */
+/** Network faults: partitions of several shapes, and stalled links. */
 export class LinkFaults {
   readonly #cluster: Cluster
   readonly #prng: Prng
@@ -42,7 +42,7 @@ export class LinkFaults {
     return true
   }
 
-  /** Messages on some links wait, and come together afterwards. */
+  /** Messages on some links are held, and then delivered together. */
   clog(): boolean {
     const { network, nodes } = this.#cluster
     if (nodes.length < 2) return false
@@ -57,7 +57,7 @@ export class LinkFaults {
     return true
   }
 
-  /** Machines fall silent one by one, and come back one by one in another order. */
+  /** Machines go silent one by one, and return one by one in a different order. */
   swizzle(): boolean {
     const { network, nodes, world } = this.#cluster
     if (nodes.length < 2) return false

@@ -37,7 +37,7 @@ const count = given.isNightly
   ? NIGHTLY_SEEDS.length
   : (given.count ?? (isMany ? Number.POSITIVE_INFINITY : 1))
 
-/** Speed is measured in the processor's time: the machine may be busy with something else. */
+/** Speed is measured in CPU time, because the machine may be busy with other work. */
 function report(result: RunResult, options: SimulationOptions, tookMs: number): void {
   const { seed, hash, violation, virtualSeconds, events, operations, revisions } = result
   const speed = (virtualSeconds * 1000) / tookMs
@@ -49,7 +49,7 @@ function report(result: RunResult, options: SimulationOptions, tookMs: number): 
   console.log(`${line}\n${reportFailure(result, options, '')}`)
 }
 
-/** The run's options: from a file or drawn, less what `--without` names. */
+/** The run's options, from a file or drawn from the seed, minus those that `--without` names. */
 function optionsOf(seed: number): SimulationOptions {
   const swarmed = given.isEverything || given.isNightly ? everything(seed) : swarm(seed)
   const drawn =
@@ -88,7 +88,7 @@ if (given.seeksKnownBugs) {
   process.exit(searches.every(({ seed }) => seed !== undefined) ? 0 : 1)
 }
 
-/** What worlds of one size came to. */
+/** The totals for clusters of one size. */
 interface Spent {
   virtualSeconds: number
   processorMs: number

@@ -12,12 +12,12 @@ import type { World } from './world/world.js'
 
 /** A start with a migration takes about as long as this many disk operations. */
 const MIGRATION_OPERATIONS = 25
-/** How long a disk is full at most, microseconds. */
+/** The maximum time for which a disk is full, microseconds. */
 const DISK_FULL_US_MAX = 5_000_000
 /** How long a disk is stalled or slow, mean microseconds. */
 const DISK_DELAY_MEAN_US = 3_000_000
 
-/** Brings the faults of the run's options over the cluster, at random times. */
+/** Injects the faults in the run's options into the cluster, at random times. */
 export class Nemesis {
   readonly #cluster: Cluster
   readonly #prng: Prng
@@ -40,7 +40,7 @@ export class Nemesis {
     this.#later()
   }
 
-  /** No more faults; what is between the machines is whole again. What ails a machine is healed by the cluster. */
+  /** Stops injecting faults, and heals the network. The cluster heals the machines. */
   stop(): void {
     this.#isStopped = true
     const { network, options, seam } = this.#cluster
@@ -202,7 +202,7 @@ export class Nemesis {
     return true
   }
 
-  /** Somebody stops the process in order. */
+  /** Stops the process gracefully. */
   #stop(node: SimulatedNode): boolean {
     const { member, incarnation } = node
     if (member === undefined || !node.isUp) return false
@@ -215,7 +215,7 @@ export class Nemesis {
         })
       }),
     )
-    // A process that does not stop by itself is killed at last, as operators do.
+    // A process that does not stop on its own is eventually killed, as an operator would do.
     this.#cluster.world.queue.after(8_000_000, () => {
       if (node.incarnation === incarnation) this.#cluster.crash(node, 'crash')
     })
@@ -227,7 +227,7 @@ export class Nemesis {
     const { incarnation } = node
     node.pause()
     this.#cluster.world.queue.after(this.#prng.skewed(1_500_000), () => {
-      // Outside a core a member stands still for as long as the core is alone.
+      // A member outside the core stays paused for as long as the core runs alone.
       const isKept = this.#cluster.outside.has(node)
       if (node.incarnation === incarnation && !isKept) node.resume()
     })
@@ -253,8 +253,9 @@ export class Nemesis {
 }
 
 /**
- * Asks all members for their hash at the newest revision that all have, and at those they compacted to, for which a
- * member keeps what it computed before the rows went: equal compaction, equal hash.
+ * Requests each member's hash at the newest revision that all have, and at their compaction
+ * revisions, whose hashes they computed before deleting the rows. Equal compactions must have equal
+ * hashes.
  */
 export function compareHashes(cluster: Cluster): boolean {
   const askable = cluster.nodes.filter(({ isUp, member }) => isUp && member?.isServing === true)
@@ -272,7 +273,8 @@ function compareHashesAt(world: World, nodes: readonly SimulatedNode[], at: numb
     const { store } = node.member ?? {}
     node.run(node.incarnation, () => {
       const live = store?.range({ key: '\0', end: '\0', revision: at, isCountOnly: true })
-      // As in etcd, the hash of a revision without a living key depends on how far compaction came.
+      // As in etcd, the hash of a revision without a live key depends on the progress of
+      // compaction.
       if (live?.kind !== 'range' || live.count === 0) return
       store?.hashKv(at, ({ hash, compactRevision }) => {
         const other = found.get(compactRevision)

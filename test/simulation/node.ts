@@ -55,19 +55,19 @@ import { stageDatabase } from './world/stage-database.js'
 import type { World } from './world/world.js'
 
 export const DATA_DIRECTORY = '/data/member'
-/** What a turn of the event loop takes, microseconds. */
+/** The duration of an event-loop iteration, microseconds. */
 const TURN_US = 10
-/** How long a failed process goes on before it is gone, microseconds. */
+/** How long a failed process keeps running before it exits, microseconds. */
 const DYING_US = 5000
 
 /** Every third process scrubs at this interval, because the first real scrub is rarely reached. */
 const SCRUB_INTERVAL_MS = 300
 const SCRUB_POLL_US = 1000
 
-/** Between two attempts of a member to tell its name, microseconds. */
+/** The interval between a member's attempts to publish its name, microseconds. */
 const PUBLISH_RETRY_US = 100_000
 
-/** How a process begins. */
+/** How a process starts. */
 export type Beginning =
   | { readonly kind: 'begin'; readonly membership: Membership; readonly id: MemberId }
   | {
@@ -87,7 +87,7 @@ export interface Startup {
   readonly onRemoved: () => void
 }
 
-/** What stands between a member and its parts: checkers look, known bugs meddle. */
+/** Intercepts calls between a member and its components, for checkers and injected bugs. */
 export interface NodeAdapter {
   readonly node?: (place: SimulatedNode, node: RawNode) => RawNode
   readonly log?: (place: SimulatedNode, log: MemberWal) => MemberWal
@@ -96,7 +96,7 @@ export interface NodeAdapter {
   readonly startup?: (steps: StartupSteps) => StartupSteps
 }
 
-/** How long an unused token is good; short, so that it matters. */
+/** How long an unused token stays valid. It is short, so that tokens expire during a run. */
 const TOKEN_TTL_MS = 20_000
 
 export interface NodeContext {
@@ -107,17 +107,17 @@ export interface NodeContext {
   readonly adapters: readonly NodeAdapter[]
   /** Called after each event of a node that is up. */
   readonly afterEvent: (node: SimulatedNode) => void
-  /** The process ended by itself. */
+  /** The process exited on its own. */
   readonly onEnded: (node: SimulatedNode, reason: EndReason, message: string) => void
   readonly seam: SimulatedSeam
 }
 
-/** Why a process is no more, without anybody having ended it. */
+/** Why a process exited on its own. */
 export type EndReason = 'failed' | 'removed' | 'panicked' | 'refused' | 'repairs'
 
 type State = 'down' | 'booting' | 'up'
 
-/** One machine: its disk, its clock, and the process on it, which comes and goes. */
+/** One machine: its disk, its clock, and its current process, if any. */
 export class SimulatedNode implements Host {
   readonly place: number
   readonly name: string
@@ -133,28 +133,28 @@ export class SimulatedNode implements Host {
   memberId: MemberId | undefined
   /** Set only in a lifecycle run, which can have several clusters. */
   clusterId: ClusterId | undefined
-  /** How it began the first time: tried again as long as nothing of it is on the disk. */
+  /** How it first started. This is retried for as long as nothing of it is on disk. */
   beginning: Beginning | undefined
   member: Member | undefined
   storage: MemoryStorage | undefined
-  /** Of the users who signed in, as the process that is up knows them. */
+  /** The tokens of authenticated users in the current process. */
   tokens: SimpleTokens | undefined
   /** The memory budget of the current process. */
   memoryBudget = new SimulatedMemoryBudget()
   events: PeerEvents | undefined
-  /** The core of the process that is up, for looking at only. */
+  /** The Raft core of the current process, for inspection only. */
   raft: RawNode | undefined
-  /** The process said that it cannot go on. */
+  /** The process reported a fatal error. */
   isDying = false
   /** Disk faults were injected into this process: it may stop. */
   mayFail = false
   /** This process cannot wait for disk space, so a full disk may stop it. */
   mayRunOutOfSpace = false
-  /** Something on its disk was damaged: it may refuse to start. */
+  /** Its disk was corrupted, so it may refuse to start. */
   isDamaged = false
-  /** A file of its store was damaged, and no process has come up since: it may refuse to start. */
+  /** A backend file was corrupted and no process has started since, so it may refuse to start. */
   isStoreDamaged = false
-  /** It refused to start: only replacing it helps. */
+  /** It refused to start, and must be replaced. */
   isRuined = false
   /** The member was removed on purpose; its process may end. */
   mayBeRemoved = false
@@ -232,7 +232,7 @@ export class SimulatedNode implements Host {
 
   nowMs = (): number => this.clock.monotonicMs()
 
-  /** Runs a task on this process: later when it is paused, never when it is gone. */
+  /** Runs a task in this process: later if it is paused, never if it has exited. */
   run(incarnation: number, task: () => void): void {
     if (incarnation !== this.incarnation || this.#state === 'down') return
     if (this.#isPaused) {
@@ -257,7 +257,7 @@ export class SimulatedNode implements Host {
     return this.#context.world.queue.after(delayUs, () => this.run(incarnation, task))
   }
 
-  /** Runs `task` when the process ends; the result takes it back. */
+  /** Runs `task` when the process exits. Returns a function that cancels it. */
   onDeath(task: () => void): () => void {
     this.#onDeath.add(task)
     return () => this.#onDeath.delete(task)
@@ -291,7 +291,7 @@ export class SimulatedNode implements Host {
     for (const task of held) this.#context.world.queue.after(0, task)
   }
 
-  /** The process ends; with `powerLoss` the machine does. */
+  /** Kills the process, or with 'power-loss' the whole machine. */
   kill(kind: 'crash' | 'power-loss'): void {
     if (this.#state === 'down' && kind === 'crash') return
     this.#context.world.trace.event(this.place, kind, this.incarnation)
@@ -328,7 +328,7 @@ export class SimulatedNode implements Host {
     this.isRuined = false
   }
 
-  /** Where the log is. */
+  /** The location of the WAL. */
   get logPlace(): WalLocation {
     const { options } = this.#context
     const log = this.#log()
@@ -603,11 +603,11 @@ export class SimulatedNode implements Host {
   }
 
   #onEnd(incarnation: number, ...[reason, message, cause]: Parameters<OnEnd>): void {
-    // What is left of a process that has ended, a promise, may still hear of a failure.
+    // A promise of an exited process may still be rejected.
     if (incarnation !== this.incarnation) return
     const panic = panicIn(cause)
     if (panic !== undefined) {
-      // It was thrown where a promise took it for a failure.
+      // The panic was thrown inside a promise, and became a rejection.
       if (!this.isDying) this.#panicked(panic)
       return
     }
@@ -641,7 +641,7 @@ export class SimulatedNode implements Host {
     this.#context.onEnded(this, reason, message)
   }
 
-  /** The process ended in the middle of something. */
+  /** The process panicked in the middle of an operation. */
   #panicked({ at, message }: SimulatedPanic): void {
     const { world, onEnded } = this.#context
     world.mark(`ends at ${at}`)
@@ -699,19 +699,19 @@ export class SimulatedNode implements Host {
   }
 }
 
-/** Whether a disk error is at the bottom. */
+/** Whether the root cause is a disk error. */
 function isDiskFailure(error: Error): boolean {
   if (error.name === 'DiskError' || error.message.includes('free disk space')) return true
   return error.cause instanceof Error && isDiskFailure(error.cause)
 }
 
-/** The panic that is at the bottom of a failure, if one is. */
+/** The panic that caused a failure, if any. */
 function panicIn(error: unknown): SimulatedPanic | undefined {
   if (error instanceof SimulatedPanic) return error
   return error instanceof Error ? panicIn(error.cause) : undefined
 }
 
-/** Whether a start was refused for what the disk holds, in words that tell an operator so. */
+/** Whether startup rejected the disk's contents with a message for the operator. */
 const isRefusal = (error: Error): boolean =>
   error instanceof RecoveryError || error instanceof CorruptSegment
 

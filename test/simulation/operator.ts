@@ -1,10 +1,10 @@
 import { AlarmRequest, CompactionRequest } from '../../src/wire/rpc.js'
 import type { Cluster } from './cluster.js'
 
-/** Between two looks of the operator at the alarms, microseconds. */
+/** The interval at which the operator checks the alarms, microseconds. */
 const LOOK_US = 500_000
 
-/** The person who runs the cluster: frees space and takes alarms back, as etcd's manual says. */
+/** The cluster's operator, who frees space and disarms alarms as etcd's manual describes. */
 export class Operator {
   readonly #cluster: Cluster
 
@@ -43,7 +43,7 @@ export class Operator {
     return true
   }
 
-  /** From now on no alarm stays. */
+  /** Disarms every alarm from now on. */
   keepFreeOfAlarms(): void {
     this.disarm()
     this.#cluster.world.queue.after(LOOK_US, () => this.keepFreeOfAlarms())

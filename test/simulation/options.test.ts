@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { completed, FAULTS, type SimulationOptions, swarm, WORK } from './options.js'
 import { runSimulation } from './simulation.js'
 
-// Goal: what a seed draws is drawn again, and a file with options goes on to mean what it meant. Method: many seeds, and
-// options from which names are missing that came later.
+// Goal: a seed always draws the same options, and an options file keeps its meaning. Method: many
+// seeds, and options that lack fields which were added later.
 const SEEDS = 300
 
 describe('the options of a run', () => {

@@ -5,7 +5,9 @@ import { Prng } from './world/prng.js'
 import { drawThresholds, type Thresholds } from './world/thresholds.js'
 import { drawWorld, PLAIN_WORLD, type WorldOptions } from './world-options.js'
 
-/** Chances are per mille, times are what their names say. Drawn from the seed: each run is another world. */
+/**
+ * Chances are per mille, and time units are in the names. Drawn from the seed, so each run differs.
+ */
 export interface SimulationOptions {
   /** Whether a member repairs its own backend. Otherwise an operator replaces the member. */
   readonly autoRepair?: boolean | undefined
@@ -14,14 +16,14 @@ export interface SimulationOptions {
   readonly watcherCount: number
   readonly v2ClientCount: number
   readonly keyCount: number
-  /** Faults may happen for so long, virtual seconds. */
+  /** How long faults may occur, in virtual seconds. */
   readonly safetySeconds: number
   readonly thinkMeanMs: number
-  /** All clients rest for so long between spells of work; absent or 0 = they never do. */
+  /** The mean time for which all clients are idle between busy periods; absent or 0 = never. */
   readonly restMeanMs?: number
-  /** Who waits for changes of v2 keys; absent = 0. */
+  /** The number of v2 watchers; absent = 0. */
   readonly v2WatcherCount?: number
-  /** Whether clients are users, with rights that come and go; absent = there are none. */
+  /** Whether clients authenticate as users whose permissions change; absent = no users. */
   readonly hasUsers?: boolean
   /** Clients that read through the real Range, RangeStream and Txn methods; absent = none. */
   readonly lists?: ListOptions | undefined
@@ -60,7 +62,7 @@ export interface SimulationOptions {
   readonly world: WorldOptions
   /** The ways in which the members outside a healthy quorum may be broken; absent = all. */
   readonly outsideStates?: readonly OutsideState[]
-  /** Between two faults, mean. */
+  /** The mean time between two faults. */
   readonly faultMeanMs: number
   /** How often each fault is drawn; 0 = never in this run. */
   readonly faults: Readonly<Record<FaultKind, number>>
@@ -78,11 +80,11 @@ export interface NetworkOptions {
   readonly delayMeanUs: number
   readonly lossPerMille: number
   readonly duplicatePerMille: number
-  /** Whether messages of one link may overtake each other. */
+  /** Whether messages on one link may be reordered. */
   readonly reorders: boolean
   /** Chance that a lost message is reported to the sender. */
   readonly reportPerMille: number
-  /** Chance that the body of a snapshot breaks off. */
+  /** Chance that a snapshot transfer is interrupted. */
   readonly tornSnapshotPerMille: number
 }
 
@@ -105,7 +107,10 @@ const FIRST_FAULTS = [
   'clock-step',
   'check-hashes',
 ] as const
-/** Those that known bugs are looked for without, unless they ask for them: their windows of seeds were found so. */
+/**
+ * Faults that the search for a known bug omits unless the bug asks for them, because its seed
+ * ranges were found without them.
+ */
 export const LATER_FAULTS = [
   'clog',
   'swizzle-clog',
@@ -127,7 +132,7 @@ export const LATER_FAULTS = [
 export const FAULTS = [...FIRST_FAULTS, ...LATER_FAULTS] as const
 export type FaultKind = (typeof FAULTS)[number]
 
-/** What becomes of a member outside the core while the core has to go on without it. */
+/** The state of a member outside the core while the core must make progress without it. */
 export const OUTSIDE_STATES = [
   'down',
   'paused',
@@ -191,10 +196,10 @@ function weights<Kind extends string>(
 const NO_FAULTS = Object.fromEntries(FAULTS.map((kind) => [kind, 0])) as Record<FaultKind, number>
 const NO_WORK = Object.fromEntries(WORK.map((kind) => [kind, 0])) as Record<WorkKind, number>
 
-/** What somebody does who keeps the history short: looks how far it is, and compacts. */
+/** The workload of a compactor: reads the current revision, and compacts. */
 export const COMPACTION_WORK = { ...NO_WORK, get: 1, compact: 3 }
 
-/** What a key-value user of etcd does, much of everything. */
+/** A typical key-value workload, with every kind of request. */
 const ETCD_MIX = {
   ...NO_WORK,
   get: 15,
@@ -215,7 +220,7 @@ const ETCD_MIX = {
   'compare-and-set': 5,
   compact: 3,
 }
-/** What Kubernetes does: everything by comparing mod revisions, lists page by page. */
+/** The Kubernetes workload: writes guarded by mod revisions, and paginated lists. */
 const KUBERNETES_MIX = {
   ...NO_WORK,
   get: 10,
@@ -231,17 +236,17 @@ const KUBERNETES_MIX = {
   compact: 3,
 }
 
-/** Half of all runs have one of the mixes that users have; undefined = what was drawn. */
+/** Half of all runs use one of the realistic mixes; undefined = the randomly drawn one. */
 function trafficMix(prng: Prng): Record<WorkKind, number> | undefined {
   return prng.pick([undefined, undefined, ETCD_MIX, KUBERNETES_MIX])
 }
 
-/** What the clients of a run want together while they work: few runs are dense, many are sparse. */
+/** The total request rate of a run's clients while they are busy. Most runs have a low rate. */
 const OPERATIONS_PER_SECOND = [2, 5, 10, 20, 50, 100]
-/** With the peace behind it, no run is shorter than 60 virtual seconds. */
+/** With the fault-free phase that follows, no run is shorter than 60 virtual seconds. */
 const SAFETY_SECONDS_MIN = 55
 
-/** Options of an earlier day: what they do not name was not there, and does not happen. */
+/** Completes options from an older version: features that they do not name are disabled. */
 export function completed(options: SimulationOptions): SimulationOptions {
   return {
     ...options,
@@ -253,7 +258,7 @@ export function completed(options: SimulationOptions): SimulationOptions {
 
 const AUTO_REPAIR_PER_MILLE = 750
 
-/** Swarm: which faults happen at all, and how often, differs from run to run, as does the world around them. */
+/** Swarm testing: the set of faults, their frequency and the environment differ from run to run. */
 export function swarm(seed: number): SimulationOptions {
   const peerTraffic = drawPeerTraffic(new Prng(seed).fork('peer-traffic'))
   const options = withSizes({ ...drawFirst(seed), ...peerTraffic }, seed)
@@ -302,7 +307,7 @@ function withSizes(options: SimulationOptions, seed: number): SimulationOptions 
   }
 }
 
-/** Without the later faults, in a plain world. */
+/** Without the later faults, in a default environment. */
 export function drawFirst(seed: number): SimulationOptions {
   const prng = new Prng(seed).fork('options')
   const isQuiet = prng.perMille(100)

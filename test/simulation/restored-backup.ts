@@ -14,9 +14,9 @@ import { SimulatedEngines } from './world/engine.js'
 import { SimulatedPasswords } from './world/passwords.js'
 import type { Prng } from './world/prng.js'
 
-/** What a turn of the operator's machine takes, microseconds. */
+/** The duration of an event-loop iteration on the operator's machine, microseconds. */
 const TURN_US = 10
-/** How long at most the cluster goes on before the backup is wanted, microseconds. */
+/** The maximum time for which the cluster runs before the backup is restored, microseconds. */
 const WAIT_US = 10_000_000
 
 const silent: Log = {
@@ -28,8 +28,8 @@ const silent: Log = {
 }
 
 /**
- * An operator saves the store of a member, and later restores it on a machine of its own, with the
- * log behind it up to a revision. What is there must be exactly the history up to that revision.
+ * An operator backs up a member, and later restores the backup on a separate machine, replaying the
+ * log up to a revision. The result must be exactly the history up to that revision.
  */
 export class BackupRestore {
   readonly #cluster: Cluster
@@ -42,7 +42,7 @@ export class BackupRestore {
     this.#prng = cluster.world.prng.fork('backups')
   }
 
-  /** Begins with a member; false when it cannot be saved now. */
+  /** Starts a backup of a member. Returns false if that is not possible now. */
   save(node: SimulatedNode): boolean {
     const { incarnation, member } = node
     if (!node.isUp || member?.isServing !== true) return false
@@ -55,7 +55,7 @@ export class BackupRestore {
           else void this.#copy(store.body, place)
         },
         () => {
-          // After a restart the store may be ahead of what was applied again.
+          // After a restart the backend may be ahead of the replayed entries.
           if (member.backend.consistentIndex <= member.appliedIndex) place = member.snapshot()
         },
       )
@@ -63,7 +63,7 @@ export class BackupRestore {
     return true
   }
 
-  /** When the member ends meanwhile, the copy is never whole, and nothing comes of it. */
+  /** If the member exits meanwhile, the copy never completes and is not used. */
   async #copy(body: SnapshotBody, place: Snapshot): Promise<void> {
     const { world } = this.#cluster
     const engines = new SimulatedEngines((task) => world.queue.after(TURN_US, task))

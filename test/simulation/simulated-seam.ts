@@ -17,10 +17,13 @@ import type { Prng } from './world/prng.js'
 import type { Thresholds } from './world/thresholds.js'
 import type { World } from './world/world.js'
 
-/** How often a site that is on fires. */
+/** How often an enabled site fires. */
 const FIRES_PER_MILLE = 250
 
-/** A process ends in the middle of what it does. Like a failed invariant it must never be caught. */
+/**
+ * Ends a process in the middle of an operation. Like an invariant violation, it must never be
+ * caught.
+ */
 export class SimulatedPanic extends InvariantViolation {
   readonly at: FailpointName
 
@@ -30,14 +33,16 @@ export class SimulatedPanic extends InvariantViolation {
   }
 }
 
-/** Where the program asks what this run wants of it: sites, coverage marks, failpoints. */
+/**
+ * The hooks through which the program consults the run: buggify sites, coverage marks, failpoints.
+ */
 export class SimulatedSeam implements SimulationSeam {
   readonly #world: World
   readonly #prng: Prng
   readonly #sites: ReadonlySet<BuggifySite>
   readonly #thresholds: ReadonlyMap<string, number>
   #isCalm = false
-  /** Whether a process is running that can end now. */
+  /** Whether a process is running and can panic now. */
   isRunning = false
 
   constructor(world: World, sites: readonly BuggifySite[], thresholds: Thresholds = {}) {
@@ -79,12 +84,12 @@ export class SimulatedSeam implements SimulationSeam {
     })
   }
 
-  /** Whichever process comes to this place next ends there. */
+  /** The next process that reaches this failpoint panics. */
   arm(name: FailpointName): void {
     armFailpoint(name, `1*panic("${name}")`)
   }
 
-  /** Nothing unusual any more. */
+  /** Disables all sites and failpoints. */
   calm(): void {
     this.#isCalm = true
     disarmAll()
@@ -100,7 +105,7 @@ function disarmAll(): void {
   for (const name of FAILPOINT_NAMES) disarmFailpoint(name)
 }
 
-/** Failpoints that a simulated process comes past, outside of promises. */
+/** Failpoints that a simulated process reaches outside of promises. */
 export const REACHED_FAILPOINTS = [
   'afterCommit',
   'afterStartDBTxn',

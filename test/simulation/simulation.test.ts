@@ -6,16 +6,18 @@ import { completed, type SimulationOptions, swarm } from './options.js'
 import { reportFailure } from './report/failure-report.js'
 import { runSimulation } from './simulation.js'
 
-// Goal: whole clusters keep etcd's promises under every fault that the simulated world has, and what a seed does it does
-// again. Method: seeds that failed once, and further ones for a minute: they start at the test seed.
-// A failure names the command that shows it.
+// Goal: clusters keep etcd's guarantees under every simulated fault, and runs are deterministic.
+// Method: seeds that once failed, and more seeds for a minute, starting at the test seed. A failure
+// prints the command that reproduces it.
 const REPLAYED_SEEDS = 8
 const REPLAYED_SAFETY_SECONDS = 6
 const SAMPLED_REGRESSIONS = 10
 const FURTHER_SEEDS_MAX = 30
 const FURTHER_SECONDS = 60
 
-/** With the options that its seed drew when it failed: what a seed draws changes. */
+/**
+ * Stores the options that the seed drew when it failed, because the draws change between versions.
+ */
 interface Regression {
   readonly seed: number
   readonly title: string

@@ -46,21 +46,27 @@ import type { Mark } from './world/marks.js'
 import type { TraceSink } from './world/trace.js'
 import { type Violation, World } from './world/world.js'
 
-/** How many microtasks a promise of ours needs at most to move on. */
+/** The maximum number of microtasks that a promise chain needs to make progress. */
 const MICROTASK_HOPS = 16
-/** In the liveness phase everything must be answered and equal within, virtual microseconds. */
+/**
+ * The time within which all requests must complete and all members converge in the liveness phase,
+ * in virtual microseconds.
+ */
 const LIVENESS_US = 90_000_000
 /**
- * A second apart: longer than a proposal waits for its answer. An alarm that was proposed before the
- * peace, and lost, keeps its member from proposing it anew until then.
+ * One second apart, and together longer than a proposal's timeout. An alarm that was proposed and
+ * lost before the faults ended keeps its member from proposing it again until then.
  */
 const PROBES_MAX = 10
 const SECOND_US = 1_000_000
-/** So long clients go on with a core alone, virtual microseconds. */
+/** How long clients run against the core alone, in virtual microseconds. */
 const CORE_WORK_US = 3_000_000
-/** So long a core has to become level, virtual microseconds; after that it only has to keep up. */
+/** How long a core has to converge, in virtual microseconds. After that it only has to keep up. */
 const LEVEL_US = 30_000_000
-/** Once everything is answered, whatever is held is let go within, virtual microseconds. */
+/**
+ * The time within which all resources must be released after the last response, in virtual
+ * microseconds.
+ */
 const QUIET_US = 10_000_000
 
 export interface RunResult {
@@ -82,11 +88,14 @@ export interface RunOptions {
   readonly seed: number
   readonly options?: SimulationOptions
   readonly sink?: TraceSink
-  /** Bugs to be found. */
+  /** The bugs to inject. */
   readonly adapters?: readonly NodeAdapter[]
 }
 
-/** One run: faults, then peace, then a restart of all, then the checkers that need the whole history. */
+/**
+ * One run: faults, a fault-free phase, a restart of all members, and then the checkers that need
+ * the whole history.
+ */
 export class Simulation {
   readonly #seed: number
   readonly #world: World
@@ -206,7 +215,7 @@ export class Simulation {
     return this.#result()
   }
 
-  /** Lets things happen until `isDone`, or for so long; false when the time was over first. */
+  /** Runs events until `isDone` or the timeout. Returns false on a timeout. */
   async #until(isDone: () => boolean, forUs: number): Promise<boolean> {
     const { queue } = this.#world
     const untilUs = queue.nowUs + forUs
@@ -222,7 +231,10 @@ export class Simulation {
     return [...this.#clients, ...this.#v2Clients, ...this.#administrators, ...this.#cancellers]
   }
 
-  /** A quorum is whole again, the others are away or slow: it must lead itself, take writes and converge. */
+  /**
+   * A quorum is healed while the others are down or slow. It must elect a leader, accept writes and
+   * converge.
+   */
   async #core(): Promise<void> {
     const prng = this.#world.prng.fork('core')
     const core = drawCore(this.#cluster, prng)
@@ -247,8 +259,8 @@ export class Simulation {
   }
 
   /**
-   * A leader that is slow sends its next SYNC before the last one is applied everywhere: such a core is never level, but
-   * what is in its log now must be applied by all.
+   * A slow leader sends its next SYNC before the last one is applied everywhere. Such a core never
+   * converges, but all members must apply what is in its log now.
    */
   #keepsUp(core: Core): Promise<boolean> {
     const wanted = lastIndexOf(this.#cluster.nodes)
@@ -259,7 +271,7 @@ export class Simulation {
     return this.#workers.every((client) => client.isIdle)
   }
 
-  /** Everything is whole again: it must converge and answer. */
+  /** All faults are healed. The cluster must converge and respond. */
   async #peace(): Promise<void> {
     this.#world.trace.event(98, 'peace')
     const settled = await this.#until(() => this.#isSettled(), LIVENESS_US)
@@ -307,7 +319,7 @@ export class Simulation {
       this.#world.fail('liveness', `the minority does not recover: ${describeMembers(cluster)}`)
   }
 
-  /** Each member takes a write. */
+  /** Each member must accept a write. */
   async #probe(nodes: readonly SimulatedNode[]): Promise<void> {
     for (const node of nodes) {
       if (this.#world.violation !== undefined) return
@@ -322,7 +334,7 @@ export class Simulation {
           isAnswered = answered
         })
         await this.#until(() => isOver, 10 * SECOND_US)
-        // A client that got an alarm as its answer gives the operator time to take it back.
+        // A client that got an alarm error gives the operator time to disarm it.
         if (!isAnswered) await this.#until(() => false, SECOND_US)
       }
       if (!isAnswered && this.#world.violation === undefined)
@@ -333,7 +345,7 @@ export class Simulation {
     }
   }
 
-  /** Power is lost everywhere and comes back: what was acknowledged is there. */
+  /** All machines lose power and restart. Acknowledged writes must survive. */
   async #restartAll(): Promise<void> {
     this.#world.trace.event(98, 'restart-all')
     const revisionBefore = this.#cluster.foremost?.currentRevision ?? 0
@@ -345,12 +357,12 @@ export class Simulation {
     if (revisionAfter < revisionBefore)
       this.#world.fail('durability', `revision ${revisionBefore} became ${revisionAfter}`)
     await this.#until(() => false, 3 * SECOND_US)
-    // Leases go on ending: members are compared once they have applied everything.
+    // Leases keep expiring, so members are compared once they have applied everything.
     await this.#until(() => this.#isSettled(), LIVENESS_US)
     if (this.#world.violation === undefined) await this.#quiet()
   }
 
-  /** All clients have ended: the members may hold nothing for them any more. */
+  /** All clients have finished, so the members must hold no resources for them. */
   async #quiet(): Promise<void> {
     for (const watcher of [...this.#watchers, ...this.#v2Watchers]) watcher.close()
     await this.#until(() => false, SECOND_US)
@@ -468,7 +480,7 @@ async function runBoth(given: RunOptions): Promise<RunResult> {
   }
 }
 
-/** Runs one seed, with the real world out of reach. */
+/** Runs one seed, with real clocks, timers and random sources disabled. */
 export async function runSimulation(options: RunOptions): Promise<RunResult> {
   const sink = options.sink && { sink: withRealTicks(options.sink) }
   const { result, rejections } = await withRejections(() =>

@@ -6,25 +6,27 @@ import type { Prng } from './world/prng.js'
 export const PARTITION_MODES = ['uniform-size', 'uniform-partition', 'isolate-one'] as const
 export type PartitionMode = (typeof PARTITION_MODES)[number]
 
-/** How the wall clocks of the run's machines go wrong, beside being stepped. */
+/** How the machines' wall clocks deviate, apart from being stepped. */
 export const WALL_KINDS = ['steady', 'periodic', 'noisy'] as const
 export type WallKind = (typeof WALL_KINDS)[number]
 
-/** What else is drawn of a run's world. */
+/** The remaining randomized options of a run's environment. */
 export interface WorldOptions {
-  /** Sites of `src/base/fault-injection/buggify.ts` that are on; each then fires in a quarter of its passes. */
+  /**
+   * The enabled sites of `src/base/fault-injection/buggify.ts`. Each fires a quarter of the time.
+   */
   readonly buggify: readonly BuggifySite[]
   readonly partitionMode: PartitionMode
-  /** A partition lasts so long at least. */
+  /** The minimum duration of a partition. */
   readonly partitionStabilityMs: number
-  /** Messages under way on one link; what comes on top is lost. */
+  /** The maximum number of in-flight messages on one link. Any more are lost. */
   readonly linkMessagesMax: number
   readonly wall: WallKind
-  /** Bytes of rows from which on the alarm is raised; 0 = never. */
+  /** The row bytes at which the alarm is raised; 0 = never. */
   readonly quotaBytes: number
-  /** A client of its own compacts so often, mean; 0 = none does. */
+  /** The mean interval at which a dedicated client compacts; 0 = never. */
   readonly compactionMeanMs: number
-  /** Chance that a put or a deletion asks for what was there before. */
+  /** Chance that a put or a deletion requests the previous value. */
   readonly previousPerMille: number
   /** The thresholds of the fair queue and the in-flight window; absent = the defaults. */
   readonly admission?: AdmissionSizes
@@ -56,7 +58,7 @@ function drawAdmission(prng: Prng): AdmissionSizes {
   return { quantumBytes: prng.pick([16, 256, 65_536]), windowBytesMin, windowBytesMax }
 }
 
-/** A world in which only what other options say goes wrong. */
+/** An environment with no faults beyond those that other options enable. */
 export const PLAIN_WORLD: WorldOptions = {
   buggify: [],
   partitionMode: 'uniform-size',

@@ -6,44 +6,47 @@ import type { ConfState, Entry, Message } from '../../../src/wire/raftpb.js'
 import type { Operation } from '../history.js'
 import type { NodeAdapter, SimulatedNode } from '../node.js'
 
-/** An entry that the first member has to apply: from then on it can never be another. */
+/**
+ * An entry that some member is about to apply for the first time. From then on it must never
+ * change.
+ */
 export interface Commit {
   readonly entry: Entry
   /** Checksum of its data. */
   readonly crc: number
-  /** When the first member had it to apply. */
+  /** When the first member was given it to apply. */
   readonly atUs: number
-  /** Term of that member at that moment: the entry was committed in it or before. */
+  /** That member's term at that moment. The entry was committed in this term or earlier. */
   readonly term: number
 }
 
 /**
- * One property. It gets every event, changes nothing, and reports by `world.fail` what must not be. All
- * of it is synchronous, so the state that it looks at is the one in which the thing happened.
+ * Checks one property. It receives every event, changes nothing, and reports violations with
+ * `world.fail`. All hooks are synchronous, so they see the state in which the event happened.
  */
 export interface Checker {
-  /** The core gave something out to be done. */
+  /** The core produced a Ready. */
   onReady?(place: SimulatedNode, ready: Ready, core: RawNode): void
-  /** The core has another configuration from now on. */
+  /** The core switched to another configuration. */
   onConfiguration?(place: SimulatedNode, state: ConfState): void
-  /** The core is asked at which index a read may be answered. */
+  /** The core received a read index request. */
   onReadIndex?(place: SimulatedNode, context: Uint8Array): void
   /** A process has read its disk and is about to run. */
   onMember?(place: SimulatedNode, member: Member): void
-  /** A message leaves a process, whatever becomes of it. */
+  /** A message leaves a process, whether or not it arrives. */
   onSent?(from: SimulatedNode, message: Message): void
   /** A leader begins to send a snapshot. */
   onSnapshotSent?(from: SimulatedNode, message: Message): void
-  /** A part of a snapshot's body leaves, from its beginning on; the same message for all parts. */
+  /** A chunk of a snapshot's body is sent, in order. All chunks have the same message. */
   onSnapshotChunk?(from: SimulatedNode, message: Message, chunk: Uint8Array): void
-  /** For each index once, in their order. */
+  /** Called once for each index, in order. */
   onCommitted?(commit: Commit, by: SimulatedNode): void
-  /** A request changed a member's store for the first time there. */
+  /** A member applied a request to its store for the first time. */
   onApplied?(place: SimulatedNode, request: V3Request, applied: Applied): void
-  /** A client asks its member, or has its answer. */
+  /** A client sends a request, or receives its response. */
   onCalled?(operation: Operation): void
   onAnswered?(operation: Operation): void
-  /** Something happened on a process that runs. */
+  /** An event occurred on a running process. */
   afterEvent?(place: SimulatedNode): void
 }
 
@@ -52,9 +55,9 @@ type Hook = keyof Checker
 /** Passes every event to all checkers. */
 export class Observer {
   readonly #checkers: readonly Checker[]
-  /** The state machine of each process that is listened to. */
+  /** The state machines that are being observed. */
   readonly #machines = new WeakSet<StateMachine>()
-  /** The one that each machine had last, by its place. */
+  /** The latest state machine of each node, by its place. */
   readonly #last: (StateMachine | undefined)[] = []
   readonly #told: { readonly [Name in Hook]: readonly (Checker & Required<Pick<Checker, Name>>)[] }
 
@@ -76,7 +79,7 @@ export class Observer {
     }
   }
 
-  /** Next to the core: sees what it wants before anybody meddles. */
+  /** Wraps the core directly, and sees its output before any injected bug changes it. */
   readonly inner: NodeAdapter = {
     node: (place, core) => {
       const ready = core.ready.bind(core)
@@ -101,7 +104,7 @@ export class Observer {
     },
   }
 
-  /** Around the member as it came to be, with all that meddles in it. */
+  /** Wraps the finished member, including all injected bugs. */
   readonly outer: NodeAdapter = {
     member: (place, member) => {
       for (const checker of this.#told.onMember) checker.onMember(place, member)
@@ -144,7 +147,7 @@ export class Observer {
     )
   }
 
-  /** A snapshot from another member brings a new state machine with it. */
+  /** A snapshot from another member replaces the state machine. */
   #listen(place: SimulatedNode): void {
     const { member } = place
     if (member !== undefined) this.#listenTo(place, member)

@@ -9,18 +9,18 @@ import type { World } from '../world/world.js'
 import type { Checker, Commit } from './checker.js'
 
 /**
- * A committed entry never changes: there is one history of the cluster, and every member that has
- * something to apply has that. The history is played on the model as it grows.
+ * A committed entry never changes: the cluster has one history, and every member applies that
+ * history. It is applied to the model as it grows.
  */
 export class CommitHistory implements Checker {
   readonly #world: World
   readonly #onCommitted: (commit: Commit, by: SimulatedNode) => void
   /** By index. */
   readonly committed: (Commit | undefined)[] = []
-  /** After the whole history as far as it has no gap. */
+  /** The state after the gapless prefix of the history. */
   readonly model = new Model()
   readonly v2 = new V2Model()
-  /** By revision: the entry that made it, and when the first member had that. */
+  /** By revision: the entry that created it, and when the first member received that entry. */
   readonly indexOfRevision: number[] = []
   readonly madeUs = new Map<number, number>()
   #playedIndex = 0
@@ -34,7 +34,7 @@ export class CommitHistory implements Checker {
     return this.committed.length - 1
   }
 
-  /** Up to here there is no gap, and the model has it. */
+  /** The end of the gapless prefix, which the model has applied. */
   get playedIndex(): number {
     return this.#playedIndex
   }

@@ -6,8 +6,8 @@ import type { Checker } from './checker.js'
 import type { CommitHistory } from './commit-history.js'
 
 /**
- * A compaction takes nothing that a reader at its revision or above sees, revives nothing that was
- * deleted, and leaves nothing to be read below. Looked at whenever a member has carried one out.
+ * A compaction removes nothing that is visible at or above its revision, revives no deleted key,
+ * and leaves nothing readable below its revision. Checked whenever a member completes one.
  */
 export class Compactions implements Checker {
   readonly #world: World

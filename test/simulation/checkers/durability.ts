@@ -6,14 +6,14 @@ import type { Checker, Commit } from './checker.js'
 import { DurableLog } from './durable-log.js'
 import type { MembershipChanges } from './membership-changes.js'
 
-/** Of the changes of membership that a new cluster's log begins with. */
+/** The term of the membership changes that start a new cluster's log. */
 const FIRST_TERM = 1
 
 interface Known {
   readonly log: DurableLog
   incarnation: number
   memberId: bigint | undefined
-  /** What the disk was last seen to have under the process before. */
+  /** The last observed disk state of the previous process. */
   before:
     | {
         readonly memberId: bigint | undefined
@@ -24,8 +24,8 @@ interface Known {
 }
 
 /**
- * Nothing is said before it is durable, as the disk knows it: a vote, an acknowledgement of
- * entries, a commitment. And a restart goes on from all of that.
+ * No vote, acknowledgement of entries or commit is announced before it is durable on the simulated
+ * disk, and a restart preserves all of them.
  */
 export class Durability implements Checker {
   readonly #world: World
@@ -42,7 +42,7 @@ export class Durability implements Checker {
   onMember(place: SimulatedNode, _member: Member): void {
     const { storage } = place
     const log = this.#logOf(place)
-    // What a damaged disk has is judged by the start itself.
+    // Startup itself checks the contents of a corrupted disk.
     if (place.isDamaged) return
     this.#expectKept(place, log)
     if (storage === undefined) return
@@ -73,7 +73,7 @@ export class Durability implements Checker {
   }
 
   onCommitted({ entry }: Commit, by: SimulatedNode): void {
-    // What a cluster begins with is committed by agreement, not by counting.
+    // A cluster's initial entries are committed by configuration, not by a quorum.
     if (entry.term === FIRST_TERM) return
     const configurations = this.#membership.configurationsAt(entry.index)
     const holders = new Set<bigint>()
@@ -86,8 +86,8 @@ export class Durability implements Checker {
     }
     for (const voters of configurations) {
       let count = 0
-      // Who was removed and is gone may have acknowledged it, and a leader that has not applied the
-      // removal counts that: an election, by either configuration, needs one of the others.
+      // A removed member that is gone may have acknowledged the entry, and a leader that has not
+      // applied the removal counts it. An election in either configuration needs one of the others.
       for (const voter of voters) if (holders.has(voter) || !present.has(voter)) count++
       if (count > voters.size / 2) return
     }
@@ -98,7 +98,10 @@ export class Durability implements Checker {
       )
   }
 
-  /** What was durable before the process began is durable still: only what is torn may be cut off. */
+  /**
+   * Whatever was durable before the process started is still durable. Only a torn tail may be
+   * dropped.
+   */
   #expectKept(place: SimulatedNode, log: DurableLog): void {
     const known = this.#logs.get(place)
     const before = known?.before
@@ -109,7 +112,8 @@ export class Durability implements Checker {
     for (let index = lastIndex; index > 0; index--) {
       const term = terms[index]
       if (term === undefined || log.holds(index, term)) continue
-      // Written behind the last look, and read by the next process as the machine stood still.
+      // Overwritten after the last check, and read by the next process while the machine was
+      // paused.
       if (log.isOverwritten(index, term)) continue
       this.#fail(place, `began without entry ${index} of term ${term}, which its disk had`)
       return
@@ -134,7 +138,7 @@ export class Durability implements Checker {
     const durableTerm = log.hardState?.term ?? 0
     if (durableTerm < term)
       this.#fail(from, `answered in term ${term}; its disk is in ${durableTerm}`)
-    // A later leader may have had the end of the log overwritten since.
+    // A later leader may have overwritten the end of the log since.
     if (durableTerm === term && log.lastIndex < index)
       this.#fail(from, `acknowledged entry ${index}; its disk has ${log.lastIndex}`)
   }
@@ -151,7 +155,7 @@ export class Durability implements Checker {
       known = { log: new DurableLog(place.disk), incarnation, memberId, before: undefined }
       this.#logs.set(place, known)
     }
-    // Another process may have repaired the end of the log, or the machine is another one.
+    // Another process may have repaired the end of the log, or the machine was replaced.
     if (known.incarnation !== incarnation) {
       const { log } = known
       known.before ??= { memberId: known.memberId, terms: log.terms, lastIndex: log.lastIndex }

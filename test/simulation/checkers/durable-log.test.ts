@@ -7,8 +7,8 @@ import { EventQueue } from '../world/event-queue.js'
 import { Prng } from '../world/prng.js'
 import { DurableLog } from './durable-log.js'
 
-// Goal: the checker's own reader knows of a log exactly what the medium has. Method: the real log writes to a simulated
-// disk; what is under way, written or lost is compared with what the reader says.
+// Goal: the checker's independent WAL reader sees exactly what is durable. Method: the real WAL
+// writes to a simulated disk; compare the reader's view of in-flight, written and lost records.
 const SEGMENT_BYTES = 4096
 const entry = (index: number, at = 2, bytes = 20): Entry => ({
   type: 'EntryNormal',

@@ -11,7 +11,7 @@ const STATE = 3
 const CRC = 4
 const SNAPSHOT = 5
 
-/** `isOther`: the entries that the log had were not those that the snapshot stands for. */
+/** `isOther`: the log's entries differed from those that the snapshot covers. */
 interface Unproven {
   readonly index: number
   readonly term: number
@@ -19,8 +19,8 @@ interface Unproven {
 }
 
 /**
- * The log of one machine as a power loss would leave it. It is read off the medium by a reader of
- * its own, from where the last look ended: what the process believes does not count here.
+ * The WAL of one machine as a power loss would leave it. An independent reader reads the durable
+ * bytes incrementally, and ignores the state of the process.
  */
 export class DurableLog {
   readonly #disk: SimulatedDisk
@@ -28,15 +28,15 @@ export class DurableLog {
   #path = ''
   #offset = 0
   #crc = 0
-  /** How much the disk had written at the last look, and how often names were made durable. */
+  /** The disk's counts of written bytes and of directory syncs at the last read. */
   #seenBytes = -1
   #seenNames = -1
   /** Term of each entry, by index. */
   #terms: number[] = []
-  /** The newest snapshot that is proven: recorded, and committed as the hard state says. */
+  /** The newest proven snapshot: recorded, and committed according to the hard state. */
   #snapshotIndex = 0
   #snapshotTerm = 0
-  /** Records of snapshots that no hard state proves yet: a start goes on as if they were not there. */
+  /** Snapshot records that no hard state proves yet. Startup ignores them. */
   #unproven: Unproven[] = []
   #hardState: HardState | undefined
 
@@ -54,29 +54,29 @@ export class DurableLog {
     return Math.max(this.#terms.length - 1, this.#snapshotIndex)
   }
 
-  /** Terms of entries by index; what a snapshot stands for may be missing. */
+  /** Terms of entries by index. Entries that a snapshot covers may be missing. */
   get terms(): readonly (number | undefined)[] {
     return this.#terms
   }
 
-  /** Undefined when there is none, or a snapshot stands for it. */
+  /** Undefined if there is no such entry, or a snapshot covers it. */
   termAt(index: number): number | undefined {
     return this.#terms[index]
   }
 
-  /** Whether it has this very entry, or a snapshot of a state that has it. */
+  /** Whether the log has exactly this entry, or a snapshot that covers it. */
   holds(index: number, term: number): boolean {
     return index <= this.#snapshotIndex || this.#terms[index] === term
   }
 
-  /** Whether a later leader had it overwritten: the log has a later term there or in front of it. */
+  /** Whether a later leader overwrote it: the log has a later term at or before its index. */
   isOverwritten(index: number, term: number): boolean {
     const entryTerm = this.#terms[Math.min(index, this.#terms.length - 1)] ?? 0
     const snapshotTerm = this.#snapshotIndex < index ? this.#snapshotTerm : 0
     return Math.max(entryTerm, snapshotTerm) > term
   }
 
-  /** Begins again with the first segment: another process has the log now. */
+  /** Restarts from the first segment, because another process now owns the WAL. */
   reset(): void {
     this.#segment = ''
     this.#offset = 0
@@ -90,7 +90,7 @@ export class DurableLog {
     this.#hardState = undefined
   }
 
-  /** Reads what became durable since the last look. */
+  /** Reads what became durable since the last call. */
   look(): void {
     const { nameSyncs } = this.#disk
     if (this.#seenBytes === this.#disk.bytesWritten && this.#seenNames === nameSyncs) return
@@ -126,7 +126,7 @@ export class DurableLog {
     }
   }
 
-  /** False when the record is not whole: there the log ends for now. */
+  /** Returns false if the record is incomplete, which ends the log for now. */
   #take(bytes: Uint8Array): boolean {
     const record = decoded(() => WalRecord.decode(bytes))
     if (record === undefined) return false

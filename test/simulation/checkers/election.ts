@@ -5,8 +5,8 @@ import type { World } from '../world/world.js'
 import type { Checker } from './checker.js'
 
 /**
- * At most one leader a term, and at most one vote of a member in a term, over all restarts: a vote
- * is a promise once it left the process, whatever becomes of the process then.
+ * At most one leader per term, and at most one vote per member and term, across restarts. A vote is
+ * binding once it has left the process, whatever happens to the process afterwards.
  */
 export class Election implements Checker {
   readonly #world: World
@@ -33,8 +33,8 @@ export class Election implements Checker {
         `members ${other.toString(16)} and ${id.toString(16)} both lead in term ${term}`,
       )
     this.#leaders.set(term, id)
-    // What a candidate thinks of itself counts only when it has won: it asks before its own vote
-    // is written.
+    // A candidate's vote for itself counts only if it wins, because it requests votes before its
+    // own is durable.
     this.#onVote(id, term, id)
   }
 

@@ -7,7 +7,7 @@ import type { SimulatedNode } from '../node.js'
 import type { World } from '../world/world.js'
 import type { Checker } from './checker.js'
 
-/** What is counted of a member's state. */
+/** A summary of a member's state. */
 interface Outline {
   readonly revision: number
   readonly keys: number
@@ -43,19 +43,19 @@ function describeAuth(auth: V3AuthState): string {
 }
 
 /**
- * Members that applied the same are the same: each request came to the same end on all of them, and
- * at each applied index their stores have the same outline. Their whole content is compared by
- * HashKV, now and then and at quiet (`compareHashes`).
+ * Members that applied the same entries have the same state: each request had the same outcome on
+ * all of them, and their stores have the same summary at each applied index. HashKV compares their
+ * full contents, periodically and at the end (`compareHashes`).
  */
 export class EqualState implements Checker {
   readonly #world: World
-  /** What the first member that applied a request had of it, by request id. */
+  /** The outcome of a request on the first member that applied it, by request id. */
   readonly #outcomes = new Map<bigint, number>()
-  /** What the first member that stopped at an applied index looked like. */
+  /** The summary of the first member that was seen at each applied index. */
   readonly #outlines = new Map<number, Outline>()
   readonly #seen = new Map<SimulatedNode, number>()
 
-  /** The last text of each state, and what it was made at. */
+  /** The cached text of each auth state, and the version that it describes. */
   readonly #texts = new WeakMap<V3AuthState, { readonly at: string; readonly text: string }>()
 
   constructor(world: World) {
@@ -72,7 +72,7 @@ export class EqualState implements Checker {
   }
 
   onApplied(place: SimulatedNode, { id, operation }: V3Request, applied: Applied): void {
-    // Whether the quota is used up is each member's own affair; the alarm then stops all of them.
+    // Each member checks its own quota; the alarm then stops all of them.
     if (applied.outcome.kind === 'failed' && applied.outcome.code === 'NO_SPACE') return
     const digest = digestOf(applied)
     const known = this.#outcomes.get(id)
@@ -90,7 +90,7 @@ export class EqualState implements Checker {
     const { appliedIndex } = member
     if (this.#seen.get(place) === appliedIndex) return
     this.#seen.set(place, appliedIndex)
-    // After a restart the backend may be ahead of what was applied again.
+    // After a restart the backend may be ahead of the replayed entries.
     if (member.backend.consistentIndex > appliedIndex) return
     const { store, currentRevision } = member
     const { lessor } = member.state

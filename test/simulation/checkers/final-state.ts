@@ -7,8 +7,8 @@ import { compareHistory } from './restored-history.js'
 const SAMPLES = 20
 
 /**
- * What a member has when all is quiet against what the model has: keys at many revisions, leases,
- * and what hangs on them. Returns what differs, or undefined.
+ * Compares an idle member with the model: keys at many revisions, leases, and their attached keys.
+ * Returns what differs, or undefined.
  */
 export function compareWithModel(
   { place, member }: SimulatedNode,

@@ -6,7 +6,7 @@ import type { SimulatedNode } from '../node.js'
 import type { World } from '../world/world.js'
 import type { Checker } from './checker.js'
 
-/** Term, vote within a term, and commit index never go back in one process. */
+/** The term, the vote within a term, and the commit index never regress within one process. */
 export class HardStates implements Checker {
   readonly #world: World
   readonly #states = new Map<SimulatedNode, HardState>()

@@ -1,8 +1,8 @@
 import type { SimulatedNode } from '../node.js'
 
 /**
- * At quiet nothing is held any more: no proposal, no watcher or stream, no snapshot or iterator of
- * an engine, no change that was not written. Returns what is, or undefined.
+ * An idle member holds no proposal, watcher, stream, engine snapshot, iterator or unwritten change.
+ * Returns what leaked, or undefined.
  */
 export function findLeak({
   place,

@@ -7,8 +7,8 @@ import type { Checker } from './checker.js'
 import type { CommitHistory } from './commit-history.js'
 
 /**
- * A lease ends on all members at one revision: with the entry that revokes it the lease, its hold
- * on keys, and the keys are gone.
+ * A lease ends at the same revision on all members: the entry that revokes it removes the lease,
+ * its key attachments, and the keys.
  */
 export class LeaseEnds implements Checker {
   readonly #world: World

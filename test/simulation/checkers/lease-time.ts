@@ -2,12 +2,12 @@ import { LeaseGrantRequest, LeaseRevokeRequest } from '../../../src/wire/rpc.js'
 import type { Operation } from '../history.js'
 import type { Model } from '../linearizability/model.js'
 
-/** What clocks may differ by, and more: a lease that ends so much early is not called early. */
+/** Allows for clock drift, with a margin: a lease that expires this much early is not reported. */
 const TOLERANCE = 0.998
 
 /**
- * A lease does not end before its time: a revoke that no client asked for comes at least a TTL behind the call of
- * every keep-alive or grant that was answered before it. Returns what is wrong, or undefined.
+ * A lease does not expire early: a revocation that no client requested comes at least one TTL after
+ * the call of every earlier successful keep-alive or grant. Returns the violation, or undefined.
  */
 export function checkLeases(
   model: Model,

@@ -7,28 +7,28 @@ import type { SimulatedNode } from '../node.js'
 import type { World } from '../world/world.js'
 import type { Checker, Commit } from './checker.js'
 
-/** An entry of a log with all that is before it. */
+/** A log entry, with a hash of its prefix. */
 interface Link {
   readonly term: number
-  /** Of this entry and of all before it that were seen; 0 = what is before it is not known. */
+  /** The hash of this entry and all observed entries before it; 0 = the prefix is unknown. */
   readonly chain: number
 }
 
 /**
- * Three promises about logs (Raft figure 3): two logs that agree on an index and its term agree on
- * everything before it; a leader never overwrites an entry of its own log; every leader has each
- * entry that was committed in an earlier term. And one about counting (§5.4.2): a leader commits by
- * count only what is of its own term.
+ * Three log properties (Raft figure 3): two logs that agree on an index and its term agree on all
+ * earlier entries; a leader never overwrites its own entries; every leader has each entry that was
+ * committed in an earlier term. Also §5.4.2: a leader commits by counting replicas only entries of
+ * its own term.
  */
 export class LogMatching implements Checker {
   readonly #world: World
   /** What each process has in its log, by index. */
   readonly #logs = new Map<SimulatedNode, Link[]>()
-  /** By term, then by index: the chain that the first member had there. */
+  /** By term, then by index: the prefix hash that the first member had there. */
   readonly #known = new Map<number, number[]>()
-  /** Highest commit index that each process reported while it led, and the term in which. */
+  /** The highest commit index that each process reported as leader, and in which term. */
   readonly #led = new Map<SimulatedNode, { readonly term: number; readonly commit: number }>()
-  /** What was committed: index and term of the entry, and in which term at the latest. */
+  /** The committed entries: index, term, and the latest term in which each was committed. */
   readonly #committed: { readonly index: number; readonly term: number; readonly by: number }[] = []
 
   constructor(world: World) {
@@ -85,7 +85,7 @@ export class LogMatching implements Checker {
     const own = crc32c(data, 0, data.length)
     const mixed =
       (Math.imul((before?.chain ?? 0) ^ own, 0x85ebca6b) + Math.imul(term, 31) + index) >>> 0
-    // Behind a snapshot the past is not known: it is taken from a member that has it.
+    // The prefix before a snapshot is unknown, so it is taken from a member that has it.
     const isKnown = index === 1 || (before !== undefined && before.chain !== 0)
     let ofTerm = this.#known.get(term)
     if (ofTerm === undefined) {
@@ -138,7 +138,7 @@ export class LogMatching implements Checker {
   }
 }
 
-/** Index of the first link of a log; holes are in front of it only. */
+/** Index of the first link of a log. Holes occur only before it. */
 function firstOf(log: readonly Link[]): number {
   for (let at = 0; at < log.length; at++) if (log[at] !== undefined) return at
   return 0

@@ -4,9 +4,9 @@ import type { World } from '../world/world.js'
 import type { Checker } from './checker.js'
 
 /**
- * A member applies only what is committed, and neither its applied index nor its revision goes
- * back while its process lives. (That nothing beyond the end of the log is committed the core
- * asserts itself: its log is its own.)
+ * A member applies only committed entries, and neither its applied index nor its revision decreases
+ * while its process runs. The core itself asserts that nothing beyond the end of its log is
+ * committed.
  */
 export class MemberProgress implements Checker {
   readonly #world: World

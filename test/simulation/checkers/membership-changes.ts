@@ -5,11 +5,11 @@ import type { SimulatedNode } from '../node.js'
 import type { World } from '../world/world.js'
 import type { Checker, Commit } from './checker.js'
 
-/** As the simulated members have it. */
+/** The limit that the simulated members use. */
 const LEARNERS_MAX = 1
 
 export interface Configuration {
-  /** It holds from the entry after this one on. */
+  /** The configuration applies from the next entry on. */
   readonly index: number
   readonly voters: ReadonlySet<bigint>
   readonly learners: ReadonlySet<bigint>
@@ -19,15 +19,15 @@ export interface Configuration {
 export const NOBODY: Configuration = { index: 0, voters: new Set(), learners: new Set() }
 
 /**
- * Who may vote follows from the committed changes of membership and from nothing else: one member
- * at a time, in the order of the log, and only once the change is committed.
+ * The voters are determined only by committed membership changes: one member at a time, in log
+ * order, and only once the change is committed.
  */
 export class MembershipChanges implements Checker {
   readonly #world: World
   /** One for each change that was committed, oldest first. */
   readonly #configurations: Configuration[] = [NOBODY]
 
-  /** Which changes make sense at all. */
+  /** Decides which changes are valid. */
   readonly #rules = new Membership({ clusterId: clusterId(0n), learnersMax: LEARNERS_MAX })
   /** The entry in which each request took effect, by request id. */
   readonly #appliedAt = new Map<bigint, number>()
@@ -36,7 +36,10 @@ export class MembershipChanges implements Checker {
     this.#world = world
   }
 
-  /** The voters that may have been counted for an entry: the last change may still be under way. */
+  /**
+   * The voter sets that may have been counted for an entry. The last change may still be in
+   * progress.
+   */
   configurationsAt(index: number): readonly ReadonlySet<bigint>[] {
     const { length } = this.#configurations
     const found: ReadonlySet<bigint>[] = []
@@ -48,7 +51,7 @@ export class MembershipChanges implements Checker {
     return found
   }
 
-  /** As the last committed change made it. */
+  /** The configuration after the last committed change. */
   get last(): Configuration {
     return this.#configurations.at(-1) ?? NOBODY
   }

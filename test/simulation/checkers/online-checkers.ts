@@ -30,7 +30,7 @@ export function onlineCheckers(
     new Election(world),
     new HardStates(world),
     new LogMatching(world),
-    // The configurations that a commitment is counted with are known before it is counted.
+    // The configurations must be known before a commit is checked against them.
     membership,
     new Durability(world, nodes, membership),
     new ReadIndexes(world, commits),

@@ -6,19 +6,22 @@ import type { SimulatedNode } from '../node.js'
 import type { World } from '../world/world.js'
 import type { Checker } from './checker.js'
 
-/** Entries of one turn that may be committed before the limit on unapplied ones is looked at. */
+/**
+ * Entries that one event-loop iteration may commit before the limit on unapplied entries is
+ * checked.
+ */
 const APPLY_SLACK_ENTRIES = 1000
-/** One look in so many events: what grows without bound is found all the same. */
+/** Checks once per this many events, which still finds unbounded growth. */
 const STRIDE = 64
-/** Snapshots and iterators of one engine: a few readers, one compaction, one snapshot a peer. */
+/** Snapshots and iterators of one engine: a few readers, one compaction, one snapshot per peer. */
 const HANDLES_MAX = 64
-/** Things that wait to happen in the whole world. */
+/** Pending events in the whole simulation. */
 const EVENTS_MAX = 100_000
 
 /** Every queue of a member stays within its named maximum. */
 export class QueueBounds implements Checker {
   readonly #world: World
-  /** How far the log was committed when a member was first looked at: what it had to repeat. */
+  /** A member's commit index when it was first checked: the entries that it had to replay. */
   readonly #repeated = new WeakMap<Member, LogIndex>()
   #count = 0
 
@@ -31,7 +34,7 @@ export class QueueBounds implements Checker {
     const { member } = place
     if (member === undefined || !member.isServing) return
     const { hub } = member
-    // After a start all entries since the snapshot are applied again, however many those are.
+    // After a start, all entries since the snapshot are replayed, however many there are.
     const repeated = this.#repeated.get(member) ?? member.committedIndex
     this.#repeated.set(member, repeated)
     const lag = member.committedIndex - Math.max(member.appliedIndex, repeated)

@@ -6,16 +6,18 @@ import type { World } from '../world/world.js'
 import type { Checker } from './checker.js'
 import type { CommitHistory } from './commit-history.js'
 
-/** Questions without an answer that are remembered at most; the oldest are forgotten first. */
+/**
+ * The maximum number of pending read index requests that are tracked. The oldest are dropped first.
+ */
 const QUESTIONS_MAX = 10_000
 
-/** A read waits at least for every revision that any client had got before it began. */
+/** A read waits for at least every revision that any client had received before it began. */
 export class ReadIndexes implements Checker {
   readonly #world: World
   readonly #commits: CommitHistory
-  /** Highest revision in an answer that reached its client. */
+  /** The highest revision in a response that reached its client. */
   #acknowledged = 1
-  /** By context: the entry that the answer must not be below. */
+  /** By context: the minimum index of the response. */
   readonly #floors = new Map<string, number>()
 
   constructor(world: World, commits: CommitHistory) {

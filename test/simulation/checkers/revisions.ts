@@ -8,8 +8,8 @@ import type { Checker } from './checker.js'
 import type { CommitHistory } from './commit-history.js'
 
 /**
- * A request that changes keys makes one revision, one that changes none makes none; the changes of
- * a revision are numbered without a hole; and they are those that the model has at it.
+ * A request that changes keys creates one revision, and any other creates none. The changes of a
+ * revision are numbered without gaps, and match the model.
  */
 export class Revisions implements Checker {
   readonly #world: World

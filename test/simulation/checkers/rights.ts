@@ -3,8 +3,8 @@ import type { AuthModel } from '../linearizability/auth-model.js'
 import type { World } from '../world/world.js'
 
 /**
- * No answer and no event holds a key that its user had no right to, at the auth revision that the
- * member had when it gave it out. No token outlives its user, their password or authentication.
+ * No response or event contains a key that its user had no permission for, at the member's auth
+ * revision when it was sent. No token outlives its user, the user's password, or authentication.
  */
 export class Rights {
   readonly #world: World
@@ -15,14 +15,14 @@ export class Rights {
     this.#auth = auth
   }
 
-  /** A member takes a token for that of a user now. */
+  /** A member accepts a token. */
   onToken({ appliedIndex }: Member, token: string): void {
     const endedIndex = this.#auth.endOf(token)
     if (endedIndex !== undefined && endedIndex <= appliedIndex)
       this.#world.fail('rights', `${token} ended with entry ${endedIndex}, and is still taken`)
   }
 
-  /** A member gives keys to a user now. */
+  /** A member sends keys to a user. */
   onGiven({ auth }: Member, username: string, keys: readonly string[]): void {
     const denied = keys.find((key) => !this.#auth.mayRead(auth, username, key))
     if (denied !== undefined)

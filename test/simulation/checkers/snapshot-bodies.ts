@@ -6,26 +6,26 @@ import type { Checker } from './checker.js'
 
 /** The first bytes of a body (docs/internals/formats/backend.md). */
 const MAGIC_BYTES = 8
-/** In front of a record: length of its key and of its value. */
+/** The record header: the lengths of its key and of its value. */
 const HEAD_BYTES = 8
-/** In place of a key's length: the end. */
+/** Replaces a key length to mark the end. */
 const END_MARK = 0xffff_ffff
-/** The row that says up to which entry a store has applied, behind the byte of its bucket. */
+/** The key of the consistent index, after its bucket byte. */
 const INDEX_ROW = 'consistent_index'
 
-/** What was seen of one body. */
+/** What has been seen of one body. */
 interface Body {
   isBegun: boolean
   index: number
 }
 
 /**
- * A snapshot is of the entry that it is sent under: the store in its body has applied exactly up to
- * there. The body is read as it leaves, by a reader of its own; its records come in whole chunks.
+ * A snapshot matches the index in its message: the backend in its body has applied exactly up to
+ * that index. An independent reader parses the body as it is sent; records never span chunks.
  */
 export class SnapshotBodies implements Checker {
   readonly #world: World
-  /** Bodies that broke off are forgotten with their messages. */
+  /** Aborted bodies are garbage-collected with their messages. */
   readonly #bodies = new WeakMap<Message, Body>()
 
   constructor(world: World) {

@@ -7,8 +7,9 @@ import { Model } from '../linearizability/model.js'
 import type { WatchedEvent, WatchNews, WatchRecord } from '../workload/watch-client.js'
 import { checkWatch } from './watch-guarantees.js'
 
-// Goal: each of the nine promises of watches is seen to be broken, by its name. Method: a model of four revisions (two
-// keys put, one put again, one transaction of both), and what a watch got of them, wrong in one way each.
+// Goal: a violation of each of the nine watch guarantees is detected and named. Method: a model of
+// four revisions (two keys put, one put again, one transaction on both), and watch records with one
+// fault each.
 const key = bytesFromLatin1('k00')
 const put = (name: string, value: string) =>
   rpc.PutRequest.create({ key: bytesFromLatin1(name), value: bytesFromLatin1(value) })

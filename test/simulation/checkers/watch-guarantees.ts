@@ -25,20 +25,20 @@ export type WatchGuarantee =
   | 'IsCreate'
   | 'PrevKV'
 
-/** An event as a watch must get it, and whether its filters let it through. */
+/** An event as a watch must receive it, and whether it passes the watch's filters. */
 interface Expected {
   readonly at: number
   readonly event: ModelEvent
 }
 
-/** The watch's own view while it is gone through. */
+/** The state of a watch while its record is checked. */
 interface Progress {
-  /** Everything up to here was sent, or not asked for. */
+  /** Everything up to this revision was sent or filtered out. */
   seen: number
   hasEvents: boolean
 }
 
-/** What is wrong with one watch: the guarantee that is broken and how; undefined when nothing is. */
+/** Returns the guarantee that a watch violates and how, or undefined. */
 export function checkWatch(record: WatchRecord, model: Model): string | undefined {
   const { startRevision } = record
   const name = `watcher ${record.watcher} at member ${record.place} from ${startRevision}`
@@ -139,7 +139,8 @@ function compare(
 ): Broken | undefined {
   if (event === undefined || expected === undefined || !isSame(event, expected)) {
     const how = `got ${describeEvent(event)}, expected ${describe(expected)}`
-    // What is wanted ends with the revision of the last event: the end of that is missing.
+    // The expected events end with the last event's revision, so the rest of that revision is
+    // missing.
     const isCut = event === undefined || event.mod === expected?.at
     if (isCut || expected === undefined) return broken('Atomic', how)
     return broken(progress.hasEvents ? 'Reliable' : 'Resumable', how)
@@ -167,7 +168,7 @@ function comparePrevious(
       ? undefined
       : broken('PrevKV', `${previous}, expected ${wanted} before ${describe(expected)}`)
   }
-  // What was compacted away meanwhile may be missing.
+  // A previous value that was compacted meanwhile may be missing.
   const isMissing = wantsPrevious && before !== undefined && mod - 1 >= model.compacted
   return isMissing ? broken('PrevKV', `none for ${describe(expected)}`) : undefined
 }
@@ -183,7 +184,7 @@ function isWanted(
   return isInRange && !(type === 'PUT' ? noPut : noDelete)
 }
 
-/** The events that the watch must get of the revisions from `from` to `to`, in order. */
+/** The events that the watch must receive for the revisions from `from` to `to`, in order. */
 function expectedOf(record: WatchRecord, model: Model, from: number, to: number): Expected[] {
   const found: Expected[] = []
   for (let at = from; at <= to; at++) {

@@ -26,7 +26,7 @@ const withoutNested = ({ compare, success, failure }: TxnRequest): TxnRequest =>
   return { compare, success: success.filter(isPlain), failure: failure.filter(isPlain) }
 }
 
-/** Who may do what. */
+/** Bugs in authorization. */
 export const AUTH_BUGS: readonly KnownBug[] = [
   {
     name: 'a right is checked before the entry, and not when it is applied',

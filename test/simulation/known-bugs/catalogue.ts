@@ -15,7 +15,7 @@ import { TRANSPORT_BUGS } from './transport-bugs.js'
 import { V2_BUGS } from './v2-bugs.js'
 import { WATCH_BUGS } from './watch-bugs.js'
 
-/** All mistakes that the simulator must find. */
+/** All bugs that the simulator must detect. */
 export const KNOWN_BUGS: readonly KnownBug[] = [
   ...DURABILITY_BUGS,
   ...CONSENSUS_BUGS,

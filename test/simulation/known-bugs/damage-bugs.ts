@@ -26,7 +26,7 @@ const STATE_CHECKERS = [
   'revisions',
 ]
 
-/** What a start makes of damage in the store's files. */
+/** Bugs in how startup handles corrupt backend files. */
 export const DAMAGE_BUGS: readonly KnownBug[] = [
   {
     name: 'the tables of a store are trusted without a look at their checksums',

@@ -10,10 +10,10 @@ const asOne = (options: SimulationOptions): SimulationOptions => ({
   memberCount: 1,
 })
 
-/** Where a machine's log is. */
+/** A machine's WAL directory. */
 const WAL = '/data/member/wal'
 
-/** Power is lost while much is on its way to the disk. */
+/** Power fails while many writes are in flight. */
 const onSlowDisks = (options: SimulationOptions): SimulationOptions => ({
   ...shaped({ 'power-loss': 10 }, { put: 20, 'put-large': 30 })(options),
   clientCount: 8,
@@ -21,7 +21,7 @@ const onSlowDisks = (options: SimulationOptions): SimulationOptions => ({
   disk: { latencyMeanUs: 20_000, stallPerMille: 10 },
 })
 
-/** What is said, and what is kept, around the log on disk. */
+/** Bugs in what is acknowledged and persisted around the WAL. */
 export const DURABILITY_BUGS: readonly KnownBug[] = [
   {
     name: 'entries acknowledged before they are durable',
@@ -82,7 +82,8 @@ export const DURABILITY_BUGS: readonly KnownBug[] = [
       }),
   },
   {
-    // Outside of what Raft can bear: one liar of three may lose what was acknowledged. It has to be seen.
+    // Beyond Raft's fault model: one lying disk of three may lose acknowledged writes. This must be
+    // detected.
     name: 'one disk of three says that it wrote what it only took',
     foundBy: ['durable-first', 'leader-completeness', 'commit-history', 'log-matching'],
     shape: shaped(POWER),
@@ -127,7 +128,7 @@ export const DURABILITY_BUGS: readonly KnownBug[] = [
         const [read, powerLoss] = [disk.read.bind(disk), disk.powerLoss.bind(disk)]
         let isDamaged = false
         disk.read = (path) => (path.endsWith('.wal') ? cutAtDamage(read(path)) : read(path))
-        // The fault that brings it out: one bit on the medium turns over while the power is off.
+        // The fault that exposes the bug: one bit on the disk flips while the power is off.
         disk.powerLoss = () => {
           const last = disk.durableNames(WAL).at(-1)
           const medium = last === undefined ? undefined : disk.durableBytes(`${WAL}/${last}`)

@@ -5,8 +5,8 @@ import { Prng } from '../world/prng.js'
 import type { KnownBug } from './known-bug.js'
 
 /**
- * Lets members send proposals to leaders that may be gone: most mistakes of consensus show only when
- * such a leader has entries that the others lack. Returns what undoes it.
+ * Lets members send proposals to leaders that may be gone. Most consensus bugs show only when such
+ * a leader has entries that the others lack. Returns a function that undoes it.
  */
 function believeLeaders(): () => void {
   const before = Object.getOwnPropertyDescriptor(LeaderSuspicion.prototype, 'isSuspected')
@@ -15,7 +15,7 @@ function believeLeaders(): () => void {
   return () => Object.defineProperty(LeaderSuspicion.prototype, 'isSuspected', before)
 }
 
-/** Runs one seed with the bug in it. */
+/** Runs one seed with the bug injected. */
 export async function runWithBug(bug: KnownBug, seed: number): Promise<RunResult> {
   const drawn = drawFirst(seed)
   const prng = new Prng(seed).fork('known-bug')
@@ -34,7 +34,7 @@ export async function runWithBug(bug: KnownBug, seed: number): Promise<RunResult
   }
 }
 
-/** Runs seeds until one shows the bug; undefined when the budget is over. */
+/** Runs seeds until one exposes the bug; undefined if the budget runs out. */
 export async function findBug(
   bug: KnownBug,
   budget: { readonly firstSeed: number; readonly seedsMax: number },

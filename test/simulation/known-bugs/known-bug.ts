@@ -2,15 +2,15 @@ import type { NodeAdapter } from '../node.js'
 import type { SimulationOptions } from '../options.js'
 import type { Prng } from '../world/prng.js'
 
-/** A mistake that somebody could make in a member, brought in from outside. */
+/** A plausible bug in a member, injected from outside. */
 export interface KnownBug {
   readonly name: string
-  /** The checkers one of which must see it. */
+  /** One of these checkers must detect it. */
   readonly foundBy: readonly string[]
-  /** Makes the run one in which the mistake can matter. */
+  /** Adjusts the options so that the bug can have an effect. */
   readonly shape?: (options: SimulationOptions) => SimulationOptions
-  /** Between a member and its parts; a fresh one for each run. */
+  /** Intercepts calls between a member and its components. Created anew for each run. */
   readonly create?: (prng: Prng) => NodeAdapter
-  /** Changes a class for the time of a run; the result takes the change back. */
+  /** Patches a class for the duration of a run. Returns a function that undoes the patch. */
   readonly install?: (prng: Prng) => () => void
 }

@@ -4,7 +4,7 @@ import { MemberLifecycle } from '../../../src/member/member-lifecycle.js'
 import type { KnownBug } from './known-bug.js'
 import { replaced, shaped } from './tools.js'
 
-/** Leases that end when they must not. */
+/** Bugs that make leases expire early. */
 export const LEASE_BUGS: readonly KnownBug[] = [
   {
     name: 'leases end at half their time',
@@ -47,14 +47,14 @@ export const LEASE_BUGS: readonly KnownBug[] = [
           isTicking = false
         }
       })
-      // Within a tick only the end of leases asks whether this member leads still.
+      // Within a tick, only lease expiry checks whether this member is still the leader.
       const undoLinearize = replaced(LinearizableReads.prototype, 'linearize', (linearize) => {
         return function (this: LinearizableReads, done): void {
           if (isTicking) done(undefined)
           else linearize.call(this, done)
         }
       })
-      // What it decided as a leader would go with its leadership.
+      // Its proposals as leader would be dropped when it loses leadership.
       const undoPropose = replaced(ProposalAdmission.prototype, 'proposeAsLeader', () => {
         return function (this: ProposalAdmission, operation, encoded, done, caller): void {
           this.propose(operation, encoded, done, caller)

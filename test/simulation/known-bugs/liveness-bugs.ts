@@ -23,7 +23,7 @@ function staysOpenUnlessSynced(engine: KeyValueEngine): void {
   engine.close = (done) => (isSynced ? close(done) : done(undefined))
 }
 
-/** Nothing is ever wrong, and it does not go on. */
+/** Bugs that violate liveness but not safety. */
 export const LIVENESS_BUGS: readonly KnownBug[] = [
   {
     name: 'an entry is committed only when every voter has it',

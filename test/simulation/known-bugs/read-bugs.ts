@@ -2,10 +2,13 @@ import type { MemberId } from '../../../src/base/ids.js'
 import type { KnownBug } from './known-bug.js'
 import { PARTITIONS, shaped } from './tools.js'
 
-/** Ticks for which a leader relies on the last answers of a quorum: an election timeout at most. */
+/**
+ * The ticks for which a leader relies on the last responses of a quorum: at most an election
+ * timeout.
+ */
 const LEASE_TICKS = 5
 
-/** Reads that are not as new as they must be. */
+/** Bugs that cause stale reads. */
 export const READ_BUGS: readonly KnownBug[] = [
   {
     name: 'read index without asking a quorum',

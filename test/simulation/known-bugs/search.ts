@@ -2,13 +2,13 @@ import { swarm } from '../options.js'
 import { KNOWN_BUGS } from './catalogue.js'
 import { runWithBug } from './find-bug.js'
 
-/** Each bug must be seen within so many seeds, from the first. */
+/** Each bug must be detected within this many seeds, starting from the first. */
 export const SEEDS_MAX = 500
 
-/** What a search came to. */
+/** The result of a search. */
 export interface Search {
   readonly bug: string
-  /** Undefined when no seed within the budget showed it. */
+  /** Undefined if no seed within the budget exposed the bug. */
   readonly seed: number | undefined
   readonly checker: string | undefined
   readonly message: string | undefined
@@ -35,7 +35,7 @@ export async function searchKnownBugs(
         seed,
       )
       if (violation === undefined) continue
-      // Behind the first line there may be a stack, which is of one machine.
+      // A machine-specific stack trace may follow the first line.
       const [message] = violation.message.split('\n')
       search = { bug: bug.name, seed, checker: violation.checker, message }
       break

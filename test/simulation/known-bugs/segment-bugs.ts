@@ -9,7 +9,7 @@ import { POWER, replaced, shaped } from './tools.js'
 
 const CHURN = { put: 40, delete: 15, compact: 10, get: 10 }
 
-/** Mistakes in the storage of rows. */
+/** Bugs in the storage of rows. */
 export const SEGMENT_BUGS: readonly KnownBug[] = [
   {
     name: 'a tombstone is dropped while an older row of its key survives',

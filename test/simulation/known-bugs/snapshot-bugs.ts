@@ -4,13 +4,13 @@ import type { SimulationOptions } from '../options.js'
 import type { KnownBug } from './known-bug.js'
 import { POWER, replaced, shaped } from './tools.js'
 
-/** How late the record of a snapshot comes, microseconds. */
+/** The delay of a snapshot's WAL record, microseconds. */
 const LATE_US = 20_000
 
 /** How late a flush with nothing to write completes, microseconds. */
 const TOLD_LATE_US = 5000
 
-/** Members fall behind again and again, and installing takes its time. */
+/** Members fall behind repeatedly, and installing a snapshot is slow. */
 const onSlowDisks = (options: SimulationOptions): SimulationOptions => ({
   ...shaped(
     { partition: 4, 'isolate-leader': 6 },
@@ -22,7 +22,7 @@ const onSlowDisks = (options: SimulationOptions): SimulationOptions => ({
   disk: { latencyMeanUs: 20_000, stallPerMille: 10 },
 })
 
-/** Snapshots from other members. */
+/** Bugs in snapshots from other members. */
 export const SNAPSHOT_BUGS: readonly KnownBug[] = [
   {
     name: 'a snapshot is taken over before it is durable in the log',
@@ -105,14 +105,14 @@ export const SNAPSHOT_BUGS: readonly KnownBug[] = [
       clientCount: 8,
       thinkMeanMs: 10,
       disk: { latencyMeanUs: 1000, stallPerMille: 0 },
-      // A follower that gets none asks again.
+      // A follower whose transfer fails requests another.
       network: { ...options.network, tornSnapshotPerMille: 500 },
     }),
     create: () => ({
       member: (place, { backend }) => {
         const { prototype } = BatchWriter
         const { flush } = prototype
-        // Nothing is to be written, so no batch is held back until the caller has its completion.
+        // There is nothing to write, so no batch is held back until the caller's callback has run.
         const hasty: BatchWriter['flush'] = function (this: BatchWriter, sync, done, onCut) {
           if (sync || backend.isDirty || done === undefined) {
             flush.call(this, sync, done, onCut)

@@ -8,7 +8,7 @@ import type { SimulatedNode } from '../node.js'
 import type { KnownBug } from './known-bug.js'
 import { replaced, shaped } from './tools.js'
 
-/** The state that follows from the log. */
+/** Bugs in the state machine. */
 export const STORE_BUGS: readonly KnownBug[] = [
   {
     name: 'an entry is applied twice after a restart',
@@ -28,7 +28,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
         const { backend } = member
         let isFirst = true
         const index = backend.consistentIndex
-        // Once after each start the member believes that the last entry is not in its store.
+        // Once after each start, the member assumes that its backend lacks the last entry.
         Object.defineProperty(backend, 'consistentIndex', {
           configurable: true,
           get() {
@@ -137,7 +137,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
     create: () => ({
       member: (_place, member) => {
         const { backend } = member
-        // The index is believed to be one further than the store is.
+        // The consistent index is one ahead of the backend's contents.
         if (backend.consistentIndex > 5)
           backend.setConsistentIndex(
             (backend.consistentIndex + 1) as typeof backend.consistentIndex,
@@ -275,8 +275,8 @@ export const STORE_BUGS: readonly KnownBug[] = [
 ]
 
 /**
- * A member that has not yet freed what a compaction made unreachable takes a range of it for
- * readable, and gives the transaction what is there now.
+ * A member that has not yet deleted compacted rows treats a range of them as readable, and gives
+ * the transaction the current values.
  */
 function withoutFreed(entry: V3Request, store: MvccStore): V3Request {
   if (entry.operation !== 'txn') return entry

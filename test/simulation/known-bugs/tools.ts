@@ -4,7 +4,7 @@ import type { MemberWal } from '../../../src/member/ports.js'
 import type { NodeAdapter, SimulatedNode } from '../node.js'
 import type { FaultKind, SimulationOptions, WorkKind } from '../options.js'
 
-/** A cluster of three under the faults and the work in which a mistake can matter. */
+/** A cluster of three with the faults and workload in which a bug can have an effect. */
 export function shaped(
   faults: Partial<Record<FaultKind, number>>,
   workload: Partial<Record<WorkKind, number>> = {},
@@ -33,7 +33,7 @@ export const watched =
 export const POWER = { 'power-loss': 5, 'power-loss-all': 3, crash: 2 } as const
 export const PARTITIONS = { partition: 4, 'isolate-leader': 6, pause: 3 } as const
 
-/** Lets `change` see what the core wants before the member does. */
+/** Lets `change` see the core's Ready before the member does. */
 export function changingReady(
   change: (ready: Ready, place: SimulatedNode, node: RawNode) => Ready,
 ): NodeAdapter {
@@ -51,7 +51,7 @@ export const withMessages = (ready: Ready, messages: readonly RaftMessage[]): Re
   messages: [...messages],
 })
 
-/** Lets some of what waits for the disk leave at once. */
+/** Sends some of the messages that should wait for the disk immediately. */
 export function sendingEarly(
   isEarly: (response: RaftMessage, place: SimulatedNode) => boolean,
 ): NodeAdapter {
@@ -81,10 +81,7 @@ export const changingSave = (
   }),
 })
 
-/**
- * Puts another method in the place of one of a class, for all of its objects; the result puts it
- * back.
- */
+/** Replaces a method of a class for all its instances. Returns a function that restores it. */
 export function replaced<Owner extends object, Name extends keyof Owner>(
   prototype: Owner,
   name: Name,

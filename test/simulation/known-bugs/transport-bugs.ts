@@ -17,7 +17,7 @@ const overSockets = (
   transport: { sizes: {}, timings: {}, faults: { ...NO_SOCKET_FAULTS, ...faults } },
 })
 
-/** Mistakes on the way from a client to the leader, and from the leader to a lagging follower. */
+/** Bugs on the path from a client to the leader, and from the leader to a lagging follower. */
 export const TRANSPORT_BUGS: readonly KnownBug[] = [
   {
     name: 'a forwarded write is resent after a connection reset',

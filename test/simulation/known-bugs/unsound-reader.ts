@@ -4,16 +4,16 @@ import { WalRecord } from '../../../src/wire/disk-messages.js'
 
 const FRAME_BYTES = 8
 const RECORD_CRC = 4
-/** Where the checksum is in a record: behind the tag and value of its type, and its own tag. */
+/** The offset of the checksum in a record: after the type's tag and value, and its own tag. */
 const CRC_AT = 3
-/** Where data surely is, from the frame on. */
+/** An offset from the frame's start that is certain to be in the data. */
 const DATA_AT = FRAME_BYTES + 12
-/** A segment has a middle when it has so many records. */
+/** The minimum number of records for a segment to have a middle. */
 const RECORDS_MIN = 12
 
 /**
- * What a reader that verifies nothing makes of a segment: records whose checksum does not agree
- * with their data are given one that does.
+ * Simulates a reader that verifies nothing: recomputes the checksum of each record whose data does
+ * not match.
  */
 export function mendChecksums(segment: Uint8Array): Uint8Array {
   const bytes = segment.slice()
@@ -21,7 +21,7 @@ export function mendChecksums(segment: Uint8Array): Uint8Array {
   return bytes
 }
 
-/** What a reader that takes all damage for an interrupted write makes of it: the log ends there. */
+/** Simulates a reader that treats all corruption as a torn write: the log ends there. */
 export function cutAtDamage(segment: Uint8Array): Uint8Array {
   const bytes = segment.slice()
   walk(bytes, ({ at }) => {
@@ -31,7 +31,9 @@ export function cutAtDamage(segment: Uint8Array): Uint8Array {
   return bytes
 }
 
-/** Turns one bit over in a record in the middle of a segment; false when it has too few records. */
+/**
+ * Flips one bit in a record in the middle of a segment. Returns false if it has too few records.
+ */
 export function damageMiddle(segment: Uint8Array): boolean {
   const starts: number[] = []
   walk(
@@ -41,12 +43,12 @@ export function damageMiddle(segment: Uint8Array): boolean {
   )
   const at = starts[starts.length >> 1]
   if (starts.length < RECORDS_MIN || at === undefined) return false
-  // Behind the frame, the type and the checksum of a record come its data.
+  // A record's data follows its frame header, type and checksum.
   segment[at + DATA_AT] = (segment[at + DATA_AT] ?? 0) ^ 1
   return true
 }
 
-/** Goes through the records; the callback for one with a wrong checksum returns whether to go on. */
+/** Iterates over the records. The callback for a wrong checksum returns whether to continue. */
 function walk(
   bytes: Uint8Array,
   onWrong: (wrong: { at: number; record: Uint8Array; crc: number }) => boolean,
@@ -84,7 +86,7 @@ function decoded(record: Uint8Array): WalRecord | undefined {
   }
 }
 
-/** Writes the checksum in as many bytes as the one that is there has; false when it is too long. */
+/** Writes the checksum in as many bytes as the existing one. Returns false if it is too long. */
 function overwrite(record: Uint8Array, crc: number): boolean {
   let length = 1
   while (((record[CRC_AT + length - 1] ?? 0) & 0x80) !== 0) length++

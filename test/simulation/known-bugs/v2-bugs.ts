@@ -4,7 +4,10 @@ import type { SimulationOptions } from '../options.js'
 import type { KnownBug } from './known-bug.js'
 import { replaced, shaped } from './tools.js'
 
-/** Members are cut off while others write v2 keys, and find the log gone that they lack. */
+/**
+ * Members are partitioned while others write v2 keys, until the entries that they lack are
+ * compacted.
+ */
 const waiting = (options: SimulationOptions): SimulationOptions => ({
   ...shaped(
     { partition: 5, 'isolate-leader': 4 },

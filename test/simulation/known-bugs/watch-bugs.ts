@@ -7,7 +7,7 @@ import type { SimulationOptions } from '../options.js'
 import type { KnownBug } from './known-bug.js'
 import { replaced, shaped, watched } from './tools.js'
 
-/** Members are cut off for a while, and find the log gone that they lack. */
+/** Members are partitioned until the entries that they lack are compacted. */
 const behindSnapshots = (options: SimulationOptions): SimulationOptions => ({
   ...watched(
     shaped(
@@ -98,7 +98,7 @@ export const WATCH_BUGS: readonly KnownBug[] = [
           return stream
         }
         hub.resync = () => {
-          // Where it wanted to begin is forgotten.
+          // The watcher's start revision is lost.
           for (const stream of streams)
             for (const watcher of stream.watchers())
               if (watcher.state === 'synced') watcher.nextRevision = 0

@@ -14,7 +14,7 @@ export const LIFECYCLE_EVENTS = [
 ] as const
 export type LifecycleEvent = (typeof LIFECYCLE_EVENTS)[number]
 
-/** What a set of lifecycle runs must come across. */
+/** What a set of lifecycle runs must reach. */
 export const LIFECYCLE_MARKS = [
   ...LIFECYCLE_EVENTS,
   'joined',
@@ -28,7 +28,7 @@ export interface LifecycleOptions {
   readonly machineCount: number
   /** How many of the machines `--initial-cluster` names. The others join. */
   readonly initialCount: number
-  /** Events happen for so long, virtual seconds. */
+  /** How long events occur, in virtual seconds. */
   readonly seconds: number
   readonly eventMeanMs: number
   /** The relative frequency of each event; absent = never. */

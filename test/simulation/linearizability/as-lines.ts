@@ -5,7 +5,7 @@ import type { WatchRecord } from '../workload/watch-client.js'
 import type { FileKeyValue, HistoryLine } from './history-file.js'
 import { withoutNesting } from './nesting.js'
 
-/** What clients of a run did and saw, as the lines of a history file. */
+/** The requests and responses of a run's clients, as the lines of a history file. */
 export function asLines(
   operations: readonly Operation[],
   records: readonly WatchRecord[],
@@ -19,7 +19,10 @@ export function asLines(
   return lines
 }
 
-/** Undefined for what a history has no line for: leases, compactions, reads of the past. */
+/**
+ * Undefined for operations that a history file cannot express: leases, compactions, historical
+ * reads.
+ */
 function lineOf(operation: Operation): HistoryLine | undefined {
   const { request, outcome, client, calledUs } = operation
   const isAnswered = outcome.kind === 'answered'
@@ -85,7 +88,7 @@ function keyValuesIn(response: string): readonly FileKeyValue[] {
 
 function linesOfWatch(record: WatchRecord): readonly HistoryLine[] {
   const { watcher, key, end, startRevision, noPut, noDelete } = record
-  // A watch with filters has only some events, so it does not show what the log has.
+  // A filtered watch has only some events, so it does not reflect the log.
   if (noPut || noDelete) return []
   const lines: HistoryLine[] = [{ kind: 'watch', watcher, key, end, startRevision }]
   for (const { kind, events, revision } of record.news) {

@@ -10,7 +10,7 @@ interface HeldPermission {
   readonly end: string
 }
 
-/** Users, roles and permissions as they were at one time. */
+/** Users, roles and permissions at one point in time. */
 interface Past {
   readonly isEnabled: boolean
   readonly revision: number
@@ -20,11 +20,11 @@ interface Past {
 
 interface GivenToken {
   readonly user: string
-  /** The entry that ended it. */
+  /** The entry that ended this state. */
   endedIndex: number | undefined
 }
 
-/** Keys of the workload are short: between two of them there is no third that would matter. */
+/** The workload's keys are short, so no relevant key lies between two adjacent ones. */
 const covers = ({ key, end }: HeldPermission, from: string, to: string): boolean => {
   if (end === '') return to === '' && from === key
   if (from < key || from >= end) return false
@@ -32,14 +32,17 @@ const covers = ({ key, end }: HeldPermission, from: string, to: string): boolean
 }
 
 /**
- * Who may do what, as etcd's documentation has it: every permission is looked at for every request. Written apart from
- * what it judges. Permissions of the workload do not add up to ranges that none of them has alone.
+ * Authorization as etcd documents it: every permission is checked for every request. Written
+ * independently of the code under test. The workload's permissions never combine into a range that
+ * none of them covers alone.
  */
 export class AuthModel {
   #now: Past = { isEnabled: false, revision: 1, users: new Map(), roles: new Map() }
-  /** By revision and whether authentication was on: nothing else changes between two revisions. */
+  /**
+   * By revision and whether authentication was enabled. Nothing else changes between two revisions.
+   */
   readonly #past = new Map<string, Past>()
-  /** Tokens that were given, by their random part. */
+  /** Issued tokens, by their random part. */
   readonly #tokens = new Map<string, GivenToken>()
 
   constructor() {
@@ -50,7 +53,7 @@ export class AuthModel {
     return this.#now.isEnabled
   }
 
-  /** Why an entry does nothing; undefined = it does something, or is refused for another reason. */
+  /** Why an entry is rejected; undefined = it is applied, or rejected for another reason. */
   refusalOf(entry: V3Request, keysOf: (lease: bigint) => readonly string[]): string | undefined {
     if (!this.#now.isEnabled) return undefined
     const { username = '', authRevision = 0 } = entry.header ?? {}
@@ -64,14 +67,14 @@ export class AuthModel {
     return isAllowed ? undefined : 'PERMISSION_DENIED'
   }
 
-  /** Whether a user may see a key, at a member that is so far. */
+  /** Whether a user may read a key, on a member at this auth state. */
   mayRead(at: { revision: number; isEnabled: boolean }, username: string, key: string): boolean {
     const past = this.#past.get(nameOf(at))
     if (past === undefined) return false
     return !past.isEnabled || may(past, username, 'READ', key, '')
   }
 
-  /** The entry with which a token ended; undefined = it is good, if it was given at all. */
+  /** The entry that invalidated a token; undefined = it is valid, if it was issued at all. */
   endOf(token: string): number | undefined {
     return this.#tokens.get(randomPart(token))?.endedIndex
   }
@@ -80,7 +83,7 @@ export class AuthModel {
     for (const token of this.#tokens.values()) if (isEnding(token.user)) token.endedIndex ??= index
   }
 
-  /** Carries out what an entry asks of users and roles. Those of the workload are never wrong. */
+  /** Applies an entry's change to users and roles. The workload's changes are always valid. */
   apply(entry: V3Request, index: number): void {
     const { users, roles, isEnabled, revision } = this.#now
     const change = (next: Partial<Past>): void => {

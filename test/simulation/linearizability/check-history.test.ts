@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { checkHistory } from './check-history.js'
 import { type HistoryLine, parseHistory } from './history-file.js'
 
-// Goal: a history file is judged by three checks that do not trust each other, and what is wrong is shown in few lines.
-// Method: small histories, each sound but for one thing.
+// Goal: a history file is verified by three independent checks, and a violation is shown in a few
+// lines. Method: small histories with one fault each.
 const NEVER = null
 const put = (
   value: string,

@@ -3,11 +3,11 @@ import { checkEvents, type EventLog } from './event-check.js'
 import { type HistoryLine, isRequest, type RequestLine } from './history-file.js'
 import { isLinearizable, type RegisterOperation } from './search-check.js'
 
-/** Operations of one key that one search looks at; longer histories are cut into windows. */
+/** The operations on one key that one search examines. Longer histories are split into windows. */
 const WINDOW_MAX = 120
 const NEVER = Number.POSITIVE_INFINITY
 
-/** What one check came to. */
+/** The result of one check. */
 export interface Verdict {
   readonly check: 'watch' | 'replay' | 'search'
   /** Undefined when nothing is wrong. */
@@ -16,7 +16,7 @@ export interface Verdict {
   readonly window: readonly HistoryLine[]
 }
 
-/** Runs the checks that a history from outside allows; all of them, whatever the first says. */
+/** Runs all checks that apply to an external history, even if the first one fails. */
 export function checkHistory(lines: readonly HistoryLine[]): readonly Verdict[] {
   const requests = lines.filter(isRequest).sort((a, b) => a.calledUs - b.calledUs)
   const events = checkEvents(lines)
@@ -31,8 +31,8 @@ const wrong = (
 ): Verdict => ({ check, problem, window })
 
 /**
- * Answers against the events, which are the log as watchers saw it: every acknowledged write is
- * there, every read saw the state at its revision, and revisions follow the order of time.
+ * Checks responses against the events, which are the log as watchers saw it: every acknowledged
+ * write is there, every read saw the state at its revision, and revisions follow real-time order.
  */
 function replayCheck(requests: readonly RequestLine[], log: EventLog): Verdict {
   const answered = requests.filter(
@@ -59,7 +59,7 @@ function replayCheck(requests: readonly RequestLine[], log: EventLog): Verdict {
   return fine('replay')
 }
 
-/** Whether some order explains what clients saw of each key, without a look at revisions. */
+/** Whether the operations on each key are linearizable, ignoring revisions. */
 function searchCheck(requests: readonly RequestLine[]): Verdict {
   for (const key of searchableKeys(requests)) {
     const all: { readonly line: RequestLine; readonly operation: RegisterOperation }[] = []
@@ -93,8 +93,8 @@ const isExplained = (steps: readonly Step[]): boolean =>
   ) !== false
 
 /**
- * The shortest beginning that cannot be explained, without the operations that do not matter for
- * it: a read may be left out always, a write only when no read saw what it wrote.
+ * The shortest non-linearizable prefix, without irrelevant operations: a read can always be
+ * dropped, and a write only if no read saw its value.
  */
 function shrunk(steps: readonly Step[]): readonly Step[] {
   let length = 1
@@ -112,7 +112,7 @@ function shrunk(steps: readonly Step[]): readonly Step[] {
   return kept
 }
 
-/** Keys that no lease can take away. */
+/** Keys that no lease can delete. */
 function searchableKeys(requests: readonly RequestLine[]): readonly string[] {
   const keys = new Set<string>()
   const leased = new Set<string>()
@@ -128,7 +128,9 @@ function searchableKeys(requests: readonly RequestLine[]): readonly string[] {
 const isInRange = (key: string, from: string, end: string | undefined): boolean =>
   end === undefined || end === '' ? key === from : key >= from && (end === '\0' || key < end)
 
-/** What a request did to one key as a register sees it; undefined when it says nothing about it. */
+/**
+ * A request's effect on one key, viewed as a register; undefined if it does not involve the key.
+ */
 function projected(line: RequestLine, key: string): RegisterOperation | undefined {
   const { calledUs } = line
   const returnedUs = line.returnedUs ?? NEVER

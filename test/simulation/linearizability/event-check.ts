@@ -2,7 +2,7 @@ import { exhaustive } from '../../../src/base/invariant.js'
 import type { Verdict } from './check-history.js'
 import type { EventLine, FileKeyValue, HistoryLine, RequestLine } from './history-file.js'
 
-/** The first revision at which a key can be. */
+/** The first revision at which a key can exist. */
 const FIRST_REVISION = 2
 
 interface Watch {
@@ -10,7 +10,7 @@ interface Watch {
   readonly key: string
   readonly end: string | undefined
   readonly startRevision: number
-  /** Where the first of the watches began of which each went on where the one before ended. */
+  /** The start of the chain of watches in which each resumed where the previous one ended. */
   readonly chainStart: number
   /** Everything up to here was seen. */
   reached: number
@@ -26,7 +26,7 @@ interface Version {
 const covers = ({ key: from, end }: Watch, key: string): boolean =>
   end === undefined || end === '' ? key === from : key >= from && (end === '\0' || key < end)
 
-/** The log as watchers saw it: what happened to each key, as far as somebody watched it. */
+/** The log as watchers saw it: the events of each key, for as long as it was watched. */
 export class EventLog {
   readonly #versions = new Map<string, Version[]>()
   readonly #watches: readonly Watch[]
@@ -55,7 +55,7 @@ export class EventLog {
     )
   }
 
-  /** Why an answer cannot be, or undefined. */
+  /** Why a response is impossible, or undefined. */
   contradiction(line: RequestLine): string | undefined {
     switch (line.kind) {
       case 'put':
@@ -118,7 +118,7 @@ export class EventLog {
   }
 }
 
-/** The promises of watches, and the log that they make together. */
+/** Checks the watch guarantees, and builds the log from all watches. */
 export function checkEvents(lines: readonly HistoryLine[]): {
   readonly verdict: Verdict
   readonly log: EventLog
@@ -196,7 +196,7 @@ function findBroken(lines: readonly HistoryLine[], watches: readonly Watch[]): B
   return findHole(watches, [...seen.values()])
 }
 
-/** An event that one watcher got and another, which got later ones, did not. */
+/** An event that one watcher received and another skipped. */
 function findHole(watches: readonly Watch[], events: readonly EventLine[]): Broken | undefined {
   for (const watch of watches) {
     const last = watch.events.at(-1)

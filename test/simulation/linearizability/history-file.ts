@@ -4,9 +4,9 @@ import { readFileSync } from 'node:fs'
 interface Request {
   readonly client: number
   readonly calledUs: number
-  /** Null when no answer came, or one that leaves open what happened. */
+  /** Null if no response arrived, or one that leaves the outcome unknown. */
   readonly returnedUs: number | null
-  /** The store's revision in the answer; 0 when there is none. */
+  /** The revision in the response; 0 if there is none. */
   readonly revision: number
 }
 
@@ -18,7 +18,7 @@ export type HistoryLine =
       readonly kind: 'put'
       readonly key: string
       readonly value: string
-      /** The key hangs on a lease, so it may go without a request. */
+      /** The key is attached to a lease, so it may be deleted without a request. */
       readonly lease?: boolean
     })
   | (Request & { readonly kind: 'delete'; readonly key: string; readonly end?: string })
@@ -31,7 +31,7 @@ export type HistoryLine =
     })
   | (Request & {
       readonly kind: 'txn'
-      /** What the key's mod revision must be; absent = nothing must be. */
+      /** The required mod revision of the key; absent = no condition. */
       readonly compare?: { readonly key: string; readonly mod: number }
       readonly puts: readonly (readonly [key: string, value: string])[]
       readonly deletes: readonly string[]
@@ -73,12 +73,12 @@ const FIELDS: Readonly<Record<HistoryLine['kind'], readonly string[]>> = {
   event: ['watcher', 'revision', 'type', 'key', 'value'],
 }
 
-/** A line that is no line of a history. */
+/** A line that is not valid in a history file. */
 export class HistoryFileError extends Error {
   override readonly name = 'HistoryFileError'
 }
 
-/** Reads JSON lines (docs/internals/formats/history.md); empty lines are left out. */
+/** Reads JSON lines (docs/internals/formats/history.md), skipping empty lines. */
 export function readHistory(path: string): HistoryLine[] {
   return parseHistory(readFileSync(path, 'utf8'))
 }

@@ -18,7 +18,7 @@ import {
 import { WORK_FROM, WORK_TO } from '../report/describe-store.js'
 import { AuthModel } from './auth-model.js'
 
-/** A key at one revision; without a value it is gone. */
+/** A key at one revision. Without a value it is deleted. */
 interface Version {
   readonly revision: number
   readonly kv: PlainKeyValue | undefined
@@ -31,7 +31,7 @@ export interface ModelEvent {
   readonly previous: PlainKeyValue | undefined
 }
 
-/** What an entry came to, as the model sees it. */
+/** The outcome of an entry in the model. */
 export interface ModelStep {
   readonly index: number
   readonly operation: V3Request['operation']
@@ -42,7 +42,7 @@ export interface ModelStep {
   readonly response: string
 }
 
-/** The store as etcd's documentation describes it: naive, slow, and with all of its past. */
+/** The store as etcd's documentation describes it: naive, slow, and with its full history. */
 export class Model {
   revision = 1
   compacted = -1
@@ -50,18 +50,20 @@ export class Model {
   readonly #versions = new Map<string, Version[]>()
   readonly #leases = new Map<bigint, { readonly ttl: number; readonly keys: Set<string> }>()
   readonly #leaseOf = new Map<string, bigint>()
-  /** Steps that made a revision, by revision. */
+  /** Steps that created a revision, by revision. */
   readonly mutations = new Map<number, ModelStep>()
   readonly steps: ModelStep[] = []
   readonly events = new Map<number, ModelEvent[]>()
-  /** The entry of each request id. Another request may have an old id: clocks are set back. */
+  /** The entry of each request id. Ids can be reused, because clocks are set back. */
   readonly requestIds = new Map<bigint, Entry>()
   /** Entry index of each compaction, by the revision it compacted to. */
   readonly compactions: { readonly index: number; readonly revision: number }[] = []
   duplicate: string | undefined
-  /** Members whose quota is used up: nothing that takes space is applied. */
+  /**
+   * Members that exceeded their quota. While there are any, no request that takes space is applied.
+   */
   readonly #fullMembers = new Set<bigint>()
-  /** Changes of the transaction under way. */
+  /** Changes of the transaction in progress. */
   #open: ModelEvent[] = []
 
   apply(entry: Entry): void {
@@ -127,12 +129,12 @@ export class Model {
     return count
   }
 
-  /** All keys of the workload as of a revision, in words. */
+  /** All keys of the workload as of a revision, as text. */
   describeRange(at: number): string {
     return this.range(WORK_FROM, WORK_TO, at).map(describeKeyValue).join(' ')
   }
 
-  /** A range request's answer as of a revision. */
+  /** The response to a range request as of a revision. */
   describeRead(request: RangeRequest, at: number): string {
     const all = this.range(latin1FromBytes(request.key), latin1FromBytes(request.rangeEnd), at)
     const limit = request.limit > 0 ? request.limit : all.length
@@ -152,7 +154,7 @@ export class Model {
     return versions[low - 1]?.kv
   }
 
-  /** As the transaction under way sees it. */
+  /** As the transaction in progress sees it. */
   #now(key: string): PlainKeyValue | undefined {
     return this.#at(key, this.revision + 1)
   }
@@ -259,7 +261,7 @@ export class Model {
   }
 
   #txn(request: TxnRequest): string {
-    // What is asked is asked of what was there before, within inner transactions too.
+    // Comparisons use the state before the transaction, also in nested transactions.
     const taken = this.#taken(request)
     for (const { requestPut, requestRange } of flat(taken)) {
       const lease = requestPut?.lease ?? 0n
@@ -313,7 +315,7 @@ export class Model {
   }
 }
 
-/** The way that a transaction takes. */
+/** The branch that a transaction takes. */
 interface Taken {
   readonly succeeded: boolean
   readonly operations: readonly (RequestOp | Taken)[]

@@ -1,8 +1,8 @@
 import type { RequestOp, TxnRequest } from '../../../src/wire/rpc.js'
 
 /**
- * A transaction as if what is in inner ones stood in its place. The workload's inner transactions write
- * the same whichever way they take, so the one of success shows what is written.
+ * A transaction with its nested transactions flattened. The workload's nested transactions write
+ * the same in both branches, so the success branch shows what is written.
  */
 export function withoutNesting(request: TxnRequest): TxnRequest {
   return { ...request, success: flat(request.success), failure: flat(request.failure) }

@@ -3,13 +3,13 @@ import { DeleteRangeRequest, PutRequest, TxnRequest } from '../../../src/wire/rp
 import type { Operation } from '../history.js'
 import type { Model, ModelStep } from './model.js'
 
-/** Answers that say how things were; every other failure leaves open what happened. */
+/** Errors with a definite outcome. Any other failure leaves the outcome unknown. */
 const JUDGED_CODES = new Set(['LEASE_NOT_FOUND', 'LEASE_EXISTS', 'COMPACTED', 'FUTURE_REVISION'])
 
-/** The model after the whole committed log, and when each revision came to be. */
+/** The model after the whole committed log, and when each revision was created. */
 export interface Replayed {
   readonly model: Model
-  /** First time that a member had the entry which made the revision, by revision. */
+  /** When a member first had the entry that created the revision, by revision. */
   readonly madeUs: ReadonlyMap<number, number>
 }
 
@@ -22,8 +22,8 @@ function encodingOf({ operation, request }: ModelStep): string {
 }
 
 /**
- * Every answer against the model at its revision: content, time, and order. Returns what is wrong, or undefined. One
- * pass over the log and one over the history.
+ * Checks every response against the model at its revision: content, time, and order. Returns the
+ * violation, or undefined. Takes one pass over the log and one over the history.
  */
 export function replayCheck(
   replayed: Replayed,
@@ -41,7 +41,7 @@ export function replayCheck(
     for (; next < byReturn.length; next++) {
       const earlier = byReturn[next]
       if (earlier === undefined || earlier.returnedUs >= operation.calledUs) break
-      // Old and serializable reads answer with a revision that was there, so it counts as seen.
+      // Historical and serializable reads return a revision that existed, so it counts as seen.
       if (earlier.outcome.kind === 'answered')
         acknowledged = Math.max(acknowledged, earlier.outcome.revision)
     }
@@ -112,8 +112,8 @@ function judgeTime(operation: Operation, replayed: Replayed): string | undefined
   const atUs = replayed.madeUs.get(outcome.revision)
   const isOwn = encodingOf(step) === latin1FromBytes(request.encoded)
   if (!isOwn || atUs === undefined) return undefined
-  // What changed nothing shares the revision of another; and without a value, which is written once
-  // only, two operations look the same.
+  // A request that changed nothing shares its revision with another, and without a unique value two
+  // operations are indistinguishable.
   if (!outcome.response.includes('put')) return undefined
   return atUs < operation.calledUs
     ? `revision ${outcome.revision} is older than its call`

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { isLinearizable, type RegisterOperation } from './search-check.js'
 
-// Goal: the search accepts histories that some order explains, and refuses all others. Method: the classic cases.
+// Goal: the search accepts linearizable histories, and rejects all others. Method: the classic
+// cases.
 const op = (
   kind: RegisterOperation['kind'],
   value: string | undefined,

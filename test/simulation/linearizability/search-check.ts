@@ -1,19 +1,25 @@
 /** One operation on one register, as its client saw it. */
 export interface RegisterOperation {
   readonly calledUs: number
-  /** Infinity when no answer came: it may have happened or not. */
+  /** Infinity if no response arrived: the operation may or may not have taken effect. */
   readonly returnedUs: number
   readonly kind: 'write' | 'read' | 'compare-and-set'
-  /** Written; for a read, what it gave. Undefined = the key is absent. */
+  /** The value written, or the value that a read returned. Undefined = the key is absent. */
   readonly value: string | undefined
-  /** For compare-and-set: the value it needs, and whether it was found to hold; undefined = not known. */
+  /** For compare-and-set: the expected value, and whether it matched; undefined = unknown. */
   readonly needs?: string | undefined
   readonly succeeded?: boolean | undefined
 }
 
-/** Operations in one window at most: each is a bit of the set of those that are placed. */
+/**
+ * The maximum number of operations in one window. Each is one bit in the set of linearized
+ * operations.
+ */
 export const WINDOW_OPERATIONS_MAX = 500
-/** Steps after which a search is given up: the other checker has judged the same history by then. */
+/**
+ * The number of steps after which a search is abandoned. The other checker has already checked the
+ * same history.
+ */
 const STEPS_MAX = 50_000
 
 interface Entry {
@@ -21,11 +27,11 @@ interface Entry {
   readonly isCall: boolean
   previous: Entry | undefined
   next: Entry | undefined
-  /** Of a call: its return. */
+  /** For a call, its return. */
   match: Entry | undefined
 }
 
-/** What the operation makes of the register; undefined when its answer was impossible. */
+/** The register's state after the operation; undefined if its response is impossible. */
 function step(
   state: string | undefined,
   operation: RegisterOperation,
@@ -45,7 +51,7 @@ function step(
   }
 }
 
-/** Calls and returns in the order of time; a return comes behind a call of the same moment. */
+/** Calls and returns in time order. A return sorts after a call at the same time. */
 function linked(operations: readonly RegisterOperation[]): Entry {
   const points = operations.flatMap(({ calledUs, returnedUs }, operation) => [
     { operation, isCall: true, atUs: calledUs },
@@ -87,9 +93,9 @@ function relink(entry: Entry | undefined): void {
 }
 
 /**
- * Whether some order of the operations, each between its call and its return, explains all answers: the search of Wing
- * and Gong with Lowe's memory of what was tried. It knows nothing of logs and revisions. Exponential at worst, so it
- * is given small windows of one key.
+ * Whether some order of the operations, each between its call and its return, explains all
+ * responses: the algorithm of Wing and Gong with Lowe's memoization. It ignores logs and revisions.
+ * It is exponential in the worst case, so it is given small windows of one key.
  */
 export function isLinearizable(
   operations: readonly RegisterOperation[],
@@ -105,7 +111,7 @@ export function isLinearizable(
     ({ returnedUs }) => returnedUs !== Number.POSITIVE_INFINITY,
   ).length
   let entry = head.next
-  // What never returned may be left out: everything certain placed is enough.
+  // Operations that never returned may be omitted, so only the completed ones must be linearized.
   for (let steps = 0; certainLeft > 0; steps++) {
     if (steps >= STEPS_MAX) return 'undecided'
     if (entry?.isCall === true) {
@@ -129,7 +135,7 @@ export function isLinearizable(
       entry = entry.next
       continue
     }
-    // A return that cannot wait, or the end: the last choice was wrong.
+    // A return that cannot be delayed, or the end of the list: backtrack.
     const last = stack.pop()
     if (last === undefined) return false
     const operation = operations[last.entry.operation]

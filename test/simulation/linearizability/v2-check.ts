@@ -4,14 +4,14 @@ import type { SimulatedNode } from '../node.js'
 import { isLinearizable, type RegisterOperation } from './search-check.js'
 import { V2_WORK } from './v2-model.js'
 
-/** Operations of one key that one search looks at. */
+/** The operations on one key that one search examines. */
 const PER_KEY_MAX = 120
 const NEVER = Number.POSITIVE_INFINITY
 
 /**
- * The v2 keys against their model: each answer is what the log makes of the request, which came to
- * be between call and answer; what a member read by itself was there once; and some order explains
- * everything without a look at the log. Returns what is wrong, or undefined.
+ * Checks the v2 keys against their model: each response matches the request's log entry, which was
+ * committed between call and response; each local read returns a value that once existed; and the
+ * history is linearizable without reference to the log. Returns the violation, or undefined.
  */
 export function checkV2(
   { v2, committed }: CommitHistory,
@@ -39,7 +39,7 @@ export function checkV2(
   return searchV2(operations)
 }
 
-/** What a member has of the workload's keys when all is quiet against the model. */
+/** Compares the workload's v2 keys on an idle member with the model. */
 export function compareV2(
   { place, member }: SimulatedNode,
   { v2 }: CommitHistory,
@@ -55,7 +55,7 @@ export function compareV2(
   return undefined
 }
 
-/** Keys that end by time change without an operation, so runs with such are not searched. */
+/** Keys with a TTL change without an operation, so runs with them are not searched. */
 function searchV2(operations: readonly V2Operation[]): string | undefined {
   if (operations.some(({ expires }) => expires)) return undefined
   const paths = new Set(operations.map(({ path }) => path))
@@ -84,7 +84,7 @@ function projected(operation: V2Operation): RegisterOperation | undefined {
     return { kind: 'read', value: read, calledUs, returnedUs }
   }
   const written = method === 'DELETE' ? undefined : value
-  // What was refused changed nothing, and why is what the other check looks at.
+  // A rejected request changed nothing, and the other check verifies the reason.
   if (response?.startsWith('error') === true) return undefined
   return { kind: 'write', value: written, calledUs, returnedUs }
 }

@@ -2,7 +2,7 @@ import { openEntry } from '../../../src/wire/raft-envelope.js'
 import type { Entry } from '../../../src/wire/raftpb.js'
 import type { V2Request } from '../../../src/wire/v2-request.js'
 
-/** Under this path are the keys of the workload. */
+/** The workload's keys are under this path. */
 export const V2_WORK = '/1/work/'
 
 const KEY_NOT_FOUND = 'error 100'
@@ -15,14 +15,17 @@ interface V2Value {
   readonly expiration: bigint
 }
 
-/** What an entry came to. */
+/** The outcome of an entry. */
 export interface V2Step {
   readonly index: number
   readonly request: V2Request
   readonly response: string
 }
 
-/** Plain files of the v2 store as its documentation describes them: a map, and the rules of conditions. */
+/**
+ * Plain keys of the v2 store as its documentation describes them: a map, and the rules for
+ * conditions.
+ */
 export class V2Model {
   readonly #values = new Map<string, V2Value>()
   /** By the mark that a client put on its request. */
@@ -30,7 +33,7 @@ export class V2Model {
   /** Every value that a key ever had. */
   readonly #past = new Map<string, Set<string | undefined>>()
   duplicate: string | undefined
-  /** What changed, in its order: the path, and what was done there. */
+  /** The changes in order: the path, and the action on it. */
   readonly changes: string[] = []
 
   apply(entry: Entry): void {
@@ -49,12 +52,12 @@ export class V2Model {
     this.steps.set(request.Since, { index: entry.index, request, response })
   }
 
-  /** What is there now; undefined when nothing is. */
+  /** The current value; undefined if there is none. */
   value(path: string): string | undefined {
     return this.#values.get(path)?.value
   }
 
-  /** Whether the key ever had this value; undefined = whether it ever was not there. */
+  /** Whether the key ever had this value; undefined = whether it was ever absent. */
   everHad(path: string, value: string | undefined): boolean {
     return value === undefined || (this.#past.get(path)?.has(value) ?? false)
   }
@@ -94,7 +97,7 @@ export class V2Model {
     const ended = [...this.#values].filter(
       ([, { expiration }]) => expiration !== 0n && expiration <= time,
     )
-    // No two end at the same nanosecond.
+    // No two keys expire at the same nanosecond.
     ended.sort(([, a], [, b]) => (a.expiration < b.expiration ? -1 : 1))
     for (const [path, { value }] of ended) {
       this.#values.delete(path)

@@ -1,10 +1,10 @@
 import type { V2WatchRecord } from '../workload/v2-watch-client.js'
 
 /**
- * Compares the events of clients that wait for v2 keys with the changes in the log. Events must be in
- * order, at rising indices, none twice, none that is not in the log, and none left out since the watch
- * began, over connections, members, restarts and snapshots. One index is the same change everywhere.
- * Returns what is wrong, or undefined.
+ * Compares the events of v2 watchers with the changes in the log. Events must have increasing
+ * indexes, with no duplicates, none that is not in the log, and none missing since the watch began,
+ * across connections, members, restarts and snapshots. An index means the same change everywhere.
+ * Returns the violation, or undefined.
  */
 export function checkV2Watches(
   changes: readonly string[],
@@ -31,7 +31,7 @@ function checkOne(
   const wanted = changes.filter(
     (text) => text.startsWith(`${path} `) || text.startsWith(`${path}/`),
   )
-  // Every value is written once, so a change is found by its words.
+  // Every value is written once, so a change is identified by its text.
   const placeOf = new Map(wanted.map((text, place) => [text, place]))
   let place = isFromFirst ? -1 : undefined
   let lastIndex = 0

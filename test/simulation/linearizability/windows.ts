@@ -4,11 +4,14 @@ import type { Operation } from '../history.js'
 import { withoutNesting } from './nesting.js'
 import { isLinearizable, type RegisterOperation } from './search-check.js'
 
-/** Operations of one key that one search looks at: from the beginning of the run, where the state is known. */
+/**
+ * The operations on one key that one search examines, from the start of the run, where the state is
+ * known.
+ */
 const PER_KEY_MAX = 120
 const NEVER = Number.POSITIVE_INFINITY
 
-/** The value that a range's answer, in words, gives for a key. */
+/** The value of a key in the text form of a range response. */
 function valueIn(response: string, key: string): string | undefined {
   const at = response.indexOf(`${key}=`)
   if (at < 0) return undefined
@@ -16,7 +19,7 @@ function valueIn(response: string, key: string): string | undefined {
 }
 
 /**
- * What an operation did to one key, as a register sees it; undefined when it did nothing to it or nothing that is
+ * An operation's effect on one key, viewed as a register; undefined if it has none, or none that is
  * known without revisions.
  */
 function projected(operation: Operation, key: string): RegisterOperation | undefined {
@@ -70,8 +73,9 @@ function projected(operation: Operation, key: string): RegisterOperation | undef
 }
 
 /**
- * Looks at the beginning of each key's history with the search that knows no log. Keys that hang on leases change
- * without an operation, so runs with such are not looked at. Returns what is wrong, or undefined.
+ * Checks the start of each key's history with the search that ignores the log. Keys attached to
+ * leases change without an operation, so runs with them are skipped. Returns the violation, or
+ * undefined.
  */
 export function searchCheck(
   operations: readonly Operation[],
@@ -90,7 +94,8 @@ export function searchCheck(
       .filter((operation) => operation !== undefined)
     const window = all.slice(0, PER_KEY_MAX)
     const untilUs = all.length > PER_KEY_MAX ? (window.at(-1)?.calledUs ?? 0) : NEVER
-    // What ended behind the window may have met operations that are not in it: its answer says nothing here.
+    // An operation that returned after the window may have overlapped operations outside it, so its
+    // response is ignored.
     const cut = window.map((operation) =>
       operation.returnedUs > untilUs ? { ...operation, returnedUs: NEVER } : operation,
     )

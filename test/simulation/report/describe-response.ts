@@ -2,7 +2,7 @@ import { latin1FromBytes } from '../../../src/base/bytes/latin1.js'
 import type { Operation } from '../../../src/wire/raft-envelope.js'
 import * as rpc from '../../../src/wire/rpc.js'
 
-/** One key-value in words. */
+/** One key-value pair as text. */
 export interface PlainKeyValue {
   readonly key: string
   readonly value: string
@@ -21,7 +21,7 @@ export const describeRange = (
   more: boolean,
 ): string => `range[${kvs.map(describeKeyValue).join(' ')}]${count}${more ? '+' : ''}`
 
-/** What a change took the place of, where it was asked for. */
+/** The previous values of a change, if they were requested. */
 export const describePrevious = (kvs: readonly PlainKeyValue[]): string =>
   kvs.length === 0 ? '' : `[${kvs.map(describeKeyValue).join(' ')}]`
 
@@ -63,7 +63,10 @@ function responseOp(op: rpc.ResponseOp): string {
 const describeTxn = ({ succeeded, responses }: rpc.TxnResponse): string =>
   `txn${succeeded ? '+' : '-'}(${responses.map(responseOp).join(',')})`
 
-/** A response in the words that the model uses too; it goes through the codec as it would to a client. */
+/**
+ * A response in the same text form as the model's. It passes through the codec, as it would for a
+ * client.
+ */
 export function describeResponse(operation: Operation | 'read', response: object): string {
   switch (operation) {
     case 'read':

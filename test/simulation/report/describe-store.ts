@@ -9,7 +9,9 @@ import { describeKeyValue, plainKeyValue } from './describe-response.js'
 export const WORK_FROM = 'k'
 export const WORK_TO = 'l'
 
-/** All that a member has of the workload's keys as of a revision, in words; or why it cannot say. */
+/**
+ * The workload's keys on a member as of a revision, as text, or the reason why they cannot be read.
+ */
 export function readAt(member: Pick<Member, 'store'>, at: number): string {
   try {
     return read(member, at)

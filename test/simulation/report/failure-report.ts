@@ -13,7 +13,7 @@ function commitOf(): string {
   }
 }
 
-/** Everything that is needed to see a failure again; its options go to a file, too. */
+/** Everything needed to reproduce a failure. Its options are also written to a file. */
 export function reportFailure(result: RunResult, options: SimulationOptions, name: string): string {
   const { seed, violation } = result
   mkdirSync(FOLDER, { recursive: true })

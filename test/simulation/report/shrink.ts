@@ -2,26 +2,29 @@ import { FAULTS, type SimulationOptions, WORK } from '../options.js'
 import type { RunResult } from '../simulation.js'
 import { NO_SOCKET_FAULTS } from '../transport/transport-options.js'
 
-/** Runs that one shrinking may take. */
+/** The maximum number of runs for one shrink. */
 const SHRINK_RUNS_MAX = 150
-/** Passes over everything that can be left out: what one leaves out may free another. */
+/** Passes over all removable options: removing one may allow removing another. */
 const PASSES_MAX = 2
 
 export interface Shrinking {
   readonly options: SimulationOptions
-  /** The checker that must go on failing. */
+  /** The checker that must keep failing. */
   readonly checker: string
   readonly run: (options: SimulationOptions) => Promise<RunResult>
   readonly onStep: (what: string) => void
 }
 
-/** A smaller world in words, and how it is made. */
+/** A description of a reduction, and the function that applies it. */
 interface Reduction {
   readonly what: string
   readonly make: (options: SimulationOptions) => SimulationOptions
 }
 
-/** The smallest world found in which the same checker fails; by bisection of the time, then by leaving things out. */
+/**
+ * The smallest options found for which the same checker fails: bisects the duration, then removes
+ * options.
+ */
 export async function shrink(shrinking: Shrinking): Promise<SimulationOptions> {
   let { options } = shrinking
   let runs = 0
@@ -46,7 +49,7 @@ export async function shrink(shrinking: Shrinking): Promise<SimulationOptions> {
   return bisect(options, fails, shrinking.onStep)
 }
 
-/** The shortest time of faults, in whole seconds, with which it still fails. */
+/** The shortest fault phase, in whole seconds, with which the run still fails. */
 async function bisect(
   options: SimulationOptions,
   fails: (candidate: SimulationOptions) => Promise<boolean>,
@@ -84,7 +87,7 @@ function reductions(options: SimulationOptions): Reduction[] {
   return found
 }
 
-/** Everything of a run that `without` can leave out. */
+/** Every option of a run that `without` can remove. */
 export function namesIn({ faults, thresholds, workload, world }: SimulationOptions): string[] {
   return [
     ...FAULTS.filter((kind) => faults[kind] > 0),
@@ -118,7 +121,10 @@ const WORLD_PARTS: Readonly<Record<string, (options: SimulationOptions) => Simul
   quota: (now) => ({ ...now, world: { ...now.world, quotaBytes: 0 } }),
 }
 
-/** The same run without a fault, a kind of work, a site, or a part of the world; unchanged when there is no such name. */
+/**
+ * The same run without one fault, workload, site or environment feature; unchanged if there is no
+ * such name.
+ */
 export function without(options: SimulationOptions, name: string): SimulationOptions {
   const part = WORLD_PARTS[name]
   if (part !== undefined) return part(options)

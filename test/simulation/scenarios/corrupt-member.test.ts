@@ -9,8 +9,9 @@ import { AlarmRequest, PutRequest } from '../../../src/wire/rpc.js'
 import type { SimulatedNode } from '../node.js'
 import { Scenario } from './scenario.js'
 
-// Goal: data that are damaged below every checksum are found by comparing members, and end with a new member. Method:
-// a value changes in the store of a follower that is down; the daemon's own comparison asks simulated members.
+// Goal: corruption that no checksum detects is found by comparing members, and the member is
+// replaced. Method: change a value in the backend of a stopped follower; the production corruption
+// check queries simulated members.
 const KEY = 'k'
 const [RIGHT, WRONG] = ['right', 'wrong']
 const NOTHING = new Uint8Array(0)
@@ -82,7 +83,7 @@ test('a member with divergent data is reported as corrupt and replaced', async (
   await scenario.until('it is back', () => victim.isUp)
   const leader = await scenario.settled()
   expect(cluster.nodes.filter((node) => !isRightAt(node))).toEqual([victim])
-  // Who compares at its start does not serve this value.
+  // A member with the initial corruption check never serves this value.
   const atStart = checkerOf(scenario, victim).checkAtStart()
   await expect(scenario.settle('a comparison at the start', atStart)).rejects.toThrow(
     'found data inconsistency with peers',

@@ -14,7 +14,7 @@ interface Setting {
   readonly leader: SimulatedNode
   readonly others: readonly SimulatedNode[]
   readonly sleep: (ms: number) => Promise<void>
-  /** The machines of the members, as the leader of the moment knows them; `+` = with a vote. */
+  /** The members' machines according to the current leader; `+` marks a voter. */
   readonly places: () => string
 }
 
@@ -42,7 +42,7 @@ async function begin(seed: number, memberCount = 3): Promise<Setting> {
 const votersOf = ({ cluster }: Scenario): number =>
   cluster.foremost?.membership.votingMembers().length ?? 0
 
-/** The places of the machines that vote in the end. */
+/** The places of the machines that are voters at the end. */
 const all = (...nodes: readonly (SimulatedNode | undefined)[]): string =>
   nodes
     .map((node) => `${node?.place}+`)
@@ -55,7 +55,7 @@ test.each([
   const { scenario, leader, others, sleep, places } = await begin(seed)
   const [dead, other] = others
   dead?.kill('crash')
-  // The cluster keeps its size as long as no one comes.
+  // The cluster keeps its size until a replacement joins.
   await sleep(1.5 * DEAD_AFTER_MS)
   expect(places()).toBe(all(leader, ...others))
   const next = scenario.cluster.addNode()
@@ -76,7 +76,7 @@ test.each([
   dead?.kill('crash')
   const next = scenario.cluster.addNode()
   await joinAsVoter(scenario, next)
-  // Two of four are left until the leader is back, and its memory begins anew.
+  // Two of four are left until the leader returns, with its in-memory state reset.
   leader.kill('crash')
   scenario.world.queue.after(3_000_000, () => leader.boot({ kind: 'restart' }))
   await scenario.until('the dead member goes', () => places() === all(leader, other, next))
@@ -92,7 +92,8 @@ test('a member that returns in time stays, and one that returns later is removed
   late.boot({ kind: 'restart' })
   await sleep(1.5 * DEAD_AFTER_MS)
   expect(places()).toBe(all(leader, ...others, next))
-  // Now it is away for longer. Four voted when it was last heard, so it needs a successor again.
+  // Now it is down for longer. There were four voters when it was last seen, so it needs a
+  // replacement again.
   late.kill('crash')
   await sleep(1.5 * DEAD_AFTER_MS)
   expect(places()).toBe(all(leader, ...others, next))

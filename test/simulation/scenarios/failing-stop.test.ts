@@ -4,8 +4,8 @@ import { PutRequest } from '../../../src/wire/rpc.js'
 import { PLAIN_WORLD } from '../world-options.js'
 import { Scenario } from './scenario.js'
 
-// Goal: a leader whose disk fails while it hands leadership over still gets to the end of its stop. Method: the others
-// stand still, and a write that fails is followed by a stop.
+// Goal: a leader whose disk fails during a leadership transfer still completes its shutdown.
+// Method: pause the other members, fail a write, and stop the leader.
 test('shutdown completes if the leader fails during it', async () => {
   const scenario = new Scenario(1, { world: PLAIN_WORLD })
   const leader = await scenario.settled()

@@ -2,8 +2,9 @@ import { expect, test } from 'vitest'
 import { joinAsVoter } from './joining-member.js'
 import { Scenario } from './scenario.js'
 
-// Goal: a member that lost its disk gets one new place and votes again, also when the leader dies while it joins.
-// Method: the steps of `--join` on simulated members; after a random while the leader crashes, and comes back later.
+// Goal: a member that lost its disk rejoins exactly once and becomes a voter, even if the leader
+// dies during the join. Method: the steps of `--join` on simulated members; the leader crashes
+// after a random delay, and restarts later.
 test.each([3, 17, 40, 41])('a lost member joins during an election, seed %d', async (seed) => {
   const scenario = new Scenario(seed)
   const { queue } = scenario.world

@@ -12,7 +12,7 @@ import { KeptLog } from '../../join/test-cluster.js'
 import type { SimulatedNode } from '../node.js'
 import type { Scenario } from './scenario.js'
 
-/** The calls of a member that joins, made at whichever member leads at that moment. */
+/** The calls of a joining member, each sent to the current leader. */
 function callsOf({ cluster }: Scenario, own: SimulatedNode): ClusterCalls {
   const change = (
     ask: (member: Member, done: (outcome: MembershipOutcome) => void) => void,

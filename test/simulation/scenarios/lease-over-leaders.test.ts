@@ -9,12 +9,15 @@ import { Scenario } from './scenario.js'
 const SECOND_US = 1_000_000
 const TTL = 5
 const [LEFT, KEPT] = [leaseId(7n), leaseId(8n)]
-/** Beyond its time and an election timeout: the look at what ended, the revoke, clocks that differ. */
+/**
+ * The slack beyond the TTL and an election timeout: the expiry check, the revocation, and clock
+ * drift.
+ */
 const LATE_US = 1_500_000
 
-// Goal: over changes of leader a lease ends no later than in etcd, where each new leader gives it its whole time and an
-// election timeout, and never while its client renews it. Method: two leases, one renewed through followers, while
-// leadership is handed over or leaders crash.
+// Goal: across leader changes, a lease expires no later than in etcd, where each new leader grants
+// it a full TTL plus an election timeout, and never while its client renews it. Method: two leases,
+// one renewed through followers, while leadership is transferred or leaders crash.
 for (const how of ['move', 'crash'] as const) {
   test.each([
     1, 2, 3,
@@ -46,7 +49,7 @@ for (const how of ['move', 'crash'] as const) {
     renew()
     const exists = (id: LeaseId): boolean => cluster.foremost?.state.lessor.has(id) === true
     let ledUs = grantedUs
-    /** A leader that crashed may be back and lead again, as another process. */
+    /** A crashed leader may restart and lead again, as another process. */
     const leaderAfter = async (before: Member | undefined): Promise<SimulatedNode> => {
       await scenario.until('another leadership', () => {
         const member = cluster.leader?.member

@@ -4,8 +4,8 @@ import { CompactionRequest, PutRequest } from '../../../src/wire/rpc.js'
 import { PLAIN_WORLD } from '../world-options.js'
 import { Scenario } from './scenario.js'
 
-// Goal: a member whose own quota is used up raises the alarm, also as a follower. Method: one follower's backend
-// is made to count as nearly full, so the next write fits everywhere but there.
+// Goal: a member that exceeds its own quota raises the alarm, even as a follower. Method: make one
+// follower's backend count as nearly full, so that the next write fits on all other members.
 const QUOTA_BYTES = 60_000
 const VALUE_BYTES = 3000
 const WRITES = 19

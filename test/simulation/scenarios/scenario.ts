@@ -5,12 +5,12 @@ import type { SimulatedNode } from '../node.js'
 import { drawFirst, type SimulationOptions } from '../options.js'
 import { World } from '../world/world.js'
 
-/** How many microtasks a promise of ours needs at most to move on. */
+/** The maximum number of microtasks that a promise chain needs to make progress. */
 const MICROTASK_HOPS = 16
-/** What is waited for comes within so long, virtual microseconds. */
+/** The timeout for a condition, in virtual microseconds. */
 const PATIENCE_US = 60_000_000
 
-/** A cluster in which nothing goes wrong but what a script does to it. */
+/** A cluster whose only faults are those that a script injects. */
 export class Scenario {
   readonly world: World
   readonly cluster: Cluster
@@ -30,7 +30,7 @@ export class Scenario {
     this.cluster.start()
   }
 
-  /** Lets things happen until `isDone`; throws when that takes too long, or when something happened that must not. */
+  /** Runs events until `isDone`. Throws on a timeout or a violation. */
   async until(what: string, isDone: () => boolean): Promise<void> {
     const { queue } = this.world
     const untilUs = queue.nowUs + PATIENCE_US
@@ -47,7 +47,7 @@ export class Scenario {
     return this.until('time passes', () => this.world.nowUs >= endUs)
   }
 
-  /** Waits until there is a leader that everybody follows, with everything applied everywhere. */
+  /** Waits until all members follow one leader and have applied all entries. */
   async settled(): Promise<SimulatedNode> {
     await this.until('all members equal', () => {
       const applied = this.cluster.leader?.member?.appliedIndex ?? -1
@@ -61,7 +61,7 @@ export class Scenario {
     return leader
   }
 
-  /** Lets things happen until a promise is settled, and gives what comes of it. */
+  /** Runs events until a promise settles, and returns its result. */
   async settle<T>(what: string, promise: Promise<T>): Promise<T> {
     let isSettled = false
     const settle = (): void => {
@@ -72,7 +72,7 @@ export class Scenario {
     return promise
   }
 
-  /** Proposes at a member and waits for what comes of it. */
+  /** Proposes on a member and waits for the outcome. */
   async propose(
     { member }: SimulatedNode,
     operation: 'put' | 'compaction' | 'alarm' | 'leaseGrant',

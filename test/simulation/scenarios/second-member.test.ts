@@ -7,11 +7,12 @@ import { Scenario } from './scenario.js'
 const PUT = PutRequest.encode({ key: bytesFromLatin1('k'), value: bytesFromLatin1('v') })
 /** Between the call that adds the member and its start, virtual microseconds. */
 const UNTIL_START_US = 5_000_000
-/** From then on a write is answered within, virtual microseconds. */
+/** The time within which a write must then complete, in virtual microseconds. */
 const PAUSE_US = 1_000_000
 
-// Goal: a cluster of one that takes in a second member keeps its leader, and writes again once that one runs. Method: the
-// member is added, a write waits for it, and it starts some seconds later.
+// Goal: a single-member cluster that adds a second member keeps its leader, and accepts writes
+// again once that member runs. Method: add the member, start a write that waits for it, and start
+// the member some seconds later.
 test.each([
   1, 2, 3,
 ])('a second member joins a waiting leader without an election, seed %d', async (seed) => {

@@ -9,13 +9,14 @@ import { Scenario } from './scenario.js'
 const PUT = PutRequest.encode({ key: bytesFromLatin1('k'), value: bytesFromLatin1('v') })
 const WRITE_EVERY_US = 7000
 
-/** Stops a member as a signal does: its process is gone at the end. */
+/** Stops a member as a signal does: its process exits at the end. */
 const stop = (node: SimulatedNode): void => {
   node.member?.life.stop(() => node.defer(0, () => node.kill('crash')))
 }
 
-// Goal: a leader does not hand leadership to a member that stops too, and every write through the others is answered.
-// Method: five members under load, of which the leader and another are stopped at one moment.
+// Goal: a leader does not transfer leadership to a member that is also stopping, and every write
+// through the others succeeds. Method: five members under load; the leader and one other are
+// stopped at the same time.
 test.each([
   27, 28, 51,
 ])('no write fails when two of five members stop at once, seed %d', async (seed) => {

@@ -6,20 +6,22 @@ import type { Prng } from '../world/prng.js'
 import type { ClientContext } from './client.js'
 import { callerAt } from './serve.js'
 
-/** Between two changes, mean ms. */
+/** The mean time between two changes, ms. */
 const THINK_MEAN_MS = 400
 const PATIENCE_US = 3_000_000
 const ROLES = ['readers', 'writers', 'few'] as const
 
-/** What a request comes to that was done before, when its answer was lost. */
+/** The errors of a retried request whose first response was lost. */
 const THERE_ALREADY: ReadonlySet<string> = new Set(['USER_EXISTS', 'ROLE_EXISTS'])
 
 type Change = readonly [operation: Operation, encoded: Uint8Array]
 
-/** The name of a client; the first is root, so that someone gets through whatever is revoked. */
+/**
+ * The user name of a client. The first is root, so that some requests succeed whatever is revoked.
+ */
 export const userOf = (client: number): string => (client === 1 ? 'root' : `user${client}`)
 
-/** Sets up users and roles, turns authentication on, and goes on changing all of it. */
+/** Creates users and roles, enables authentication, and keeps changing all of them. */
 export class Administrator {
   readonly #context: ClientContext
   readonly #prng: Prng
@@ -89,7 +91,7 @@ export class Administrator {
     })
   }
 
-  /** Everyone may do everything at first, by a role of their own that nothing takes away. */
+  /** At first every user has full access, through a role of their own that is never deleted. */
   #setUp(): Change[] {
     const { clientCount, watcherCount } = this.#context.options
     const names = Array.from({ length: Math.max(clientCount, watcherCount) + 1 }, (_, at) =>
@@ -105,7 +107,7 @@ export class Administrator {
     ]
   }
 
-  /** Some as a member of etcd 3.4 asks for them: each member then hashes the password. */
+  /** Some are sent as etcd 3.4 proposes them, so that each member hashes the password. */
   #addUser(name: string): Change {
     const password = this.#prng.perMille(300) ? { password: name } : { hashedPassword: 'aGFzaA==' }
     return ['authUserAdd', rpc.AuthUserAddRequest.encode({ name, ...password })]

@@ -12,9 +12,9 @@ import type { Rests } from './rests.js'
 import { serve } from './serve.js'
 import { Session } from './session.js'
 
-/** How long a client waits for an answer before it gives up, microseconds. */
+/** A client's request timeout, microseconds. */
 const PATIENCE_US = 3_000_000
-/** One way between client and member, mean microseconds. */
+/** The mean one-way latency between client and member, microseconds. */
 const CLIENT_DELAY_US = 200
 
 export interface ClientContext {
@@ -23,20 +23,20 @@ export interface ClientContext {
   readonly history: History
   readonly nodes: readonly SimulatedNode[]
   readonly rests: Rests
-  /** Gets the keys that users have rights to; absent = there are no users. */
+  /** Checks the keys that are sent to users; absent = there are no users. */
   readonly rights?: Rights | undefined
 }
 
-/** Of a value that takes several sectors of a disk. */
+/** The size of a value that spans several disk sectors. */
 const LARGE_VALUE_BYTES = 3000
-/** What shows a client the mod revisions of keys. */
+/** The requests from which a client learns the mod revisions of keys. */
 const TEACHING = new Set<WorkKind>(['get', 'list', 'list-pages', 'create', 'update', 'remove'])
 
 const key = (at: number): Uint8Array => bytesFromLatin1(`k${String(at).padStart(2, '0')}`)
 const ALL_FROM = bytesFromLatin1('k')
 const ALL_TO = bytesFromLatin1('l')
 
-/** A client that does one thing after the other on few hot keys, and writes each value once. */
+/** A client that sends one request at a time to a few hot keys, and writes each value once. */
 export class Client {
   readonly #id: number
   readonly #context: ClientContext
@@ -50,11 +50,11 @@ export class Client {
   /** Mod revisions of keys as last read. */
   readonly #seenMods = new Map<number, number>()
   #leases: bigint[] = []
-  /** Where a list that is read page by page goes on. */
+  /** Where a paginated list continues. */
   #page: { readonly from: Uint8Array; readonly revision: number } | undefined
   #isStopped = false
   #isBusy = false
-  /** How often `resume` was called: timers of an earlier round do nothing. */
+  /** The number of `resume` calls. Timers from an earlier round do nothing. */
   #round = 0
 
   constructor(id: number, context: ClientContext) {
@@ -77,14 +77,14 @@ export class Client {
     this.#isStopped = true
   }
 
-  /** Goes on after a stop, once it is idle. */
+  /** Resumes after a stop, once it is idle. */
   resume(): void {
     this.#isStopped = false
     this.#round++
     this.#later()
   }
 
-  /** One write that must succeed when everything is well. */
+  /** One write that must succeed in a healthy cluster. */
   probe(node: SimulatedNode, done: (isAnswered: boolean) => void): void {
     const encoded = rpc.PutRequest.encode({ key: key(0), value: this.#value() })
     this.#send(node, { kind: 'write', operation: 'put', encoded }, (operation) =>
@@ -167,7 +167,7 @@ export class Client {
   }
 
   #learn(kind: WorkKind, { outcome, request }: Operation): void {
-    // A list whose revision was compacted meanwhile begins again.
+    // A list restarts if its revision was compacted meanwhile.
     if (kind === 'list-pages' && outcome.kind === 'failed') this.#page = undefined
     if (outcome.kind === 'answered') {
       this.#seenRevision = Math.max(this.#seenRevision, outcome.revision)
@@ -185,7 +185,7 @@ export class Client {
     }
   }
 
-  /** The next page begins behind the last key, at the revision of the first page. */
+  /** The next page starts after the last key, at the revision of the first page. */
   #turnPage({ response, revision: at }: ClientOutcome & { kind: 'answered' }): void {
     const last = [...response.matchAll(/k\d\d(?==)/g)].at(-1)?.[0]
     const isMore = response.endsWith('+') && last !== undefined
@@ -291,7 +291,7 @@ export class Client {
     }
   }
 
-  /** Puts a key if it is as it was when last seen; 0 = if it is not there. Else reads it. */
+  /** Puts a key if it is unchanged since it was last read (0 = absent), and otherwise reads it. */
   #compareAndPut(place: number, modRevision: number): Uint8Array {
     return ifUnchanged(place, modRevision, {
       requestPut: rpc.PutRequest.create({ key: key(place), value: this.#value() }),
@@ -324,8 +324,8 @@ export class Client {
   }
 
   /**
-   * A put, and a transaction within, which asks about another key as it was before all of it and
-   * writes it in any case; then a read of everything.
+   * A put, and a nested transaction that compares another key's earlier state and writes it in both
+   * branches; then a read of all keys.
    */
   #nestedTxn(place: number): Uint8Array {
     const other = key(place + 1)
@@ -377,7 +377,7 @@ export class Client {
     })
   }
 
-  /** Whether it wants to know what was there before. */
+  /** Whether to request the previous value. */
   #asks(): boolean {
     const { previousPerMille } = this.#context.options.world
     return previousPerMille > 0 && this.#previousPrng.perMille(previousPerMille)
@@ -392,7 +392,7 @@ export class Client {
   }
 }
 
-/** Does something to a key if its mod revision is the one that was last seen; else reads it. */
+/** Changes a key if its mod revision is the one last seen, and otherwise reads it. */
 const ifUnchanged = (
   place: number,
   modRevision: number,

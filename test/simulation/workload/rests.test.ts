@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { Prng } from '../world/prng.js'
 import { Rests } from './rests.js'
 
-// Goal: working hours and rests follow each other as drawn, however often they are asked for. Method: the same draws asked in
-// two rhythms.
+// Goal: busy and idle periods alternate as drawn, however often they are queried. Method: query the
+// same draws at two rates.
 const HOUR_US = 3_600_000_000
 
 function restingShare(rests: Rests, stepUs: number): number {

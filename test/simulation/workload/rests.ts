@@ -1,11 +1,12 @@
 import type { Prng } from '../world/prng.js'
 
-/** How long clients work between two rests, mean microseconds. */
+/** The mean time for which clients are busy between two idle periods, microseconds. */
 const WORK_MEAN_US = 3_000_000
 
 /**
- * When all clients rest at once: a cluster without requests for a while is another case than a busy one, and costs
- * little to simulate. Working hours and rests follow each other as drawn, whenever they are asked for.
+ * The periods in which all clients are idle. An idle cluster behaves differently from a busy one,
+ * and is cheap to simulate. Busy and idle periods alternate as drawn, regardless of when they are
+ * queried.
  */
 export class Rests {
   readonly #prng: Prng
@@ -13,13 +14,16 @@ export class Rests {
   #isResting = false
   #untilUs = 0
 
-  /** `restMeanMs` 0 = clients never rest. */
+  /** `restMeanMs` 0 = clients are never idle. */
   constructor(prng: Prng, restMeanMs: number) {
     this.#prng = prng
     this.#restMeanUs = restMeanMs * 1000
   }
 
-  /** How long the rest under way lasts still, microseconds; 0 when clients work. Moments are asked in their order. */
+  /**
+   * The remainder of the current idle period, microseconds; 0 if clients are busy. Times must be
+   * queried in order.
+   */
   leftUs(nowUs: number): number {
     if (this.#restMeanUs === 0) return 0
     while (nowUs >= this.#untilUs) {

@@ -15,12 +15,15 @@ import { describeResponse } from '../report/describe-response.js'
 import { withDeferredReads } from './deferred-reads.js'
 import type { ServedUser } from './session.js'
 
-/** A user who has signed in, as the header of an entry names them. */
+/** An authenticated user, as named in an entry's header. */
 export function callerAt({ auth }: Member, username: string): Caller {
   return auth.isEnabled ? { username, authRevision: auth.revision } : ANONYMOUS
 }
 
-/** What the gRPC services do with a request, without the wire. Without a user none are in this run. */
+/**
+ * Handles a request as the gRPC services do, without the wire format. No user means that the run
+ * has none.
+ */
 export function serve(
   member: Member,
   request: ClientRequest,
@@ -55,7 +58,7 @@ export function serve(
   }
 }
 
-/** With the service's own look at the rights before. */
+/** Runs the service's own permission check first. */
 function proposeAs(
   member: Member,
   { operation, encoded }: ClientRequest & { kind: 'write' },
@@ -72,7 +75,7 @@ function proposeAs(
       done({ kind: 'failed', code: codeOf(message) }),
   }
   const caller = user.identify()
-  // Who may compact is not decided by keys.
+  // The permission to compact does not depend on keys.
   if (operation === 'compaction') member.propose(operation, encoded, done)
   else if (typeof caller === 'string') done({ kind: 'failed', code: caller })
   else {
@@ -85,7 +88,7 @@ const codeOf = (message: string): ErrorCode =>
   (Object.keys(errors) as ErrorCode[]).find((code) => errors[code].message === message) ??
   'INTERNAL'
 
-/** A call that says nothing of its caller. */
+/** A call without caller information. */
 export const NO_CALL: CallContext = {
   metadata: () => undefined,
   remoteAddress: '',
@@ -95,7 +98,7 @@ export const NO_CALL: CallContext = {
   onCancel: () => undefined,
 }
 
-/** What a request would take of the quota, as the services count it. */
+/** The quota cost of a request, as the services compute it. */
 function costOf({ operation, encoded }: ClientRequest & { kind: 'write' }): number {
   switch (operation) {
     case 'put':

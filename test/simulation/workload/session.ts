@@ -4,15 +4,17 @@ import { InternalAuthenticateRequest } from '../../../src/wire/raft-request.js'
 import type { Rights } from '../checkers/rights.js'
 import type { SimulatedNode } from '../node.js'
 
-/** Who makes a call, as the member that is asked finds out. */
+/** The caller, as identified by the member that serves the call. */
 export interface ServedUser {
   readonly username: string
   readonly rights: Rights
-  /** Asked whenever the member has to know; the answer may be another each time. */
+  /** Called whenever the member needs the caller. The result may differ each time. */
   identify(): Caller | ErrorCode
 }
 
-/** A user who signs in at one member, and shows the token wherever they call until it is refused. */
+/**
+ * A user who authenticates at one member, and sends the token to any member until it is rejected.
+ */
 export class Session {
   readonly #username: string
   readonly #rights: Rights
@@ -23,7 +25,7 @@ export class Session {
     this.#rights = rights
   }
 
-  /** Runs `go` once the member can know who calls, or cannot. */
+  /** Runs `go` once authentication has succeeded or failed. */
   enter(node: SimulatedNode, go: (user: ServedUser) => void): void {
     const { member, tokens } = node
     if (member === undefined || tokens === undefined) return

@@ -8,11 +8,11 @@ import type { SimulatedNode } from '../node.js'
 import type { Prng } from '../world/prng.js'
 import type { ClientContext } from './client.js'
 
-/** How long a client waits for an answer, microseconds. */
+/** A client's request timeout, microseconds. */
 const PATIENCE_US = 3_000_000
-/** One way between client and member, mean microseconds. */
+/** The mean one-way latency between client and member, microseconds. */
 const CLIENT_DELAY_US = 200
-/** Chance that a run's clients give keys an end at all, and then that one is given, per mille. */
+/** The chance that a run's clients use TTLs at all, and then that a key gets one, per mille. */
 const ENDS_PER_MILLE = 300
 
 const MARKS_PER_CLIENT = 1_000_000
@@ -20,7 +20,7 @@ const CLIENTS_MAX = 10
 
 type Drawn = Pick<V2Request, 'Method' | 'Val' | 'PrevValue' | 'PrevExist'>
 
-/** A client of the v2 API: it sets, compares and reads few keys, beside those of v3. */
+/** A v2 API client that sets, compares and reads a few keys, alongside the v3 clients. */
 export class V2Client {
   readonly #id: number
   readonly #context: ClientContext
@@ -29,9 +29,9 @@ export class V2Client {
   #count = 0
   #isStopped = false
   #isBusy = false
-  /** How often `resume` was called: timers of an earlier round do nothing. */
+  /** The number of `resume` calls. Timers from an earlier round do nothing. */
   #round = 0
-  /** What each key was last seen to have. */
+  /** The last seen value of each key. */
   readonly #seen = new Map<string, string>()
 
   constructor(id: number, context: ClientContext) {
@@ -53,7 +53,7 @@ export class V2Client {
     this.#isStopped = true
   }
 
-  /** Goes on after a stop, once it is idle. */
+  /** Resumes after a stop, once it is idle. */
   resume(): void {
     this.#isStopped = false
     this.#round++
@@ -100,7 +100,7 @@ export class V2Client {
     ])
   }
 
-  /** Without a request: a read that the member answers by itself. */
+  /** Without a request, this is a local read. */
   #send(node: SimulatedNode, path: string, drawn: Drawn | undefined): void {
     const { world, history } = this.#context
     const mark = this.#id * MARKS_PER_CLIENT + ++this.#count
@@ -175,7 +175,7 @@ export class V2Client {
   }
 }
 
-/** Another one for each request of a run, so that no two keys end at the same time. */
+/** Unique for each request of a run, so that no two keys expire at the same time. */
 const nanosecondOf = (mark: number): bigint =>
   BigInt((mark % MARKS_PER_CLIENT) * CLIENTS_MAX + Math.floor(mark / MARKS_PER_CLIENT)) % 1_000_000n
 
@@ -188,7 +188,7 @@ function outcomeOf(outcome: ApplyOutcome): ClientOutcome {
   return { kind: 'answered', revision: 0, response: describe(outcome.response as V2Result) }
 }
 
-/** In the words of the model. */
+/** In the model's text form. */
 function describe(result: V2Result): string {
   if (result.kind === 'error') return `error ${result.error.code}`
   const { action, node, prevNode } = result.event

@@ -7,31 +7,36 @@ import type { SimulatedNode } from '../node.js'
 import type { Prng } from '../world/prng.js'
 import type { ClientContext } from './client.js'
 
-/** One way between client and member, mean microseconds. */
+/** The mean one-way latency between client and member, microseconds. */
 const CLIENT_DELAY_US = 200
-/** How often a process looks whether it took over a snapshot, as in production, microseconds. */
+/**
+ * How often a process checks whether it has installed a snapshot, as in production, microseconds.
+ */
 const STORE_CHECK_US = 1_000_000
-/** Longest time a client leaves its answers unread, microseconds. */
+/** The longest time for which a client leaves responses unread, microseconds. */
 const READ_PAUSE_US = 2_000_000
 
 /** One event that a client got. */
 export interface V2News {
   /** The store's index at which it happened. */
   readonly index: number
-  /** In the words of `V2Model`. */
+  /** In the text form of `V2Model`. */
   readonly text: string
 }
 
-/** A client's watches of one path, each going on behind the one before: nothing may be missing between. */
+/**
+ * A client's watches of one path. Each resumes after the previous one, and no event may be missing
+ * in between.
+ */
 export interface V2WatchRecord {
   readonly watcher: number
   readonly path: string
-  /** Asked for from the first index on, not from now. */
+  /** Requested from the first index, not from the current one. */
   readonly isFromFirst: boolean
   readonly news: V2News[]
 }
 
-/** Waits for changes of v2 keys for ever, by long polls or streams, on one member after the other. */
+/** Watches v2 keys indefinitely, with long polls or streams, moving from member to member. */
 export class V2WatchClient {
   readonly #id: number
   readonly #context: ClientContext
@@ -73,7 +78,7 @@ export class V2WatchClient {
     if (record !== undefined) this.#open(node, record)
   }
 
-  /** Another path, and from another index. */
+  /** Starts on another path and index. */
   #begin(): V2WatchRecord {
     const prng = this.#prng
     const isFromFirst = prng.perMille(300)
@@ -132,10 +137,13 @@ export class V2WatchClient {
     world.queue.after(this.#prng.between(500_000, 20_000_000), leave)
   }
 
-  /** Undefined when the history no longer has what was asked for: then the next watch is one from now. */
+  /**
+   * Undefined if the event history no longer has the index. The next watch then starts at the
+   * current index.
+   */
   #ask(member: Member, record: V2WatchRecord, onReadable: () => void): V2Watcher | undefined {
     const { v2 } = member.state
-    // A stream that is served from the history hears one event and no more: etcd's own quirk.
+    // A stream that is served from the event history gets only one event, as in etcd.
     const isStream = this.#next === 0 && this.#prng.perMille(500)
     const result = v2.watch({
       path: record.path,
@@ -152,7 +160,7 @@ export class V2WatchClient {
     return result.watcher
   }
 
-  /** What a member's process does with those who wait when it took over a snapshot. */
+  /** What a member does with its watchers after it has installed a snapshot. */
   #follow(
     node: SimulatedNode,
     incarnation: number,
@@ -183,7 +191,7 @@ export class V2WatchClient {
     const value = file.value === undefined ? '' : ` ${file.value}`
     const before = prevNode?.value === undefined ? '' : ` was ${prevNode.value}`
     const index = file.modifiedIndex
-    // A stream hears twice, as from etcd, that the very key it watches was removed.
+    // As in etcd, a stream gets the removal of exactly its watched key twice.
     const isRemoval = file.value === undefined && file.key === record.path
     if (isRemoval && record.news.at(-1)?.index === index) return
     record.news.push({ index, text: `${file.key} ${action}${value}${before}` })

@@ -14,7 +14,7 @@ import { userOf } from './administrator.js'
 import type { ClientContext } from './client.js'
 import { callerAt, NO_CALL } from './serve.js'
 
-/** What one response of a watch said. */
+/** The contents of one watch response. */
 export interface WatchNews {
   readonly atUs: number
   readonly revision: number
@@ -36,7 +36,7 @@ export interface WatchedEvent {
 export interface WatchRecord {
   readonly watcher: number
   readonly place: number
-  /** As asked for; 0 = from now. */
+  /** As requested; 0 = from the current revision. */
   readonly startRevision: number
   readonly key: string
   readonly end: string
@@ -46,12 +46,15 @@ export interface WatchRecord {
   readonly news: WatchNews[]
 }
 
-/** From so many unread bytes on a client takes no further events. */
+/** The number of unread bytes at which a client accepts no more events. */
 const QUEUE_BYTES_MAX = 500
 /** Longest time a client leaves its responses unread, microseconds. */
 const READ_PAUSE_US = 400_000
 
-/** Watches one range for ever: on one member after the other, always going on behind what it has seen. */
+/**
+ * Watches one range indefinitely, moving from member to member and resuming after the last seen
+ * revision.
+ */
 export class WatchClient {
   readonly #id: number
   readonly #context: ClientContext
@@ -150,7 +153,7 @@ export class WatchClient {
           world.fail('queue-bounds', `watcher ${this.#id} was sent events when it was full`)
         this.#receive(record, response, leave)
       }
-      // A paused process hears of it later: by then it may have filled the client again.
+      // A paused process is notified later, and by then it may have filled the client again.
       if (wasFull) node.run(incarnation, () => !isFull && drain())
     }
     const scheduleRead = (): void => {
@@ -210,7 +213,7 @@ export class WatchClient {
     world.queue.after(25_000_000, leave)
   }
 
-  /** With the service's own look at the rights. */
+  /** Uses the service's own permission check. */
   #rightsAt(member: Member): Partial<WatchPermissions> {
     if (this.#context.rights === undefined) return {}
     const username = userOf(this.#id)

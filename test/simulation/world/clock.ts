@@ -4,20 +4,20 @@ import type { WallKind } from '../world-options.js'
 export interface ClockOptions {
   /** How much faster (or slower) than true time, parts per million. */
   readonly driftPpm: number
-  /** Where the monotonic clock stood at the beginning, ms. */
+  /** The initial value of the monotonic clock, ms. */
   readonly offsetMs: number
-  /** What each look at the clock costs, microseconds: long events are then seen to take long. */
+  /** The cost of each clock read, microseconds, so that long events appear to take time. */
   readonly creepUs: number
-  /** How the wall clock strays from the monotonic one. */
+  /** How the wall clock deviates from the monotonic one. */
   readonly wall: WallKind
 }
 
 /** How far a clock runs ahead within one long event at most, microseconds. */
 export const CREEP_US_MAX = 50_000
-/** A periodic wall clock goes so far from the right time and back, ms. */
+/** The amplitude of a periodic wall clock's error, ms. */
 const WALL_SWING_MS = 1000
 const WALL_PERIOD_MS = 20_000
-/** A noisy one is off by up to so much, another amount each so often, ms. */
+/** The maximum error of a noisy wall clock, and the interval at which it changes, ms. */
 const WALL_NOISE_MS = 500
 const WALL_NOISE_PERIOD_MS = 100
 const EPOCH_MS = 1_790_000_000_000
@@ -55,7 +55,7 @@ export class SimulatedClock implements Clock {
       case 'steady':
         return 0
       case 'periodic':
-        // There and back at one speed.
+        // A triangle wave.
         return (
           (Math.abs((ms % WALL_PERIOD_MS) - WALL_PERIOD_MS / 2) * 4 * WALL_SWING_MS) /
             WALL_PERIOD_MS -
@@ -73,7 +73,7 @@ export class SimulatedClock implements Clock {
     return (delayMs * 1000 * 1_000_000) / (1_000_000 + this.#options.driftPpm)
   }
 
-  /** Somebody sets the wall clock. */
+  /** Steps the wall clock. */
   step(byMs: number): void {
     this.#wallStepMs += byMs
   }

@@ -3,15 +3,15 @@ import { hasZeroSector } from '../../../src/store/wal/torn-write.js'
 import type { SimulatedDisk } from './disk.js'
 import type { Prng } from './prng.js'
 
-/** Damage that a checksum shows. */
+/** Corruption that a checksum detects. */
 export const DAMAGES = ['bit-flip', 'garbage-sector', 'misdirected-write', 'bad-snapshot'] as const
 export type Damage = (typeof DAMAGES)[number]
 
 const SECTOR_BYTES = 512
-/** What a record has in front of its data at most: tags, type, checksum and length. */
+/** The maximum size of a record before its data: tags, type, checksum and length. */
 const RECORD_HEAD_BYTES = 12
 
-/** Damages what lies on the disk of a machine that is off; false when there is nothing to damage. */
+/** Corrupts the disk of a machine that is off. Returns false if there is nothing to corrupt. */
 export function damage(disk: SimulatedDisk, kind: Damage, prng: Prng): boolean {
   const isSnapshot = kind === 'bad-snapshot'
   const directory = isSnapshot ? '/data/member/snap' : '/data/member/wal'
@@ -49,7 +49,7 @@ export function damage(disk: SimulatedDisk, kind: Damage, prng: Prng): boolean {
 
 const sectorStart = (at: number): number => at - (at % SECTOR_BYTES)
 
-/** Not where it would look like an interrupted write, which etcd's rule cuts off. */
+/** Avoids places where it would look like a torn write, which etcd's rule truncates. */
 function overwriteSector(
   disk: SimulatedDisk,
   path: string,
@@ -104,7 +104,7 @@ function framesOf(bytes: Uint8Array): Frame[] {
   return frames
 }
 
-/** A byte of some record's data: those a checksum covers, and no zero sector excuses. */
+/** A byte of some record's data, which a checksum covers and no zero sector can explain. */
 function pickRecordByte(bytes: Uint8Array, prng: Prng): number | undefined {
   const found: number[] = []
   for (const { start, end, recordBytes } of framesOf(bytes)) {

@@ -1,6 +1,6 @@
 import type { Prng } from './prng.js'
 
-/** What each operation of a slow disk takes longer, microseconds. */
+/** The additional latency of each operation on a slow disk, microseconds. */
 const SLOW_US_MIN = 50_000
 const SLOW_US_MAX = 1_500_000
 /** Interval at which an operation checks whether its disk is still stalled, microseconds. */

@@ -80,7 +80,10 @@ class Content {
   }
 }
 
-/** A file: what is on the medium, what readers see, and what separates the two, oldest first. */
+/**
+ * A file: its durable contents, its visible contents, and the changes between the two, oldest
+ * first.
+ */
 class FileNode {
   readonly kind = 'file'
   durable = new Content()
@@ -126,15 +129,15 @@ function applyName(names: Names, { remove, add, node }: NameChange): void {
 }
 
 export interface DiskTiming {
-  /** How long a durable write of so many bytes takes, microseconds. */
+  /** The latency of a durable write of this size, microseconds. */
   readonly latencyUs: (bytes: number) => number
   /** Runs the completion of a write on the machine. */
   readonly complete: (delayUs: number, task: () => void) => void
 }
 
 /**
- * A disk that knows what is on the medium. A process crash keeps what was written; a power loss decides for everything
- * that was not made durable: kept, dropped, or torn by page and sector.
+ * A disk that tracks what is durable. A process crash keeps all writes. A power loss keeps, drops
+ * or tears, by page and sector, each write that was not made durable.
  */
 export class SimulatedDisk implements Disk {
   readonly #timing: DiskTiming
@@ -142,7 +145,7 @@ export class SimulatedDisk implements Disk {
   #root = new DirectoryNode()
   /** The next durable write fails, and what it left behind is unknown. */
   failsNextWrite = false
-  /** After a failed sync readers see what the medium may not have: only a reboot ends that. */
+  /** After a failed sync, readers may see data that is not durable, until a reboot. */
   isDishonest = false
   /** Nothing can grow. */
   isFull = false
@@ -152,7 +155,7 @@ export class SimulatedDisk implements Disk {
   readonly marks = new Map<Mark, number>()
   /** Bytes made durable. */
   bytesWritten = 0
-  /** How often names were made durable. */
+  /** The number of directory syncs. */
   nameSyncs = 0
   #crashCount = 0
 
@@ -218,7 +221,7 @@ export class SimulatedDisk implements Disk {
     if (there?.kind === 'directory' && there.cached.size > 0) throw diskError('EXISTS', to)
     if (source === target) source.change({ remove: oldName, add: newName, node })
     else {
-      // Each directory is made durable by itself: a power loss may leave both names, or none.
+      // Each directory is synced separately, so a power loss may leave both names or neither.
       target.change({ remove: undefined, add: newName, node })
       source.change({ remove: oldName, add: undefined, node: undefined })
     }
@@ -277,13 +280,16 @@ export class SimulatedDisk implements Disk {
     return this.#opened(path, this.#file(path), isDurable)
   }
 
-  /** The process ends: writes under way were or were not taken; locks are free. */
+  /**
+   * The process exits: each in-flight write may or may not have been accepted, and locks are
+   * released.
+   */
   crash(): void {
     this.#crashCount++
     this.#eachFile(this.#root, (file) => {
       for (const change of file.underWay) {
         if (this.#prng.perMille(500)) continue
-        // The kernel ends what it has begun, the way to the medium included.
+        // The kernel completes a write that it has started, including making it durable.
         file.cached.apply(change)
         file.durable.apply(change)
       }
@@ -308,13 +314,13 @@ export class SimulatedDisk implements Disk {
     })
   }
 
-  /** Everything is gone: a new disk. */
+  /** Replaces the disk with an empty one. */
   wipe(): void {
     this.#root = new DirectoryNode()
     this.isDishonest = false
   }
 
-  /** The medium itself changes, without anybody's doing; for machines that are off. */
+  /** Corrupts durable data directly. Only for machines that are off. */
   overwrite(path: string, offset: number, bytes: Uint8Array): void {
     const file = this.#file(path)
     const end = Math.min(file.durable.length, offset + bytes.length)
@@ -324,20 +330,20 @@ export class SimulatedDisk implements Disk {
     file.cached.apply(change)
   }
 
-  /** What would be found if everything that is not durable were lost now; for looking at only. */
+  /** The disk as it would be if all non-durable data were lost now. For inspection only. */
   durableImage(): SimulatedDisk {
     const image = new SimulatedDisk(this.#timing, this.#prng)
     image.#root = durableCopy(this.#root)
     return image
   }
 
-  /** Names in a directory that a power loss would leave; for looking at only. */
+  /** The names in a directory that would survive a power loss. For inspection only. */
   durableNames(path: string): readonly string[] {
     const node = this.#findDurable(path)
     return node?.kind === 'directory' ? [...node.durable.keys()].sort() : []
   }
 
-  /** What a power loss would leave of a file: a view, for looking at only. */
+  /** A view of the file contents that would survive a power loss. For inspection only. */
   durableBytes(path: string): Uint8Array | undefined {
     const node = this.#findDurable(path)
     return node?.kind === 'file' ? node.durable.view() : undefined
@@ -429,7 +435,9 @@ export class SimulatedDisk implements Disk {
     this.#tear(content, change)
   }
 
-  /** Some pages of a write are there, one of them only up to a sector. Bytes in one sector go together. */
+  /**
+   * Some pages of a write survive, one of them only up to a sector boundary. Sectors are atomic.
+   */
   #tear(content: Content, change: Change & { kind: 'write' }): void {
     const end = change.offset + change.bytes.length
     for (let at = change.offset; at < end; ) {
@@ -505,7 +513,7 @@ export class SimulatedDisk implements Disk {
   }
 }
 
-/** Paths whose parts are remembered; then they are forgotten. */
+/** The maximum number of cached split paths, after which the cache is cleared. */
 const KNOWN_PATHS_MAX = 1000
 const knownPaths = new Map<string, readonly string[]>()
 

@@ -25,7 +25,10 @@ import { apply, LEVEL_DIRECTORY, type StoreDamage, StoredEngine } from './stored
 /** Runs a task later: the simulator's event queue, or setImmediate in plain tests. */
 export type Defer = (task: () => void) => void
 
-/** All that an engine held at one time, and how many look at it: as long as any does, it does not change. */
+/**
+ * An engine's contents at one time, and the number of readers. It is immutable while it has
+ * readers.
+ */
 interface Content {
   readonly values: Map<string, Uint8Array>
   holders: number
@@ -59,18 +62,19 @@ export class SimulatedEngines implements KeyValueEngines {
   #directoryCount = 0
   readonly #stored = new Map<string, StoredEngine>()
   readonly #open = new Map<string, SimulatedEngine>()
-  /** Processes that had these engines and ended. */
+  /** The number of processes that used these engines and exited. */
   #generation = 0
-  /** The next batch that is written fails; whether it is there afterwards is not known. */
+  /** The next batch write fails, and it is unknown whether it took effect. */
   failsNextWrite = false
-  /** Snapshots and iterators that were not closed; zero when everything is quiet. */
+  /** Snapshots and iterators that are still open; zero when idle. */
   openHandles = 0
   /** Set while a segment file is corrupt: see `damageSegment`. */
   revertSegmentDamage: (() => void) | undefined
 
   /**
-   * `commitsEarly` says of each batch whether it is there, for readers and after a crash, as soon as
-   * it is handed over, long before its completion: an engine writes in a thread of its own.
+   * `commitsEarly` decides for each batch whether it is visible, to readers and after a crash, as
+   * soon as it is submitted and long before its completion, because an engine writes in its own
+   * thread.
    */
   constructor(
     defer: Defer,
@@ -113,7 +117,7 @@ export class SimulatedEngines implements KeyValueEngines {
             this.failsNextWrite = false
             return fails
           },
-          // What a process left open ended with it.
+          // Handles that a process left open were released when it exited.
           count: (change) => {
             if (generation === this.#generation) this.openHandles += change
           },
@@ -167,8 +171,8 @@ export class SimulatedEngines implements KeyValueEngines {
   }
 
   /**
-   * The engines as one process has them: once it has ended, nothing that is left of it does anything any more, and
-   * nothing that it waited for comes.
+   * The engines as one process sees them. Once it has exited, its calls do nothing and its
+   * callbacks never run.
    */
   ofProcess(): KeyValueEngines {
     const generation = this.#generation
@@ -204,7 +208,7 @@ export class SimulatedEngines implements KeyValueEngines {
     }
   }
 
-  /** The process ends: engines are gone, what was written stays. */
+  /** The process exits: the engines are closed, and written data stays. */
   crash(): void {
     this.#generation++
     for (const engine of this.#open.values()) engine.kill()
@@ -220,7 +224,7 @@ export class SimulatedEngines implements KeyValueEngines {
     if (this.#ownsDisk) this.disk.wipe()
   }
 
-  /** The machine loses power: of the unsynced batches of each engine the last `lose(count)` are gone. */
+  /** The machine loses power: each engine loses its last `lose(count)` unsynced batches. */
   powerLoss(lose: (unsyncedCount: number) => number): void {
     this.crash()
     if (this.#ownsDisk) this.disk.powerLoss()
@@ -246,7 +250,7 @@ export class SimulatedEngines implements KeyValueEngines {
     this.#stored.get(LIVE)?.alter(change)
   }
 
-  /** Damages a file of the engine that the next start begins with; for machines that are off. */
+  /** Corrupts a file of the engine that the next start opens. Only for machines that are off. */
   damage(kind: StoreDamage, prng: Prng): boolean {
     return this.#stored.get(LIVE)?.damage(kind, prng) === true
   }
@@ -297,9 +301,9 @@ class SimulatedEngine implements KeyValueEngine {
   readonly #defer: Defer
   readonly #commitsEarly: () => boolean
   readonly #handles: Handles
-  /** Everything written. Replaced, never changed, while someone looks at it. */
+  /** All written data. Copied on write while it has readers. */
   #content: Content
-  /** Its names in order; not kept by any caller. */
+  /** Its keys in order. No caller retains this array. */
   #sorted: string[] | undefined
   #isDead = false
   #isClosed = false
@@ -433,7 +437,7 @@ class SimulatedEngine implements KeyValueEngine {
     this.segmentFiles.isClosed = true
   }
 
-  /** As LevelDB does: who goes on with an engine that was closed has made a mistake. */
+  /** As in LevelDB, using a closed engine is an error. */
   #assertOpen(): void {
     if (this.#isClosed) throw new Error(CLOSED)
   }
@@ -466,7 +470,10 @@ class SimulatedEngine implements KeyValueEngine {
     this.#stored.write(changes, sync)
   }
 
-  /** The names in order once more, with what a small batch adds and takes; undefined when sorting all is as good. */
+  /**
+   * The sorted keys after a small batch's additions and deletions; undefined if a full sort is as
+   * cheap.
+   */
   #resorted(changes: readonly Change[]): string[] | undefined {
     const sorted = this.#sorted
     if (sorted === undefined || changes.length > SMALL_BATCH_CHANGES) return undefined
@@ -486,10 +493,10 @@ class SimulatedEngine implements KeyValueEngine {
   }
 }
 
-/** Up to so many changes the sorted names are updated instead of sorted again. */
+/** Up to this many changes, the sorted keys are updated instead of sorted again. */
 const SMALL_BATCH_CHANGES = 32
 
-/** Where the first name that is not below `bound` is. */
+/** The index of the first key that is not below `bound`. */
 function lowerBound(sorted: readonly string[], bound: string): number {
   let low = 0
   let high = sorted.length

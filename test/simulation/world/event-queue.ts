@@ -7,7 +7,9 @@ interface Scheduled {
 const isBefore = (a: Scheduled, b: Scheduled): boolean =>
   a.atUs < b.atUs || (a.atUs === b.atUs && a.order < b.order)
 
-/** Everything that will happen: a binary heap by virtual time, then by order of arrival. The only scheduler. */
+/**
+ * All future events: a binary heap ordered by virtual time, then by insertion. The only scheduler.
+ */
 export class EventQueue {
   readonly #heap: Scheduled[] = []
   #nowUs = 0
@@ -28,7 +30,7 @@ export class EventQueue {
     return this.#heap.length
   }
 
-  /** Runs `task` in `delayUs`; the result takes it back. */
+  /** Runs `task` after `delayUs`. Returns a function that cancels it. */
   after(delayUs: number, task: () => void): () => void {
     const scheduled: Scheduled = {
       atUs: this.#nowUs + Math.max(0, Math.ceil(delayUs)),
@@ -41,7 +43,7 @@ export class EventQueue {
     }
   }
 
-  /** Lets the next thing happen, unless it is later than `untilUs`; false when nothing did. */
+  /** Runs the next event unless it is later than `untilUs`. Returns whether one ran. */
   step(untilUs: number): boolean {
     for (;;) {
       const next = this.#heap[0]

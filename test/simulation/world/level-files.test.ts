@@ -7,7 +7,8 @@ import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
 import type { EngineEntry, KeyValueEngine } from '../../../src/ports/key-value-engine.js'
 import { type Changes, readLevelFiles, writeLevelFiles } from './level-files.js'
 
-// Goal: the files that the simulator damages are those of LevelDB. Method: LevelDB itself opens them.
+// Goal: the files that the simulator corrupts are valid LevelDB files. Method: LevelDB itself opens
+// them.
 const base = join(import.meta.dirname, '../../../.tmp')
 mkdirSync(base, { recursive: true })
 const parent = mkdtempSync(join(base, 'level-files-'))
@@ -24,7 +25,7 @@ test('LevelDB and the simulator both read back the generated files', async () =>
     layers: [rows(0, 300, 'old'), [...rows(200, 250, 'new'), ['key7', undefined]] as Changes],
     logs: [
       [rows(240, 260, 'newer'), [['key8', undefined]] as Changes],
-      // A record that goes over several blocks.
+      // A record that spans several blocks.
       [[['key9', new Uint8Array(80_000).fill(65)]] as Changes, rows(400, 401, 'last')],
     ],
   }

@@ -4,13 +4,15 @@ import { scanLog } from '../../../src/platform/leveldb/format/level-format.js'
 import { readManifest } from '../../../src/platform/leveldb/format/manifest-reader.js'
 import type { Disk } from '../../../src/ports/disk.js'
 
-/** One change of an engine; without a value the key goes. */
+/** One change to an engine. Without a value it is a deletion. */
 export type Change = readonly [key: string, value: Uint8Array | undefined]
 export type Changes = readonly Change[]
 
-/** What LevelDB has in its files, always the older first. */
+/** The contents of LevelDB's files, oldest first. */
 export interface LevelContent {
-  /** Each became tables at one time, from the log before; the latter ones hold over the former. */
+  /**
+   * Each layer was flushed from a log to tables at one time. Later layers override earlier ones.
+   */
   readonly layers: readonly (readonly Change[])[]
   /** The batches since. */
   readonly logs: readonly (readonly Changes[])[]
@@ -24,12 +26,12 @@ const TABLE_ROWS_MAX = 100
 const TABLE_MAGIC = 0xdb4775248b80fb57n
 const HANDLES_BYTES = 40
 const MASK_DELTA = 0xa282ead8
-/** Numbers that a manifest leaves to files to come. */
+/** File numbers that a manifest reserves for future files. */
 const FILES_MAX = 1000
 const COMPARATOR = 'leveldb.BytewiseComparator'
 const NOTHING = new Uint8Array(0)
 
-/** Bytes that are written one after the other, in the forms that LevelDB has for numbers and texts. */
+/** A byte buffer that appends numbers and strings in LevelDB's encodings. */
 class Output {
   #room = new Uint8Array(1024)
   length = 0
@@ -80,7 +82,7 @@ function maskedSum(bytes: Uint8Array): number {
   return (((sum >>> 15) | (sum << 17)) + MASK_DELTA) >>> 0
 }
 
-/** A log or a manifest: records cut at the ends of blocks. */
+/** A log or a manifest: records split at block boundaries. */
 function logOf(records: readonly Uint8Array[]): Uint8Array {
   const log = new Output()
   for (const record of records) {
@@ -118,7 +120,7 @@ interface Table {
   readonly largest: Uint8Array
 }
 
-/** A key as tables have it: with the kind and the number of its change. */
+/** A table's internal key, with the type and sequence number of its change. */
 const tableKey = ([key, value]: Change, sequence: number): Uint8Array =>
   new Output()
     .put(bytesFromLatin1(key))
@@ -128,7 +130,7 @@ function tableOf(number: number, rows: Changes, firstSequence: number): Table {
   const file = new Output()
   const finish = (block: Output): readonly [offset: number, bytes: number] => {
     const offset = file.length
-    // One point to begin reading at, and no compression.
+    // One restart point, and no compression.
     const { length } = block.fixed32(0).fixed32(1)
     block.put(Uint8Array.of(0))
     file.put(block.bytes).fixed32(maskedSum(block.bytes))
@@ -176,7 +178,7 @@ export function writeLevelFiles(disk: Disk, directory: string, content: LevelCon
       tables.push(tableOf(number++, rows.slice(at, at + TABLE_ROWS_MAX), sequence + at + 1))
     for (const table of tables) write(fileName(table.number, 'ldb'), table.content)
     sequence += rows.length
-    // The log that was in use then has this number: of the last one, it is there.
+    // The number of the log that was in use at that time. Only the last layer's log still exists.
     edits.push(editOf(tables, { logNumber: number, lastSequence: sequence }))
     number++
   }
@@ -193,7 +195,7 @@ export function writeLevelFiles(disk: Disk, directory: string, content: LevelCon
   write('CURRENT', bytesFromLatin1('MANIFEST-000002\n'))
 }
 
-/** What a manifest says when a log has become tables. */
+/** The manifest's version edit for a log that was flushed to tables. */
 function editOf(
   tables: readonly Table[],
   now: { readonly logNumber: number; readonly lastSequence: number },
@@ -205,7 +207,7 @@ function editOf(
   return record.bytes
 }
 
-/** Reads numbers and texts; throws as LevelDB fails, when there are none. */
+/** Reads numbers and strings. Throws on truncated input, where LevelDB fails. */
 class Input {
   readonly #bytes: Uint8Array
   #at = 0
@@ -240,7 +242,7 @@ class Input {
   }
 }
 
-/** The entries of a block, whatever its checksum says. */
+/** The entries of a block, without verifying its checksum. */
 function* entriesOf(
   table: Uint8Array,
   handle: Uint8Array,
@@ -265,7 +267,7 @@ function* rowsOf(table: Uint8Array): Generator<Change> {
       yield [latin1FromBytes(key.subarray(0, -8)), key.at(-8) === 1 ? value.slice() : undefined]
 }
 
-/** The records that LevelDB finds: from one that is damaged it goes on at the next block. */
+/** The records that LevelDB finds. After a corrupt one, it continues at the next block. */
 function recordsOf(bytes: Uint8Array): readonly Uint8Array[] {
   const { records, damage } = scanLog(bytes)
   if (damage === undefined) return records
@@ -283,8 +285,8 @@ function* changesOf(batch: Uint8Array): Generator<Change> {
 }
 
 /**
- * Reads a directory as LevelDB does, which verifies no table, leaves out what it cannot read in a log, and begins anew
- * where nothing says which files there are.
+ * Reads a directory as LevelDB does: it verifies no table, skips unreadable parts of a log, and
+ * starts empty if nothing lists the files.
  */
 export function readLevelFiles(disk: Disk, directory: string): Map<string, Uint8Array> {
   const rows = new Map<string, Uint8Array>()

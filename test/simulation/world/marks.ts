@@ -3,7 +3,7 @@ import type { FailpointName } from '../../../src/base/fault-injection/failpoints
 import type { LIFECYCLE_MARKS } from '../lifecycle/lifecycle-options.js'
 import type { FaultKind } from '../options.js'
 
-/** What a run comes across beside the faults that are struck: in the world, and in what checkers look at. */
+/** Coverage marks other than injected faults: in the environment, and in what checkers examine. */
 export const WORLD_MARKS = [
   'leader',
   'lost',
@@ -76,7 +76,10 @@ export const WORLD_MARKS = [
   'available-without-follower',
 ] as const
 
-/** Whatever is counted in a run: coverage.ts and lifecycle.test.ts list all of them, so none can be added that no run reaches. */
+/**
+ * Everything that a run counts. coverage.ts and lifecycle.test.ts list all of them, so no
+ * unreachable mark can be added.
+ */
 export type Mark =
   | (typeof WORLD_MARKS)[number]
   | (typeof LIFECYCLE_MARKS)[number]

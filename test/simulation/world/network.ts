@@ -11,7 +11,7 @@ import type { Trace } from './trace.js'
 /** A machine as the network sees it. */
 export interface Host {
   readonly place: number
-  /** Runs a task on the machine: not at all when it was down or became another process, later when it is paused. */
+  /** Runs a task on the machine: never if it was down or has restarted, later if it is paused. */
   readonly run: (incarnation: number, task: () => void) => void
   readonly incarnation: number
   readonly isUp: boolean
@@ -26,11 +26,14 @@ export interface Host {
   readonly nowMs: () => number
 }
 
-/** What waited on a clogged link comes within, microseconds. */
+/** The time within which messages held on a clogged link are delivered, microseconds. */
 const CLOG_RELEASE_US = 10_000
-/** How long after a loss the sender hears of it, microseconds. */
+/** The delay before the sender is notified of a loss, microseconds. */
 const REPORT_DELAY_US = 1000
-/** Messages whose doubling is outside the fault model: a connection delivers what it carries once. */
+/**
+ * Messages whose duplication is outside the fault model, because a connection delivers data only
+ * once.
+ */
 const NEVER_DOUBLED = new Set<Message['type']>(['MsgProp', 'MsgTransferLeader', 'MsgTimeoutNow'])
 
 interface Link {
@@ -39,23 +42,26 @@ interface Link {
   isCut: boolean
   isRejecting?: boolean
   healedUs: number
-  /** What is sent before arrives afterwards. */
+  /** Messages sent before this time arrive after it. */
   cloggedUntilUs: number
-  /** Counts the connections that were given up. */
+  /** Counts the abandoned connections. */
   connection: number
 }
 
-/** What is wrong with a machine's door to the network, whatever its links are. */
+/** Faults of a machine's network interface, independent of its links. */
 export interface HostLimits {
   /** Nothing reaches it. */
   readonly isDeaf: boolean
   /** Nothing leaves it. */
   readonly isMute: boolean
-  /** What each message from and to it takes longer, microseconds. */
+  /** The additional latency of each message to or from it, microseconds. */
   readonly delayUs: number
 }
 
-/** All links between machines: they delay, lose, repeat, reorder, and are cut, in one direction or both. */
+/**
+ * All links between machines. They delay, drop, duplicate and reorder messages, and can be cut in
+ * one or both directions.
+ */
 export class SimulatedNetwork {
   readonly #queue: EventQueue
   readonly #prng: Prng
@@ -68,7 +74,7 @@ export class SimulatedNetwork {
   options: NetworkOptions
   readonly marks = new Map<Mark, number>()
   deliveredCount = 0
-  /** Snapshots on their way. */
+  /** Snapshots in transit. */
   streamCount = 0
   /** Sees what leaves each process, lost or not. */
   onSent: (from: Host, message: Message) => void = () => undefined
@@ -114,7 +120,7 @@ export class SimulatedNetwork {
     return this.#link(from, to).isRejecting === true
   }
 
-  /** Everything on a link stands still for so long. */
+  /** Stalls a link for the given time. */
   clog(from: number, to: number, forUs: number): void {
     const link = this.#link(from, to)
     link.cloggedUntilUs = Math.max(link.cloggedUntilUs, this.#queue.nowUs + forUs)
@@ -145,8 +151,8 @@ export class SimulatedNetwork {
   }
 
   /**
-   * What is clogged moves again, by another connection: what waits on the one that stood still is
-   * lost. Else an ordered link would stand still for as long behind it.
+   * Clogged links resume on a new connection, and messages held on the old one are lost. Otherwise
+   * an ordered link would stay blocked behind them.
    */
   unclogAll(): void {
     for (const link of this.#links.flat()) {
@@ -167,7 +173,7 @@ export class SimulatedNetwork {
     }
   }
 
-  /** Whether both machines hear each other. */
+  /** Whether both machines can reach each other. */
   isConnected(a: number, b: number): boolean {
     return !this.isCut(a, b) && !this.isCut(b, a)
   }
@@ -213,7 +219,7 @@ export class SimulatedNetwork {
     return 50 + this.#prng.skewed(this.options.delayMeanUs)
   }
 
-  /** How long a part of a snapshot stands still: mostly not at all, seldom for longer than it is waited for. */
+  /** How long a snapshot chunk stalls: usually not at all, rarely beyond the timeout. */
   stallUs(): number {
     if (!this.#stallPrng.perMille(this.options.tornSnapshotPerMille / 10)) return 0
     this.#mark('snapshot-stalled')
@@ -283,7 +289,8 @@ export class SimulatedNetwork {
     if (events === undefined || message.to !== to.memberId) return
     if (from.clusterId !== to.clusterId) return
     if (events.isRemoved(message.from)) {
-      // The message may be one that was passed on: its sender must not take the removal for its own.
+      // The message may have been forwarded, and the forwarder must not conclude that it was
+      // removed itself.
       if (message.from !== from.memberId) return
       this.#queue.after(this.delayUs(), () =>
         from.run(fromIncarnation, () => from.events?.removedFromCluster()),
@@ -331,7 +338,7 @@ export class SimulatedNetwork {
 
 /** Snapshots that one process sends at a time, as in production. */
 const SNAPSHOTS_MAX = 16
-/** Longest wait for a chunk before a stream of a snapshot is given up, microseconds. */
+/** The timeout for a chunk of a snapshot stream, microseconds. */
 const SNAPSHOT_STALL_US = 5_000_000
 
 class Attachment implements PeerNetwork {
@@ -347,11 +354,12 @@ class Attachment implements PeerNetwork {
     this.#events = events
   }
 
-  /** Nothing waits here: each message is on its way at once. */
+  /** Nothing is buffered: each message is sent immediately. */
   flush(): void {}
 
   send(messages: readonly Message[]): void {
-    // Who is no peer yet is answered all the same: the real transport learns of senders as remotes.
+    // A sender that is not yet a peer still gets a response: the real transport adds senders as
+    // remotes.
     for (const message of messages) this.#network.transmit(this.#host, message)
   }
 
@@ -409,7 +417,10 @@ class Attachment implements PeerNetwork {
   }
 }
 
-/** One snapshot on its way, chunk by chunk; it may stall, tear, or arrive when the receiver does not want it any more. */
+/**
+ * One snapshot in transit, chunk by chunk. It may stall, be interrupted, or arrive when the
+ * receiver no longer needs it.
+ */
 class SnapshotStream {
   readonly #network: SimulatedNetwork
   readonly #from: Host
@@ -466,7 +477,7 @@ class SnapshotStream {
     this.#pull(to, sender)
   }
 
-  /** A connection that a machine or a cut has ended is noticed, sooner or later. */
+  /** A connection that a crash or a partition has broken is eventually detected. */
   #watch(to: Host, incarnation: number, sender: number, finish: (o: 'failure') => void): void {
     const look = (): void => {
       if (this.#isOver) return

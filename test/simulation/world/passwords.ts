@@ -1,9 +1,9 @@
 import type { CheckOutcome, HashOutcome, Passwords } from '../../../src/ports/passwords.js'
 
-/** What bcrypt takes, as virtual time. */
+/** The duration of bcrypt, in virtual time. */
 const HASH_MS = 70
 
-/** Hashes that take their time and say what they are of: no two members make the same. */
+/** Mock hashes that take time and contain their password. No two members produce the same hash. */
 export class SimulatedPasswords implements Passwords {
   readonly #later: (delayMs: number, work: () => void) => void
   readonly #salt: string

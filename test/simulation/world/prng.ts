@@ -13,8 +13,8 @@ function splitmix(seed: number): () => number {
 }
 
 /**
- * The chance of a run: sfc32, whole numbers only. Forks by label, so that one more draw in one place does not
- * reshuffle the others.
+ * The random source of a run: sfc32, integers only. It forks by label, so that an extra draw in one
+ * place does not affect the others.
  */
 export class Prng implements Entropy {
   readonly #seed: number
@@ -46,12 +46,12 @@ export class Prng implements Entropy {
     return this.word() % bound
   }
 
-  /** From `least` to `most`, both included. */
+  /** From `least` to `most`, inclusive. */
   between(least: number, most: number): number {
     return least + this.below(most - least + 1)
   }
 
-  /** True in so many of a thousand cases. */
+  /** True with the given probability per mille. */
   perMille(chance: number): boolean {
     return this.below(1000) < chance
   }
@@ -80,7 +80,10 @@ export class Prng implements Entropy {
     return result
   }
 
-  /** A source of its own for one purpose; the same for the same label, whatever was drawn here. */
+  /**
+   * An independent source for one purpose. It depends only on the label and seed, not on earlier
+   * draws.
+   */
   fork(label: string): Prng {
     let hash = this.#seed ^ 0x811c9dc5
     for (let at = 0; at < label.length; at++) {

@@ -68,7 +68,7 @@ export class SimulatedSegmentFiles implements SegmentFiles {
 
   read(span: FileSpan, done: ReadDone, buffer?: Uint8Array): void {
     const fits = buffer !== undefined && buffer.length >= span.length
-    // A caller that still uses the buffer's previous contents finds nonsense.
+    // A caller that still uses the buffer's previous contents reads garbage.
     if (fits) buffer.fill(0xaa, 0, span.length)
     this.readMany([span], (failure, bytes) => {
       if (fits) buffer.set(bytes)

@@ -15,7 +15,7 @@ export type StoreDamage = (typeof STORE_DAMAGES)[number]
 
 export const LEVEL_DIRECTORY = '/leveldb'
 const PAGE_BYTES = 4096
-/** So many batches stay in the log; with one more they become tables. */
+/** The maximum number of batches in the log. One more flushes them to tables. */
 const LOGGED_MAX = 100
 
 type Content = Map<string, Uint8Array>
@@ -28,17 +28,18 @@ export function apply(content: Content, changes: Changes): void {
 }
 
 /**
- * What one engine's directory holds: what a power loss leaves, and batches that it may take. It is in files only once
- * these are damaged, until the engine is opened again: to write all of them all the time would take too long.
+ * The contents of one engine's directory: durable data, and batches that a power loss may drop. It
+ * is written to files only from a corruption until the next open, because always writing files
+ * would be too slow.
  */
 export class StoredEngine {
-  /** What was in tables before the last log became one. */
+  /** The contents of the tables before the last log was flushed. */
   readonly #rows: Content = new Map()
-  /** The last of what became tables. */
+  /** The batches of the last flush. */
   #lastLayer: Changes[] = []
   /** Synced batches since, oldest first. */
   #logged: Changes[] = []
-  /** Written without sync, oldest first; a power loss removes some number of the last. */
+  /** Unsynced batches, oldest first. A power loss drops a suffix of them. */
   #unsynced: Changes[] = []
   #files: SimulatedDisk | undefined
   /** Where its segment files are on the member's disk. */
@@ -53,7 +54,7 @@ export class StoredEngine {
     if (sync) this.#sync(this.#unsynced.length)
   }
 
-  /** Of the unsynced batches the last `lose(count)` are gone. */
+  /** Drops the last `lose(count)` unsynced batches. */
   powerLoss(lose: (unsyncedCount: number) => number): void {
     this.#sync(this.#unsynced.length - lose(this.#unsynced.length))
     this.#unsynced = []
@@ -119,7 +120,7 @@ export class StoredEngine {
     return this.#files
   }
 
-  /** Changes values so that no checksum shows it: as a bug would, or memory that errs. */
+  /** Changes values in a way that no checksum detects, as a bug or a memory error would. */
   alter(change: (value: Uint8Array) => Uint8Array | undefined): void {
     const altered: Change[] = []
     for (const [key, value] of this.open()) {
@@ -129,7 +130,7 @@ export class StoredEngine {
     this.write(altered, true)
   }
 
-  /** Damages one of the files of an engine that is not open; false when there is nothing in it. */
+  /** Corrupts a file of a closed engine. Returns false if the engine is empty. */
   damage(kind: StoreDamage, prng: Prng): boolean {
     this.#sync(this.#unsynced.length)
     if (this.#rows.size + this.#lastLayer.length + this.#logged.length === 0) return false
@@ -138,7 +139,7 @@ export class StoredEngine {
       const path = `${LEVEL_DIRECTORY}/${name}`
       return { path, bytes: files.read(path) }
     })
-    // Of two the larger: damage falls where much is.
+    // Picks the larger of two, so that larger files are corrupted more often.
     const [one, other] = [prng.pick(found), prng.pick(found)]
     const { path, bytes } = one.bytes.length > other.bytes.length ? one : other
     if (bytes.length === 0) return false

@@ -2,15 +2,15 @@
 export type TraceSink = (line: string) => void
 
 /**
- * What happened in a run, as a hash that two runs of one seed share, and on request as text. The last lines are kept
- * for the report of a failure.
+ * The events of a run, as a hash that is equal for equal seeds, and optionally as text. The last
+ * lines are kept for the failure report.
  */
 export class Trace {
   #low = 0x811c9dc5
   #high = 0x01000193
   readonly #nowUs: () => number
   readonly #sink: TraceSink | undefined
-  /** How a machine stands at the moment, in a few words of one width; for readers only. */
+  /** A fixed-width summary of a machine's current state. Not part of the hash. */
   describe: (place: number) => string = () => ''
 
   constructor(nowUs: () => number, sink: TraceSink | undefined) {
@@ -33,7 +33,7 @@ export class Trace {
     this.#sink?.(`${this.#head(place)} ${what} ${a} ${b} ${c}`)
   }
 
-  /** A line for readers only. */
+  /** A line that is not part of the hash. */
   note(place: number, text: () => string): void {
     this.#sink?.(`${this.#head(place)} ${text()}`)
   }

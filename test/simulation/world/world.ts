@@ -3,14 +3,14 @@ import type { Mark } from './marks.js'
 import { Prng } from './prng.js'
 import { Trace, type TraceSink } from './trace.js'
 
-/** Something happened that must not. */
+/** A violated property. */
 export interface Violation {
   readonly checker: string
   readonly message: string
   readonly atUs: number
 }
 
-/** What everything in a run shares: time, chance, the trace, and the first violation. */
+/** The shared state of a run: time, randomness, the trace, and the first violation. */
 export class World {
   readonly queue = new EventQueue()
   readonly prng: Prng
