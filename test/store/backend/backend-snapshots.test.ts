@@ -86,7 +86,7 @@ describe('snapshot', () => {
     applied(fixture.backend, 701)
     return fixture
   }
-  /** Closes the live engine and puts the staged one in its place. */
+  /** Closes the live engine and replaces it with the staged one. */
   async function install(engines: KeyValueEngines, index: number): Promise<void> {
     const engine = await installStaged(engines, index)
     await completed((done) => engine.close(done))
@@ -168,7 +168,7 @@ describe('snapshot', () => {
     const engines = new SimulatedEngines(defer)
     await closed((await openFixture({ engines })).backend)
     await receive(engines, 701, chunks)
-    // The second may end before, while and after the first takes the place of the live engine.
+    // The second transfer may finish before, during or after the first replaces the live engine.
     for (let turns = 0; turns < 12; turns++) {
       const again = receive(engines, 701, chunks)
       for (let turn = 0; turn < turns; turn++) await new Promise((resolve) => setImmediate(resolve))
@@ -195,7 +195,7 @@ describe('snapshot', () => {
       const counted = new Proxy<KeyValueEngines>(engines, {
         get(target, name: keyof KeyValueEngines) {
           return (...parameters: readonly unknown[]): void => {
-            // The process is gone: the call neither happens nor completes.
+            // The process has exited, so the call neither runs nor completes.
             if (left-- > 0) (target[name] as (...all: readonly unknown[]) => void)(...parameters)
           }
         },
@@ -224,7 +224,7 @@ describe('snapshot', () => {
     put(store, 'a', '1')
     applied(backend, 1)
     await flushed(backend)
-    // Nothing is to be written for the snapshot; what comes before it is opened is not in it.
+    // The snapshot needs no flush, and excludes writes made while it is being opened.
     const opening = snapshotOf(backend)
     put(store, 'a', '2')
     applied(backend, 2)

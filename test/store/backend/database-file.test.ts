@@ -75,7 +75,7 @@ test('random data round-trips, and each page is reachable exactly once', async (
 })
 
 test('a three-level tree round-trips', async () => {
-  // A page has about 28 of these rows, and one above it the names of 80 pages.
+  // A leaf page holds about 28 of these rows, and a branch page the keys of 80 pages.
   const rows = Array.from(
     { length: 6000 },
     (_, at): Row => ['key', `${String(at).padStart(8, '0')}_of_a_long_name`, new Uint8Array(100)],

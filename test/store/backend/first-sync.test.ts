@@ -3,9 +3,9 @@ import { logIndex, term } from '../../../src/base/ids.js'
 import { SimulatedEngines } from '../../simulation/world/engine.js'
 import { bytes, defer, openFixture } from './store-fixture.js'
 
-// Goal: what an earlier process wrote without a sync is not durable because a new process reads it. A synced flush with
-// nothing to write must say so to the engine all the same: a log is cut on the strength of it. Found by the simulator
-// (seed 4).
+// Goal: data that an earlier process wrote without a sync is not durable just because a new process
+// can read it. A synced flush with nothing to write must still sync the engine, because the WAL is
+// purged on that basis. Found by the simulator (seed 4).
 test("the first synced flush also makes an earlier process's unsynced writes durable", async () => {
   const engines = new SimulatedEngines(defer)
   const before = await openFixture({ engines })

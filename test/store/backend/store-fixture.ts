@@ -17,7 +17,7 @@ export const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(t
 export const text = (value: Uint8Array): string => Buffer.from(value).toString('latin1')
 export const NO_LEASE = leaseId(0n)
 
-/** Leases as a map: enough for the store. */
+/** Leases as a map, which is all that the store needs. */
 export class PlainAttachments implements LeaseAttachments {
   readonly leases = new Map<string, LeaseId>()
 
@@ -108,7 +108,7 @@ export const remove = (store: MvccStore, key: string, end = ''): Revision => {
   return transaction.end().revision
 }
 
-/** Carries compactions out to their end. */
+/** Runs pending compactions to completion. */
 export async function compacted(store: MvccStore): Promise<void> {
   while (store.compactSome(3) !== 'done') await new Promise((resolve) => setImmediate(resolve))
 }

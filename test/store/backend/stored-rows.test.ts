@@ -12,7 +12,7 @@ import { bytes, defer, flushed, openFixture, text } from './store-fixture.js'
 const shown = (row: Uint8Array | undefined): string =>
   row === undefined ? 'none' : text(KeyValue.decode(row).value)
 
-/** Reads a row, and says where it was. */
+/** Reads a row, and reports where it came from. */
 async function openCounted() {
   const { backend, engine } = await openFixture()
   const readSync = vi.spyOn(engine.segmentFiles, 'readSync')

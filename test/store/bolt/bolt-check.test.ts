@@ -10,7 +10,7 @@ import { planDatabase } from '../../../src/store/bolt/database-writer.js'
 import { boltImage } from './bolt-image.js'
 
 const PAGE = 4096
-/** Files with wounds at random. */
+/** The number of randomly corrupted files. */
 const RUNS = Number(process.env.BOLT_FUZZ_RUNS ?? 1000)
 const HEADER = 16
 const ELEMENT = 16
@@ -45,14 +45,14 @@ function open(bytes: Uint8Array): BoltFile {
   }, bytes.length)
 }
 
-/** What the check says after a change of the sound file. */
+/** The problems that the check reports after a change to the valid file. */
 function wounded(wound: (view: DataView) => void, from = image): readonly string[] {
   const copy = from.slice()
   wound(new DataView(copy.buffer))
   return checkDatabase(open(copy))
 }
 
-/** The branch above the leaves of `key`: the root's first bucket leads there. */
+/** The branch page above the leaves of `key`, which the root's first bucket points to. */
 function branchOffset(): number {
   const root = new DataView(image.buffer, 3 * PAGE)
   const value = HEADER + root.getUint32(HEADER + 4, true) + root.getUint32(HEADER + 8, true)
@@ -122,7 +122,7 @@ test('a truncated file is reported as truncated', () => {
 })
 
 test('the check terminates on a tree whose branches share all their pages', () => {
-  // Each branch leads twice to the next one: 2^60 ways to the last leaf.
+  // Each branch points twice to the next one: 2^60 paths to the last leaf.
   const levels = 60
   const whole = new Uint8Array((levels + 8) * PAGE)
   whole.set(image.subarray(0, 3 * PAGE))
@@ -143,7 +143,7 @@ test('the check terminates on a tree whose branches share all their pages', () =
   expect(() => open(whole).buckets()).toThrow('the tree has a loop')
 })
 
-/** Bytes at random, many of them small as they are in headers. */
+/** Random bytes, many of them small, as in headers. */
 function garbage(seed: number, length: number): Uint8Array {
   let state = seed
   const bytes = new Uint8Array(length)
@@ -154,7 +154,7 @@ function garbage(seed: number, length: number): Uint8Array {
   return bytes
 }
 
-/** Reads all there is; only damage may be reported, and only as damage. */
+/** Reads everything. The only error allowed is a corruption error. */
 function readAll(bytes: Uint8Array): void {
   try {
     const file = open(bytes)

@@ -12,7 +12,7 @@ type Entry = readonly [key: string, value: Uint8Array, isBucket?: boolean]
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
 const joined = (parts: readonly Uint8Array[]): Uint8Array => new Uint8Array(Buffer.concat(parts))
 
-/** Header, elements and data of a page, padded to whole pages unless it goes inside a bucket. */
+/** Header, elements and data of a page, padded to whole pages unless it is inline. */
 function page(
   id: number,
   kind: number,
@@ -82,7 +82,7 @@ function bucketAt(root: number): Uint8Array {
   return value
 }
 
-/** Value of a bucket that carries its only page itself. */
+/** Value of an inline bucket, which contains its only page. */
 function inlineBucket(entries: readonly Entry[]): Uint8Array {
   return joined([new Uint8Array(16), page(0, LEAF, entries)])
 }

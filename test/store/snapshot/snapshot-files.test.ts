@@ -81,7 +81,7 @@ describe('a snapshot file', () => {
     for (let bit = 0; bit < bytes.length * 8; bit++) {
       const flipped = bytes.slice()
       flipped[bit >> 3] = (flipped[bit >> 3] as number) ^ (1 << (bit & 7))
-      // The checksum's fifth byte has bits that mean nothing.
+      // The checksum's fifth byte has unused bits.
       if (bit >= 44 && bit <= 46) expect(decodeSnapshotFile(flipped)).toEqual(snapshotOf(7))
       else expect(() => decodeSnapshotFile(flipped), `bit ${bit}`).toThrow(/^snap: /)
     }

@@ -114,7 +114,7 @@ test('a repair is logged as etcd logs it', async () => {
 })
 
 const METADATA_TYPE_AT = 16 + 8 + 1
-/** A metadata record with this content, called something else. */
+/** A metadata record with this content, and its type changed. */
 async function renamed(type: number, metadata: Uint8Array): Promise<MemoryDisk> {
   const disk = new MemoryDisk()
   const wal = Wal.create({ disk, directory: DIRECTORY, metadata })
@@ -139,7 +139,7 @@ test.each([
 })
 
 test('a WAL without metadata is rejected', async () => {
-  // An entry of index 1 in term 1, from the fields that it is written with.
+  // An entry with index 1 and term 1, as encoded fields.
   const disk = await renamed(2, Uint8Array.of(8, 0, 16, 1, 24, 1))
   const open = () => Wal.open({ disk, directory: DIRECTORY, from: BEGINNING })
   expect(open).toThrow('wal: no metadata found')

@@ -53,7 +53,7 @@ type Outcome =
   | { readonly kind: 'opened'; readonly entries: readonly string[]; readonly isTorn: boolean }
   | { readonly kind: 'refused'; readonly code: WalErrorCode }
 
-/** Opens, appends, opens again: what is opened must be usable. */
+/** Opens, appends, and reopens: a WAL that opens must be usable. */
 async function outcomeOf(disk: MemoryDisk, from = BEGINNING): Promise<Outcome> {
   try {
     const opened = Wal.open({ disk, directory: DIRECTORY, from, segmentBytes: 16_384 })
@@ -84,7 +84,7 @@ beforeAll(async () => {
   used = whole.slice(0, borders.at(-1))
 })
 
-/** How many entries lie whole below an offset. */
+/** The number of complete entries before an offset. */
 const entriesBelow = (offset: number): number =>
   borders.filter((border, at) => border <= offset && at >= 4 && (at - 4) % 2 === 0).length
 
@@ -142,7 +142,7 @@ describe('a truncated WAL', () => {
 describe('a corrupt WAL', () => {
   test('a zeroed length with data later in the same sector is rejected as corruption', async () => {
     for (const border of borders.slice(3, -1)) {
-      // At the end of a sector a length is alone in it, and may have been lost with it.
+      // A length at the very end of a sector may have been lost with that sector.
       if (border % 512 === 504) continue
       const bytes = new Uint8Array(used.length + 1024)
       bytes.set(used)
@@ -157,7 +157,7 @@ describe('a corrupt WAL', () => {
     const answers = new Map<string, number>()
     // The format's checksum does not cover a record's type: docs/internals/formats/wal.md says what that can do.
     const types = new Set(borders.map((border) => border + 9))
-    /** The frame and the fields in front of the data: each of their bits means something else. */
+    /** The frame header and the fields before the data, where each bit has a different meaning. */
     const isHead = (at: number): boolean =>
       borders.some((border) => at >= border && at < border + HEAD_BYTES)
     for (let bit = 0; bit < used.length * 8; bit++) {
@@ -184,7 +184,7 @@ describe('a corrupt WAL', () => {
     ['a type above the valid range', 9, 6],
     ['no checksum after the type', 10, 0x18],
   ])('a truncated last record with %s is rejected', async (_what, at, byte) => {
-    // One with padding: its flags say how much.
+    // A record with padding, whose length is in its flags.
     const start = borders.slice(3).find((border) => ((used[border + 7] ?? 0) & 7) > 1) ?? 0
     const bytes = used.slice(0, start + 30)
     expect(await outcomeOf(diskOf(bytes.slice()))).toMatchObject({ isTorn: true })
@@ -343,7 +343,8 @@ describe('inconsistent records with valid checksums', () => {
     const metadata = Uint8Array.from([8, 9])
     const wal = Wal.create({ disk: other, directory: DIRECTORY, metadata })
     await closed(wal)
-    // The running checksum is 0 only at the beginning, so a log that begins anew chains to an empty first segment.
+    // The running checksum is 0 only at the start, so a restarted log chains to an empty first
+    // segment.
     one.disk.content(FIRST).bytes = new Uint8Array(8)
     one.disk.content(`${DIRECTORY}/${second}`).bytes = other.read(FIRST)
     expect(await outcomeOf(one.disk)).toMatchObject({ kind: 'opened' })

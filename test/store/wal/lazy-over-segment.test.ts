@@ -11,9 +11,9 @@ import {
   stateOf,
 } from './wal-under-test.js'
 
-// Goal: records that wait in memory may be what fills a segment. What is saved next begins a new one
-// and must not come to lie in front of them. Found by the simulator (seed 2). Method: every size of a segment around
-// the place where the waiting record ends.
+// Goal: buffered records may be the ones that fill a segment. The next save starts a new segment,
+// and must not be written before them. Found by the simulator (seed 2). Method: every segment size
+// around the end of the buffered record.
 test('a buffered record that fills a segment is written before the next segment', async () => {
   for (let segmentBytes = 300; segmentBytes < 420; segmentBytes += 8) {
     const { wal, disk } = createWal({ segmentBytes })
@@ -31,8 +31,9 @@ test('a buffered record that fills a segment is written before the next segment'
   }
 })
 
-// Goal: saves that need no sync are reported as done too when they fill a segment. Found by the simulator
-// (seed 20000490): a follower's refusals waited for it, and its leader for the refusals.
+// Goal: saves that need no sync also complete when they fill a segment. Found by the simulator
+// (seed 20000490): a follower's rejections waited for such a save, and its leader waited for the
+// rejections.
 test('an unsynced save that fills a segment completes without a following save', async () => {
   const { wal, disk } = createWal({ segmentBytes: 300 })
   for (let commit = 1; commit <= 50; commit++)

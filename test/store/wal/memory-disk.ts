@@ -20,11 +20,11 @@ interface Content {
   isLocked: boolean
 }
 
-/** Files in memory: quick, whose writes wait or fail when the test says so. Nothing is lost on it. */
+/** Fast in-memory files whose writes the test can hold or fail. No data is ever lost. */
 export class MemoryDisk implements Disk {
   readonly files = new Map<string, Content>()
   readonly directories = new Set<string>(['.', '/'])
-  /** Every write, in order: where it went and how long it was. */
+  /** Every write in order, with its location and length. */
   readonly writes: { readonly path: string; readonly offset: number; readonly bytes: number }[] = []
   /** While true, writes wait in `held` for `release`. Fills do not. */
   isHolding = false

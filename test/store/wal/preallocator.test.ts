@@ -37,7 +37,7 @@ test('a write waits only for the chunk that it overlaps, not for the whole step'
   expect([ahead.isFree(MIB), ahead.isFree(MIB + 1)]).toEqual([true, false])
   endPiece()
   expect(ahead.isFree(64 * MIB)).toBe(true)
-  // The next piece begins behind what was written meanwhile.
+  // The next chunk starts after what was written meanwhile.
   expect(ahead.maybeFill(MIB + 300_000)).toBe(true)
   expect(ahead.isFree(MIB + 300_000)).toBe(true)
 })

@@ -7,7 +7,7 @@ import { LAZY_BYTES_MAX } from '../../../src/store/wal/wal-options.js'
 import { MemoryDisk } from './memory-disk.js'
 import { DIRECTORY, entryAt, METADATA, snapshotAt, stateOf } from './wal-under-test.js'
 
-/** With room for so many bytes behind the records that open the log. */
+/** With `roomBytes` of space after the WAL's initial records. */
 function batchesWith(roomBytes = 1_000_000) {
   const options = { disk: new MemoryDisk(), directory: DIRECTORY, segmentBytes: 4096 }
   const opened = createWalFiles({ ...options, metadata: METADATA })

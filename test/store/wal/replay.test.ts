@@ -25,7 +25,7 @@ function failureOf(work: () => unknown): unknown {
   }
 }
 
-/** The error of damage in the first record behind the opening ones. */
+/** The error for corruption in the first record after the initial ones. */
 const damage = (code: string, text = '') => ({
   code,
   message: expect.stringContaining(`${text} (${pathOf(0)} at offset ${OPENING_BYTES})`),

@@ -14,7 +14,7 @@ import { DIRECTORY, entryAt, METADATA, snapshotAt, stateOf } from './wal-under-t
 export interface PlainRecord {
   readonly type: number
   readonly data?: Uint8Array
-  /** Default: the right one. */
+  /** Default: the correct checksum. */
   readonly crc?: number
 }
 
@@ -40,13 +40,13 @@ export const records = {
   }),
 }
 
-/** What a new log begins with. */
+/** The initial records of a new WAL. */
 export const OPENING = [records.chain, records.metadata(), records.snapshot(0, 0)]
 
 export const pathOf = (sequence: number): string =>
   `${DIRECTORY}/${segmentName(sequence, logIndex(sequence * 100)).name}`
 
-/** A disk with these segments; bytes among the records stand there as they are. */
+/** A disk with these segments. Raw bytes among the records are written verbatim. */
 export function diskWith(...segments: readonly (readonly (PlainRecord | Uint8Array)[])[]) {
   const disk = new MemoryDisk()
   disk.makeDirectory(DIRECTORY)

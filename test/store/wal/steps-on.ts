@@ -1,6 +1,6 @@
 import type { Disk } from '../../../src/ports/disk.js'
 
-/** Notes from now on what changes the disk, or makes a change durable. */
+/** Records all later operations that change the disk or make a change durable. */
 export function stepsOn(disk: Disk): string[] {
   const steps: string[] = []
   function note<Given extends unknown[], Result>(

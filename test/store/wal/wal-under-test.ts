@@ -54,7 +54,7 @@ export const savedSnapshot = (wal: Wal, snapshot: WalSnapshot): Promise<void> =>
 export const closed = (wal: Wal): Promise<WalError | undefined> =>
   new Promise((resolve) => wal.close(resolve))
 
-/** Closes without what a close would write: as if the process had ended. */
+/** Closes the files without the writes of a normal close, as if the process had exited. */
 export function abandon(disk: MemoryDisk): void {
   for (const content of disk.files.values()) content.isLocked = false
 }

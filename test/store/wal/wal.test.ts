@@ -522,7 +522,7 @@ describe('segments', () => {
     expect(await filledLength()).toBe(2 * 1024 * 1024)
     await write(80, 15_000)
     expect(await filledLength()).toBe(6 * 1024 * 1024)
-    // Large writes get no further step.
+    // Large writes trigger no further preallocation step.
     await write(40, 100_000)
     expect(await filledLength()).toBe(6 * 1024 * 1024)
     await closed(wal)
