@@ -116,7 +116,7 @@ async function listedTimeline(
 ): Promise<ListedTimeline> {
   const { path, parts, snapshots, logs } = timeline
   const ends: RangeEnds = new Map()
-  const verification =
+  const outcome =
     unplaced &&
     (await verified(
       path,
@@ -126,6 +126,10 @@ async function listedTimeline(
         ),
       log,
     ))
+  // The rows of a backend do not show its revision if the last changes were compacted deletions.
+  const [restored] = ends.values()
+  const verification =
+    outcome?.isRestorable && restored ? { ...outcome, revision: restored.revision } : outcome
   const archived = [...new Set(logs.map(({ name }) => name))]
   return {
     path,
