@@ -1,6 +1,8 @@
 // Goal: corruption checks find a member with different data and accuse no other, in any mix of
 // leaders and programs. Method: change one value in a stopped member's store without breaking its
 // checksums, restart it, and run the checks of etcd 3.4 and 3.5 at short intervals.
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
 import { sampled } from '../../support/sampled.js'
 import { Cluster } from '../support/cluster.js'
@@ -138,5 +140,31 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'corruption', () => {
     ours.start()
     expect(await ours.ended()).toEqual({ code: 1, signal: null })
     expect(ours.log()).toContain(`${id} found data inconsistency with peers`)
+  })
+
+  /** With a snapshot, a missing backend is not simply rebuilt from the WAL. */
+  async function withoutBackend(kinds: readonly MemberKind[]) {
+    const of = await started(kinds, ['--snapshot-count', '3'])
+    const [ours] = of.members
+    if (ours === undefined) throw new Error('no such member')
+    for (const key of ['c', 'd', 'e']) await of.ctl(['put', key, 'x'])
+    await until('a snapshot', async () => ours.log().includes('saved snapshot'))
+    await ours.stop()
+    rmSync(join(ours.dataDir, 'member/leveldb'), { recursive: true })
+    ours.start()
+    return { of, ours }
+  }
+
+  test('a member without its backend skips etcd, and fetches one from this server', async () => {
+    const { of, ours } = await withoutBackend(['ours', 'etcd-3.5', 'ours'])
+    await of.healthy()
+    expect(ours.log()).toContain('fetched and verified a backend')
+    expect(await of.ctl(['get', 'a', '--print-value-only'], { at: ours })).toBe(SOUND)
+  })
+
+  test('a member without its backend says what to do if all peers run etcd', async () => {
+    const { ours } = await withoutBackend(['ours', 'etcd-3.5', 'etcd-3.5'])
+    expect(await ours.ended()).toEqual({ code: 1, signal: null })
+    expect(ours.log()).toMatch(/the other members run etcd.*replace this member/)
   })
 })
