@@ -136,11 +136,11 @@ const { pages: wanted = [], local } = parseCommandLine({
   },
 })
 const isWanted = (page) => wanted.length === 0 || wanted.includes(page)
-const failures = []
 
 function report(page, found) {
   process.stdout.write(`${page}: ${found.length === 0 ? 'as written' : 'FAILED'}\n`)
-  failures.push(...found)
+  for (const failure of found) process.stdout.write(`${failure}\n`)
+  if (found.length > 0) process.exitCode = 1
 }
 
 async function runSessions(folder) {
@@ -182,5 +182,3 @@ try {
 } finally {
   rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 500 })
 }
-for (const failure of failures) process.stdout.write(`${failure}\n`)
-process.exitCode = failures.length === 0 ? 0 : 1

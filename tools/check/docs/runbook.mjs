@@ -21,6 +21,13 @@ const MEMBERS = ['m1', 'm2', 'm3']
 const STEP_LIMIT_MS = 120_000
 const RETRY_INTERVAL_MS = 1000
 const PATH = '/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
+/** The long timeouts keep a command from failing on an overloaded machine. */
+const ENVIRONMENT = {
+  PATH,
+  HOME: '/root',
+  ETCDCTL_DIAL_TIMEOUT: '20s',
+  ETCDCTL_COMMAND_TIMEOUT: '20s',
+}
 const LOGIN = 'cd; for file in /etc/profile.d/*.sh; do [ ! -e "$file" ] || . "$file"; done'
 const STEP =
   /^<!-- (On .+?): (.+) -->$|^```sh( retry)?\n(.*)\n([\s\S]*?)^```\n(?:\n```text\n([\s\S]*?)^```$)?/gm
@@ -52,7 +59,7 @@ async function runOn(sandbox, host, code) {
       ...['chroot', `/run/hosts/${host}`, 'bash', '-e', '-o', 'pipefail', '-c'],
       `exec 2>&1; umask 022; hostname ${host}; ${LOGIN}\n${code}`,
     ],
-    { env: { PATH, HOME: '/root' }, stdio: ['ignore', 'pipe', 'inherit'] },
+    { detached: true, env: ENVIRONMENT, stdio: ['ignore', 'pipe', 'inherit'] },
   )
   const [output, [exitCode]] = await Promise.all([text(shell.stdout), once(shell, 'exit')])
   return { output, exitCode }
