@@ -117,6 +117,8 @@ function buildCleanClone(folder) {
 }
 
 function linkCheckout(folder) {
+  // Otherwise the README's `npm start` would rebuild the programs while runbooks use them.
+  spawnSync(process.execPath, [join(root, 'tools/build/build-if-stale.mjs')], { stdio: 'inherit' })
   const names = ['bin', 'dist', 'examples', 'node_modules', 'tools', 'package.json', 'Procfile']
   for (const name of names) symlinkSync(join(root, name), join(folder, name))
 }
