@@ -224,7 +224,7 @@ test('a start fails cleanly with a corrupt backend, and succeeds once it is repa
   const whole = readFileSync(current)
   writeFileSync(current, 'MANIFEST-999999\n')
   const before = await settled()
-  await expect(start(ANY)).rejects.toThrow()
+  await expect(start(ANY, ['--auto-repair=false'])).rejects.toThrow()
   await expectNothingOpen(before)
   writeFileSync(current, whole)
   await expectStarts(ANY)

@@ -1,5 +1,5 @@
 // Goal: direct reads return the same bytes as ordinary ones. Method: unaligned spans of a real file.
-import { randomBytes } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import { DirectReader } from '../../../src/platform/fs/direct-reader.js'
@@ -8,7 +8,8 @@ test('a direct read returns unaligned spans, and stops at the end of the file', 
   mkdirSync('.tmp', { recursive: true })
   const directory = mkdtempSync('.tmp/direct-')
   onTestFinished(() => rmSync(directory, { recursive: true }))
-  const [path, content] = [`${directory}/file`, randomBytes(1_300_001)]
+  const path = `${directory}/file`
+  const content = createHash('shake128', { outputLength: 1_300_001 }).digest()
   writeFileSync(path, content)
   const reader = new DirectReader()
   expect(await reader.read(`${path}.missing`, 0, new Uint8Array(1))).toBeUndefined()
