@@ -1,6 +1,6 @@
-// Goal: a corrupt row is never served or sent; the member stops with one message that says where it is and what to do,
-// and the embedding program lives on. Method: a byte changes in a sealed segment of a stopped member, which a start
-// does not read; each case then reaches the row in another way. Vitest fails on any uncaught exception.
+// Goal: a corrupt row is never served or sent; the member repairs itself or, without automatic repair, stops with one
+// message that says where the row is and what to do. Method: a byte changes in a sealed segment of a stopped member,
+// which a start does not read; each case then reaches the row in another way. Vitest fails on any uncaught exception.
 import { cpSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ const ignore = (): void => undefined
 let root: string
 let copyCount = 0
 
-async function start(dataDir: string) {
+async function start(dataDir: string, autoRepair = false) {
   const errors: string[] = []
   const error = (message: string, fields?: Readonly<Record<string, unknown>>): void =>
     void errors.push(`${message}: ${fields?.error}`)
@@ -30,6 +30,7 @@ async function start(dataDir: string) {
     listenClientUrls: URLS,
     listenPeerUrls: URLS,
     maxTxnOps: KEYS,
+    autoRepair,
     log: { isDebugEnabled: false, debug: ignore, info: ignore, warn: ignore, error },
     onEnd,
   }).finally(() => vi.unstubAllEnvs())
@@ -106,6 +107,17 @@ test.each(Object.entries(READS))('%s stops the member', async (_, read) => {
   )
   expect(errors[0]).toMatch(/etcdutl rescue .*\[BACKEND_CORRUPT\]$/)
   expect(errors.slice(1)).toEqual([])
+})
+
+test.each(Object.entries(READS))('%s makes the member repair itself', async (_, read) => {
+  const { etcd, post } = await start(corruptCopy(flipRow).dataDir, true)
+  onTestFinished(() => etcd.stop())
+  await read(post)
+  const repairs = async () => (await fetch(`${etcd.clientUrl}/metrics`)).text()
+  await expect.poll(repairs, { timeout: 60_000 }).toContain('\netcd_server_recent_repairs 1\n')
+  const history = await post('kv/range', { key: base64('k7'), revision: 5 })
+  expect(JSON.parse(history).kvs).toHaveLength(1)
+  expect(JSON.parse(await post('maintenance/hash', {}))).toHaveProperty('hash')
 })
 
 test.each<[string, (path: string) => void]>([
