@@ -43,7 +43,8 @@ for (const renewsOnSuccessor of [false, true]) {
     const [successor] = others
     const target = successor?.memberId
     if (successor === undefined || target === undefined) throw new Error('no follower')
-    await scenario.wait(delayMs * 1000)
+    // The transfer needs a successor that has acknowledged the entries of the cluster's start.
+    await scenario.wait(2_000_000 + delayMs * 1000)
     for (const other of others) cluster.network.cut(other.place, leader.place)
     leader.run(leader.incarnation, () => leader.member?.moveLeader(target, () => undefined))
     await scenario.until('a successor', () => successor.member?.state.lessor.isPrimary === true)
