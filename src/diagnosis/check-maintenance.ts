@@ -74,7 +74,8 @@ function checkBackups({ observations, nowMs }: Examination): readonly Finding[] 
     if (!isComplete) return []
     const what = 'No member has made an automatic backup.'
     const remedy =
-      'unless you save snapshots yourself, restart a member with --backup-dir on another disk'
+      'unless you save snapshots yourself, restart a member with --backup-dir on another disk; ' +
+      'if you just did, wait for its first backup'
     return [{ severity: 'advice', about, what, remedy }]
   }
   const days = Math.floor((nowMs - lastMs) / DAY_MS)
