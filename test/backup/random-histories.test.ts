@@ -262,7 +262,9 @@ function damage({ backupDir }: World, random: Prng): ReadonlySet<string> {
   return corrupt
 }
 
-const seeds = Array.from({ length: HISTORIES }, (_, at) => testSeed() + at)
+/** In this history, the last range is a corrupt snapshot without archived entries. */
+const REGRESSION_SEED = 196277718
+const seeds = [REGRESSION_SEED, ...Array.from({ length: HISTORIES }, (_, at) => testSeed() + at)]
 
 test.each(seeds)('listings and restores agree with the model (seed %i)', async (seed) => {
   const random = new Prng(seed)

@@ -68,12 +68,9 @@ async function verified(
 async function endOfRange(
   reader: BackupReader,
   timeline: MergedTimeline,
-  { snapshots, lastIndex }: Range,
+  { snapshots }: Range,
   log: Log,
 ): Promise<Point | undefined> {
-  const last = snapshots.at(-1)
-  if (last?.index === lastIndex)
-    return { index: lastIndex, revision: last.revision, timeMs: last.readings.latestMs }
   const source = { reader, timeline: { ...timeline, snapshots } }
   try {
     const { index, revision, timeMs } = await withTemporaryDirectory((directory) =>
