@@ -42,9 +42,9 @@ export interface EtcdSettings {
    */
   readonly memoryLimit?: number | undefined
   /**
-   * Number of worker threads for client connections (0: none). -1: none with fewer than four
-   * CPU cores, otherwise up to one per two cores, started above eight connections.
-   * Default `-1`.
+   * Number of worker threads for client connections (0: none). -1: one per two CPU cores,
+   * or none with fewer than four cores.
+   * Default `0`.
    */
   readonly clientThreads?: number | undefined
   /**

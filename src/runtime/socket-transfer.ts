@@ -40,14 +40,6 @@ interface WriteRequest {
 const handleOf = (socket: Socket): Handle | undefined =>
   (Reflect.get(socket, '_handle') as Handle | null) ?? undefined
 
-/**
- * Stops reading from a socket, so that the kernel buffers its input. The result resumes reading.
- */
-export function holdSocket(socket: Socket): () => void {
-  handleOf(socket)?.readStop()
-  return () => void handleOf(socket)?.readStart()
-}
-
 /** Where the receiving thread connects, and the secret that authenticates it. */
 export interface SocketChannelAddress {
   readonly path: string

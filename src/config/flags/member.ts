@@ -113,11 +113,10 @@ export const memberFlags = [
     name: 'client-threads',
     kind: 'integer',
     own: '0.5.0',
-    default: '-1',
+    default: '0',
     help:
-      'Number of worker threads for client connections (0: none). -1: none with fewer than ' +
-      'four\n' +
-      'CPU cores, otherwise up to one per two cores, started above eight connections.',
+      'Number of worker threads for client connections (0: none). -1: one per two CPU cores,\n' +
+      'or none with fewer than four cores.',
   },
   {
     name: 'runtime-tuning',

@@ -61,11 +61,12 @@ export async function createClientThreads(
 ): Promise<ClientThreads | undefined> {
   // Passing a socket to a thread needs undocumented Node.js APIs.
   if (!isRuntimeTuningEnabled()) {
-    if (config.clientThreads > 0) log.warn('--client-threads is ignored: --runtime-tuning is false')
+    if (config.clientThreads !== 0) {
+      log.warn('--client-threads is ignored: --runtime-tuning is false')
+    }
     return undefined
   }
-  const isOnDemand = config.clientThreads < 0
-  const wanted = isOnDemand ? threadsThatFit(config) : config.clientThreads
+  const wanted = config.clientThreads < 0 ? threadsThatFit(config) : config.clientThreads
   const count = limit === undefined ? wanted : Math.min(wanted, threadCountWithin(limit.max))
   if (count < wanted) {
     log.warn('the open-file limit is too low for --client-threads; raise it to run all threads', {
@@ -76,7 +77,7 @@ export async function createClientThreads(
   limit?.reserve(count * THREAD_DESCRIPTORS)
   if (count === 0) return undefined
   const { ClientThreads } = await import('../workers/client-threads.js')
-  return new ClientThreads({ count, isOnDemand, log })
+  return new ClientThreads({ count, log })
 }
 
 function threadsThatFit({ memoryLimitBytes }: ServerConfig): number {

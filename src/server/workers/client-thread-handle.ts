@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import { MessageChannel, Worker } from 'node:worker_threads'
 import type { CallMemory } from '../../net/grpc/call-memory.js'
 import type { RpcMethod } from '../../ports/rpc.js'
-import { holdSocket, SocketChannel } from '../../runtime/socket-transfer.js'
+import { SocketChannel } from '../../runtime/socket-transfer.js'
 import { CallDispatcher } from './call-dispatcher.js'
 import { TO_MAIN, TO_WORKER } from './frame-kinds.js'
 import { FrameLink } from './frame-link.js'
@@ -78,11 +78,6 @@ export class ClientThreadHandle {
   #takenCount = 0
   /** Connections that the thread has, or that are in transit to it. */
   #connections = 0
-  /**
-   * Connections that arrived while the thread is starting, each with a function that resumes
-   * reading.
-   */
-  readonly #held: Readonly<{ connection: NewConnection; resume: () => void }>[] = []
   #drained: (() => void) | undefined
 
   /** Throws if the thread cannot be created. */
@@ -98,7 +93,6 @@ export class ClientThreadHandle {
     this.#sockets = new SocketChannel(
       () => {
         if (this.#state === 'starting') this.#state = 'serving'
-        this.#passHeld()
         this.#settle()
       },
       (error) => this.#end(error),
@@ -128,14 +122,13 @@ export class ClientThreadHandle {
     })
   }
 
-  /** Connections that the thread has, or that wait for it. */
   get connectionCount(): number {
-    return this.#connections + this.#held.length
+    return this.#connections
   }
 
-  /** Connections passed to the thread since it started. */
-  get takenCount(): number {
-    return this.#takenCount
+  /** Whether the thread can take connections. */
+  get isServing(): boolean {
+    return this.#state === 'serving'
   }
 
   /** Starts serving. The thread records its metrics in `counts`, which no other thread writes. */
@@ -168,14 +161,22 @@ export class ClientThreadHandle {
     link.start()
   }
 
-  /**
-   * Passes a connection to the thread once it has started, or to the main thread if it fails to.
-   */
+  /** Passes a connection to the thread, which must be serving. */
   take(connection: NewConnection): void {
-    const { socket } = connection
-    if (this.#state === 'starting') this.#held.push({ connection, resume: holdSocket(socket) })
-    else if (this.#state === 'ended') connection.serveOnMainThread()
-    else this.#handOver(connection)
+    const { socket, protocol } = connection
+    const id = this.#takenCount++ >>> 0
+    const onSent = (error: Error | undefined): void => {
+      if (this.#state === 'ended') return
+      if (error === undefined)
+        this.#link?.send(TO_WORKER.CONNECTION, id, connection.initialBytes, 0, protocol)
+      else this.#onLost(error.message)
+    }
+    if (!this.#sockets.send(socket, id, onSent)) {
+      socket.destroy()
+      return
+    }
+    this.#connections++
+    this.#service?.limit?.add()
   }
 
   stopAccepting(): void {
@@ -201,34 +202,9 @@ export class ClientThreadHandle {
     this.#worker.postMessage(message)
   }
 
-  #handOver(connection: NewConnection): void {
-    const { socket, protocol } = connection
-    const id = this.#takenCount++ >>> 0
-    const onSent = (error: Error | undefined): void => {
-      if (this.#state === 'ended') return
-      if (error === undefined)
-        this.#link?.send(TO_WORKER.CONNECTION, id, connection.initialBytes, 0, protocol)
-      else this.#onLost(error.message)
-    }
-    if (!this.#sockets.send(socket, id, onSent)) {
-      socket.destroy()
-      return
-    }
-    this.#connections++
-    this.#service?.limit?.add()
-  }
-
   #onLost(reason: string): void {
     this.#onClosed()
     this.#events.onLost(reason)
-  }
-
-  #passHeld(): void {
-    for (const { connection, resume } of this.#held.splice(0)) {
-      if (connection.socket.destroyed) continue
-      resume()
-      this.take(connection)
-    }
   }
 
   #onClosed(): void {
@@ -252,7 +228,6 @@ export class ClientThreadHandle {
     this.#wakeup.port1.close()
     this.#dispatcher?.cancelAll()
     this.#tunnels?.destroyAll()
-    this.#passHeld()
     this.#drained?.()
     this.#settle()
   }

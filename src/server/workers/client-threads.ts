@@ -16,42 +16,27 @@ import {
 /** Backoff before a failed thread is replaced. It doubles with each further failure. */
 const RESTART_BACKOFF_MS = 1000
 const RESTART_BACKOFF_MS_MAX = 300_000
-/** On demand: connections per thread, the main thread included, before another thread starts. */
-export const CONNECTIONS_PER_THREAD = 8
-/** On demand: a thread exits after this long without a connection. */
-const IDLE_TIMEOUT_MS = 60_000
 /** Minimum interval between two warnings about lost connections, ms. */
 const LOST_WARNING_INTERVAL_MS = 60_000
 
 export interface ClientThreadsOptions {
-  /** The number of threads; with `isOnDemand`, the maximum. */
   readonly count: number
-  /** Threads run only while there are many connections. */
-  readonly isOnDemand: boolean
   readonly log: Log
   /** The worker's entry point. Default: the one from the build. */
   readonly program?: URL
-  /** Default IDLE_TIMEOUT_MS. */
-  readonly idleTimeoutMs?: number
 }
-
-/** A slot for a thread: free → running → free, or after a failure running → backoff → free. */
-type Slot = ClientThreadHandle | 'free' | 'backoff'
 
 /**
  * The pool of worker threads that serve client connections. Each connection goes to the thread with
  * the fewest. If a thread fails, its connections close and a new thread replaces it.
- * On demand, the first few connections stay on the main thread, because a worker adds latency to
- * each request and uses memory.
  */
 export class ClientThreads {
   readonly #options: ClientThreadsOptions
   readonly #program: URL
-  readonly #slots: Slot[]
+  /** The thread of each slot; undefined while a failed thread waits for its replacement. */
+  readonly #slots: (ClientThreadHandle | undefined)[]
   #service: ThreadService | undefined
   #counts: SharedCallMetricsOptions[] = []
-  /** On demand: open connections that the main thread serves. */
-  #mainThreadCount = 0
   #isStopping = false
   #restartBackoffMs = RESTART_BACKOFF_MS
   #lostCount = 0
@@ -60,13 +45,13 @@ export class ClientThreads {
   constructor(options: ClientThreadsOptions) {
     this.#options = options
     this.#program = options.program ?? builtProgram('client-thread')
-    this.#slots = new Array<Slot>(options.count).fill('free')
-    if (!options.isOnDemand) for (const at of this.#slots.keys()) this.#start(at)
+    this.#slots = Array.from({ length: options.count }, () => undefined)
+    for (const at of this.#slots.keys()) this.#start(at)
   }
 
   /** The threads that are running or starting. */
   get running(): readonly ClientThreadHandle[] {
-    return this.#slots.filter((slot) => typeof slot !== 'string')
+    return this.#slots.filter((slot) => slot !== undefined)
   }
 
   /**
@@ -91,14 +76,8 @@ export class ClientThreads {
     return this.#counts.map((counts) => new SharedCallMetrics(counts))
   }
 
-  /** Passes a connection to a worker thread, or serves it on the main thread. */
+  /** Passes a connection to a worker thread, or to the main thread if no worker is ready. */
   take(connection: NewConnection): void {
-    if (this.#options.isOnDemand && this.#mainThreadCount < CONNECTIONS_PER_THREAD) {
-      this.#mainThreadCount++
-      connection.socket.once('close', () => this.#mainThreadCount--)
-      connection.serveOnMainThread()
-      return
-    }
     const thread = this.#choose()
     if (thread === undefined) connection.serveOnMainThread()
     else thread.take(connection)
@@ -124,49 +103,29 @@ export class ClientThreads {
   #choose(): ClientThreadHandle | undefined {
     let chosen: ClientThreadHandle | undefined
     for (const thread of this.running) {
+      if (!thread.isServing) continue
       if (chosen === undefined || thread.connectionCount < chosen.connectionCount) chosen = thread
     }
-    if (chosen !== undefined && chosen.connectionCount < CONNECTIONS_PER_THREAD) return chosen
-    const free = this.#slots.indexOf('free')
-    return (free < 0 ? undefined : this.#start(free)) ?? chosen
+    return chosen
   }
 
   #serve(at: number): void {
     const [slot, counts] = [this.#slots[at], this.#counts[at]]
-    if (typeof slot !== 'object' || this.#service === undefined || counts === undefined) return
+    if (slot === undefined || this.#service === undefined || counts === undefined) return
     slot.serve(this.#service, counts)
   }
 
-  #start(at: number): ClientThreadHandle | undefined {
-    if (this.#isStopping) return undefined
-    let thread: ClientThreadHandle
+  #start(at: number): void {
+    if (this.#isStopping) return
     try {
-      thread = new ClientThreadHandle(this.#program, {
+      this.#slots[at] = new ClientThreadHandle(this.#program, {
         onEnd: (reason) => this.#onFailure(at, reason),
         onLost: (reason) => this.#onLost(reason),
       })
     } catch (error) {
       this.#onFailure(at, error)
-      return undefined
     }
-    this.#slots[at] = thread
     this.#serve(at)
-    if (this.#options.isOnDemand) this.#stopWhenIdle(at, thread)
-    return thread
-  }
-
-  #stopWhenIdle(at: number, thread: ClientThreadHandle): void {
-    const takenBefore = thread.takenCount
-    const check = (): void => {
-      if (this.#isStopping || this.#slots[at] !== thread) return
-      if (thread.connectionCount > 0 || thread.takenCount > takenBefore) {
-        this.#stopWhenIdle(at, thread)
-        return
-      }
-      this.#slots[at] = 'free'
-      void thread.close()
-    }
-    setTimeout(check, this.#options.idleTimeoutMs ?? IDLE_TIMEOUT_MS).unref()
   }
 
   #onLost(reason: string): void {
@@ -184,12 +143,8 @@ export class ClientThreads {
     this.#options.log.error('a client thread failed; its connections are closed', {
       error: failureText(reason),
     })
-    this.#slots[at] = 'backoff'
-    const replace = (): void => {
-      this.#slots[at] = 'free'
-      if (!this.#options.isOnDemand) this.#start(at)
-    }
-    setTimeout(replace, this.#restartBackoffMs).unref()
+    this.#slots[at] = undefined
+    setTimeout(() => this.#start(at), this.#restartBackoffMs).unref()
     this.#restartBackoffMs = Math.min(this.#restartBackoffMs * 2, RESTART_BACKOFF_MS_MAX)
   }
 }

@@ -29,7 +29,7 @@ export interface ProcessResources {
 export const threadCountWithin = (connectionsMax: number): number =>
   Math.floor(connectionsMax / 2 / THREAD_DESCRIPTORS)
 
-/** The maximum number of worker threads, unless `--client-threads` sets a number. */
+/** The number of worker threads for `--client-threads=-1`. */
 export function automaticThreadCount({ processors, memoryBytes, files }: ProcessResources): number {
   if (processors < CPU_CORES_MIN) return 0
   const byFiles = files === undefined ? AUTOMATIC_MAX : files / FILES_PER_THREAD

@@ -1,6 +1,6 @@
 // Goal: `--client-threads` is invisible to clients, with and without TLS, for gRPC and HTTP.
-// Method: the same requests to members with two client threads, with threads on demand, and with
-// none.
+// Method: the same requests to members with two client threads, with an automatic number, and
+// with the default.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,7 +14,7 @@ import { describeWith } from '../support/requirements.js'
 import { untilReady } from '../support/until.js'
 
 const SCHEMES = ['http', 'https'] as const
-const THREADS = [0, 2, 'default'] as const
+const THREADS = ['default', 2, -1] as const
 type Threads = (typeof THREADS)[number]
 const LARGE = 'x'.repeat(120_000)
 
@@ -37,7 +37,7 @@ describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', ()
         ...(threads === 'default' ? [] : [`--client-threads=${threads}`]),
         ...(scheme === 'http' ? [] : tls),
       ],
-      environment: MANY_PROCESSORS,
+      environment: { ...MANY_PROCESSORS, ETCD_CLIENT_THREADS: '' },
     })
     members.set(`${scheme} ${threads}`, member)
     member.start()
@@ -107,13 +107,14 @@ describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', ()
 
   const threadsOf = ({ pid }: MemberProcess): number => readdirSync(`/proc/${pid}/task`).length
 
-  test('starts the configured number of threads', () => {
-    expect(threadsOf(memberOf('http 2'))).toBeGreaterThanOrEqual(threadsOf(memberOf('http 0')) + 2)
+  test('starts threads only if the flag asks for them', () => {
+    const usual = threadsOf(memberOf('http default'))
+    expect(threadsOf(memberOf('http 2'))).toBeGreaterThanOrEqual(usual + 2)
+    expect(threadsOf(memberOf('http -1'))).toBeGreaterThan(usual)
   })
 
-  test.each(SCHEMES)('by default starts threads for many connections over %s', (scheme) => {
-    const member = memberOf(`${scheme} default`)
-    const before = threadsOf(member)
+  test.each(SCHEMES)('serves and counts the calls of many connections over %s', (scheme) => {
+    const member = memberOf(`${scheme} -1`)
     // A gRPC message that puts key `k`.
     const file = join(folder, 'put.bin')
     writeFileSync(file, Buffer.from([0, 0, 0, 0, 3, 0x0a, 1, 0x6b]))
@@ -126,13 +127,12 @@ describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', ()
       { encoding: 'utf8' },
     )
     expect(stdout).toContain('4000 succeeded')
-    expect(threadsOf(member)).toBeGreaterThan(before)
     expect(curl(member, '/metrics')).toMatch(/grpc_server_handled_total\{.*"OK".*"Put".* 4000\n/)
     expect(member.log()).not.toContain('a client thread failed')
   })
 
   test.each(SCHEMES)('responds over %s like a member without threads', async (scheme) => {
-    const expected = await askAll(memberOf(`${scheme} 0`))
+    const expected = await askAll(memberOf(`${scheme} default`))
     expect(await askAll(memberOf(`${scheme} 2`))).toEqual(expected)
     expect(expected[0]).toBe('0 OK\n')
   })

@@ -26,13 +26,9 @@ export const MANY_PROCESSORS = {
   NODE_OPTIONS: `--require ${JSON.stringify(join(ROOT, 'test/interop/support/many-processors.cjs'))}`,
 }
 
-/**
- * INTEROP_CLIENT_THREADS=2 gives our members that many client threads, and `on-demand` the default
- * of a large machine. Other programs ignore these variables.
- */
+/** INTEROP_CLIENT_THREADS=2 gives our members that many client threads. Other programs ignore it. */
 const THREADS = process.env.INTEROP_CLIENT_THREADS
-const fixedThreads = THREADS === undefined ? {} : { ETCD_CLIENT_THREADS: THREADS }
-const threadsEnvironment = THREADS === 'on-demand' ? MANY_PROCESSORS : fixedThreads
+const threadsEnvironment = THREADS === undefined ? {} : { ETCD_CLIENT_THREADS: THREADS }
 
 /** The path of a program on PATH; '' if it is not found. */
 export function onPath(name: string): string {

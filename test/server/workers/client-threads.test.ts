@@ -1,4 +1,4 @@
-// Goal: on-demand threads lose no connection, and exit when they have none. Method: real threads
+// Goal: threads share the connections, and a failed thread is replaced. Method: real threads
 // serving the echo service, and clients with one connection each.
 import { type AddressInfo, createConnection, createServer } from 'node:net'
 import { afterEach, expect, test, vi } from 'vitest'
@@ -10,7 +10,6 @@ import { ConnectionLimit } from '../../../src/server/listeners/connection-limit.
 import {
   ClientThreads,
   type ClientThreadsOptions,
-  CONNECTIONS_PER_THREAD,
 } from '../../../src/server/workers/client-threads.js'
 import { PROTOCOL } from '../../../src/server/workers/frame-kinds.js'
 import type { Codec } from '../../../src/wire/codec.js'
@@ -35,7 +34,7 @@ async function startPort(options: Partial<ClientThreadsOptions> = {}, limit?: Co
   const logged: string[] = []
   const error = (message: string) => void logged.push(message)
   const log = { isDebugEnabled: false, debug: nothing, info: nothing, warn: error, error }
-  const threads = new ClientThreads({ count: 2, isOnDemand: true, log, program: BUILT, ...options })
+  const threads = new ClientThreads({ count: 2, log, program: BUILT, ...options })
   const methods = echoMethods(new EchoState())
   const settings = {
     methods: methods.map(({ path, kind }) => ({ path, kind })),
@@ -95,88 +94,29 @@ async function startPort(options: Partial<ClientThreadsOptions> = {}, limit?: Co
   return { connect, shares, logged, port: (server.address() as AddressInfo).port }
 }
 
-test('a few connections start no thread, and a closed connection frees its slot', async () => {
-  const { connect, shares } = await startPort()
-  const [first] = await connect(CONNECTIONS_PER_THREAD)
-  expect(shares()).toEqual([CONNECTIONS_PER_THREAD])
-  first?.close()
-  await vi.waitFor(() => expect(shares()).toEqual([CONNECTIONS_PER_THREAD - 1]), PATIENCE)
-  await connect(1)
-  expect(shares()).toEqual([CONNECTIONS_PER_THREAD])
-  await connect(2)
-  expect(shares()).toEqual([CONNECTIONS_PER_THREAD, 2])
-})
-
-test('a burst of connections waits for the threads, and is distributed among them', async () => {
+test('connections are distributed evenly among the threads', async () => {
   const { connect, shares, logged } = await startPort()
-  await connect(5 * CONNECTIONS_PER_THREAD)
-  expect(shares()).toEqual([
-    CONNECTIONS_PER_THREAD,
-    2 * CONNECTIONS_PER_THREAD,
-    2 * CONNECTIONS_PER_THREAD,
-  ])
-  expect(logged).toEqual([])
-})
-
-test('data that a client sends while its thread starts is not lost', async () => {
-  const onSign = "new Promise((go) => { new BroadcastChannel('thread-start').onmessage = go })"
-  const text = `await ${onSign}; await import(${JSON.stringify(BUILT.href)})`
-  const program = new URL(`data:text/javascript,${encodeURIComponent(text)}`)
-  const { connect, shares, port } = await startPort({ program })
-  await connect(CONNECTIONS_PER_THREAD)
-  const socket = createConnection({ host: '127.0.0.1', port, noDelay: true })
-  const sign = new BroadcastChannel('thread-start')
-  closers.push(
-    () => socket.destroy(),
-    () => sign.close(),
-  )
-  let answered = ''
-  socket.on('data', (chunk) => {
-    answered += chunk.toString('latin1')
-  })
-  socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
-  await vi.waitFor(() => expect(shares()).toEqual([CONNECTIONS_PER_THREAD, 1]), PATIENCE)
-  // Empty settings, and a ping whose acknowledgement echoes its eight bytes.
-  socket.write('\0\0\0\x04\0\0\0\0\0' + '\0\0\x08\x06\0\0\0\0\0not lost', 'latin1')
-  await vi.waitFor(() => {
-    sign.postMessage(null)
-    expect(answered).toContain('not lost')
-  }, PATIENCE)
-})
-
-test('a thread without connections exits, and restarts on demand', async () => {
-  const { connect, shares, logged } = await startPort({ idleTimeoutMs: 20 })
-  await connect(CONNECTIONS_PER_THREAD)
-  const [last] = await connect(1)
-  await new Promise((resolve) => setTimeout(resolve, 100))
-  expect(await last?.unary(UNARY, { count: 7 }, {})).toMatchObject({ count: 7 })
-  last?.close()
-  await vi.waitFor(() => expect(shares()).toEqual([CONNECTIONS_PER_THREAD]), PATIENCE)
-  await connect(1)
-  expect(shares()).toEqual([CONNECTIONS_PER_THREAD, 1])
+  expect(shares()).toEqual([0, 0, 0])
+  await connect(20)
+  expect(shares()).toEqual([0, 10, 10])
   expect(logged).toEqual([])
 })
 
 test.each([
   ['fails while loading', 'data:text/javascript,throw new Error("broken")'],
   ['cannot be started', 'unknown:program'],
-])('the main thread serves connections that waited for a thread that %s', async (_, address) => {
+])('the main thread serves the connections if a thread %s', async (_, address) => {
   const { connect, shares, logged } = await startPort({ program: new URL(address) })
-  await connect(CONNECTIONS_PER_THREAD + 3)
-  expect(shares()).toEqual([CONNECTIONS_PER_THREAD + 3])
+  await connect(3)
+  expect(shares()[0]).toBe(3)
   expect(logged).toContain('a client thread failed; its connections are closed')
 })
 
-test.each([
-  true,
-  false,
-])('a failed thread closes its connections and is replaced; on demand: %s', async (isOnDemand) => {
+test('a failed thread closes its connections and is replaced', async () => {
   const onSign = "new BroadcastChannel('thread-fault').onmessage = () => process.exit(1)"
   const text = `import ${JSON.stringify(BUILT.href)}; ${onSign}`
   const program = new URL(`data:text/javascript,${encodeURIComponent(text)}`)
-  const { connect, shares, logged } = await startPort({ count: 1, isOnDemand, program })
-  const kept = isOnDemand ? CONNECTIONS_PER_THREAD : 0
-  await connect(kept)
+  const { connect, shares, logged } = await startPort({ count: 1, program })
   const [lost] = await connect(1)
   const waiting = lost?.unary(UNARY, { text: 'wait' }, {})
   await lost?.unary(UNARY, {}, {})
@@ -186,18 +126,11 @@ test.each([
   await expect(waiting).rejects.toThrow()
   lost?.close()
   await vi.waitFor(() => expect(logged).toHaveLength(1), PATIENCE)
-  // During the restart backoff, the main thread serves new connections.
+  // Until the replacement is ready, the main thread serves new connections.
   await vi.waitFor(async () => {
     await connect(1)
     expect(shares()[1]).toBeGreaterThan(0)
   }, PATIENCE)
-})
-
-test('a fixed number of threads starts immediately and takes every connection', async () => {
-  const { connect, shares } = await startPort({ isOnDemand: false })
-  expect(shares()).toEqual([0, 0, 0])
-  await connect(2)
-  expect(shares()).toEqual([0, 1, 1])
 })
 
 test('a lost descriptor closes one connection, and later clients get their own responses', async () => {
@@ -210,7 +143,7 @@ test('a lost descriptor closes one connection, and later clients get their own r
     })`
   const program = new URL(`data:text/javascript,${encodeURIComponent(text)}`)
   const limit = new ConnectionLimit(3, new MemoryLog())
-  const { shares, logged, port } = await startPort({ count: 1, isOnDemand: false, program }, limit)
+  const { shares, logged, port } = await startPort({ count: 1, program }, limit)
   /** Sends a ping with the preface. Resolves to the payload of its echo; '' if the connection closes. */
   const ping = (payload: string): Promise<string> =>
     new Promise((resolve) => {
