@@ -24,19 +24,6 @@ async function socketPair() {
   return { client, served }
 }
 
-/** Sends bytes to a socket that `read` reads. Returns whether they caused `data` events. */
-async function usesDataEvents(read: (socket: Socket, onData: (chunk: Buffer) => void) => void) {
-  const { client, served } = await socketPair()
-  const chunks: Buffer[] = []
-  const emit = vi.spyOn(served, 'emit')
-  read(served, (chunk) => chunks.push(Buffer.from(chunk)))
-  const sent = Buffer.from(Array.from({ length: 200_000 }, (_, at) => at % 251))
-  client.end(sent)
-  await once(served, 'end')
-  expect(Buffer.concat(chunks).equals(sent)).toBe(true)
-  return emit.mock.calls.some(([event]) => String(event) === 'data')
-}
-
 // Disabled comes first, because V8 flags outlive the modules that set them.
 describe.each([false, true])('with ETCD_RUNTIME_TUNING=%s', (isEnabled) => {
   beforeEach(() => {
@@ -46,11 +33,6 @@ describe.each([false, true])('with ETCD_RUNTIME_TUNING=%s', (isEnabled) => {
   afterEach(() => {
     vi.unstubAllEnvs()
     vi.restoreAllMocks()
-  })
-
-  test('HTTP/2 sockets are read', async () => {
-    const { readSocket } = await import('../../src/runtime/socket-reader.js')
-    expect(await usesDataEvents(readSocket)).toBe(!isEnabled)
   })
 
   test('base64 works on a range of a view', async () => {

@@ -1,5 +1,4 @@
 import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
-import { keepRead, lentRead } from '../../runtime/socket-reader.js'
 import { ERROR } from '../http2/protocol.js'
 import type { Http2Stream, StreamConsumer } from '../http2/stream.js'
 import {
@@ -105,8 +104,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
       }
       const flag = bytes[at] ?? 0
       at = to
-      // A handler may keep parts of its request.
-      this.#onMessage(flag, bytes === lentRead.bytes ? keepRead(bytes) : bytes, from, to)
+      this.#onMessage(flag, bytes, from, to)
     }
   }
 

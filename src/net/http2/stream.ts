@@ -7,7 +7,10 @@ import { ERROR, FLAG, FRAME, FRAME_BYTES_MAX, FRAME_HEADER_BYTES } from './proto
 
 /** Receives what the client sends on one stream. */
 export interface StreamConsumer {
-  /** A chunk of the body: `bytes` from `start` to `end`, valid only during this call. */
+  /**
+   * A chunk of the body: `bytes` from `start` to `end`. The bytes never change, but a view of them
+   * retains the whole socket read, up to 64 KiB. Copy what is kept for long.
+   */
   onData(bytes: Uint8Array, start: number, end: number): void
   /** The client sent all of its body. Trailers, if any, are checked and dropped. */
   onEnd(): void

@@ -2,7 +2,7 @@ import { FRAME_BYTES_MAX, FRAME_HEADER_BYTES, PREFACE } from '../protocol.js'
 
 /** Receives the frames of a connection in order. */
 export interface FrameSink {
-  /** The payload is `bytes` from `start` to `end`, valid only during this call. */
+  /** The payload is `bytes` from `start` to `end`. The reader never reuses `bytes`. */
   onFrame(
     type: number,
     flags: number,

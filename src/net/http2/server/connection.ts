@@ -2,7 +2,6 @@ import type { Duplex } from 'node:stream'
 import { InvariantViolation } from '../../../base/invariant.js'
 import { joinHostPort } from '../../../base/net/host-port.js'
 import { unmapIpv4 } from '../../../base/net/unmap-ipv4.js'
-import { readSocket } from '../../../runtime/socket-reader.js'
 import type { FlushQueue } from '../framing/flush-queue.js'
 import { FrameReader, type FrameSink } from '../framing/frame-reader.js'
 import type { QueuedOutput } from '../framing/queued-output.js'
@@ -152,7 +151,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     const more = this.#limits.connectionWindowBytes - INITIAL_WINDOW_BYTES
     if (more > 0) this.#sender.uint32Frame(FRAME.WINDOW_UPDATE, 0, more)
     const socket = this.#socket
-    readSocket(socket, (chunk) => this.#onChunk(chunk))
+    socket.on('data', (chunk: Buffer) => this.#onChunk(chunk))
     socket.on('drain', () => this.#onDrain())
     socket.on('error', () => socket.destroy())
     socket.on('end', () => this.#onClosed())
