@@ -97,6 +97,8 @@ const OF_OTHER_PROGRAMS = new Set([
   ...['config', 'control-plane', 'mount', 'target'],
   // apt-get, and the runner of etcd's end-to-end suite
   ...['no-install-recommends', 'run', 'server', 'ctl'],
+  // npm run release-check
+  ...['restart', 'list'],
   // npm run archive, sha256sum, tar
   ...['packages', 'node', 'check', 'strip-components'],
   // useradd, systemctl
@@ -191,7 +193,7 @@ describe.each(documents.map(({ name, text }) => [name, text] as const))('%s', (n
     const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
       readonly scripts: Readonly<Record<string, string>>
     }
-    const scripts = [...text.matchAll(/npm run ([\w:]+)/g)].map((match) => match[1] ?? '')
+    const scripts = [...text.matchAll(/npm run ([\w:-]+)/g)].map((match) => match[1] ?? '')
     expect(scripts.filter((script) => manifest.scripts[script] === undefined)).toEqual([])
   })
 

@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { isRunning } from './is-running.js'
 
 const root = resolve(import.meta.dirname, '../..')
 const ONE_PASSED = JSON.stringify({
@@ -36,14 +37,6 @@ function start(steps: string, limitSeconds = 600) {
 /** A step command that starts a child process and writes its id to `$REPORTS/NAME.pid`. */
 const withChild = (name: string, then: string): string =>
   `sh -c 'sleep 600 & echo $! >"$REPORTS/${name}.pid"; ${then}'`
-
-function isRunning(pid: string): boolean {
-  try {
-    return !readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ')
-  } catch {
-    return false
-  }
-}
 
 // The runner needs setsid and timeout.
 const linuxTest = test.runIf(process.platform === 'linux')

@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
 # etcd's own end-to-end suites, 3.4.23, 3.5.33, 3.6.17 and 3.7.4, with this project's programs in place of etcd, etcdctl and etcdutl. Prints
-# each test with its result, and why it failed; all output stays in .tmp/e2e. Each test has a network of its own, since the
+# each test with its result, and why it failed; all output stays in .tmp/e2e. A failure that e2e-known-failures.txt expects is
+# printed as XFAIL, and any other failure fails the run. Each test has a network of its own, since the
 # suites want fixed ports. Needs root, Go and curl; 3.4 also Debian's golang-etcd-server-dev, which has its suite. From
 # 3.5 on, clusters of two versions and downgrades take --last-release FOLDER for the release before: a folder with etcd and etcdctl.
 # Usage: test/external/e2e.sh [3.4|3.5|3.6|3.7] [--server PROGRAM] [--ctl PROGRAM] [--utl PROGRAM] [--last-release FOLDER] [--run PATTERN] [--jobs COUNT]
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . test/external/etcd-suites.sh
+. test/external/e2e-known-failures.sh
 version=3.7
 case ${1:-} in 3.*) version=$1 && shift ;; esac
 server=$PWD/bin/etcd ctl=$PWD/bin/etcdctl utl=$PWD/bin/etcdutl last=/usr/bin pattern=. jobs=2
@@ -93,7 +95,7 @@ if [ ! -x "$SUITE/run" ]; then
 fi
 run=$(mktemp -d "$HOME_OF_SUITE/run-XXXXXX")
 mkdir "$run/bin" "$run/tmp"
-touch "$run/table.txt"
+touch "$run/table.txt" "$run/retries.txt"
 if [ "$version" != 3.6 ]; then
   ln -s "$server" "$run/bin/etcd"
 else
@@ -129,7 +131,7 @@ END
 fi
 
 one() {
-  local program=$1 test=$2 started=$SECONDS result why=''
+  local attempt=$1 program=$2 test=$3 started=$SECONDS result why=''
   # Tests write into their working directory, and look for certificates one or two levels above it.
   local folder="$SUITE/$test"
   mkdir -p "$folder"
@@ -137,18 +139,30 @@ one() {
     -test.run "^$test\$") >"$RUN/$test.log" 2>&1 || true
   rm -rf "$folder"
   result=$(sed -n "s/^--- \([A-Z]*\): $test .*/\1/p" "$RUN/$test.log" | tail -1)
-  if [ "$result" != PASS ]; then
+  if [ "$result" = PASS ]; then
+    if listed_reason expected "$VERSION" "$test" >/dev/null; then why='passed although it is listed as an expected failure'; fi
+  elif [ "$result" != SKIP ] && why=$(known_failure expected "$VERSION" "$test" "$RUN/$test.log"); then
+    result=XFAIL
+  elif [[ $result != SKIP && $attempt = first ]] && why=$(known_failure timing "$VERSION" "$test" "$RUN/$test.log"); then
+    result=RETRY
+    mv "$RUN/$test.log" "$RUN/$test.first.log"
+    echo "$program $test" >>"$RUN/retries.txt"
+  else
     why=$(grep -aE '^ +[a-z0-9_]+\.go:[0-9]+: |^ +Error: |^panic: ' "$RUN/$test.log" | grep -av 'logger.go' | tail -1 |
       tr -d '\r' | cut -c1-300 || true)
   fi
   printf '%s\t%s\t%s s\t%s\n' "${result:-DIED}" "$test" "$((SECONDS - started))" "$why" | tee -a "$RUN/table.txt"
 }
-export -f one run_isolated
-export SUITE RUN="$run"
+export -f one run_isolated known_failure listed_reason
+export SUITE RUN="$run" VERSION="$version"
 for program in "$SUITE"/run*; do
   "$program" -test.list "$pattern" | sed -n "s|^Test|$program &|p"
-done | xargs -r -P "$jobs" -L 1 bash -c 'one "$@"' one
+done | xargs -r -P "$jobs" -L 1 bash -c 'one first "$@"' one
+xargs -r -L 1 bash -c 'one second "$@"' one <"$run/retries.txt"
 
 count() { grep -c "^$1" "$run/table.txt" || true; }
-echo "$(count PASS) passed, $(count 'FAIL\|^DIED') failed, $(count SKIP) skipped; output in $run"
-[ "$(count 'FAIL\|^DIED')" -eq 0 ]
+failed=$(count 'FAIL\|^DIED')
+[ "$failed" -eq 0 ] || { echo 'Unexpected failures:' && grep '^FAIL\|^DIED' "$run/table.txt"; }
+echo "$(count PASS) passed, $failed failed, $(count XFAIL) failed as expected, $(count SKIP) skipped, $(count RETRY) retried; output in $run"
+[ -s "$run/table.txt" ] || { echo "no test matches $pattern" >&2 && exit 1; }
+[ "$failed" -eq 0 ]

@@ -99,4 +99,5 @@ done
 
 count_of() { grep -cE "^($1)" "$run/table.txt" || true; }
 echo "$(count_of PASS) passed, $(count_of 'FAIL|DIED') failed, $(count_of SKIP) skipped; output in $run"
+[ -s "$run/table.txt" ] || { echo "no scenario matches $pattern" >&2 && exit 1; }
 [ "$(count_of 'FAIL|DIED')" -eq 0 ]

@@ -1,4 +1,4 @@
-// The scenarios of `npm run kubernetes`, which need root and a real cluster. Each one starts its own cluster, and the nodes have
+// The scenarios of `npm run release-check -- kubernetes`, which need root and a real cluster. Each one starts its own cluster, and the nodes have
 // fixed addresses, so the scenarios run one after the other.
 import { resolve } from 'node:path'
 import { defineConfig } from 'vitest/config'

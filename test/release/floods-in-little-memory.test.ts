@@ -1,6 +1,6 @@
 // Goal: no method or route lets clients exhaust a member's memory. Method: one member in a small container is flooded, row by
 // row. It must survive, reject with a clear error, keep serving other clients, and release its reservations afterwards.
-// `npm run floods` has more rows, and sends ten times as much.
+// `npm run release-check -- floods` has more rows, and sends ten times as much.
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 // Goal: a member in a small container loses nothing and always restarts, under any load. Method: in
 // a small cgroup, interrupt a mixed load with SIGKILL or SIGTERM, restart on the same data, and
-// check every key. `npm run memory` runs more rounds and records them in .tmp/small-memory.txt.
+// check every key. `npm run release-check -- memory` runs more rounds and records them in .tmp/small-memory.txt.
 import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'

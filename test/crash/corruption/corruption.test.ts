@@ -1,6 +1,6 @@
 // Goal: after any damage to one file, a member serves exactly the right data or stops with a coded error. A failed start changes
 // nothing, and its advice keeps its promise. Method: cases.ts applied to directories.ts, with members in this process.
-// CI runs a sample that the test seed chooses; `npm run damage` runs every case.
+// CI runs a sample that the test seed chooses; `npm run release-check -- damage` runs every case.
 import { createHash } from 'node:crypto'
 import {
   cpSync,

@@ -2,7 +2,7 @@
  * Goal: ordinary clients under load keep their connection and all watches on it. Method: Go's
  * clientv3 with default options (test/external/go-client) and Python's grpcio, directly and through
  * proxies, each with a watch that must see every revision. INTEROP_LONG=true runs the long variants
- * (`npm run clients`).
+ * (`npm run release-check -- interop`).
  */
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'

@@ -59,7 +59,7 @@ describeWith(['etcdctl-3.7', 'daemon'], 'our etcdctl and that of etcd 3.7', () =
 describeWith(['etcdctl-3.5', 'daemon'], 'commands that moved from etcdctl 3.5 to etcdutl', () =>
   compare('ours', [['moved', movedSteps]], ETCDCTL_35),
 )
-// `npm run clients` runs everything, and also against etcd 3.7.
+// `npm run release-check -- interop` runs everything, and also against etcd 3.7.
 if (isLong) {
   describeWith(['etcdctl-3.7', 'etcd-3.7', 'daemon'], 'the same on a member of etcd 3.7', () =>
     compare('etcd-3.7', laterParts, NEWEST),

@@ -1,6 +1,6 @@
 // Goal: bbolt accepts every database file that we write. Method: Go's etcdutl checks the pages of
 // random stores, and must report the same hash and size as ours. BOLT_STORES sets their number;
-// `npm run stores` uses 10,000.
+// `npm run release-check -- bbolt` uses 10,000.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'

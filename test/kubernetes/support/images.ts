@@ -1,5 +1,5 @@
 // Builds images as archives that the cluster's nodes can import. PLACES_IMAGES names the directory of podman's storage, which is
-// shared with `npm run places`. KUBE_REUSE_IMAGES=true uses the archives of the previous run, whatever has changed since.
+// shared with `npm run release-check -- places`. KUBE_REUSE_IMAGES=true uses the archives of the previous run, whatever has changed since.
 import {
   copyFileSync,
   existsSync,

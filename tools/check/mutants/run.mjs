@@ -27,7 +27,7 @@ const FOLDERS = Object.keys(GOALS)
 const REPORTS = '.tmp/mutants'
 
 const words = await yargs(process.argv.slice(2))
-  .scriptName('npm run mutants --')
+  .scriptName('npm run release-check -- mutants --')
   .usage(
     '$0 [FOLDER...]\n\nRuns mutation tests on directories of src/ and lists the mutants that no unit test detects.',
   )

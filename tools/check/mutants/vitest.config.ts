@@ -6,7 +6,7 @@ import { defineConfig } from 'vitest/config'
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const sandbox = process.env.MUTANTS_SANDBOX ?? ''
 
-/** Runs the unit tests of one directory against its instrumented sources, for `npm run mutants`. */
+/** Runs the unit tests of one directory against its instrumented sources, for `npm run release-check -- mutants`. */
 export default defineConfig({
   root,
   plugins: [

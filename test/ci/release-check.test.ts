@@ -1,0 +1,106 @@
+// Goal: `npm run release-check` runs each suite once, resumes after an interruption, and leaves no process behind. Method: the
+// runner gets a table of stand-in commands.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { isRunning } from './is-running.js'
+
+const root = resolve(import.meta.dirname, '../..')
+const PROGRAM = `const { releaseCheck } = await import('${join(root, 'tools/release-check/runner.mjs')}')
+process.exitCode = await releaseCheck(JSON.parse(process.env.SUITES), '.', process.argv.slice(2))`
+
+/** A suite that appends its name to the file `ran`, and then runs `command`. */
+const suite = (name: string, command = 'true', more = {}) => ({
+  name,
+  minutes: 1,
+  command: `echo ${name} >>ran; ${command}`,
+  ...more,
+})
+
+function prepare(...suites: readonly object[]) {
+  mkdirSync(join(root, '.tmp'), { recursive: true })
+  const cwd = mkdtempSync(join(root, '.tmp/release-check-'))
+  onTestFinished(() => rmSync(cwd, { recursive: true }))
+  writeFileSync(join(cwd, 'main.mjs'), PROGRAM)
+  const read = (name: string): string =>
+    existsSync(join(cwd, name)) ? readFileSync(join(cwd, name), 'utf8').trim() : ''
+  function start(...words: readonly string[]) {
+    const env = { ...process.env, SUITES: JSON.stringify(suites) }
+    const runner = spawn(process.execPath, ['main.mjs', ...words], { cwd, env })
+    onTestFinished(() => void runner.kill())
+    const result = Promise.all([runner.stdout.toArray(), once(runner, 'exit')]).then(
+      ([chunks, [code]]) => {
+        const output = chunks.join('')
+        return { output, last: output.trimEnd().split('\n').at(-1), code }
+      },
+    )
+    return { runner, result }
+  }
+  const run = (...words: readonly string[]) => start(...words).result
+  return { start, run, read, ran: () => read('ran').replaceAll('\n', ' ') }
+}
+
+describe.runIf(process.platform === 'linux')('release-check', () => {
+  test('runs each suite once, and repeats a suite only if it is named or after --restart', async () => {
+    const { run, read, ran } = prepare(
+      suite('bad', 'echo why >&2; exit 3'),
+      suite('absent', 'true', { needs: ['bash', 'no-such-program', '/no/such/file'] }),
+      suite('good'),
+    )
+    const first = await run()
+    expect(first).toMatchObject({ last: '1 passed, 1 failed, 1 skipped', code: 1 })
+    expect(first.output).toMatch(/^absent +skipped +needs no-such-program, \/no\/such\/file$/m)
+    expect(first.output).toMatch(/^bad +failed +[\d.]+ +([\da-f]{7}\S*|unknown) +exited with 3/m)
+    expect(read('bad.log')).toBe('why')
+    expect(await run()).toMatchObject({ last: first.last, code: 1 })
+    expect(await run('good', 'absent')).toMatchObject({ code: 0 })
+    await run('--restart')
+    expect(ran()).toBe('bad good good bad good')
+  })
+
+  test('passes arguments to one suite without saving its result, and rejects unknown names', async () => {
+    const { run, read } = prepare(suite('one', 'printf "<%s>" "$@"'), suite('two'))
+    expect(await run('one', '--', '--list', 'a b')).toMatchObject({ code: 0 })
+    expect(read('one-partial.log')).toBe('<--list><a b>')
+    expect(await run('--list')).toMatchObject({ last: '0 passed, 0 failed, 2 skipped' })
+    expect(await run('one', 'two', '--', 'x')).toMatchObject({ code: 2 })
+    expect(await run('three')).toMatchObject({ code: 2 })
+  })
+
+  test('runs a background suite alongside the next one, but not alongside an exclusive one', async () => {
+    const { run } = prepare(
+      suite('soak', 'until [ -e next ]; do sleep 0.05; done; sleep 0.2; touch soaked', {
+        background: true,
+      }),
+      suite('next', 'touch next'),
+      suite('last', 'test -e soaked', { exclusive: true }),
+    )
+    expect(await run()).toMatchObject({ last: '3 passed, 0 failed, 0 skipped', code: 0 })
+  })
+
+  test('kills the processes that a finished suite leaves behind', async () => {
+    const { run, read } = prepare(suite('leaky', 'sleep 600 & echo $! >pid'))
+    await run()
+    expect(read('pid')).not.toBe('')
+    await expect.poll(() => isRunning(read('pid'))).toBe(false)
+  })
+
+  test.each([
+    ['SIGINT', []],
+    ['SIGKILL', ['first', 'slow']],
+  ] as const)('after %s, stops the running suite and resumes with it', async (signal, names) => {
+    const { start, run, read, ran } = prepare(
+      suite('first'),
+      suite('slow', '[ -e pid ] || { sleep 600 & echo $! >pid; wait; }'),
+    )
+    const { runner, result } = start(...names)
+    await expect.poll(() => read('pid')).not.toBe('')
+    runner.kill(signal)
+    expect((await result).code).toBe(signal === 'SIGINT' ? 130 : null)
+    await expect.poll(() => isRunning(read('pid'))).toBe(false)
+    expect(await run(...names)).toMatchObject({ last: '2 passed, 0 failed, 0 skipped', code: 0 })
+    expect(ran()).toBe('first slow slow')
+  })
+})

@@ -1,0 +1,15 @@
+/** `npm run release-check`: runs the suites that are too long for CI. */
+import { delimiter, resolve } from 'node:path'
+import { releaseCheck } from './runner.mjs'
+import { SUITES } from './suites.mjs'
+
+process.chdir(resolve(import.meta.dirname, '../..'))
+const { env } = process
+env.PATH = [resolve('.tmp/gobin'), resolve('node_modules/.bin'), env.PATH].join(delimiter)
+// A test whose requirement is missing then fails instead of being skipped.
+env.CI = 'true'
+env.NO_COLOR = '1'
+// Debian's Python has grpcio and the etcd clients.
+env.PYTHON ??= '/usr/bin/python3'
+
+process.exitCode = await releaseCheck(SUITES, '.tmp/release-check', process.argv.slice(2))

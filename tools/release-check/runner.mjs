@@ -1,0 +1,147 @@
+/** Runs suites once each, saves their results so that an interrupted run can resume, and prints one table. */
+import { spawn, spawnSync } from 'node:child_process'
+import * as fs from 'node:fs'
+import { delimiter, join } from 'node:path'
+import { runInProcessGroup } from './process-group.mjs'
+
+const USAGE = `usage: npm run release-check                          run every suite that has no result yet
+       npm run release-check -- SUITE...              run these suites again
+       npm run release-check -- SUITE -- ARGUMENT...  run a suite with its own arguments, and save no result
+       npm run release-check -- --restart             discard all results first
+       npm run release-check -- --list                print the suites and their results, and run nothing`
+
+function isPresent(need) {
+  if (need === 'root') return process.getuid() === 0
+  if (need.includes('/')) return fs.existsSync(need)
+  return process.env.PATH.split(delimiter).some((path) => fs.existsSync(join(path, need)))
+}
+
+function skipReason({ needs = [] }) {
+  const missing = needs.filter((need) => !isPresent(need))
+  return missing.length === 0 ? undefined : `needs ${missing.join(', ')}`
+}
+
+function currentCommit() {
+  const args = ['describe', '--always', '--dirty', '--exclude=*']
+  return spawnSync('git', args, { encoding: 'utf8' }).stdout?.trim() || 'unknown'
+}
+
+/** `results` has the finished suites by name. `unfinished` has the names given to a run that was interrupted. */
+function readState(file) {
+  return fs.existsSync(file) ? JSON.parse(fs.readFileSync(file, 'utf8')) : { results: {} }
+}
+
+/** Reads the file again, to keep the results that a run of other suites has saved in the meantime. */
+function updateState(file, change) {
+  const state = readState(file)
+  change(state)
+  const temporary = `${file}.${process.pid}`
+  fs.writeFileSync(temporary, JSON.stringify(state, undefined, 2), { flush: true })
+  fs.renameSync(temporary, file)
+}
+
+/** Resolves to the suite's result, or to undefined if it was interrupted. */
+async function runSuite({ name, command, minutes }, { args, logFile, showsOutput, signal }) {
+  const commit = currentCommit()
+  const startedMs = Date.now()
+  console.log(`${name}: started, takes about ${minutes} min, output in ${logFile}`)
+  const log = fs.openSync(logFile, 'w')
+  // Through the file, so that the suite does not depend on this process to read its output.
+  const tail = ['-f', '-n', '+1', '-s', '0.2', `--pid=${process.pid}`, logFile]
+  const viewer = showsOutput ? spawn('tail', tail, { stdio: 'inherit' }) : undefined
+  const exit = await runInProcessGroup({ command, args, log, signal })
+  fs.closeSync(log)
+  if (viewer !== undefined) await new Promise((resolve) => setTimeout(resolve, 500))
+  viewer?.kill()
+  if (signal.aborted && exit !== 0) return undefined
+  const outcome = exit === 0 ? 'passed' : 'failed'
+  console.log(`${name}: ${outcome}`)
+  const note = exit === 0 ? '' : `exited with ${exit}; see ${logFile}`
+  return { outcome, seconds: Math.round((Date.now() - startedMs) / 1000), commit, note }
+}
+
+/** Prints the table, and returns the number of failed suites. */
+function printTable(suites, results) {
+  const rows = suites.map((suite) => {
+    const result = results[suite.name]
+    if (result === undefined) {
+      const note = skipReason(suite) ?? `not run yet; takes about ${suite.minutes} min`
+      return [suite.name, 'skipped', '', '', note]
+    }
+    const { outcome, seconds, commit, note } = result
+    return [suite.name, outcome, (seconds / 60).toFixed(1), commit, note]
+  })
+  const table = [['suite', 'result', 'minutes', 'commit', 'note'], ...rows]
+  const widths = table[0].map((_, column) => Math.max(...table.map((row) => row[column].length)))
+  for (const row of table) {
+    const cells = row.map((cell, column) => cell.padEnd(widths[column]))
+    console.log(cells.join('  ').trimEnd())
+  }
+  const count = (outcome) => rows.filter((row) => row[1] === outcome).length
+  console.log(`${count('passed')} passed, ${count('failed')} failed, ${count('skipped')} skipped`)
+  return count('failed')
+}
+
+function parseArguments(words, suites) {
+  const separator = words.includes('--') ? words.indexOf('--') : words.length
+  const own = words.slice(0, separator)
+  const args = words.slice(separator + 1)
+  const names = own.filter((word) => !['--list', '--restart', '--help'].includes(word))
+  const unknown = names.find((name) => !suites.some((suite) => suite.name === name))
+  let error
+  if (unknown !== undefined) error = `unknown suite or option: ${unknown}`
+  else if (args.length > 0 && names.length !== 1) error = 'arguments need exactly one suite'
+  return { names, args, error, has: (option) => own.includes(option) }
+}
+
+/** Runs the command line `words`, with logs and state in `directory`. Resolves to the exit code. */
+export async function releaseCheck(allSuites, directory, words) {
+  const { names, args, error, has } = parseArguments(words, allSuites)
+  if (error !== undefined || has('--help')) {
+    if (error !== undefined) console.error(error)
+    console.log(`${USAGE}\nsuites: ${allSuites.map(({ name }) => name).join(' ')}`)
+    return error === undefined ? 0 : 2
+  }
+  const suites = allSuites.filter(({ name }) => names.length === 0 || names.includes(name))
+  const stateFile = join(directory, 'state.json')
+  if (has('--list')) {
+    printTable(suites, readState(stateFile).results)
+    return 0
+  }
+
+  fs.mkdirSync(directory, { recursive: true })
+  if (has('--restart')) fs.rmSync(stateFile, { force: true })
+  // A run with arguments may cover only a part of the suite, so it leaves the state and the suite's log alone.
+  const isPartial = args.length > 0
+  const partialState = { results: {} }
+  const update = (change) => (isPartial ? change(partialState) : updateState(stateFile, change))
+  const results = () => (isPartial ? partialState : readState(stateFile)).results
+  update((state) => {
+    if (state.unfinished !== names.join(' ')) for (const name of names) delete state.results[name]
+    state.unfinished = names.join(' ')
+  })
+
+  const interruption = new AbortController()
+  const { signal } = interruption
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => interruption.abort())
+  const running = []
+  for (const suite of suites) {
+    if (suite.name in results() || skipReason(suite) !== undefined) continue
+    if (suite.exclusive) await Promise.all(running)
+    if (signal.aborted) break
+    const logFile = join(directory, `${suite.name}${isPartial ? '-partial' : ''}.log`)
+    const run = runSuite(suite, { args, logFile, showsOutput: suites.length === 1, signal })
+    const saved = run.then((result) => {
+      if (result) update((state) => Object.assign(state.results, { [suite.name]: result }))
+    })
+    running.push(saved)
+    if (!suite.background) await saved
+  }
+  await Promise.all(running)
+
+  if (signal.aborted) console.log('Interrupted. Repeat the command to resume.')
+  else update((state) => delete state.unfinished)
+  const failed = printTable(suites, results())
+  if (signal.aborted) return 130
+  return failed === 0 ? 0 : 1
+}

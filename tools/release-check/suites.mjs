@@ -1,0 +1,127 @@
+/**
+ * The suites of `npm run release-check`, in the order in which they start.
+ *
+ * `command` is a bash command, in which "$@" stands for the suite's own arguments. `minutes` is a rough duration on 2 vCPUs.
+ * `needs` lists `root`, programs on the PATH, and paths. A `background` suite mostly waits, and runs alongside the others.
+ * An `exclusive` suite rebuilds dist/, and starts only when no other suite is running.
+ */
+
+const vitest = (project, files = '') => `vitest run --project ${project} ${files} "$@"`
+const faults = vitest('crash', 'test/crash/faults.test.ts')
+
+const GO_SUITE = ['root', 'go', 'unshare', 'ip', 'curl']
+const ETCD = ['etcd', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7']
+const MEMORY_CGROUP = ['root', '/sys/fs/cgroup/memory/memory.limit_in_bytes']
+const CONTAINERS = ['root', 'podman', 'runc', 'iptables', 'mmdebstrap']
+const CLUSTER_SCRIPT = process.env.KUBE_CLUSTER_SCRIPT ?? '../shared/cases/kubernetes/cluster.sh'
+
+export const SUITES = [
+  { name: 'soak', minutes: 120, background: true, command: 'node bench/scenarios/soak.mjs "$@"' },
+  { name: 'e2e', minutes: 60, needs: GO_SUITE, command: 'test/external/e2e.sh "$@"' },
+  { name: 'robustness', minutes: 15, needs: GO_SUITE, command: 'test/external/robustness.sh "$@"' },
+  {
+    name: 'upgrades',
+    minutes: 10,
+    needs: [...ETCD, 'etcd-released-0.2.0'],
+    command: vitest('release', "--exclude '**/*memory*.test.ts'"),
+  },
+  { name: 'damage', minutes: 30, command: vitest('crash', 'test/crash/corruption') },
+  {
+    name: 'faults',
+    minutes: 60,
+    needs: ETCD,
+    command: `FAULT_SECONDS=\${FAULT_SECONDS:-3600} ${faults}`,
+  },
+  { name: 'faults-kills', minutes: 15, needs: ETCD, command: `FAULT_CLUSTERS=kills ${faults}` },
+  {
+    name: 'faults-versions',
+    minutes: 10,
+    needs: [...ETCD, 'etcd-released-0.8.1'],
+    command: `FAULT_CLUSTERS=versions FAULT_SECONDS=\${FAULT_SECONDS:-600} ${faults}`,
+  },
+  {
+    name: 'outages',
+    minutes: 10,
+    needs: ['etcdctl', 'go-client'],
+    command: `INTEROP_LONG=true ${vitest('crash', 'test/crash/outages.test.ts')}`,
+  },
+  {
+    name: 'interop',
+    minutes: 90,
+    needs: [...ETCD, 'etcd-2.3', 'go-client', 'jetcd-client', 'helm', 'patroni', 'chromium'],
+    command: `INTEROP_LONG=true INTEROP_CHECK_PERF=true ${vitest('interop')}`,
+  },
+  { name: 'simulation', minutes: 10, command: vitest('simulation', '--testTimeout=1800000') },
+  { name: 'simulation-coverage', minutes: 20, command: 'npm run sim -- --nightly "$@"' },
+  {
+    name: 'differential',
+    minutes: 20,
+    needs: ['etcd-3.7'],
+    command: `DIFFERENTIAL_SCRIPTS=100 DIFFERENTIAL_SHRINK_SECONDS=900 ${vitest('interop', 'test/interop/differential')}`,
+  },
+  {
+    name: 'memory',
+    minutes: 20,
+    needs: MEMORY_CGROUP,
+    command: `SMALL_MEMORY_ROUNDS=10 SMALL_MEMORY_LOAD_MS=20000 SMALL_MEMORY_MEBIBYTES=128,256 \
+      SMALL_MEMORY_VALUE_BYTES=200,300000 ${vitest('release', 'test/release/small-memory.test.ts')}`,
+  },
+  {
+    name: 'floods',
+    minutes: 10,
+    command: `FLOOD_FACTOR=10 ${vitest('release', 'test/release/floods-in-little-memory.test.ts')}`,
+  },
+  {
+    name: 'fuzz',
+    minutes: 20,
+    command: `FUZZ_CASES=1000000 INTEROP_LONG=true ${vitest('unit', '--testTimeout=3600000 test/fuzz test/net/grpc/fuzz.test.ts test/member/tenants/tenant-model.test.ts')}`,
+  },
+  {
+    name: 'bbolt',
+    minutes: 20,
+    needs: ['etcdutl-3.7'],
+    command: `EXAMPLES=all BOLT_FUZZ_RUNS=100000 ${vitest('unit', '--testTimeout=3600000 test/store/bolt/bolt-check.test.ts')} &&
+      BOLT_STORES=10000 ${vitest('interop', 'test/interop/storage/bolt-stores.test.ts')}`,
+  },
+  {
+    name: 'browsers',
+    minutes: 10,
+    needs: ['etcdctl', 'chromium', 'firefox-esr', 'WebKitWebDriver', 'Xvfb'],
+    command: vitest('browsers'),
+  },
+  {
+    name: 'places',
+    minutes: 15,
+    needs: [...CONTAINERS, 'systemd-nspawn', 'etcd'],
+    command: vitest('places'),
+  },
+  {
+    name: 'kubernetes',
+    minutes: 60,
+    needs: [...CONTAINERS, 'nft', 'micromamba', 'go', 'helm', 'helm-3', 'etcd-3.6', CLUSTER_SCRIPT],
+    command: 'vitest run --config test/kubernetes/vitest.config.ts "$@"',
+  },
+  {
+    name: 'other-projects',
+    minutes: 40,
+    needs: [...GO_SUITE, 'cargo', 'protoc'],
+    command: 'test/external/other-projects.sh "$@"',
+  },
+  {
+    name: 'examples',
+    minutes: 1,
+    needs: ['systemd-analyze', 'docker-compose', 'python3'],
+    command: 'tools/check/lint-examples.sh "$@"',
+  },
+  {
+    name: 'mutants',
+    minutes: 60,
+    command: '[ $# -gt 0 ] || set -- --sample 150; node tools/check/mutants/run.mjs "$@"',
+  },
+  {
+    name: 'installation',
+    minutes: 10,
+    exclusive: true,
+    command: 'tools/package/install-ways.sh "$@"',
+  },
+]
