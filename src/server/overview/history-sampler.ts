@@ -1,7 +1,7 @@
-import { bucketQuantile } from '../../api/ops/bucket-quantile.js'
 import type { MetricName } from '../../api/ops/metric-families.js'
 import type { Metrics } from '../../api/ops/metrics.js'
 import { SAMPLE_INTERVAL_MS, type Sample } from '../../api/v3/overview/member-history.js'
+import { type Histogram, quantileBetween } from '../../diagnosis/histogram.js'
 import type { Member } from '../../member/member.js'
 import { residentBytes } from '../../platform/process/memory-use.js'
 
@@ -20,7 +20,7 @@ export interface SampledParts {
 /** The growth of each histogram bucket since the last sample, summed over the selected series. */
 class BucketGrowth {
   readonly #read: () => Series
-  #before: readonly number[] = []
+  #before: Histogram | undefined
 
   constructor(read: () => Series) {
     this.#read = read
@@ -30,14 +30,15 @@ class BucketGrowth {
     const series = this.#read()
     const bounds = series[0]?.histogram.bounds ?? []
     // Plain loops, because even an idle member runs this for every bucket of every series.
-    const now = new Array<number>(bounds.length + 1).fill(0)
-    for (const { histogram } of series) {
-      for (let at = 0; at < now.length; at++) now[at] = (now[at] ?? 0) + (histogram.counts[at] ?? 0)
+    const now = new Map<number, number>()
+    let total = 0
+    for (let at = 0; at <= bounds.length; at++) {
+      for (const { histogram } of series) total += histogram.counts[at] ?? 0
+      now.set(bounds[at] ?? Number.POSITIVE_INFINITY, total)
     }
-    const grown = now.map((count, at) => count - (this.#before[at] ?? 0))
+    const count = total - (this.#before?.get(Number.POSITIVE_INFINITY) ?? 0)
+    const seconds = count > 0 ? quantileBetween(this.#before, now, P99) : undefined
     this.#before = now
-    const seconds = bucketQuantile(bounds, grown, P99)
-    const count = grown.reduce((sum, one) => sum + one, 0)
     return { count, p99Micros: seconds === undefined ? undefined : seconds * 1e6 }
   }
 }

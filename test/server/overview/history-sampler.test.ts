@@ -1,7 +1,6 @@
 // Goal: each sample covers the interval since the previous one, and is derived from the metrics
 // histograms.
 import { expect, test } from 'vitest'
-import { bucketQuantile } from '../../../src/api/ops/bucket-quantile.js'
 import { Metrics } from '../../../src/api/ops/metrics.js'
 import { memberObserver } from '../../../src/server/metrics/member-metrics.js'
 import { HistorySampler } from '../../../src/server/overview/history-sampler.js'
@@ -41,11 +40,4 @@ test('counts and latencies cover the interval since the last sample', () => {
   expect(sample.roundTripMicros).toBe(250)
   expect(sample.memoryKibibytes).toBeGreaterThan(1024)
   expect(sampler.take(41_000)).toMatchObject({ requests: 0, writeMicros: undefined })
-})
-
-test('a quantile is interpolated within its bucket, and capped at the last bound', () => {
-  expect(bucketQuantile([1, 2, 4], [0, 0, 0, 0], 0.99)).toBeUndefined()
-  expect(bucketQuantile([1, 2, 4], [0, 10, 0, 0], 0.5)).toBe(1.5)
-  expect(bucketQuantile([1, 2, 4], [5, 0, 5, 0], 0.75)).toBe(3)
-  expect(bucketQuantile([1, 2, 4], [1, 0, 0, 9], 0.99)).toBe(4)
 })
