@@ -13,11 +13,6 @@ export function invariant(
   throw new InvariantViolation(detail === undefined ? message : `${message}: ${detail()}`)
 }
 
-/** Documents that both outcomes of `condition` happen here. */
-export function possibly(condition: boolean): void {
-  void condition
-}
-
 /** Ends every switch over a union: a new variant does not compile until it is handled. */
 export function exhaustive(value: never): never {
   const shown =

@@ -26,7 +26,6 @@ interface Handle {
   pendingHandle?: Handle | null
   onread: (bytes: ArrayBuffer | undefined) => void
   open(fd: number): number
-  readStart(): number
   readStop(): number
   close(): void
   writeLatin1String(request: WriteRequest, text: string, handle?: Handle): number

@@ -1,7 +1,7 @@
 // Goal: a violated assumption throws InvariantViolation with a useful message. Method: both
 // outcomes of each helper.
 import { describe, expect, test } from 'vitest'
-import { exhaustive, InvariantViolation, invariant, possibly } from '../../src/base/invariant.js'
+import { exhaustive, InvariantViolation, invariant } from '../../src/base/invariant.js'
 
 describe('invariant', () => {
   test('does not evaluate the detail while the condition holds', () => {
@@ -16,11 +16,6 @@ describe('invariant', () => {
     expect(() => invariant(false, 'it must hold')).toThrow(new InvariantViolation('it must hold'))
     expect(() => invariant(false, 'it must hold', () => '1 > 2')).toThrow('it must hold: 1 > 2')
   })
-})
-
-test('possibly() accepts true and false', () => {
-  expect(possibly(true)).toBeUndefined()
-  expect(possibly(false)).toBeUndefined()
 })
 
 describe('exhaustive', () => {

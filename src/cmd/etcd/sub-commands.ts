@@ -12,8 +12,6 @@ const loaders: Readonly<Record<string, () => Promise<Command>>> = {
   'grpc-proxy': async () => (await import('./grpc-proxy-command.js')).runGrpcProxy,
 }
 
-export const commandNames: readonly string[] = Object.keys(loaders)
-
 /** The loader of the subcommand named `word`; undefined if the arguments are for a member. */
 export function findCommand(word: string | undefined): (() => Promise<Command>) | undefined {
   return word !== undefined && Object.hasOwn(loaders, word) ? loaders[word] : undefined

@@ -71,13 +71,3 @@ export function validateClusterAndAssignIds(
   }
   return { kind: 'assigned', members: sortMembers(assigned) }
 }
-
-/** The sorted peer URLs of all members except `localName`, for querying the running cluster. */
-export const remotePeerUrls = (
-  members: readonly ClusterMember[],
-  localName: string,
-): readonly string[] =>
-  members
-    .filter((member) => member.name !== localName)
-    .flatMap((member) => member.peerUrls)
-    .sort()

@@ -402,12 +402,4 @@ export class Membership {
     for (const id of this.removedIds()) saveRemovedId(tree, id)
     if (this.#version !== undefined) saveVersion(tree, this.#version)
   }
-
-  /** Writes the membership into buckets that have none yet. */
-  writeRows(rows: MembershipRows): void {
-    for (const member of this.members()) putMember(rows, member)
-    for (const id of this.removedIds()) putRemoval(rows, id)
-    if (this.#version !== undefined) putVersion(rows, this.#version)
-    if (this.#downgrade.isEnabled) putDowngrade(rows, this.#downgrade)
-  }
 }

@@ -97,12 +97,7 @@ export function withoutValue(encoded: Uint8Array): Uint8Array {
   return KeyValue.encode(metadata)
 }
 
-/** Passes encoded bytes off as a KeyValue, so that they are written without being decoded. */
-export function asKeyValue(encoded: Uint8Array): KeyValue {
-  return preEncoded<KeyValue>(encoded)
-}
-
-/** The same for a list of them. */
+/** Passes encoded bytes off as KeyValues, so that they are written without being decoded. */
 export function asKeyValues(encoded: readonly Uint8Array[]): readonly KeyValue[] {
   return encoded as readonly unknown[] as readonly KeyValue[]
 }

@@ -97,10 +97,6 @@ export class Backend {
     return this.#writer.index
   }
 
-  get consistentTerm(): Term {
-    return this.#writer.term
-  }
-
   /** The last entry that survives a power loss. The WAL must keep all later entries. */
   get durableIndex(): LogIndex {
     return this.#writer.durableIndex

@@ -90,11 +90,6 @@ export class BatchWriter {
     return this.#index
   }
 
-  /** The term of that entry. */
-  get term(): Term {
-    return this.#term
-  }
-
   /** The last entry that survives a process exit. */
   get writtenIndex(): LogIndex {
     return this.#writtenIndex

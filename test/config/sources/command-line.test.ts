@@ -2,7 +2,7 @@
 // command lines with the texts and exit codes of etcd 3.4.23.
 import { describe, expect, test } from 'vitest'
 import { PROJECT_VERSION, SERVER_VERSION } from '../../../src/base/version.js'
-import { commandNames } from '../../../src/cmd/etcd/sub-commands.js'
+import { findCommand } from '../../../src/cmd/etcd/sub-commands.js'
 import { configOf, errorOf, exitCodeOf, given, stderrOf } from '../given.js'
 import { golden } from '../golden.js'
 
@@ -163,7 +163,8 @@ test.each([
   const text = outcome.kind === 'print' ? outcome.stdout : ''
   expect(text).toBe(golden('test/golden/config/help.txt', text))
   expect(stderrOf(outcome)).toBe('')
-  for (const name of commandNames) expect(text).toContain(`\n  etcd ${name}`)
+  const names = Array.from(text.matchAll(/^ {2}etcd ([a-z][\w-]*)/gm), ([, name]) => name)
+  expect(new Set(names.filter(findCommand)).size).toBe(4)
 })
 
 test('version is an alias of --version, and neither it nor help takes an argument', () => {

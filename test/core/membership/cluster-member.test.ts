@@ -5,7 +5,6 @@ import { describe, expect, test } from 'vitest'
 import { memberId } from '../../../src/base/ids.js'
 import {
   compareUrlTexts,
-  remotePeerUrls,
   validateClusterAndAssignIds,
 } from '../../../src/core/membership/bootstrap.js'
 import {
@@ -122,7 +121,6 @@ describe('joining a running cluster', () => {
       kind: 'assigned',
       members: [member(8n, 'a', 'http://a:1', 'http://a:2'), member(9n, 'b', 'http://b:1')],
     })
-    expect(remotePeerUrls(local, 'b')).toEqual(['http://a:1', 'http://a:2'])
   })
 
   test("is rejected with etcd's error texts if the member lists differ", () => {

@@ -229,15 +229,14 @@ describe('the v2 store and backend rows', () => {
     )
   })
 
-  test('match memory after a full rewrite', () => {
-    const { membership, apply, sinks } = setUp()
+  test('match memory after the v2 store is rewritten', () => {
+    const { membership, apply, rows, sinks } = setUp()
     apply(add(member(C, { name: 'c', clientUrls: ['http://c:2379'] })))
     apply(remove(B))
     membership.setVersion({ major: 3, minor: 5, patch: 0, preRelease: '' }, sinks)
     membership.setDowngrade({ targetVersion: '3.4.0', isEnabled: true }, sinks)
-    const [tree, rows] = [new V2Store(), new Rows()]
+    const tree = new V2Store()
     membership.writeTree(tree)
-    membership.writeRows(rows)
     expectInStep({ ...setUp(), membership, tree, rows })
     const read = readMembershipRows(rows)
     expect(read.kind === 'read' && read.downgrade).toEqual(membership.downgrade)

@@ -1,7 +1,7 @@
 // Goal: reads and a shutdown that overlap with the installation of a snapshot neither end the member nor give
 // wrong data. Method: three members on a virtual clock; the test holds the installation while the old backend is closed.
 import { expect, test, vi } from 'vitest'
-import { OPEN_ACCESS } from '../../../src/api/v3/auth/access-rules.js'
+import { OPEN_ACCESS } from '../../api/v3/open-access.js'
 import { ClientVersionCounts } from '../../../src/api/v3/client-version-counts.js'
 import { kvMethods } from '../../../src/api/v3/kv/kv-service.js'
 import { ResponseMemoryBudget } from '../../../src/api/v3/kv/response-memory-budget.js'

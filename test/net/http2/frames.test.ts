@@ -91,7 +91,6 @@ describe('frames', () => {
       expect(whole.slice(0, frames.length)).toEqual(frames)
       const isBetween = [PREFACE.length, PREFACE.length + 12, PREFACE.length + 21].includes(end)
       expect(reader.isInsideFrame).toBe(end > PREFACE.length && !isBetween)
-      expect(reader.hasPreface).toBe(end >= PREFACE.length)
     }
   })
 

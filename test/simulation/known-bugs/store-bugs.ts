@@ -141,7 +141,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
         if (backend.consistentIndex > 5)
           backend.setConsistentIndex(
             (backend.consistentIndex + 1) as typeof backend.consistentIndex,
-            backend.consistentTerm,
+            member.term,
           )
       },
     }),

@@ -1,4 +1,4 @@
-import { OPEN_ACCESS } from '../../../src/api/v3/auth/access-rules.js'
+import { OPEN_ACCESS } from '../../api/v3/open-access.js'
 import { proposeAllowed } from '../../../src/api/v3/auth/permission-checks.js'
 import { type ErrorCode, errors } from '../../../src/base/errors.js'
 import { leaseId } from '../../../src/base/ids.js'

@@ -1,4 +1,4 @@
-import { OPEN_ACCESS } from '../../../src/api/v3/auth/access-rules.js'
+import { OPEN_ACCESS } from '../../api/v3/open-access.js'
 import { ClientVersionCounts } from '../../../src/api/v3/client-version-counts.js'
 import { clusterMethods } from '../../../src/api/v3/cluster/cluster-service.js'
 import { kvMethods } from '../../../src/api/v3/kv/kv-service.js'

@@ -1,4 +1,4 @@
-import { OPEN_ACCESS } from '../../../src/api/v3/auth/access-rules.js'
+import { OPEN_ACCESS } from '../../api/v3/open-access.js'
 import type { WatchPermissions } from '../../../src/api/v3/served-member.js'
 import { watchPermissions } from '../../../src/api/v3/watch/watch-permissions.js'
 import { bytesFromLatin1, latin1FromBytes } from '../../../src/base/bytes/latin1.js'

@@ -20,10 +20,3 @@ export function accessByMemberRules(member: AuthorizingMember): Access {
     },
   }
 }
-
-/** No authentication: every caller is anonymous and may do everything. */
-export const OPEN_ACCESS: Access = {
-  authenticate: () => ANONYMOUS,
-  isTokenAhead: () => false,
-  authorise: () => undefined,
-}

@@ -40,11 +40,6 @@ export class FrameReader {
     return this.#partial !== undefined
   }
 
-  /** Whether the whole client preface has been read. */
-  get hasPreface(): boolean {
-    return this.#prefaceRead === PREFACE.length
-  }
-
   /** Stops parsing and discards all further input. */
   stop(): void {
     this.#isStopped = true

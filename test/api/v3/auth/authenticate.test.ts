@@ -2,7 +2,7 @@
 // the user changes. Method: calls to an in-memory member with tokens, certificates or no
 // credentials.
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { OPEN_ACCESS } from '../../../../src/api/v3/auth/access-rules.js'
+import { OPEN_ACCESS } from '../open-access.js'
 import { authenticateMethod } from '../../../../src/api/v3/auth/authenticate.js'
 import { LoginThrottle } from '../../../../src/api/v3/auth/login-throttle.js'
 import { ClientVersionCounts } from '../../../../src/api/v3/client-version-counts.js'

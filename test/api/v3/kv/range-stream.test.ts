@@ -2,7 +2,7 @@
 // blocks a compaction nor continues in a compacted or replaced store. Method: call the handler with
 // a local store and a fake call.
 import { expect, test } from 'vitest'
-import { OPEN_ACCESS } from '../../../../src/api/v3/auth/access-rules.js'
+import { OPEN_ACCESS } from '../open-access.js'
 import { ClientVersionCounts } from '../../../../src/api/v3/client-version-counts.js'
 import { CHUNK_BYTES } from '../../../../src/api/v3/kv/chunk-reader.js'
 import { rangeStreamMethod } from '../../../../src/api/v3/kv/range-stream.js'

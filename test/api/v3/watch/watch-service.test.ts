@@ -1,7 +1,7 @@
 // Goal: a half-close does not end a stream's watches, but cancellation does. Method: call the
 // handler with a local hub and a fake call.
 import { expect, test } from 'vitest'
-import { OPEN_ACCESS } from '../../../../src/api/v3/auth/access-rules.js'
+import { OPEN_ACCESS } from '../open-access.js'
 import { ClientVersionCounts } from '../../../../src/api/v3/client-version-counts.js'
 import { LeaderGuard } from '../../../../src/api/v3/leader-guard.js'
 import type { ServiceContext } from '../../../../src/api/v3/method.js'
