@@ -5,7 +5,7 @@ import type { Permission } from './messages.js'
 import { readTenant } from './tenant-store.js'
 
 /** Limited because each user and role takes a separate request. */
-export const SHOWN_NAMES = 200
+const SHOWN_NAMES = 200
 
 export interface RolePermission {
   readonly type: 'read' | 'write' | 'read and write'

@@ -18,7 +18,7 @@ export interface GuardedChange {
   readonly lease?: string | undefined
 }
 
-export interface GuardedChangesOptions {
+interface GuardedChangesOptions {
   /** Skips a put whose lease has expired, instead of failing. */
   readonly skipsExpiredLeases?: boolean
 }

@@ -11,7 +11,7 @@ const PARTS_JOINED = 64
 /** `JSON` is the lossless format of `etcdctl get -w json`. `CSV` is for spreadsheets. */
 export type ExportFormat = 'CSV' | 'JSON'
 
-export interface KeyExportOptions extends KeyScanOptions {
+interface KeyExportOptions extends KeyScanOptions {
   readonly form: ExportFormat
   readonly onProgress: (keys: number) => void
 }

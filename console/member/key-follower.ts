@@ -1,7 +1,7 @@
 import { type ByteString, toBase64 } from '../data/byte-string.js'
 import type { MemberClient } from './member-client.js'
 
-export interface FollowOptions {
+interface FollowOptions {
   readonly calls: MemberClient
   readonly signal: AbortSignal
   readonly key: ByteString

@@ -3,7 +3,7 @@ import type { KeyReader } from './key-reader.js'
 import { CallFailure } from './member-client.js'
 import type { KeyValue } from './messages.js'
 
-export interface HistoryPage {
+interface HistoryPage {
   /** The newest first. */
   readonly versions: readonly KeyValue[]
   /** Why there are no older ones; undefined = there may be. */

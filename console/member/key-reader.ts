@@ -11,7 +11,7 @@ const REQUESTS_PER_PAGE = 100
 /** etcd's default limit is 128 operations per transaction. */
 const COUNTS_PER_REQUEST = 100
 
-export interface KeyReaderOptions {
+interface KeyReaderOptions {
   readonly calls: MemberClient
   readonly signal: AbortSignal
   /** The revision to read at; undefined = the current one. */

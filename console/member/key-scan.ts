@@ -26,7 +26,7 @@ export interface KeyScanOptions {
 /** All keys with a prefix, and the means to read them. */
 export type PrefixScope = Pick<KeyScanOptions, 'calls' | 'signal' | 'prefix'>
 
-export interface KeyScanPart {
+interface KeyScanPart {
   readonly keys: readonly KeyValue[]
   /** The revision of the whole scan. */
   readonly revision: string

@@ -3,7 +3,7 @@ import { failureOfText, type MemberClient } from './member-client.js'
 import type { WatchEvent } from './messages.js'
 import { revisionAfter } from './watches.js'
 
-export interface KeyWatchOptions {
+interface KeyWatchOptions {
   readonly calls: MemberClient
   readonly signal: AbortSignal
   readonly prefix: ByteString
@@ -12,7 +12,7 @@ export interface KeyWatchOptions {
 }
 
 /** An update from a watch. `next` is the first revision that has not been delivered. */
-export type WatchUpdate =
+type WatchUpdate =
   | Readonly<{ kind: 'events'; events: readonly WatchEvent[]; next: string | undefined }>
   | Readonly<{ kind: 'began'; revision: string; next: string | undefined }>
   /** The start revision is compacted. The watch must restart at `revision`. */

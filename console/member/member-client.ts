@@ -27,7 +27,7 @@ const FETCH_OPTIONS = { cache: 'no-store', credentials: 'same-origin' } as const
 /** A request or response body. */
 type Json = Readonly<Record<string, unknown>>
 
-export interface MemberClientOptions {
+interface MemberClientOptions {
   /** Ends with `/`; the APIs are below it. */
   readonly base: URL
   /** Prompts for a user name and password; false = cancelled. Called once for all waiting calls. */

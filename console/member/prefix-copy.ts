@@ -9,7 +9,7 @@ import type { TxnResponse } from './messages.js'
 /** etcd's default limit is 128 operations per transaction. */
 const CHECKS_PER_REQUEST = 100
 
-export interface CopyOptions extends PrefixScope {
+interface CopyOptions extends PrefixScope {
   readonly target: ByteString
   /** Deletes the source keys. Moved keys keep their leases; copies have none. */
   readonly isMove: boolean

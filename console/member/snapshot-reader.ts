@@ -2,7 +2,7 @@ import { fromBase64, toBytes } from '../data/byte-string.js'
 import type { MemberClient } from './member-client.js'
 import type { SnapshotResponse } from './messages.js'
 
-export interface SnapshotReaderOptions {
+interface SnapshotReaderOptions {
   readonly calls: MemberClient
   readonly signal: AbortSignal
   readonly onProgress: (receivedBytes: number, totalBytes: number) => void

@@ -43,7 +43,7 @@ const MESSAGES: Readonly<Record<number, string>> = {
   [ALREADY_EXISTS]: 'This key already exists.',
 }
 
-export interface V2KeysOptions {
+interface V2KeysOptions {
   readonly calls: MemberClient
   /**
    * Prompts for a v2 user (the v2 API has its own users) and calls `submit` until it succeeds.

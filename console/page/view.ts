@@ -67,7 +67,7 @@ async function retry(page: Page, error: unknown, again: () => void): Promise<voi
 /** The delay before the loading indicator appears. */
 const LOADING_DELAY_MS = 250
 
-export interface FillOptions extends ViewOptions {
+interface FillOptions extends ViewOptions {
   readonly region: HTMLElement
   readonly load: () => Promise<readonly Child[]>
 }

@@ -2,7 +2,7 @@
 import uPlot from 'uplot'
 import type { Columns } from '../data/cluster/chart-data.js'
 
-export interface PlotOptions {
+interface PlotOptions {
   /** The plot fills this element, and follows its size. */
   readonly element: HTMLElement
   readonly text: (value: number) => string
@@ -13,7 +13,7 @@ export interface PlotOptions {
 }
 
 /** Draws the columns on a y axis from 0 to `top`. */
-export type DrawPlot = (columns: Columns, top: number) => void
+type DrawPlot = (columns: Columns, top: number) => void
 
 /** style.css defines this many `--series-N` colours. Further lines reuse them, dashed. */
 const COLOURS = 7

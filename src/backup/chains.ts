@@ -20,7 +20,7 @@ export interface Chain {
   starting: Promise<void> | undefined
 }
 
-export interface ChainParent {
+interface ChainParent {
   readonly chain: Chain
   readonly last: number
   /** Whether entries are missing between the two chains. */

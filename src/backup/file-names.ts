@@ -64,7 +64,7 @@ export interface StartName {
   readonly hasGap: boolean
 }
 
-export type BackupName = StoreName | PositionName | LogName | StartName
+type BackupName = StoreName | PositionName | LogName | StartName
 
 const TIME = '\\d{8}T\\d{6}\\.\\d{3}Z'
 const MEMBER = '[0-9a-f]+(?:\\.[0-9a-f]{8})?'

@@ -13,7 +13,7 @@ export function byAge(stores: readonly StoreName[], nowMs: number): readonly Sto
   return [...stores.filter(isAhead), ...stores.filter((store) => !isAhead(store))]
 }
 
-export interface Retention {
+interface Retention {
   /** Only this member's files may be removed. */
   readonly member: string
   /** Number of backend snapshots to keep. */

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
  */
 
 /** A request, typed by its response. */
-export interface S3Command<Response> {
+interface S3Command<Response> {
   readonly response?: Response
 }
 

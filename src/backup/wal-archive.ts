@@ -21,7 +21,7 @@ const QUEUED_BYTES_MAX = 64 * 1024 * 1024
 /** How long shutdown waits for the last file, ms. */
 const STOP_MS = 5000
 
-export interface WalArchiveOptions {
+interface WalArchiveOptions {
   readonly target: BackupTarget
   readonly encoder: BackupEncoder
   /** The owner of the files, as it appears in their names. */

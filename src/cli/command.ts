@@ -122,7 +122,7 @@ function firstArgument(flags: readonly Flag[], words: readonly string[]): number
 }
 
 /** The command that a command line selects. */
-export interface FoundCommand<Run> {
+interface FoundCommand<Run> {
   readonly commandPath: CommandPath<Run>
   /** The arguments without the command names. */
   readonly words: readonly string[]

@@ -4,7 +4,7 @@ import { allFlags, type Command, type CommandPath } from './command.js'
 import { type Candidate, completionScript, matching, offerFor, SHELLS } from './completion.js'
 import { type ParsedArgs, parseCommandArgs } from './parse-args.js'
 
-export interface CompletionSources<Run> {
+interface CompletionSources<Run> {
   /** The allowed values of enumerated flags, by flag name. */
   readonly values: Readonly<Record<string, readonly string[]>>
   /** Candidates for the next positional argument. Default: the shell's own completion. */
@@ -42,7 +42,7 @@ export async function candidatesFor<Run>(
 const FILES_IF_NONE = 0
 const NO_FILES = 4
 
-export interface CandidateLineOptions {
+interface CandidateLineOptions {
   readonly program: string
   readonly environment: NodeJS.ProcessEnv
   /** Whether to print each candidate's description. */

@@ -16,7 +16,7 @@ export interface Candidate {
   readonly help: string
 }
 
-export type Offer<Run> =
+type Offer<Run> =
   | Readonly<{ kind: 'words'; words: readonly Candidate[] }>
   /** An argument of a command, or the value of one of its flags. */
   | Readonly<{

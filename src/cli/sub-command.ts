@@ -7,7 +7,7 @@ import type { FlagValues } from './flag.js'
 import { parseCommandLine, usageErrorText } from './parse.js'
 import { helpText, usageText } from './usage.js'
 
-export type SubCommandOutcome =
+type SubCommandOutcome =
   | Readonly<{ kind: 'run'; values: FlagValues }>
   | Readonly<{ kind: 'print'; stdout: string; stderr: string; exitCode: number }>
 

@@ -79,7 +79,7 @@ export function flagLines(flags: readonly Flag[]): string {
 }
 
 /** `etcdutl defrag [flags]`. */
-export function useLine(commandPath: CommandPath<unknown>): string {
+function useLine(commandPath: CommandPath<unknown>): string {
   const above = commandPath.slice(0, -1).map((command) => `${nameOf(command)} `)
   const line = above.join('') + commandAt(commandPath).use
   const isWhole = commandAt(commandPath).hidesFlags === true || line.includes('[flags]')

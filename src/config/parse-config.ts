@@ -33,7 +33,7 @@ export type ConfigOutcome =
   | Readonly<{ kind: 'refuse'; notices: readonly Notice[]; stderr?: string; exitCode: number }>
 
 /** Reads a file; throws what Node's fs throws. */
-export type ReadFile = (path: string) => string | Uint8Array
+type ReadFile = (path: string) => string | Uint8Array
 
 /** etcd's four lines of `--version`, which scripts parse, and the release. */
 function versionText(): string {

@@ -5,7 +5,7 @@ import { type Notice, notice } from './sources/notice.js'
 import type { Settings } from './sources/settings.js'
 
 /** Settings that request unsupported features. Each string ends with the reason. */
-export interface UnsupportedSettings {
+interface UnsupportedSettings {
   /** Ignored with a warning. */
   readonly warned: readonly string[]
   /** These prevent startup. */

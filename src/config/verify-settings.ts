@@ -13,7 +13,7 @@ import type { Settings } from './sources/settings.js'
 import { advertiseProblem, bindProblem, urlTexts } from './urls/server-url.js'
 
 /** Why the settings are invalid, in etcd's words. A `panic` exits without a log line. */
-export type SettingsProblem = Readonly<{ kind: 'error' | 'panic'; text: string }>
+type SettingsProblem = Readonly<{ kind: 'error' | 'panic'; text: string }>
 
 type Check = (settings: Settings) => string | undefined
 

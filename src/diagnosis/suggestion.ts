@@ -6,7 +6,7 @@ import { type Examination, hasLeader, isUp, isVoter, type Observation } from './
 /** `--command-timeout` for commands that rewrite the backend. The default is too short. */
 const MAINTENANCE_TIMEOUT = '10m'
 
-export interface CommandOptions {
+interface CommandOptions {
   /** The members to send the command to. Default: the given endpoints that can serve it. */
   readonly at?: readonly Observation[]
   /** A member that the command must not be sent to. */
@@ -15,7 +15,7 @@ export interface CommandOptions {
 }
 
 /** Prefers the given endpoints. Leaves out members that are down, learners, or have no leader. */
-export function usableEndpoints(
+function usableEndpoints(
   { observations, connection }: Examination,
   except?: Observation,
 ): readonly string[] {

@@ -1,5 +1,5 @@
 /** Why a member cannot join through a discovery service. `other` has no specific advice. */
-export type DiscoveryProblem = 'full' | 'duplicate-id' | 'duplicate-name' | 'other'
+type DiscoveryProblem = 'full' | 'duplicate-id' | 'duplicate-name' | 'other'
 
 /** This member cannot join. `message` is etcd's message, which contains `reason`. */
 export class DiscoveryError extends Error {

@@ -12,7 +12,7 @@ import { type KeysUpstream, UpstreamUnavailable } from './keys-upstream.js'
 import { parseRegistryKey, REGISTRY } from './registry-key.js'
 import { type CountedEndpoint, ServiceMetrics } from './service-metrics.js'
 
-export interface DiscoveryServiceOptions {
+interface DiscoveryServiceOptions {
   readonly upstream: KeysUpstream
   /** Prefix of token URLs; undefined means the address at which the request arrived. */
   readonly urlPrefix: string | undefined

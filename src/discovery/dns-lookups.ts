@@ -64,7 +64,7 @@ function reasonOf(error: unknown): string {
   }
 }
 
-export interface DnsOptions {
+interface DnsOptions {
   /** Servers to query instead of the system's, each as `address:port`. */
   readonly servers?: readonly string[]
   readonly searchDomains?: SearchDomains

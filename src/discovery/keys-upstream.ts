@@ -5,7 +5,7 @@ import { DIAL_TIMEOUT_MS } from '../client/v2/http-route.js'
 import { readWhole } from '../net/http1/request/read-body.js'
 import { networkErrorText, PeerAgent } from '../net/peer/http/dial.js'
 
-export interface UpstreamRequest {
+interface UpstreamRequest {
   readonly method: string
   /** The absolute path, including the query. */
   readonly path: string

@@ -8,7 +8,7 @@ const CONFIG = '_config'
 /** Path segments that would lead to other keys. */
 const FORBIDDEN_SEGMENTS: readonly string[] = ['', '.', '..']
 
-export interface RegistryKey {
+interface RegistryKey {
   /** The path of the request to the cluster, with the query. */
   readonly path: string
   /** The configuration of a token cannot be changed. */

@@ -7,7 +7,7 @@ export interface SearchDomains {
 }
 
 /** More than any resolver accepts. Further suffixes are ignored. */
-export const SUFFIXES_MAX = 32
+const SUFFIXES_MAX = 32
 const DOTS_MIN_DEFAULT = 1
 const DOTS_MIN_MAX = 15
 

@@ -22,7 +22,7 @@ export interface ServiceFlags {
   readonly listenPeerUrl: string
 }
 
-export type ServiceFlagsOutcome =
+type ServiceFlagsOutcome =
   | Readonly<{ kind: 'run'; flags: ServiceFlags }>
   | Readonly<{ kind: 'print'; stdout: string; stderr: string; exitCode: number }>
 

@@ -4,7 +4,7 @@ import { type ServerUrl, urlTexts } from '../config/urls/server-url.js'
 import type { Log } from '../ports/log.js'
 import type { DnsLookups, SrvRecord } from './dns-lookups.js'
 
-export interface SrvClusterOptions {
+interface SrvClusterOptions {
   /** `--discovery-srv`. */
   readonly domain: string
   /** `--discovery-srv-name`: a suffix for the service names; '' = none. */

@@ -26,7 +26,7 @@ const REQUEST_TIMEOUT_MS = 5000
 /** A directory of 1,000 members stays far below this. */
 const RESPONSE_BYTES_MAX = 1024 * 1024
 
-export interface V2DiscoveryOptions {
+interface V2DiscoveryOptions {
   /** `--discovery`: the token's URL. */
   readonly url: string
   /** `--discovery-proxy`; '' = none. */

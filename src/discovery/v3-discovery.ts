@@ -20,7 +20,7 @@ import {
 import { DiscoveryError, invalidPeerUrl, sizeNotFound } from './discovery-error.js'
 import { createServiceClient } from './v3-client.js'
 
-export interface V3DiscoveryOptions {
+interface V3DiscoveryOptions {
   readonly service: V3DiscoveryConfig
   /** This member's id in hex, as etcd prints it; '0' for a process that does not join. */
   readonly memberId: string

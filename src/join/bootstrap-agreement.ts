@@ -33,7 +33,7 @@ export type JoinProbe =
   /** `unreachable`: URLs that did not confirm that they have no data. */
   | { readonly kind: 'none'; readonly unreachable: readonly string[] }
 
-export interface AgreementOptions {
+interface AgreementOptions {
   readonly plannedId: ClusterId
   readonly clientUrls: readonly string[]
   /** The other initial members. */

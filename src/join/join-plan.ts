@@ -15,7 +15,7 @@ export interface ClusterView {
   readonly hasQuorum: boolean
 }
 
-export type JoinStep =
+type JoinStep =
   | { readonly kind: 'remove'; readonly member: ClusterMember }
   | { readonly kind: 'add' }
   | { readonly kind: 'wait'; readonly why: string }

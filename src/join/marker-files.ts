@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { type ClusterId, clusterId, idToHex, parseHexId } from '../base/ids.js'
 import type { Disk } from '../ports/disk.js'
 
-export interface JoinMarker {
+interface JoinMarker {
   /** Peer URLs of the cluster's members. */
   readonly clusterPeerUrls: readonly string[]
 }

@@ -9,7 +9,7 @@ const PAUSE_MS_MAX = 10_000
 
 type Outcome = { readonly kind: 'changed' } | { readonly kind: 'failed'; readonly code: ErrorCode }
 
-export interface Promotion {
+interface Promotion {
   readonly member: {
     readonly id: MemberId
     readonly isLearner: boolean

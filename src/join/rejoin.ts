@@ -7,7 +7,7 @@ import { setAside } from './removed-member-data.js'
 
 type OnEnd = (reason: 'failed' | 'removed', message: string) => void
 
-export interface RejoiningStart<Server> {
+interface RejoiningStart<Server> {
   readonly config: Pick<ServerConfig, 'join' | 'dataDir' | 'walDir'>
   readonly disk: Disk
   readonly log: Log

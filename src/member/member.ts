@@ -54,7 +54,7 @@ type Ports = Pick<
 >
 
 /** Values for metrics. Counters start at 0 with the process. */
-export interface MemberCounts {
+interface MemberCounts {
   readonly slowApplies: number
   readonly slowReads: number
   readonly readsFailed: number

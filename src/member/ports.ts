@@ -68,7 +68,7 @@ export interface LeaderCalls {
 }
 
 /** `silent`: no response. `unable`: the member runs etcd, or an older version of this program. */
-export type SilenceResult = SilenceReport | 'silent' | 'unable'
+type SilenceResult = SilenceReport | 'silent' | 'unable'
 
 type Unreachable = {
   readonly kind: 'failed'
@@ -88,7 +88,7 @@ export type TimeToLiveResult =
       readonly keys: readonly string[]
     }
   | Unreachable
-export type PromoteResult =
+type PromoteResult =
   | { readonly kind: 'changed' }
   | {
       readonly kind: 'failed'

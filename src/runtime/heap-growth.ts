@@ -11,7 +11,7 @@ const GROWTH_PERCENT_MAX = 500
 /** Leaves the choice to V8. */
 const V8_DEFAULT = 0
 
-export interface HeapGrowthTunerOptions {
+interface HeapGrowthTunerOptions {
   readonly heapBytes: () => number
   /** Sets how much the heap may grow between two full collections, in percent of its size. */
   readonly setGrowth: (percent: number) => void

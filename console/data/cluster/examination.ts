@@ -128,7 +128,7 @@ function examinationOf(report: ClusterReport): Examination {
 }
 
 /** The running members about which nothing else is known. */
-export const namesWithoutMetrics = ({ members }: ClusterReport): string[] =>
+const namesWithoutMetrics = ({ members }: ClusterReport): string[] =>
   members.flatMap(({ member, isUp, metrics }) =>
     isUp && metrics === undefined ? [nameOf(member)] : [],
   )

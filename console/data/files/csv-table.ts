@@ -11,14 +11,14 @@ const ENDS_LINES_WITH_CR = /^[^\r\n]*\r(?!\n)/
 /** The first line that has more than separators and blanks. */
 const HEADER_LINE = /^.*?[^\s,;].*/m
 
-export interface CsvRow {
+interface CsvRow {
   /** The 1-based line on which the row starts. */
   readonly line: number
   readonly cells: readonly string[]
 }
 
 /** A file's column names and rows. */
-export interface CsvTable {
+interface CsvTable {
   readonly columns: readonly string[]
   readonly rows: readonly CsvRow[]
   /** The header has spaces after its separators, so they were ignored in the whole file. */

@@ -22,7 +22,7 @@ export interface LevelPage {
  * The offset at which a level's names start: after the last separator of the prefix, so that a
  * prefix that ends in the middle of a name still shows whole names.
  */
-export const nameStart = ({ prefix, separator }: Level): number =>
+const nameStart = ({ prefix, separator }: Level): number =>
   separator === ''
     ? 0
     : prefix.lastIndexOf(separator) + (prefix.includes(separator) ? separator.length : 1)

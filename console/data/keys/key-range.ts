@@ -2,7 +2,7 @@ import { type ByteString, prefixEnd } from '../byte-string.js'
 import { nameOfKey } from './key-name.js'
 
 /** The kind of range that a key and a range end describe, in `etcdctl` terms. */
-export type RangeKind = 'key' | 'prefix' | 'from' | 'range' | 'all'
+type RangeKind = 'key' | 'prefix' | 'from' | 'range' | 'all'
 
 export function rangeKind(key: ByteString, end: ByteString): RangeKind {
   if (end === '') return 'key'

@@ -9,7 +9,7 @@ export interface RevisionObservation {
 }
 
 /** The observations on either side of a time. */
-export interface PastRevision {
+interface PastRevision {
   /** The last observation that was certainly not after the time. */
   readonly before: RevisionObservation
   /** The first observation that was certainly after the time; undefined = none yet. */

@@ -6,7 +6,7 @@ import { KINDS, MESSAGES } from './kubernetes-types.js'
 /** The prefix of every object that Kubernetes stores as protobuf. */
 const MAGIC = 'k8s\0'
 
-export interface KubernetesObject {
+interface KubernetesObject {
   readonly kind: string
   /** `namespace/name`, or just the name if the object has no namespace. */
   readonly name: string

@@ -3,7 +3,7 @@ import { isJson } from './value-formats.js'
 /** The languages that have syntax highlighting. */
 export type Language = 'json' | 'yaml' | 'toml' | 'xml'
 
-export interface HighlightToken {
+interface HighlightToken {
   readonly kind: 'plain' | 'key' | 'string' | 'number' | 'word' | 'comment'
   readonly text: string
 }

@@ -23,7 +23,7 @@ export interface ChartCard {
   show(members: readonly ChartedMember[], nowMs: number): void
 }
 
-export interface ChartCardOptions {
+interface ChartCardOptions {
   /** Undefined if the script could not be loaded. The legend and the table work without it. */
   readonly createPlot: typeof createPlot | undefined
   readonly signal: AbortSignal

@@ -15,7 +15,7 @@ const MARKS: Readonly<Record<Severity, string>> = {
   advice: 'mark',
 }
 
-export interface DiagnosisCards {
+interface DiagnosisCards {
   readonly findings: HTMLElement
   readonly backups: HTMLElement
   /** Runs the checks if they are due, or if the cluster's health or membership has changed. */

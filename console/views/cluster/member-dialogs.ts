@@ -12,7 +12,7 @@ import { h } from '../../page/elements.js'
 import { showFormDialog } from '../../page/form-dialog.js'
 import type { Page } from '../../page/view.js'
 
-export interface MemberDialogsOptions {
+interface MemberDialogsOptions {
   readonly page: Page
   /** Returns the latest cluster state. Called when a dialog opens. */
   readonly state: () => ClusterState

@@ -15,7 +15,7 @@ function consoleOf({ clientURLs = [] }: MemberEntry): string | undefined {
 }
 
 /** The actions on a member. Each asks for confirmation. */
-export interface MemberActions {
+interface MemberActions {
   promote(member: MemberEntry): Promise<void>
   remove(member: MemberEntry): Promise<void>
 }

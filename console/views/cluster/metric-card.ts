@@ -8,7 +8,7 @@ const VALUES = 60
 const VALUES_MIN = 5
 const [WIDTH, HEIGHT] = [120, 30]
 
-export interface MetricCard {
+interface MetricCard {
   readonly element: HTMLElement
   /** Appends a value. Undefined = no data yet, which adds no point to the line. */
   show(value: number | undefined, textOf: (value: number) => string): void

@@ -24,7 +24,7 @@ import { valueBox } from './value-box.js'
 const LIVE_INTERVAL_MS = 250
 const LIVE_RETRY_MS = 2000
 
-export interface KeyDetailOptions extends ViewOptions {
+interface KeyDetailOptions extends ViewOptions {
   readonly reader: KeyReader
   readonly key: ByteString
   /** Shows the key at this revision, read-only. */

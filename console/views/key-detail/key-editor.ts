@@ -19,7 +19,7 @@ const LANGUAGE_NAMES: Readonly<Record<EditorLanguage, string>> = {
   yaml: 'YAML',
 }
 
-export interface KeyEditorOptions extends ViewOptions {
+interface KeyEditorOptions extends ViewOptions {
   readonly key: ByteString
   readonly draft: Draft
   /** Called when the edit was saved or discarded. */

@@ -13,7 +13,7 @@ const ENDS = {
   compacted: 'Older versions have been compacted.',
 } as const
 
-export interface KeyHistoryOptions {
+interface KeyHistoryOptions {
   readonly reader: KeyReader
   readonly key: ByteString
   readonly current: KeyValue

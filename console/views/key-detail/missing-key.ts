@@ -7,7 +7,7 @@ import { button, h } from '../../page/elements.js'
 import { emptyBox, fill, messageOf, type ViewOptions } from '../../page/view.js'
 import { valueBox } from './value-box.js'
 
-export interface MissingKeyOptions extends ViewOptions {
+interface MissingKeyOptions extends ViewOptions {
   readonly key: ByteString
   readonly onRestored: () => void
 }

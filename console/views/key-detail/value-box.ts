@@ -54,7 +54,7 @@ function coloured(language: Language, text: string): (Node | string)[] {
   })
 }
 
-export interface ValueBoxOptions {
+interface ValueBoxOptions {
   /** The initial format, if the value supports it. Default: the most readable one. */
   readonly format?: ValueFormat | undefined
   /** Called when the user picks a format. */

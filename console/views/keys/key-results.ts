@@ -17,7 +17,7 @@ const SCANNED_MAX = 100_000
 const SHOWN_MAX = 500
 const DRAWN_EVERY_MS = 400
 
-export interface KeyResultsOptions extends ViewOptions {
+interface KeyResultsOptions extends ViewOptions {
   readonly search: KeySearch
   readonly prefix: ByteString
   readonly revision: string | undefined

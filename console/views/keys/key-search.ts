@@ -43,7 +43,7 @@ const choice = <Name extends string>(
     ...names.map((name) => h('option', { value: name }, texts[name])),
   )
 
-export interface LocationFormOptions {
+interface LocationFormOptions {
   readonly onShow: (keyLocation: KeyLocation) => void
   /** Keys and folders that begin with what is typed. */
   readonly suggest: (typed: ByteString) => Promise<readonly ByteString[]>

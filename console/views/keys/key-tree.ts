@@ -11,7 +11,7 @@ import { emptyBox, failureBox, fill, isAborted, type ViewOptions } from '../../p
 import { ownPermissionsBox } from '../auth/own-permissions-box.js'
 import { KeySummaries } from './key-summaries.js'
 
-export interface KeyTreeOptions extends ViewOptions {
+interface KeyTreeOptions extends ViewOptions {
   readonly reader: KeyReader
   readonly level: Level
   /** The URL parameters that links preserve. */

@@ -6,7 +6,7 @@ import type { Parameters, ViewOptions } from '../../page/view.js'
 import { keyExportButton } from './key-export-button.js'
 import { copyKeys, deleteKeys, restoreKeys, type Selection, skippedText } from './prefix-dialogs.js'
 
-export interface PrefixActionsOptions extends ViewOptions {
+interface PrefixActionsOptions extends ViewOptions {
   /** The current URL parameters, which select the keys to act on. */
   readonly shown: () => Parameters
   /** How precise the revision shown is; undefined = it was not derived from a time. */
@@ -14,7 +14,7 @@ export interface PrefixActionsOptions extends ViewOptions {
   readonly onChanged: () => void
 }
 
-export interface PrefixActions {
+interface PrefixActions {
   readonly buttons: readonly HTMLElement[]
   /** Offers to undo a deletion, and lists the keys that a restore skipped. */
   readonly undo: HTMLElement

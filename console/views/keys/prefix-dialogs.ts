@@ -40,7 +40,7 @@ function scopeText(verb: string, { prefix, searchText }: Selection): Child[] {
   ]
 }
 
-export interface PrefixDeletion {
+interface PrefixDeletion {
   readonly count: number
   /** The last revision that has the keys; undefined = they are too many to restore. */
   readonly undoRevision: string | undefined
@@ -145,7 +145,7 @@ export async function copyKeys(
   return target
 }
 
-export interface PastKeys extends Selection {
+interface PastKeys extends Selection {
   readonly revision: string
   /** How precise the revision is, if it was derived from a time. */
   readonly exactness: string | undefined

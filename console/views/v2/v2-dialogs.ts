@@ -16,7 +16,7 @@ const TTL: FormField = {
   hint: 'It is deleted after this time.',
 }
 
-export interface V2DialogsOptions {
+interface V2DialogsOptions {
   readonly page: Page
   readonly keys: V2Keys
   /** Navigates to this key or directory. */

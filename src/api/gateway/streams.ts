@@ -23,7 +23,7 @@ import type { OpenCalls } from './open-calls.js'
 /** The promises and generators of a stream, and its call, bytes. */
 const STREAM_BYTES = 24 * 1024
 
-export interface StreamedCall {
+interface StreamedCall {
   readonly budget: MemoryBudget
   readonly channel: MemoryChannel
   readonly slots: CallSlots

@@ -27,7 +27,7 @@ const TOKEN_COOKIE = /(?:^|;) *token="?([^";]*)/
 
 export const isGatewayPath = (url: string): boolean => GATEWAY_PATH.test(url)
 
-export interface WebSocketCall extends WebSocketUpgrade {
+interface WebSocketCall extends WebSocketUpgrade {
   /** Whether the request's origin may authenticate with a cookie. */
   readonly maySendCookies: boolean
   /** Serves an HTTP/1.1 connection with one request. */

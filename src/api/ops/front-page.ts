@@ -2,7 +2,7 @@ import type { FastifyInstance } from 'fastify'
 import type { OpsSource } from './ops-routes.js'
 
 /** The optional APIs that the member serves. */
-export interface ServedApis {
+interface ServedApis {
   readonly hasGateway: boolean
   readonly hasConsole: boolean
   readonly hasV2: boolean

@@ -3,7 +3,7 @@ import { describeUnhealthy, type HealthState } from '../../base/health-state.js'
 
 export type AlarmKind = 'NOSPACE' | 'CORRUPT'
 
-export type CheckEndpoint = 'livez' | 'readyz'
+type CheckEndpoint = 'livez' | 'readyz'
 
 /** What the health endpoints need from the member. */
 export interface HealthSource {
@@ -21,7 +21,7 @@ export interface HealthSource {
 }
 
 /** The result of `/health`. */
-export interface HealthResult {
+interface HealthResult {
   readonly isHealthy: boolean
   /** '' when healthy. */
   readonly reason: string

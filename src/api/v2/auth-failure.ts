@@ -6,7 +6,7 @@ import {
 } from '../../base/v2/auth-errors.js'
 import type { V2Error } from '../../base/v2/errors.js'
 
-export type AuthProblem =
+type AuthProblem =
   | { readonly kind: 'refused'; readonly refusal: V2AuthError }
   /** An error of the v2 store for which the auth API has no message of its own. */
   | { readonly kind: 'store'; readonly error: V2Error }

@@ -33,7 +33,7 @@ import { AuthFailure } from './auth-failure.js'
 import { AuthTree, isStoreError } from './auth-tree.js'
 import type { V2Source } from './source.js'
 
-export interface AuthStoreOptions {
+interface AuthStoreOptions {
   readonly source: V2Source
   readonly passwords: Passwords
   readonly log: Log

@@ -11,7 +11,7 @@ import type { AuthStore } from './auth-store.js'
 /** The common names in a connection's verified certificate chain, starting with the client's. */
 export type CertificateNames = (socket: Duplex) => readonly string[]
 
-export interface AccessOptions {
+interface AccessOptions {
   readonly store: AuthStore
   readonly log: Log
   /** Only with --client-cert-auth: then a certificate may name the user. */

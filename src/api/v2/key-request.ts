@@ -9,7 +9,7 @@ export const KEYS_PREFIX = '/v2/keys'
 /** A v2 operation without its id, which is assigned when it is proposed. */
 export type KeyOperation = V2Operation
 
-export type ParsedKeyRequest =
+type ParsedKeyRequest =
   | {
       readonly kind: 'operation'
       readonly operation: KeyOperation
@@ -151,7 +151,7 @@ export function storePath(path: string): string {
   return KEYS_NAMESPACE + (key.endsWith('/') ? key.slice(0, -1) : key)
 }
 
-export interface KeyRequestParts {
+interface KeyRequestParts {
   readonly method: string
   /** Clean and decoded; begins with the prefix. */
   readonly path: string

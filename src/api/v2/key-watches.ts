@@ -18,7 +18,7 @@ import { CHUNK_LENGTH, writePaced } from './paced-text.js'
 import type { V2Source } from './source.js'
 
 /** Waiters served per event-loop iteration, so that one event cannot stall the server. */
-export const WAITERS_PER_BATCH_MAX = 512
+const WAITERS_PER_BATCH_MAX = 512
 /** Interval of the check for a newly installed snapshot, ms. One timer serves all waiters. */
 const STORE_CHECK_MS = 1000
 

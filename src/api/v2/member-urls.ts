@@ -1,7 +1,7 @@
 /** Parses and validates the peer URLs of a membership change, with etcd's error texts. */
 import { compareGo, quoteGo } from '../../base/format/go-json.js'
 
-export type PeerUrls =
+type PeerUrls =
   | { readonly kind: 'urls'; readonly urls: readonly string[] }
   | { readonly kind: 'bad'; readonly reason: string }
 

@@ -27,7 +27,7 @@ const USE_V3 = 'While authentication of the v3 API is on, members are changed th
 const ALLOWED: readonly string[] = ['GET', 'POST', 'DELETE', 'PUT']
 
 /** A member as clients of the v2 API see it; a learner looks like any other. */
-export function encodeV2Member(member: ClusterMember): string {
+function encodeV2Member(member: ClusterMember): string {
   const fields = [
     `"id":"${idToHex(member.id)}"`,
     `"name":${quoteGo(member.name)}`,

@@ -1,7 +1,7 @@
 /** The statistics of /v2/stats/self and /v2/stats/leader. */
 
 /** Number of recent requests over which rates are computed. */
-export const RATE_SAMPLES_MAX = 200
+const RATE_SAMPLES_MAX = 200
 /** Rates are reported only while the last request is younger than this, ms. */
 const RATE_STALE_MS = 1000
 

@@ -26,7 +26,7 @@ export type ProposalOutcome = ApplyOutcome | Failed
 export type MembershipOutcome = { readonly kind: 'changed' } | Failed
 type MembershipDone = (outcome: MembershipOutcome) => void
 
-export type RenewalOutcome = { readonly kind: 'renewed'; readonly ttlSeconds: number } | Failed
+type RenewalOutcome = { readonly kind: 'renewed'; readonly ttlSeconds: number } | Failed
 export type TimeToLiveOutcome =
   | {
       readonly kind: 'found'
@@ -41,7 +41,7 @@ export type TimeToLiveOutcome =
 type Done = (failure: ErrorCode | undefined) => void
 
 /** The watches of one Watch stream. */
-export interface OpenWatches {
+interface OpenWatches {
   /** Returns 'overflow' if the client keeps sending requests without reading the responses. */
   onRequest(request: WatchRequest): 'taken' | 'overflow'
   close(): void
@@ -57,7 +57,7 @@ export interface WatchPermissions {
 }
 
 /** The destination of watch responses, usually the gRPC call. */
-export interface WatchResponses {
+interface WatchResponses {
   sendEncoded(parts: readonly Uint8Array[]): boolean
   readonly queuedBytes: number
   onDrain(listener: () => void): void

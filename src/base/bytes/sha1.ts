@@ -5,7 +5,7 @@
 import { invariant } from '../invariant.js'
 
 /** Bytes of a digest. */
-export const SHA1_BYTES = 20
+const SHA1_BYTES = 20
 
 const BLOCK_BYTES = 64
 

@@ -8,8 +8,8 @@ export type Modifier =
   | { readonly kind: 'count'; left: number }
   | { readonly kind: 'percent'; readonly percent: number }
 
-export const FAILPOINT_ACTIONS = ['off', 'return', 'sleep', 'panic', 'break', 'print'] as const
-export type FailpointAction = (typeof FAILPOINT_ACTIONS)[number]
+const FAILPOINT_ACTIONS = ['off', 'return', 'sleep', 'panic', 'break', 'print'] as const
+type FailpointAction = (typeof FAILPOINT_ACTIONS)[number]
 
 export interface Term {
   readonly modifiers: readonly Modifier[]

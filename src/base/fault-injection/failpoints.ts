@@ -84,7 +84,7 @@ export const failpointErrors = {
   BAD_PARSE: 'failpoint: could not parse terms',
 } as const
 
-export type FailpointProblem = keyof typeof failpointErrors
+type FailpointProblem = keyof typeof failpointErrors
 
 interface Armed {
   readonly text: string
@@ -126,7 +126,7 @@ export function disarmFailpoint(name: string): FailpointProblem | undefined {
   return undefined
 }
 
-export type FailpointStatus =
+type FailpointStatus =
   | { readonly kind: 'armed'; readonly text: string; readonly count: number }
   | { readonly kind: 'none'; readonly problem: FailpointProblem }
 

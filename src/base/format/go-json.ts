@@ -40,7 +40,7 @@ const NEEDS_ESCAPE = /[^ !#-%'-;=?-[\]-\u2027\u202a-\ud7ff\ue000-\uffff]/
  * does. `kept` writes the escape of its lone surrogate, so that this program can read it back. Go
  * reads both as U+FFFD.
  */
-export type RawBytes = 'shown' | 'kept'
+type RawBytes = 'shown' | 'kept'
 
 /**
  * A JSON string as Go writes it: `<`, `>`, `&`, U+2028 and U+2029 are escaped, other text is not.

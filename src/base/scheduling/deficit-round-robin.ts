@@ -1,7 +1,7 @@
 import { invariant } from '../invariant.js'
 
 /** A queue of items that have a size. Its discipline decides which item is next. */
-export interface ByteQueue<Item> {
+interface ByteQueue<Item> {
   readonly count: number
   /** Total size of the items. */
   readonly bytes: number
@@ -64,7 +64,7 @@ export class FifoQueue<Item> implements ByteQueue<Item> {
   }
 }
 
-export interface DeficitRoundRobinOptions<Item, Key> {
+interface DeficitRoundRobinOptions<Item, Key> {
   /** Bytes that a flow may send per round; at least 1. */
   readonly quantumBytes: number
   readonly bytesOf: (item: Item) => number

@@ -63,7 +63,7 @@ type Execve = (file: string, words: readonly string[], env: NodeJS.ProcessEnv) =
  * blocked for half a minute resolving the name of a member that is gone. `execve` ends them at
  * once.
  */
-export function exitAsPid1(): never {
+function exitAsPid1(): never {
   const { execve } = process as { readonly execve?: Execve }
   if (execve !== undefined && existsSync(TRUE_PROGRAM)) execve(TRUE_PROGRAM, [TRUE_PROGRAM], {})
   return process.exit(0)

@@ -24,7 +24,7 @@ const MEMBERS_TIMEOUT_MS = 10_000
 /** Stands in for "no timeout": the longest delay that a timer supports. */
 const NO_LIMIT_MS = 2 ** 31 - 1
 
-export interface V2ProxyStart {
+interface V2ProxyStart {
   readonly config: ServerConfig
   readonly log: Log
   /**
@@ -34,7 +34,7 @@ export interface V2ProxyStart {
   readonly findPeerUrls: () => Promise<readonly string[]>
 }
 
-export interface RunningV2Proxy {
+interface RunningV2Proxy {
   readonly addresses: readonly string[]
   stop(): Promise<void>
 }

@@ -114,7 +114,7 @@ function allowedProblem(tls: TlsConfig): string | undefined {
 }
 
 /** etcd's error message for the first unknown cipher suite. */
-export function cipherProblem(names: readonly string[]): string | undefined {
+function cipherProblem(names: readonly string[]): string | undefined {
   const unknown = names.find((name) => opensslCipherName(name) === undefined)
   return unknown === undefined ? undefined : `unexpected TLS cipher suite ${goQuote(unknown)}`
 }

@@ -4,7 +4,7 @@ import { findFlag } from '../flags/flag-table.js'
 import type { Settings } from './settings.js'
 
 /** The result of parsing the command line. */
-export type CommandLine =
+type CommandLine =
   | Readonly<{ kind: 'parsed'; words: readonly string[] }>
   | Readonly<{ kind: 'help' }>
   | Readonly<{ kind: 'refused'; message: string }>

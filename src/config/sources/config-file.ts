@@ -6,7 +6,7 @@ import { parseGoYaml, type YamlMap, type YamlNode, YamlScalar } from '../yaml/go
 import { type FlagValue, parseFlagText, type Settings } from './settings.js'
 
 /** The result of reading the file. `exit` is for errors that etcd prints without its logger. */
-export type ConfigFileOutcome =
+type ConfigFileOutcome =
   /** `unknownKeys` has the dotted paths of keys that match no setting. */
   Readonly<{ kind: 'applied'; unknownKeys: readonly string[] }> | Refusal
 type Refusal =

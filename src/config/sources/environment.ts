@@ -55,7 +55,7 @@ function strayCharacters(environment: Environment): readonly Notice[] {
 }
 
 /** The result of reading the environment. The notices must be logged in every case. */
-export type EnvironmentOutcome =
+type EnvironmentOutcome =
   | Readonly<{ kind: 'applied'; notices: readonly Notice[] }>
   | Readonly<{ kind: 'conflict'; notices: readonly Notice[] }>
   | Readonly<{ kind: 'refused'; notices: readonly Notice[]; error: string }>

@@ -1,5 +1,5 @@
 /** Severity of a log line. The process exits after `fatal`. */
-export type NoticeLevel = 'info' | 'warn' | 'error' | 'fatal'
+type NoticeLevel = 'info' | 'warn' | 'error' | 'fatal'
 
 /**
  * A deferred log line. The configuration is read before the logger exists, so its lines are

@@ -41,7 +41,7 @@ function parseUrls(text: string): Parsed<readonly ServerUrl[]> {
 }
 
 /** `*`, or URLs as strings, sorted and deduplicated. */
-export function parseOrigins(text: string): Parsed<readonly string[]> {
+function parseOrigins(text: string): Parsed<readonly string[]> {
   if (text === '*') return value(['*'])
   const urls = parseUrls(text)
   return urls.kind === 'refused' ? urls : value(urlTexts(urls.value))

@@ -74,7 +74,7 @@ export function createInitialCluster(text: string): InitialCluster {
 export type ResolveHost = (hostAndPort: string) => Promise<string>
 
 /** Outcome of the checks before the first start. */
-export type InitialClusterCheck =
+type InitialClusterCheck =
   | Readonly<{ kind: 'checked'; members: UrlsByName }>
   | Readonly<{ kind: 'refused'; error: string }>
 

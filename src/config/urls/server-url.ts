@@ -16,7 +16,7 @@ export interface ServerUrl {
 }
 
 /** A URL in the parts that Go's `net/url` finds; nothing is unescaped. */
-export interface GoUrl {
+interface GoUrl {
   /** Lower case; '' when there is none. */
   readonly scheme: string
   /** `host:port` as given, without user info; '' when there is none. */

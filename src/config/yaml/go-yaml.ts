@@ -25,7 +25,7 @@ export type YamlMap = ReadonlyMap<string, YamlNode>
 export type YamlNode = YamlScalar | YamlMap | readonly YamlNode[]
 
 /** The first document, or the first error in Go's style. */
-export type YamlOutcome =
+type YamlOutcome =
   | Readonly<{ kind: 'read'; root: YamlNode }>
   | Readonly<{ kind: 'refused'; problem: string }>
 

@@ -48,7 +48,7 @@ export const isExpired = ({ expiresAtSeconds }: Invite, unixSeconds: number): bo
   unixSeconds >= expiresAtSeconds
 
 /** The credentials that an invite token contains. */
-export interface InviteLogin {
+interface InviteLogin {
   readonly user: string
   readonly password: string
 }

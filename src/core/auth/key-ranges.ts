@@ -2,7 +2,7 @@
 import { SortedMap } from './sorted-map.js'
 
 /** Sorts after all keys, because no byte is this large. */
-export const AFTER_ALL_KEYS = '\u0100'
+const AFTER_ALL_KEYS = '\u0100'
 
 /** The half-open range [start, end). */
 export interface KeyRange {

@@ -70,7 +70,7 @@ export function encodeRole({ role, permissions, grant, revoke }: V2Role): string
   return `{${fields.join(',')}}`
 }
 
-export type RoleOutcome =
+type RoleOutcome =
   | { readonly kind: 'role'; readonly role: V2Role }
   | { readonly kind: 'refused'; readonly refusal: V2AuthError }
 

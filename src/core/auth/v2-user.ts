@@ -35,7 +35,7 @@ export function withRootRole<User extends V2User>(user: User): User {
   return { ...user, roles: [...(user.roles ?? []), ROOT_ROLE_NAME] }
 }
 
-export type UserOutcome =
+type UserOutcome =
   | { readonly kind: 'user'; readonly user: V2User }
   | { readonly kind: 'refused'; readonly refusal: V2AuthError }
 

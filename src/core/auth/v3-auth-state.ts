@@ -40,7 +40,7 @@ export const ROOT_USER = 'root'
 export const ROOT_ROLE = 'root'
 
 /** The read-only view used by token providers and access checks. */
-export interface AuthView {
+interface AuthView {
   readonly isEnabled: boolean
   /** The auth revision, as etcd counts it. */
   readonly revision: number

@@ -13,7 +13,7 @@ import {
   LEASE_TTL_MAX,
 } from './limits.js'
 
-export interface LessorOptions {
+interface LessorOptions {
   /** In seconds; shorter TTLs are raised to it. See `minimumLeaseTtl`. */
   readonly minimumTtl: number
   /** Whether the leader writes remaining TTLs to the Raft log. Default false. */
@@ -22,7 +22,7 @@ export interface LessorOptions {
   readonly checkpointIntervalMs?: number
 }
 
-export type GrantOutcome =
+type GrantOutcome =
   | { readonly kind: 'granted'; readonly ttl: number }
   | { readonly kind: 'refused'; readonly code: ErrorCode }
 
@@ -36,14 +36,14 @@ export type GrantOutcome =
  * - `not-found`: respond with TTL 0.
  * - `not-primary`: this member is not the leader. Forward the request.
  */
-export type RenewOutcome =
+type RenewOutcome =
   | 'renewed'
   | 'renewed-uncheckpoint'
   | 'awaiting-revoke'
   | 'not-found'
   | 'not-primary'
 
-export interface TimeToLive {
+interface TimeToLive {
   /** Seconds, as granted. */
   readonly grantedTtl: number
   /** Seconds left, truncated. May be negative while a revoke is pending. Infinity on a follower. */

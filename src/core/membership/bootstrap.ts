@@ -23,12 +23,12 @@ export function bootstrapEntries(members: readonly ClusterMember[]): readonly En
 }
 
 /** How two lists of peer URLs compare once their names are resolved. */
-export type UrlComparison =
+type UrlComparison =
   | { readonly isEqual: true }
   /** `error` as in etcd's message; `<nil>` if the lists simply differ. */
   | { readonly isEqual: false; readonly error: string }
 
-export type AssignedMembers =
+type AssignedMembers =
   /** The local members under the ids that the running cluster gave them. */
   | { readonly kind: 'assigned'; readonly members: readonly ClusterMember[] }
   | { readonly kind: 'refused'; readonly reason: string }

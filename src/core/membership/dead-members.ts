@@ -22,7 +22,7 @@ export interface SilenceReport {
   readonly isJoinWaiting: boolean
 }
 
-export interface ReplacementView {
+interface ReplacementView {
   readonly members: readonly ClusterMember[]
   /** A member is dead if no other has heard from it for this long. */
   readonly deadAfterMs: number
@@ -33,7 +33,7 @@ export interface ReplacementView {
 }
 
 /** Why a dead member is not removed. */
-export type StayReason = 'no other member has taken its place' | 'another member is not connected'
+type StayReason = 'no other member has taken its place' | 'another member is not connected'
 
 export type Replacement =
   | { readonly kind: 'none' }

@@ -3,7 +3,7 @@ import type { LogIndex, MemberId } from '../../base/ids.js'
 import { ConfChange, type Entry } from '../../wire/raftpb.js'
 import type { Membership } from './membership.js'
 
-export interface DryRunInput {
+interface DryRunInput {
   /** The membership before the first entry. It is not modified. */
   readonly membership: Membership
   /** The voters of the Raft configuration before the first entry. */
@@ -13,7 +13,7 @@ export interface DryRunInput {
   readonly appliedIndex: LogIndex
 }
 
-export interface DryRunResult {
+interface DryRunResult {
   /** The membership after the last entry. */
   readonly membership: Membership
   /** The first entry that removes the last voter, which Raft cannot apply; undefined = none. */

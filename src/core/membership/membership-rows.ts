@@ -61,7 +61,7 @@ function readDowngrade(text: string): DowngradeInfo | undefined {
   return { targetVersion: target, isEnabled: json.get('enabled') === true }
 }
 
-export type ReadRowsResult =
+type ReadRowsResult =
   | {
       readonly kind: 'read'
       readonly stored: StoredMembership

@@ -36,7 +36,7 @@ export interface StoredMembership {
   readonly version: Version | undefined
 }
 
-export type ReadMembership =
+type ReadMembership =
   | { readonly kind: 'read'; readonly stored: StoredMembership }
   | { readonly kind: 'unreadable'; readonly reason: string }
 

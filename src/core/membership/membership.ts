@@ -52,10 +52,10 @@ export const membershipErrors = {
   },
 } as const satisfies Record<string, { readonly text: string; readonly code: ErrorCode }>
 
-export type MembershipError = keyof typeof membershipErrors
+type MembershipError = keyof typeof membershipErrors
 
 /** A change that may be applied. */
-export type MembershipChange =
+type MembershipChange =
   | { readonly kind: 'add'; readonly member: ClusterMember }
   | { readonly kind: 'promote'; readonly id: MemberId }
   | { readonly kind: 'remove'; readonly id: MemberId }
@@ -67,11 +67,11 @@ export type Verdict =
   /** etcd members exit on such an entry, so it must not be proposed. */
   | { readonly kind: 'unreadable'; readonly reason: string }
 
-export type InitialMembership =
+type InitialMembership =
   | { readonly kind: 'membership'; readonly membership: Membership }
   | { readonly kind: 'refused'; readonly reason: string }
 
-export interface MembershipOptions {
+interface MembershipOptions {
   readonly clusterId: ClusterId
   readonly stored?: StoredMembership | undefined
   readonly downgrade?: DowngradeInfo | undefined

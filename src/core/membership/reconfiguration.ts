@@ -9,7 +9,7 @@ import { type ClusterMember, isStarted } from './cluster-member.js'
 /** How long a connection must have lasted to count as healthy, ms. */
 export const HEALTH_INTERVAL_MS = 5000
 /** How much of the leader's log a learner must have to become a voter. */
-export const LEARNER_READY_RATIO = 0.9
+const LEARNER_READY_RATIO = 0.9
 
 /** The quorum size for `voterCount` voters. */
 export const quorumOf = (voterCount: number): number => Math.floor(voterCount / 2) + 1

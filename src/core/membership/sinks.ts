@@ -20,7 +20,7 @@ export interface TreeNodeView {
   readonly nodes?: readonly TreeNodeView[] | undefined
 }
 
-export type TreeResult =
+type TreeResult =
   | { readonly kind: 'event'; readonly event: { readonly node: TreeNodeView } }
   | { readonly kind: 'error'; readonly error: { readonly code: number } }
 

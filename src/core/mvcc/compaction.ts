@@ -13,7 +13,7 @@ const HASHES_MAX = 10
  */
 const SLOTS_PER_ROW = 16
 
-export interface CompactionOptions {
+interface CompactionOptions {
   /**
    * Whether a tombstone exactly at the compacted revision is kept, as etcd does since 3.5.16 and
    * 3.4.34. HashKV always omits it, so members of both kinds agree.

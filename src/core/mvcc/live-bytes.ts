@@ -6,7 +6,7 @@ import type { StoreEvent } from './store-event.js'
 import type { StoreState } from './store-state.js'
 
 /** Size and number of the live keys in the scanned part of a range. */
-export interface LiveRange {
+interface LiveRange {
   readonly bytes: number
   readonly keys: number
   /** The first key that was not scanned; undefined if the scan is complete. */

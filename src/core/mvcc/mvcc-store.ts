@@ -34,7 +34,7 @@ import { PreparedComparisons } from './txn/prepared-comparisons.js'
 import type { Comparisons } from './txn/txn-compare.js'
 import { WriteTransaction } from './txn/write-transaction.js'
 
-export interface MvccStoreOptions {
+interface MvccStoreOptions {
   readonly rows: RowStore
   readonly attachments: LeaseAttachments
   /**

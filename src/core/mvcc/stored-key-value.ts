@@ -1,6 +1,6 @@
 import { bytesFromLatin1, latin1FromBytes } from '../../base/bytes/latin1.js'
 import { type LeaseId, leaseId, type Revision, revision } from '../../base/ids.js'
-import { type Encodable, preEncoded } from '../../wire/codec.js'
+import type { Encodable } from '../../wire/codec.js'
 import { KeyValue } from '../../wire/mvccpb.js'
 import { Reader } from '../../wire/reader.js'
 import { SlabWriter } from '../../wire/slab-writer.js'
@@ -29,7 +29,7 @@ export function tombstoneBytes({ length }: string): number {
 }
 
 /** All fields of a stored KeyValue except its value. */
-export interface StoredMetadata {
+interface StoredMetadata {
   readonly key: string
   readonly createRevision: Revision
   readonly modRevision: Revision

@@ -12,13 +12,13 @@ export const EVENT_HISTORY_MAX = 1000
  */
 const CACHED_CHARACTERS_MAX = 1024
 
-export type ScanResult =
+type ScanResult =
   | { readonly kind: 'event'; readonly event: V2Event }
   | { readonly kind: 'none' }
   | { readonly kind: 'error'; readonly error: V2Error }
 
 /** The ring's state as snapshots have it; slots that were never used are `undefined`. */
-export interface HistoryState {
+interface HistoryState {
   readonly events: readonly (V2Event | undefined)[]
   readonly size: number
   readonly front: number

@@ -6,7 +6,7 @@
 /** Path elements of a key. */
 export const KEY_DEPTH_MAX = 256
 /** Total length of the paths of a key's directories, in characters. */
-export const DIRECTORY_PATHS_LENGTH_MAX = 256 * 1024
+const DIRECTORY_PATHS_LENGTH_MAX = 256 * 1024
 
 /** Why this key (clean, without the namespace) must not be created; undefined if it may be. */
 export function keyDepthProblem(key: string): string | undefined {

@@ -14,7 +14,7 @@ export interface Expiry {
 const NANOS_PER_SECOND = 1_000_000_000n
 
 /** Wall clock in unix milliseconds as nanoseconds. */
-export const millisToNanos = (ms: number): bigint => BigInt(Math.round(ms * 1000)) * 1000n
+const millisToNanos = (ms: number): bigint => BigInt(Math.round(ms * 1000)) * 1000n
 
 export class TreeNode {
   #path: string

@@ -19,7 +19,7 @@ export interface Timed {
 }
 
 /** When the node expires. */
-export interface Expiring {
+interface Expiring {
   /** Unix nanoseconds; absent or 0n = permanent. */
   readonly expirationNs?: bigint | undefined
   /** Change the TTL only: the value stays, and no watcher is notified. */

@@ -13,7 +13,7 @@ import { childPath } from './node-path.js'
 import { STATISTICS, Statistics } from './store-statistics.js'
 import { bytesOfText, type WriteText, writeQuoted } from './text-bytes.js'
 
-export interface StoreContents {
+interface StoreContents {
   readonly root: TreeNode
   readonly history: EventHistory
   readonly index: number
@@ -21,7 +21,7 @@ export interface StoreContents {
   readonly version: number
 }
 
-export type ParseResult =
+type ParseResult =
   | { readonly kind: 'parsed'; readonly contents: StoreContents }
   | { readonly kind: 'unreadable'; readonly reason: string }
 

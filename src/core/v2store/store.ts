@@ -28,11 +28,11 @@ import { Tree } from './tree.js'
 import { type V2Watcher, WatcherHub, type WatchResult } from './watcher-hub.js'
 
 /** The format version of the tree, as stored in snapshots. */
-export const STORE_VERSION = 2
+const STORE_VERSION = 2
 /**
  * For a new node, an expiry before 2000-01-01 means none: clients that lost the time send those.
  */
-export const EXPIRATION_MIN_NS = 946_684_800_000_000_000n
+const EXPIRATION_MIN_NS = 946_684_800_000_000_000n
 
 const toExpiry = (ns: bigint | undefined): Expiry | undefined =>
   ns === undefined || ns === 0n ? undefined : { ns }

@@ -18,7 +18,7 @@ const LOSS_PROBE_FACTOR = 1.5
 /** Lower latencies count as this one, because a clock may not advance during a round. */
 const LATENCY_MS_MIN = 0.01
 
-export interface InflightWindowOptions {
+interface InflightWindowOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   /** Bounds of the window; 1 <= `bytesMin` <= `bytesMax`. */
   readonly bytesMin: number

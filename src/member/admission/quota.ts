@@ -13,7 +13,7 @@ export const fitsQuota = (
   bytes: number,
 ): boolean => inUseBytes + bytes < quotaBytes
 
-export interface NoSpaceAlarmOptions extends Pick<MemberOptions, 'id'> {
+interface NoSpaceAlarmOptions extends Pick<MemberOptions, 'id'> {
   readonly admission: Pick<ProposalAdmission, 'propose'>
 }
 

@@ -17,7 +17,7 @@ interface ForwardedWrite {
   readonly footprint: Footprint
 }
 
-export interface WriteFencesOptions extends Pick<MemberOptions, 'clock' | 'node' | 'settings'> {
+interface WriteFencesOptions extends Pick<MemberOptions, 'clock' | 'node' | 'settings'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly proposals: Pick<PendingProposals, 'get'>
 }

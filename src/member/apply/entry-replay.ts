@@ -10,7 +10,7 @@ import { AuthEvents } from './auth-events.js'
 import { EntryApplier } from './entry-applier.js'
 import { PlaintextPasswords } from './plaintext-passwords.js'
 
-export interface EntryReplayOptions {
+interface EntryReplayOptions {
   readonly state: ReplicatedState
   /** The Raft configuration that belongs to `state`. Changes to it are ignored. */
   readonly confState: ConfState

@@ -15,7 +15,7 @@ const SCRUB_PAUSE_MS = 24 * 3_600_000
 /** Delay before merges that did not fit on the disk are tried again. */
 const MERGE_RETRY_MS = 2000
 
-export interface BackendMaintenanceOptions
+interface BackendMaintenanceOptions
   extends Pick<MemberOptions, 'clock' | 'every' | 'log' | 'observer' | 'settings'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly runState: Pick<RunState, 'isStopped'>

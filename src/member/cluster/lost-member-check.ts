@@ -5,7 +5,7 @@ import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import type { Leadership } from '../raft/leadership.js'
 
-export interface LostMemberCheckOptions
+interface LostMemberCheckOptions
   extends Pick<MemberOptions, 'clock' | 'id' | 'leaderCalls' | 'network'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly leadership: Pick<Leadership, 'leaderId'>

@@ -3,7 +3,7 @@ import type { OtherServer } from '../../core/membership/downgrade.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 
-export interface PeerVersionsOptions extends Pick<MemberOptions, 'id' | 'leaderCalls' | 'network'> {
+interface PeerVersionsOptions extends Pick<MemberOptions, 'id' | 'leaderCalls' | 'network'> {
   readonly current: Pick<CurrentState, 'state'>
 }
 

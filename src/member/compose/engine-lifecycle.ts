@@ -56,7 +56,7 @@ export async function replaceEngine(
 /** Like `stageSnapshot`, for a body that is etcd's database file. */
 export type StageDatabase = (snapshot: LogIndex, body: AsyncIterable<Uint8Array>) => Promise<void>
 
-export interface StagingOptions {
+interface StagingOptions {
   readonly stageDatabase?: StageDatabase | undefined
   readonly space?: Pick<DiskSpace, 'snapshotBudgetBytes'> | undefined
 }

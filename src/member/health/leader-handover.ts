@@ -8,7 +8,7 @@ import type { SlowDiskDetector } from './slow-disk-detector.js'
 import type { SpaceMonitor } from './space-monitor.js'
 
 /** For this long after a handover, a member that leads again is reluctant to hand over, ms. */
-export const HANDOVER_COOLDOWN_MS = 5 * 60_000
+const HANDOVER_COOLDOWN_MS = 5 * 60_000
 /** During the cooldown, a disk stall must last this many further election timeouts. */
 const COOLDOWN_STALL_TIMEOUTS = 4
 /** Election timeouts between two attempts. Raft accepts no proposals during the first of them. */
@@ -16,7 +16,7 @@ const RETRY_TIMEOUTS = 3
 
 type Reason = 'disk_full' | 'disk_stalled' | 'disk_slow' | 'apply_lag'
 
-export interface LeaderHandoverOptions
+interface LeaderHandoverOptions
   extends Pick<MemberOptions, 'id' | 'log' | 'network' | 'node' | 'settings'> {
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly health: Pick<MemberHealth, 'isDiskBehindQuorum' | 'state'>

@@ -13,7 +13,7 @@ import { TickHistory } from './tick-history.js'
 /** Time for the messages of an election that starts at the longest randomized timeout. */
 const VOTING_TICKS = 2
 
-export interface MemberHealthOptions
+interface MemberHealthOptions
   extends Pick<MemberOptions, 'id' | 'log' | 'node' | 'settings' | 'storage'> {
   readonly current: Pick<CurrentState, 'confState'>
   readonly leadership: Pick<Leadership, 'isLeader'>

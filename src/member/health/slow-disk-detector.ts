@@ -20,8 +20,7 @@ interface Sample {
   committedMs: number | undefined
 }
 
-export interface SlowDiskDetectorOptions
-  extends Pick<MemberOptions, 'clock' | 'node' | 'settings'> {
+interface SlowDiskDetectorOptions extends Pick<MemberOptions, 'clock' | 'node' | 'settings'> {
   readonly leadership: Pick<Leadership, 'isLeader'>
 }
 

@@ -32,7 +32,7 @@ interface Report {
   readonly snapshotBudgetBytes: number
 }
 
-export interface SpaceMonitorOptions
+interface SpaceMonitorOptions
   extends Pick<MemberOptions, 'id' | 'log' | 'node' | 'settings' | 'wal'> {
   readonly space: DiskSpace
   readonly current: Pick<CurrentState, 'confState' | 'state'>

@@ -12,7 +12,7 @@ export type TimeToLiveDone = (
   outcome: TimeToLiveResult | { readonly kind: 'failed'; readonly code: ErrorCode },
 ) => void
 
-export interface LeaseTtlReaderOptions extends Pick<MemberOptions, 'clock' | 'node'> {
+interface LeaseTtlReaderOptions extends Pick<MemberOptions, 'clock' | 'node'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly loop: Pick<RaftLoop, 'appliedIndex'>

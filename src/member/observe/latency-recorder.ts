@@ -9,8 +9,7 @@ import type { LogMessages } from './log-messages.js'
 import type { LongWork } from './metrics-observer.js'
 import { rangeResponseText, type ServedRange } from './response-text.js'
 
-export interface LatencyRecorderOptions
-  extends Pick<MemberOptions, 'clock' | 'observer' | 'settings'> {
+interface LatencyRecorderOptions extends Pick<MemberOptions, 'clock' | 'observer' | 'settings'> {
   readonly events: Pick<LogMessages, 'failedApply' | 'slowApply' | 'slowRange'>
 }
 

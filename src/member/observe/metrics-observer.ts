@@ -25,12 +25,12 @@ export interface TimedRequest {
 }
 
 /** A read, with the keys of the original request. */
-export type ReadRequest =
+type ReadRequest =
   | Readonly<{ operation: 'range'; request: { key: Uint8Array; rangeEnd: Uint8Array } }>
   | Readonly<{ operation: 'readonlyTxn'; request: TxnRequest }>
 
 /** Collects the slowest requests. */
-export interface SlowestObserver {
+interface SlowestObserver {
   /** Only slower requests are reported, ms. Read after every request, so it is a plain field. */
   readonly aboveMs: number
   add(request: TimedRequest): void

@@ -22,7 +22,7 @@ export interface FetchGoal {
   readonly adviceWithoutSpace: string
 }
 
-export interface BackendFetchOptions {
+interface BackendFetchOptions {
   readonly id: MemberId
   readonly goal: FetchGoal
   readonly electionTimeoutMs: number

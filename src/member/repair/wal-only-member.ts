@@ -29,7 +29,7 @@ export type FetchOutcome =
   /** All peers run etcd or an earlier release. */
   | Readonly<{ kind: 'unsupported' }>
 
-export interface WalOnlyOptions<Network extends PeerNetwork> {
+interface WalOnlyOptions<Network extends PeerNetwork> {
   readonly start: StartPoint
   /** The members according to the WAL. */
   readonly membership: Membership

@@ -17,7 +17,7 @@ interface Receiver {
   silentSinceMs: number | undefined
 }
 
-export interface CatchUpRetentionOptions
+interface CatchUpRetentionOptions
   extends Pick<MemberOptions, 'clock' | 'log' | 'node' | 'storage'> {
   readonly sizes?: RetentionSizes | undefined
 }

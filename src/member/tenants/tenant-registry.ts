@@ -3,7 +3,7 @@ import type { V3Request } from '../../wire/raft-envelope.js'
 import type { WatchHub } from '../watch/watch-hub.js'
 import { Tenants, type TenantsOptions } from './tenants.js'
 
-export interface TenantRegistryOptions extends TenantsOptions {
+interface TenantRegistryOptions extends TenantsOptions {
   readonly hub: Pick<WatchHub, 'limitWatches'>
 }
 

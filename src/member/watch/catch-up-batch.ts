@@ -4,7 +4,7 @@ import type { SharedEvent } from './shared-event.js'
 import type { Watcher } from './watcher.js'
 
 /** Unsynced watchers with the same position, range and settings. They share one response body. */
-export class CatchUpGroup {
+class CatchUpGroup {
   readonly watchers: Watcher[]
   /** Events as fields of a response, in order. */
   readonly fields: Uint8Array[] = []
@@ -21,7 +21,7 @@ export class CatchUpGroup {
   }
 }
 
-export interface CatchUpBatchOptions {
+interface CatchUpBatchOptions {
   /** Maximum number of distinct revisions in one response. */
   readonly revisionsMax: number
   /** Maximum total size of the events, each counted once. A single revision may exceed it. */

@@ -21,7 +21,7 @@ import type { WatcherSets } from './watcher-sets.js'
 /** Events whose previous key-values share one asynchronous read. */
 const PREVIOUS_CHUNK_EVENTS = 1000
 
-export interface CatchUpOptions {
+interface CatchUpOptions {
   readonly history: WatchHistory
   /** Catching up pauses while queued output has exhausted it. */
   readonly budget: MemoryBudget

@@ -28,7 +28,7 @@ import { WatcherSets } from './watcher-sets.js'
 const watchBytes = (key: string, end: string): number => WATCH_BYTES + key.length + end.length
 
 /** Limits the number of watches. */
-export interface WatchLimits {
+interface WatchLimits {
   /** The cancel_reason if another watch on this range must be rejected; otherwise undefined. */
   refusalOfWatch(key: string, end: string): string | undefined
   countWatch(key: string, end: string, by: 1 | -1): void

@@ -10,7 +10,7 @@ import type { SharedEvent } from './shared-event.js'
  * synced -> parked (stream blocked) -> behind (stream drained) -> synced; behind -> parked; any ->
  * closed.
  */
-export type WatcherState = 'synced' | 'behind' | 'parked' | 'closed'
+type WatcherState = 'synced' | 'behind' | 'parked' | 'closed'
 
 export interface WatcherSettings {
   readonly noPut: boolean

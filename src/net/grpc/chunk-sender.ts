@@ -1,7 +1,7 @@
 import type { ChunkedResponse, RpcFailure } from '../../ports/rpc.js'
 
 /** Receives the chunks of a response. */
-export interface ChunkSink {
+interface ChunkSink {
   /** Returns false for backpressure. The sink must then call `resume` once it has drained. */
   write(parts: readonly Uint8Array[]): boolean
   end(): void

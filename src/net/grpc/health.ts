@@ -11,7 +11,7 @@ import { STATUS } from './status.js'
 import { serverStreamMethod, unaryMethod } from './typed-methods.js'
 
 /** The statuses that `setStatus` accepts. */
-export type SettableStatus = Extract<ServingStatus, 'SERVING' | 'NOT_SERVING'>
+type SettableStatus = Extract<ServingStatus, 'SERVING' | 'NOT_SERVING'>
 type CheckResponse = Encodable<typeof HealthCheckResponse>
 
 /** The most services that List returns, as in grpc-go. */

@@ -12,7 +12,7 @@ import { STATUS } from './status.js'
 
 export type { CalledMethod, ClientStream as MemoryStream } from './client-channel.js'
 
-export interface MemoryChannelOptions {
+interface MemoryChannelOptions {
   readonly methods: readonly RpcMethod[]
   readonly observer?: RpcObserver
   readonly limits?: Partial<Pick<GrpcLimits, 'sendQueueBytesMax'>>

@@ -34,7 +34,7 @@ function parseDescriptors(json: string): DescriptorIndex {
   return { files: new Map(files), fileOfSymbol: new Map(fileOfSymbol) }
 }
 
-export interface ReflectionOptions {
+interface ReflectionOptions {
   /** The server's other methods, whose services reflection lists. */
   readonly methods: readonly RpcMethod[]
   /** Returns the descriptors as JSON. Default: reads the file next to the bundle. */

@@ -62,7 +62,7 @@ export interface GrpcServerOptions {
  * Serves a request that is not gRPC, and returns the consumer of its body. `endsNow` means that it
  * has no body.
  */
-export type HttpRequestHandler = (
+type HttpRequestHandler = (
   stream: Http2Stream,
   request: RequestFields,
   endsNow: boolean,

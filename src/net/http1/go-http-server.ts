@@ -19,7 +19,7 @@ import { omitKeepAliveHeaders } from './response/send.js'
 import { createSerialServer, SerialResponse } from './serial-server.js'
 
 /** Largest request header section, bytes, as in Go. Node's default is 1/64 of it. */
-export const HTTP_HEADER_BYTES_MAX = 1024 * 1024
+const HTTP_HEADER_BYTES_MAX = 1024 * 1024
 
 /** The characters that Go allows in a Host header. */
 const HOST = /^[\w!$%&'()*+,\-.:;=[\]~]*$/

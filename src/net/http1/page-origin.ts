@@ -11,7 +11,7 @@ import { isEncrypted } from './access-control.js'
  * - `public`: allowed only by `--cors '*'`. It must bring its own credentials.
  * - `foreign`: not allowed by `--cors`.
  */
-export type PageOrigin = 'trusted' | 'public' | 'foreign'
+type PageOrigin = 'trusted' | 'public' | 'foreign'
 
 /** The body of the 403 response to a page that is not trusted enough. */
 export const ORIGIN_REJECTED =

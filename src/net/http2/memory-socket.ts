@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream'
 
 /** Unread bytes that one side may buffer before the other side's writes block. */
-export const MEMORY_SOCKET_BYTES = 65_536
+const MEMORY_SOCKET_BYTES = 65_536
 
 /** The properties of a socket that describe its client. */
 export interface SocketOrigin {

@@ -33,7 +33,7 @@ import { STREAM_KINDS, STREAM_PATHS, type StreamKind } from './stream/stream-kin
 const STREAM_PREFIX = '/raft/stream/'
 
 /** What the handler needs of the transport. */
-export interface HandlerTarget {
+interface HandlerTarget {
   /** Attaches the open response to the peer's writer; false = no such peer. */
   attach(id: MemberId, kind: StreamKind, response: ServerResponse, history: HistoryId): boolean
   hasPeer(id: MemberId): boolean

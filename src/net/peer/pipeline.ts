@@ -20,7 +20,7 @@ export const AT_MOST_ONCE: ReadonlySet<Message['type']> = new Set([
   'MsgTimeoutNow',
 ])
 
-export interface PipelineOptions {
+interface PipelineOptions {
   readonly context: PeerContext
   readonly agent: PeerAgent
   readonly peerId: MemberId

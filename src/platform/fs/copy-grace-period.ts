@@ -8,7 +8,7 @@ const FREE_SPACE_SHARE = 1 / 8
 /** A monitor that lists the directory every minute must not retain files for ever, ms. */
 export const RETAINED_MS_MAX = 600_000
 
-export interface RetentionOptions {
+interface RetentionOptions {
   readonly detector: Pick<CopyDetector, 'poll' | 'listingCount'>
   /** A monotonic clock. */
   readonly nowMs: () => number

@@ -97,7 +97,7 @@ function attempt<Result>(operation: string, path: string, work: () => Result): R
 }
 
 /** Makes what was written to a descriptor durable, in the way of `fdatasync`. */
-export type SyncDescriptor = (
+type SyncDescriptor = (
   descriptor: number,
   done: (error: NodeJS.ErrnoException | null) => void,
 ) => void

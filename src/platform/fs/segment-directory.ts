@@ -29,7 +29,7 @@ type Done = (failure: Error | undefined) => void
 type ReadDone = (failure: Error | undefined, bytes: Uint8Array) => void
 
 /** The directory of the segments, within that of their engine. */
-export const SEGMENTS_DIRECTORY = 'segments'
+const SEGMENTS_DIRECTORY = 'segments'
 const SEGMENT_BYTES = 64 * 1024 * 1024
 const NAME = /^(\d{8,10})\.seg$/
 /**

@@ -25,7 +25,7 @@ interface NativeDatabase extends FilesOfLevel {
 /** Called with how long LevelDB took to write a batch, ms. */
 export type OnWritten = (tookMs: number) => void
 
-export interface EngineHooks {
+interface EngineHooks {
   readonly directory: string
   readonly segmentFiles: SegmentDirectory
   readonly overheadBytes: number

@@ -38,7 +38,7 @@ const PINNED_MEMTABLES_MAX = 8
 const PINNED_MEMTABLES_MAX_SMALL = 3
 
 /** LevelDB's memory budget. At times it holds two write buffers. */
-export interface EngineMemory {
+interface EngineMemory {
   readonly cacheBytes: number
   readonly writeBufferBytes: number
 }

@@ -26,7 +26,7 @@ export interface LevelTable {
   readonly lastKey: string
 }
 
-export interface LevelContents {
+interface LevelContents {
   readonly disk: Disk
   readonly segmentFiles: SegmentFiles
   readonly tables: readonly LevelTable[]

@@ -14,7 +14,7 @@ const FLUSH_STEP_MS = 10
 /** Minimum interval between reports, for a disk that is intermittently full. */
 const REPORT_INTERVAL_MS = 60_000
 
-export interface LogOutputEvents {
+interface LogOutputEvents {
   /**
    * Lines are being queued or dropped. Called once until `onResumed`, and at most once a minute.
    */

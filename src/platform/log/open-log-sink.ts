@@ -20,7 +20,7 @@ import type { LogSink } from './log-sink.js'
 const { O_APPEND, O_CREAT, O_NOCTTY, O_NONBLOCK, O_RDWR, O_WRONLY } = constants
 const FILE_MODE = 0o666
 /** The output that is the systemd journal. */
-export const JOURNAL_OUTPUT = 'systemd/journal'
+const JOURNAL_OUTPUT = 'systemd/journal'
 /** Disk-full errors. If they prevent creating a log file, it is retried and startup continues. */
 const FULL = new Set(['ENOSPC', 'EDQUOT'])
 

@@ -19,11 +19,11 @@ import { setTimeout } from '../timers.js'
 import { PasswordCache } from './password-cache.js'
 
 /** Thread limit. One CPU core is also left to the main thread. */
-export const PASSWORD_THREADS_MAX = 4
+const PASSWORD_THREADS_MAX = 4
 /** Queue limit, about half a minute of work for one thread. Further jobs are rejected. */
-export const PASSWORDS_WAITING_MAX = 256
+const PASSWORDS_WAITING_MAX = 256
 /** How long an idle thread is kept, ms. */
-export const PASSWORD_THREAD_IDLE_MS = 30_000
+const PASSWORD_THREAD_IDLE_MS = 30_000
 /** bcrypt uses only this many UTF-8 bytes, and Go rejects longer passwords. */
 export const PASSWORD_BYTES_MAX = 72
 

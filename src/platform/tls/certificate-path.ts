@@ -60,7 +60,7 @@ export function certificatesIn(pem: string): readonly X509Certificate[] {
   return blocks.map((block) => new X509Certificate(block))
 }
 
-export interface PathOptions {
+interface PathOptions {
   /** The leaf certificate. The rest of the presented chain is linked by `issuerCertificate`. */
   readonly certificate: X509Certificate
   readonly anchors: readonly X509Certificate[]
@@ -69,7 +69,7 @@ export interface PathOptions {
   readonly nowMs: number
 }
 
-export type PathProblem = 'usage' | 'extension' | 'authority'
+type PathProblem = 'usage' | 'extension' | 'authority'
 
 /**
  * Why a certificate has no valid path to a trust anchor, by Go's rules: the extended usage `any`

@@ -46,7 +46,7 @@ function timeProblem(certificate: X509Certificate, nowMs: number): string {
   return OUT_OF_DATE
 }
 
-export interface ClientRules extends AllowedNames {
+interface ClientRules extends AllowedNames {
   /** The trusted CAs for the next handshake. */
   readonly trust: () => Trust
   readonly revocationList: RevocationList | undefined

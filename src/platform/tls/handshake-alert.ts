@@ -41,7 +41,7 @@ function expandLabel(hash: string, secret: Uint8Array, label: string, bytes: num
 }
 
 /** Encrypts an alert as the first record under the server's TLS 1.3 traffic secret. */
-export function firstAlert(suite: Suite, secret: Uint8Array, alert: number): Buffer {
+function firstAlert(suite: Suite, secret: Uint8Array, alert: number): Buffer {
   const key = expandLabel(suite.hash, secret, 'key', suite.keyBytes)
   const nonce = expandLabel(suite.hash, secret, 'iv', 12)
   const content = Buffer.from([FATAL, alert, ALERT_RECORD])

@@ -6,7 +6,7 @@ import { opensslCiphers, secureVersion, type TlsVersion } from './tls.js'
 import { type Trust, trustIn } from './trusted-cas.js'
 
 /** TLS options of a pure client, which has no listener. Files are paths; '' = not given. */
-export interface OutgoingTlsOptions {
+interface OutgoingTlsOptions {
   /** The client certificate; '' = none. */
   readonly certFile: string
   readonly keyFile: string

@@ -17,7 +17,7 @@ export interface Rejection {
   readonly reason: string
 }
 
-export interface SecureServerOptions {
+interface SecureServerOptions {
   readonly identity: TlsIdentity
   readonly alpnProtocols: readonly string[]
   readonly handshakeTimeoutMs: number

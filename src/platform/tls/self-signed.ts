@@ -9,7 +9,7 @@ const YEAR_MS = 365 * 24 * 3600 * 1000
 /** Supported by every TLS client. etcd uses P-521, which Chromium rejects. */
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
 
-export interface SelfSignedOptions {
+interface SelfSignedOptions {
   /** Directory of cert.pem and key.pem, created if missing. Existing files are reused. */
   readonly directory: string
   /** Host names and IP addresses that the certificate is for. */

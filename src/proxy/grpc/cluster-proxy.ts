@@ -10,7 +10,7 @@ import type { Upstream } from './upstream/upstream.js'
 
 const service = (name: string): string => `/etcdserverpb.Cluster/${name}`
 
-export interface ClusterProxyOptions {
+interface ClusterProxyOptions {
   readonly upstream: Upstream
   readonly kv: KvProxy
   /** `--advertise-client-url`; '' = clients see the members themselves. */

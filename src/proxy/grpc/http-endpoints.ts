@@ -22,7 +22,7 @@ import type { ProxyMetrics } from './proxy-metrics.js'
 const METRICS_BYTES_MAX = 16 * 1024 * 1024
 const METRICS_TIMEOUT_MS = 10_000
 
-export interface HttpEndpointsOptions {
+interface HttpEndpointsOptions {
   readonly metrics: ProxyMetrics
   /** Base URL of the member whose metrics are served. */
   readonly memberUrl: () => string

@@ -17,7 +17,7 @@ const IN_FLIGHT_MAX = 65_536
 
 type KeepAliveCall = StreamCall<Encodable<typeof rpc.LeaseKeepAliveResponse>>
 
-export interface LeaseProxyOptions {
+interface LeaseProxyOptions {
   readonly upstream: Upstream
   readonly namespace: KeyNamespace
   readonly leader: LeaderWatch

@@ -5,7 +5,7 @@ import type { Log } from '../../ports/log.js'
 import type { KeyNamespace } from './upstream/key-namespace.js'
 import { LeaseSession } from './upstream/lease-session.js'
 
-export interface RegistrationOptions {
+interface RegistrationOptions {
   readonly client: EtcdClient
   readonly namespace: KeyNamespace
   /** `--resolver-prefix`; not ''. */

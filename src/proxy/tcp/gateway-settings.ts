@@ -67,9 +67,9 @@ export function remotesOf(endpoints: readonly string[]): Checked<readonly TcpRem
 }
 
 /** Resolves a host name to all its addresses; rejects when there is none. */
-export type LookupAll = (host: string) => Promise<readonly string[]>
+type LookupAll = (host: string) => Promise<readonly string[]>
 
-export const lookupAll: LookupAll = async (host) => {
+const lookupAll: LookupAll = async (host) => {
   if (isIP(host) !== 0) return [host]
   if (host === '') throw new Error('no such host')
   return (await lookup(host, { all: true })).map(({ address }) => address)

@@ -12,7 +12,7 @@ import type { Log } from '../../ports/log.js'
 /** How long a discovered endpoint may take to accept a connection, ms. */
 const DIAL_TIMEOUT_MS = 30_000
 
-export interface SrvEndpointOptions extends SrvLookup {
+interface SrvEndpointOptions extends SrvLookup {
   /** Whether to also accept endpoints that are unreachable or do not use TLS. */
   readonly isInsecure: boolean
   /** CA file for verifying the endpoints' certificates; '' = they are not verified. */

@@ -25,7 +25,7 @@ export interface TcpRemote {
   readonly weight: number
 }
 
-export interface TcpProxyOptions {
+interface TcpProxyOptions {
   readonly remotes: readonly TcpRemote[]
   /** Interval for retrying failed remotes, ms; 0 = five minutes. */
   readonly retryDelayMs: number

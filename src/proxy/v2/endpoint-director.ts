@@ -9,7 +9,7 @@ const SHORTENED_INTERVAL_MS_MIN = 30_000
 /** An interval of 0 would poll the members without a pause, as etcd does. */
 const REFRESH_INTERVAL_MS_MIN = 100
 
-export interface DirectorOptions {
+interface DirectorOptions {
   /** Fetches the members' current client URLs; empty if no member responds. */
   readonly findUrls: () => Promise<readonly string[]>
   /** How long a failed endpoint is skipped, ms. */

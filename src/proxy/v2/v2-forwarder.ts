@@ -22,7 +22,7 @@ import type { V2ProxyMetrics } from './v2-proxy-metrics.js'
 /** Maximum idle keep-alive connections per member. */
 const IDLE_CONNECTIONS_MAX = 128
 
-export interface ForwarderOptions {
+interface ForwarderOptions {
   readonly director: EndpointDirector
   readonly metrics: V2ProxyMetrics
   readonly log: Log

@@ -37,7 +37,7 @@ export function takeRootPassword(environment: NodeJS.ProcessEnv): string | undef
   )
 }
 
-export interface RootAuthOptions {
+interface RootAuthOptions {
   /** The member's API, before any client can call it. */
   readonly channel: ClientChannel
   readonly password: string

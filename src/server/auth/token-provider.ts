@@ -18,7 +18,7 @@ const JWT_TTL_DEFAULT = '5m'
 const JWT_OPTIONS: readonly string[] = ['sign-method', 'pub-key', 'priv-key', 'ttl']
 const MISSING_KEY = 'auth: missing key data'
 
-export interface TokenParts {
+interface TokenParts {
   readonly config: Pick<ServerConfig, 'authToken' | 'authTokenTtlSeconds'>
   readonly log: Log
   readonly clock: Clock

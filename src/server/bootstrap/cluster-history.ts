@@ -28,7 +28,7 @@ const REPORT_INTERVAL_MS = 30_000
 /** Peers whose mismatch is remembered. The least recent one is dropped first. */
 const MISMATCHES_MAX = 16
 
-export interface ClusterHistoryOptions {
+interface ClusterHistoryOptions {
   readonly disk: Disk
   readonly dataDir: string
   readonly start: Pick<StartPoint, 'isNew' | 'storage' | 'snapshot'>

@@ -51,7 +51,7 @@ export interface WalLocation {
   readonly onOpened?: (wal: Wal) => void
 }
 
-export interface BootstrapOptions extends WalLocation {
+interface BootstrapOptions extends WalLocation {
   readonly config: ServerConfig
   readonly calls: CallOptions
   readonly resolveHost: ResolveHost

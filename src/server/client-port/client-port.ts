@@ -64,7 +64,7 @@ const RESPONSE_MEMORY_SHARE = 1 / 32
 
 export const SERVER_STOPPED = { status: STATUS.UNAVAILABLE, message: errors.STOPPED.message }
 
-export interface ClientPortOptions {
+interface ClientPortOptions {
   readonly config: ServerConfig
   readonly log: Log
   readonly metrics: Metrics
@@ -75,7 +75,7 @@ export interface ClientPortOptions {
 }
 
 /** What the client port needs to serve requests. It exists once the member has started. */
-export interface ClientService {
+interface ClientService {
   readonly member: Member
   readonly guard: LeaderGuard
   readonly identities: Identities

@@ -10,7 +10,7 @@ import type { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { redirectOfUrl } from '../../net/http1/response/redirect.js'
 import type { Log } from '../../ports/log.js'
 
-export interface HttpAppOptions {
+interface HttpAppOptions {
   readonly source: OpsSource
   /**
    * The CORS and host rules. Undefined allows everyone and adds no headers, as on etcd's metrics

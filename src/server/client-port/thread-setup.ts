@@ -28,7 +28,7 @@ import {
 } from '../workers/thread-count.js'
 import type { FromThread } from '../workers/thread-messages.js'
 
-export interface ThreadServiceOptions {
+interface ThreadServiceOptions {
   readonly log: Log
   readonly methods: readonly RpcMethod[]
   readonly identities: Identities

@@ -14,7 +14,7 @@ import type { Member } from '../../member/member.js'
 import type { ProposalOutcome } from '../../member/raft/pending-proposals.js'
 import type { Clock } from '../../ports/clock.js'
 
-export interface MemberSourceOptions {
+interface MemberSourceOptions {
   readonly member: Member
   readonly clock: Clock
   /** `--name`. */

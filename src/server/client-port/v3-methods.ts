@@ -25,7 +25,7 @@ import type { RpcMethod } from '../../ports/rpc.js'
 import type { AuditLog } from '../auth/audit-log.js'
 import { reportGrpcHealth } from '../maintenance/grpc-health.js'
 
-export interface V3Parts {
+interface V3Parts {
   readonly config: ServerConfig
   readonly member: Member
   readonly guard: LeaderGuard

@@ -16,7 +16,7 @@ const CHUNK_ENTRIES_MAX = 2000
 
 type Chunks = AsyncIterable<readonly EngineEntry[]>
 
-export interface DatabaseCopy {
+interface DatabaseCopy {
   readonly engines: KeyValueEngines
   /** The name that the engine gets once it is complete and synced. It must not exist yet. */
   readonly to: string

@@ -10,7 +10,7 @@ import { IMPORTED_DATABASE } from '../../store/backend/engine-names.js'
 import { BoltFile } from '../../store/bolt/bolt-file.js'
 import { BoltFileError } from '../../store/bolt/bolt-page.js'
 
-export interface DataDirectory {
+interface DataDirectory {
   readonly disk: Disk
   readonly dataDir: string
 }

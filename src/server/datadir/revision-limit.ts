@@ -7,7 +7,7 @@ import type { BoltEntry } from '../../store/bolt/bolt-file.js'
 import { MAX_COUNTER } from '../../wire/max-counter.js'
 
 /** The highest revision of a backend that is started, imported or restored. */
-export const STORED_REVISION_MAX = MAX_COUNTER - 2 ** 32
+const STORED_REVISION_MAX = MAX_COUNTER - 2 ** 32
 /** The highest result of `--bump-revision`: 10^12 writes remain below STORED_REVISION_MAX. */
 export const BUMPED_REVISION_MAX = MAX_COUNTER - 2 ** 40
 

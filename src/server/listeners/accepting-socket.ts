@@ -12,7 +12,7 @@ const KEEP_ALIVE_MS = 30_000
 /** Delay between attempts to bind a lost port again, ms. */
 const REBIND_PAUSE_MS = 1000
 
-export interface AcceptingSocketOptions {
+interface AcceptingSocketOptions {
   readonly address: ListenAddress
   readonly log: Log
   /** Default none. */

@@ -26,7 +26,7 @@ import {
 /** Delay before a mismatch is checked again, ms. A compaction in progress may explain it. */
 const RECHECK_DELAY_MS = 1000
 
-export interface CorruptionCheckerOptions {
+interface CorruptionCheckerOptions {
   readonly member: HashedMember
   readonly calls: CallOptions
   readonly log: Log

@@ -13,7 +13,7 @@ export interface Suspicion {
 }
 
 /** The result of one round: the leader's hashes before and after it, and the peers' hashes. */
-export interface HashRound {
+interface HashRound {
   readonly leaderId: MemberId
   readonly first: HashKvResult
   readonly second: HashKvResult

@@ -1,7 +1,7 @@
 import type { MemberId } from '../../base/ids.js'
 
 /** One member's hash of the revision range that all members hashed. */
-export interface MemberHash {
+interface MemberHash {
   readonly id: MemberId
   readonly hash: number
 }

@@ -17,7 +17,7 @@ const IDLE_SAMPLES = 8
 const PAUSE_SAMPLES = 2
 
 /** What a member did since the last sample, `sinceMs` ago. */
-export interface Activity {
+interface Activity {
   /** CPU time. */
   readonly usedMs: number
   /** Entries that were applied. */

@@ -14,7 +14,7 @@ const SAMPLE_INTERVAL_MS = 1000
  */
 const COMPACTED_BYTES_MAX = 64 * 1024 ** 2
 
-export interface IdleReleaseOptions {
+interface IdleReleaseOptions {
   readonly member: {
     readonly appliedBytes: number
     readonly appliedIndex: number

@@ -12,7 +12,7 @@ const P99 = 0.99
 const WRITES: readonly unknown[] = ['Put', 'DeleteRange', 'Txn']
 
 /** What a sample reads in addition to the metrics. */
-export interface SampledParts {
+interface SampledParts {
   readonly member: Pick<Member, 'backend' | 'hub' | 'state'>
   readonly transport: { readonly longestRoundTripMs: number | undefined }
 }

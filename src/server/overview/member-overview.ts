@@ -29,7 +29,7 @@ const PEER_PATH = '/members/overview/'
 /** The largest response has the metrics of 1,000 tenants with long names, about 2 MB. */
 const RESPONSE_BYTES_MAX = 4 * 1024 * 1024
 
-export interface MemberOverviewOptions {
+interface MemberOverviewOptions {
   readonly member: Member
   readonly transport: PeerTransport
   readonly metrics: Metrics

@@ -27,7 +27,7 @@ import type { MemberOverview } from '../overview/member-overview.js'
 import { peerAdmission } from '../tls/identities.js'
 import { PeerRoutes } from './peer-routes.js'
 
-export interface PeerPortOptions {
+interface PeerPortOptions {
   readonly config: ServerConfig
   readonly log: Log
   /**

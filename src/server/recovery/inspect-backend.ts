@@ -57,12 +57,12 @@ export interface EngineFindings {
 }
 
 /** A database file of etcd, from which a start builds the backend. */
-export type DatabaseFindings = Readonly<{
+type DatabaseFindings = Readonly<{
   kind: 'database'
   path: string
   position: BackendPosition
 }>
-export type CorruptBackend = Readonly<{ kind: 'corrupt'; problem: string }>
+type CorruptBackend = Readonly<{ kind: 'corrupt'; problem: string }>
 export type BackendFindings =
   | EngineFindings
   | DatabaseFindings

@@ -22,7 +22,7 @@ export interface BackendFiles {
   readonly segmentFiles: SegmentFiles
 }
 
-export interface InspectedLevelDb {
+interface InspectedLevelDb {
   /** The contents after `repairs`: the last intact batch whose segments are complete, if any is. */
   readonly engine: ReadOnlyLevel
   /** The contents after the last intact batch, whatever its segments lack. */

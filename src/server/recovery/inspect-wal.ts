@@ -38,7 +38,7 @@ const OUTDATED_START: readonly WalErrorCode[] = [
   'COMMIT_OUT_OF_RANGE',
 ]
 
-export interface CorruptFile {
+interface CorruptFile {
   readonly path: string
   readonly error: string
 }

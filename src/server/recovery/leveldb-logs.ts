@@ -12,7 +12,7 @@ import type { Disk } from '../../ports/disk.js'
 import { namesIn } from './data-location.js'
 import { type FileRepair, remove, setAside } from './file-repairs.js'
 
-export interface LevelLog {
+interface LevelLog {
   readonly number: number
   /** Where LevelDB expects the log. */
   readonly path: string
@@ -30,7 +30,7 @@ export interface LoggedBatch extends LogPosition {
 }
 
 /** The position from which the logs cannot be used, and the reason. */
-export interface LogCut extends LogPosition {
+interface LogCut extends LogPosition {
   readonly damage: string
 }
 

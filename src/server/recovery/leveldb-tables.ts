@@ -16,7 +16,7 @@ import { type FileRepair, remove, setAside } from './file-repairs.js'
 /** The file in which version 0.2.0 recorded a corrupt table. While it exists, nothing opens. */
 export const CORRUPTION_MARKER = 'leveldb.damaged'
 
-export interface InspectedTables {
+interface InspectedTables {
   readonly manifest: Manifest
   readonly tables: readonly LevelTable[]
   readonly repairs: readonly FileRepair[]

@@ -27,7 +27,7 @@ export const planSettingsOf = (config: ServerConfig, nowMs: number): PlanSetting
     : undefined,
 })
 
-export interface RecoveryOptions {
+interface RecoveryOptions {
   readonly beforeApply?: BeforeApply | undefined
   /** Why the member has just stopped, if that was damage. */
   readonly damage?: LateDamage | undefined

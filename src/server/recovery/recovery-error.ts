@@ -16,7 +16,7 @@ export const RECOVERY_CODES = [
   'NO_VOTER',
   'TOO_MANY_REPAIRS',
 ] as const
-export type RecoveryCode = (typeof RECOVERY_CODES)[number]
+type RecoveryCode = (typeof RECOVERY_CODES)[number]
 
 /** What the operator can be told to do. The same page says what each action promises. */
 export const ADVICE_ACTIONS = [

@@ -33,7 +33,7 @@ import {
 import { createDirectories } from './prepare-directories.js'
 import { waitForSpace } from './wait-for-space.js'
 
-export interface OpenedData {
+interface OpenedData {
   readonly start: StartPoint
   readonly store: OpenedBackend
   readonly identity: StoredIdentity

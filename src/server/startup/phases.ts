@@ -94,7 +94,7 @@ export interface StartupContext {
 }
 
 /** Callbacks that the member gets in addition to the startup context. */
-export interface MemberHooks {
+interface MemberHooks {
   /** Called after each applied entry. */
   readonly onEntryApplied: ((entry: Entry) => void) | undefined
   readonly slowest: MemberObserver['slowest']

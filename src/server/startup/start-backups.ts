@@ -11,7 +11,7 @@ import { nodeDisk } from '../../platform/fs/disk.js'
 import type { Entry } from '../../wire/raftpb.js'
 import type { StartupContext } from './phases.js'
 
-export interface MemberBackups {
+interface MemberBackups {
   /** Undefined if the WAL archive is disabled. */
   readonly onEntryApplied: ((entry: Entry) => void) | undefined
   /** Starts the periodic backend snapshots of this member. */

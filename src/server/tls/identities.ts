@@ -17,7 +17,7 @@ export interface Identities {
 }
 
 /** The TLS settings of one side: client or peer. */
-export interface TlsSide {
+interface TlsSide {
   readonly tls: TlsConfig
   /** Where a self-signed certificate is stored. */
   readonly directory: string

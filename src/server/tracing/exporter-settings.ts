@@ -19,7 +19,7 @@ const NUMBER_MAX = 1_000_000
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-export interface ExporterSettings {
+interface ExporterSettings {
   readonly endpoint: Endpoint
   /** Undefined means plaintext, which etcd uses without a certificate. */
   readonly tls: ClientTls | undefined

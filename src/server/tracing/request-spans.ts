@@ -49,7 +49,7 @@ interface Proposed {
   applying: Span | undefined
 }
 
-export interface RequestSpansOptions {
+interface RequestSpansOptions {
   readonly clock: Clock
   /** Sampling rate, per million, of requests that carry no trace context. */
   readonly perMillion: number

@@ -25,7 +25,7 @@ export const DEFAULT_BATCHING: SpanBatching = {
 /** Timeout of the final export at shutdown, ms. */
 const SHUTDOWN_TIMEOUT_MS = 1000
 
-export interface SpanExporterOptions {
+interface SpanExporterOptions {
   readonly channel: Pick<ClientChannel, 'unary'>
   /** Sent with each batch. */
   readonly headers?: Readonly<Record<string, string>>

@@ -1,5 +1,5 @@
 /** The trace that a client's request belongs to (W3C Trace Context). */
-export interface TraceContext {
+interface TraceContext {
   /** 32 hexadecimal digits. */
   readonly traceId: string
   /** The span that made the request, 16 hexadecimal digits. */

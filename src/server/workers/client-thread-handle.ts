@@ -22,7 +22,7 @@ import { Tunnels } from './tunnels.js'
 const RING_BYTES = 1 << 20
 
 /** Counts the workers' open connections toward the connection limit of the process. */
-export interface ConnectionCounter {
+interface ConnectionCounter {
   add(): void
   remove(): void
 }
@@ -52,7 +52,7 @@ export interface NewConnection {
 }
 
 /** Notified of the failures of one client thread. */
-export interface ClientThreadEvents {
+interface ClientThreadEvents {
   /** Called once, with the reason why the thread exited, unless it was closed. */
   readonly onEnd: (reason: unknown) => void
   /** One connection was closed because its descriptor did not reach the thread. */

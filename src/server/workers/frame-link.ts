@@ -38,7 +38,7 @@ export interface Wakeup {
   onWake(listener: () => void): void
 }
 
-export interface FrameLinkOptions {
+interface FrameLinkOptions {
   readonly incoming: RingReader
   readonly outgoing: RingWriter
   readonly wakeup: Wakeup

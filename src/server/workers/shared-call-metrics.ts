@@ -13,7 +13,7 @@ const BYTES_SENT = 1
 const TOTALS = 2
 
 /** The increase of one method's counters since the last `take`. */
-export interface MethodMetrics {
+interface MethodMetrics {
   readonly path: string
   readonly started: number
   readonly received: number

@@ -11,7 +11,7 @@ export interface Handoff {
 }
 
 /** Called once per connection. `socket` is undefined if its descriptor was lost in transit. */
-export type HandoffListener = (handoff: Handoff, socket: Socket | undefined) => void
+type HandoffListener = (handoff: Handoff, socket: Socket | undefined) => void
 
 /**
  * Pairs each socket that a client thread receives with its metadata, by connection id. The two

@@ -18,7 +18,7 @@ const FILES_PER_THREAD = 1024
 export const THREAD_DESCRIPTORS = 10
 
 /** The resources available to the process. */
-export interface ProcessResources {
+interface ProcessResources {
   readonly processors: number
   readonly memoryBytes: number
   /** The open-file limit; undefined if unknown. */

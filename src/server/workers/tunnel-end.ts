@@ -4,7 +4,7 @@ import { TUNNEL } from './frame-kinds.js'
 import type { FrameLink } from './frame-link.js'
 
 /** Flow-control window: bytes that may be in transit to the other end, or unread there. */
-export const TUNNEL_WINDOW_BYTES = 65_536
+const TUNNEL_WINDOW_BYTES = 65_536
 
 /** Describes the client of a tunnel to the main thread. */
 export interface TunnelInfo extends SocketOrigin {
@@ -14,7 +14,7 @@ export interface TunnelInfo extends SocketOrigin {
   readonly isExchange: boolean
 }
 
-export interface TunnelEndOptions {
+interface TunnelEndOptions {
   readonly link: FrameLink
   readonly id: number
   readonly info: TunnelInfo

@@ -9,7 +9,7 @@ import { createDatabaseFile } from './database-file.js'
 import type { ReadGate } from './read-gate.js'
 import { createSnapshotBody, type StoreSnapshot } from './snapshot-stream.js'
 
-export interface BackendSnapshotsOptions {
+interface BackendSnapshotsOptions {
   readonly engine: KeyValueEngine
   readonly segments: Pick<SegmentSet, 'segments'>
   readonly writer: Pick<BatchWriter, 'fail' | 'flush' | 'writtenIndex'>

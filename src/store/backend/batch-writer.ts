@@ -17,7 +17,7 @@ const MEMTABLE_FLUSH_BYTES_MIN = 1024 * 1024
 /** The size at which the engine writes its memtable to a table file. */
 const MEMTABLE_BYTES_MAX = 8 * 1024 * 1024
 
-export interface BatchWriterOptions {
+interface BatchWriterOptions {
   readonly engine: KeyValueEngine
   readonly defer: (task: () => void) => void
   /** A write or read of the backend failed. Called once. */

@@ -5,7 +5,7 @@ import type { RowRange, Segment } from '../segments/segment.js'
 import type { SegmentSet } from '../segments/segment-set.js'
 import type { RowBuffer } from './row-buffer.js'
 
-export interface StoredRowCursorOptions {
+interface StoredRowCursorOptions {
   readonly segments: Pick<SegmentSet, 'seek'>
   /** The rows that are newer than those of the segments, oldest first. */
   readonly buffers: () => readonly RowBuffer[]

@@ -13,9 +13,9 @@ import type { BatchWriter } from './batch-writer.js'
 import type { ReadGate } from './read-gate.js'
 
 /** Which segments are rewritten: those that are mostly garbage, or all that have any. */
-export type ReclaimScope = 'mostly-garbage' | 'any-garbage'
+type ReclaimScope = 'mostly-garbage' | 'any-garbage'
 
-export interface SegmentMaintenanceOptions {
+interface SegmentMaintenanceOptions {
   readonly segments: SegmentSet
   readonly writer: BatchWriter
   /** Keeps the files open. Its closing abandons a merge. */

@@ -18,7 +18,7 @@ import { ValueCache } from './value-cache.js'
 /** The tombstones of a deletion of at least this many keys are encoded only when written. */
 const BULK_KEYS_MIN = 1000
 
-export interface StoredRowsOptions {
+interface StoredRowsOptions {
   readonly segments: SegmentSet
   /** Runs a task in a later event-loop iteration. */
   readonly defer: (task: () => void) => void

@@ -28,7 +28,7 @@ export const DEPTH_MAX = 64
 /** Maximum size of a page with its overflow pages. etcd's values are far smaller. */
 const NODE_BYTES_MAX = 2 ** 31
 
-export interface BoltMeta {
+interface BoltMeta {
   readonly pageBytes: number
   readonly root: number
   /** The freelist page; undefined if the freelist is not stored. */

@@ -22,7 +22,7 @@ export function readPageId(view: DataView, offset: number): number {
 }
 
 /** The page type as bbolt names it. The flags take precedence in this order. */
-export function kindOfPage(flags: number): string {
+function kindOfPage(flags: number): string {
   if ((flags & PAGE_BRANCH) !== 0) return 'branch'
   if ((flags & PAGE_LEAF) !== 0) return 'leaf'
   if ((flags & PAGE_META) !== 0) return 'meta'

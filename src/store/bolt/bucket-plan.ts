@@ -52,7 +52,7 @@ class Packer {
 }
 
 /** Position and size of a node in the file. */
-export interface NodeLayout {
+interface NodeLayout {
   readonly page: number
   readonly count: number
   readonly pages: number

@@ -32,7 +32,7 @@ async function* batchesOf(rows: Rows): AsyncGenerator<Iterable<BoltEntry>> {
   else for await (const each of rows) yield 'key' in each ? [each] : each
 }
 
-export interface PlannedDatabase {
+interface PlannedDatabase {
   /** Length of the whole file. */
   readonly bytes: number
   /** The file, part by part. */

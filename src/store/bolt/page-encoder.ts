@@ -29,7 +29,7 @@ export const leafBytes = (entries: readonly Entry[]): number =>
   )
 
 /** A leaf with these entries, in the order given. */
-export function leafPage(
+function leafPage(
   entries: readonly Entry[],
   layout: Readonly<{ page: number; pages: number; flags?: number }>,
 ): Uint8Array {

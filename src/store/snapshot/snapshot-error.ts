@@ -1,5 +1,5 @@
 /** Why a snapshot file cannot be used. The texts are etcd's. */
-export const snapshotErrorTexts = {
+const snapshotErrorTexts = {
   /** The file is empty, or holds no data. */
   EMPTY: 'snap: empty snapshot',
   CRC_MISMATCH: 'snap: crc mismatch',
@@ -7,7 +7,7 @@ export const snapshotErrorTexts = {
   UNREADABLE: 'snap: snapshot cannot be decoded',
 } as const
 
-export type SnapshotErrorCode = keyof typeof snapshotErrorTexts
+type SnapshotErrorCode = keyof typeof snapshotErrorTexts
 
 /** Match on `code`; `message` is etcd's text. */
 export class SnapshotError extends Error {

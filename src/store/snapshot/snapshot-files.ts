@@ -13,7 +13,7 @@ export const UNFINISHED = /^(tmp|db\.tmp)/
 /** Other expected files: databases, temporary files, and snapshots renamed as broken. */
 const EXPECTED = /^(db|tmp.*|db\.tmp.*|.*\.snap\.db|.*\.broken)$/
 
-export interface SnapshotFilesOptions {
+interface SnapshotFilesOptions {
   readonly disk: Disk
   /** `member/snap`, without a trailing slash. */
   readonly directory: string

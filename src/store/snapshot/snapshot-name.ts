@@ -1,7 +1,7 @@
 import { type LogIndex, logIndex, type Term, term } from '../../base/ids.js'
 
 /** The Raft log position of a snapshot, as given in its file name. */
-export interface SnapshotPosition {
+interface SnapshotPosition {
   readonly term: Term
   readonly index: LogIndex
 }

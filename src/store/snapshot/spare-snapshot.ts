@@ -5,7 +5,7 @@ import { encodeSnapshotFile } from './snapshot-file.js'
 /** Name of the spare in `member/`. */
 export const SPARE_SNAPSHOT = 'snapshot.spare'
 /** Snapshots of a v2 store that holds only the membership are smaller than this. */
-export const SPARE_BYTES_MAX = 1024 * 1024
+const SPARE_BYTES_MAX = 1024 * 1024
 
 /**
  * A second copy of the newest snapshot, outside of `member/snap`. The backend has the membership

@@ -12,7 +12,7 @@ const WRITE_MARGIN_SHARE = 1 / 16
 /** A merge counts as free space for this many ticks after its last write. */
 const BORROWED_TICKS = 10
 
-export interface DiskSpaceOptions {
+interface DiskSpaceOptions {
   readonly disk: Disk
   /** `member/` and the WAL directory, which can be on different file systems. */
   readonly memberDirectory: string

@@ -1,7 +1,6 @@
 // Goal: reads and a shutdown that overlap with the installation of a snapshot neither end the member nor give
 // wrong data. Method: three members on a virtual clock; the test holds the installation while the old backend is closed.
 import { expect, test, vi } from 'vitest'
-import { OPEN_ACCESS } from '../../api/v3/open-access.js'
 import { ClientVersionCounts } from '../../../src/api/v3/client-version-counts.js'
 import { kvMethods } from '../../../src/api/v3/kv/kv-service.js'
 import { ResponseMemoryBudget } from '../../../src/api/v3/kv/response-memory-budget.js'
@@ -9,6 +8,7 @@ import type { ServiceContext } from '../../../src/api/v3/method.js'
 import { bucketByte } from '../../../src/store/backend/buckets.js'
 import { LIVE } from '../../../src/store/backend/engine-names.js'
 import { RangeRequest, RangeResponse } from '../../../src/wire/rpc.js'
+import { OPEN_ACCESS } from '../../api/v3/open-access.js'
 import { PlayedCall } from '../../api/v3/played-call.js'
 import { MemberGroup } from '../member-group.js'
 

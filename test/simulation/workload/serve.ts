@@ -1,4 +1,3 @@
-import { OPEN_ACCESS } from '../../api/v3/open-access.js'
 import { proposeAllowed } from '../../../src/api/v3/auth/permission-checks.js'
 import { type ErrorCode, errors } from '../../../src/base/errors.js'
 import { leaseId } from '../../../src/base/ids.js'
@@ -10,6 +9,7 @@ import type { ProposalOutcome } from '../../../src/member/raft/pending-proposals
 import type { CallContext } from '../../../src/ports/rpc.js'
 import { openOperation } from '../../../src/wire/raft-envelope.js'
 import * as rpc from '../../../src/wire/rpc.js'
+import { OPEN_ACCESS } from '../../api/v3/open-access.js'
 import type { ClientOutcome, ClientRequest } from '../history.js'
 import { describeResponse } from '../report/describe-response.js'
 import { withDeferredReads } from './deferred-reads.js'

@@ -1,4 +1,3 @@
-import { OPEN_ACCESS } from '../../api/v3/open-access.js'
 import { ClientVersionCounts } from '../../../src/api/v3/client-version-counts.js'
 import { clusterMethods } from '../../../src/api/v3/cluster/cluster-service.js'
 import { kvMethods } from '../../../src/api/v3/kv/kv-service.js'
@@ -8,6 +7,7 @@ import type { ServiceContext } from '../../../src/api/v3/service-context.js'
 import type { Member } from '../../../src/member/member.js'
 import type { Scheduler } from '../../../src/ports/clock.js'
 import type { RpcMethod } from '../../../src/ports/rpc.js'
+import { OPEN_ACCESS } from '../../api/v3/open-access.js'
 import type { SimulatedNode } from '../node.js'
 import { callerAt } from './serve.js'
 

@@ -17,7 +17,7 @@ import type { Access } from '../access.js'
 import { observedCall } from '../observed-call.js'
 import { auditedNames, auditedRanges } from './audited-keys.js'
 
-export interface AuditOptions extends AuditSink {
+interface AuditOptions extends AuditSink {
   readonly access: Pick<Access, 'authenticate'>
 }
 

@@ -17,7 +17,7 @@ type Settable<Method> = { -readonly [Name in keyof Method]: Method[Name] }
 /** Connections that get their own number. Further ones share the last number. */
 const CLIENTS_MAX = 100_000
 
-export interface CaptureTapOptions {
+interface CaptureTapOptions {
   readonly member: Pick<ServedMember, 'currentRevision'>
   readonly nowMs: () => number
 }

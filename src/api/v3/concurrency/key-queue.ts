@@ -16,7 +16,7 @@ export interface QueueKey {
 }
 
 /** A queue key, and the state of the queue when it was enqueued. */
-export interface EnqueuedKey extends QueueKey {
+interface EnqueuedKey extends QueueKey {
   readonly header: rpc.ResponseHeader | undefined
   /** The key's value, if it already existed. */
   readonly earlierValue: Uint8Array | undefined

@@ -6,7 +6,7 @@ import { KEY_VALUES_FIELD, keyValueParts } from './large-range.js'
 import type { SendSlots } from './send-slots.js'
 
 /** Key-values of one field of a response, which are produced while they are sent. */
-export interface KeyValueSegment {
+interface KeyValueSegment {
   readonly source: KeyValueSource
   /** The protobuf field number. */
   readonly field: number

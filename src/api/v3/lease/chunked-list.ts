@@ -5,7 +5,7 @@ import { Writer } from '../../../wire/writer.js'
 const CHUNK_BYTES = 32 * 1024
 
 /** How the items of a list are encoded, each as a whole field with its tag. */
-export interface ItemEncoding<Item> {
+interface ItemEncoding<Item> {
   /** The exact size that `write` produces. */
   bytesOf(item: Item): number
   write(item: Item, writer: Writer): void

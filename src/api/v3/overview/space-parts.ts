@@ -3,7 +3,7 @@ const KUBERNETES = '/registry/'
 /** Segments that contain further resources: `services`, and API groups, whose names have a dot. */
 const HOLDS_RESOURCES = /^(?:services|[^/]*\.[^/]*)$/
 
-export interface SpaceUse {
+interface SpaceUse {
   keys: number
   bytes: number
 }

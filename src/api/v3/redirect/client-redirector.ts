@@ -22,7 +22,7 @@ export const REFUSED_BYTES_MAX = 250 * 1024
 const PENDING_BYTES_MAX = 8 * 1024 * 1024
 
 /** What the redirector needs from the member. */
-export interface RedirectingMember {
+interface RedirectingMember {
   readonly health: { readonly shouldRedirect: boolean }
   readonly leaderId: MemberId
   readonly settings: Readonly<{ tickMs: number; electionTicks: number }>

@@ -10,7 +10,7 @@ interface Refusal {
 }
 
 /** A call that the member would like to refuse. */
-export interface RefusalCandidate {
+interface RefusalCandidate {
   /** Equal for a request and its retry. A collision only prevents a refusal. */
   readonly fingerprint: number
   readonly deadlineMs: number

@@ -2,7 +2,7 @@ import { CLIENT_USER_AGENT } from '../../../base/redirect-headers.js'
 import type { ServerCall } from '../../../net/grpc/server-call.js'
 
 /** A client library that retries a refused call. The gRPC libraries do so once per call. */
-export type RetryingClient = 'own' | 'go' | 'java' | 'node-js'
+type RetryingClient = 'own' | 'go' | 'java' | 'node-js'
 
 const GRPC_LIBRARY = /(?:^| )grpc-(go|java|node-js)(?:-\w+)?\/1\.(\d+)\./
 /** The oldest minor version of each library that is known to retry by default. */

@@ -5,7 +5,7 @@ import { isJwtSignature, type JwtMethod, signJwt } from './jwt-method.js'
 import type { IssuedToken, TokenCheck, TokenProvider } from './token-provider.js'
 
 /** Size of the cache of verified tokens. Verifying costs more than the rest of a call. */
-export const VERIFIED_TOKENS_MAX = 4096
+const VERIFIED_TOKENS_MAX = 4096
 /** A longer token is rejected without parsing, bytes. */
 const TOKEN_LENGTH_MAX = 16_384
 

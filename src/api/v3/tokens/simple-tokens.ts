@@ -5,7 +5,7 @@ import type { IssuedToken, TokenCheck, TokenProvider } from './token-provider.js
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ'
 const RANDOM_LENGTH = 16
 /** Beyond this, the least recently used token is evicted; its client logs in again. */
-export const SIMPLE_TOKENS_MAX = 100_000
+const SIMPLE_TOKENS_MAX = 100_000
 
 const INVALID: TokenCheck = { kind: 'invalid' }
 
@@ -14,7 +14,7 @@ interface Session {
   expiresAtMs: number
 }
 
-export interface SimpleTokensOptions {
+interface SimpleTokensOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly entropy: Entropy
   /** How long a token stays valid without being used, ms. */

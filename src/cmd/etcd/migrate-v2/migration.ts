@@ -43,7 +43,7 @@ const LEASE_ATTEMPTS_MAX = 5
 /**
  * The prefix to strip from each key. Throws if the prefix is a key, which would be left unnamed.
  */
-export function cutOf({ options }: Pick<MigrationParts, 'options'>, root: V2Snapshot): string {
+function cutOf({ options }: Pick<MigrationParts, 'options'>, root: V2Snapshot): string {
   const { prefix, strip } = options
   if (!strip || prefix === '/') return ''
   if (root.root.dir !== true) throw new Error(`--strip needs a directory, and ${prefix} is a key`)

@@ -23,7 +23,7 @@ export interface Flattened {
   readonly altered: readonly string[]
 }
 
-export interface FlattenOptions {
+interface FlattenOptions {
   /** When the tree was read, in Unix milliseconds by the local clock. */
   readonly readAtMs: number
   /** The prefix to strip from each key. May be empty. */

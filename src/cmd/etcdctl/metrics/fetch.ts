@@ -7,7 +7,7 @@ import { readPem } from '../../../platform/tls/pem-files.js'
 /** Maximum response length in characters. A typical metrics response has a few hundred thousand. */
 const TEXT_MAX = 32 * 1024 * 1024
 
-export interface FetchOptions {
+interface FetchOptions {
   readonly tls: ClientOptions['tls']
   readonly timeoutMs: number
   /** Uses a new connection and a full handshake: a resumed TLS session has no certificates. */
@@ -17,7 +17,7 @@ export interface FetchOptions {
 }
 
 /** A response from one of a member's HTTP endpoints, and what the connection reveals about it. */
-export interface MemberHttpResponse {
+interface MemberHttpResponse {
   readonly text: string
   readonly status: number
   /** The time in the `Date` header, which has whole seconds; NaN if it is missing. */

@@ -4,7 +4,7 @@ import { systemReason } from '../../../base/system-reason.js'
 import type { Environment } from './environment.js'
 
 /** Why a child process failed, worded as in Go. */
-export interface ChildFailure {
+interface ChildFailure {
   readonly text: string
   /** The child's exit code, or 255 after a signal. Undefined if it could not be started. */
   readonly exitCode: number | undefined

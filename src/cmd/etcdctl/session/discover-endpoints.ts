@@ -1,7 +1,7 @@
 import type { Console } from '../../../cli/console.js'
 import { goQuote } from '../../../cli/go-value.js'
 
-export interface DiscoveryOptions {
+interface DiscoveryOptions {
   readonly domain: string
   /** Selects one of several clusters in the domain. May be empty. */
   readonly name: string

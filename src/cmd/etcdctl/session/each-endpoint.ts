@@ -69,7 +69,7 @@ export function failureAt(session: Session, error: unknown): string {
 const isLocalFailure = ({ status, message }: ClientError): boolean =>
   status === STATUS.DEADLINE_EXCEEDED || status === STATUS.UNAVAILABLE || message === LEARNER_ERROR
 
-export type EndpointCall = <Request, Response>(
+type EndpointCall = <Request, Response>(
   method: CalledMethod<Request, Response>,
   request: Request,
   timeoutMs: number,

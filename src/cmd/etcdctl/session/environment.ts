@@ -21,7 +21,7 @@ const isEqual = (left: FlagValue, right: FlagValue): boolean =>
   JSON.stringify(left) === JSON.stringify(right)
 
 /** A problem with an environment variable, as etcd logs it. */
-export interface VariableProblem {
+interface VariableProblem {
   readonly level: 'warn' | 'fatal'
   readonly message: string
   readonly variable: string

@@ -29,7 +29,7 @@ export type Settings = Awaited<ReturnType<typeof clientSettings>>
 export type Run = (session: Session) => Promise<void>
 
 /** How to report a failed call. */
-export interface FailureOptions {
+interface FailureOptions {
   readonly exitCode?: number
   /** Builds the command's error message from the server's. */
   readonly formatMessage?: (text: string) => string

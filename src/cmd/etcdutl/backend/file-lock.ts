@@ -19,7 +19,7 @@ export interface StoreAccess {
   readonly lockTimeoutMs?: number
 }
 
-export interface DatabaseLock {
+interface DatabaseLock {
   readonly path: string
   /** `shared` for readers, `exclusive` for a writer. */
   readonly kind: 'shared' | 'exclusive'

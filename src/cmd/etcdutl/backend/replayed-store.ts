@@ -23,7 +23,7 @@ const LEARNERS_MAX = 1_000_000
 /** The original cluster id is irrelevant: the backend will belong to a new cluster. */
 const NO_CLUSTER = 0n as ClusterId
 
-export interface ReplayBase {
+interface ReplayBase {
   /** The bbolt file to start from; undefined if the backend is already in the directory. */
   readonly path: string | undefined
   /** Membership and v2 keys as of the same entry or an earlier one; undefined if there are none. */

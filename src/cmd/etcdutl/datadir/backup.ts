@@ -28,7 +28,7 @@ import { assertStoreFits, provenState, readMemberLog } from './member-files.js'
 import { assertOutputNamed, removeIncomplete } from './new-directory.js'
 import { writeDataDirectory } from './write-files.js'
 
-export interface BackupOptions {
+interface BackupOptions {
   readonly dataDir: string
   readonly walDir: string
   readonly backupDir: string

@@ -10,7 +10,7 @@ const GIBIBYTE = 1024 ** 3
 const QUOTA_HEADROOM_FACTOR = 1.25
 
 /** An exported data directory, and the version of etcd that will run on it. */
-export interface ExportTarget {
+interface ExportTarget {
   readonly version: EtcdVersion
   readonly dataDir: string
   /** Empty if the WAL is inside the data directory. */

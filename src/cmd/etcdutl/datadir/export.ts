@@ -34,7 +34,7 @@ import { assertStoreFits, provenState, readMemberLog } from './member-files.js'
 import { assertOutputNamed, removeIncomplete } from './new-directory.js'
 import { writeDataDirectory } from './write-files.js'
 
-export interface ExportOptions {
+interface ExportOptions {
   readonly dataDir: string
   readonly walDir: string
   /** The new data directory; must be empty or absent. */

@@ -11,7 +11,7 @@ import { WalMetadata } from '../../../wire/disk-messages.js'
 import type { Entry, HardState, Snapshot } from '../../../wire/raftpb.js'
 
 /** The content of a member's WAL from its newest snapshot on. */
-export interface ReadLog {
+interface ReadLog {
   readonly metadata: Uint8Array
   readonly hardState: HardState
   readonly entries: readonly Entry[]
@@ -19,7 +19,7 @@ export interface ReadLog {
 }
 
 /** The WAL cannot be read without its newest snapshot, whose file is lost. */
-export class MissingSnapshot extends CommandFailure {
+class MissingSnapshot extends CommandFailure {
   constructor(snapDir: string, index: number) {
     super(
       `${snapDir}: the snapshot file of entry ${index} is missing or corrupt: start the member ` +

@@ -39,7 +39,7 @@ export async function writeDatabase(path: string, buckets: readonly BucketSource
 }
 
 /** A member's WAL content and the snapshot that it starts from. */
-export interface MemberLogContent {
+interface MemberLogContent {
   /** The encoded `etcdserverpb.Metadata`: member id and cluster id. */
   readonly metadata: Uint8Array
   readonly entries: readonly Entry[]

@@ -43,7 +43,7 @@ function sectionHtml({ title, columns, rows, weights }: Section): string {
   return `<h2>${escaped(title)}</h2>\n<table>\n<tr>${head}</tr>\n${body.join('')}</table>\n`
 }
 
-export interface PageOptions {
+interface PageOptions {
   /** The name of the inspected file or directory. */
   readonly name: string
   readonly top: number

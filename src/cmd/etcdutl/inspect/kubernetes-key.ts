@@ -1,7 +1,7 @@
 /** The default `--etcd-prefix` of the Kubernetes API server. */
 const ROOT = '/registry/'
 
-export interface KubernetesKey {
+interface KubernetesKey {
   /** `pods`, `services/specs`, or with a group: `monitoring.coreos.com/prometheuses`. */
   readonly resource: string
   /** Undefined for cluster-scoped objects, such as nodes. */

@@ -28,13 +28,13 @@ export interface PrefixUse {
 }
 
 /** A histogram bucket of live keys by the size of their latest revision. */
-export interface SizeClass {
+interface SizeClass {
   readonly upToBytes: number | undefined
   readonly keys: number
   readonly bytes: number
 }
 
-export interface LeaseUse {
+interface LeaseUse {
   readonly id: string
   readonly ttl: number
   readonly keys: number

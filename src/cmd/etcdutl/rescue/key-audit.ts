@@ -17,7 +17,7 @@ import type { Patch, RepairedBackend } from './repaired-backend.js'
 /** The TTL in seconds of a lease of which only the keys are left. */
 const REPLACED_LEASE_TTL = 3600
 
-export interface KeyAuditOptions {
+interface KeyAuditOptions {
   /** Restored from `backend`, and at its index. */
   readonly state: Pick<ReplicatedState, 'backend' | 'lessor' | 'store'>
   readonly backend: RepairedBackend

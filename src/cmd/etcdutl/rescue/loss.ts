@@ -3,8 +3,8 @@ import { keyText } from '../../../base/format/key-text.js'
 import type { IndexRange } from './merged-log.js'
 
 /** A lost key is now absent. An uncertain one may be outdated, deleted or absent. */
-export type KeyState = 'lost' | 'uncertain'
-export type LossKind = 'unknown-keys' | 'latest-writes' | 'history' | 'metadata' | 'v2'
+type KeyState = 'lost' | 'uncertain'
+type LossKind = 'unknown-keys' | 'latest-writes' | 'history' | 'metadata' | 'v2'
 
 /** `entry 7`, or `entries 7 to 9, 12`. */
 export function entriesText(ranges: readonly IndexRange[]): string {

@@ -78,7 +78,7 @@ export function missingIn(survivor: Survivor, other: Survivor): Missing {
 }
 
 /** How many voters survived, according to the newest member's membership. */
-export interface Coverage {
+interface Coverage {
   readonly here: number
   readonly voters: number
   /** With a quorum, every acknowledged write has survived and the members can simply restart. */

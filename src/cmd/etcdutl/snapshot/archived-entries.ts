@@ -8,7 +8,7 @@ import { CommandFailure } from '../../../cli/command-failure.js'
 import { progressLine } from '../../../cli/progress-line.js'
 import { endOf, type MergedTimeline, type Readings, readingsOf } from './restorable-ranges.js'
 
-export interface TimedEntry extends ArchivedEntry {
+interface TimedEntry extends ArchivedEntry {
   readonly readings: Readings
   /** The name of the file that it was read from. */
   readonly file: string

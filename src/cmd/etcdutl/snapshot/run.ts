@@ -94,7 +94,7 @@ export async function status(read: ParsedArgs, tools: CommandContext): Promise<v
 }
 
 /** The restore target. Revision 0 and an empty time select the latest state. */
-export interface RestoreLimit {
+interface RestoreLimit {
   readonly revision: number
   /** RFC 3339, or empty. */
   readonly time: string

@@ -36,7 +36,7 @@ export interface RangeResult {
   readonly revision: number
 }
 
-export interface RevisionFailure {
+interface RevisionFailure {
   readonly kind: 'failed'
   readonly code: 'COMPACTED' | 'FUTURE_REVISION'
 }

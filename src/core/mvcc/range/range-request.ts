@@ -11,9 +11,7 @@ export interface RangeReply extends RangeResponse {
 }
 
 /** The result of a RangeRequest. `revision` belongs in the response's header. */
-export type RangeEvaluation =
-  | Readonly<{ kind: 'done'; revision: number; reply: RangeReply }>
-  | ReadFailure
+type RangeEvaluation = Readonly<{ kind: 'done'; revision: number; reply: RangeReply }> | ReadFailure
 
 /** Validates a request; undefined = valid. `key` is required. */
 export function checkRangeRequest(request: RangeRequest): ErrorCode | undefined {

@@ -19,7 +19,7 @@ import { type DeferredReads, headerAt, ResponseReads } from './response-reads.js
 import type { TransactionResult, WriteTransaction } from './write-transaction.js'
 
 /** Why a request was rejected when it was applied. Nothing was changed. */
-export interface WriteFailure {
+interface WriteFailure {
   readonly kind: 'failed'
   readonly code: 'KEY_NOT_FOUND' | 'LEASE_NOT_FOUND' | 'COMPACTED' | 'FUTURE_REVISION'
 }
@@ -37,7 +37,7 @@ export type WriteOutcome<Response> =
   | WriteFailure
 
 /** Whether a lease exists. */
-export type LeaseExists = (lease: LeaseId) => boolean
+type LeaseExists = (lease: LeaseId) => boolean
 type Read = (query: RangeQuery) => RangeOutcome
 
 const failed = (code: WriteFailure['code']): WriteFailure => ({ kind: 'failed', code })

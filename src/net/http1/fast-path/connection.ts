@@ -28,7 +28,7 @@ import { PartialRequest } from './partial-request.js'
 import { HEADERS_END, SimpleRequestParser, withEscapedTarget } from './request-parser.js'
 import type { PostRoutes, PrefixRoute } from './routes.js'
 
-export interface FastPathOptions {
+interface FastPathOptions {
   /** The v2 keys API; `undefined` leaves its requests to Node's HTTP server. */
   readonly keys: PrefixRoute | undefined
   /** Calls of the JSON gateway. */

@@ -8,9 +8,9 @@ import type { HeaderList } from '../response/send.js'
 import { parseSimpleHeaders, type SimpleHeaders } from './header-parser.js'
 
 /** A request with longer headers goes to Node's parser, which has its own limit. */
-export const FAST_PATH_HEADER_BYTES_MAX = 8 * 1024
+const FAST_PATH_HEADER_BYTES_MAX = 8 * 1024
 /** A request with a longer body goes to Node's parser. */
-export const FAST_PATH_BODY_BYTES_MAX = 64 * 1024
+const FAST_PATH_BODY_BYTES_MAX = 64 * 1024
 
 export const HEADERS_END = '\r\n\r\n'
 const VERSION = ' HTTP/1.1'
@@ -21,12 +21,12 @@ const callLine = (path: string): string => `POST ${path}${VERSION}`
 
 const NO_TARGET: Target = { path: '', query: '', hasQuery: false }
 
-export interface PostCall {
+interface PostCall {
   readonly path: string
   readonly body: string
 }
 
-export interface SimpleRequest {
+interface SimpleRequest {
   readonly method: string
   readonly target: Target
   /** Headers that the access rules add to the response. */

@@ -32,7 +32,7 @@ function stripOrigin(url: string): string {
 }
 
 /** Whether Go's path.Clean would leave `path` unchanged, apart from a trailing slash. */
-export function isCleanPath(path: string): boolean {
+function isCleanPath(path: string): boolean {
   return path.startsWith('/') && !path.includes('//') && !/\/\.{1,2}(?:\/|$)/.test(path)
 }
 

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
 
 /** A FIN that follows its request within this time is a half-close, not a disconnect, ms. */
-export const HALF_CLOSE_MS = 50
+const HALF_CLOSE_MS = 50
 
 /** When the client's FIN was read, monotonic ms; -Infinity = not yet, or before any request. */
 interface ConnectionEnd {

@@ -3,7 +3,7 @@
  * it.
  */
 
-export type MediaType =
+type MediaType =
   | { readonly kind: 'type'; readonly type: string }
   | { readonly kind: 'bad'; readonly reason: string }
 

@@ -6,7 +6,7 @@ const BLOCK_BYTES_MAX = 1 << 20
 const FIELD_COUNT_MAX = 1000
 
 /** The headers or trailers of one response. */
-export interface ResponseBlock {
+interface ResponseBlock {
   readonly id: number
   readonly endsStream: boolean
   readonly fields: readonly string[]

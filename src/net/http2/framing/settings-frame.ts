@@ -21,7 +21,7 @@ export function serverSettings(limits: Http2Limits): readonly (readonly [number,
 }
 
 /** The values of a SETTINGS frame; undefined if the frame omits the setting. */
-export interface PeerSettings {
+interface PeerSettings {
   /** The initial send window of each stream. The last value in the frame applies. */
   initialWindow: number | undefined
   /** The smallest HPACK table size in the frame, even if a later value raises it (RFC 7541 4.2). */

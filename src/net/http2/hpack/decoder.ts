@@ -13,7 +13,7 @@ export const ENTRY_OVERHEAD_BYTES = 32
  */
 export const EXPANDED_BYTES_MAX = 65_536
 
-export interface HpackDecoderLimits {
+interface HpackDecoderLimits {
   /** The largest table the peer may use: our SETTINGS_HEADER_TABLE_SIZE. Default 4096. */
   readonly tableBytesMax?: number
   /**

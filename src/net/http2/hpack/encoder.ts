@@ -14,7 +14,7 @@ for (let index = STATIC_COUNT; index >= 1; index--) {
  * The representation of a literal field (RFC 7541 6.2): `plain` is without indexing, `indexed` with
  * incremental indexing, and `never` is never indexed.
  */
-export type FieldForm = 'plain' | 'indexed' | 'never'
+type FieldForm = 'plain' | 'indexed' | 'never'
 
 /** Appends an integer whose first byte has `flags` above a prefix of `bits` (RFC 7541 5.1). */
 export function writeInteger(writer: Writer, flags: number, bits: number, value: number): void {
@@ -34,7 +34,7 @@ export function writeInteger(writer: Writer, flags: number, bits: number, value:
 }
 
 /** Appends a latin1 string, Huffman-coded if that is shorter. */
-export function writeString(writer: Writer, text: string): void {
+function writeString(writer: Writer, text: string): void {
   const coded = huffmanBytes(text)
   if (coded < text.length) {
     writeInteger(writer, 0x80, 7, coded)

@@ -40,7 +40,7 @@ export interface LimitViolation extends ExceededLimit {
   readonly allowed: number
 }
 
-export interface Http2ConnectionOptions<Parsed> {
+interface Http2ConnectionOptions<Parsed> {
   readonly socket: Duplex
   readonly application: Http2Application<Parsed>
   readonly limits: Http2Limits

@@ -25,7 +25,7 @@ import type { StreamTable } from './stream-table.js'
 /** Payload of the ping whose acknowledgement shows that the client has seen the first GOAWAY. */
 export const DRAIN_PING = latin1Bytes('draining')
 
-export interface ControlFramesOptions {
+interface ControlFramesOptions {
   readonly limits: Http2Limits
   readonly clock: ConnectionClock
   readonly sender: Sender

@@ -4,7 +4,7 @@ import { ERROR, Http2LimitError } from '../protocol.js'
 import type { ConnectionClock } from './connection-clock.js'
 
 /** Kinds of frames that are cheap to send and cost the server work. */
-export type FloodKind = 'reset' | 'ping' | 'settings' | 'empty' | 'ignored' | 'window-update'
+type FloodKind = 'reset' | 'ping' | 'settings' | 'empty' | 'ignored' | 'window-update'
 
 interface FloodRule {
   readonly limit: keyof Http2Limits

@@ -7,7 +7,7 @@ import type { Http2Application } from './application.js'
 import { HeaderBlockCache } from './header-block-cache.js'
 
 /** A decoded request header block: the application's parsed form, and what the engine checks. */
-export interface DecodedHeaders<Parsed> {
+interface DecodedHeaders<Parsed> {
   readonly headers: Parsed
   /** Declared bytes of the body; -1 when not declared. */
   readonly contentLength: number
@@ -22,7 +22,7 @@ export interface OversizedHeaders {
 }
 
 /** A header block whose CONTINUATION frames are still to come. */
-export interface OpenBlock {
+interface OpenBlock {
   readonly id: number
   readonly endsStream: boolean
   /** The stream is to be reset once the block is decoded. */

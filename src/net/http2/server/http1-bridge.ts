@@ -18,12 +18,12 @@ export interface HttpExchangeLimits {
   readonly sendQueueBytesMax: number
 }
 
-export const DEFAULT_HTTP_EXCHANGE_LIMITS: HttpExchangeLimits = {
+const DEFAULT_HTTP_EXCHANGE_LIMITS: HttpExchangeLimits = {
   unreadBytesMax: 16 << 20,
   sendQueueBytesMax: 256 << 10,
 }
 
-export interface Http1BridgeOptions {
+interface Http1BridgeOptions {
   /** The client that all requests come from. */
   readonly origin: SocketOrigin
   /** Serves an HTTP/1.1 connection with one request: `server.emit('connection', socket)`. */

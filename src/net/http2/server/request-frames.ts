@@ -24,7 +24,7 @@ const STATUS_431 = Uint8Array.of(0x08, 0x03, 0x34, 0x33, 0x31)
 /** The initial stream window while requests are held back: one frame. */
 const NARROW_WINDOW_BYTES = 16_384
 
-export interface RequestFramesOptions<Parsed> {
+interface RequestFramesOptions<Parsed> {
   readonly limits: Http2Limits
   readonly application: Http2Application<Parsed>
   readonly sender: Sender

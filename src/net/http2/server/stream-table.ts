@@ -7,7 +7,7 @@ import type { FloodGuard } from './flood-guard.js'
 /** How long a client may read nothing while queued output has exhausted the memory budget. */
 const STALL_MS_WHEN_EXHAUSTED = 2500
 
-export interface StreamTableOptions {
+interface StreamTableOptions {
   readonly sender: Sender
   readonly flood: FloodGuard
   /** The last open stream has closed. */

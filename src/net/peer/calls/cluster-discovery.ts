@@ -34,7 +34,7 @@ export interface RemoteCluster {
   readonly url: string
 }
 
-export interface RemoteVersions {
+interface RemoteVersions {
   /**
    * The member's real version, even if it reports a lower one to etcd leaders during a downgrade.
    */

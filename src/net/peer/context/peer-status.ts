@@ -2,7 +2,7 @@ import { idToHex, type MemberId } from '../../../base/ids.js'
 import type { PeerContext } from './peer-context.js'
 
 /** What failed, in etcd's words: `failed to <action> <id> on <source> (<reason>)`. */
-export interface PeerFailure {
+interface PeerFailure {
   readonly source: string
   readonly action: 'dial' | 'read' | 'write' | 'heartbeat' | 'post'
   readonly reason: string

@@ -84,7 +84,7 @@ export class AppendFrameEncoder implements FrameEncoder {
   }
 }
 
-export interface AppendDecoderOptions {
+interface AppendDecoderOptions {
   /** The member that writes the stream: the sender of the rebuilt messages. */
   readonly remoteId: MemberId
   readonly localId: MemberId

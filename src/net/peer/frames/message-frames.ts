@@ -15,7 +15,7 @@ const HEARTBEATS: ReadonlySet<Message['type']> = new Set(['MsgHeartbeat', 'MsgHe
 const LINK_HEARTBEAT = Message.create({ type: 'MsgHeartbeat' })
 
 /** Compares decoded values, because encoders differ in which zero fields they write. */
-export function isLinkHeartbeat(message: Message): boolean {
+function isLinkHeartbeat(message: Message): boolean {
   return message.type === 'MsgHeartbeat' && message.from === 0n && message.to === 0n
 }
 

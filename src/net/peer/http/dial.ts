@@ -34,7 +34,7 @@ const isTls = (url: URL): boolean => url.protocol === 'https:' || url.protocol =
 const isUnix = (url: URL): boolean => url.protocol === 'unix:' || url.protocol === 'unixs:'
 
 /** A Unix socket or a TCP address. */
-export type DialTarget =
+type DialTarget =
   | { path: string }
   | { host: string; port: number; localAddress?: string; lookup?: LookupFunction }
 

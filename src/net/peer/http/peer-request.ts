@@ -29,7 +29,7 @@ export interface PeerResponse {
   readonly body: Buffer
 }
 
-export interface PeerCall {
+interface PeerCall {
   readonly url: URL
   readonly method: 'GET' | 'POST'
   readonly path: string

@@ -22,7 +22,7 @@ function compareMajorMinor(a: string, b: string): number | undefined {
 
 const isLower = (a: string, b: string): boolean => (compareMajorMinor(a, b) ?? -1) < 0
 
-export interface RemoteIdentity {
+interface RemoteIdentity {
   readonly serverVersion: string | undefined
   readonly minClusterVersion: string | undefined
   readonly clusterIdText: string | undefined

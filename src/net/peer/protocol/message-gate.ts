@@ -24,7 +24,7 @@ const WIRE_TYPES: ReadonlySet<Message['type']> = new Set([
   'MsgSnapStatus',
 ] as const)
 
-export type Admission = 'admitted' | 'ignored' | 'removed-sender' | 'other-target'
+type Admission = 'admitted' | 'ignored' | 'removed-sender' | 'other-target'
 
 /**
  * Checks one message and logs a rejection. An ignored message gets the same response as an admitted

@@ -3,7 +3,7 @@ import { idToHex, type MemberId } from '../../../base/ids.js'
 import type { PeerContext } from '../context/peer-context.js'
 import { CLUSTER_ID_MISMATCH, INCOMPATIBLE_VERSION } from './compatibility.js'
 
-export interface PostResponse {
+interface PostResponse {
   /** The original sender of the posted message: Raft also forwards messages of other members. */
   readonly sender: MemberId
   readonly status: number

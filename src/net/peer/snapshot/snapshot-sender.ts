@@ -21,7 +21,7 @@ const RESPONSE_BODY_TIMEOUT_MS = 5000
 /** Buffer capacity for all fields of a message except the snapshot data. */
 const MESSAGE_OVERHEAD_BYTES = 4096
 
-export interface SnapshotSenderOptions {
+interface SnapshotSenderOptions {
   readonly context: PeerContext
   readonly peerId: MemberId
   readonly status: PeerStatus

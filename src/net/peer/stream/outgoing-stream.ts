@@ -23,7 +23,7 @@ const CR = 13
 const LF = 10
 const HEX = '0123456789abcdef'
 
-export interface OutgoingStreamEvents {
+interface OutgoingStreamEvents {
   /** Bytes were handed to the kernel. */
   onSent(bytes: number): void
   /** The connection was lost; `lostMessages` were not handed to the kernel. */

@@ -25,7 +25,7 @@ import { peerHeaders } from '../protocol/peer-headers.js'
 import { ResponseParser, type ResponseSink } from './response-parser.js'
 import { STREAM_NAMES, STREAM_PATHS, type StreamKind } from './stream-kind.js'
 
-export interface StreamReaderOptions {
+interface StreamReaderOptions {
   readonly context: PeerContext
   readonly kind: StreamKind
   readonly peerId: MemberId

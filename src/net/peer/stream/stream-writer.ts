@@ -9,7 +9,7 @@ import { MessageFrameEncoder } from '../frames/message-frames.js'
 import { OutgoingStream } from './outgoing-stream.js'
 import { STREAM_NAMES, type StreamKind } from './stream-kind.js'
 
-export interface StreamWriterOptions {
+interface StreamWriterOptions {
   readonly context: PeerContext
   readonly kind: StreamKind
   readonly peerId: MemberId

@@ -16,7 +16,7 @@ export interface KvCalls {
   txn(request: rpc.TxnRequest, caller: Caller): Promise<Uint8Array>
 }
 
-export interface MemberKvOptions {
+interface MemberKvOptions {
   readonly upstream: Upstream
   readonly namespace: KeyNamespace
   /** `--experimental-serializable-ordering`: response revisions never decrease. */

@@ -25,7 +25,7 @@ const rangeOf = (request: {
 
 type Call = UnaryCall<Uint8Array>
 
-export interface KvProxyOptions {
+interface KvProxyOptions {
   readonly upstream: Upstream
   /** Serves what the cache cannot: from the members, or from the keys that this proxy leases. */
   readonly calls: KvCalls

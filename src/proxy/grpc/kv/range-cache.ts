@@ -27,7 +27,7 @@ export function overlaps(one: KeyRange, other: KeyRange): boolean {
   )
 }
 
-export type Cached =
+type Cached =
   | Readonly<{ kind: 'hit'; response: Uint8Array }>
   | Readonly<{ kind: 'compacted' }>
   | Readonly<{ kind: 'miss' }>

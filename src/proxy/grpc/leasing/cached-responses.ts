@@ -36,7 +36,7 @@ function isWithin(kv: KeyValue, request: rpc.RangeRequest): boolean {
 }
 
 /** Looks up the cached value of a key, given as a latin1 string. */
-export type Lookup = (key: string) => CachedValue | undefined
+type Lookup = (key: string) => CachedValue | undefined
 
 /** Evaluates a transaction that only reads cached keys; undefined = it must go to a member. */
 export function cachedTxnResponse(

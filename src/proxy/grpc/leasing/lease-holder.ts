@@ -22,7 +22,7 @@ const RELEASE_TIMEOUT_MS = 5000
 /** gRPC codes after which the request is retried, because it may not have arrived. */
 const TRANSIENT_CODES: readonly number[] = [1, 4, 14]
 
-export interface LeaseHolderOptions {
+interface LeaseHolderOptions {
   readonly upstream: Upstream
   readonly namespace: KeyNamespace
   readonly members: KvCalls

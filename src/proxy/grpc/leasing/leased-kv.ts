@@ -31,7 +31,7 @@ const NO_END = new Uint8Array(0)
 type Attempt = rpc.TxnResponse | undefined
 type Keys = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array }
 
-export interface LeasedKvOptions {
+interface LeasedKvOptions {
   /** The members' KV service, addressed with the clients' keys. */
   readonly members: KvCalls
   readonly protocol: LeasingProtocol

@@ -11,7 +11,7 @@ const RETRY_PAUSE_MS = 1000
 const GRANT_TIMEOUT_MS = 5000
 const REVOKE_TIMEOUT_MS = 1000
 
-export interface LeaseSessionOptions {
+interface LeaseSessionOptions {
   readonly client: EtcdClient
   readonly ttlSeconds: number
   readonly log: Log

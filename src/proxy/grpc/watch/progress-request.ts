@@ -19,7 +19,7 @@ export interface WatchProgress {
   readonly eventRevision: number
 }
 
-export interface ProgressRequestOptions<Watch extends WatchProgress> {
+interface ProgressRequestOptions<Watch extends WatchProgress> {
   /** The current watches of the client's stream. */
   readonly watches: () => Iterable<Watch>
   /** Requests a progress notification for the upstream watch. */

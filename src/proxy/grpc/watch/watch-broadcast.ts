@@ -20,7 +20,7 @@ export interface Receiver {
   onProgress(revision: number): void
 }
 
-export interface BroadcastOptions {
+interface BroadcastOptions {
   readonly client: EtcdClient
   readonly namespace: KeyNamespace
   readonly key: Uint8Array

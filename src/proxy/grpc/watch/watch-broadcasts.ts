@@ -14,7 +14,7 @@ interface WatchTarget {
   readonly caller: Caller
 }
 
-export interface WatchBroadcastsOptions {
+interface WatchBroadcastsOptions {
   readonly client: EtcdClient
   readonly namespace: KeyNamespace
   readonly metrics: ProxyMetrics

@@ -2,7 +2,6 @@
 // the user changes. Method: calls to an in-memory member with tokens, certificates or no
 // credentials.
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { OPEN_ACCESS } from '../open-access.js'
 import { authenticateMethod } from '../../../../src/api/v3/auth/authenticate.js'
 import { LoginThrottle } from '../../../../src/api/v3/auth/login-throttle.js'
 import { ClientVersionCounts } from '../../../../src/api/v3/client-version-counts.js'
@@ -16,6 +15,7 @@ import type { Codec } from '../../../../src/wire/codec.js'
 import * as rpc from '../../../../src/wire/rpc.js'
 import { until } from '../../../interop/support/until.js'
 import { called, type LocalMember, startLocalMember } from '../local-member.js'
+import { OPEN_ACCESS } from '../open-access.js'
 import { PlayedCall } from '../played-call.js'
 
 let local: LocalMember

@@ -2,7 +2,6 @@
 // blocks a compaction nor continues in a compacted or replaced store. Method: call the handler with
 // a local store and a fake call.
 import { expect, test } from 'vitest'
-import { OPEN_ACCESS } from '../open-access.js'
 import { ClientVersionCounts } from '../../../../src/api/v3/client-version-counts.js'
 import { CHUNK_BYTES } from '../../../../src/api/v3/kv/chunk-reader.js'
 import { rangeStreamMethod } from '../../../../src/api/v3/kv/range-stream.js'
@@ -14,6 +13,7 @@ import type { MvccStore } from '../../../../src/core/mvcc/mvcc-store.js'
 import { RangeRequest, RangeStreamResponse } from '../../../../src/wire/rpc.js'
 import { closed, openFixture, put, remove } from '../../../store/backend/store-fixture.js'
 import { worksUntil } from '../local-member.js'
+import { OPEN_ACCESS } from '../open-access.js'
 
 const KEYS = 40
 const keyOf = (at: number): string => `key${String(at).padStart(4, '0')}`

@@ -1,13 +1,13 @@
 // Goal: a cancelled Snapshot call stops preparing its file, and a shutdown gives a retryable error.
 // Method: call the handler with a fake store.
 import { expect, test } from 'vitest'
-import { OPEN_ACCESS } from '../open-access.js'
 import { ClientVersionCounts } from '../../../../src/api/v3/client-version-counts.js'
 import { ResponseMemoryBudget } from '../../../../src/api/v3/kv/response-memory-budget.js'
 import { snapshotMethod } from '../../../../src/api/v3/maintenance/snapshot-method.js'
 import type { ServiceContext } from '../../../../src/api/v3/method.js'
 import type { DatabaseFile } from '../../../../src/ports/key-value-engine.js'
 import { SnapshotResponse } from '../../../../src/wire/rpc.js'
+import { OPEN_ACCESS } from '../open-access.js'
 import { PlayedCall } from '../played-call.js'
 
 type Opened = (failure: Error | undefined, file: DatabaseFile | undefined) => void

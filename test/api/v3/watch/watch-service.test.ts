@@ -1,7 +1,6 @@
 // Goal: a half-close does not end a stream's watches, but cancellation does. Method: call the
 // handler with a local hub and a fake call.
 import { expect, test } from 'vitest'
-import { OPEN_ACCESS } from '../open-access.js'
 import { ClientVersionCounts } from '../../../../src/api/v3/client-version-counts.js'
 import { LeaderGuard } from '../../../../src/api/v3/leader-guard.js'
 import type { ServiceContext } from '../../../../src/api/v3/method.js'
@@ -9,6 +8,7 @@ import { watchMethods } from '../../../../src/api/v3/watch/watch-service.js'
 import type { RequestListener } from '../../../../src/ports/rpc.js'
 import { WatchCreateRequest, WatchRequest, WatchResponse } from '../../../../src/wire/rpc.js'
 import { setUp } from '../../../member/watch/setup.js'
+import { OPEN_ACCESS } from '../open-access.js'
 import { PlayedCall } from '../played-call.js'
 
 function begin(metadata: Readonly<Record<string, string>> = {}) {

@@ -9,7 +9,7 @@ interface Latencies {
   replayedFailures: number
 }
 
-export interface ReplayTotals {
+interface ReplayTotals {
   readonly replayed: number
   readonly leftOut: number
   readonly tookMs: number

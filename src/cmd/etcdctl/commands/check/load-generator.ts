@@ -7,7 +7,7 @@ import { METHODS } from '../../../../client/methods.js'
 import { sleep } from '../../../../platform/timers.js'
 import { PutRequest } from '../../../../wire/rpc.js'
 
-export interface LoadOptions {
+interface LoadOptions {
   readonly clients: readonly EtcdClient[]
   readonly prefix: string
   readonly keyBytes: number

@@ -8,7 +8,7 @@ import { aborted } from '../../session/signals.js'
 /** Timeout of a single call. The wait for ownership itself is unlimited. */
 const CALL_MS = 5000
 
-export interface OwnershipRequest {
+interface OwnershipRequest {
   readonly name: string
   readonly value: string
   readonly ttlSeconds: number
@@ -19,7 +19,7 @@ export interface OwnershipRequest {
 }
 
 /** Ownership of a lock or an election, held while a command runs. */
-export interface HeldOwnership {
+interface HeldOwnership {
   readonly key: Uint8Array
   /** Aborted when the lease expires. Another client may then be the owner. */
   readonly lost: AbortSignal

@@ -19,7 +19,7 @@ const PAGE_KEYS = 1000
 const LOWEST = new Uint8Array(1)
 const COMPACTED = 'etcdserver: mvcc: required revision has been compacted'
 
-export interface MirrorOptions {
+interface MirrorOptions {
   readonly from: EtcdClient
   readonly to: EtcdClient
   /** The source prefix, and the prefix that replaces it in the destination. */

@@ -20,7 +20,7 @@ const shown = <Value>(value: Value | undefined, text: (value: Value) => string):
   value === undefined ? UNKNOWN : text(value)
 
 /** Three significant digits: `0.520 ms`, `12.3 ms`, `1.20 s`. */
-export function spanText(ms: number): string {
+function spanText(ms: number): string {
   if (ms >= 1000) return `${(ms / 1000).toPrecision(3)} s`
   return `${ms < 0.001 ? '0' : ms.toPrecision(3)} ms`
 }
