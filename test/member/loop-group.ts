@@ -72,7 +72,7 @@ export class LoopMember {
   /** How far the clock advances each time the loop reads it. */
   clockStepMs = 0
 
-  constructor(id: number, voters: readonly number[], startedAt = 1) {
+  constructor(id: number, voters: readonly number[], startedAt = 1, respondsToCommitOnly = true) {
     this.id = memberId(BigInt(id))
     this.storage.applySnapshot({
       data: bytes(''),
@@ -98,6 +98,7 @@ export class LoopMember {
       asyncStorageWrites: true,
       checkQuorum: true,
       preVote: true,
+      respondsToCommitOnly,
     })
     const leadership = new Leadership(this.node.basicStatus().softState)
     const options = optionsWith<RaftLoopOptions>({

@@ -18,6 +18,37 @@ import type { DurableWrite, WalWriter } from './wal-writer.js'
 /** Applying yields to the event loop after this long. */
 const APPLY_SLICE_MS = 8
 
+/**
+ * - idle: nothing happens until the next input.
+ * - scheduled: the scheduler holds a callback that starts a run. It never holds two.
+ * - running: a run is on the call stack, and is not re-entered.
+ * - running-scheduled: both at once.
+ * - stopped: nothing is sent, acknowledged or applied any more. Final.
+ *
+ * Transitions:
+ * - idle -> scheduled and running -> running-scheduled on `poke` or `follow`
+ * - scheduled -> idle when the scheduler calls back
+ * - idle -> running and scheduled -> running-scheduled when a run starts, and back when it ends
+ * - any -> stopped on `stop`
+ */
+type LoopState = 'idle' | 'scheduled' | 'running' | 'running-scheduled' | 'stopped'
+
+/**
+ * Whether a run may apply committed entries.
+ *
+ * - active: it may.
+ * - paused: the next entry waits for a backend flush, a WAL write, a password hash or a failpoint.
+ * - woken: like active, but the failpoint before the next entry has already slept.
+ * - installing: a received snapshot is replacing the state. Later WAL writes wait too.
+ *
+ * Transitions:
+ * - active or woken -> paused when an entry has to wait
+ * - paused -> active when the wait ends, or -> woken if it was for the failpoint
+ * - woken -> active at the next entry
+ * - any other -> installing when Raft hands over a snapshot, and -> active once it is installed
+ */
+type ApplyState = 'active' | 'paused' | 'woken' | 'installing'
+
 interface ApplyWork {
   readonly entries: readonly Entry[]
   readonly responses: readonly RaftMessage[]
@@ -72,29 +103,25 @@ export class RaftLoop {
   readonly #invariants: AppendInvariants
   readonly #commitBarrier: CommitBarrier
   readonly #applying: ApplyWork[] = []
-  #isScheduled = false
+  #state: LoopState = 'idle'
+  #applyState: ApplyState = 'active'
   #hasInput = false
-  #isRunning = false
-  #isStopped = false
   /** A hard state that changes only the commit index is deferred until the next WAL write. */
   #deferredHardState: HardState | undefined
-  #isInstallingSnapshot = false
-  /** Applying is paused: for a backend flush, a WAL write, a password hash or a failpoint. */
-  #isApplyPaused = false
   readonly #runScheduled = (): void => {
-    this.#isScheduled = false
+    if (this.#isStopped) return
+    invariant(this.#state === 'scheduled', 'the scheduler calls back once, and not during a run')
+    this.#state = 'idle'
     this.run()
   }
   readonly #resume = (): void => {
-    this.#isApplyPaused = false
+    if (this.#applyState === 'paused') this.#applyState = 'active'
     this.poke()
   }
   readonly #sending = new FailpointQueue()
-  /** The failpoint before the next entry has already slept. */
-  #hasSlept = false
   readonly #wake = (): void => {
-    this.#hasSlept = true
-    this.#resume()
+    if (this.#applyState === 'paused') this.#applyState = 'woken'
+    this.poke()
   }
   #afterSnapshot: (() => void)[] = []
   /** The responses to deliver after the most recent write, while that write is in flight. */
@@ -121,6 +148,19 @@ export class RaftLoop {
     this.appliedIndex = options.snapshotIndex
   }
 
+  get #isStopped(): boolean {
+    return this.#state === 'stopped'
+  }
+
+  get #canSchedule(): boolean {
+    return this.#state === 'idle' || this.#state === 'running'
+  }
+
+  get #hasEntriesToApply(): boolean {
+    const isActive = this.#applyState === 'active' || this.#applyState === 'woken'
+    return isActive && this.#applying.length > 0
+  }
+
   /** Whether a proposal or a read is queued for Raft. */
   get hasInput(): boolean {
     return this.#hasInput
@@ -133,9 +173,7 @@ export class RaftLoop {
 
   /** Schedules a run at the end of this event-loop iteration. Call it after any input to Raft. */
   poke(): void {
-    if (this.#isScheduled || this.#isStopped) return
-    this.#isScheduled = true
-    this.#options.scheduler.soon(this.#runScheduled)
+    if (this.#canSchedule) this.#options.scheduler.soon(this.#schedule())
   }
 
   /**
@@ -145,10 +183,9 @@ export class RaftLoop {
    * at once.
    */
   follow(): void {
-    if (this.#isScheduled || this.#isStopped) return
+    if (!this.#canSchedule) return
     if (this.#node.hasReady('more than messages')) {
-      this.#isScheduled = true
-      this.#options.scheduler.next(this.#runScheduled)
+      this.#options.scheduler.next(this.#schedule())
       return
     }
     const outgoing: RaftMessage[] = []
@@ -161,8 +198,7 @@ export class RaftLoop {
 
   /** Processes every pending Ready and applies committed entries. */
   run(): void {
-    if (this.#isRunning || this.#isStopped) return
-    this.#isRunning = true
+    if (!this.#beginRun()) return
     let isReady = false
     try {
       if (this.#hasInput) this.#takeInput()
@@ -179,9 +215,26 @@ export class RaftLoop {
     } catch (error) {
       if (!(error instanceof AbortedByFailure)) throw error
     } finally {
-      this.#isRunning = false
+      this.#endRun()
     }
-    if (isReady || (this.#applying.length > 0 && !this.#isApplyPaused)) this.poke()
+    if (isReady || this.#hasEntriesToApply) this.poke()
+  }
+
+  /** Returns the callback that the caller must pass to the scheduler. */
+  #schedule(): () => void {
+    this.#state = this.#state === 'idle' ? 'scheduled' : 'running-scheduled'
+    return this.#runScheduled
+  }
+
+  /** Returns false if a run is in progress or the loop has stopped. */
+  #beginRun(): boolean {
+    if (this.#state !== 'idle' && this.#state !== 'scheduled') return false
+    this.#state = this.#state === 'idle' ? 'running' : 'running-scheduled'
+    return true
+  }
+
+  #endRun(): void {
+    if (!this.#isStopped) this.#state = this.#state === 'running' ? 'idle' : 'scheduled'
   }
 
   /** A part that still has queued input afterwards calls `noteInput` again. */
@@ -191,7 +244,7 @@ export class RaftLoop {
   }
 
   stop(): void {
-    this.#isStopped = true
+    this.#state = 'stopped'
   }
 
   /**
@@ -199,6 +252,8 @@ export class RaftLoop {
    * if the disk fails.
    */
   writeDeferred(): void {
+    // The commit index may cover a snapshot and entries that are not in the WAL yet.
+    if (this.#applyState === 'installing') return
     const hardState = this.#deferredHardState
     this.#deferredHardState = undefined
     if (hardState === undefined) return
@@ -244,7 +299,7 @@ export class RaftLoop {
    */
   #requestVotesAfterWrite(voteRequests: readonly RaftMessage[], appends: RaftMessage[]): void {
     const append = appends.pop()
-    invariant(append !== undefined, 'a candidacy comes with its term and vote')
+    invariant(append !== undefined, 'a vote request comes with a write of the term and vote')
     appends.push({ ...append, responses: [...(append.responses ?? []), ...voteRequests] })
   }
 
@@ -252,13 +307,13 @@ export class RaftLoop {
     const { entries, snapshot } = message
     const responses = this.#newResponses(message.responses ?? [])
     if (snapshot !== undefined && snapshot.metadata.index > 0) {
-      if (this.#isInstallingSnapshot) {
+      if (this.#applyState === 'installing') {
         // A newer snapshot arrived during an installation; install them in order.
         mark('member/behind-snapshot')
         this.#afterSnapshot.push(() => this.#append(message, hardState))
         return
       }
-      this.#isInstallingSnapshot = true
+      this.#applyState = 'installing'
       const write = { hardState, entries, mustSync: true }
       this.#deferredHardState = undefined
       this.#options.installSnapshot(snapshot, write, () => {
@@ -269,7 +324,7 @@ export class RaftLoop {
     const changesVote = hardState !== undefined && this.#changesTermOrVote(hardState)
     const mustSync = entries.length > 0 || changesVote
     const mayWait = hardState === undefined || !buggify('member/commit-at-once')
-    const isInOrder = responses.length === 0 || !this.#isInstallingSnapshot
+    const isInOrder = responses.length === 0 || this.#applyState !== 'installing'
     if (!mustSync && mayWait && isInOrder) {
       this.#deferredHardState = hardState ?? this.#deferredHardState
       if (hardState !== undefined) this.#storage.setHardState(hardState)
@@ -301,7 +356,7 @@ export class RaftLoop {
   }
 
   #write(write: DurableWrite, responses: readonly RaftMessage[], done?: () => void): void {
-    if (this.#isInstallingSnapshot) {
+    if (this.#applyState === 'installing') {
       // Entries that follow a snapshot can be appended only after the snapshot is installed.
       mark('member/behind-snapshot')
       this.#afterSnapshot.push(() => this.#write(write, responses, done))
@@ -321,9 +376,9 @@ export class RaftLoop {
   }
 
   #onInstalled(snapshot: Snapshot, write: DurableWrite, responses: readonly RaftMessage[]): void {
-    this.#isInstallingSnapshot = false
-    // The backend that applying may have been waiting for has been replaced.
-    this.#isApplyPaused = false
+    invariant(this.#applyState === 'installing', 'a snapshot installation completes once')
+    // This also ends a pause: the backend that it may have waited for has been replaced.
+    this.#applyState = 'active'
     failpoint('raftBeforeApplySnap')
     this.#storage.applySnapshot(snapshot)
     failpoint('raftAfterApplySnap')
@@ -333,12 +388,11 @@ export class RaftLoop {
     const queued = this.#afterSnapshot
     this.#afterSnapshot = []
     // Block `run` until all the queued writes have been issued, to keep their order.
-    const wasRunning = this.#isRunning
-    this.#isRunning = true
+    const hasBegun = this.#beginRun()
     try {
       for (const next of queued) next()
     } finally {
-      this.#isRunning = wasRunning
+      if (hasBegun) this.#endRun()
     }
     this.run()
   }
@@ -395,15 +449,17 @@ export class RaftLoop {
 
   /** Applies committed entries for a bounded time; returns false to yield to the event loop. */
   #applySome(): boolean {
-    if (this.#isInstallingSnapshot || this.#isApplyPaused) return true
-    const { apply, clock, network, onApplied, onEntryApplied } = this.#options
+    if (!this.#hasEntriesToApply) return true
+    const { apply, backendKeepsUp, clock, network, onApplied, onEntryApplied } = this.#options
     // Applying can take a while, so flush the outgoing messages first.
     network.flush()
     const startedMs = clock.monotonicMs()
     const startIndex = this.appliedIndex
     for (;;) {
       const work = this.#applying[0]
-      if (work === undefined || this.#mustWaitForBackend()) return true
+      if (work === undefined) return true
+      // Backpressure from the backend, checked between batches of at most about 1 MB.
+      if (!backendKeepsUp(this.#resume)) return this.#pause()
       while (work.next < work.entries.length) {
         // Checked for every entry, because any of them may have waited for the disk.
         if (this.appliedIndex > startIndex && clock.monotonicMs() - startedMs >= APPLY_SLICE_MS)
@@ -434,22 +490,20 @@ export class RaftLoop {
     }
   }
 
-  /** Backpressure from the backend, checked between batches of at most about 1 MB. */
-  #mustWaitForBackend(): boolean {
-    this.#isApplyPaused = !this.#options.backendKeepsUp(this.#resume)
-    return this.#isApplyPaused
-  }
-
-  /** Whether this entry, and therefore every later one, has to wait. */
+  /** Whether this entry, and therefore every later one, has to wait. If so, pauses applying. */
   #mustWaitFor(entry: Entry): boolean {
-    this.#isApplyPaused = !this.#commitBarrier.allows(entry, this.#resume)
-    if (this.#isApplyPaused) return true
+    if (!this.#commitBarrier.allows(entry, this.#resume)) return this.#pause()
     const isNormal = entry.type === 'EntryNormal'
     const name = isNormal ? 'beforeApplyOneEntryNormal' : 'beforeApplyOneConfChange'
-    this.#isApplyPaused = !this.#hasSlept && failpointDefers(name, this.#wake)
-    this.#hasSlept = false
-    this.#isApplyPaused ||= !this.#options.canApply(entry, this.#resume)
-    return this.#isApplyPaused
+    if (this.#applyState === 'woken') this.#applyState = 'active'
+    else if (failpointDefers(name, this.#wake)) return this.#pause()
+    return !this.#options.canApply(entry, this.#resume) && this.#pause()
+  }
+
+  #pause(): true {
+    invariant(this.#applyState !== 'installing', 'no entry is applied during an installation')
+    this.#applyState = 'paused'
+    return true
   }
 
   /** Leaves the remaining entries for a later event-loop iteration. */

@@ -28,6 +28,23 @@ const BULK_BYTES_MIN = 16 * 1024
 /** Approximate number of recent writes in that moving average. */
 const MEAN_WRITES = 16
 
+/**
+ * - open: saves are accepted.
+ * - failed: a write has failed, so the state on disk is unknown. Saves get that failure.
+ * - closing: saves are rejected. Earlier saves are still written, unless a write has failed.
+ * - closed: the files are closed and `done` has been called. Final.
+ *
+ * Transitions:
+ * - open -> failed when a write fails; while closing, only `failure` is set
+ * - open or failed -> closing on `close`
+ * - closing -> closed once no write, preallocation or callback is in progress
+ */
+type WalState =
+  | { readonly kind: 'open'; readonly failure: undefined }
+  | { readonly kind: 'failed'; readonly failure: WalError }
+  | { readonly kind: 'closing'; readonly failure: WalError | undefined; readonly done: WalDone }
+  | { readonly kind: 'closed'; readonly failure: WalError | undefined }
+
 /** An open WAL and its contents. */
 export interface OpenedWal extends WalContents {
   readonly wal: Wal
@@ -43,9 +60,7 @@ export interface OpenedWal extends WalContents {
  * A batch that is not much smaller than the one in flight does not wait for it, because a disk
  * completes a few concurrent writes in little more time than one. Saves still complete in order, so
  * whatever a power loss drops comes after everything that was acknowledged.
- *
- * After a failed write the WAL rejects all saves. The state on disk is unknown, and the write is
- * not retried.
+ * A failed write is not retried.
  */
 export class Wal {
   readonly #disk: Disk
@@ -65,8 +80,7 @@ export class Wal {
   #bytesWritten = 0
   #writeCount = 0
   #meanWriteBytes = 0
-  #failure: WalError | undefined
-  #closing: WalDone | undefined
+  #state: WalState = { kind: 'open', failure: undefined }
 
   /**
    * Creates a WAL in a directory that has none. Throws WalError EXISTS or DiskError. Blocks for a
@@ -178,13 +192,13 @@ export class Wal {
 
   /** Whether `close` was called. */
   get isClosing(): boolean {
-    return this.#closing !== undefined
+    return this.#state.kind === 'closing' || this.#state.kind === 'closed'
   }
 
   /** Writes buffered records, then closes the files. No other call may follow. */
   close(done: WalDone): void {
-    invariant(this.#closing === undefined, 'a WAL is closed once')
-    this.#closing = done
+    invariant(!this.isClosing, 'a WAL is closed once')
+    this.#state = { kind: 'closing', failure: this.#state.failure, done }
     const { filling } = this.#batches
     if (filling.out.position > 0) filling.mustWrite = true
     this.#maybeStartWrite()
@@ -192,8 +206,7 @@ export class Wal {
 
   /** The error that a save gets now, if any. */
   #rejection(): WalError | undefined {
-    if (this.#failure !== undefined) return this.#failure
-    return this.#closing === undefined ? undefined : new WalError('CLOSED')
+    return this.#state.kind === 'open' ? undefined : (this.#state.failure ?? new WalError('CLOSED'))
   }
 
   #enqueue(mustSync: boolean, done: WalDone): void {
@@ -216,9 +229,9 @@ export class Wal {
 
   /** Starts the next write, if one is due and may start now. */
   #maybeStartWrite(): void {
-    const batch = this.#failure === undefined ? this.#batches.next : undefined
+    const batch = this.#state.failure === undefined ? this.#batches.next : undefined
     if (batch === undefined) {
-      if (this.#closing !== undefined) this.#maybeFinishClosing()
+      this.#maybeFinishClosing()
       return
     }
     if (!this.#inflight.canStart(batch)) {
@@ -281,7 +294,7 @@ export class Wal {
 
   #onWritten(write: Write, error: unknown): void {
     write.tookMs = this.#nowMs() - write.startedMs
-    if (this.#failure !== undefined) {
+    if (this.#state.failure !== undefined) {
       // Another write has failed, which also failed this one.
       this.#inflight.fail()
       this.#maybeFinishClosing()
@@ -308,7 +321,7 @@ export class Wal {
     for (const { batch } of ended) this.#complete(batch)
     this.#completing = undefined
     for (const { batch } of ended) this.#batches.release(batch)
-    if (this.#closing !== undefined) this.#maybeFinishClosing()
+    this.#maybeFinishClosing()
   }
 
   /** A callback may save again and append to `dones`; the new callback runs after the others. */
@@ -348,7 +361,7 @@ export class Wal {
   }
 
   #maybePreallocate(): void {
-    if (this.#failure !== undefined || this.#closing !== undefined) return
+    if (this.#state.kind !== 'open') return
     if (this.#meanWriteBytes >= threshold('wal/bulk-bytes', BULK_BYTES_MIN)) return
     if (this.#inflight.last?.startsSegment !== undefined) return
     this.#preallocator.maybeFill(this.#offset, this.#hasAmpleSpace)
@@ -380,18 +393,20 @@ export class Wal {
     if (cause instanceof InvariantViolation) throw cause
     const message = `${walErrorTexts.WRITE_FAILED}: ${failureText(cause)}`
     const failure = new WalError('WRITE_FAILED', { message, cause })
-    this.#failure = failure
+    const state = this.#state
+    this.#state = state.kind === 'closing' ? { ...state, failure } : { kind: 'failed', failure }
     for (const batch of [...this.#inflight.fail(), ...batches, ...this.#batches.takeAll()])
       for (const done of batch.callbacks) done(failure)
     this.#maybeFinishClosing()
   }
 
   #maybeFinishClosing(): void {
-    const done = this.#closing
-    if (done === undefined) return
+    if (this.#state.kind !== 'closing') return
     const isWriting = !this.#inflight.isEmpty || this.#completing !== undefined
     if (isWriting || this.#preallocator.isFilling) return
+    const { done, failure } = this.#state
+    this.#state = { kind: 'closed', failure }
     this.#segments.close()
-    done(this.#failure)
+    done(failure)
   }
 }

@@ -346,6 +346,45 @@ describe('three members', () => {
     expect(follower.outbox.at(-1)).toMatchObject({ type: 'MsgAppResp', index: 51 })
     expect(follower.loop.appliedIndex).toBe(50)
   })
+
+  /** Makes the follower start to install a snapshot at index 50. Returns the leader's term. */
+  function startInstalling(leader: LoopMember, follower: LoopMember) {
+    const { confState } = leader.storage.initialState()
+    const metadata = { confState, index: logIndex(50), term: leader.node.term }
+    const snapshot = { data: new Uint8Array(0), metadata }
+    follower.node.step(createMessageFrom(leader, 'MsgSnap', { snapshot }))
+    follower.loop.run()
+    return metadata.term
+  }
+
+  test('the loop does not spin while unapplied entries wait for a snapshot', () => {
+    const group = started()
+    const [leader, follower] = [byId(group, 1), byId(group, 2)]
+    follower.isStoreFull = true
+    leader.propose('unapplied')
+    group.settle()
+    startInstalling(leader, follower)
+    follower.resume?.()
+    follower.scheduler.runSoon()
+    expect(follower.scheduler.runSoon()).toBe(false)
+  })
+
+  test('a commit index is not written before the snapshot and entries that it covers', () => {
+    const leader = byId(started(), 1)
+    const follower = new LoopMember(2, [1, 2, 3], 1, false)
+    const logTerm = startInstalling(leader, follower)
+    const index = logIndex(51)
+    const entry = { type: 'EntryNormal' as const, term: logTerm, index, data: new Uint8Array(0) }
+    for (const append of [
+      { index: logIndex(50), logTerm, entries: [entry] },
+      { index, logTerm, commit: index },
+    ]) {
+      follower.node.step(createMessageFrom(leader, 'MsgApp', append))
+      follower.loop.run()
+    }
+    follower.loop.writeDeferred()
+    expect(follower.writing).toEqual([])
+  })
 })
 
 /** A message of the sender's term, one higher for a vote. */

@@ -176,6 +176,18 @@ describe('saving', () => {
     await closed(again)
   })
 
+  test('close completes once if the callback of a failed save calls it', () => {
+    const { wal, disk } = createWal()
+    disk.isHolding = true
+    let closedCount = 0
+    wal.save({ hardState: undefined, entries: [entryAt(1)], mustSync: true }, () =>
+      wal.close(() => closedCount++),
+    )
+    disk.failure = diskError('IO', FIRST)
+    disk.held.shift()?.()
+    expect(closedCount).toBe(1)
+  })
+
   test('a failed write also fails concurrent writes, and close waits for all of them', async () => {
     const { wal, disk } = createWal()
     disk.isHolding = true
