@@ -86,8 +86,12 @@ export class StateMachine {
     const after = store.currentRevision
     invariant(
       after === (applied.events.length > 0 ? before + 1 : before),
-      'an entry that changes keys makes one revision, any other none',
+      'an entry creates one revision if it changes keys, and none otherwise',
       () => `${entry.operation}: ${before} -> ${after} with ${applied.events.length} events`,
+    )
+    invariant(
+      applied.outcome.kind !== 'applied' || applied.outcome.revision === after,
+      'a response has the revision of the store after its entry',
     )
     invariant(
       applied.outcome.kind === 'applied' || applied.events.length === 0 || applied.isOverQuota,

@@ -102,6 +102,13 @@ function onAppendRejected(raft: Raft, progress: Progress, message: RaftMessage):
 /** The follower has everything up to the message's index. */
 function onAppendAccepted(raft: Raft, progress: Progress, message: RaftMessage): void {
   const { index } = message
+  if (index > raft.log.lastIndex()) {
+    raft.logger.warning(
+      () =>
+        `${raft.name} ignored ${idToHex(progress.id)}'s acknowledgement of unsent entry ${index}`,
+    )
+    return
+  }
   const isAdvanced = progress.maybeUpdate(index)
   // A response that does not advance `match` can still confirm the position of a probe.
   const endsProbe = progress.match === index && progress.state === 'probe'

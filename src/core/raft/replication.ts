@@ -23,6 +23,7 @@ export function maybeSendAppend(raft: Raft, to: Progress, evenIfEmpty: boolean):
   if (to.isPaused()) return false
   const { log } = raft
   if (!evenIfEmpty && to.next > log.lastIndex()) return false
+  invariant(to.match < to.next, 'a follower is not sent entries that it has acknowledged')
   const previous = previousIndex(to.next)
   const logTerm = log.term(previous)
   if (typeof logTerm !== 'number') return maybeSendSnapshot(raft, to)

@@ -1,6 +1,8 @@
 import { ZERO_INDEX } from '../../base/ids.js'
+import { invariant } from '../../base/invariant.js'
 import { RawNode } from '../../core/raft/raw-node.js'
 import type { PeerNetwork } from '../../ports/peer-network.js'
+import { WAL_QUEUE_BYTES_MAX } from '../member-settings.js'
 import type { MemberComposition, MemberPorts } from './member-composition.js'
 
 /** Raft's log lines carry the logger name, as in etcd. */
@@ -12,6 +14,7 @@ const INFLIGHT_MESSAGES_MAX = 512
  * follower applies backpressure before messages are dropped.
  */
 const INFLIGHT_BYTES_MAX = 32 * 1024 * 1024
+invariant(INFLIGHT_BYTES_MAX < WAL_QUEUE_BYTES_MAX, 'a follower can queue all entries in flight')
 /**
  * How long the leader of a single-member cluster waits for a newly added second member, ms.
  * Operators add a member before they start it, and a leader that stepped down meanwhile would need

@@ -32,6 +32,7 @@ export class AppendInvariants {
       invariant(first.index > before.commit, 'a committed entry is not overwritten')
       invariant(first.index <= this.#lastIndex + 1, 'entries continue the Raft log without a gap')
       this.#lastIndex = (entries[entries.length - 1] ?? first).index
+      invariant(this.#lastIndex === first.index + entries.length - 1, 'entries are consecutive')
     }
     if (hardState === undefined) return
     const { term, vote, commit } = hardState

@@ -1,4 +1,5 @@
 import { type LogIndex, logIndex } from '../../base/ids.js'
+import { invariant } from '../../base/invariant.js'
 import { payloadsSize } from '../../core/raft/entry-size.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import type { Wal } from '../../store/wal/wal.js'
@@ -58,7 +59,11 @@ export class DurableLog implements MemberWal {
 
   save(write: Write, done: Done): void {
     if (isSmall(write)) this.#beforeSmallWrite()
-    if (write.hardState !== undefined) this.#commit = write.hardState.commit
+    if (write.hardState !== undefined) {
+      this.#commit = write.hardState.commit
+      const lastIndex = write.entries.at(-1)?.index ?? this.#wal.lastIndex
+      invariant(this.#commit <= lastIndex || !this.#wal.isOpen, 'the WAL has every committed entry')
+    }
     const index = this.#recordedIndex
     const commitsSnapshot = index > this.#releasedIndex && write.mustSync && this.#commit >= index
     if (!commitsSnapshot) {
@@ -110,6 +115,7 @@ export class DurableLog implements MemberWal {
    * Under a heavy load, dozens of segments would accumulate until the next `purge`.
    */
   #release(index: LogIndex): void {
+    invariant(index <= this.#recordedIndex, 'files are released only for a snapshot in the WAL')
     this.#releasedIndex = logIndex(Math.max(this.#releasedIndex, index))
     this.#wal.releaseTo(index)
     try {

@@ -43,6 +43,15 @@ export interface PeerInboxOptions
   readonly onMessage?: (message: Message) => void
 }
 
+/** Raft asserts these properties, so a message without them must not reach it. */
+function hasValidEntries({ type, index, entries }: Message): boolean {
+  if (type === 'MsgProp') return entries.length > 0
+  if (type !== 'MsgApp') return true
+  for (let at = 0; at < entries.length; at++)
+    if (entries[at]?.index !== index + at + 1) return false
+  return true
+}
+
 /** Receives Raft messages from peers, and the network's reports on messages sent to them. */
 export class PeerInbox implements PeerEvents {
   readonly #options: PeerInboxOptions
@@ -83,6 +92,12 @@ export class PeerInbox implements PeerEvents {
     if (isStopped || isRequestedSnapshot(message)) return
     if (isBackendRequest(message)) {
       this.#options.onBackendRequest(message)
+      return
+    }
+    if (!hasValidEntries(message)) {
+      log.warn('dropped a message with missing or nonconsecutive entries', {
+        'remote-peer-id': message.from.toString(16),
+      })
       return
     }
     const lost = lostEntries(this.#options.node, message)

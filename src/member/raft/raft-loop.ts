@@ -380,6 +380,7 @@ export class RaftLoop {
     // This also ends a pause: the backend that it may have waited for has been replaced.
     this.#applyState = 'active'
     failpoint('raftBeforeApplySnap')
+    invariant(snapshot.metadata.index > this.appliedIndex, 'the applied index never decreases')
     this.#storage.applySnapshot(snapshot)
     failpoint('raftAfterApplySnap')
     this.appliedIndex = snapshot.metadata.index
@@ -484,6 +485,7 @@ export class RaftLoop {
           return this.#yieldToEventLoop()
       }
       invariant(this.appliedIndex <= this.#node.committed, 'only committed entries are applied')
+      invariant(this.appliedIndex <= this.#storage.lastIndex(), 'only durable entries are applied')
       this.#applying.shift()
       onApplied(this.appliedIndex)
       this.#respond(work.responses)

@@ -1,4 +1,5 @@
 import { failpoint } from '../../base/fault-injection/failpoints.js'
+import { invariant } from '../../base/invariant.js'
 import type { Entry, HardState } from '../../wire/raftpb.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
@@ -45,12 +46,14 @@ export class WalWriter {
     failpoint('raftBeforeSave')
     const written = tracer?.writing(write.entries)
     const sampled = this.#options.onWrite?.(write.entries)
-    this.startedCount++
+    invariant(write.mustSync || write.entries.length === 0, 'entries are written with a sync')
+    const earlierCount = this.startedCount++
     wal.save(write, (failure) => {
       if (failure !== undefined) {
         onFatal('failed to save Raft hard state and entries', failure)
         return
       }
+      invariant(this.completedCount === earlierCount, 'WAL writes complete in order, each once')
       this.completedCount++
       sampled?.()
       written?.()

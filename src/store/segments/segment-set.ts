@@ -140,6 +140,8 @@ export class SegmentSet {
 
   /** Makes the appended rows readable, applies `changes`, and records both in `batch`. */
   commit(batch: EngineBatch, { deletions, merges }: SegmentChanges): void {
+    const unsyncedBytes = this.#writer?.unsyncedBytes ?? 0
+    invariant(unsyncedBytes === 0, 'rows are durable before the segment list names them')
     for (const [segment, index] of this.#appended) this.#publish(batch, segment, index)
     this.#appended.clear()
     const changedChunks = new Map<Segment, Set<number>>()
@@ -158,6 +160,7 @@ export class SegmentSet {
   }
 
   #publish(batch: EngineBatch, segment: Segment, index: SealedIndex | undefined): void {
+    invariant(segment.index === undefined, 'a sealed segment does not change')
     if (segment.rowCount === 0) {
       const isNewest = this.seek(segment.table.main(0), segment.table.sub(0)) === undefined
       invariant(isNewest, 'segments are appended in revision order')
@@ -174,6 +177,8 @@ export class SegmentSet {
     const first = this.segments.indexOf(inputs[0] as Segment)
     const areAdjacent = inputs.every((input, at) => this.segments[first + at] === input)
     invariant(areAdjacent, 'a merge replaces adjacent segments')
+    const areSealed = inputs.every(({ index }) => index !== undefined)
+    invariant(areSealed, 'only sealed segments are merged')
     mark(output === undefined ? 'segments/dropped' : 'segments/merged')
     if (output !== undefined) {
       this.#copyDeletions(inputs, output)

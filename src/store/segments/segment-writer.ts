@@ -1,6 +1,7 @@
 import { crc32c } from '../../base/bytes/crc32c.js'
 import { putWord } from '../../base/bytes/words.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
+import { invariant } from '../../base/invariant.js'
 import { type Operation, type Steps, wait } from '../../base/scheduling/steps.js'
 import type { Row } from '../../core/mvcc/rows.js'
 import type { SpaceGate } from '../../ports/space-gate.js'
@@ -20,6 +21,8 @@ const BUFFER_BYTES_MIN = 4 * 1024
 const WRITE_ROWS_MAX = 3000
 const WRITE_COPIED_BYTES_MAX = 1000 * 1024
 const WRITE_BYTES_MAX = 4 * 1024 * 1024
+/** Offsets in a segment are stored in 32 bits. */
+const FILE_BYTES_MAX = 0xffff_ffff
 
 /**
  * Appends rows to a segment file. It fills the segment's table, but leaves it to the caller to make
@@ -38,6 +41,8 @@ export class SegmentWriter {
   #writtenBytes: number
   #writtenRows: number
   #syncedBytes: number
+  /** Size of the key index after the records; 0 until the segment is sealed. */
+  #sealedIndexBytes = 0
 
   /** Creates the file of a new segment. Throws if it cannot. */
   static create(segment: Segment): SegmentWriter {
@@ -83,8 +88,10 @@ export class SegmentWriter {
   /** Adds a row, whose value must not change until it is written. */
   add(row: Row): void {
     const { value } = row
+    invariant(this.#sealedIndexBytes === 0, 'no row is added to a sealed segment')
     const isCopied = value.length <= COPIED_BYTES_MAX
     const headerBytes = valueOffset(row.isTombstone)
+    invariant(this.#end + headerBytes + value.length <= FILE_BYTES_MAX, 'a row fits its segment')
     const at = this.#reserve(isCopied ? headerBytes + value.length : headerBytes)
     const buffer = this.#buffer
     writeRecordHeader(buffer, at, row)
@@ -104,6 +111,8 @@ export class SegmentWriter {
   *write(): Steps {
     this.#endChunk()
     yield* this.#writeChunks()
+    const fileBytes = this.#end + this.#sealedIndexBytes
+    invariant(this.#writtenBytes === fileBytes, 'a segment file has exactly the rows of its table')
     this.#bufferFrom = 0
     this.#bufferUntil = 0
     this.#writtenRows = this.segment.table.count
@@ -121,7 +130,9 @@ export class SegmentWriter {
 
   /** Appends the index and makes the file durable. No row may follow. */
   *seal(): Steps<SealedIndex> {
+    invariant(this.segment.table.count > 0, 'an empty segment is not sealed')
     const index = this.#index.view()
+    this.#sealedIndexBytes = index.length
     this.#endChunk()
     this.#chunks.push(index)
     yield* this.sync()

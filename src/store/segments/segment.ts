@@ -86,6 +86,7 @@ export class Segment {
   countGarbage(position: number): void {
     this.garbageBytes += this.table.recordBytes(position)
     this.garbageCount++
+    invariant(this.garbageCount <= this.table.count, 'a row is counted as garbage once')
   }
 
   /** Keeps the file in place until `unpin`. */
@@ -107,6 +108,7 @@ export class Segment {
   }
 
   spanOf({ from, until }: RowRange): FileSpan {
+    invariant(from <= until && until <= this.table.count, 'a read lies within the segment')
     const offset = this.table.offset(from)
     return { id: this.id, offset, length: this.table.offset(until) - offset }
   }

@@ -14,6 +14,8 @@ export interface Batch {
   readonly callbacks: WalDone[]
   /** The new segment that this batch starts; undefined if it continues the current segment. */
   startsSegment: SegmentName | undefined
+  /** Offset in its segment at which the batch ends; 0 while it is empty. */
+  end: number
   /** Whether a save is waiting for this batch. If not, it stays in memory until one is. */
   mustWrite: boolean
 }
@@ -30,7 +32,7 @@ export class BatchPool {
 
   take(): Batch {
     const out = this.#spare.pop() ?? new Writer(threshold('wal/batch-bytes', INITIAL_BYTES))
-    return { out, callbacks: [], startsSegment: undefined, mustWrite: false }
+    return { out, callbacks: [], startsSegment: undefined, end: 0, mustWrite: false }
   }
 
   release(batch: Batch): void {

@@ -1,4 +1,5 @@
 import { buggify, threshold } from '../../base/fault-injection/buggify.js'
+import { invariant } from '../../base/invariant.js'
 import type { DiskFile } from '../../ports/disk.js'
 import type { Batch } from './batch.js'
 
@@ -34,6 +35,7 @@ export class InflightWrites {
   }
 
   add(write: Write): void {
+    invariant(this.#writes.length < WRITES_MAX, 'the number of WAL writes in flight is limited')
     this.#writes.push(write)
   }
 

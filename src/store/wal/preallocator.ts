@@ -1,5 +1,6 @@
 import { invariant } from '../../base/invariant.js'
 import type { DiskError, DiskFile } from '../../ports/disk.js'
+import { SECTOR_BYTES } from './record.js'
 
 const MIB = 1024 * 1024
 /** Sizes of successive preallocation steps. The last one repeats. */
@@ -12,6 +13,7 @@ export const PREALLOCATION_STEPS_BYTES = [MIB, 4 * MIB, 16 * MIB] as const
 const ALIGNMENT_BYTES = 4096
 /** Bytes zeroed at a time. This bounds the wait of a write that reaches the region being zeroed. */
 const CHUNK_BYTES = 512 * 1024
+invariant(ALIGNMENT_BYTES % SECTOR_BYTES === 0, 'preallocated space ends at a sector boundary')
 
 /** Rounds a size up to the alignment of preallocated space. */
 export const alignPreallocation = (segmentBytes: number): number =>
@@ -68,6 +70,7 @@ export class WalPreallocator {
     if (hasSpace?.() === false) return false
     this.#fillStart = start
     const chunkEnd = Math.min(alignPreallocation(start + CHUNK_BYTES), this.#stepEnd)
+    invariant(start < chunkEnd && chunkEnd <= this.#limit, 'a fill lies within the segment')
     this.#file.fillZeros(start, chunkEnd, (error) => this.#filled(error))
     return true
   }

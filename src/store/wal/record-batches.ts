@@ -50,7 +50,7 @@ export class RecordBatches {
     segmentBytes: number,
     { contents, segments: held, offset, crc, tailHasMetadata }: WalFiles,
   ) {
-    invariant(contents.metadata !== undefined, 'a log that is open for appending has metadata')
+    invariant(contents.metadata !== undefined, 'a WAL that is open for appending has metadata')
     this.#segmentBytes = segmentBytes
     this.#segmentLimit = segmentBytes
     this.#metadata = contents.metadata
@@ -124,6 +124,7 @@ export class RecordBatches {
 
   /** Removes the batch that is about to be written: `next` or `filling`. */
   take(batch: Batch): void {
+    invariant(batch === (this.#sealed[0] ?? this.#filling), 'batches are written in order')
     if (batch === this.#filling) this.#filling = this.#pool.take()
     else this.#sealed.shift()
   }
@@ -138,6 +139,7 @@ export class RecordBatches {
 
   onWritten(bytes: number): void {
     this.#queuedBytes -= bytes
+    invariant(this.#queuedBytes >= 0, 'only queued bytes are written')
   }
 
   /** Returns the batch's buffer to the pool. */
@@ -153,6 +155,7 @@ export class RecordBatches {
 
   #count(bytes: number): void {
     this.#position += bytes
+    this.#filling.end = this.#position
     this.#queuedBytes += bytes
   }
 

@@ -4,6 +4,7 @@
  * the record's size. If there is padding, the top byte is 0x80 plus the padding size in its low 3
  * bits.
  */
+import { invariant } from '../../base/invariant.js'
 
 /** walpb.Record.type. */
 export const RECORD_METADATA = 1
@@ -20,6 +21,10 @@ export const FRAME_ALIGNMENT = 8
 export const SECTOR_BYTES = 512
 /** Size at which a segment is cut: 64 million bytes, not 64 MiB. */
 export const SEGMENT_BYTES = 64_000_000
+invariant(
+  FRAME_HEADER_BYTES <= FRAME_ALIGNMENT && SECTOR_BYTES % FRAME_ALIGNMENT === 0,
+  'a length field never spans two sectors',
+)
 
 /** Number of padding bytes after a record of this size. */
 export const paddingOf = (recordBytes: number): number =>

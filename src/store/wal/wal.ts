@@ -190,6 +190,11 @@ export class Wal {
     return this.#segments.purge(this.#disk, this.#options.directory, filesMax)
   }
 
+  /** Whether saves are accepted. */
+  get isOpen(): boolean {
+    return this.#state.kind === 'open'
+  }
+
   /** Whether `close` was called. */
   get isClosing(): boolean {
     return this.#state.kind === 'closing' || this.#state.kind === 'closed'
@@ -206,7 +211,7 @@ export class Wal {
 
   /** The error that a save gets now, if any. */
   #rejection(): WalError | undefined {
-    return this.#state.kind === 'open' ? undefined : (this.#state.failure ?? new WalError('CLOSED'))
+    return this.isOpen ? undefined : (this.#state.failure ?? new WalError('CLOSED'))
   }
 
   #enqueue(mustSync: boolean, done: WalDone): void {
@@ -259,6 +264,8 @@ export class Wal {
     const { batch, file } = write
     const offset = this.#offset
     this.#offset += batch.out.position
+    invariant(this.#offset > offset, 'a WAL write is not empty')
+    invariant(this.#offset === batch.end, 'a batch ends at the offset that was computed for it')
     this.#inflight.add(write)
     file.write(batch.out.view(), offset, (error) => {
       failpoint('walAfterSync')
@@ -293,6 +300,7 @@ export class Wal {
   }
 
   #onWritten(write: Write, error: unknown): void {
+    invariant(write.tookMs === undefined, 'a WAL write completes once')
     write.tookMs = this.#nowMs() - write.startedMs
     if (this.#state.failure !== undefined) {
       // Another write has failed, which also failed this one.
@@ -350,6 +358,8 @@ export class Wal {
   #adoptSegment(batch: Batch, file: DiskFile): void {
     const { startsSegment } = batch
     invariant(startsSegment !== undefined, 'the batch starts a segment')
+    const isQuiet = this.#inflight.isEmpty && !this.#preallocator.isFilling
+    invariant(isQuiet, 'nothing is written to a WAL segment while it is truncated')
     const { directory } = this.#options
     const previous = this.#segments.tail
     previous.file.truncate(this.#fullSegmentBytes)
@@ -361,7 +371,7 @@ export class Wal {
   }
 
   #maybePreallocate(): void {
-    if (this.#state.kind !== 'open') return
+    if (!this.isOpen) return
     if (this.#meanWriteBytes >= threshold('wal/bulk-bytes', BULK_BYTES_MIN)) return
     if (this.#inflight.last?.startsSegment !== undefined) return
     this.#preallocator.maybeFill(this.#offset, this.#hasAmpleSpace)
@@ -405,6 +415,7 @@ export class Wal {
     const isWriting = !this.#inflight.isEmpty || this.#completing !== undefined
     if (isWriting || this.#preallocator.isFilling) return
     const { done, failure } = this.#state
+    invariant(this.queuedBytes === 0, 'a WAL is closed only after its last write')
     this.#state = { kind: 'closed', failure }
     this.#segments.close()
     done(failure)

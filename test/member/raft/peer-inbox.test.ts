@@ -7,7 +7,7 @@ import { Membership } from '../../../src/core/membership/membership.js'
 import { WAL_QUEUE_BYTES_MAX } from '../../../src/member/member-settings.js'
 import { PeerInbox, type PeerInboxOptions } from '../../../src/member/raft/peer-inbox.js'
 import type { RunState } from '../../../src/member/run-state.js'
-import { Message } from '../../../src/wire/raftpb.js'
+import { Entry, Message } from '../../../src/wire/raftpb.js'
 import { WireError } from '../../../src/wire/reader.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { optionsWith } from '../options-with.js'
@@ -50,7 +50,21 @@ beforeEach(() => {
   inbox = new PeerInbox(parts)
 })
 const deliver = (type: Message['type']): void =>
-  inbox.deliver(Message.create({ type, from: OTHER }))
+  inbox.deliver(
+    Message.create({ type, from: OTHER, entries: [Entry.create({ index: logIndex(1) })] }),
+  )
+
+test.each([
+  ['MsgProp', []],
+  ['MsgApp', [2]],
+  ['MsgApp', [1, 3]],
+  ['MsgApp', [1, 1]],
+] as const)('a %s with the entries %j is dropped and logged', (type, indexes) => {
+  const entries = indexes.map((index) => Entry.create({ index: logIndex(index) }))
+  inbox.deliver(Message.create({ type, from: OTHER, entries }))
+  expect(story).toEqual([])
+  expect(log.lines).toMatchObject([{ message: expect.stringContaining('nonconsecutive') }])
+})
 
 test('a heartbeat that commits entries which the WAL has lost stops the member', () => {
   inbox.deliver(Message.create({ type: 'MsgHeartbeat', from: OTHER, commit: logIndex(3) }))

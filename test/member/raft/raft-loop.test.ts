@@ -347,6 +347,16 @@ describe('three members', () => {
     expect(follower.loop.appliedIndex).toBe(50)
   })
 
+  test('a leader ignores the acknowledgement of an entry that it does not have', () => {
+    const group = started()
+    const [leader, follower] = [byId(group, 1), byId(group, 2)]
+    const index = logIndex(leader.node.lastIndex + 1)
+    leader.node.step(createMessageFrom(follower, 'MsgAppResp', { to: leader.id, index }))
+    leader.propose('only on the leader')
+    leader.settle()
+    expect(leader.node.committed).toBe(index - 1)
+  })
+
   /** Makes the follower start to install a snapshot at index 50. Returns the leader's term. */
   function startInstalling(leader: LoopMember, follower: LoopMember) {
     const { confState } = leader.storage.initialState()

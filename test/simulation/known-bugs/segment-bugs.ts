@@ -38,7 +38,19 @@ export const SEGMENT_BUGS: readonly KnownBug[] = [
     name: 'rows are not synced before the batch that lists them',
     foundBy: ['no-crash'],
     shape: shaped(POWER, { put: 30 }),
-    install: () => replaced(SegmentWriter.prototype, 'sync', () => SegmentWriter.prototype.write),
+    install: () =>
+      replaced(
+        SegmentWriter.prototype,
+        'sync',
+        (sync) =>
+          function* (this: SegmentWriter) {
+            yield* this.write()
+            // The writer counts the rows as synced, so only a power loss exposes the bug.
+            const restore = replaced(this.segment.files, 'sync', () => (_, done) => done(undefined))
+            yield* sync.call(this)
+            restore()
+          },
+      ),
   },
   {
     name: 'the inputs of a merge are removed before the merge is durable',

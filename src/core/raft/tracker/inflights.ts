@@ -54,7 +54,7 @@ export class Inflights {
       this.#start += 1
       if (this.#start === this.#indexes.length) this.#start = 0
     }
-    invariant(this.#bytes >= 0, 'bytes in flight must not be negative')
+    invariant(this.#count > 0 || this.#bytes === 0, 'an empty window has no bytes in flight')
   }
 
   /** Frees all messages, but keeps the buffer. */

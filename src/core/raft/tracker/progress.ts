@@ -61,6 +61,7 @@ export class Progress {
     this.next = options.next
     this.isLearner = options.isLearner
     this.inflights = options.inflights
+    this.#check()
   }
 
   /** A copy that shares the in-flight window, for a configuration change to modify. */
@@ -85,6 +86,7 @@ export class Progress {
     this.joiningChecks = 0
     this.#enter('probe')
     this.inflights = new Inflights(this.inflights)
+    this.#check()
   }
 
   becomeProbe(): void {
@@ -97,6 +99,7 @@ export class Progress {
   }
 
   becomeReplicate(): void {
+    invariant(this.state === 'probe', 'replication starts after a probe')
     this.#enter('replicate')
     this.next = nextIndex(this.match)
   }
@@ -106,6 +109,12 @@ export class Progress {
     this.pendingSnapshot = index
     this.next = nextIndex(index)
     this.sentCommit = index
+    this.#check()
+  }
+
+  /** For the methods that do not derive `next` from `match`. */
+  #check(): void {
+    invariant(this.match < this.next, 'the next entry to send follows the last matching entry')
   }
 
   #enter(state: ProgressState): void {
