@@ -32,15 +32,26 @@ export function recoverNode(
   const { clock, engines, incarnation } = node
   const { settings, scheduler } = parts
   const passwords = new SimulatedPasswords(`${node.place}`, scheduler.later)
+  const assertRunning = (): void => {
+    if (incarnation !== node.incarnation) throw new Error('the process has exited')
+  }
   const ports: Parameters<typeof recover>[0] = {
     ...parts,
     ...PATHS,
+    walOptions: {
+      ...parts.walOptions,
+      // The promises of a killed process can still settle. They must not open and lock its WAL.
+      get disk() {
+        assertRunning()
+        return parts.walOptions.disk
+      },
+    },
     backends: engines.directories(),
     engines: engines.ofProcess(),
     replay: { settings, scheduler, clock, passwords, hashSeed: { low: 1, high: 2 } },
   }
   const beforeApply: BeforeApply = (_, repairs) => {
-    if (incarnation !== node.incarnation) throw new Error('the process has exited')
+    assertRunning()
     const unexpected = node.isDamaged || node.isStoreDamaged ? undefined : repairs.find(isForDamage)
     if (unexpected !== undefined)
       throw new Error(`an intact disk needs the repair ${unexpected.kind}`)
