@@ -107,7 +107,7 @@ export class FlagValues {
     this.#values = new Map(
       flags.map(({ name, type, default: text }) => {
         const parsed = parseFlagValue(type, text)
-        invariant(parsed.kind === 'value', 'defaults can be read', () => name)
+        invariant(parsed.kind === 'value', 'a default value can be parsed', () => name)
         return [name, parsed.value]
       }),
     )
@@ -137,7 +137,7 @@ export class FlagValues {
   /** The parsed value, of any type. */
   valueOf(name: string): FlagValue {
     const found = this.#values.get(name)
-    invariant(found !== undefined, 'the flag is in the table', () => name)
+    invariant(found !== undefined, 'the flag is declared', () => name)
     return found
   }
 
@@ -150,25 +150,25 @@ export class FlagValues {
 
   text(name: string): string {
     const found = this.#values.get(name)
-    invariant(typeof found === 'string', 'the flag is in the table as a text', () => name)
+    invariant(typeof found === 'string', 'the flag is declared as a string', () => name)
     return found
   }
 
   isOn(name: string): boolean {
     const found = this.#values.get(name)
-    invariant(typeof found === 'boolean', 'the flag is in the table as a switch', () => name)
+    invariant(typeof found === 'boolean', 'the flag is declared as a boolean', () => name)
     return found
   }
 
   number(name: string): number {
     const found = this.#values.get(name)
-    invariant(typeof found === 'number', 'the flag is in the table as a number', () => name)
+    invariant(typeof found === 'number', 'the flag is declared as a number', () => name)
     return found
   }
 
   list(name: string): readonly string[] {
     const found = this.#values.get(name)
-    invariant(Array.isArray(found), 'the flag is in the table as a list', () => name)
+    invariant(Array.isArray(found), 'the flag is declared as a list', () => name)
     return found
   }
 }

@@ -92,7 +92,7 @@ export class EtcdClient {
     if (this.#signal?.aborted === true) this.#onAbort()
     this.#endpoints = endpoints
     const channel = transport ?? this.#network
-    invariant(channel !== undefined, 'calls are carried by memory or the network')
+    invariant(channel !== undefined, 'a client has an in-memory or a network transport')
     this.#calls = new Calls({
       channel,
       token,

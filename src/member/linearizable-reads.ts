@@ -153,7 +153,7 @@ export class LinearizableReads {
     for (;;) {
       const round = this.#answered[0]
       if (round === undefined) return
-      invariant(round.index !== undefined, 'an answered round has an index')
+      invariant(round.index !== undefined, 'a completed ReadIndex round has an index')
       if (round.index > applied) return
       this.#answered.shift()
       for (const read of round.reads) this.#end(read, undefined)

@@ -10,7 +10,7 @@ export function takeParserListener(
   event: 'data' | 'end',
 ): (bytes?: Buffer) => void {
   const listener = socket.listeners(event).at(-1) as ((bytes?: Buffer) => void) | undefined
-  invariant(listener !== undefined, 'an HTTP server listens to its connections')
+  invariant(listener !== undefined, 'an HTTP server has a connection listener')
   socket.off(event, listener)
   return listener
 }

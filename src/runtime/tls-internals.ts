@@ -22,6 +22,6 @@ export function verifyError(socket: TLSSocket): Error | undefined {
  * ready-made context, and ignores `allowPartialTrustChain` when it builds its own.
  */
 export function setServerContext(server: Server, context: SecureContext): void {
-  invariant('_sharedCreds' in server, 'a TLS server keeps its context')
+  invariant('_sharedCreds' in server, 'a TLS server has a secure context')
   Reflect.set(server, '_sharedCreds', context)
 }

@@ -332,7 +332,7 @@ const UNKNOWN_ENUM_NUMBER = 127
 function numberOfName(names: readonly string[], name: string): number {
   const number = names.indexOf(name)
   if (number < 0 && name === 'UNKNOWN') return UNKNOWN_ENUM_NUMBER
-  invariant(number >= 0, 'an enum name must be one of its table', () => name)
+  invariant(number >= 0, 'an enum name is in its table', () => name)
   return number
 }
 

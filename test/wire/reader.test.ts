@@ -89,7 +89,9 @@ describe('strictness', () => {
     expect(RangeRequest.decode(hex('28 63')).sortOrder).toBe('UNKNOWN')
     const encoded = RangeRequest.encode({ sortOrder: 'UNKNOWN' })
     expect(RangeRequest.decode(encoded).sortOrder).toBe('UNKNOWN')
-    expect(() => RangeRequest.encode({ sortOrder: 'UP' as never })).toThrow('an enum name must be')
+    expect(() => RangeRequest.encode({ sortOrder: 'UP' as never })).toThrow(
+      'an enum name is in its table',
+    )
   })
 })
 

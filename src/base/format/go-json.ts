@@ -128,7 +128,7 @@ export function compareGo(a: string, b: string): number {
       const [restOfA, restOfB] = [a, b].map((text) =>
         bytesFromText(text.slice(at, at + DIFFERING_UNITS_MAX)),
       )
-      invariant(restOfA !== undefined && restOfB !== undefined, 'both strings have a remainder')
+      invariant(restOfA !== undefined && restOfB !== undefined, 'neither string has ended')
       return compareBytes(restOfA, restOfB) < 0 ? -1 : 1
     }
     const leftIsSurrogate = left >= 0xd800 && left <= 0xdfff

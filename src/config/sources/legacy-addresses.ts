@@ -40,7 +40,7 @@ export function applyLegacyAddresses(settings: Settings): string | undefined {
     if (target === undefined) continue
     if (settings.isGiven(urls)) return `Set only one of flags -${urls} and -${address}`
     const flag = findFlag(urls)
-    invariant(flag !== undefined, 'the flag a legacy address stands for must exist')
+    invariant(flag !== undefined, 'a legacy address flag maps to an existing flag')
     const reason = settings.derive(flag, `${scheme(settings, isPeer)}://${target}`)
     if (reason !== undefined) return reason
   }

@@ -104,7 +104,7 @@ function defaultValue(flag: FlagDefinition): FlagValue {
   const isMany = flag.kind === 'urls' || flag.kind === 'list' || flag.kind === 'set'
   if (isMany && flag.default === '') return []
   const parsed = parseFlagText(flag, flag.default)
-  invariant(parsed.kind === 'value', 'a default must be legal', () => flag.name)
+  invariant(parsed.kind === 'value', 'a default value is valid', () => flag.name)
   return parsed.value
 }
 

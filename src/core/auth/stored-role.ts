@@ -34,7 +34,7 @@ export class StoredRole {
     const length = this.#rowBytes
     const encode = (): Uint8Array => {
       const value = Role.encode({ name: this.name, keyPermission: this.permissions })
-      invariant(value.length === length, 'a role has the size that its changes add up to')
+      invariant(value.length === length, 'the tracked size of a role equals its encoded size')
       return value
     }
     return { length, encode }

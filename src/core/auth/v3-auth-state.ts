@@ -310,7 +310,7 @@ export class V3AuthState implements AuthView {
   #cacheUser(user: User, since?: number): void {
     invariant(
       since === undefined || since <= this.#revision + 1,
-      'a password is of a revision that was reached',
+      'the revision of a password is not in the future',
       () => `${nameOf(user)}: ${since} at ${this.#revision}`,
     )
     const isAdmin = user.roles.includes(ROOT_ROLE)

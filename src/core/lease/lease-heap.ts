@@ -39,7 +39,7 @@ export class LeaseHeap<T> {
       this.#siftUp(this.#items.length - 1)
       return
     }
-    invariant(this.#items[index] === item, 'an item knows its index in the heap')
+    invariant(this.#items[index] === item, 'an item stores its heap index')
     if (!this.#siftDown(index)) this.#siftUp(index)
   }
 
@@ -47,7 +47,7 @@ export class LeaseHeap<T> {
   maybeRemove(item: T): boolean {
     const index = this.#access.heapIndex(item)
     if (index === NOT_IN_HEAP) return false
-    invariant(this.#items[index] === item, 'an item knows its index in the heap')
+    invariant(this.#items[index] === item, 'an item stores its heap index')
     const last = this.#items.pop() as T
     this.#access.setHeapIndex(item, NOT_IN_HEAP)
     if (last !== item) {

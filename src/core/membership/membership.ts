@@ -313,7 +313,7 @@ export class Membership {
   apply(change: MembershipChange, sinks: MembershipSinks): void {
     switch (change.kind) {
       case 'add':
-        invariant(!this.#removed.has(change.member.id), 'a removed member does not come back')
+        invariant(!this.#removed.has(change.member.id), 'a removed member is never added again')
         this.#members.set(change.member.id, change.member)
         if (sinks.tree !== undefined) saveNewMember(sinks.tree, change.member)
         if (sinks.rows !== undefined) putMember(sinks.rows, change.member)

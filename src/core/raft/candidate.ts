@@ -1,7 +1,6 @@
 /** Handles a message as a candidate or pre-candidate. */
 import { idToHex, NO_MEMBER } from '../../base/ids.js'
 import { exhaustive } from '../../base/invariant.js'
-import { describeRole } from './describe.js'
 import { campaign, countVote } from './election.js'
 import { handleAppendEntries, handleHeartbeat, handleSnapshot } from './follower.js'
 import type { RaftMessage } from './message.js'
@@ -34,8 +33,8 @@ export function stepCandidate(raft: Raft, message: RaftMessage): ProposeResult {
     case 'MsgTimeoutNow':
       logger.debug(
         () =>
-          `${name} [term ${raft.term} state ${describeRole(raft.role)}] ignored MsgTimeoutNow ` +
-          `from ${idToHex(message.from)}`,
+          `${name} is already campaigning in term ${raft.term}, so it ignores ` +
+          `MsgTimeoutNow from ${idToHex(message.from)}`,
       )
       return 'ok'
     default:

@@ -14,7 +14,9 @@ import { sortedIds } from './tracker/progress-tracker.js'
 /** Applies a committed change. One that is invalid for the current configuration is a bug. */
 export function applyConfChange(raft: Raft, change: ConfChangeV2): ConfState {
   const result = computeChange(raft, change)
-  invariant(typeof result !== 'string', 'a committed conf change must apply', () => String(result))
+  invariant(typeof result !== 'string', 'a committed configuration change is valid', () =>
+    String(result),
+  )
   return switchTo(raft, result)
 }
 

@@ -20,7 +20,7 @@ const CAMPAIGN_TRANSFER = Uint8Array.from('CampaignTransfer', (letter) => letter
 export function startElection(raft: Raft, kind: CampaignKind): void {
   const { logger, name } = raft
   if (raft.role === 'leader') {
-    logger.debug(() => `${name} ignoring MsgHup because already leader`)
+    logger.debug(() => `${name} is the leader, so it does not campaign`)
     return
   }
   if (!raft.isPromotable()) {

@@ -87,8 +87,8 @@ function handleReadIndexResponse(raft: Raft, message: RaftMessage): void {
   if (entry === undefined || message.entries.length !== 1) {
     raft.logger.error(
       () =>
-        `${raft.name} invalid format of MsgReadIndexResp from ${idToHex(message.from)}, ` +
-        `entries count: ${message.entries.length}`,
+        `${raft.name} ignored a MsgReadIndexResp from ${idToHex(message.from)} ` +
+        `with ${message.entries.length} entries instead of one`,
     )
     return
   }
@@ -176,8 +176,8 @@ function restore(raft: Raft, snapshot: Snapshot): boolean {
   if (!isMember) {
     logger.warning(
       () =>
-        `${name} attempted to restore snapshot but it is not in the ConfState ` +
-        `{${describeConfState(confState)}}; should never happen`,
+        `${name} ignored a snapshot whose configuration does not include it: ` +
+        describeConfState(confState),
     )
     return false
   }

@@ -32,7 +32,7 @@ export function stepLeader(raft: Raft, message: RaftMessage): ProposeResult {
   }
   const progress = raft.tracker.progress.get(message.from)
   if (progress === undefined) {
-    raft.logger.debug(() => `${raft.name} no progress available for ${idToHex(message.from)}`)
+    raft.logger.debug(() => `${raft.name} ignored nonmember ${idToHex(message.from)}`)
     return 'ok'
   }
   switch (message.type) {
@@ -183,7 +183,7 @@ function transferLeadership(raft: Raft, progress: Progress): void {
   const to: MemberId = progress.id
   const toName = idToHex(to)
   if (progress.isLearner) {
-    logger.debug(() => `${name} is learner. Ignored transferring leadership`)
+    logger.debug(() => `${name} does not transfer leadership to learner ${toName}`)
     return
   }
   const previous = raft.leadTransferee
@@ -204,7 +204,7 @@ function transferLeadership(raft: Raft, progress: Progress): void {
     )
   }
   if (to === raft.id) {
-    logger.debug(() => `${name} is already leader. Ignored transferring leadership to self`)
+    logger.debug(() => `${name} ignored a leadership transfer to itself`)
     return
   }
   logger.info(() => `${name} [term ${raft.term}] starts to transfer leadership to ${toName}`)

@@ -213,7 +213,7 @@ export class MemoryStorage implements RaftStorage {
   #atPosition(position: number): Entry {
     const chunk = this.#chunks[Math.floor(position / this.#chunkEntries)]
     const entry = chunk?.[position % this.#chunkEntries]
-    invariant(entry !== undefined, 'an entry within the bounds must be there')
+    invariant(entry !== undefined, 'every index within the bounds has an entry')
     return entry
   }
 

@@ -187,7 +187,7 @@ export class RaftLog {
     const last = this.#appliableIndex(allowUnstable)
     if (last <= this.applying) return NO_ENTRIES
     const bytesMax = this.#applyingBytesMax - this.#applyingBytes
-    invariant(bytesMax > 0, 'applying entry size must stay below its limit')
+    invariant(bytesMax > 0, 'the entries being applied are within their size limit')
     const entries = this.slice(nextIndex(this.applying), nextIndex(last), bytesMax)
     invariant(typeof entries !== 'string', 'unapplied entries must be readable')
     return entries
@@ -211,11 +211,8 @@ export class RaftLog {
     if (index <= this.committed) return
     invariant(
       index <= this.unstable.last,
-      'tocommit is out of range',
-      () =>
-        `tocommit(${index}) is out of range [lastIndex(${this.unstable.last})]. ` +
-        'Was the raft log corrupted, truncated, or lost? Replace this member ' +
-        '(member remove, then member add with an empty data directory)',
+      'only entries in the Raft log are committed',
+      () => `commit index ${index}, last index ${this.unstable.last}`,
     )
     this.committed = index
   }

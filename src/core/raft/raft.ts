@@ -96,9 +96,8 @@ export class Raft {
     const last = this.log.lastIndex()
     invariant(
       state.commit >= this.log.committed && state.commit <= last,
-      'state.commit is out of range',
-      () =>
-        `${this.name} state.commit ${state.commit} is out of range [${this.log.committed}, ${last}]`,
+      'the stored commit index lies within the Raft log',
+      () => `${state.commit} is not in [${this.log.committed}, ${last}]`,
     )
     this.log.commitTo(state.commit)
     this.term = state.term

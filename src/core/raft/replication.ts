@@ -46,15 +46,12 @@ function maybeSendSnapshot(raft: Raft, to: Progress): boolean {
   const { log, logger, name } = raft
   const toName = idToHex(to.id)
   if (!to.recentActive) {
-    logger.debug(() => `ignore sending snapshot to ${toName} since it is not recently active`)
+    logger.debug(() => `${name} sends no snapshot to ${toName} until it responds again`)
     return false
   }
   const snapshot = log.snapshot()
   if (snapshot === 'snapshot-temporarily-unavailable') {
-    logger.debug(
-      () =>
-        `${name} failed to send snapshot to ${toName} because snapshot is temporarily unavailable`,
-    )
+    logger.debug(() => `${name} has no snapshot ready for ${toName} yet`)
     return false
   }
   const { index, term } = snapshot.metadata

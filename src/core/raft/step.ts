@@ -141,7 +141,7 @@ function appliedTo(raft: Raft, index: LogIndex, bytes: number): void {
   // A leadership transfer is in progress. The next applied entry, or the next leader, retries.
   raft.logger.debug(
     () =>
-      `not initiating automatic transition out of joint configuration ` +
+      `cannot leave the joint configuration yet: ` +
       `${describeConfig(config)}: ${outcomeText(result)}`,
   )
 }

@@ -71,9 +71,9 @@ export function bytesOfText(
   let position = 0
   inRuns(writeAll, (run) => {
     const { read, written } = utf8.encodeInto(run, bytes.subarray(position))
-    invariant(read === run.length, 'a text is no longer than it was measured')
+    invariant(read === run.length, 'a string is not longer than its measured size')
     position += written
   })
-  invariant(position === length, 'a text is no shorter than it was measured')
+  invariant(position === length, 'a string is not shorter than its measured size')
   return bytes
 }

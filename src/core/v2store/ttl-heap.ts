@@ -33,7 +33,7 @@ export class TtlHeap {
   maybeRemove(node: TreeNode): boolean {
     const index = node.heapIndex
     if (index === -1) return false
-    invariant(this.#at(index) === node, 'a node knows its heap index')
+    invariant(this.#at(index) === node, 'a node stores its heap index')
     const last = this.#nodes.pop()
     invariant(last !== undefined, 'a heap with a node is not empty')
     node.heapIndex = -1

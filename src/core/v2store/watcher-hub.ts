@@ -100,7 +100,7 @@ export class V2Watcher {
 
   /** Queues an event; called by the hub. A full queue drops the event and ends the watcher. */
   offer(event: V2Event): void {
-    invariant(!this.#isEnded, 'an ended watcher is offered nothing')
+    invariant(!this.#isEnded, 'a closed watcher receives no events')
     if (this.#queue.length < WATCHER_QUEUE_MAX) this.#queue.push(event)
     else this.remove()
     if (!this.isStream) this.remove()
@@ -171,9 +171,9 @@ export class WatcherHub {
   /** Unregisters a watcher; called by the watcher itself. */
   leave(watcher: V2Watcher): void {
     const watchers = this.#watchers.get(watcher.key)
-    invariant(watchers?.delete(watcher) === true, 'a leaving watcher is registered')
+    invariant(watchers?.delete(watcher) === true, 'only a registered watcher is removed')
     this.#count--
-    invariant(this.#count >= 0, 'a watcher leaves once')
+    invariant(this.#count >= 0, 'a watcher is removed once')
     if (watchers.size === 0) this.#watchers.delete(watcher.key)
   }
 

@@ -271,7 +271,7 @@ export class EntryApplier {
     const member = membership.member(changed) ?? before
     const isMember = membership.member(changed) !== undefined
     invariant(isMember !== membership.isRemoved(changed), 'an id is either a member or removed')
-    invariant(member !== undefined, 'a change is of a member')
+    invariant(member !== undefined, 'a membership change refers to a member')
     // Respond first: the next line stops a member that removes itself.
     proposals.settle(id, { kind: 'applied', response: {}, revision: store.currentRevision })
     this.#updatePeers(member, applied.kind)

@@ -20,7 +20,7 @@ export function decideVersion(
   const { downgrade, version: current } = membership
   if (downgrade.isEnabled && current !== undefined) return nextDowngradeVersion(membership, others)
   const [own, minimum] = [SERVER_VERSION, MIN_CLUSTER_VERSION].map(parseVersion)
-  invariant(own !== undefined && minimum !== undefined, 'our own versions are versions')
+  invariant(own !== undefined && minimum !== undefined, 'the built-in versions can be parsed')
   const decided = decideClusterVersion([own, ...others.map(({ version }) => version)])
   return versionToPropose({ current, decided, minimum })
 }

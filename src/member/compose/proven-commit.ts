@@ -43,7 +43,7 @@ export function raiseCommitToProven(
 function provenByChanges(storage: MemoryStorage, commit: LogIndex): LogIndex {
   const [first, end] = [nextIndex(commit), nextIndex(storage.lastIndex())]
   const entries = first < end ? storage.entries(first, end, Number.POSITIVE_INFINITY) : []
-  invariant(typeof entries !== 'string', 'what is not committed is in the log')
+  invariant(typeof entries !== 'string', 'uncommitted entries are in the Raft log')
   let proven = commit
   let lastChange = commit
   for (const entry of entries) {

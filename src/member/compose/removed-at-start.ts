@@ -18,7 +18,7 @@ export function removedAtStart(
 ): ReadonlySet<MemberId> {
   const [first, end] = [storage.firstIndex(), nextIndex(storage.initialState().hardState.commit)]
   const entries = first < end ? storage.entries(first, end, Number.POSITIVE_INFINITY) : []
-  invariant(typeof entries !== 'string', 'the log of a start is in memory')
+  invariant(typeof entries !== 'string', 'the Raft log is in memory at startup')
   const replayed = dryRunChanges({
     membership,
     voters: snapshot?.metadata.confState.voters ?? [],

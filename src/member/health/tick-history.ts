@@ -18,7 +18,7 @@ export class TickHistory {
   /** The value `ticks` before the newest one; 0 before the first tick. */
   ago(ticks: number): number {
     const { length } = this.#values
-    invariant(ticks < length, 'the history reaches back far enough')
+    invariant(ticks < length, 'the tick history covers the requested period')
     return this.#values[(this.#newest + length - ticks) % length] ?? 0
   }
 }

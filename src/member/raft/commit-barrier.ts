@@ -39,7 +39,7 @@ export class CommitBarrier {
   allows(entry: Entry, resume: () => void): boolean {
     if (entry.type === 'EntryNormal' || entry.index <= this.#durableCommit) return true
     const hardState = this.#hardState
-    invariant(entry.index <= hardState.commit, 'the hard state commits an entry to apply')
+    invariant(entry.index <= hardState.commit, 'an entry to apply is committed in the hard state')
     this.#write({ hardState, entries: [], mustSync: true }, resume)
     return entry.index <= this.#durableCommit
   }

@@ -97,7 +97,7 @@ export class SnapshotExchange {
           return
         }
         const isOfOneEntry = content.index === taken.metadata.index
-        invariant(isOfOneEntry, 'a snapshot and its content are of one entry')
+        invariant(isOfOneEntry, 'a snapshot and its content have the same index')
         const onClosed = times.begin('store-snapshot')
         const body = closing(content.body, () => {
           this.#receivers.delete(message.to)

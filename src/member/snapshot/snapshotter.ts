@@ -83,7 +83,7 @@ export class Snapshotter {
     const { collectBeforeAllocating, storage } = this.#options
     const { confState, state } = this.#options.current
     const term = storage.term(applied)
-    invariant(typeof term === 'number', 'the applied entry is in the log')
+    invariant(typeof term === 'number', 'the applied entry is in the Raft log')
     return {
       data: state.v2.saveNoCopy(collectBeforeAllocating),
       metadata: { confState, index: applied, term },

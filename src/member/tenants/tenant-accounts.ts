@@ -76,7 +76,7 @@ export class TenantAccounts {
   /** The tenant that a usage belongs to. */
   ofUsage(usage: TenantUsage): TenantAccount {
     const account = this.#byUsage.get(usage)
-    invariant(account !== undefined, 'a usage belongs to a tenant')
+    invariant(account !== undefined, 'a usage record belongs to a tenant')
     return account
   }
 
@@ -90,7 +90,7 @@ export class TenantAccounts {
     while (low < high) {
       const middle = (low + high) >>> 1
       const account = all[middle]
-      invariant(account !== undefined, 'the middle is one of them')
+      invariant(account !== undefined, 'a binary search stays within the tenants')
       if (account.start <= key) low = middle + 1
       else high = middle
     }

@@ -147,7 +147,7 @@ export class Tenants {
         const { usage } = account
         const isCounted = usage.countedTo === undefined || event.key < usage.countedTo
         if (isCounted) usage.bytes += grown
-        invariant(usage.bytes >= 0, 'a tenant has no fewer than no bytes', () => event.key)
+        invariant(usage.bytes >= 0, 'the byte count of a tenant is not negative', () => event.key)
         // All deletions of one request count as one write; those of a lease revoke do not count.
         const isWrite =
           isPut || (operation !== 'leaseRevoke' && usage.deletedAt !== event.modRevision)

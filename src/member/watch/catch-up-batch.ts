@@ -110,7 +110,7 @@ export class CatchUpBatch {
     mustWait?: (shared: SharedEvent) => boolean,
     start = 0,
   ): boolean | number {
-    invariant(nextRevision >= this.#nextRevision, 'a batch goes on from where it is')
+    invariant(nextRevision >= this.#nextRevision, 'a catch-up batch never moves back')
     for (let at = start; at < events.length; at++) {
       const shared = events[at] as SharedEvent
       const { modRevision } = shared.event

@@ -168,7 +168,7 @@ export class CatchUp {
       (outcome) => {
         if (generation !== this.#generation) return
         if (outcome.kind === 'events') {
-          invariant(outcome.nextRevision > from, 'a read of the store gets ahead')
+          invariant(outcome.nextRevision > from, 'a catch-up read makes progress')
           const events = outcome.events.map((event) => new SharedEvent(event))
           this.#take(batch, events, outcome.nextRevision, () =>
             this.#continue(batch, readsLeft - 1),

@@ -35,7 +35,7 @@ export class ProgressSchedule {
   /** Unregisters one such watcher. */
   remove(stream: WatcherStream): void {
     stream.progressCount--
-    invariant(stream.progressCount >= 0, 'a watcher that wants progress is counted')
+    invariant(stream.progressCount >= 0, 'a watcher with progress notifications is counted')
     if (stream.progressCount === 0) this.#streams.delete(stream)
     if (this.#streams.size === 0) this.#dueMs = NEVER
   }

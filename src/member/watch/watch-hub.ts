@@ -218,7 +218,7 @@ export class WatchHub {
    * revision became visible.
    */
   notify(revision: number, events: StoreEvents): void {
-    invariant(revision > this.#revision, 'transactions are told in the order of their revisions')
+    invariant(revision > this.#revision, 'transactions are published in revision order')
     invariant(events.length > 0, 'a transaction that changes nothing has no revision')
     this.#revision = revision
     if (this.#watchers.synced.count === 0 && !this.#watchers.recent.isKeeping) return

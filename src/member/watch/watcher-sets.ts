@@ -82,14 +82,14 @@ export class WatcherSets {
 
   /** The watcher was served but is still behind, so the others go first. */
   moveToBack(watcher: Watcher): void {
-    invariant(watcher.state === 'behind', 'only a watcher that is behind moves among them')
+    invariant(watcher.state === 'behind', 'only a lagging watcher is requeued')
     this.#behind.delete(watcher)
     this.#behind.add(watcher)
   }
 
   /** Parks a watcher that is behind and whose stream is blocked. */
   park(watcher: Watcher): void {
-    invariant(watcher.stream.isBlocked, 'watchers are parked only while their client is full')
+    invariant(watcher.stream.isBlocked, 'watchers are parked only under backpressure')
     this.#behind.delete(watcher)
     this.#parkOrQueue(watcher)
   }

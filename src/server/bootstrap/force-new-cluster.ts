@@ -34,7 +34,7 @@ const TEMPORARY_PEER_URL = 'http://localhost:0'
 export function entriesFrom(storage: MemoryStorage, first: LogIndex): readonly Entry[] {
   const end = nextIndex(storage.lastIndex())
   const found = first < end ? storage.entries(first, end, Number.POSITIVE_INFINITY) : []
-  invariant(typeof found !== 'string', 'the log of a start is in memory')
+  invariant(typeof found !== 'string', 'the Raft log is in memory at startup')
   return found
 }
 

@@ -33,7 +33,7 @@ export async function isJoinableVersion(
   )
   const server = parseVersion(SERVER_VERSION)
   const minimum = parseVersion(MIN_CLUSTER_VERSION)
-  invariant(server !== undefined && minimum !== undefined, 'our own versions are versions')
+  invariant(server !== undefined && minimum !== undefined, 'the built-in versions can be parsed')
   const isAbove = ({ text }: { readonly text: string }): boolean => {
     const version = parseVersion(text)
     return version !== undefined && compareVersions(version, server) > 0

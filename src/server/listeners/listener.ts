@@ -91,7 +91,7 @@ export class Listener {
 
   /** Starts serving the waiting connections and all new ones. Call it once. */
   serve({ plain, secure }: Services): void {
-    invariant(this.#handle === undefined, 'a listener begins to serve once')
+    invariant(this.#handle === undefined, 'a listener starts serving once')
     const rejections = new RejectionLog(this.#options.log, this.#options.side)
     const reject = (socket: Socket, reason: string): void => {
       const { remoteAddress: address = '', remotePort: port = 0 } = socket

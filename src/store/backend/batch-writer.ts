@@ -160,7 +160,7 @@ export class BatchWriter {
   }
 
   setIndex(index: LogIndex, entryTerm: Term): void {
-    invariant(index >= this.#index, 'the consistent index never goes back')
+    invariant(index >= this.#index, 'the consistent index never decreases')
     this.#index = index
     this.#term = entryTerm
   }

@@ -9,7 +9,7 @@ export function promised<T>(
     run((failure, result) => {
       if (failure !== undefined) reject(failure)
       else {
-        invariant(result !== undefined, 'what succeeded has a result')
+        invariant(result !== undefined, 'a successful operation has a result')
         resolve(result)
       }
     })

@@ -98,7 +98,7 @@ export class BucketPlan {
   /** Entries and pages of each leaf, in order. */
   *leaves(): Generator<NodeLayout, undefined> {
     const [leaves] = this.#levels
-    invariant(leaves !== undefined, 'a plan is placed before it is read')
+    invariant(leaves !== undefined, 'pages are assigned before a bucket plan is read')
     let page = this.#firstPage
     for (const { count, pages } of leaves) {
       yield { page, count, pages }

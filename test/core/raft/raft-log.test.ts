@@ -154,9 +154,7 @@ describe('RaftLog', () => {
 
   test('committing and applying stay within their bounds', () => {
     const { log } = logOf(4, 8)
-    expect(() => log.commitTo(logIndex(9))).toThrow(
-      'Was the raft log corrupted, truncated, or lost? Replace this member',
-    )
+    expect(() => log.commitTo(logIndex(9))).toThrow('commit index 9, last index 8')
     log.commitTo(logIndex(5))
     log.commitTo(logIndex(3))
     expect(log.committed).toBe(5)

@@ -42,7 +42,7 @@ describe('configuration', () => {
   test('a commit index beyond the Raft log is an invariant violation', () => {
     const broken = storageWith([ONE])
     broken.setHardState({ term: term(1), vote: ONE, commit: logIndex(9) })
-    expect(() => new RawNode(configOf(broken))).toThrow('1 state.commit 9 is out of range [1, 1]')
+    expect(() => new RawNode(configOf(broken))).toThrow('9 is not in [1, 1]')
   })
 
   test('an invalid stored configuration is an invariant violation', () => {
@@ -109,7 +109,7 @@ describe('step', () => {
     }
     const core = new RawNode(configOf(storageWith([ONE, TWO]), { logger }))
     core.step(createMessage({ type: 'MsgReadIndexResp', from: TWO, to: ONE }))
-    expect(lines).toEqual(['1 invalid format of MsgReadIndexResp from 2, entries count: 0'])
+    expect(lines).toEqual(['1 ignored a MsgReadIndexResp from 2 with 0 entries instead of one'])
     expect(core.hasReady()).toBe(false)
   })
 
@@ -174,10 +174,10 @@ describe('proposals', () => {
     const transition = 'UNKNOWN'
     expect(() =>
       core.applyConfChange({ transition, changes: [remove], context: bytes('') }),
-    ).toThrow('unknown conf change transition')
+    ).toThrow('a configuration change has a known transition')
     const unknown = { type: 'UNKNOWN', nodeId: TWO } as const
     expect(() => core.applyConfChange({ id: 0n, context: bytes(''), ...unknown })).toThrow(
-      'unexpected conf type',
+      'a change has an unknown type',
     )
   })
 })

@@ -256,7 +256,7 @@ describe('notify', () => {
     const { hub, store } = setUp()
     const events = store.commit([{ key: 'a', value: '' }])
     hub.notify(2, events)
-    expect(() => hub.notify(2, events)).toThrow('in the order of their revisions')
+    expect(() => hub.notify(2, events)).toThrow('in revision order')
     expect(() => hub.notify(revision(3), [])).toThrow('changes nothing')
   })
 

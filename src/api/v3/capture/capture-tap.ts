@@ -41,7 +41,7 @@ export class CaptureTap {
 
   /** Returns the method table to serve instead of `methods`. */
   wrap(methods: readonly RpcMethod[]): readonly RpcMethod[] {
-    invariant(this.#originals.length === 0, 'a tap is over one table of methods')
+    invariant(this.#originals.length === 0, 'a tap wraps one method table')
     this.#originals = methods
     this.#methods = methods.map((method) => ({ ...method }))
     return this.#methods
@@ -68,7 +68,7 @@ export class CaptureTap {
   #setHandlers(handlerOf: (method: RpcMethod) => Pick<RpcMethod, 'handle'>): void {
     this.#originals.forEach((original, at) => {
       const method = this.#methods[at]
-      invariant(method?.path === original.path, 'both tables have the same order')
+      invariant(method?.path === original.path, 'both method tables have the same order')
       method.handle = handlerOf(original).handle
     })
   }

@@ -30,7 +30,7 @@ export class MemberHistory {
 
   /** Adds a sample. Samples missed while the process was suspended are recorded as unknown. */
   add(sample: Sample, nowMs: number): void {
-    invariant(nowMs >= this.#newestMs, 'time does not go back')
+    invariant(nowMs >= this.#newestMs, 'time never decreases')
     const steps = Math.max(1, Math.round((nowMs - this.#newestMs) / SAMPLE_INTERVAL_MS))
     if (this.#count > 0) for (let step = 1; step < Math.min(steps, SAMPLES_MAX); step++) this.#put()
     this.#put(sample)

@@ -85,7 +85,7 @@ export class RevisionHistory {
     const last = this.#last
     this.#last = sample
     if (last !== undefined) {
-      invariant(sample.monotonicMs >= last.monotonicMs, 'time does not go back')
+      invariant(sample.monotonicMs >= last.monotonicMs, 'time never decreases')
       if (isDiscontinuity(last, sample)) {
         this.#recent.clear()
         this.#minutes.clear()

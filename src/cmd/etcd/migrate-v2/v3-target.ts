@@ -59,7 +59,7 @@ export class V3Target {
   async open(prefix: string): Promise<{ readonly clusterId: string; readonly keys: number }> {
     const request = { ...boundsOf({ prefix }), countOnly: true }
     const { header, count } = await retried(() => this.#client.call(METHODS.range, request, WITHIN))
-    invariant(header !== undefined, 'a range answers with a header')
+    invariant(header !== undefined, 'a range response has a header')
     this.#revision = header.revision
     return { clusterId: idToHex(header.clusterId), keys: count }
   }
@@ -88,7 +88,7 @@ export class V3Target {
         attempts += 1
         return this.#client.call(METHODS.txn, request, WITHIN)
       })
-      invariant(header !== undefined, 'a transaction answers with a header')
+      invariant(header !== undefined, 'a transaction response has a header')
       this.#revision = header.revision
       if (succeeded) return header.revision
       // Either an earlier attempt was applied, or another client has changed one of the keys.

@@ -36,15 +36,15 @@ class FileRows implements RowStore {
   }
 
   getRow(): undefined {
-    invariant(false, 'rows of a file are read in order only')
+    invariant(false, 'the rows of an offline store are read only sequentially')
   }
 
   getRows(): void {
-    invariant(false, 'rows of a file are read in order only')
+    invariant(false, 'the rows of an offline store are read only sequentially')
   }
 
   rowCursor(): never {
-    invariant(false, 'rows of a file are only hashed')
+    invariant(false, 'the rows of an offline store are only hashed')
   }
 
   defer(task: () => void): void {
@@ -52,11 +52,11 @@ class FileRows implements RowStore {
   }
 
   appendRow(): void {
-    invariant(false, 'a file is only read')
+    invariant(false, 'an offline store is read-only')
   }
 
   deleteRow(): void {
-    invariant(false, 'a file is only read')
+    invariant(false, 'an offline store is read-only')
   }
 
   putMeta(): void {

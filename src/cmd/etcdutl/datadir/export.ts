@@ -97,7 +97,7 @@ export async function exportDirectory(options: ExportOptions, log: Log): Promise
     const applied = counterOf(await valueAt(store, 'meta', 'consistent_index'))
     assertStoreFits(read, applied)
     const own = parseVersion(`${version}.0`)
-    invariant(own !== undefined, 'each version that can be named is one')
+    invariant(own !== undefined, 'every supported target version can be parsed')
     const changes = await changesFor(store, own)
     const lowered = new LoweredLog(own)
     const { snapshot } = read

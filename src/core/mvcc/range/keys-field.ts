@@ -37,7 +37,7 @@ export function encodeKeysField(
   { slots, links }: FoundKeys,
   bytesMax: number,
 ): Uint8Array | undefined {
-  invariant(slots.length === links.length, 'each key has one revision that is read')
+  invariant(slots.length === links.length, 'exactly one revision is read for each key')
   const { index, attachments } = state
   const { created, versions } = index.metadataOf(slots)
   const { mains } = index.chains.revisionsOf(links)

@@ -33,7 +33,7 @@ export function encodeKeysOnly(
   state: StoreState,
   { slots, links }: FoundKeys,
 ): (Uint8Array | undefined)[] {
-  invariant(slots.length === links.length, 'each key has one revision that is read')
+  invariant(slots.length === links.length, 'exactly one revision is read for each key')
   const ends: number[] = []
   writer.reset()
   for (let at = 0; at < slots.length; at++) {

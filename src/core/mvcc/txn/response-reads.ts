@@ -79,7 +79,7 @@ export class ResponseReads {
       this.#defer(response, { request, position: at })
       return response
     }
-    invariant(outcome.kind === 'range', 'the revisions of ranges were checked before')
+    invariant(outcome.kind === 'range', 'the revision of a range has already been validated')
     const { kvs, more, count } = shapeRange(request, outcome)
     return { header, kvs, more, count }
   }

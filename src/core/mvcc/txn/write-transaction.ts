@@ -73,19 +73,19 @@ export class WriteTransaction {
 
   /** Reads a range; sees the changes made so far. */
   range(query: RangeQuery): RangeOutcome {
-    invariant(this.#isOpen, 'a transaction that ended reads nothing')
+    invariant(this.#isOpen, 'a transaction is not read after its end')
     return readRange(this.#state, query, this.revision)
   }
 
   /** Like `range`, if the result fits the allowance; see `readRangeWithin`. */
   rangeWithin(query: RangeQuery, allowance: ReadAllowance): RangeOutcome | undefined {
-    invariant(this.#isOpen, 'a transaction that ended reads nothing')
+    invariant(this.#isOpen, 'a transaction is not read after its end')
     return readRangeWithin(this.#state, query, this.revision, allowance)
   }
 
   /** Sets a key. The bytes are copied. Returns the new mod revision. */
   put(key: Uint8Array, value: Uint8Array, lease: LeaseId): Revision {
-    invariant(this.#isOpen, 'a transaction that ended writes nothing')
+    invariant(this.#isOpen, 'a transaction is not written after its end')
     this.#puts++
     this.#putBytes += key.length + value.length
     const { index, rows } = this.#state
@@ -107,7 +107,7 @@ export class WriteTransaction {
 
   /** Deletes a range (see RangeQuery for `end`). Returns the number of deleted keys. */
   deleteRange(key: string, end: string): number {
-    invariant(this.#isOpen, 'a transaction that ended writes nothing')
+    invariant(this.#isOpen, 'a transaction is not written after its end')
     this.#deletes++
     const { index, rows } = this.#state
     if (end === '') {

@@ -114,7 +114,7 @@ export class ConfChanger {
         case 'ConfChangeUpdateNode':
           break
         case 'UNKNOWN':
-          return 'unexpected conf type'
+          return 'a change has an unknown type'
         default:
           exhaustive(type)
       }
@@ -182,22 +182,22 @@ function finish(draft: Draft): ChangeResult {
 export function checkInvariants({ config, progress }: Membership): string | undefined {
   const { incoming, outgoing, learners, learnersNext } = config
   for (const id of [...incoming, ...outgoing, ...learners, ...learnersNext]) {
-    if (!progress.has(id)) return `no progress for ${id}`
+    if (!progress.has(id)) return `${id} has no progress record`
   }
   for (const id of learnersNext) {
-    if (!outgoing.has(id)) return `${id} is in LearnersNext, but not Voters[1]`
+    if (!outgoing.has(id)) return `${id} is a future learner, but not an outgoing voter`
     if (progress.get(id)?.isLearner === true) {
-      return `${id} is in LearnersNext, but is already marked as learner`
+      return `${id} is a future learner, but its progress says that it already is one`
     }
   }
   for (const id of learners) {
-    if (outgoing.has(id)) return `${id} is in Learners and Voters[1]`
-    if (incoming.has(id)) return `${id} is in Learners and Voters[0]`
+    if (outgoing.has(id)) return `${id} is both a learner and an outgoing voter`
+    if (incoming.has(id)) return `${id} is both a learner and an incoming voter`
     if (progress.get(id)?.isLearner === false) {
-      return `${id} is in Learners, but is not marked as learner`
+      return `${id} is a learner, but its progress says that it votes`
     }
   }
   if (outgoing.size > 0) return undefined
-  if (learnersNext.size > 0) return 'cfg.LearnersNext must be nil when not joint'
-  return config.autoLeave ? 'AutoLeave must be false when not joint' : undefined
+  if (learnersNext.size > 0) return 'only a joint configuration has future learners'
+  return config.autoLeave ? 'only a joint configuration is left automatically' : undefined
 }

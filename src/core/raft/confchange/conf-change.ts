@@ -64,7 +64,7 @@ export function pathOf(change: ConfChangeV2): ChangePath {
     case 'ConfChangeTransitionJointExplicit':
       return 'joint-explicit-leave'
     case 'UNKNOWN':
-      return invariant(false, 'unknown conf change transition') as never
+      return invariant(false, 'a configuration change has a known transition') as never
     default:
       return exhaustive(change.transition)
   }

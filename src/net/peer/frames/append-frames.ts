@@ -53,7 +53,7 @@ export class AppendFrameEncoder implements FrameEncoder {
   }
 
   message(message: Message, out: Writer): void {
-    invariant(message.type === 'MsgApp', 'the append stream carries appends only')
+    invariant(message.type === 'MsgApp', 'the append stream carries only appends')
     const { term, logTerm, index, entries, commit } = message
     if (index === this.#index && logTerm === this.#term && logTerm === term) {
       if (out.position === out.buffer.length) out.reserve(1)

@@ -36,7 +36,7 @@ for (let value = 0; value < 16; value++) {
 /**
  * Incremental parser for one HTTP/1.1 response. It replaces Node's HTTP client because a stream
  * lives for weeks, and each layer between the socket and the decoder adds a cost to every message
- * (bench/peer-stream.ts).
+ * (bench/micro/peer-stream.mjs).
  */
 export class ResponseParser {
   readonly #sink: ResponseSink

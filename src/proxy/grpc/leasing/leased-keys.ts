@@ -45,7 +45,10 @@ export class LeasedKey {
   /** Records a write by this proxy. */
   learn(known: CachedValue): void {
     // Deleting a key that is not there leaves the revision unchanged.
-    invariant(known.header.revision >= this.revision, 'a write came before its key was ours')
+    invariant(
+      known.header.revision >= this.revision,
+      'the revision of a leased key never decreases',
+    )
     this.#known = known
   }
 
@@ -104,7 +107,7 @@ export class LeasedKeys {
    * limits.
    */
   add(key: LeasedKey): readonly LeasedKey[] {
-    invariant(!this.#keys.has(key.name), 'a key became ours twice')
+    invariant(!this.#keys.has(key.name), 'a key is leased once')
     this.#keys.set(key.name, key)
     this.#bytes += bytesOf(key)
     const excess: LeasedKey[] = []

@@ -21,18 +21,26 @@ const progressOf = (voters: number[], learners: number[] = []) =>
   )
 
 const cases = [
-  ['no progress for 2', { incoming: ids(1, 2) }, progressOf([1])],
-  ['2 is in LearnersNext, but not Voters[1]', { learnersNext: ids(2) }, progressOf([2])],
+  ['2 has no progress record', { incoming: ids(1, 2) }, progressOf([1])],
+  ['2 is a future learner, but not an outgoing voter', { learnersNext: ids(2) }, progressOf([2])],
   [
-    '2 is in LearnersNext, but is already marked as learner',
+    '2 is a future learner, but its progress says that it already is one',
     { outgoing: ids(2), learnersNext: ids(2) },
     progressOf([], [2]),
   ],
-  ['2 is in Learners and Voters[1]', { outgoing: ids(2), learners: ids(2) }, progressOf([], [2])],
-  ['2 is in Learners and Voters[0]', { incoming: ids(2), learners: ids(2) }, progressOf([], [2])],
-  ['2 is in Learners, but is not marked as learner', { learners: ids(2) }, progressOf([2])],
   [
-    'AutoLeave must be false when not joint',
+    '2 is both a learner and an outgoing voter',
+    { outgoing: ids(2), learners: ids(2) },
+    progressOf([], [2]),
+  ],
+  [
+    '2 is both a learner and an incoming voter',
+    { incoming: ids(2), learners: ids(2) },
+    progressOf([], [2]),
+  ],
+  ['2 is a learner, but its progress says that it votes', { learners: ids(2) }, progressOf([2])],
+  [
+    'only a joint configuration is left automatically',
     { incoming: ids(1), autoLeave: true },
     progressOf([1]),
   ],
