@@ -277,14 +277,14 @@ export class Simulation {
     const settled = await this.#until(() => this.#isSettled(), LIVENESS_US)
     if (this.#world.violation !== undefined) return
     if (!settled) {
-      this.#world.fail('liveness', `not settled: ${describeMembers(this.#cluster)}`)
+      this.#world.fail('liveness', `members did not settle: ${describeMembers(this.#cluster)}`)
       return
     }
     await this.#probe(this.#cluster.currentNodes)
     if (this.#world.violation !== undefined) return
     const isEqual = await this.#until(() => this.#isSettled(), LIVENESS_US)
     if (!isEqual && this.#world.violation === undefined)
-      this.#world.fail('liveness', `not equal: ${describeMembers(this.#cluster)}`)
+      this.#world.fail('liveness', `members did not converge: ${describeMembers(this.#cluster)}`)
     compareHashes(this.#cluster)
     await this.#until(() => false, SECOND_US)
     await this.#until(() => this.#lister?.findLeak() === undefined, QUIET_US)
@@ -340,7 +340,7 @@ export class Simulation {
       if (!isAnswered && this.#world.violation === undefined)
         this.#world.fail(
           'liveness',
-          `member ${node.place} takes no write in peace: ${describeMembers(this.#cluster)}`,
+          `member ${node.place} accepts no write although all faults are healed: ${describeMembers(this.#cluster)}`,
         )
     }
   }
@@ -352,7 +352,11 @@ export class Simulation {
     for (const node of this.#cluster.nodes) this.#cluster.crash(node, 'power-loss')
     const settled = await this.#until(() => this.#isSettled(), LIVENESS_US)
     if (this.#world.violation !== undefined) return
-    if (!settled) this.#world.fail('liveness', `not back: ${describeMembers(this.#cluster)}`)
+    if (!settled)
+      this.#world.fail(
+        'liveness',
+        `no recovery from the power failure: ${describeMembers(this.#cluster)}`,
+      )
     const revisionAfter = this.#cluster.foremost?.currentRevision ?? 0
     if (revisionAfter < revisionBefore)
       this.#world.fail('durability', `revision ${revisionBefore} became ${revisionAfter}`)
@@ -392,7 +396,7 @@ export class Simulation {
   #judge(): void {
     const { model, playedIndex, lastIndex } = this.#commits
     if (playedIndex !== lastIndex) {
-      this.#world.fail('commit-history', `nobody applied entry ${playedIndex + 1}`)
+      this.#world.fail('commit-history', `no member applied entry ${playedIndex + 1}`)
       return
     }
     const { operations } = this.#history

@@ -24,7 +24,10 @@ export class AtMostOnce implements Checker {
     if (entry.data.length === 0 || entry.type === 'EntryConfChange') return
     const first = this.#committed.get(crc)
     if (first !== undefined && Buffer.compare(first.data, entry.data) === 0)
-      this.#world.fail('applied-twice', `entries ${first.index} and ${entry.index} are one request`)
+      this.#world.fail(
+        'applied-twice',
+        `entries ${first.index} and ${entry.index} carry the same request`,
+      )
     this.#committed.set(crc, entry)
   }
 

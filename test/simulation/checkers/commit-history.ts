@@ -75,7 +75,10 @@ export class CommitHistory implements Checker {
         this.model.apply(next.entry)
         this.v2.apply(next.entry)
       } catch (error) {
-        this.#world.fail('commit-history', `entry ${this.#playedIndex} makes no sense: ${error}`)
+        this.#world.fail(
+          'commit-history',
+          `entry ${this.#playedIndex} cannot be applied to the model: ${error}`,
+        )
       }
       if (this.model.revision > before) {
         this.indexOfRevision[this.model.revision] = this.#playedIndex

@@ -35,7 +35,7 @@ export class Compactions implements Checker {
     this.#compare(place, member, compactedRevision)
     this.#compare(place, member, currentRevision)
     if (compactedRevision > 1 && readAt(member, compactedRevision - 1) !== 'COMPACTED')
-      this.#fail(place, `can be read at ${compactedRevision - 1}, below what was compacted`)
+      this.#fail(place, `can be read at ${compactedRevision - 1}, below the compacted revision`)
   }
 
   #compare(place: SimulatedNode, member: Member, at: number): void {
@@ -44,7 +44,10 @@ export class Compactions implements Checker {
     const found = readAt(member, at)
     const wanted = model.describeRange(at)
     if (found !== wanted)
-      this.#fail(place, `has at ${at} after a compaction ${found}, the model ${wanted}`)
+      this.#fail(
+        place,
+        `has ${found} at revision ${at} after a compaction; the model has ${wanted}`,
+      )
   }
 
   #fail(place: SimulatedNode, message: string): void {

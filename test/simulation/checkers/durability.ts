@@ -52,15 +52,18 @@ export class Durability implements Checker {
       const isVoteKept =
         hardState.term > kept.term || kept.vote === 0n || kept.vote === hardState.vote
       if (hardState.term < kept.term || !isVoteKept)
-        this.#fail(place, `began in term ${hardState.term}, the disk says ${kept.term}`)
+        this.#fail(place, `started in term ${hardState.term}; its disk has term ${kept.term}`)
     }
     const last: number = storage.lastIndex()
     if (last !== log.lastIndex)
-      this.#fail(place, `began with ${last} entries, the disk has ${log.lastIndex}`)
+      this.#fail(place, `started with ${last} entries; its disk has ${log.lastIndex}`)
     for (let index = last; index >= storage.firstIndex(); index--) {
       const term = storage.term(index as ReturnType<typeof storage.lastIndex>)
       if (term === log.termAt(index)) continue
-      this.#fail(place, `began with entry ${index} of term ${term}, the disk: ${log.termAt(index)}`)
+      this.#fail(
+        place,
+        `started with entry ${index} of term ${term}; its disk has term ${log.termAt(index)}`,
+      )
       return
     }
   }
@@ -115,7 +118,7 @@ export class Durability implements Checker {
       // Overwritten after the last check, and read by the next process while the machine was
       // paused.
       if (log.isOverwritten(index, term)) continue
-      this.#fail(place, `began without entry ${index} of term ${term}, which its disk had`)
+      this.#fail(place, `started without entry ${index} of term ${term}, which its disk had`)
       return
     }
   }
@@ -137,7 +140,7 @@ export class Durability implements Checker {
     const log = this.#logOf(from)
     const durableTerm = log.hardState?.term ?? 0
     if (durableTerm < term)
-      this.#fail(from, `answered in term ${term}; its disk is in ${durableTerm}`)
+      this.#fail(from, `responded in term ${term}; its disk has term ${durableTerm}`)
     // A later leader may have overwritten the end of the log since.
     if (durableTerm === term && log.lastIndex < index)
       this.#fail(from, `acknowledged entry ${index}; its disk has ${log.lastIndex}`)

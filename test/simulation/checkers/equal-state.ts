@@ -80,7 +80,7 @@ export class EqualState implements Checker {
     else if (known !== digest)
       this.#world.fail(
         'equal-state',
-        `request ${id} (${operation}) came to another end on member ${place.place} than on others`,
+        `request ${id} (${operation}) had a different result on member ${place.place} than on the others`,
       )
   }
 

@@ -26,16 +26,16 @@ export class LeaseEnds implements Checker {
     const id = leaseId(request.request.ID)
     const { lessor } = member.state
     if (lessor.has(id) || lessor.keysOf(id).length > 0)
-      this.#fail(place, `lease ${id} is there after its end`)
+      this.#fail(place, `lease ${id} still exists after the revocation`)
     const events = [...made]
     const { model } = this.#commits
     const wanted = events.length === 0 ? [] : (model.events.get(outcome.revision) ?? [])
     for (const { key } of wanted) {
       const isGone = events.some((event) => event.key === key && event.type === 'DELETE')
-      if (!isGone) this.#fail(place, `key ${key} of lease ${id} is there after its end`)
+      if (!isGone) this.#fail(place, `key ${key} of lease ${id} still exists after the revocation`)
     }
     for (const { key, type } of events) {
-      if (type !== 'DELETE') this.#fail(place, `the end of lease ${id} put ${key}`)
+      if (type !== 'DELETE') this.#fail(place, `the revocation of lease ${id} put ${key}`)
     }
   }
 

@@ -101,7 +101,7 @@ export class LogMatching implements Checker {
     else if (known !== chain)
       this.#world.fail(
         'log-matching',
-        `member ${place.place} has another log up to entry ${index} of term ${term} than others`,
+        `member ${place.place} has a different Raft log from the others up to entry ${index} of term ${term}`,
       )
   }
 

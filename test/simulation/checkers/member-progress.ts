@@ -38,7 +38,7 @@ export class MemberProgress implements Checker {
     if (wentBack)
       this.#world.fail(
         'monotonic',
-        `member ${place.place} went back: ${before.applied} -> ${appliedIndex}, revision ${before.revision} -> ${currentRevision}`,
+        `member ${place.place} regressed: applied index ${before.applied} -> ${appliedIndex}, revision ${before.revision} -> ${currentRevision}`,
       )
   }
 }

@@ -63,7 +63,10 @@ export class MembershipChanges implements Checker {
     if (verdict.kind !== 'valid') return
     const first = this.#appliedAt.get(change.id)
     if (first !== undefined)
-      this.#world.fail('applied-twice', `entries ${first} and ${entry.index} are one change`)
+      this.#world.fail(
+        'applied-twice',
+        `entries ${first} and ${entry.index} carry the same membership change`,
+      )
     // The changes that bootstrap a cluster have no request id.
     if (change.id !== 0n) this.#appliedAt.set(change.id, entry.index)
     this.#rules.apply(verdict.change, { tree: undefined, rows: undefined })
@@ -92,7 +95,7 @@ export class MembershipChanges implements Checker {
     }
     this.#world.fail(
       'membership',
-      `member ${place.place} counts with voters ${voters.map((id) => id.toString(16)).join(' ')}, which no committed change made`,
+      `member ${place.place} uses the voters ${voters.map((id) => id.toString(16)).join(' ')}, which no committed change made`,
     )
   }
 }

@@ -19,7 +19,10 @@ export class Rights {
   onToken({ appliedIndex }: Member, token: string): void {
     const endedIndex = this.#auth.endOf(token)
     if (endedIndex !== undefined && endedIndex <= appliedIndex)
-      this.#world.fail('rights', `${token} ended with entry ${endedIndex}, and is still taken`)
+      this.#world.fail(
+        'rights',
+        `${token} was invalidated by entry ${endedIndex}, but is still accepted`,
+      )
   }
 
   /** A member sends keys to a user. */
@@ -28,7 +31,7 @@ export class Rights {
     if (denied !== undefined)
       this.#world.fail(
         'rights',
-        `${username} was given ${denied} at auth revision ${auth.revision}`,
+        `${username} received the forbidden key ${denied} at auth revision ${auth.revision}`,
       )
   }
 }

@@ -45,7 +45,7 @@ export class SnapshotBodies implements Checker {
     if (body.index !== wanted)
       this.#world.fail(
         'snapshot-body',
-        `member ${from.place} sends the store as of entry ${body.index} as the snapshot of ${wanted}`,
+        `member ${from.place} sends the backend as of entry ${body.index} as the snapshot of ${wanted}`,
       )
   }
 

@@ -29,7 +29,7 @@ const withoutNested = ({ compare, success, failure }: TxnRequest): TxnRequest =>
 /** Bugs in authorization. */
 export const AUTH_BUGS: readonly KnownBug[] = [
   {
-    name: 'a right is checked before the entry, and not when it is applied',
+    name: 'a permission is checked when proposing, but not when applying',
     foundBy: ['revisions', 'replay-check', 'model', 'restored-history', 'compaction', 'watch'],
     shape: withUsers(shaped({ pause: 3 }, { put: 60 })),
     create: () => ({
@@ -42,7 +42,7 @@ export const AUTH_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'the branches of a transaction within another are not checked',
+    name: 'the branches of a nested transaction are not authorized',
     foundBy: ['revisions', 'replay-check', 'model', 'restored-history', 'compaction', 'watch'],
     shape: withUsers(shaped({}, { 'nested-txn': 60 })),
     create: () => ({
@@ -65,7 +65,7 @@ export const AUTH_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'a watch sees more than its user may',
+    name: 'a watch returns keys that its user may not read',
     foundBy: ['rights'],
     shape: withUsers(watched(shaped({}, { put: 60 }))),
     create: () => ({
@@ -83,7 +83,7 @@ export const AUTH_BUGS: readonly KnownBug[] = [
     install: () => replaced(SimpleTokens.prototype, 'userChanged', () => () => undefined),
   },
   {
-    name: 'a right outlives a change of its role',
+    name: 'a permission outlives a change of its role',
     foundBy: [
       'rights',
       'revisions',

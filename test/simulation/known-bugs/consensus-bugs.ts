@@ -9,7 +9,7 @@ import { changingReady, replaced, shaped, withMessages } from './tools.js'
 /** Elections, commitment, proposals and membership. */
 export const CONSENSUS_BUGS: readonly KnownBug[] = [
   {
-    name: 'a member votes for everybody who asks',
+    name: 'a member grants every vote request',
     foundBy: ['durable-first', 'one-leader', 'one-vote'],
     shape: shaped(
       { crash: 10, 'power-loss': 4, 'isolate-leader': 6 },
@@ -62,7 +62,7 @@ export const CONSENSUS_BUGS: readonly KnownBug[] = [
       }),
   },
   {
-    name: 'entries are taken without a look at what is before them',
+    name: 'entries are appended without a check of the previous entry',
     foundBy: [
       'commit-by-count',
       'log-matching',
@@ -80,7 +80,7 @@ export const CONSENSUS_BUGS: readonly KnownBug[] = [
       }),
   },
   {
-    name: 'a change of membership counts as soon as it is in the log',
+    name: 'a membership change takes effect before it is committed',
     foundBy: ['membership', 'no-crash'],
     shape: shaped({ 'replace-member': 8, 'add-learner': 4, 'isolate-leader': 3 }),
     create: () =>

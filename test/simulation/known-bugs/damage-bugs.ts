@@ -29,7 +29,7 @@ const STATE_CHECKERS = [
 /** Bugs in how startup handles corrupt backend files. */
 export const DAMAGE_BUGS: readonly KnownBug[] = [
   {
-    name: 'the tables of a store are trusted without a look at their checksums',
+    name: 'the checksums of LevelDB tables are not verified',
     foundBy: STATE_CHECKERS,
     shape: onBadDisks,
     install: () =>
@@ -50,7 +50,7 @@ export const DAMAGE_BUGS: readonly KnownBug[] = [
       ),
   },
   {
-    name: 'a log of the store is read although the one before lacks its end',
+    name: 'a LevelDB log is replayed although the previous one is truncated',
     foundBy: STATE_CHECKERS,
     shape: onBadDisks,
     install: () =>

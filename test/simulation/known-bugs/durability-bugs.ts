@@ -47,21 +47,21 @@ export const DURABILITY_BUGS: readonly KnownBug[] = [
       sendingEarly(({ type, to }, { memberId }) => type === 'MsgAppResp' && to !== memberId),
   },
   {
-    name: 'the term is not kept over a restart',
+    name: 'the term is lost in a restart',
     foundBy: ['durable-first', 'hard-state', 'one-vote', 'one-leader'],
     shape: shaped({ 'power-loss-all': 5, crash: 3, 'isolate-leader': 3 }),
     create: () =>
       changingSave((log, write, done) => log.save({ ...write, hardState: undefined }, done)),
   },
   {
-    name: 'a vote leaves before it is durable',
+    name: 'a vote is sent before it is durable',
     foundBy: ['durable-first', 'one-vote', 'one-leader'],
     shape: shaped({ ...POWER, 'isolate-leader': 4 }),
     create: () =>
       sendingEarly(({ type, to }, { memberId }) => type === 'MsgVoteResp' && to !== memberId),
   },
   {
-    name: 'a vote is not kept over a restart',
+    name: 'a vote is lost in a restart',
     foundBy: ['durable-first', 'one-vote', 'one-leader'],
     shape: shaped({ ...POWER, 'isolate-leader': 4 }),
     create: () =>
@@ -72,7 +72,7 @@ export const DURABILITY_BUGS: readonly KnownBug[] = [
       }),
   },
   {
-    name: 'a single member acknowledges a write before it has it',
+    name: 'a single member acknowledges a write before it is durable',
     foundBy: ['durable-first', 'durability', 'replay-check', 'no-crash'],
     shape: asOne,
     create: () =>
@@ -84,7 +84,7 @@ export const DURABILITY_BUGS: readonly KnownBug[] = [
   {
     // Beyond Raft's fault model: one lying disk of three may lose acknowledged writes. This must be
     // detected.
-    name: 'one disk of three says that it wrote what it only took',
+    name: 'one disk of three reports unsynced writes as durable',
     foundBy: ['durable-first', 'leader-completeness', 'commit-history', 'log-matching'],
     shape: shaped(POWER),
     create: () => ({
@@ -96,7 +96,7 @@ export const DURABILITY_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'the torn end of the log is taken for whole',
+    name: 'a torn WAL tail is accepted as intact',
     foundBy: ['durable-first', 'no-crash', 'commit-history', 'log-matching'],
     // A single member needs no election, so more power failures interrupt a write.
     shape: (options) => ({
@@ -119,7 +119,7 @@ export const DURABILITY_BUGS: readonly KnownBug[] = [
       }),
   },
   {
-    name: 'a log that is damaged in its middle is cut off there',
+    name: 'a WAL with corruption in the middle is truncated there',
     foundBy: ['durable-first', 'no-crash'],
     shape: shaped({ 'power-loss': 8 }, { put: 30 }, { walSegmentBytes: 131_072 }),
     create: () => ({

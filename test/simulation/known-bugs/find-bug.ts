@@ -10,7 +10,7 @@ import type { KnownBug } from './known-bug.js'
  */
 function believeLeaders(): () => void {
   const before = Object.getOwnPropertyDescriptor(LeaderSuspicion.prototype, 'isSuspected')
-  if (before === undefined) throw new Error('members have doubts')
+  if (before === undefined) throw new Error('LeaderSuspicion has no isSuspected to replace')
   Object.defineProperty(LeaderSuspicion.prototype, 'isSuspected', { ...before, get: () => false })
   return () => Object.defineProperty(LeaderSuspicion.prototype, 'isSuspected', before)
 }

@@ -9,7 +9,7 @@ export interface KnownBug {
   readonly foundBy: readonly string[]
   /** Adjusts the options so that the bug can have an effect. */
   readonly shape?: (options: SimulationOptions) => SimulationOptions
-  /** Intercepts calls between a member and its components. Created anew for each run. */
+  /** Intercepts calls between a member and its components. Created for each run. */
   readonly create?: (prng: Prng) => NodeAdapter
   /** Patches a class for the duration of a run. Returns a function that undoes the patch. */
   readonly install?: (prng: Prng) => () => void

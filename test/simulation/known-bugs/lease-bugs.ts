@@ -7,7 +7,7 @@ import { replaced, shaped } from './tools.js'
 /** Bugs that make leases expire early. */
 export const LEASE_BUGS: readonly KnownBug[] = [
   {
-    name: 'leases end at half their time',
+    name: 'leases expire after half their TTL',
     foundBy: ['lease-time'],
     shape: shaped({}, { grant: 20, renew: 20, revoke: 0, put: 20 }),
     create: () => ({
@@ -19,7 +19,7 @@ export const LEASE_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'a new leader goes on with leases as if no time could be missing',
+    name: 'a new leader does not extend leases',
     foundBy: ['lease-time'],
     shape: shaped(
       { 'move-leader': 10, 'isolate-leader': 5 },
@@ -35,7 +35,7 @@ export const LEASE_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'a leader that stood still ends leases that its successor renewed',
+    name: 'a paused leader revokes leases that its successor renewed',
     foundBy: ['lease-time'],
     shape: shaped({ pause: 10, 'isolate-leader': 4 }, { grant: 20, renew: 40, revoke: 0, put: 5 }),
     install: () => {

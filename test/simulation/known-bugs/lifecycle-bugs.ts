@@ -26,7 +26,7 @@ const changingStartup =
 /** Wrong decisions of a start. Release 0.8.1 made all of them. */
 export const LIFECYCLE_BUGS: readonly KnownBug[] = [
   {
-    name: 'an initial member takes silence for the absence of a cluster',
+    name: 'an initial member bootstraps although its peers are only unreachable',
     foundBy: ['second-bootstrap'],
     shape: withEvents({ 'initial-members-wiped': 1 }),
     create: changingStartup(({ createJoining }) => ({

@@ -39,7 +39,7 @@ export const LIVENESS_BUGS: readonly KnownBug[] = [
       }),
   },
   {
-    name: 'a leader that was told by nobody that a quorum is gone leads on',
+    name: 'a leader without a quorum does not step down',
     foundBy: ['availability', 'liveness'],
     // A member that receives nothing learns of no other leader, while its followers still get its heartbeats.
     shape: (options) => ({
@@ -59,7 +59,7 @@ export const LIVENESS_BUGS: readonly KnownBug[] = [
     install: () => replaced(LeaderHandover.prototype, 'tick', () => () => undefined),
   },
   {
-    name: 'a snapshot that was torn while it came stays open',
+    name: 'a truncated snapshot transfer stays open',
     foundBy: ['liveness', 'leak'],
     shape: (options) => ({
       ...shaped(

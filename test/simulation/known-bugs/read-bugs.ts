@@ -11,7 +11,7 @@ const LEASE_TICKS = 5
 /** Bugs that cause stale reads. */
 export const READ_BUGS: readonly KnownBug[] = [
   {
-    name: 'read index without asking a quorum',
+    name: 'ReadIndex is not confirmed by a quorum',
     foundBy: ['replay-check'],
     shape: (options) => ({
       ...shaped(PARTITIONS, { get: 40, put: 20 })(options),
@@ -40,7 +40,7 @@ export const READ_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'a linearizable read is answered from what is applied here',
+    name: 'a linearizable read is served from the local state',
     foundBy: ['replay-check'],
     shape: shaped(PARTITIONS, { get: 20, put: 20 }),
     create: () => ({
@@ -50,7 +50,7 @@ export const READ_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'a leader that stood still answers reads by its lease',
+    name: 'a paused leader serves lease-based reads',
     foundBy: ['replay-check', 'read-index'],
     shape: (options) => ({
       ...shaped({ pause: 10, 'isolate-leader': 2 }, { get: 40, put: 20 })(options),

@@ -25,7 +25,7 @@ const onSlowDisks = (options: SimulationOptions): SimulationOptions => ({
 /** Bugs in snapshots from other members. */
 export const SNAPSHOT_BUGS: readonly KnownBug[] = [
   {
-    name: 'a snapshot is taken over before it is durable in the log',
+    name: 'a snapshot is installed before its WAL record is durable',
     foundBy: [
       'durable-first',
       'no-crash',
@@ -52,7 +52,7 @@ export const SNAPSHOT_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'what follows a snapshot overtakes it in the log',
+    name: 'entries after a snapshot reach the WAL before it',
     foundBy: ['durable-first', 'no-crash', 'liveness', 'durability'],
     shape: shaped(
       { ...POWER, 'isolate-leader': 3 },

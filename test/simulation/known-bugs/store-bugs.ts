@@ -44,7 +44,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'an entry is applied on one member only in part',
+    name: 'one member applies an entry only partially',
     foundBy: ['equal-state', 'model', 'restored-history', 'equal-hash', 'replay-check', 'watch'],
     create: (prng) => ({
       member: (place, member) => {
@@ -67,7 +67,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
     shape: shaped({}, { 'delete-range': 10, delete: 10, put: 20 }),
   },
   {
-    name: 'a compaction takes a revision too many',
+    name: 'a compaction removes one revision too many',
     foundBy: [
       'revisions',
       'compaction',
@@ -88,7 +88,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'a compaction that a restart cut off is hashed anew',
+    name: 'a compaction that a restart interrupted is hashed again',
     foundBy: ['equal-hash'],
     shape: shaped(
       { crash: 6, 'power-loss': 2, 'check-hashes': 10 },
@@ -121,7 +121,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
     },
   },
   {
-    name: 'an entry is left out at apply after a restart',
+    name: 'an entry is not applied after a restart',
     foundBy: [
       'equal-state',
       'model',
@@ -147,7 +147,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'the index of an entry is durable before what the entry did',
+    name: 'the consistent index is durable before the changes of its entry',
     foundBy: [
       'equal-state',
       'model',
@@ -170,7 +170,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'what is written during a defragmentation is lost',
+    name: 'writes during a defragmentation are lost',
     foundBy: [
       'equal-hash',
       'model',
@@ -202,7 +202,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'a transaction reads what is compacted on some members and not on others',
+    name: 'a transaction reads a compacted revision on only some members',
     foundBy: [
       'equal-state',
       'model',
@@ -237,7 +237,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'a put tells of what another put took the place of',
+    name: 'a put returns the previous value of another put',
     foundBy: ['replay-check'],
     shape: (options) => ({
       ...shaped({}, { put: 30 })(options),
@@ -261,7 +261,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'the end of a lease leaves a key',
+    name: 'a revoked lease leaves a key behind',
     foundBy: ['lease-end', 'equal-state', 'revisions', 'replay-check', 'model', 'restored-history'],
     shape: shaped({}, { grant: 20, 'put-lease': 30, revoke: 10 }),
     create: () => ({

@@ -23,7 +23,7 @@ const waiting = (options: SimulationOptions): SimulationOptions => ({
 /** Bugs in the events for clients that wait for v2 keys. */
 export const V2_BUGS: readonly KnownBug[] = [
   {
-    name: 'who waits for v2 keys is not told of what a snapshot brought',
+    name: 'v2 watchers are not notified of the changes in a snapshot',
     foundBy: ['v2-watch'],
     shape: waiting,
     install: () =>
@@ -34,7 +34,7 @@ export const V2_BUGS: readonly KnownBug[] = [
       }),
   },
   {
-    name: 'a v2 wait for an index begins behind it',
+    name: 'a v2 watch starts after its wait index',
     foundBy: ['v2-watch'],
     shape: waiting,
     install: () =>

@@ -23,7 +23,7 @@ const behindSnapshots = (options: SimulationOptions): SimulationOptions => ({
 /** Bugs in the events for watchers. */
 export const WATCH_BUGS: readonly KnownBug[] = [
   {
-    name: 'a watcher misses an event now and then',
+    name: 'a watcher occasionally misses an event',
     foundBy: ['watch'],
     shape: (options) => ({ ...options, watcherCount: 6 }),
     create: (prng) => ({
@@ -38,7 +38,7 @@ export const WATCH_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'a watcher that was behind skips a revision',
+    name: 'a lagging watcher skips a revision',
     foundBy: ['watch'],
     shape: (options) => ({ ...options, watcherCount: 6 }),
     create: (prng) => ({
@@ -53,7 +53,7 @@ export const WATCH_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'a previous value is that of another revision',
+    name: 'an event has the previous value of another revision',
     foundBy: ['watch'],
     shape: (options) => ({
       ...options,
@@ -71,7 +71,7 @@ export const WATCH_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'progress is told although a watcher is behind',
+    name: 'a progress notification is sent to a lagging watcher',
     foundBy: ['watch'],
     shape: watched(shaped({ crash: 1 }, { put: 30 })),
     install: () =>
@@ -85,7 +85,7 @@ export const WATCH_BUGS: readonly KnownBug[] = [
       }),
   },
   {
-    name: 'a watcher goes back when its member catches up by a snapshot',
+    name: 'a watcher repeats events after its member installs a snapshot',
     foundBy: ['watch'],
     shape: behindSnapshots,
     create: () => ({
@@ -132,7 +132,7 @@ export const WATCH_BUGS: readonly KnownBug[] = [
       }),
   },
   {
-    name: 'a compaction takes the deletion at its own revision',
+    name: 'a compaction removes the tombstone at its own revision',
     foundBy: ['watch', 'no-crash'],
     shape: watched(shaped({}, { compact: 10, delete: 20, 'delete-range': 10, put: 20 })),
     install: () =>
@@ -143,7 +143,7 @@ export const WATCH_BUGS: readonly KnownBug[] = [
       }),
   },
   {
-    name: 'a watch from the compacted revision itself is refused',
+    name: 'a watch from the compacted revision itself is rejected',
     foundBy: ['watch'],
     shape: watched(shaped({ crash: 2 }, { compact: 10, put: 20 })),
     create: () => ({
@@ -158,7 +158,7 @@ export const WATCH_BUGS: readonly KnownBug[] = [
     }),
   },
   {
-    name: 'a watcher that a compaction overtook goes on behind it',
+    name: 'a watcher continues after a compaction instead of being cancelled',
     foundBy: ['watch'],
     shape: watched(shaped({ crash: 2 }, { compact: 10, put: 20 })),
     install: () =>
@@ -167,7 +167,7 @@ export const WATCH_BUGS: readonly KnownBug[] = [
       }),
   },
   {
-    name: 'a full client is sent further events',
+    name: 'events are sent to a client despite backpressure',
     foundBy: ['queue-bounds'],
     shape: watched(shaped({}, { put: 30 })),
     install: () => {
@@ -177,7 +177,7 @@ export const WATCH_BUGS: readonly KnownBug[] = [
     },
   },
   {
-    name: 'a stream that was closed is kept',
+    name: 'a closed watch stream is leaked',
     foundBy: ['leak'],
     shape: watched(shaped({}, { put: 10 })),
     install: () => replaced(WatchStream.prototype, 'close', () => () => undefined),

@@ -181,7 +181,7 @@ export class LifecycleRun {
     })
   }
 
-  /** Call this before a member loses its data or its seat. */
+  /** Call this before a member loses its data or its membership. */
   #riskMember(): void {
     const index = this.#isComplete ? this.#completeIndex : undefined
     // After a power loss, a member counts the voters by the commit index on its disk.

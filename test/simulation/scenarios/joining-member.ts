@@ -50,7 +50,7 @@ function callsOf({ cluster }: Scenario, own: SimulatedNode): ClusterCalls {
         member.members.add(added, done)
       })
       const { clusterId, members } = await view()
-      if (added === undefined) throw new Error('it was added')
+      if (added === undefined) throw new Error('the member was not added')
       const { id } = added
       own.memberId = id
       return { id, clusterId, remotes: members.filter((member) => member.id !== id) }

@@ -35,7 +35,7 @@ export class Scenario {
     const { queue } = this.world
     const untilUs = queue.nowUs + PATIENCE_US
     while (!isDone()) {
-      if (!queue.step(untilUs)) throw new Error(`waited in vain: ${what}`)
+      if (!queue.step(untilUs)) throw new Error(`timed out waiting for: ${what}`)
       for (let hop = 0; hop < MICROTASK_HOPS; hop++) await undefined
       if (this.world.violation !== undefined) throw new Error(this.world.violation.message)
     }
@@ -82,8 +82,8 @@ export class Scenario {
     member?.propose(operation, encoded, (came) => {
       outcome = came
     })
-    await this.until(`an answer to a ${operation}`, () => outcome !== undefined)
-    if (outcome === undefined) throw new Error('there is an answer')
+    await this.until(`a response to a ${operation}`, () => outcome !== undefined)
+    if (outcome === undefined) throw new Error('the response is missing')
     return outcome
   }
 }

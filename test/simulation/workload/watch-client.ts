@@ -150,7 +150,7 @@ export class WatchClient {
       for (const { bytes, isTooMuch } of taken) {
         const response = rpc.WatchResponse.decode(bytes)
         if (isTooMuch && response.events.length > 0)
-          world.fail('queue-bounds', `watcher ${this.#id} was sent events when it was full`)
+          world.fail('queue-bounds', `watcher ${this.#id} was sent events despite backpressure`)
         this.#receive(record, response, leave)
       }
       // A paused process is notified later, and by then it may have filled the client again.
