@@ -26,9 +26,9 @@ test('calls leak no listener or reference in a long-lived signal', () => {
 
 test('many calls with one signal share one listener', () => {
   const source = new AbortController()
-  const patience = { untilMs: Number.POSITIVE_INFINITY, signal: source.signal }
+  const deadline = { untilMs: Number.POSITIVE_INFINITY, signal: source.signal }
   const ended: string[] = []
-  const releases = ['a', 'b', 'c'].map((name) => onDeadline(patience, () => ended.push(name)))
+  const releases = ['a', 'b', 'c'].map((name) => onDeadline(deadline, () => ended.push(name)))
   expect(getEventListeners(source.signal, 'abort')).toHaveLength(1)
   releases[1]?.()
   source.abort()

@@ -5,7 +5,7 @@ import { existsSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, type TestContext, test } from 'vitest'
 import { Cluster } from '../interop/support/cluster.js'
-import { PATIENCE } from '../interop/support/etcdctl.js'
+import { TIMEOUT_FLAGS } from '../interop/support/etcdctl.js'
 import { type MemberOptions, type MemberProcess, ROOT } from '../interop/support/member-process.js'
 import { pause, until } from '../interop/support/until.js'
 import { SmallDisk } from './small-disk.js'
@@ -86,7 +86,7 @@ function fill(member: MemberProcess): () => void {
 const defragment = (): Promise<void> =>
   eventually(
     'a defragmentation',
-    async () => (await cluster.tryCtl([...PATIENCE, 'defrag'])).code === 0,
+    async () => (await cluster.tryCtl([...TIMEOUT_FLAGS, 'defrag'])).code === 0,
   )
 
 async function start(context: TestContext, count: number): Promise<readonly MemberProcess[]> {
@@ -187,7 +187,7 @@ test('a single member rejects growth on a full disk, and resumes', async (contex
   const v2 = await fetch(`${member.clientUrl}/v2/keys/a?value=1`, { method: 'PUT' })
   expect(await v2.text()).toContain(NO_SPACE)
   await eventually('doctor reports the disk', async () => {
-    const { stdout } = await cluster.tryCtl([...PATIENCE, 'doctor'], {
+    const { stdout } = await cluster.tryCtl([...TIMEOUT_FLAGS, 'doctor'], {
       program: join(ROOT, 'bin/etcdctl'),
     })
     return stdout.includes('Its disk is nearly full') && stdout.includes('Puts are rejected')

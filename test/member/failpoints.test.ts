@@ -68,7 +68,7 @@ test('leader and follower pass different failpoints when they send', async () =>
 
 test('a snapshot whose receipt fails is sent again, and passes the save and apply failpoints', async () => {
   const group = await MemberGroup.start(3, { settings: { catchUpEntries: 1 } })
-  const behind = group.seat(2)
+  const behind = group.host(2)
   behind.isCutOff = true
   for (const key of 'abcd') await group.put(0, key)
   print(/Snap|snapDB|WALRelease/)
@@ -92,7 +92,7 @@ test('a snapshot whose receipt fails is sent again, and passes the save and appl
 
 test('an apply failpoint delays each entry once, and later entries wait', async () => {
   const group = await MemberGroup.start(1)
-  const { member } = group.seat(0)
+  const { member } = group.host(0)
   armFailpoint(APPLY, 'sleep(1)')
   print(/ConfChange/)
   for (const key of 'ab') expect(await group.put(0, key)).toBe('waiting')
@@ -107,7 +107,7 @@ test('an apply failpoint delays each entry once, and later entries wait', async 
 
 test('renewals and watchers pass their failpoints, and a sleep there keeps watchers unsynced', async () => {
   const group = await MemberGroup.start(1)
-  const { member } = group.seat(0)
+  const { member } = group.host(0)
   await group.put(0, 'a')
   await group.advance(100)
   print(/LeaseRenew|SyncWatchers|WatchResponse|IfSync/)

@@ -67,7 +67,7 @@ export interface GroupOptions {
 }
 
 /** One member, and a record of its outputs. */
-export interface Seat {
+export interface Host {
   readonly member: Member
   readonly disk: MemoryDisk
   readonly engines: SimulatedEngines
@@ -90,7 +90,7 @@ async function* chunksOf(body: SnapshotBody): AsyncGenerator<Uint8Array> {
 }
 
 export class MemberGroup {
-  readonly seats: Seat[] = []
+  readonly hosts: Host[] = []
   nowMs = 0
   readonly #options: GroupOptions
   readonly #tasks: (() => void)[] = []
@@ -115,15 +115,15 @@ export class MemberGroup {
       await group.#compose(at, (place) => bootstrapCluster(place, initial.membership, id))
     }
     await group.settle()
-    group.seat(0).member.life.advanceTicks(SETTINGS.electionTicks)
+    group.host(0).member.life.advanceTicks(SETTINGS.electionTicks)
     await group.settle()
     return group
   }
 
-  seat(at: number): Seat {
-    const seat = this.seats[at]
-    if (seat === undefined) throw new Error(`there is no member ${at}`)
-    return seat
+  host(at: number): Host {
+    const host = this.hosts[at]
+    if (host === undefined) throw new Error(`there is no member ${at}`)
+    return host
   }
 
   /** Runs all work that needs no time to pass. */
@@ -145,7 +145,7 @@ export class MemberGroup {
         else timer.dueMs = this.nowMs + timer.everyMs
         timer.work()
       }
-      for (const { member } of this.seats) member.life.tick()
+      for (const { member } of this.hosts) member.life.tick()
     }
   }
 
@@ -169,7 +169,7 @@ export class MemberGroup {
     encoded: Uint8Array,
     { withinMs = 0, caller }: { readonly withinMs?: number; readonly caller?: Caller } = {},
   ): Promise<string> {
-    const { member } = this.seat(at)
+    const { member } = this.host(at)
     const propose = (done: (outcome: ProposalOutcome) => void) =>
       member.propose(operation, encoded, done, caller)
     return wordOf(await this.outcome(propose, withinMs))
@@ -181,29 +181,29 @@ export class MemberGroup {
   }
 
   /** Stops a member gracefully, and restarts it from the files that `findStart` reads. */
-  async restart(at: number, findStart: FindStart = restart): Promise<Seat> {
-    const { member, disk, engines } = this.seat(at)
+  async restart(at: number, findStart: FindStart = restart): Promise<Host> {
+    const { member, disk, engines } = this.host(at)
     await this.outcome<void>((done) => member.life.stop(done), 10_000)
     for (const timer of this.#timers) if (timer.at === at) this.#timers.delete(timer)
     await this.#compose(at, findStart, disk, engines)
     await this.settle()
-    return this.seat(at)
+    return this.host(at)
   }
 
   /** Adds a learner through the first member, and lets it catch up. */
-  addLearner(): Promise<Seat> {
+  addLearner(): Promise<Host> {
     return this.add(true)
   }
 
   /** Adds a learner or a voter in the same way. */
-  async add(isLearner: boolean): Promise<Seat> {
-    const { members, membership, clusterId } = this.seat(0).member
-    const [at, remotes] = [this.seats.length, membership.members()]
+  async add(isLearner: boolean): Promise<Host> {
+    const { members, membership, clusterId } = this.host(0).member
+    const [at, remotes] = [this.hosts.length, membership.members()]
     const added = members.newMember([`http://m${at}:2380`], isLearner)
     await this.outcome((done) => members.add(added, done))
     await this.#compose(at, (place) => joinCluster(place, { id: added.id, clusterId, remotes }))
     await this.advance(TICK_MS)
-    return this.seat(at)
+    return this.host(at)
   }
 
   async #compose(
@@ -217,23 +217,23 @@ export class MemberGroup {
     const snapshots = new SnapshotFiles({ disk, directory: 'member/snap', log })
     const walOptions = { disk, directory: 'member/wal', segmentBytes: 16_384, log }
     const start = await findStart({ disk, walOptions, snapshots, log })
-    const seat = { disk, engines, log, peers: new Map(), observed: [], endings: [] }
+    const host = { disk, engines, log, peers: new Map(), observed: [], endings: [] }
     const composed = composeMember({
       start,
       settings: { ...SETTINGS, ...this.#options.settings },
-      ports: { ...this.#portsOf(at, seat), snapshotFiles: snapshots, ...this.#options.ports },
+      ports: { ...this.#portsOf(at, host), snapshotFiles: snapshots, ...this.#options.ports },
     })
     await this.settle()
     const { member, network } = await composed
-    const { events } = network as PeerNetwork & Pick<Seat, 'events'>
-    this.seats[at] = { ...seat, member, events, isCutOff: false }
+    const { events } = network as PeerNetwork & Pick<Host, 'events'>
+    this.hosts[at] = { ...host, member, events, isCutOff: false }
     member.life.start()
     member.life.campaignWhenAlone()
   }
 
   #portsOf(
     at: number,
-    { engines, log, peers, observed, endings }: Omit<Seat, 'member' | 'events' | 'isCutOff'>,
+    { engines, log, peers, observed, endings }: Omit<Host, 'member' | 'events' | 'isCutOff'>,
   ): Omit<MemberPorts<PeerNetwork>, 'snapshotFiles'> {
     const later = (delayMs: number, work: () => void) => {
       const timer = { dueMs: this.nowMs + delayMs, work, at }
@@ -262,10 +262,10 @@ export class MemberGroup {
     }
   }
 
-  #networkOf(at: number, peers: Seat['peers']): PeerNetwork {
-    const reach = (id: MemberId): Seat | undefined => {
-      const other = this.seats.find(({ member }) => member.id === id)
-      return this.seats[at]?.isCutOff || other?.isCutOff ? undefined : other
+  #networkOf(at: number, peers: Host['peers']): PeerNetwork {
+    const reach = (id: MemberId): Host | undefined => {
+      const other = this.hosts.find(({ member }) => member.id === id)
+      return this.hosts[at]?.isCutOff || other?.isCutOff ? undefined : other
     }
     const sendSnapshot = async (message: Message, body: SnapshotBody): Promise<void> => {
       const other = reach(message.to)
@@ -276,7 +276,7 @@ export class MemberGroup {
       )
       this.#soon(() => {
         if (isReceived) other?.events.deliver(message)
-        this.seat(at).events.snapshotSent(message.to, isReceived ? 'finish' : 'failure')
+        this.host(at).events.snapshotSent(message.to, isReceived ? 'finish' : 'failure')
       })
     }
     return {
@@ -290,15 +290,15 @@ export class MemberGroup {
       updatePeer: (id, urls) => peers.set(id, urls),
       removePeer: (id) => peers.delete(id),
       activeSinceMs: (id) => (reach(id) === undefined ? undefined : 0),
-      isOfEtcd: (id) => !this.seats.some(({ member }) => member.id === id),
+      isOfEtcd: (id) => !this.hosts.some(({ member }) => member.id === id),
       acceptsSegments: () => true,
       ignoresBackendRequests: () => false,
-      isOfThisProgram: (id) => this.seats.some(({ member }) => member.id === id),
+      isOfThisProgram: (id) => this.hosts.some(({ member }) => member.id === id),
     }
   }
 
   #leaderCalls(): LeaderCalls {
-    const at = ([url = '']: readonly string[]) => this.seat(Number(/m(\d)/.exec(url)?.[1])).member
+    const at = ([url = '']: readonly string[]) => this.host(Number(/m(\d)/.exec(url)?.[1])).member
     return {
       keepAlive: (urls, id, done) => at(urls).renewLease(id as never, done as never),
       keepAliveBatch: (_urls, _ids, done) => done('unsupported'),
@@ -320,11 +320,11 @@ export function wordOf(
 }
 
 /** The fields of each line in a member's log with this message. */
-export const linesOf = ({ log }: Seat, message: string) =>
+export const linesOf = ({ log }: Host, message: string) =>
   log.lines.filter((line) => line.message === message).map(({ fields }) => fields)
 
 /** The arguments of each call of this method of its observer. */
-export const observedOf = ({ observed }: Seat, name: keyof MemberObserver) =>
+export const observedOf = ({ observed }: Host, name: keyof MemberObserver) =>
   observed.filter(([called]) => called === name).map(([, ...given]) => given)
 
 /** Opens the WAL of a member that needs no repair. */

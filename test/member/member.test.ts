@@ -16,7 +16,7 @@ const grant = (id: bigint, TTL = 5) => rpc.LeaseGrantRequest.encode({ ID: leaseI
 const proposeV2 = async (group: MemberGroup, request: Partial<V2Request>, at = 0) =>
   wordOf(
     await group.outcome<ProposalOutcome>((done) =>
-      group.seat(at).member.proposeV2(V2Request.create(request), done),
+      group.host(at).member.proposeV2(V2Request.create(request), done),
     ),
   )
 
@@ -27,13 +27,13 @@ const proposeV2 = async (group: MemberGroup, request: Partial<V2Request>, at = 0
 function putting(group: MemberGroup, key: string, value = new Uint8Array(0)): string[] {
   const outcomes: string[] = []
   const encoded = rpc.PutRequest.encode({ key: Buffer.from(key), value })
-  group.seat(0).member.propose('put', encoded, (outcome) => outcomes.push(wordOf(outcome)))
+  group.host(0).member.propose('put', encoded, (outcome) => outcomes.push(wordOf(outcome)))
   return outcomes
 }
 
 test('a member reports its id, its leader and its indexes', async () => {
   const group = await MemberGroup.start(2)
-  const [leader, { member }] = [group.seat(0).member, group.seat(1)]
+  const [leader, { member }] = [group.host(0).member, group.host(1)]
   await group.advance(300)
   await group.put(1, 'a')
   const { lastIndex } = leader
@@ -112,7 +112,7 @@ describe('a request is rejected', () => {
     const outcomes: string[] = []
     const done = (outcome: ProposalOutcome) => outcomes.push(wordOf(outcome))
     for (let count = 0; count < 3; count++)
-      group.seat(0).member.propose('put', put, done, undefined, { remoteAddress: 'client:1' })
+      group.host(0).member.propose('put', put, done, undefined, { remoteAddress: 'client:1' })
     await group.settle()
     expect(outcomes).toEqual(['TOO_MANY_REQUESTS', 'applied', 'applied'])
     expect(memoryBudget.bytesOf('proposals')).toBe(0)
@@ -130,7 +130,7 @@ describe('a request is rejected', () => {
 
   test('leases and roles count toward the quota, and the same after a restart', async () => {
     const group = await MemberGroup.start(1, { settings: { quotaBytes: 5000 } })
-    const inUse = (): number => group.seat(0).member.backend.inUseBytes
+    const inUse = (): number => group.host(0).member.backend.inUseBytes
     const grant = (id: number) =>
       group.propose(
         0,
@@ -157,7 +157,7 @@ describe('a request is rejected', () => {
       )
     }
     for (let id = 1; id <= 40; id++) await grant(id)
-    expect(group.seat(0).member.alarms.isActive('NOSPACE')).toBe(true)
+    expect(group.host(0).member.alarms.isActive('NOSPACE')).toBe(true)
     const full = inUse()
     await group.restart(0)
     expect(inUse()).toBe(full)
@@ -165,13 +165,13 @@ describe('a request is rejected', () => {
 
   test('beyond the quota, which raises the alarm once', async () => {
     const group = await MemberGroup.start(1, { settings: { quotaBytes: 5000 } })
-    const { member } = group.seat(0)
+    const { member } = group.host(0)
     const room = 5000 - member.backend.sizeBytes
     expect([member.hasCapacityFor(room - 1), member.hasCapacityFor(room)]).toEqual([true, false])
     expect([await group.put(0, 'a'), member.alarms.isActive('NOSPACE')]).toEqual(['applied', false])
     const value = new Uint8Array(6000)
     for (const key of 'bc') expect(await group.put(0, key, { value })).toBe('NO_SPACE')
-    expect(linesOf(group.seat(0), 'alarm raised')).toHaveLength(1)
+    expect(linesOf(group.host(0), 'alarm raised')).toHaveLength(1)
     const disarm = { action: 'DEACTIVATE', memberID: member.id, alarm: 'NOSPACE' } as const
     await group.propose(0, 'alarm', rpc.AlarmRequest.encode(disarm))
     expect((await group.restart(0)).member.alarms.isActive('NOSPACE')).toBe(false)
@@ -182,8 +182,8 @@ describe('a request is rejected', () => {
 
 test('without a quorum, requests time out and are counted', async () => {
   const group = await MemberGroup.start(2)
-  const { member } = group.seat(0)
-  group.seat(1).isCutOff = true
+  const { member } = group.host(0)
+  group.host(1).isCutOff = true
   const read: unknown[] = []
   member.linearize((failure) => read.push(failure))
   await group.advance(3000)
@@ -195,13 +195,13 @@ test('without a quorum, requests time out and are counted', async () => {
   expect(member.counts).toMatchObject({ proposalsFailed: 1, readsFailed: 1, leaderChanges: 1 })
   expect(member.counts.slowReads).toBeGreaterThan(0)
   expect(
-    linesOf(group.seat(0), 'waiting for ReadIndex response took too long, retrying')[0],
+    linesOf(group.host(0), 'waiting for ReadIndex response took too long, retrying')[0],
   ).toEqual({
     'retry-timeout': '500ms',
   })
   // A request that timed out is not applied later, but one that waits for a leader is.
   const waiting = group.put(0, 'b', {}, 5000)
-  group.seat(1).isCutOff = false
+  group.host(1).isCutOff = false
   expect([await waiting, member.store.countNow('a', 'z')]).toEqual(['applied', 1])
 })
 
@@ -210,13 +210,13 @@ test('a paused leader counts late heartbeats', async () => {
   await group.advance(100)
   group.nowMs += 500
   await group.advance(200)
-  expect(group.seat(0).member.counts.lateHeartbeats).toBe(1)
+  expect(group.host(0).member.counts.lateHeartbeats).toBe(1)
 })
 
 test('the observer gets each request with its outcome', async () => {
   const group = await MemberGroup.start(1)
-  const seat = group.seat(0)
-  seat.observed.length = 0
+  const host = group.host(0)
+  host.observed.length = 0
   await group.put(0, 'a')
   await group.put(0, 'a', { lease: leaseId(9n) })
   const Path = '/1/a'
@@ -226,18 +226,18 @@ test('the observer gets each request with its outcome', async () => {
     ['put', true, 0],
     ['put', false, 0],
   ]
-  expect([observedOf(seat, 'appliedV3'), observedOf(seat, 'proposalEnded')]).toEqual([puts, puts])
-  expect(observedOf(seat, 'appliedV2').map((given) => given.join(' '))).toEqual([
+  expect([observedOf(host, 'appliedV3'), observedOf(host, 'proposalEnded')]).toEqual([puts, puts])
+  expect(observedOf(host, 'appliedV2').map((given) => given.join(' '))).toEqual([
     ...['PUT true 0', 'DELETE true 0', 'DELETE false 0', 'OTHER false 0'],
   ])
-  seat.observed.length = 0
-  const ended = seat.member.beginWork('hash')
+  host.observed.length = 0
+  const ended = host.member.beginWork('hash')
   group.nowMs += 50
   ended()
-  seat.member.readEnded('range', false, 20)
+  host.member.readEnded('range', false, 20)
   const reply = { header: undefined, kvs: [], more: false, count: 0 }
-  seat.member.rangeServed(rpc.RangeRequest.create(), { key: 'a' }, 10, { reply, revision: 1 })
-  expect(seat.observed).toEqual([
+  host.member.rangeServed(rpc.RangeRequest.create(), { key: 'a' }, 10, { reply, revision: 1 })
+  expect(host.observed).toEqual([
     ['worked', 'hash', 50],
     ['readEnded', 'range', false, 30],
     ['rangeServed', 40],
@@ -264,14 +264,14 @@ test('a tracer sees the steps of a write and of a read', async () => {
   })
   steps.length = 0
   await group.put(0, 'a')
-  await group.outcome((done) => group.seat(0).member.linearize(done))
+  await group.outcome((done) => group.host(0).member.linearize(done))
   expect(steps).toEqual(['written', 'applying', 'answered', 'read'])
 })
 
 describe('a member stops', () => {
   test('once when its WAL cannot be written, and accepts nothing more', async () => {
     const group = await MemberGroup.start(1)
-    const { disk, endings, member } = group.seat(0)
+    const { disk, endings, member } = group.host(0)
     disk.failure = diskError('IO', 'wal')
     expect([await group.put(0, 'a'), await group.put(0, 'b')]).toEqual(['waiting', 'STOPPED'])
     await group.advance(200)
@@ -283,21 +283,21 @@ describe('a member stops', () => {
 
   test('when its backend cannot be written', async () => {
     const group = await MemberGroup.start(1)
-    group.seat(0).engines.failsNextWrite = true
+    group.host(0).engines.failsNextWrite = true
     await group.put(0, 'a')
     await group.advance(100)
-    expect(group.seat(0).endings).toEqual(['failed: failed to write the backend'])
+    expect(group.host(0).endings).toEqual(['failed: failed to write the backend'])
   })
 
   test('when the cluster goes to a version above its own', async () => {
     const group = await MemberGroup.start(1)
     await group.propose(0, 'clusterVersionSet', ClusterVersionSetRequest.encode({ ver: '3.99.0' }))
-    expect(group.seat(0).endings).toEqual([expect.stringMatching(/^failed: invalid downgrade/)])
+    expect(group.host(0).endings).toEqual([expect.stringMatching(/^failed: invalid downgrade/)])
   })
 
   test('when it is removed, and the others drop it as a peer', async () => {
     const group = await MemberGroup.start(3)
-    const [leader, gone] = [group.seat(0), group.seat(2)]
+    const [leader, gone] = [group.host(0), group.host(2)]
     const { id } = leader.member
     const removal = await group.outcome<MembershipOutcome>((done) =>
       leader.member.members.remove(id, done),
@@ -305,7 +305,7 @@ describe('a member stops', () => {
     expect([wordOf(removal), leader.member.isLearner]).toEqual(['changed', false])
     const removed = ['removed: the member has been permanently removed from the cluster']
     expect([leader.endings, gone.endings]).toEqual([removed, []])
-    expect([...gone.peers.keys()]).toEqual([group.seat(1).member.id])
+    expect([...gone.peers.keys()]).toEqual([group.host(1).member.id])
     expect(
       [id, gone.member.id].map((one) => [gone.events.isRemoved(one), gone.events.isMember(one)]),
     ).toEqual([
@@ -319,7 +319,7 @@ describe('a member stops', () => {
 
 test('the transport follows added and updated members, except the member itself', async () => {
   const group = await MemberGroup.start(1)
-  const { member, peers } = group.seat(0)
+  const { member, peers } = group.host(0)
   const change = (begin: (done: (outcome: MembershipOutcome) => void) => void) =>
     group.outcome(begin)
   const learner = member.members.newMember(['http://z:1', 'http://y:1'], true)
@@ -341,57 +341,57 @@ test('the transport follows added and updated members, except the member itself'
 
 test('versions and attributes in v2 entries are applied, unless they are malformed', async () => {
   const group = await MemberGroup.start(1)
-  const seat = group.seat(0)
-  const { membership, id, clusterId } = seat.member
+  const host = group.host(0)
+  const { membership, id, clusterId } = host.member
   const own = { 'cluster-id': idToHex(clusterId), 'local-member-id': idToHex(id) }
-  expect(linesOf(seat, 'setting up initial cluster version using v3 API')).toEqual([
+  expect(linesOf(host, 'setting up initial cluster version using v3 API')).toEqual([
     { 'cluster-version': '3.7' },
   ])
-  expect(linesOf(seat, 'set initial cluster version')).toEqual([
+  expect(linesOf(host, 'set initial cluster version')).toEqual([
     { ...own, 'cluster-version': '3.7' },
   ])
   for (const Val of ['nonsense', '3.7.0', '3.6.0'])
     await proposeV2(group, { Method: 'PUT', Path: CLUSTER_VERSION_PATH, Val })
-  expect(linesOf(seat, 'updated cluster version')).toEqual([{ ...own, from: '3.7', to: '3.6' }])
-  expect(linesOf(seat, 'enabled capabilities for version')).toHaveLength(2)
-  expect(linesOf(seat, 'The server is ready to downgrade')).toEqual([])
+  expect(linesOf(host, 'updated cluster version')).toEqual([{ ...own, from: '3.7', to: '3.6' }])
+  expect(linesOf(host, 'enabled capabilities for version')).toHaveLength(2)
+  expect(linesOf(host, 'The server is ready to downgrade')).toEqual([])
   for (const Val of ['{"name":"new"}', 'nonsense'])
     await proposeV2(group, { Method: 'PUT', Path: memberAttributesPath(id), Val })
-  expect([membership.member(id)?.name, seat.endings]).toEqual(['new', []])
+  expect([membership.member(id)?.name, host.endings]).toEqual(['new', []])
   await group.advance(4000)
   expect(membership.version?.minor).toBe(7)
   // Replay after a restart does not trigger the downgrade again.
   const lowered = 'Cluster version downgrade detected, forcing snapshot'
-  expect([linesOf(seat, lowered).length, linesOf(await group.restart(0), lowered).length]).toEqual([
+  expect([linesOf(host, lowered).length, linesOf(await group.restart(0), lowered).length]).toEqual([
     1, 0,
   ])
 })
 
 test('a compaction frees rows with pauses, and is reported once it is on disk', async () => {
   const group = await MemberGroup.start(1, { settings: { compactionBatchLimit: 2 } })
-  const seat = group.seat(0)
-  const { member } = seat
+  const host = group.host(0)
+  const { member } = host
   for (const key of 'aabb') await group.put(0, key)
   const at = member.currentRevision
   const compaction = rpc.CompactionRequest.encode({ revision: at })
   await group.propose(0, 'compaction', compaction)
   await group.outcome<void>((done) => member.whenCompacted(at, done), 1000)
   expect([group.nowMs, member.backend.isDirty]).toEqual([300, false])
-  expect(observedOf(seat, 'compactionPaused')).toEqual([
+  expect(observedOf(host, 'compactionPaused')).toEqual([
     [0, 1],
     [0, 1],
     [0, 0],
   ])
-  expect(observedOf(seat, 'compactionFinished')).toEqual([[200]])
+  expect(observedOf(host, 'compactionFinished')).toEqual([[200]])
   const hash = member.store.compactionHashes()[0]?.hash
-  expect(linesOf(seat, 'finished scheduled compaction')).toMatchObject([
+  expect(linesOf(host, 'finished scheduled compaction')).toMatchObject([
     { 'compact-revision': at, took: '200ms', hash },
   ])
   expect(await group.outcome<void>((done) => member.whenCompacted(at, done))).toBeUndefined()
   expect(await group.propose(0, 'compaction', compaction)).toBe('COMPACTED')
-  expect(linesOf(seat, 'compact tree index')).toEqual([{ revision: at }])
+  expect(linesOf(host, 'compact tree index')).toEqual([{ revision: at }])
   await group.outcome((done) => member.defragment(done))
-  expect(observedOf(seat, 'worked')).toEqual([['defragmentation', 0]])
+  expect(observedOf(host, 'worked')).toEqual([['defragmentation', 0]])
 })
 
 test('a compaction that a stop interrupted resumes after the restart', async () => {
@@ -409,7 +409,7 @@ describe('a lease', () => {
 
   test('is renewed through any member, and its keys are deleted when it expires', async () => {
     const group = await MemberGroup.start(2)
-    const [leader, { member }] = [group.seat(0).member, group.seat(1)]
+    const [leader, { member }] = [group.host(0).member, group.host(1)]
     await group.propose(1, 'leaseGrant', grant(id, 2))
     await group.put(1, 'a', { lease: id })
     await group.advance(1500)
@@ -426,7 +426,7 @@ describe('a lease', () => {
 
   test('gets its full TTL from the next leader', async () => {
     const group = await MemberGroup.start(2)
-    const [old, next] = [group.seat(0).member, group.seat(1).member]
+    const [old, next] = [group.host(0).member, group.host(1).member]
     await group.propose(0, 'leaseGrant', grant(id))
     await group.advance(2000)
     expect(await group.outcome((done) => old.moveLeader(next.id, done))).toBeUndefined()
@@ -434,14 +434,14 @@ describe('a lease', () => {
     const left = await group.outcome((done) => old.leaseTimeToLive(id, false, done))
     expect(left).toMatchObject({ kind: 'found', ttlSeconds: 6 })
     const own = { 'local-member-id': idToHex(old.id) }
-    expect(linesOf(group.seat(0), 'leadership transfer starting')).toEqual([
+    expect(linesOf(group.host(0), 'leadership transfer starting')).toEqual([
       {
         ...own,
         'current-leader-member-id': idToHex(old.id),
         'transferee-member-id': idToHex(next.id),
       },
     ])
-    expect(linesOf(group.seat(0), 'leadership transfer finished')).toEqual([
+    expect(linesOf(group.host(0), 'leadership transfer finished')).toEqual([
       {
         ...own,
         'old-leader-member-id': idToHex(old.id),
@@ -494,10 +494,10 @@ describe('a lease', () => {
 
 test('a transfer to an unreachable member times out', async () => {
   const group = await MemberGroup.start(3)
-  const { member } = group.seat(0)
-  group.seat(2).isCutOff = true
+  const { member } = group.host(0)
+  group.host(2).isCutOff = true
   const outcome = await group.outcome(
-    (done) => member.moveLeader(group.seat(2).member.id, done, 500),
+    (done) => member.moveLeader(group.host(2).member.id, done, 500),
     900,
   )
   expect([outcome, group.nowMs]).toEqual(['TIMEOUT_LEADER_TRANSFER', 500])
@@ -505,7 +505,7 @@ test('a transfer to an unreachable member times out', async () => {
 
 test('a stopping leader transfers leadership, and completes its pending requests', async () => {
   const group = await MemberGroup.start(3)
-  const { member } = group.seat(0)
+  const { member } = group.host(0)
   const put = putting(group, 'a')
   expect(await group.outcome<void>((done) => member.life.stop(done), 3000)).toBeUndefined()
   expect([put, group.nowMs, member.isLeader, member.isServing]).toEqual([

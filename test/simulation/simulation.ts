@@ -6,7 +6,7 @@ import { findLeak } from './checkers/leaks.js'
 import { checkLeases } from './checkers/lease-time.js'
 import { MembershipChanges } from './checkers/membership-changes.js'
 import { onlineCheckers } from './checkers/online-checkers.js'
-import { Rights } from './checkers/rights.js'
+import { PermissionChecker } from './checkers/permissions.js'
 import { checkWatch } from './checkers/watch-guarantees.js'
 import { Cluster } from './cluster.js'
 import {
@@ -157,9 +157,9 @@ export class Simulation {
       history: this.#history,
       nodes: this.#cluster.nodes,
       rests: new Rests(this.#world.prng.fork('rests'), this.#options.restMeanMs ?? 0),
-      rights:
+      permissions:
         this.#options.hasUsers === true
-          ? new Rights(this.#world, this.#commits.model.auth)
+          ? new PermissionChecker(this.#world, this.#commits.model.auth)
           : undefined,
     }
     const { lists } = this.#options

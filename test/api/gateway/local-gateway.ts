@@ -38,7 +38,7 @@ export async function startLocalGateway(
   registerGatewayRoutes(app, gateway)
   await app.ready()
   let toNode = 0
-  const lane = createFastPath({
+  const fastPath = createFastPath({
     keys: undefined,
     calls: gateway.fastPathRoutes,
     access: createHttpAccess({ ...RULES, isSecure: false }),
@@ -47,7 +47,7 @@ export async function startLocalGateway(
       app.server.emit('connection', socket, rest)
     },
   })
-  const server = createServer(lane).listen(0, '127.0.0.1')
+  const server = createServer(fastPath).listen(0, '127.0.0.1')
   await once(server, 'listening')
   return {
     local,

@@ -8,14 +8,14 @@ import type { V2Outcome } from '../../../src/api/v2/source.js'
 import { createLocalServer, type LocalServer } from './local-server.js'
 
 let server: LocalServer
-let lanePort: number
+let fastPathPort: number
 let nodePort: number
 const sockets: Socket[] = []
 
 beforeEach(async () => {
   server = await createLocalServer()
   await new Promise<void>((resolve) => server.sockets.listen(0, '127.0.0.1', resolve))
-  lanePort = (server.sockets.address() as AddressInfo).port
+  fastPathPort = (server.sockets.address() as AddressInfo).port
   await server.app.listen({ port: 0, host: '127.0.0.1' })
   nodePort = (server.app.server.address() as AddressInfo).port
 })
@@ -130,14 +130,14 @@ describe('the fast path', () => {
   ]
 
   test.each(cases)('responds to %s as Node does', async (_name, pieces, answers) => {
-    const lane = await exchange(lanePort, pieces, answers)
+    const fast = await exchange(fastPathPort, pieces, answers)
     const node = await exchange(nodePort, pieces, answers)
-    expect(normal(lane)).toBe(normal(node))
-    expect(lane).not.toBe('')
+    expect(normal(fast)).toBe(normal(node))
+    expect(fast).not.toBe('')
   })
 
   test('a half-close in the middle of a body gets 400, as from Node', async () => {
-    const texts = [lanePort, nodePort].map(async (port) => {
+    const texts = [fastPathPort, nodePort].map(async (port) => {
       const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
       sockets.push(socket)
       let text = ''
@@ -159,8 +159,8 @@ describe('the fast path', () => {
     for (const path of ['/ä%20ö', '//ä', `/ä${wait}`]) {
       const raw = Buffer.from(read(path), 'utf8').toString('latin1')
       const [typed, escaped] = await Promise.all([
-        exchange(lanePort, [raw], 1),
-        exchange(lanePort, [read(path.replace('ä', '%C3%A4').replace('ö', '%C3%B6'))], 1),
+        exchange(fastPathPort, [raw], 1),
+        exchange(fastPathPort, [read(path.replace('ä', '%C3%A4').replace('ö', '%C3%B6'))], 1),
       ])
       expect(typed).toMatch(/^HTTP\/1\.1 (404|307|400) /)
       expect(typed).toContain(path.startsWith('//') ? 'Location: /v2/keys/%C3%A4' : '"errorCode":')
@@ -170,11 +170,11 @@ describe('the fast path', () => {
 
   test('keys and values that differ only in invalid UTF-8 bytes stay distinct', async () => {
     const says = async (request: string): Promise<string> => {
-      const [lane, node] = [lanePort, nodePort].map((port) => exchange(port, [request], 1))
-      expect(normal((await lane) ?? '')).toBe(normal((await node) ?? ''))
-      return ((await lane) ?? '').split('\r\n\r\n')[1] ?? ''
+      const [fast, node] = [fastPathPort, nodePort].map((port) => exchange(port, [request], 1))
+      expect(normal((await fast) ?? '')).toBe(normal((await node) ?? ''))
+      return ((await fast) ?? '').split('\r\n\r\n')[1] ?? ''
     }
-    await exchange(lanePort, [put('/r%FF', 'value=%ff')], 1)
+    await exchange(fastPathPort, [put('/r%FF', 'value=%ff')], 1)
     await exchange(nodePort, [put('/r%FE', 'value=\xfe&ttl=')], 1)
     expect(await says(read('/r%FF'))).toMatch(
       /^{"action":"get","node":{"key":"\/r\\ufffd","value":/,
@@ -192,7 +192,7 @@ describe('the fast path', () => {
     server.source.propose = (operation, done: (outcome: V2Outcome) => void) => {
       waiting.push(() => propose(operation, done))
     }
-    const both = exchange(lanePort, [put('/a', 'value=1') + read('/a')], 2)
+    const both = exchange(fastPathPort, [put('/a', 'value=1') + read('/a')], 2)
     while (waiting.length === 0) await new Promise((resolve) => setTimeout(resolve, 5))
     waiting[0]?.()
     const statuses = [...(await both).matchAll(/HTTP\/1\.1 (\d+)/g)].map((match) => match[1])
@@ -205,7 +205,7 @@ describe('the fast path', () => {
     server.source.propose = (operation, done: (outcome: V2Outcome) => void) => {
       waiting.push(() => propose(operation, done))
     }
-    const socket = open(lanePort)
+    const socket = open(fastPathPort)
     await once(socket, 'connect')
     let text = ''
     socket.setEncoding('latin1').on('data', (chunk: string) => {
@@ -233,7 +233,7 @@ describe('the fast path', () => {
     server.source.propose = (_operation, done: (outcome: V2Outcome) => void) => {
       waiting.push(() => done({ kind: 'failed', reason: 'too late' }))
     }
-    const socket = open(lanePort)
+    const socket = open(fastPathPort)
     socket.write(put('/a', 'value=1'))
     while (waiting.length === 0) await new Promise((resolve) => setTimeout(resolve, 5))
     socket.resetAndDestroy()
@@ -241,7 +241,7 @@ describe('the fast path', () => {
       new Promise((resolve) => server.sockets.getConnections((_error, count) => resolve(count)))
     while ((await connections()) > 0) await new Promise((resolve) => setTimeout(resolve, 5))
     waiting[0]?.()
-    expect(await exchange(lanePort, [read('/none')], 1)).toContain('404 Not Found')
+    expect(await exchange(fastPathPort, [read('/none')], 1)).toContain('404 Not Found')
   })
 
   test('applies backpressure to a client that does not read', async () => {
@@ -257,7 +257,7 @@ describe('the fast path', () => {
       reads++
       return get(options)
     }
-    const socket = open(lanePort)
+    const socket = open(fastPathPort)
     await once(socket, 'connect')
     socket.pause()
     socket.write(read('/big').repeat(200))
@@ -285,7 +285,7 @@ describe('the fast path', () => {
       current.set({ path: '/1/w', nowMs: 0, value: at === 0 ? value : 'x', isDirectory: false })
     }
     const texts: string[] = []
-    const ports = [lanePort, nodePort]
+    const ports = [fastPathPort, nodePort]
     for (const port of ports) {
       open(port)
         .setEncoding('latin1')
@@ -312,17 +312,17 @@ describe('the fast path', () => {
     const { current } = server.source
     current.set({ path: '/1/u', nowMs: 0, value: 'Ä€😀', isDirectory: false })
     const pieces = [read('/none') + read('/u') + read('/'), read('/u') + read('/u')]
-    const lane = await exchange(lanePort, pieces, 5)
-    expect(normal(lane)).toBe(normal(await exchange(nodePort, pieces, 5)))
-    const statuses = [...lane.matchAll(/HTTP\/1\.1 (\d+)/g)].map((match) => match[1])
+    const fast = await exchange(fastPathPort, pieces, 5)
+    expect(normal(fast)).toBe(normal(await exchange(nodePort, pieces, 5)))
+    const statuses = [...fast.matchAll(/HTTP\/1\.1 (\d+)/g)].map((match) => match[1])
     expect(statuses).toEqual(['404', '200', '200', '200', '200'])
-    expect(Buffer.from(lane, 'latin1').toString('utf8')).toContain('"value":"Ä€😀"')
+    expect(Buffer.from(fast, 'latin1').toString('utf8')).toContain('"value":"Ä€😀"')
   })
 
   test('a watch pipelined after unread responses gets its event', async () => {
     const value = 'x'.repeat(50_000)
     server.source.current.set({ path: '/1/big', nowMs: 0, value, isDirectory: false })
-    const socket = open(lanePort)
+    const socket = open(fastPathPort)
     await once(socket, 'connect')
     socket.pause()
     socket.write(read('/big').repeat(200) + read('/a?wait=true'))
@@ -339,7 +339,7 @@ describe('the fast path', () => {
   })
 
   test('requests pipelined after a watch are served once it completes', async () => {
-    const both = exchange(lanePort, [read('/a?wait=true') + read('/none'), read('/none')], 3)
+    const both = exchange(fastPathPort, [read('/a?wait=true') + read('/none'), read('/none')], 3)
     while (server.handler.waiterCount === 0) await new Promise((resolve) => setTimeout(resolve, 5))
     server.source.current.set({ path: '/1/a', nowMs: 0, value: 'x', isDirectory: false })
     const statuses = [...(await both).matchAll(/HTTP\/1\.1 (\d+)/g)].map((match) => match[1])
@@ -352,7 +352,7 @@ describe('the fast path', () => {
     server.source.propose = (operation, done: (outcome: V2Outcome) => void) => {
       waiting.push(() => propose(operation, done))
     }
-    const half = connect({ port: lanePort, host: '127.0.0.1', allowHalfOpen: true })
+    const half = connect({ port: fastPathPort, host: '127.0.0.1', allowHalfOpen: true })
     sockets.push(half)
     let text = ''
     half.setEncoding('latin1').on('data', (chunk: string) => {
@@ -369,7 +369,7 @@ describe('the fast path', () => {
     const codes = [...text.matchAll(/HTTP\/1\.1 (\d+)/g)].map((match) => match[1])
     expect(codes).toEqual(['201', '200', '200'])
 
-    const waiter = connect({ port: lanePort, host: '127.0.0.1', allowHalfOpen: true })
+    const waiter = connect({ port: fastPathPort, host: '127.0.0.1', allowHalfOpen: true })
     sockets.push(waiter)
     waiter.write(read('/a?wait=true'))
     while (server.handler.waiterCount === 0) await new Promise((resolve) => setTimeout(resolve, 5))
@@ -380,7 +380,7 @@ describe('the fast path', () => {
 })
 
 test.each([
-  ['on the fast path', () => lanePort],
+  ['on the fast path', () => fastPathPort],
   ["by Node's server", () => nodePort],
 ])('a large listing is chunked, also for a half-closed client: %s', async (_, port) => {
   const value = 'ä'.repeat(3000)

@@ -19,7 +19,7 @@ beforeAll(async () => {
 afterAll(() => member.stop())
 
 /** A busy machine may need seconds. */
-const PATIENCE = { timeout: 10_000 }
+const WAIT_OPTIONS = { timeout: 10_000 }
 
 /** A running command, its output so far, and a way to stop it. */
 function begin(line: string) {
@@ -40,8 +40,8 @@ function begin(line: string) {
 test('elect -l prints the leader, and a second candidate waits', async () => {
   const observer = begin('elect e -l')
   const first = begin('elect e one')
-  await expect.poll(() => first.console.stdout, PATIENCE).toMatch(/^e\/[0-9a-f]+\none\n$/)
-  await expect.poll(() => observer.console.stdout, PATIENCE).toBe(first.console.stdout)
+  await expect.poll(() => first.console.stdout, WAIT_OPTIONS).toMatch(/^e\/[0-9a-f]+\none\n$/)
+  await expect.poll(() => observer.console.stdout, WAIT_OPTIONS).toBe(first.console.stdout)
   const second = begin('elect e two')
   expect(second.console.stdout).toBe('')
   expect([await second.stop(), await first.stop(), await observer.stop()]).toEqual([130, 130, 130])
@@ -49,7 +49,7 @@ test('elect -l prints the leader, and a second candidate waits', async () => {
 
 test('lock without a command prints its key, and holds the lock until it is stopped', async () => {
   const holder = begin('lock held')
-  await expect.poll(() => holder.console.stdout, PATIENCE).toMatch(/^held\/[0-9a-f]+\n\n$/)
+  await expect.poll(() => holder.console.stdout, WAIT_OPTIONS).toMatch(/^held\/[0-9a-f]+\n\n$/)
   expect(await holder.stop()).toBe(130)
 })
 

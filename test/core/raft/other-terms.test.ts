@@ -76,7 +76,7 @@ test.each([
   [{}, []],
   [{ checkQuorum: true }, ['MsgAppResp to 3 in 5']],
   [{ preVote: true }, ['MsgAppResp to 3 in 5']],
-])('a stale leader is told the newer term, depending on %j', (config, answer) => {
+])('a stale leader learns the newer term, depending on %j', (config, answer) => {
   const { take, where } = memberInTerm5(config)
   for (const type of ['MsgApp', 'MsgHeartbeat'] as const)
     expect(take(type, THREE, 4)).toEqual(answer)

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Authority, type CertificateFiles } from '../support/certificates.js'
 import { temporaryFolder } from '../support/cluster.js'
-import { etcdctl, PATIENCE } from '../support/etcdctl.js'
+import { etcdctl, TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { MANY_PROCESSORS, MemberProcess } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
@@ -63,7 +63,7 @@ describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', ()
   }
 
   async function ask({ clientUrl }: MemberProcess, ...args: readonly string[]): Promise<string> {
-    const all = [...PATIENCE, '--cacert', caFile, ...args]
+    const all = [...TIMEOUT_FLAGS, '--cacert', caFile, ...args]
     const { code, stdout, stderr } = await etcdctl({ endpoints: [clientUrl], args: all })
     return `${code} ${stdout}${stderr}`
   }

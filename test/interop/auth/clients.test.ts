@@ -10,7 +10,7 @@ import { Etcd3, EtcdAuthenticationFailedError, EtcdPermissionDeniedError } from 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Authority } from '../support/certificates.js'
 import { Cluster, temporaryFolder } from '../support/cluster.js'
-import { etcdctl, PATIENCE } from '../support/etcdctl.js'
+import { etcdctl, TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import type { MemberKind, MemberProcess } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
@@ -143,7 +143,11 @@ describeWith(['daemon', 'etcdctl'], 'authenticated clients', () => {
       await proxy.startUntil('proxy client requests')
       const said = async (line: string, enough?: (text: string) => boolean): Promise<string> => {
         const more = enough === undefined ? {} : { enough }
-        const options = { endpoints: [address], args: [...PATIENCE, ...line.split(' ')], ...more }
+        const options = {
+          endpoints: [address],
+          args: [...TIMEOUT_FLAGS, ...line.split(' ')],
+          ...more,
+        }
         const { stdout, stderr } = await etcdctl(options)
         return `${stdout}${/Error: .*|watch was canceled.*/.exec(stderr)?.[0] ?? ''}`.trim()
       }

@@ -5,7 +5,7 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { etcdctl, mustEtcdctl, PATIENCE } from '../support/etcdctl.js'
+import { etcdctl, mustEtcdctl, TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { freePlace, loneMembers, type Place, serves } from '../support/lone-members.js'
 import { ETCDCTL_35, ETCDUTL_35 } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
@@ -21,7 +21,7 @@ describeWith(
     const ctl = ({ clientUrl }: Place, ...args: readonly string[]): Promise<string> =>
       mustEtcdctl({ program: ETCDCTL_35, endpoints: [clientUrl], args })
     const refusal = async ({ clientUrl }: Place, ...args: readonly string[]): Promise<string> => {
-      const patient = [...PATIENCE, ...args]
+      const patient = [...TIMEOUT_FLAGS, ...args]
       const { stderr } = await etcdctl({
         program: ETCDCTL_35,
         endpoints: [clientUrl],

@@ -7,7 +7,7 @@ import { logsOnFailure } from '../support/logs-on-failure.js'
 import { describeWith } from '../support/requirements.js'
 
 const PARTS = ['kv', 'txn', 'watch', 'lease', 'lock', 'election', 'maintenance', 'auth']
-const PATIENCE_MS = 150_000
+const TIMEOUT_MS = 150_000
 
 describeWith(['daemon', 'etcdctl', 'jetcd-client'], 'jetcd', () => {
   let cluster: Cluster
@@ -19,10 +19,10 @@ describeWith(['daemon', 'etcdctl', 'jetcd-client'], 'jetcd', () => {
     await cluster?.destroy()
   })
 
-  test('works with every part of the API', { timeout: PATIENCE_MS }, async () => {
+  test('works with every part of the API', { timeout: TIMEOUT_MS }, async () => {
     const url = cluster.members[0]?.clientUrl ?? ''
     const printed = await new Promise<string>((resolve) => {
-      execFile('jetcd-client', [url], { timeout: PATIENCE_MS }, (_error, stdout, stderr) =>
+      execFile('jetcd-client', [url], { timeout: TIMEOUT_MS }, (_error, stdout, stderr) =>
         resolve(`${stdout}${/^Exception[\s\S]*/m.exec(stderr)?.[0] ?? ''}`),
       )
     })

@@ -51,7 +51,7 @@ describeWith(['daemon', 'etcdctl'], 'three members of ours', () => {
     for (const member of cluster.members) {
       await member.kill()
       const before = writer.acknowledgedCount
-      await until('writes go on without it', () => writer.acknowledgedCount > before + 20)
+      await until('writes continue without it', () => writer.acknowledgedCount > before + 20)
       member.start()
       await cluster.healthy()
     }

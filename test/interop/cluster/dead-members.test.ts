@@ -12,7 +12,7 @@ import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
 import { until } from '../support/until.js'
 
-const PATIENCE_MS = 90_000
+const TIMEOUT_MS = 90_000
 const AFTER = '--replace-dead-members-after=5s'
 
 async function joining(cluster: Cluster, name: string): Promise<MemberProcess> {
@@ -41,7 +41,7 @@ const vote = (endpoints: readonly string[], names: readonly string[]): Promise<u
         throw new Error(list)
       return true
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   )
 
 const endpointsOf = (members: readonly MemberProcess[]): readonly string[] =>
@@ -93,7 +93,7 @@ describeWith(['daemon', 'etcdctl', 'etcd-3.7'], 'a dead member in a cluster with
       peerUrl: `http://127.0.0.1:${await freePort()}`,
     }
     const add = ['member', 'add', 'go', `--peer-urls=${urls.peerUrl}`]
-    await until('it may be added', () => cluster.ctl(add), PATIENCE_MS)
+    await until('it may be added', () => cluster.ctl(add), TIMEOUT_MS)
     const named = [...cluster.members.map(({ name, options }) => `${name}=${options.peerUrl}`)]
     const initial = [...named, `go=${urls.peerUrl}`].join(',')
     const flags = ['--initial-cluster-state=existing', `--initial-cluster=${initial}`]
@@ -124,7 +124,7 @@ describeWith(['daemon', 'etcdctl', 'etcd-3.7'], 'a dead member in a cluster with
       const list = await mustEtcdctl({ endpoints: [one.clientUrl], args: ['member', 'list'] })
       return !list.includes(` ${other.name},`)
     }
-    await until('one of ours leads, and the dead one goes', isGone, PATIENCE_MS)
+    await until('one of ours leads, and the dead one goes', isGone, TIMEOUT_MS)
     await vote(endpointsOf([one, next]), [one.name, 'go', 'next'])
   })
 })

@@ -77,7 +77,7 @@ async function checkKills(cluster: Cluster): Promise<void> {
   for (const member of cluster.members) {
     await member.kill()
     const before = writer.acknowledgedCount
-    await until('writes go on without it', () => writer.acknowledgedCount > before + 10)
+    await until('writes continue without it', () => writer.acknowledgedCount > before + 10)
     member.start()
     await cluster.healthy()
   }

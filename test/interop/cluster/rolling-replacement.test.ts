@@ -102,7 +102,7 @@ describeWith(
         if (at === undefined) throw new Error('three members run')
         await running[turn]?.stop()
         const before = client.acknowledgedCount
-        await until('writes go on without it', () => client.acknowledgedCount > before + 60)
+        await until('writes continue without it', () => client.acknowledgedCount > before + 60)
         const next = start(at)
         running[turn] = next
         await serves(next)

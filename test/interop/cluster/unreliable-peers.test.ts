@@ -8,7 +8,7 @@ import { createRandom } from '../../crash/random.js'
 import { testSeed } from '../../support/test-seed.mjs'
 import { V3Client } from '../support/clients/v3-client.js'
 import { temporaryFolder } from '../support/cluster.js'
-import { mustEtcdctl, PATIENCE } from '../support/etcdctl.js'
+import { mustEtcdctl, TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { MemberProcess } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
@@ -80,7 +80,7 @@ describeWith(['daemon', 'etcdctl'], `unreliable peer connections, seed ${SEED}`,
     await pause(RUDE_MS)
     await become('pass')
     await untilReady('it serves', async () => (await fetch(`${late.clientUrl}/health`)).ok, 30_000)
-    const args = [...PATIENCE, 'get', `k${KEYS - 1}`, '--print-value-only']
+    const args = [...TIMEOUT_FLAGS, 'get', `k${KEYS - 1}`, '--print-value-only']
     expect(await mustEtcdctl({ endpoints: [late.clientUrl], args })).toBe('v')
     for (const member of members) {
       expect(member.isRunning, `${member.name}: ${member.log(2000)}`).toBe(true)

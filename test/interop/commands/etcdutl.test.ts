@@ -250,9 +250,9 @@ async function fill(endpoint: string, snapshot: string): Promise<void> {
 function damage(folder: string): void {
   writeFileSync(join(folder, 'text.db'), 'This is no database.\n'.repeat(500))
   const saved = readFileSync(join(folder, 'saved.db'))
-  const write = (name: string, wound: (copy: Buffer) => void): void => {
+  const write = (name: string, corrupt: (copy: Buffer) => void): void => {
     const copy = Buffer.from(saved)
-    wound(copy)
+    corrupt(copy)
     writeFileSync(join(folder, name), copy)
   }
   write('changed.db', (copy) => {
@@ -266,14 +266,14 @@ function damage(folder: string): void {
   const listed = readFileSync(join(folder, 'listed/member/snap/db'))
   rmSync(join(folder, 'listed'), { recursive: true })
   const leaf = leafOfKeys(listed)
-  const wound = (name: string, change: (copy: Buffer) => void): void => {
+  const corrupt = (name: string, change: (copy: Buffer) => void): void => {
     const copy = Buffer.from(listed)
     change(copy)
     writeFileSync(join(folder, name), copy)
   }
-  wound('sound.db', () => {})
+  corrupt('sound.db', () => {})
   for (const [at, byte] of [0xff, 0x00].entries()) {
-    wound(`order-${at}.db`, (copy) => {
+    corrupt(`order-${at}.db`, (copy) => {
       const element = leaf + 16 + 16 * 3
       copy.writeUInt8(byte, element + copy.readUInt32LE(element + 4) + 7)
     })
@@ -285,8 +285,8 @@ function damage(folder: string): void {
       for (const [at, page] of pages.entries())
         copy.writeBigUInt64LE(BigInt(page), 2 * PAGE + 16 + at * 8)
     }
-  wound('freed.db', free(leaf / PAGE))
-  wound('twice.db', free(leaf / PAGE, leaf / PAGE))
+  corrupt('freed.db', free(leaf / PAGE))
+  corrupt('twice.db', free(leaf / PAGE, leaf / PAGE))
 }
 
 /** The offset of the leaf page with the most rows. */

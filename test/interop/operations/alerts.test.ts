@@ -99,7 +99,7 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl', 'promtool'], 'alerts', () => {
     expect(await firing(of, ['EtcdRequestsFail'], granted)).toMatch(/SUCCESS/)
 
     await third.kill()
-    await until('writes go on', async () => {
+    await until('writes continue', async () => {
       await write()
       return true
     })

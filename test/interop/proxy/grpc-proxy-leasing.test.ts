@@ -172,7 +172,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'a leasing gRPC proxy', () => {
     )
     await cluster.member('ours1').restart()
     await cluster.healthy()
-    await until('it goes on after a restart of the member', async () => {
+    await until('it resumes after a restart of the member', async () => {
       await ctl(second, 'put', 'left', 'again')
       return (await ctl(second, 'get', 'left')) === 'left\nagain'
     })

@@ -73,7 +73,7 @@ for (const kind of sampled(['ours', 'etcd-3.7'])) {
         for (const member of cluster.members) {
           await member.kill()
           const before = written
-          await until('writes go on', () => written > before + 50)
+          await until('writes continue', () => written > before + 50)
           member.start()
           await cluster.healthy()
         }

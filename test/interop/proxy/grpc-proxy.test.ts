@@ -255,8 +255,8 @@ describeWith(['etcdctl', 'daemon'], 'a gRPC proxy of ours', () => {
     for (const member of cluster.members) {
       values.length = 0
       await member.kill()
-      await until('writes go on', async () => (await ctl(['put', 'f', member.name])).code === 0)
-      await until('the watch goes on', () => values.at(-1) === member.name)
+      await until('writes continue', async () => (await ctl(['put', 'f', member.name])).code === 0)
+      await until('the watch resumes', () => values.at(-1) === member.name)
       member.start()
       await cluster.healthy()
     }

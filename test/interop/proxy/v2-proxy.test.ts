@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Authority } from '../support/certificates.js'
 import { Cluster, temporaryFolder } from '../support/cluster.js'
-import { etcdctl, V2_PATIENCE } from '../support/etcdctl.js'
+import { etcdctl, V2_TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import type { MemberKind, MemberProcess } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
@@ -129,14 +129,14 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'the v2 proxy', () => {
     await ask(member.clientUrl, '/v2/keys/poll', setTo('two'))
     expect(Buffer.from((await reader.read()).value ?? []).toString()).toContain('"value":"two"')
     await reader.cancel()
-    await until('the member is told', () =>
+    await until('the member is notified', () =>
       (proxies[1] as Placed).process.log().includes('client closed request prematurely'),
     )
   })
 
   test('works with the v2 etcdctl', async () => {
     const { url } = proxies[1] as Placed
-    const args = [...V2_PATIENCE, 'set', '/tool', 'works']
+    const args = [...V2_TIMEOUT_FLAGS, 'set', '/tool', 'works']
     const said = await etcdctl({ endpoints: [url], args, api: '2' })
     expect(said).toMatchObject({ stdout: 'works\n', code: 0 })
   })
@@ -231,7 +231,7 @@ describeWith(['etcdctl', 'daemon'], 'the v2 proxy over TLS', () => {
     const set = (args: readonly string[]) =>
       etcdctl({
         endpoints: [url],
-        args: [...V2_PATIENCE, ...args, 'set', '/tls', 'works'],
+        args: [...V2_TIMEOUT_FLAGS, ...args, 'set', '/tls', 'works'],
         api: '2',
       })
     await untilReady('the member serves', async () => (await set(files)).code === 0)

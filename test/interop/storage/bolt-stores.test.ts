@@ -17,7 +17,7 @@ import { describeWith, placeOf } from '../support/requirements.js'
 
 const STORES = Number(process.env.BOLT_STORES ?? 20)
 /** The time allowed per store, even on a busy machine. */
-const PATIENCE_MS = 2000
+const TIMEOUT_MS = 2000
 
 /** Values that fit many to a page, one to a page, or need several. */
 const LENGTHS = [0, 1, 60, 300, 1500, 4000, 4080, 4096, 9000]
@@ -68,6 +68,6 @@ describeWith(['etcdutl-3.7'], 'bbolt files of random stores', () => {
         rmSync(folder, { recursive: true, force: true })
       }
     },
-    10_000 + STORES * PATIENCE_MS,
+    10_000 + STORES * TIMEOUT_MS,
   )
 })

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
 import { sampled } from '../../support/sampled.js'
 import { temporaryFolder } from '../support/cluster.js'
-import { etcdctl, mustEtcdctl, V2_PATIENCE } from '../support/etcdctl.js'
+import { etcdctl, mustEtcdctl, V2_TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { type MemberKind, MemberProcess } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
@@ -48,7 +48,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
     mustEtcdctl({
       endpoints: [member.clientUrl],
       api,
-      args: api === '2' ? [...V2_PATIENCE, ...args] : args,
+      args: api === '2' ? [...V2_TIMEOUT_FLAGS, ...args] : args,
     })
   const serving = (member: MemberProcess): Promise<boolean> =>
     untilReady(`${member.name} serves`, async () => (await fetch(`${member.clientUrl}/health`)).ok)

@@ -29,9 +29,9 @@ export interface EtcdctlOptions {
 const AFTERMATH_MS = 150
 
 /** Longer timeouts than etcdctl's defaults of 2 s to connect and 5 s for a response. */
-export const PATIENCE = ['--dial-timeout', '10s', '--command-timeout', '15s'] as const
+export const TIMEOUT_FLAGS = ['--dial-timeout', '10s', '--command-timeout', '15s'] as const
 /** The client of API 2 gives up after 2 s (2.3: after 1): a busy machine may take longer. */
-export const V2_PATIENCE = ['--timeout', '10s', '--total-timeout', '15s'] as const
+export const V2_TIMEOUT_FLAGS = ['--timeout', '10s', '--total-timeout', '15s'] as const
 
 /** etcdctl's final error when no response came in time. Its warnings about earlier attempts do not match. */
 const TIMED_OUT = /^Error: +(context deadline exceeded|etcdserver: request timed out)/m
@@ -76,7 +76,7 @@ export function etcdctl(options: EtcdctlOptions): Promise<Output> {
  * newline.
  */
 export async function mustEtcdctl(options: EtcdctlOptions): Promise<string> {
-  const args = [...(options.api === '2' ? [] : PATIENCE), ...options.args]
+  const args = [...(options.api === '2' ? [] : TIMEOUT_FLAGS), ...options.args]
   const { stdout, stderr, code } = await etcdctl({ ...options, args })
   if (code !== 0 && options.enough === undefined) {
     const message = `etcdctl ${options.args.join(' ')} ended with ${code}: ${stdout}${stderr}`

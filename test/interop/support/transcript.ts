@@ -2,7 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { V3Client } from './clients/v3-client.js'
 import { temporaryFolder } from './cluster.js'
-import { etcdctl, PATIENCE } from './etcdctl.js'
+import { etcdctl, TIMEOUT_FLAGS } from './etcdctl.js'
 import { type MemberKind, MemberProcess } from './member-process.js'
 import { ProxyProcess } from './proxy-process.js'
 import { untilReady } from './until.js'
@@ -168,7 +168,7 @@ async function runStep(
   )
   const { stdout, stderr, code } = await etcdctl({
     endpoints: [endpoint],
-    args: [...PATIENCE, ...args],
+    args: [...TIMEOUT_FLAGS, ...args],
     timeoutMs: STEP_MAX_MS,
     ...(program === undefined ? {} : { program }),
     ...(stdin === undefined ? {} : { stdin }),

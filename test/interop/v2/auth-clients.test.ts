@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Authority, type CertificateFiles } from '../support/certificates.js'
 import { Cluster, temporaryFolder } from '../support/cluster.js'
-import { etcdctl, mustEtcdctl, V2_PATIENCE } from '../support/etcdctl.js'
+import { etcdctl, mustEtcdctl, V2_TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { ETCDCTL_23, type MemberKind, MemberProcess } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith, type Requirement } from '../support/requirements.js'
@@ -115,7 +115,7 @@ async function run(member: MemberProcess, entry: Line, client: Client): Promise<
   const { stdout, stderr, code } = await etcdctl({
     ...client,
     endpoints,
-    args: [...V2_PATIENCE, ...line.split(' ')],
+    args: [...V2_TIMEOUT_FLAGS, ...line.split(' ')],
     api: '2',
     stdin,
   })
@@ -171,7 +171,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () 
     const said = async (member: MemberProcess, line: string): Promise<string> => {
       const endpoints = [member.clientUrl]
       // Otherwise the client fetches the member list, and then uses any member.
-      const args = ['--no-sync', ...V2_PATIENCE, ...line.split(' ')]
+      const args = ['--no-sync', ...V2_TIMEOUT_FLAGS, ...line.split(' ')]
       const { stdout, stderr } = await etcdctl({ endpoints, args, api: '2' })
       return (stdout + stderr).trim()
     }

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { API_VERSION } from '../../../src/base/version.js'
 import { temporaryFolder } from '../support/cluster.js'
-import { mustEtcdctl, V2_PATIENCE } from '../support/etcdctl.js'
+import { mustEtcdctl, V2_TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { ETCDCTL_23, type MemberKind, MemberProcess } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
@@ -83,7 +83,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
       program: ETCDCTL_23,
       api: '2',
       endpoints: [member.clientUrl],
-      args: [...V2_PATIENCE, ...args],
+      args: [...V2_TIMEOUT_FLAGS, ...args],
     })
 
   /**
@@ -236,7 +236,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
     const ours = heirOf(third, 'ours')
     ours.start()
     const refusal = 'request sent was ignored by remote peer due to server version incompatibility'
-    await until('ours is told so', () => ours.log().includes(refusal))
+    await until('our member logs the rejection', () => ours.log().includes(refusal))
     const check = '"failed to check version compatibility"'
     await until('ours refuses, too', () => ours.log().includes(check))
     const theirs = 'local version is too low: remote['
@@ -247,7 +247,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
     await ours.stop()
     third.start()
     await until(
-      '2.3 goes on',
+      '2.3 continues',
       async () => (await askV2(third, '/v2/keys/meanwhile')).status === 200,
     )
     const joining = await plan('ours', 'joining')
@@ -272,7 +272,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
         await setV2(serving, `before${at}/${key}`, { value: 'x' })
         return true
       }
-      await until(`writes go on before change ${at}`, () => write('first'), 40_000)
+      await until(`writes continue before change ${at}`, () => write('first'), 40_000)
       // An election on a busy machine may refuse a write, which is then not acknowledged.
       for (let n = 0; n < MOVED; n += 1)
         await until(`k${n} is written before change ${at}`, () => write(`k${n}`))

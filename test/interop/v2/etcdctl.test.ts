@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { REFUSING_URL } from '../../client/refusing-url.js'
 import { Cluster } from '../support/cluster.js'
-import { etcdctl, V2_PATIENCE } from '../support/etcdctl.js'
+import { etcdctl, V2_TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { ETCDCTL_23, type MemberKind, type MemberProcess, ROOT } from '../support/member-process.js'
 import { describeWith, type Requirement } from '../support/requirements.js'
 import { until } from '../support/until.js'
@@ -212,14 +212,14 @@ async function run(member: MemberProcess, command: Command, client: Client): Pro
   const main = etcdctl({
     ...client,
     endpoints,
-    args: [...V2_PATIENCE, ...args],
+    args: [...V2_TIMEOUT_FLAGS, ...args],
     api: '2',
     ...(stdin === undefined ? {} : { stdin }),
     ...(lines === undefined ? {} : { enough: (text: string) => lineCount(text) >= lines }),
   })
   for (const other of during) {
     await until(`somebody waits: ${args.join(' ')}`, async () => (await watcherCount(member)) > 0)
-    await etcdctl({ ...client, endpoints, args: [...V2_PATIENCE, ...other], api: '2' })
+    await etcdctl({ ...client, endpoints, args: [...V2_TIMEOUT_FLAGS, ...other], api: '2' })
   }
   const { stdout, stderr, code } = await main
   const out = isUnordered ? stdout.split('\n').sort().join('\n') : stdout
@@ -292,7 +292,7 @@ async function expectImported(
 ): Promise<void> {
   const of = async (line: string): Promise<string> => {
     const endpoints = [member.clientUrl]
-    const args = [...V2_PATIENCE, ...line.split(' ')]
+    const args = [...V2_TIMEOUT_FLAGS, ...line.split(' ')]
     return (await etcdctl({ ...client, endpoints, args, api: '2' })).stdout
   }
   const file = snapshotFile(folder)

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { CertificateFiles } from '../support/certificates.js'
 import { Cluster, temporaryFolder } from '../support/cluster.js'
-import { mustEtcdctl, V2_PATIENCE } from '../support/etcdctl.js'
+import { mustEtcdctl, V2_TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { type MemberKind, OURS } from '../support/member-process.js'
 import { OpensslAuthority } from '../support/openssl-authority.js'
 import { describeWith } from '../support/requirements.js'
@@ -31,8 +31,8 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'migrate-v2 over TLS', ()
       api === '2'
         ? ['--ca-file', authority.caFile, '--cert-file', certFile, '--key-file', keyFile]
         : ['--cacert', authority.caFile, '--cert', certFile, '--key', keyFile]
-    const patience = api === '2' ? V2_PATIENCE : []
-    const all = [...patience, ...files, ...args]
+    const timeouts = api === '2' ? V2_TIMEOUT_FLAGS : []
+    const all = [...timeouts, ...files, ...args]
     return mustEtcdctl({ endpoints: of(kind).endpoints, api, args: all })
   }
   const asRoot = (kind: MemberKind, ...args: readonly string[]): Promise<string> =>

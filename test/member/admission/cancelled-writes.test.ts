@@ -27,14 +27,14 @@ function put(member: Member, value: string, remoteAddress = 'one:1', key = 'k') 
 /** Three members. Member 1 has forwarded a put, which is delayed in the network and then cancelled. */
 async function withDelayedPut(delayedMax = 1) {
   const group = await start(3)
-  const { events } = group.seat(0)
+  const { events } = group.host(0)
   const deliver = events.deliver.bind(events)
   const delayed: Message[] = []
   events.deliver = (message) => {
     if (message.type === 'MsgProp' && delayed.length < delayedMax) delayed.push(message)
     else deliver(message)
   }
-  const { member } = group.seat(1)
+  const { member } = group.host(1)
   const first = put(member, 'cancelled')
   await group.settle()
   first.cancel()
@@ -43,7 +43,7 @@ async function withDelayedPut(delayedMax = 1) {
 
 test('a cancelled large put does not follow the next small put into the Raft log', async () => {
   const group = await start(1)
-  const { member } = group.seat(0)
+  const { member } = group.host(0)
   const before = member.lastIndex
   const first = put(member, LARGE)
   first.cancel()
@@ -55,7 +55,7 @@ test('a cancelled large put does not follow the next small put into the Raft log
 
 test('cancelled writes are skipped among many that wait, and the others are applied', async () => {
   const group = await start(1)
-  const { member } = group.seat(0)
+  const { member } = group.host(0)
   const calls = Array.from({ length: 300 }, (_, at) =>
     put(member, at % 2 ? LARGE : 's', `c:${at % 7}`),
   )
@@ -68,9 +68,9 @@ test('cancelled writes are skipped among many that wait, and the others are appl
 
 test('without a leader, cancelled v3, v2 and membership requests end at the next tick', async () => {
   const group = await start(3)
-  const seat = group.seat(1)
-  const { member } = seat
-  seat.isCutOff = true
+  const host = group.host(1)
+  const { member } = host
+  host.isCutOff = true
   await group.advance(2500)
   expect(member.leaderId).toBe(0n)
   const before = member.lastIndex
@@ -84,7 +84,7 @@ test('without a leader, cancelled v3, v2 and membership requests end at the next
   await group.advance(TICK_MS)
   expect([call.outcome, ...outcomes]).toEqual(['CANCELED', 'CANCELED', 'CANCELED'])
   expect(member.pendingProposalCount).toBe(0)
-  seat.isCutOff = false
+  host.isCutOff = false
   await group.advance(1000)
   expect([member.leaderId !== 0n, member.lastIndex]).toEqual([true, before])
 })
@@ -112,7 +112,7 @@ test('the wait for a forwarded write that was lost ends when that write times ou
 
 test('a cancelled write that was lost with its leader does not delay failover', async () => {
   const { group, member, first } = await withDelayedPut()
-  group.seat(0).isCutOff = true
+  group.host(0).isCutOff = true
   const second = put(member, 'next')
   await group.advance(3000)
   expect([first.outcome, second.outcome]).toEqual(['waiting', 'applied'])

@@ -1,4 +1,4 @@
-// Goal: the observer is told of each entry that creates or invalidates tokens, and each auth change
+// Goal: the observer is notified of each entry that creates or invalidates tokens, and each auth change
 // is logged in etcd's words. Method: pass entries and outcomes to a recording observer.
 import { beforeEach, expect, test } from 'vitest'
 import { requestId, revision } from '../../../src/base/ids.js'
@@ -30,7 +30,7 @@ function apply(operation: Operation, request: object, response: object = {}): vo
   events.applied(entry, { kind: 'applied', response, revision: revision(1) })
 }
 
-test('the observer is told of logins, user changes, and enabling or disabling auth', () => {
+test('the observer is notified of logins, user changes, and enabling or disabling auth', () => {
   apply('authenticate', { name: 'ann', simpleToken: 'x' }, { token: 'x.9' })
   apply('authenticate', { name: 'ann' }, { token: '' })
   apply('authUserGrantRole', { user: 'ann', role: 'r' })

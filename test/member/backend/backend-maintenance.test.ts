@@ -73,11 +73,11 @@ test('a large batch is flushed before the interval ends', () => {
 })
 
 test('apply pauses until an overloaded backend has been flushed', () => {
-  const resume = (): void => void story.push('go on')
+  const resume = (): void => void story.push('resumed')
   expect(maintenance.keepsUp(resume)).toBe(true)
   store.isOverloaded = true
   expect(maintenance.keepsUp(resume)).toBe(false)
-  expect(story).toEqual(['log', 'store', 'go on'])
+  expect(story).toEqual(['log', 'store', 'resumed'])
 })
 
 test('segments are merged after a start and after each compaction', () => {

@@ -16,10 +16,10 @@ test.each([
   ['the learner, by a proposal of its own', 0],
 ])('a learner is promoted through %s', async (way, successes) => {
   const group = await MemberGroup.start(1)
-  const leader = group.seat(0).member
-  const seat = await group.addLearner()
-  const { member } = seat
-  expect([member.isLearner, [...seat.peers.keys()]]).toEqual([true, [leader.id]])
+  const leader = group.host(0).member
+  const host = await group.addLearner()
+  const { member } = host
+  expect([member.isLearner, [...host.peers.keys()]]).toEqual([true, [leader.id]])
   const outcome = await changed(group, (done) => {
     if (successes === 0) member.members.promoteSelf(done)
     else (way === 'the leader' ? leader : member).members.promote(member.id, done)
@@ -29,7 +29,7 @@ test.each([
     false,
     successes,
   ])
-  expect(linesOf(seat, 'promote member')).toMatchObject([
+  expect(linesOf(host, 'promote member')).toMatchObject([
     { 'promoted-member-id': idToHex(member.id) },
   ])
   expect(await group.put(1, 'a')).toBe('applied')
@@ -37,14 +37,14 @@ test.each([
 
 test('with the strict check a voter is added only when the others have been connected for five seconds', async () => {
   const group = await MemberGroup.start(2, { settings: { strictReconfigCheck: true } })
-  const { members } = group.seat(0).member
+  const { members } = group.host(0).member
   const voter = members.newMember(['http://x:1', 'http://y:1'], false)
   const refusal = 'UNHEALTHY_CLUSTER'
   expect([
     members.refusalToAdd(voter),
     await changed(group, (done) => members.add(voter, done)),
   ]).toEqual([refusal, refusal])
-  expect(group.seat(0).log.lines.at(-1)?.fields['requested-member-add']).toContain(
+  expect(group.host(0).log.lines.at(-1)?.fields['requested-member-add']).toContain(
     'PeerURLs:[http://x:1 http://y:1]',
   )
   group.nowMs = 5001
@@ -55,16 +55,16 @@ test('the same peer URL gets a different id one second later', async () => {
   const group = await MemberGroup.start(1)
   const ids = [0, 999, 1000].map((nowMs) => {
     group.nowMs = nowMs
-    return group.seat(0).member.members.newMember(['http://x:1'], true).id
+    return group.host(0).member.members.newMember(['http://x:1'], true).id
   })
   expect([ids[0] === ids[1], ids[1] === ids[2]]).toEqual([true, false])
 })
 
 test('a member counts as dead after the timeout, and a rejected join counts as waiting', async () => {
   const group = await MemberGroup.start(3, { settings: { replaceDeadAfterMs: 2000 } })
-  const [leader, follower] = [group.seat(0).member, group.seat(1).member]
+  const [leader, follower] = [group.host(0).member, group.host(1).member]
   await group.advance(100)
-  group.seat(2).isCutOff = true
+  group.host(2).isCutOff = true
   await group.advance(1900)
   expect(leader.counts.deadMembers).toBe(0)
   await group.advance(100)
@@ -86,7 +86,7 @@ test('a member counts as dead after the timeout, and a rejected join counts as w
 
 test('a member is lost only if no member is connected to it', async () => {
   const group = await MemberGroup.start(3)
-  const [asked, target] = [group.seat(1).member, group.seat(2)]
+  const [asked, target] = [group.host(1).member, group.host(2)]
   const verdict = () => new Promise((done) => asked.members.checkLost(target.member.id, done))
   expect(await verdict()).toBe('INVITE_MEMBER_ALIVE')
   target.isCutOff = true
@@ -94,6 +94,6 @@ test('a member is lost only if no member is connected to it', async () => {
   group.nowMs = 5001
   expect(await verdict()).toBeUndefined()
   const silences = new Map([[target.member.id, { silentMs: 0, wasHeard: true, voterCount: 3 }]])
-  group.seat(0).member.silenceReport = () => ({ silences, isJoinWaiting: false })
+  group.host(0).member.silenceReport = () => ({ silences, isJoinWaiting: false })
   expect(await verdict()).toBe('INVITE_MEMBER_ALIVE')
 })

@@ -8,7 +8,7 @@ import { MemberGroup, wordOf } from '../member-group.js'
 async function behindItsFollower() {
   const group = await MemberGroup.start(3)
   await group.advance(100)
-  const [leader, follower] = [group.seat(0).member, group.seat(1).member]
+  const [leader, follower] = [group.host(0).member, group.host(1).member]
   const isOverloaded = vi.spyOn(leader.backend, 'isOverloaded', 'get').mockReturnValue(true)
   const flushes: ((failure: undefined) => void)[] = []
   const flush = vi.spyOn(leader.backend, 'flush').mockImplementation((_, done) => {
@@ -47,9 +47,9 @@ test('a leader whose apply stays blocked times out, and counts the failure', asy
 
 test('a leader that is deposed meanwhile forwards the promotion to its successor', async () => {
   const { group, leader, outcomes, catchUp } = await behindItsFollower()
-  group.seat(0).isCutOff = true
+  group.host(0).isCutOff = true
   await group.advance(3000)
-  group.seat(0).isCutOff = false
+  group.host(0).isCutOff = false
   await group.advance(500)
   await catchUp()
   expect([outcomes, leader.isLeader]).toEqual([['LEARNER_NOT_READY'], false])

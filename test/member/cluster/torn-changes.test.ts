@@ -15,12 +15,12 @@ const TORN = 2
  */
 async function tornGroup(): Promise<MemberGroup> {
   const group = await MemberGroup.start(3)
-  group.seat(TORN).isCutOff = true
+  group.host(TORN).isCutOff = true
   await group.add(false)
   await group.add(false)
   const from = { index: ZERO_INDEX, term: ZERO_TERM }
-  const all = readWal({ disk: group.seat(0).disk, directory: 'member/wal', from }).entries
-  group.seat(0).isCutOff = true
+  const all = readWal({ disk: group.host(0).disk, directory: 'member/wal', from }).entries
+  group.host(0).isCutOff = true
   await group.restart(TORN, async (place) => {
     const { wal, storage } = restart(place)
     const entries = all.slice(storage.lastIndex())
@@ -32,27 +32,27 @@ async function tornGroup(): Promise<MemberGroup> {
 }
 
 function connectOnly(group: MemberGroup, connected: readonly number[]): void {
-  for (const [at, seat] of group.seats.entries()) seat.isCutOff = !connected.includes(at)
+  for (const [at, host] of group.hosts.entries()) host.isCutOff = !connected.includes(at)
 }
 
 test('two of the former three voters cannot overwrite a write that three of five acknowledged', async () => {
   const group = await tornGroup()
   connectOnly(group, [0, 3, 4])
   expect(await group.put(0, 'acknowledged')).toBe('applied')
-  const acknowledged = group.seat(0).member.appliedIndex
+  const acknowledged = group.host(0).member.appliedIndex
   connectOnly(group, [1, TORN])
   await group.advance(5000)
   // As their leader, it would commit a different entry at that index.
-  expect(group.seat(TORN).member.committedIndex).toBeLessThan(acknowledged)
+  expect(group.host(TORN).member.committedIndex).toBeLessThan(acknowledged)
   connectOnly(group, [0, 1, TORN, 3, 4])
   await group.advance(5000)
-  expect(group.seats.map(({ member }) => member.store.currentRevision)).toEqual([2, 2, 2, 2, 2])
+  expect(group.hosts.map(({ member }) => member.store.currentRevision)).toEqual([2, 2, 2, 2, 2])
 })
 
 test('a snapshot at the inferred commit index is used by the next start', async () => {
   const group = await tornGroup()
   connectOnly(group, [])
-  const { member } = group.seat(TORN)
+  const { member } = group.host(TORN)
   member.snapshotNow()
   await group.settle()
   expect(linesOf(await group.restart(TORN), 'recovered v2 store from snapshot')).toMatchObject([

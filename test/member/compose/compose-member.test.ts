@@ -12,7 +12,7 @@ const revisionsOf = (client: TestClient) =>
 
 test('a lagging member gets the state, the membership and missed events from a snapshot', async () => {
   const group = await MemberGroup.start(3, { settings: { catchUpEntries: 1 } })
-  const [leader, behind] = [group.seat(0), group.seat(2)]
+  const [leader, behind] = [group.host(0), group.host(2)]
   const { members } = leader.member
   const change = (begin: (done: (outcome: MembershipOutcome) => void) => void) =>
     group.outcome(begin)
@@ -33,7 +33,7 @@ test('a lagging member gets the state, the membership and missed events from a s
   await group.advance(200)
   expect(behind.member).toMatchObject({ appliedIndex: index, currentRevision: 5, isServing: true })
   expect([...behind.peers.keys()].sort()).toEqual(
-    [leader.member.id, group.seat(1).member.id, come.id].sort(),
+    [leader.member.id, group.host(1).member.id, come.id].sort(),
   )
   expect(behind.member.snapshot().metadata.confState.learners).toEqual([come.id])
   expect([revisionsOf(client), behind.member.store.counts.puts]).toEqual([[3, 4, 5], 1])
@@ -56,16 +56,16 @@ test('a lagging member gets the state, the membership and missed events from a s
 
 test('a restart replays the WAL, and applies nothing twice', async () => {
   const group = await MemberGroup.start(1)
-  const { members } = group.seat(0).member
+  const { members } = group.host(0).member
   for (const key of 'aa') await group.put(0, key)
   for (const url of ['http://x:1', 'http://y:1'])
     await group.outcome((done) => members.add(members.newMember([url], true), done))
   const refused = 'Validation on configuration change failed'
-  expect(linesOf(group.seat(0), refused)).toHaveLength(1)
-  const seat = await group.restart(0)
-  expect(seat.member).toMatchObject({ isLeader: true, term: 3, currentRevision: 3 })
-  expect(seat.member.membership.members()).toHaveLength(2)
-  expect([linesOf(seat, refused), linesOf(seat, 'recovered v2 store from snapshot')]).toEqual([
+  expect(linesOf(group.host(0), refused)).toHaveLength(1)
+  const host = await group.restart(0)
+  expect(host.member).toMatchObject({ isLeader: true, term: 3, currentRevision: 3 })
+  expect(host.member.membership.members()).toHaveLength(2)
+  expect([linesOf(host, refused), linesOf(host, 'recovered v2 store from snapshot')]).toEqual([
     [],
     [],
   ])
@@ -76,7 +76,7 @@ test('surplus WAL and snapshot files are purged every 30 s', async () => {
   const group = await MemberGroup.start(1, { settings })
   for (let at = 0; at < 12; at++) await group.put(0, 'a', { value: new Uint8Array(9000) })
   const counts = () =>
-    ['wal', 'snap'].map((name) => group.seat(0).disk.list(`member/${name}`).length)
+    ['wal', 'snap'].map((name) => group.host(0).disk.list(`member/${name}`).length)
   group.nowMs = 29_800
   await group.advance(100)
   // WAL segments are also purged after each snapshot.
@@ -89,27 +89,27 @@ test('a purge that finds no free descriptor is retried, and any other failure is
   const settings = { snapshotCount: 2, snapshotFilesMax: 1 }
   const group = await MemberGroup.start(1, { settings })
   for (const key of 'abcdefgh') await group.put(0, key)
-  const seat = group.seat(0)
+  const host = group.host(0)
   const purgeWith = (code: string | undefined) => {
     if (code !== undefined)
-      vi.spyOn(seat.disk, 'list').mockImplementationOnce((path) => {
+      vi.spyOn(host.disk, 'list').mockImplementationOnce((path) => {
         throw Object.assign(diskError('IO', path), { cause: { code } })
       })
     group.nowMs = (Math.floor(group.nowMs / 30_000) + 1) * 30_000 - 100
     return group.advance(100)
   }
   await purgeWith('EMFILE')
-  expect(linesOf(seat, 'failed to purge old files; retrying later')).toHaveLength(1)
-  expect(seat.disk.list('member/snap').length).toBeGreaterThan(1)
+  expect(linesOf(host, 'failed to purge old files; retrying later')).toHaveLength(1)
+  expect(host.disk.list('member/snap').length).toBeGreaterThan(1)
   await purgeWith(undefined)
-  expect(seat.disk.list('member/snap')).toHaveLength(1)
+  expect(host.disk.list('member/snap')).toHaveLength(1)
   await expect(purgeWith('EIO')).rejects.toThrow('IO member/wal')
 })
 
 test('watchers catch up at once, get previous values, and progress when it is due', async () => {
   const group = await MemberGroup.start(1, { settings: { progressIntervalMs: 300 } })
-  const seat = group.seat(0)
-  const { member } = seat
+  const host = group.host(0)
+  const { member } = host
   for (const key of 'aa') await group.put(0, key)
   const client = new TestClient(member.hub)
   client.create({ key: 'a', from: 3, prevKv: true, progress: true })
@@ -122,7 +122,7 @@ test('watchers catch up at once, get previous values, and progress when it is du
   expect(client.take()).toEqual([])
   await group.advance(100)
   expect(client.take()).toMatchObject([{ events: [], header: { revision: 3 } }])
-  expect(observedOf(seat, 'watchAnswered')).toEqual([[0]])
+  expect(observedOf(host, 'watchAnswered')).toEqual([[0]])
 })
 
 test('Raft messages are logged under their logger name, and debug lines only if enabled', async () => {
@@ -141,8 +141,8 @@ test('Raft messages are logged under their logger name, and debug lines only if 
   for (const isDebugEnabled of [false, true]) {
     lines.length = 0
     const group = await MemberGroup.start(2, { ports: { log: { ...log, isDebugEnabled } } })
-    group.seat(0).events.unreachable(group.seat(1).member.id)
-    group.seat(1).isCutOff = true
+    group.host(0).events.unreachable(group.host(1).member.id)
+    group.host(1).isCutOff = true
     await group.advance(2000)
     expect(lines).toContainEqual(expect.stringMatching(/^info \w+ became leader at term 2/))
     expect(lines).toContainEqual(expect.stringMatching(/^info raft.node: \w+ lost leader/))
@@ -158,8 +158,8 @@ test('a start frees memory before it loads the v2 snapshot, and does not retain 
   const group = await MemberGroup.start(1, {
     ports: { collectBeforeAllocating: (bytes) => rooms.push(bytes) },
   })
-  const { data } = group.seat(0).member.snapshot()
-  group.seat(0).member.snapshotNow()
+  const { data } = group.host(0).member.snapshot()
+  group.host(0).member.snapshotNow()
   await group.settle()
   let start: StartPoint | undefined
   await group.restart(0, (place) => {

@@ -11,19 +11,19 @@ beforeEach(async () => {
   group = await MemberGroup.start(3)
 })
 
-const states = () => group.seats.map(({ member }) => member.health.state)
-const redirects = () => group.seats.map(({ member }) => member.health.shouldRedirect)
-const handovers = () => group.seats.flatMap((seat) => linesOf(seat, HANDOVER))
-const leader = () => group.seats.findIndex(({ member }) => member.isLeader)
+const states = () => group.hosts.map(({ member }) => member.health.state)
+const redirects = () => group.hosts.map(({ member }) => member.health.shouldRedirect)
+const handovers = () => group.hosts.flatMap((host) => linesOf(host, HANDOVER))
+const leader = () => group.hosts.findIndex(({ member }) => member.isLeader)
 
 /** Makes one write, which the disks of these members do not complete. */
 async function stall(...positions: number[]): Promise<void> {
-  for (const at of positions) group.seat(at).disk.isHolding = true
+  for (const at of positions) group.host(at).disk.isHolding = true
   await group.put(leader(), 'key')
 }
 
 async function release(): Promise<void> {
-  for (const { disk } of group.seats) {
+  for (const { disk } of group.hosts) {
     disk.isHolding = false
     disk.release()
   }
@@ -39,25 +39,25 @@ async function writeSlowly(positions: number[], forMs: number): Promise<void> {
 }
 
 async function returnLeadership(): Promise<void> {
-  const { id } = group.seat(0).member
-  await group.outcome((done) => group.seat(leader()).member.moveLeader(id, done), 1000)
+  const { id } = group.host(0).member
+  await group.outcome((done) => group.host(leader()).member.moveLeader(id, done), 1000)
   expect(leader()).toBe(0)
 }
 
 test('an isolated follower is unhealthy once an election would be over', async () => {
-  group.seat(1).isCutOff = true
+  group.host(1).isCutOff = true
   await group.advance(2000)
   expect(states()).toEqual(HEALTHY)
   await group.advance(400)
   expect(states()).toEqual(['healthy', 'no_leader', 'healthy'])
   expect(redirects()).toEqual([false, true, false])
-  group.seat(1).isCutOff = false
+  group.host(1).isCutOff = false
   await group.advance(TICK_MS)
   expect(states()).toEqual(HEALTHY)
 })
 
 test('only the isolated leader redirects while the others elect a new one', async () => {
-  group.seat(0).isCutOff = true
+  group.host(0).isCutOff = true
   await group.advance(1000)
   for (let tick = 0; tick < 30; tick++) {
     await group.advance(TICK_MS)
@@ -67,8 +67,8 @@ test('only the isolated leader redirects while the others elect a new one', asyn
 })
 
 test('members that reach a quorum do not redirect during a long election', async () => {
-  group.seat(0).isCutOff = true
-  for (const at of [1, 2]) group.seat(at).disk.isHolding = true
+  group.host(0).isCutOff = true
+  for (const at of [1, 2]) group.host(at).disk.isHolding = true
   await group.advance(3000)
   expect(states()).toEqual(['no_leader', 'no_leader', 'no_leader'])
   expect(redirects()).toEqual([true, false, false])
@@ -78,7 +78,7 @@ test.each([
   0, 3,
 ])('of two connected members of five, from position %i, only one redirects', async (first) => {
   group = await MemberGroup.start(5)
-  for (const [at, seat] of group.seats.entries()) seat.isCutOff = at !== first && at !== first + 1
+  for (const [at, host] of group.hosts.entries()) host.isCutOff = at !== first && at !== first + 1
   for (let tick = 0; tick < 70; tick++) {
     await group.advance(TICK_MS)
     expect(redirects().slice(first, first + 2)).toContain(false)
@@ -88,7 +88,7 @@ test.each([
 
 test('a member that every quorum needs never redirects', async () => {
   group = await MemberGroup.start(2)
-  group.seat(1).isCutOff = true
+  group.host(1).isCutOff = true
   await group.advance(3000)
   expect(states()).toEqual(['no_leader', 'no_leader'])
   expect(redirects()).toEqual([false, false])
@@ -146,7 +146,7 @@ test('equally slow disks change no leader', async () => {
 })
 
 test('a leader whose backend accepts no more changes reports its apply lag and hands over', async () => {
-  const { backend } = group.seat(0).member
+  const { backend } = group.host(0).member
   Object.defineProperties(backend, { isOverloaded: { value: true }, flush: { value: () => {} } })
   await group.put(1, 'key')
   await group.advance(7200)

@@ -2,10 +2,10 @@
 // installation take. Method: three members on a virtual clock; the test holds the transfer and the installation.
 import { expect, test, vi } from 'vitest'
 import { LIVE } from '../../../src/store/backend/engine-names.js'
-import { linesOf, MemberGroup, type Seat } from '../member-group.js'
+import { type Host, linesOf, MemberGroup } from '../member-group.js'
 
 /** Delays the receiver at two points, until the test releases it. */
-function holdSnapshots({ events, engines }: Seat) {
+function holdSnapshots({ events, engines }: Host) {
   const transfers: (() => void)[] = []
   const installations: (() => void)[] = []
   const { receiveSnapshot } = events
@@ -35,7 +35,7 @@ async function snapshotsNeeded(durations: {
 }): Promise<number> {
   const { transferMs, installationMs } = durations
   const group = await MemberGroup.start(3, { settings: { catchUpEntries: 2 } })
-  const [leader, follower] = [group.seat(0), group.seat(2)]
+  const [leader, follower] = [group.host(0), group.host(2)]
   const writeFor = async (ms: number): Promise<void> => {
     for (let step = 0; step < 10; step++) {
       expect(await group.put(0, 'key')).toBe('applied')

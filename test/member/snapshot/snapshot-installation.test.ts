@@ -15,7 +15,7 @@ import { MemberGroup } from '../member-group.js'
 /** A follower with 20 keys in its engine that lags too far for the leader's Raft log. */
 async function laggingFollower() {
   const group = await MemberGroup.start(3, { settings: { catchUpEntries: 2 } })
-  const follower = group.seat(2)
+  const follower = group.host(2)
   for (let count = 0; count < 20; count++) await group.put(0, `key${count}`)
   await group.advance(200)
   follower.member.dropCaches()
@@ -91,7 +91,7 @@ test('a shutdown waits for the installation and closes the new backend', async (
   await endInstallation()
   expect([isStopped, follower.endings, follower.engines.openHandles]).toEqual([true, [], 0])
   const { member } = await group.restart(2)
-  expect(member.currentRevision).toBe(group.seat(0).member.currentRevision)
+  expect(member.currentRevision).toBe(group.host(0).member.currentRevision)
 })
 
 test('a shutdown ends although the installed backend cannot be read', async () => {

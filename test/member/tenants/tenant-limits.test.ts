@@ -19,7 +19,7 @@ async function addTenant(group: MemberGroup, limits: Tenant['limits']): Promise<
 }
 
 const limitedTo = async (limits: Tenant['limits']) => addTenant(await MemberGroup.start(1), limits)
-const figuresOf = (group: MemberGroup, at = 0) => group.seat(at).member.tenants[0]
+const figuresOf = (group: MemberGroup, at = 0) => group.host(at).member.tenants[0]
 const putOf = (key: string, bytes = 0) =>
   rpc.PutRequest.encode({ key: Buffer.from(key), value: new Uint8Array(bytes) })
 const deletionOf = (key: string, end = '') =>
@@ -32,7 +32,7 @@ async function together(
 ) {
   const words = requests.map(() => 'waiting')
   for (const [at, [operation, encoded]] of requests.entries()) {
-    group.seat(0).member.propose(operation, encoded, (outcome) => {
+    group.host(0).member.propose(operation, encoded, (outcome) => {
       words[at] = wordOf(outcome) === 'TENANT_LIMIT' ? 'refused' : wordOf(outcome)
     })
   }
@@ -44,7 +44,7 @@ test('the byte limit is exact, and pending deletions free nothing yet', async ()
   const group = await limitedTo({ maxBytes: 200 })
   // A row is charged its key, its value and 50 bytes.
   const outcome = await group.outcome<ProposalOutcome>((done) =>
-    group.seat(0).member.propose('put', putOf('t1', 149), done),
+    group.host(0).member.propose('put', putOf('t1', 149), done),
   )
   expect(outcome).toMatchObject({
     message: expect.stringContaining('tenant t has reached its limit of 200 bytes'),
@@ -106,15 +106,15 @@ test('the write limit counts a range deletion once, ignores lease expiry, and re
 test('usage is recounted after a restart and a snapshot, and watches stay counted', async () => {
   const group = await MemberGroup.start(3, { settings: { catchUpEntries: 1 } })
   await addTenant(group, { maxWatches: 1 })
-  const client = new TestClient(group.seat(2).member.hub)
+  const client = new TestClient(group.host(2).member.hub)
   for (const key of ['t1', 't2']) client.create({ key })
   expect(client.take().map(({ cancelReason }) => cancelReason)).toEqual([
     '',
     expect.stringMatching(/^rpc error: code = ResourceExhausted desc = .* 1 watches at a member/),
   ])
-  group.seat(2).isCutOff = true
+  group.host(2).isCutOff = true
   for (const key of ['t1', 't2', 't3', 't1', 'u']) await group.put(0, key)
-  group.seat(2).isCutOff = false
+  group.host(2).isCutOff = false
   await group.advance(200)
   await group.restart(1)
   const used = { bytes: 3 * 13, keys: 3 }

@@ -1,5 +1,5 @@
 // Goal: a handler sees the same call on every transport: HTTP/2, in-process, and relayed by a worker thread.
-// Method: one set of cases for all three. The handlers only record what they are told, and each case drives the call.
+// Method: one set of cases for all three. The handlers only record their calls, and each case drives the call.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { parseEndpoint } from '../../../src/client/transport/endpoint.js'
 import { NetworkChannel } from '../../../src/client/transport/network-channel.js'

@@ -42,12 +42,12 @@ test('a bootstrap is allowed if the others have just bootstrapped the same clust
   expect(refusal(membershipOf('t', 'a', 'b'))).toBeUndefined()
 })
 
-test('a member that lost its data is told to get replaced', () => {
+test('a member that lost its data is advised to get replaced', () => {
   const started = (member: ClusterMember) => ({ ...member, clientUrls: ['http://b:2'] })
   expect(refusal(membershipOf('t', 'a', 'b'), started)).toContain('its data is missing: replace')
 })
 
-test('an added member is told to join, and an unknown one to get added', () => {
+test('an added member is advised to join, and an unknown one to get added', () => {
   const unnamed = (member: ClusterMember) =>
     member.peerUrls.includes(B) ? { ...member, name: '' } : member
   const added = refusal(membershipOf('first', 'a', 'b'), unnamed)

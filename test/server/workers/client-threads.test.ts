@@ -22,7 +22,7 @@ const UNARY = {
   request: Note as Codec<unknown, NoteValue>,
   response: Note as unknown as Codec<NoteValue, never>,
 }
-const PATIENCE = { timeout: 30_000 }
+const WAIT_OPTIONS = { timeout: 30_000 }
 
 const closers: (() => unknown)[] = []
 afterEach(async () => {
@@ -125,12 +125,12 @@ test('a failed thread closes its connections and is replaced', async () => {
   sign.postMessage(null)
   await expect(waiting).rejects.toThrow()
   lost?.close()
-  await vi.waitFor(() => expect(logged).toHaveLength(1), PATIENCE)
+  await vi.waitFor(() => expect(logged).toHaveLength(1), WAIT_OPTIONS)
   // Until the replacement is ready, the main thread serves new connections.
   await vi.waitFor(async () => {
     await connect(1)
     expect(shares()[1]).toBeGreaterThan(0)
-  }, PATIENCE)
+  }, WAIT_OPTIONS)
 })
 
 test('a lost descriptor closes one connection, and later clients get their own responses', async () => {
@@ -161,6 +161,6 @@ test('a lost descriptor closes one connection, and later clients get their own r
     })
   const echoes = [await ping('client-1'), await ping('client-2'), await ping('client-3')]
   expect(echoes).toEqual(['', 'client-2', 'client-3'])
-  await vi.waitFor(() => expect([shares(), limit.isFull]).toEqual([[0, 2], false]), PATIENCE)
+  await vi.waitFor(() => expect([shares(), limit.isFull]).toEqual([[0, 2], false]), WAIT_OPTIONS)
   expect(logged).toEqual([expect.stringContaining('could not be passed to a client thread')])
 })

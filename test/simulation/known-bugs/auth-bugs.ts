@@ -66,7 +66,7 @@ export const AUTH_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a watch returns keys that its user may not read',
-    foundBy: ['rights'],
+    foundBy: ['permissions'],
     shape: withUsers(watched(shaped({}, { put: 60 }))),
     create: () => ({
       member: (_place, member) => {
@@ -78,14 +78,14 @@ export const AUTH_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a token outlives its user',
-    foundBy: ['rights'],
+    foundBy: ['permissions'],
     shape: withUsers(shaped({}, { put: 60 })),
     install: () => replaced(SimpleTokens.prototype, 'userChanged', () => () => undefined),
   },
   {
     name: 'a permission outlives a change of its role',
     foundBy: [
-      'rights',
+      'permissions',
       'revisions',
       'replay-check',
       'model',
@@ -102,11 +102,11 @@ export const AUTH_BUGS: readonly KnownBug[] = [
         'mayTouchKey',
         (original) =>
           function (this: V3AuthState, name, key, right): boolean {
-            const rights = known.get(this) ?? new Map<string, boolean>()
-            known.set(this, rights)
+            const permissions = known.get(this) ?? new Map<string, boolean>()
+            known.set(this, permissions)
             const asked = `${name} ${right} ${key}`
-            const isOpen = rights.get(asked) ?? original.call(this, name, key, right)
-            rights.set(asked, isOpen)
+            const isOpen = permissions.get(asked) ?? original.call(this, name, key, right)
+            permissions.set(asked, isOpen)
             return isOpen
           },
       )

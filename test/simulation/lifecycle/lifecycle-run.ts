@@ -22,7 +22,7 @@ const OUTAGE_US_MAX = 50 * SECOND_US
 /** Members join one at a time, each with a backoff of up to 15 seconds. */
 const RECOVERY_US = 240 * SECOND_US
 /** How long the operator watches a cluster that may have lost its quorum before rescuing it. */
-const PATIENCE_US = 20 * SECOND_US
+const RESCUE_DELAY_US = 20 * SECOND_US
 /** Microtasks that run after an event: the promise chains of a start are long. */
 const STARTUP_HOPS = 96
 const HOPS = 8
@@ -237,7 +237,7 @@ export class LifecycleRun {
 
   /** All machines lose power. The initial members come back first, with empty disks. */
   async #wipeInitialMembers(): Promise<void> {
-    await this.#until(() => this.#isComplete, PATIENCE_US)
+    await this.#until(() => this.#isComplete, RESCUE_DELAY_US)
     const { initialCount } = this.#options
     this.#riskMember()
     const outageUs = this.#prng.pick([this.#prng.below(OUTAGE_US_MAX / 2), OUTAGE_US_MAX])
@@ -301,11 +301,11 @@ export class LifecycleRun {
     const { nodes } = this.#cluster
     const isSettled = (): boolean =>
       this.#completeIndex !== undefined && areLevel(nodes) && this.#isComplete
-    if (!this.#isIntact && !(await this.#until(isSettled, PATIENCE_US))) {
+    if (!this.#isIntact && !(await this.#until(isSettled, RESCUE_DELAY_US))) {
       for (const machine of this.#machines) if (!this.#isIntact) await this.#force(machine)
       if (!this.#isIntact) this.#startOver(this.#machines)
     }
-    if (this.#isLogLimited && !(await this.#until(isSettled, PATIENCE_US))) {
+    if (this.#isLogLimited && !(await this.#until(isSettled, RESCUE_DELAY_US))) {
       // This is what the leader's warning about the limit advises.
       this.#isWriting = false
     }

@@ -8,7 +8,7 @@ import { World } from '../world/world.js'
 /** The maximum number of microtasks that a promise chain needs to make progress. */
 const MICROTASK_HOPS = 16
 /** The timeout for a condition, in virtual microseconds. */
-const PATIENCE_US = 60_000_000
+const TIMEOUT_US = 60_000_000
 
 /** A cluster whose only faults are those that a script injects. */
 export class Scenario {
@@ -33,7 +33,7 @@ export class Scenario {
   /** Runs events until `isDone`. Throws on a timeout or a violation. */
   async until(what: string, isDone: () => boolean): Promise<void> {
     const { queue } = this.world
-    const untilUs = queue.nowUs + PATIENCE_US
+    const untilUs = queue.nowUs + TIMEOUT_US
     while (!isDone()) {
       if (!queue.step(untilUs)) throw new Error(`timed out waiting for: ${what}`)
       for (let hop = 0; hop < MICROTASK_HOPS; hop++) await undefined

@@ -8,7 +8,7 @@ import { callerAt } from './serve.js'
 
 /** The mean time between two changes, ms. */
 const THINK_MEAN_MS = 400
-const PATIENCE_US = 3_000_000
+const TIMEOUT_US = 3_000_000
 const ROLES = ['readers', 'writers', 'few'] as const
 
 /** The errors of a retried request whose first response was lost. */
@@ -77,11 +77,11 @@ export class Administrator {
       isOver = true
       this.#isBusy = false
       offDeath()
-      offPatience()
+      cancelTimeout()
       if (isDone) this.#first.shift()
       this.#later()
     }
-    const offPatience = world.queue.after(PATIENCE_US, () => finish(false))
+    const cancelTimeout = world.queue.after(TIMEOUT_US, () => finish(false))
     const offDeath = node.onDeath(() => finish(false))
     world.trace.event(node.place, operation)
     node.run(node.incarnation, () => {

@@ -1,7 +1,7 @@
 import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
 import { leaseId, type Revision, revision } from '../../../src/base/ids.js'
 import * as rpc from '../../../src/wire/rpc.js'
-import type { Rights } from '../checkers/rights.js'
+import type { PermissionChecker } from '../checkers/permissions.js'
 import type { ClientOutcome, ClientRequest, History, Operation } from '../history.js'
 import type { SimulatedNode } from '../node.js'
 import { type SimulationOptions, WORK, type WorkKind } from '../options.js'
@@ -13,7 +13,7 @@ import { serve } from './serve.js'
 import { Session } from './session.js'
 
 /** A client's request timeout, microseconds. */
-const PATIENCE_US = 3_000_000
+const TIMEOUT_US = 3_000_000
 /** The mean one-way latency between client and member, microseconds. */
 const CLIENT_DELAY_US = 200
 
@@ -24,7 +24,7 @@ export interface ClientContext {
   readonly nodes: readonly SimulatedNode[]
   readonly rests: Rests
   /** Checks the keys that are sent to users; absent = there are no users. */
-  readonly rights?: Rights | undefined
+  readonly permissions?: PermissionChecker | undefined
 }
 
 /** The size of a value that spans several disk sectors. */
@@ -61,7 +61,7 @@ export class Client {
     this.#id = id
     this.#context = context
     this.#prng = context.world.prng.fork(`client/${id}`)
-    this.#session = context.rights && new Session(userOf(id), context.rights)
+    this.#session = context.permissions && new Session(userOf(id), context.permissions)
     this.#previousPrng = context.world.prng.fork(`client-previous/${id}`)
   }
 
@@ -129,7 +129,7 @@ export class Client {
       isOver = true
       this.#isBusy = false
       offDeath()
-      offPatience()
+      cancelTimeout()
       history.end(operation, outcome, world.nowUs)
       world.trace.event(
         node.place,
@@ -143,7 +143,7 @@ export class Client {
       )
       done(operation)
     }
-    const offPatience = world.queue.after(PATIENCE_US, () => finish({ kind: 'unknown' }, 'late'))
+    const cancelTimeout = world.queue.after(TIMEOUT_US, () => finish({ kind: 'unknown' }, 'late'))
     const offDeath = node.onDeath(() => {
       world.queue.after(this.#delayUs(), () => finish({ kind: 'unknown' }, 'member died'))
     })

@@ -134,7 +134,7 @@ function serveRead(
     else {
       const response = describeResponse('read', evaluation.reply)
       if (user !== undefined)
-        user.rights.onGiven(member, user.username, response.match(/k\d\d(?==)/g) ?? [])
+        user.permissions.onGiven(member, user.username, response.match(/k\d\d(?==)/g) ?? [])
       answer({ kind: 'answered', revision: evaluation.revision, response })
     }
   }

@@ -1,13 +1,13 @@
 import type { ErrorCode } from '../../../src/base/errors.js'
 import { ANONYMOUS, type Caller } from '../../../src/core/auth/authorise.js'
 import { InternalAuthenticateRequest } from '../../../src/wire/raft-request.js'
-import type { Rights } from '../checkers/rights.js'
+import type { PermissionChecker } from '../checkers/permissions.js'
 import type { SimulatedNode } from '../node.js'
 
 /** The caller, as identified by the member that serves the call. */
 export interface ServedUser {
   readonly username: string
-  readonly rights: Rights
+  readonly permissions: PermissionChecker
   /** Called whenever the member needs the caller. The result may differ each time. */
   identify(): Caller | ErrorCode
 }
@@ -17,12 +17,12 @@ export interface ServedUser {
  */
 export class Session {
   readonly #username: string
-  readonly #rights: Rights
+  readonly #permissions: PermissionChecker
   #token: string | undefined
 
-  constructor(username: string, rights: Rights) {
+  constructor(username: string, permissions: PermissionChecker) {
     this.#username = username
-    this.#rights = rights
+    this.#permissions = permissions
   }
 
   /** Runs `go` once authentication has succeeded or failed. */
@@ -31,7 +31,7 @@ export class Session {
     if (member === undefined || tokens === undefined) return
     const user: ServedUser = {
       username: this.#username,
-      rights: this.#rights,
+      permissions: this.#permissions,
       identify: () => this.#identify(node),
     }
     if (!member.auth.isEnabled) {
@@ -55,7 +55,7 @@ export class Session {
     if (member === undefined || !member.auth.isEnabled) return ANONYMOUS
     const reading = tokens?.read(this.#token ?? '', member.auth.revision)
     if (reading?.kind === 'caller') {
-      this.#rights.onToken(member, this.#token ?? '')
+      this.#permissions.onToken(member, this.#token ?? '')
       return reading.caller
     }
     if (reading?.kind === 'invalid') this.#token = undefined

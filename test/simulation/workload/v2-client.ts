@@ -9,7 +9,7 @@ import type { Prng } from '../world/prng.js'
 import type { ClientContext } from './client.js'
 
 /** A client's request timeout, microseconds. */
-const PATIENCE_US = 3_000_000
+const TIMEOUT_US = 3_000_000
 /** The mean one-way latency between client and member, microseconds. */
 const CLIENT_DELAY_US = 200
 /** The chance that a run's clients use TTLs at all, and then that a key gets one, per mille. */
@@ -127,14 +127,14 @@ export class V2Client {
       isOver = true
       this.#isBusy = false
       offDeath()
-      offPatience()
+      cancelTimeout()
       operation.outcome = outcome
       if (outcome.kind !== 'unknown') operation.returnedUs = world.nowUs
       world.trace.event(node.place, `v2-${outcome.kind}`, this.#id, mark)
       this.#learn(path, outcome)
       this.#later()
     }
-    const offPatience = world.queue.after(PATIENCE_US, () => finish({ kind: 'unknown' }))
+    const cancelTimeout = world.queue.after(TIMEOUT_US, () => finish({ kind: 'unknown' }))
     const offDeath = node.onDeath(() => finish({ kind: 'unknown' }))
     const { incarnation } = node
     const answer = (outcome: ClientOutcome): void => {

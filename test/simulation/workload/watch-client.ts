@@ -215,7 +215,7 @@ export class WatchClient {
 
   /** Uses the service's own permission check. */
   #rightsAt(member: Member): Partial<WatchPermissions> {
-    if (this.#context.rights === undefined) return {}
+    if (this.#context.permissions === undefined) return {}
     const username = userOf(this.#id)
     const context = {
       member,
@@ -225,11 +225,11 @@ export class WatchClient {
   }
 
   #noteGiven(member: Member | undefined, bytes: Uint8Array): void {
-    const { rights } = this.#context
-    if (rights === undefined || member === undefined) return
+    const { permissions } = this.#context
+    if (permissions === undefined || member === undefined) return
     const { events } = rpc.WatchResponse.decode(bytes)
     const keys = events.map(({ kv }) => latin1FromBytes(kv?.key ?? new Uint8Array()))
-    rights.onGiven(member, userOf(this.#id), keys)
+    permissions.onGiven(member, userOf(this.#id), keys)
   }
 
   #askProgress(node: SimulatedNode, incarnation: number, ask: () => void): void {

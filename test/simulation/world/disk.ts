@@ -90,7 +90,7 @@ class FileNode {
   cached = new Content()
   pending: Change[] = []
   /** Writes handed to the device and not completed. */
-  readonly underWay = new Set<Change>()
+  readonly inFlight = new Set<Change>()
   isLocked = false
 
   flush(): void {
@@ -287,13 +287,13 @@ export class SimulatedDisk implements Disk {
   crash(): void {
     this.#crashCount++
     this.#eachFile(this.#root, (file) => {
-      for (const change of file.underWay) {
+      for (const change of file.inFlight) {
         if (this.#prng.perMille(500)) continue
         // The kernel completes a write that it has started, including making it durable.
         file.cached.apply(change)
         file.durable.apply(change)
       }
-      file.underWay.clear()
+      file.inFlight.clear()
       file.isLocked = false
     })
   }
@@ -305,8 +305,8 @@ export class SimulatedDisk implements Disk {
     this.isDishonest = false
     this.#loseNames(this.#root)
     this.#eachFile(this.#root, (file) => {
-      for (const change of file.underWay) file.pending.push(change)
-      file.underWay.clear()
+      for (const change of file.inFlight) file.pending.push(change)
+      file.inFlight.clear()
       file.isLocked = false
       for (const change of file.pending) this.#settle(file.durable, change)
       file.pending = []
@@ -380,9 +380,9 @@ export class SimulatedDisk implements Disk {
     }
     const start = (bytes: Uint8Array, offset: number, done: DiskDone): void => {
       const change: Change = { kind: 'write', offset, bytes }
-      file.underWay.add(change)
+      file.inFlight.add(change)
       this.#timing.complete(this.#timing.latencyUs(bytes.length), () => {
-        if (!file.underWay.delete(change)) return
+        if (!file.inFlight.delete(change)) return
         const failure = refusal(offset + bytes.length)
         if (failure === undefined) write(change)
         else if (failure.code === 'IO') this.#settle(file.cached, change)

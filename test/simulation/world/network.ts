@@ -37,7 +37,7 @@ const REPORT_DELAY_US = 1000
 const NEVER_DOUBLED = new Set<Message['type']>(['MsgProp', 'MsgTransferLeader', 'MsgTimeoutNow'])
 
 interface Link {
-  underWay: number
+  inFlight: number
   lastArrivalUs: number
   isCut: boolean
   isRejecting?: boolean
@@ -159,7 +159,7 @@ export class SimulatedNetwork {
       if (link === undefined || link.cloggedUntilUs <= this.#queue.nowUs) continue
       link.cloggedUntilUs = 0
       link.lastArrivalUs = 0
-      link.underWay = 0
+      link.inFlight = 0
       link.connection++
     }
   }
@@ -197,7 +197,7 @@ export class SimulatedNetwork {
     const to = this.hostOf(message.to)
     if (to === undefined) return
     const link = this.#link(from.place, to.place)
-    const isOverflow = link.underWay >= this.linkMessagesMax
+    const isOverflow = link.inFlight >= this.linkMessagesMax
     if (isOverflow) this.#mark('overflow')
     const isShut = this.#isShut(link, from.place, to.place)
     if (isShut || isOverflow || this.#prng.perMille(this.options.lossPerMille)) {
@@ -252,7 +252,7 @@ export class SimulatedNetwork {
   }
 
   #carry(from: Host, to: Host, link: Link, bytes: Uint8Array): void {
-    link.underWay++
+    link.inFlight++
     let arrivalUs = this.#queue.nowUs + this.transitUs(from.place, to.place)
     if (link.cloggedUntilUs > arrivalUs) {
       this.#mark('clogged')
@@ -265,7 +265,7 @@ export class SimulatedNetwork {
     const { connection } = link
     this.#queue.after(arrivalUs - this.#queue.nowUs, () => {
       if (link.connection !== connection) return
-      link.underWay--
+      link.inFlight--
       if (this.#isShut(link, from.place, to.place)) {
         this.#maybeReport(from, to.memberId)
         return
@@ -319,7 +319,7 @@ export class SimulatedNetwork {
     let link = links[to]
     if (link === undefined) {
       link = {
-        underWay: 0,
+        inFlight: 0,
         lastArrivalUs: 0,
         isCut: false,
         healedUs: 0,
@@ -346,7 +346,7 @@ class Attachment implements PeerNetwork {
   readonly #host: Host
   readonly #events: PeerEvents
   readonly #peers = new Set<MemberId>()
-  #snapshotsUnderWay = 0
+  #snapshotsInFlight = 0
 
   constructor(network: SimulatedNetwork, host: Host, events: PeerEvents) {
     this.#network = network
@@ -365,16 +365,16 @@ class Attachment implements PeerNetwork {
 
   sendSnapshot(message: Message, body: SnapshotBody): void {
     this.#network.onSnapshotSent(this.#host, message)
-    if (!this.#peers.has(message.to) || this.#snapshotsUnderWay >= SNAPSHOTS_MAX) {
+    if (!this.#peers.has(message.to) || this.#snapshotsInFlight >= SNAPSHOTS_MAX) {
       body.close()
       this.#events.snapshotSent(message.to, 'failure')
       return
     }
-    this.#snapshotsUnderWay++
+    this.#snapshotsInFlight++
     const stream = new SnapshotStream(this.#network, this.#host, message, body)
     const { incarnation } = this.#host
     stream.run((outcome) => {
-      this.#snapshotsUnderWay--
+      this.#snapshotsInFlight--
       this.#host.run(incarnation, () => {
         body.close()
         if (outcome === 'failure') this.#events.unreachable(message.to)

@@ -46,9 +46,9 @@ function open(bytes: Uint8Array): BoltFile {
 }
 
 /** The problems that the check reports after a change to the valid file. */
-function wounded(wound: (view: DataView) => void, from = image): readonly string[] {
+function checkCorrupted(corrupt: (view: DataView) => void, from = image): readonly string[] {
   const copy = from.slice()
-  wound(new DataView(copy.buffer))
+  corrupt(new DataView(copy.buffer))
   return checkDatabase(open(copy))
 }
 
@@ -78,18 +78,18 @@ test("unreachable, shared, freed and wrong-type pages are reported with bbolt's 
       for (const [at, page] of pages.entries())
         view.setBigUint64(FREELIST_PAGE * PAGE + HEADER + at * 8, BigInt(page), true)
     }
-  expect(wounded(free(FIRST_LEAF))).toEqual([`page ${FIRST_LEAF}: reachable freed`])
-  expect(wounded(free(FIRST_LEAF, FIRST_LEAF))[0]).toBe(`page ${FIRST_LEAF}: already freed`)
+  expect(checkCorrupted(free(FIRST_LEAF))).toEqual([`page ${FIRST_LEAF}: reachable freed`])
+  expect(checkCorrupted(free(FIRST_LEAF, FIRST_LEAF))[0]).toBe(`page ${FIRST_LEAF}: already freed`)
   const second = branch + HEADER + ELEMENT + 8
-  const shared = wounded((view) => view.setBigUint64(second, BigInt(FIRST_LEAF), true))
+  const shared = checkCorrupted((view) => view.setBigUint64(second, BigInt(FIRST_LEAF), true))
   expect(shared[0]).toBe(`page ${FIRST_LEAF}: multiple references (stack: [${id} ${FIRST_LEAF}])`)
   expect(shared.at(-1)).toBe(`page ${FIRST_LEAF + 1}: unreachable unfreed`)
-  const kind = wounded((view) => view.setUint16(FIRST_LEAF * PAGE + 8, 0x10, true))
+  const kind = checkCorrupted((view) => view.setUint16(FIRST_LEAF * PAGE + 8, 0x10, true))
   expect(kind).toEqual([
     `page ${FIRST_LEAF}: invalid type: freelist (stack: [${id} ${FIRST_LEAF}])`,
     `unexpected page type for pgId:${FIRST_LEAF}`,
   ])
-  const moved = wounded((view) => view.setBigUint64(FIRST_LEAF * PAGE, 9n, true))
+  const moved = checkCorrupted((view) => view.setBigUint64(FIRST_LEAF * PAGE, 9n, true))
   expect(moved).toEqual([
     `page ${FIRST_LEAF}: header has page id 9`,
     `page ${FIRST_LEAF}: unreachable unfreed`,
@@ -106,11 +106,11 @@ test("out-of-order keys are reported with bbolt's messages", () => {
   const stack = `[${branchOffset() / PAGE} ${FIRST_LEAF}]`
   const hex = (text: string): string => Buffer.from(text).toString('hex')
   const last = keyAt(1) + 4
-  expect(wounded((copy) => copy.setUint8(last, 0x30))).toEqual([
+  expect(checkCorrupted((copy) => copy.setUint8(last, 0x30))).toEqual([
     `key[1]=(hex)${hex('k1000')} on leaf page(4) needs to be > (found =) than previous element ` +
       `(hex)${hex('k1000')}. Stack: ${stack}`,
   ])
-  expect(wounded((copy) => copy.setUint8(keyAt(0), 0x61))).toEqual([
+  expect(checkCorrupted((copy) => copy.setUint8(keyAt(0), 0x61))).toEqual([
     `the first key[0]=(hex)${hex('a1000')} on leaf page(4) needs to be >= the key in the ` +
       `ancestor (${hex('k1000')}). Stack: ${stack}`,
   ])
@@ -168,9 +168,11 @@ function readAll(bytes: Uint8Array): void {
 }
 
 test('garbage never makes the reader crash or hang', () => {
-  const wounds = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 })), { maxLength: 8 })
+  const corruptions = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 })), {
+    maxLength: 8,
+  })
   fc.assert(
-    fc.property(wounds, fc.nat(), fc.boolean(), (changes, cut, isCut) => {
+    fc.property(corruptions, fc.nat(), fc.boolean(), (changes, cut, isCut) => {
       const copy = image.slice(0, isCut ? cut % image.length : image.length)
       // Half of the changes hit headers and elements, where they matter most.
       for (const [place, byte] of changes) {

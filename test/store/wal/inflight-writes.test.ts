@@ -14,7 +14,7 @@ function batchOf(bytes: number, startsSegment = false): Batch {
   return batch
 }
 
-function underWay(...batches: readonly Batch[]) {
+function inFlight(...batches: readonly Batch[]) {
   const all = new InflightWrites()
   const writes = batches.map(
     (batch): Write => ({ batch, file: {} as DiskFile, startedMs: 0, tookMs: undefined }),
@@ -37,18 +37,18 @@ test.each([
   [[65_536], 1, false],
   [[65_537], 1, true],
 ])('with writes of %j bytes in flight, one of %i bytes can start: %s', (before, bytes, mayJoin) => {
-  const { all } = underWay(...before.map((size) => batchOf(size)))
+  const { all } = inFlight(...before.map((size) => batchOf(size)))
   expect(all.canStart(batchOf(bytes))).toBe(mayJoin)
 })
 
 test('the first write of a segment never runs concurrently with another', () => {
-  expect(underWay().all.canStart(batchOf(8, true))).toBe(true)
-  expect(underWay(batchOf(8)).all.canStart(batchOf(8, true))).toBe(false)
-  expect(underWay(batchOf(8, true)).all.canStart(batchOf(8))).toBe(false)
+  expect(inFlight().all.canStart(batchOf(8, true))).toBe(true)
+  expect(inFlight(batchOf(8)).all.canStart(batchOf(8, true))).toBe(false)
+  expect(inFlight(batchOf(8, true)).all.canStart(batchOf(8))).toBe(false)
 })
 
 test('a write completes only after all earlier writes', () => {
-  const { all, end } = underWay(batchOf(1), batchOf(2), batchOf(3))
+  const { all, end } = inFlight(batchOf(1), batchOf(2), batchOf(3))
   const ended = () => sizes(all.takeFinished().map(({ batch }) => batch))
   end(1)
   expect(ended()).toEqual([])
@@ -59,7 +59,7 @@ test('a write completes only after all earlier writes', () => {
 })
 
 test('a failure fails all writes, and those still in flight are awaited', () => {
-  const { all, end } = underWay(batchOf(1), batchOf(2), batchOf(3))
+  const { all, end } = inFlight(batchOf(1), batchOf(2), batchOf(3))
   end(1)
   expect(sizes(all.fail())).toEqual([1, 2, 3])
   end(0)

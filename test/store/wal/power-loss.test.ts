@@ -16,9 +16,9 @@ const SEEDS = 10
 
 function run(seed: number): void {
   const prng = new Prng(seed)
-  let underWay: (() => void)[] = []
+  let inFlight: (() => void)[] = []
   const disk = new SimulatedDisk(
-    { latencyUs: () => 0, complete: (_delayUs, task) => underWay.push(task) },
+    { latencyUs: () => 0, complete: (_delayUs, task) => inFlight.push(task) },
     prng,
   )
   disk.makeDirectory('member')
@@ -43,9 +43,9 @@ function run(seed: number): void {
           expect(error).toBeUndefined()
           if (mustSync) acknowledged = upTo
         })
-      } else underWay.splice(prng.below(underWay.length), 1)[0]?.()
+      } else inFlight.splice(prng.below(inFlight.length), 1)[0]?.()
     }
-    underWay = []
+    inFlight = []
     disk.powerLoss()
     validSnapshots({ disk, directory: DIRECTORY })
     const opened = Wal.open({ ...options, from: BEGINNING })

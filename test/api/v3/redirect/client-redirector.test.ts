@@ -132,7 +132,7 @@ test('every request that could be the retry of a refused one is held', () => {
   expect(call('put').outcome).toBe('refused')
 })
 
-test('equal reads of the Go client are told apart by their deadlines', () => {
+test('equal reads of the Go client are distinguished by their deadlines', () => {
   const outcomes = [3000, 3100, 3101, Number.POSITIVE_INFINITY].map((deadlineMs) => {
     advance(100)
     return call('range', GO, {}, deadlineMs).outcome

@@ -51,13 +51,13 @@ test('a watch does not pass to a recreated user with the same name', () => {
     access: { authenticate: () => ({ username: 'ann', authRevision: auth.revision }) },
     member: { auth, authorise: () => undefined },
   } as unknown as Pick<ServiceContext, 'access' | 'member'>
-  const rights = watchPermissions(context, {} as StreamCall<unknown>)
-  expect(rights.mayWatch('a', '')).toBeUndefined()
+  const permissions = watchPermissions(context, {} as StreamCall<unknown>)
+  expect(permissions.mayWatch('a', '')).toBeUndefined()
   auth.revokeRole('ann', 'root')
-  expect(rights.mayGoOn('a', '')).toContain('permission denied')
+  expect(permissions.mayGoOn('a', '')).toContain('permission denied')
   auth.grantRole('ann', 'root')
-  expect(rights.mayGoOn('a', '')).toBeUndefined()
+  expect(permissions.mayGoOn('a', '')).toBeUndefined()
   auth.deleteUser('ann')
   make('ann')
-  expect(rights.mayGoOn('a', '')).toContain('permission denied')
+  expect(permissions.mayGoOn('a', '')).toContain('permission denied')
 })

@@ -1,4 +1,4 @@
-// Goal: a time maps to a revision that is never later than that time, and the user is told how
+// Goal: a time maps to a revision that is never later than that time, and the user sees how
 // exact it is. Method: fixed observations.
 import { expect, test, vi } from 'vitest'
 import {

@@ -63,7 +63,7 @@ const SEED = { low: 0x0102_0304, high: 0x0506_0708 }
 test.each([
   ['22f27297', '4f0130868f'],
   ['0eca2718a', '851d07bcc08'],
-])('%s and %s collide under one seed only, and are told apart', (one, other) => {
+])('%s and %s collide under one seed only, and are distinguished', (one, other) => {
   /** Keys are compared only where their hashes are equal. */
   const collide = (seed: typeof SEED): boolean => {
     const keys = [one, other]

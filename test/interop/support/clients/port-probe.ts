@@ -25,7 +25,7 @@ export interface Knock {
   readonly isGrpc?: boolean
 }
 
-const PATIENCE_MS = 20_000
+const TIMEOUT_MS = 20_000
 const RANGE = '/etcdserverpb.KV/Range'
 /** A message of gRPC with the key `a`. */
 const RANGE_MESSAGE = Buffer.from([0, 0, 0, 0, 3, 0x0a, 1, 0x61])
@@ -61,7 +61,7 @@ export function knock(url: string, how: Knock = {}): Promise<string> {
             ...(ciphers === undefined ? {} : { ciphers: `${ciphers}:@SECLEVEL=0` }),
           })
     let text = ''
-    socket.setTimeout(PATIENCE_MS, () => {
+    socket.setTimeout(TIMEOUT_MS, () => {
       text = 'no answer in time'
       socket.destroy()
     })
@@ -84,7 +84,7 @@ function knockGrpc(url: string, { shown }: Knock): Promise<string> {
       resolve(text)
       session.destroy()
     }
-    session.setTimeout(PATIENCE_MS, () => settle('no answer in time'))
+    session.setTimeout(TIMEOUT_MS, () => settle('no answer in time'))
     session.on('error', () => settle('refused'))
     session.on('close', () => settle('refused'))
     const headers = { ':method': 'POST', ':path': RANGE, 'content-type': 'application/grpc' }

@@ -162,7 +162,7 @@ theirs.release()
 with etcd.Lock(client, 'work') as third:
     step('a lock for a block', third.is_acquired)
 
-# The member that we speak to dies; another goes on.
+# The member that we speak to dies; another takes over.
 many = etcd.Client(host=tuple(members), allow_reconnect=True, read_timeout=10)
 before = many.write(f'{ROOT}/moving', 'before').modifiedIndex
 survivor = etcd.Client(host=members[-1][0], port=members[-1][1])

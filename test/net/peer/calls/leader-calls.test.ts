@@ -146,8 +146,8 @@ describe('a lease call to the leader', () => {
     ['INTERNAL', text(200, '\x0f\x0f')],
   ])('fails with %s', async (code, answer) => {
     respond = answer
-    const patience = code === 'TIMEOUT' ? impatient : options
-    await expect(postLeaseKeepAlive([url], lease, patience)).rejects.toMatchObject({ code })
+    const callOptions = code === 'TIMEOUT' ? impatient : options
+    await expect(postLeaseKeepAlive([url], lease, callOptions)).rejects.toMatchObject({ code })
   })
 
   test('reuses a pooled connection, and retries if the leader has closed it', async () => {

@@ -23,7 +23,7 @@ afterAll(async () => {
 })
 
 /** A busy machine may need seconds. */
-const PATIENCE = { timeout: 10_000 }
+const WAIT_OPTIONS = { timeout: 10_000 }
 
 function begin(member: number, ...words: string[]) {
   const console = new RecordedConsole()
@@ -67,10 +67,10 @@ test('capture omits secrets, and replay repeats the calls on another member', as
     await client.call(METHODS.memberList, {})
     return existsSync(file) ? readFileSync(file, 'utf8') : ''
   }
-  await expect.poll(written, PATIENCE).toContain('Cluster/MemberList')
+  await expect.poll(written, WAIT_OPTIONS).toContain('Cluster/MemberList')
   expect((await ctl(0, 'capture', file)).stderr).toContain('file exists')
   await work(client)
-  await expect.poll(written, PATIENCE).toContain('Auth/UserAdd')
+  await expect.poll(written, WAIT_OPTIONS).toContain('Auth/UserAdd')
   await client.close()
   end()
   await ended

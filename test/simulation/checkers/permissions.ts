@@ -6,7 +6,7 @@ import type { World } from '../world/world.js'
  * No response or event contains a key that its user had no permission for, at the member's auth
  * revision when it was sent. No token outlives its user, the user's password, or authentication.
  */
-export class Rights {
+export class PermissionChecker {
   readonly #world: World
   readonly #auth: AuthModel
 
@@ -20,7 +20,7 @@ export class Rights {
     const endedIndex = this.#auth.endOf(token)
     if (endedIndex !== undefined && endedIndex <= appliedIndex)
       this.#world.fail(
-        'rights',
+        'permissions',
         `${token} was invalidated by entry ${endedIndex}, but is still accepted`,
       )
   }
@@ -30,7 +30,7 @@ export class Rights {
     const denied = keys.find((key) => !this.#auth.mayRead(auth, username, key))
     if (denied !== undefined)
       this.#world.fail(
-        'rights',
+        'permissions',
         `${username} received the forbidden key ${denied} at auth revision ${auth.revision}`,
       )
   }
