@@ -226,11 +226,11 @@ test('the example files name flags and variables that exist', () => {
 
 test('every directory of src is in the table of layers', () => {
   const architecture = documents.find(({ name }) => name === 'ARCHITECTURE.md')?.text ?? ''
-  const folders = readdirSync(join(root, 'src'), { withFileTypes: true })
+  const directories = readdirSync(join(root, 'src'), { withFileTypes: true })
     .filter((entry) => entry.isDirectory() && readdirSync(join(root, 'src', entry.name)).length > 0)
     .map((entry) => entry.name)
   const table = architecture.slice(architecture.indexOf('| level |'))
-  expect(folders.filter((folder) => !table.includes(`\`${folder}/\``))).toEqual([])
+  expect(directories.filter((directory) => !table.includes(`\`${directory}/\``))).toEqual([])
 })
 
 test('every runtime dependency is justified in ARCHITECTURE.md', () => {

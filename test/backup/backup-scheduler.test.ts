@@ -16,15 +16,15 @@ import { MemoryLog } from '../api/v2/memory-log.js'
 
 const base = new URL('../../.tmp/', import.meta.url).pathname
 mkdirSync(base, { recursive: true })
-const folder = mkdtempSync(join(base, 'backups-'))
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+const testDirectory = mkdtempSync(join(base, 'backups-'))
+afterAll(() => rmSync(testDirectory, { recursive: true, force: true }))
 
 const HOUR_MS = 3_600_000
 const START_MS = Date.parse('2026-03-01T00:00:00Z')
 
 /** A mock member whose database is one page of text. */
 function setup(name: string, { reservedBytes = 0, retention = 2 } = {}) {
-  const directory = join(folder, name)
+  const directory = join(testDirectory, name)
   const world = { nowMs: START_MS, fails: false, flushMs: 0, capacity: Infinity, revision: 5 }
   const log = new MemoryLog()
   const metrics = new Metrics()
@@ -77,10 +77,10 @@ function setup(name: string, { reservedBytes = 0, retention = 2 } = {}) {
 }
 
 test('a running member writes backups that restore accepts', async () => {
-  const backupDir = join(folder, 'member')
+  const backupDir = join(testDirectory, 'member')
   const etcd = await Etcd.start({
     name: 'm',
-    dataDir: join(folder, 'm.etcd'),
+    dataDir: join(testDirectory, 'm.etcd'),
     backupDir,
     backupInterval: '100ms',
     listenClientUrls: ['http://127.0.0.1:0'],
@@ -198,7 +198,7 @@ test('the location is checked at startup', async () => {
   const good = setup('checked')
   await good.backups.checkLocation()
   expect([readdirSync(good.directory), good.log.lines]).toEqual([[], []])
-  writeFileSync(join(folder, 'file'), '')
+  writeFileSync(join(testDirectory, 'file'), '')
   const { backups, log } = setup('file/backups')
   await backups.checkLocation()
   const error = expect.stringMatching(/^cannot list the files: ENOTDIR/)

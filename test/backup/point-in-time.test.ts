@@ -29,10 +29,10 @@ import { Prng } from '../simulation/world/prng.js'
 
 const base = join(import.meta.dirname, '../../.tmp')
 mkdirSync(base, { recursive: true })
-const folder = mkdtempSync(join(base, 'point-in-time-'))
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
-const backupDir = join(folder, 'backups')
-const dataDir = join(folder, 'm.etcd')
+const directory = mkdtempSync(join(base, 'point-in-time-'))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
+const backupDir = join(directory, 'backups')
+const dataDir = join(directory, 'm.etcd')
 const anyPort = { listenClientUrls: ['http://127.0.0.1:0'], listenPeerUrls: ['http://127.0.0.1:0'] }
 const filesIn = (path: string) => groupBackupFiles(readdirSync(path))
 
@@ -59,7 +59,7 @@ async function restore(from: string, to: string, ...words: readonly string[]) {
       err += text
     },
   }
-  const target = join(folder, to)
+  const target = join(directory, to)
   // With a trailing slash, as shell completion adds.
   const all = ['snapshot', 'restore', from, '--data-dir', `${target}/`, ...words]
   const code = await runUtl(all, terminal)
@@ -150,7 +150,7 @@ test('a restore to a time has the v2 and v3 keys, users and leases of that time'
 })
 
 test('a restore to a time that is ambiguous after a clock step is rejected', async () => {
-  const copy = join(folder, 'twice')
+  const copy = join(directory, 'twice')
   cpSync(backupDir, copy, { recursive: true })
   const wanted = Date.parse(middle.time)
   const { positions: places, logs } = filesIn(copy)
@@ -171,7 +171,7 @@ test('a restore to a time that is ambiguous after a clock step is rejected', asy
 })
 
 test('a missing or corrupt WAL archive file is reported with the last restorable revision', async () => {
-  const copy = join(folder, 'copy')
+  const copy = join(directory, 'copy')
   mkdirSync(copy)
   const { stores, positions: places, logs } = filesIn(backupDir)
   const [place] = places
@@ -197,5 +197,5 @@ test('a missing or corrupt WAL archive file is reported with the last restorable
     code: 0,
     err: '',
   })
-  expect(readdirSync(join(folder, 'reached'))).toEqual(['member'])
+  expect(readdirSync(join(directory, 'reached'))).toEqual(['member'])
 })

@@ -28,12 +28,12 @@ import { Etcd } from '../../src/server/etcd.js'
 const MIB = 1024 * 1024
 const base = join(import.meta.dirname, '../../.tmp')
 mkdirSync(base, { recursive: true })
-const folder = mkdtempSync(join(base, 's3-target-'))
+const directory = mkdtempSync(join(base, 's3-target-'))
 const server = new S3rver({
   address: '127.0.0.1',
   port: 0,
   silent: true,
-  directory: join(folder, 's3'),
+  directory: join(directory, 's3'),
   configureBuckets: [{ name: 'saved' }],
 })
 let location = ''
@@ -49,7 +49,7 @@ beforeAll(async () => {
 afterAll(async () => {
   vi.unstubAllEnvs()
   await server.close()
-  rmSync(folder, { recursive: true, force: true })
+  rmSync(directory, { recursive: true, force: true })
 })
 
 /** A source of `count` parts of one megabyte each. */
@@ -127,7 +127,7 @@ test('a member backs up to S3, and is restored from it', async () => {
   const etcd = await Etcd.start({
     ...anyPort,
     name: 'm',
-    dataDir: join(folder, 'm.etcd'),
+    dataDir: join(directory, 'm.etcd'),
     backupDir: location,
     backupInterval: '500ms',
     backupRetention: 2,
@@ -142,7 +142,7 @@ test('a member backs up to S3, and is restored from it', async () => {
   const [newest] = groupBackupFiles(await target.list()).positions
   if (newest === undefined) throw new Error('no place')
   target.close()
-  const dataDir = join(folder, 'restored')
+  const dataDir = join(directory, 'restored')
   let said = ''
   const terminal = {
     out: () => undefined,
@@ -162,12 +162,12 @@ test('a member backs up to S3, and is restored from it', async () => {
     '?',
     `/${formatNamePrefix({ member: newest.member, chain: undefined })}?`,
   )
-  const ownDir = join(folder, 'own')
+  const ownDir = join(directory, 'own')
   expect(await runUtl(['snapshot', 'restore', own, '--data-dir', ownDir], terminal)).toBe(0)
   // A full backup selected by name is restored without the archived WAL, like a file.
   const name = storeName(newest.member, newest.timeMs)
   const exact = location.replace('?', `/${name}?`)
-  const exactDir = join(folder, 'exact')
+  const exactDir = join(directory, 'exact')
   expect(await runUtl(['snapshot', 'restore', exact, '--data-dir', exactDir], terminal)).toBe(0)
   const one = await openDatabase(join(exactDir, 'member/snap/db'))
   // A backup without keys reports no revision.
@@ -247,7 +247,7 @@ test('an endpoint may have a path, and may come from the AWS configuration file'
   expect(await named.list()).toEqual(['etcd-a'])
   expect(mock.asked.at(-1)?.url).toMatch(/^\/base\/saved\/?\?/)
   named.close()
-  const config = join(folder, 'aws-config')
+  const config = join(directory, 'aws-config')
   writeFileSync(config, `[default]\nregion = auto\nendpoint_url = ${mock.endpoint}\n`)
   vi.stubEnv('AWS_CONFIG_FILE', config)
   const configured = await openTarget('s3://saved/x')
@@ -294,7 +294,7 @@ test("the SDK is found among npm's global packages", () => {
 test('an endpoint needs no region, and restore markers are listed with their size', async () => {
   for (const name of ['AWS_REGION', 'AWS_DEFAULT_REGION']) vi.stubEnv(name, undefined)
   for (const name of ['AWS_CONFIG_FILE', 'AWS_SHARED_CREDENTIALS_FILE'])
-    vi.stubEnv(name, join(folder, 'absent'))
+    vi.stubEnv(name, join(directory, 'absent'))
   const target = await openTarget(location.replace('place', 'other').replace(/&region.*/, ''))
   await writeRestoreMarker(target, 0)
   expect([...(await target.sizes())]).toEqual([['restored-19700101T000000.000Z', 72]])

@@ -12,18 +12,18 @@ import { Etcd } from '../../src/server/etcd.js'
 
 const base = join(import.meta.dirname, '../../.tmp')
 mkdirSync(base, { recursive: true })
-const folder = mkdtempSync(join(base, 'shared-folder-'))
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
-const saved = join(folder, 'saved')
+const directory = mkdtempSync(join(base, 'shared-directory-'))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
+const saved = join(directory, 'saved')
 const stores = () => groupBackupFiles(readdirSync(saved)).stores
 const originOf = (name: string): string =>
-  `${stores()[0]?.member.split('.')[0]}.${backupIdOf(join(folder, name, 'member/backup-id'))}`
+  `${stores()[0]?.member.split('.')[0]}.${backupIdOf(join(directory, name, 'member/backup-id'))}`
 
 /** Runs a member with the default names until it has saved a backup, and writes its name. */
 async function run(name: string): Promise<void> {
   const before = new Set(stores().map((store) => store.name))
   const etcd = await Etcd.start({
-    dataDir: join(folder, name),
+    dataDir: join(directory, name),
     backupDir: saved,
     backupRetention: 1,
     backupInterval: '200ms',
@@ -46,7 +46,7 @@ async function restore(from: string, to: string) {
       err += text
     },
   }
-  const dataDir = join(folder, to)
+  const dataDir = join(directory, to)
   const code = await runUtl(['snapshot', 'restore', from, '--data-dir', dataDir], terminal)
   if (code !== 0) return err.replace(/^\d{4}-.*\n/gm, '')
   const store = await openDatabase(join(dataDir, 'member/snap/db'))
@@ -78,7 +78,7 @@ test('a restore from a directory with two clusters fails, and lists the paths to
 })
 
 test('members of one cluster may share a backup directory', async () => {
-  const shared = join(folder, 'one-cluster')
+  const shared = join(directory, 'one-cluster')
   mkdirSync(shared)
   const own = originOf('second')
   for (const name of readdirSync(saved).filter((each) => each.includes(own))) {
@@ -92,7 +92,7 @@ test('members of one cluster may share a backup directory', async () => {
 })
 
 test('a data directory keeps its backup id, and a copy gets a new one', () => {
-  const path = join(folder, 'backup-id')
+  const path = join(directory, 'backup-id')
   const id = backupIdOf(path)
   expect(id).toMatch(/^[0-9a-f]{8}$/)
   expect(backupIdOf(path)).toBe(id)

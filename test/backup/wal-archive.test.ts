@@ -15,9 +15,9 @@ import { MemoryLog } from '../api/v2/memory-log.js'
 
 const base = join(import.meta.dirname, '../../.tmp')
 mkdirSync(base, { recursive: true })
-const folder = mkdtempSync(join(base, 'log-archive-'))
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
-const [saved, positionPath] = [join(folder, 'saved'), join(folder, 'archived')]
+const directory = mkdtempSync(join(base, 'log-archive-'))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
+const [saved, positionPath] = [join(directory, 'saved'), join(directory, 'archived')]
 
 const clock = { wallMs: () => 0, steadyMs: () => 0, machine: () => ({ boot: 'b', upMs: 0 }) }
 
@@ -81,7 +81,7 @@ test('a chain continues after a crash between writing a file and recording it', 
 })
 
 test('a chain ends once another directory has continued from it', async () => {
-  const [target, position] = [join(folder, 'forked'), join(folder, 'forked-position')]
+  const [target, position] = [join(directory, 'forked'), join(directory, 'forked-position')]
   const archive = async (owner: string, positionFile: string, first: number, last: number) => {
     const one = new WalArchive({
       target: new DirectoryTarget(target, owner),
@@ -153,7 +153,7 @@ test('entries that wait for a slow target are merged into one file', async () =>
 })
 
 test('a shutdown that cannot write the last entries logs their range', async () => {
-  const target = new DirectoryTarget(join(folder, 'failing'), 'ab1')
+  const target = new DirectoryTarget(join(directory, 'failing'), 'ab1')
   target.write = () => Promise.reject(new Error('unreachable'))
   const log = new MemoryLog()
   const archive = new WalArchive({

@@ -7,15 +7,15 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 
 const { engines } = JSON.parse(readFileSync('package.json', 'utf8'))
 const needed = engines.node.replace('>=', '')
-let folder = ''
+let directory = ''
 beforeAll(() => {
   mkdirSync('.tmp', { recursive: true })
-  folder = mkdtempSync(join('.tmp', 'old-node-'))
+  directory = mkdtempSync(join('.tmp', 'old-node-'))
 })
-afterAll(() => rmSync(folder, { recursive: true }))
+afterAll(() => rmSync(directory, { recursive: true }))
 
 const runAs = (version: string, program: string) => {
-  const claim = join(folder, `${version}.cjs`)
+  const claim = join(directory, `${version}.cjs`)
   writeFileSync(claim, `Object.defineProperty(process.versions, 'node', { value: '${version}' })`)
   const words = ['--require', `./${claim}`, program, '--version']
   return spawnSync(process.execPath, words, { encoding: 'utf8' })

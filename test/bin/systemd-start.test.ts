@@ -15,17 +15,17 @@ const SCRIPT = `. "${LAUNCHER}"; start_member "$@"; echo "in this process"; exec
 /** Signals readiness as the member does, then waits for its input to end. */
 const SERVES = 'kill -s USR1 "$NOTIFY_LAUNCHER"; read -r line'
 
-let folder = ''
+let directory = ''
 let calls = ''
 beforeAll(() => {
   mkdirSync(join(ROOT, '.tmp'), { recursive: true })
-  folder = mkdtempSync(join(ROOT, '.tmp', 'systemd-start-'))
-  calls = join(folder, 'calls')
-  const notify = join(folder, 'systemd-notify')
+  directory = mkdtempSync(join(ROOT, '.tmp', 'systemd-start-'))
+  calls = join(directory, 'calls')
+  const notify = join(directory, 'systemd-notify')
   writeFileSync(notify, `#!/bin/sh\necho "$$ $*" >"${calls}"\n`)
   chmodSync(notify, 0o755)
 })
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 interface Launched {
   readonly process: ChildProcess
@@ -38,7 +38,7 @@ interface Launched {
  * otherwise stays open.
  */
 function launch(program: string, environment: NodeJS.ProcessEnv = {}, input?: string): Launched {
-  const path = environment.PATH ?? `${folder}:${process.env.PATH}`
+  const path = environment.PATH ?? `${directory}:${process.env.PATH}`
   const { container: _, SYSTEMD_EXEC_PID: __, ...outer } = process.env
   const child = spawn(SHELL, ['-c', SCRIPT, 'sh', SHELL, '-c', program, 'name', 'an argument'], {
     env: { ...outer, ...environment, PATH: path },

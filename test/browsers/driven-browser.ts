@@ -32,16 +32,16 @@ export interface DrivenBrowser {
 
 /** The processes of one browser and their children, with their files in one directory. */
 export class BrowserProcesses {
-  readonly folder: string
+  readonly directory: string
   readonly #started: ChildProcess[] = []
 
-  constructor(folder: string) {
-    mkdirSync(folder, { recursive: true })
-    this.folder = folder
+  constructor(directory: string) {
+    mkdirSync(directory, { recursive: true })
+    this.directory = directory
   }
 
   start(program: string, words: readonly string[], variables = {}): ChildProcess {
-    const env = { PATH: process.env.PATH, HOME: this.folder, LANG: 'C.UTF-8', ...variables }
+    const env = { PATH: process.env.PATH, HOME: this.directory, LANG: 'C.UTF-8', ...variables }
     const child = spawn(program, words, {
       env,
       detached: true,
@@ -74,8 +74,8 @@ export async function startFirefox(processes: BrowserProcesses): Promise<DrivenB
     'network.connectivity-service.enabled': false,
   }
   const lines = Object.entries(preferences).map(([name, is]) => `user_pref("${name}", ${is});\n`)
-  writeFileSync(join(processes.folder, 'user.js'), lines.join(''))
-  const words = ['--headless', '--marionette', '--no-remote', '--profile', processes.folder]
+  writeFileSync(join(processes.directory, 'user.js'), lines.join(''))
+  const words = ['--headless', '--marionette', '--no-remote', '--profile', processes.directory]
   processes.start(placeOf('firefox-esr'), words)
   const connected = async (): Promise<Socket> => {
     const socket = connect(port, '127.0.0.1')

@@ -86,7 +86,7 @@ for (const { name, needs, start } of BROWSERS) {
     beforeAll(async () => {
       cluster = await Cluster.start({ name, kinds: ['ours'] })
       await putMany(cluster, { prefix: 'app/', count: 10 })
-      processes = new BrowserProcesses(join(cluster.folder, 'browser'))
+      processes = new BrowserProcesses(join(cluster.directory, 'browser'))
       browser = await start(processes)
       await browser.send('SetWindowRect', { width: 1280, height: 900 })
       await browser.send('Navigate', { url: `${cluster.endpoints[0]}/console/` })
@@ -149,7 +149,7 @@ for (const { name, needs, start } of BROWSERS) {
     })
 
     test('imports a prefix of a snapshot', async () => {
-      const file = join(cluster.folder, 'saved.db')
+      const file = join(cluster.directory, 'saved.db')
       await cluster.ctl(['snapshot', 'save', file])
       await open('import?prefix=app/0')
       await fill('File', file)

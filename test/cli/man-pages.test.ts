@@ -5,17 +5,17 @@ import { join, resolve } from 'node:path'
 import { expect, test } from 'vitest'
 import { manPages } from '../../tools/generate/man-pages.js'
 
-const folder = join(resolve(import.meta.dirname, '../..'), 'docs/man')
+const directory = join(resolve(import.meta.dirname, '../..'), 'docs/man')
 
 test.each(Object.keys(manPages))('%s is up to date with the command definitions', (name) => {
   if (process.env.UPDATE_GOLDEN === '1') {
-    mkdirSync(folder, { recursive: true })
-    writeFileSync(join(folder, name), manPages[name] ?? '')
+    mkdirSync(directory, { recursive: true })
+    writeFileSync(join(directory, name), manPages[name] ?? '')
   }
-  expect(readFileSync(join(folder, name), 'utf8')).toBe(manPages[name])
+  expect(readFileSync(join(directory, name), 'utf8')).toBe(manPages[name])
 })
 
 test('package.json lists every man page', () => {
-  const { man } = JSON.parse(readFileSync(join(folder, '../../package.json'), 'utf8'))
+  const { man } = JSON.parse(readFileSync(join(directory, '../../package.json'), 'utf8'))
   expect(man).toEqual(Object.keys(manPages).map((name) => `docs/man/${name}`))
 })

@@ -36,7 +36,7 @@ const tool = withHelp<string>({
           name: 'data-dir',
           type: 'string',
           default: '',
-          help: 'Required. The folder.',
+          help: 'Required. The directory.',
           isRequired: true,
         },
         { name: 'wait', type: 'duration', default: '5s', help: 'how `long`' },
@@ -126,7 +126,7 @@ test('prints the usage of a command and of the program', () => {
   tool defrag [flags]
 
 Flags:
-      --data-dir string   Required. The folder.
+      --data-dir string   Required. The directory.
   -h, --help              help for defrag
       --wait long         how long (default 5s)
 

@@ -13,11 +13,11 @@ export interface TestMember {
 }
 
 export async function startMember(options: EtcdOptions = {}): Promise<TestMember> {
-  const folder = mkdtempSync(join(tmpdir(), 'etcd-client-'))
+  const directory = mkdtempSync(join(tmpdir(), 'etcd-client-'))
   const start = (clientUrl: string): Promise<Etcd> =>
     Etcd.start({
       name: 'm0',
-      dataDir: join(folder, 'm0'),
+      dataDir: join(directory, 'm0'),
       listenClientUrls: [clientUrl],
       listenPeerUrls: ['http://127.0.0.1:0'],
       ...options,
@@ -34,7 +34,7 @@ export async function startMember(options: EtcdOptions = {}): Promise<TestMember
     },
     stop: async () => {
       await etcd.stop()
-      rmSync(folder, { recursive: true })
+      rmSync(directory, { recursive: true })
     },
   }
 }

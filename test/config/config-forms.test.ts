@@ -5,7 +5,7 @@ import { configForms } from './config-forms.js'
 import { given } from './given.js'
 
 const forms = configForms({
-  folder: '/var/lib/etcd',
+  directory: '/var/lib/etcd',
   client: '127.0.0.1:1',
   peer: '127.0.0.1:2',
   metrics: '127.0.0.1:3',

@@ -2,7 +2,7 @@
  * The settings that Kubernetes distributions and etcd's samples use, rewritten for local addresses.
  */
 export interface FormPlaces {
-  readonly folder: string
+  readonly directory: string
   /** `127.0.0.1:port`; each form uses those that it needs. */
   readonly client: string
   readonly peer: string
@@ -27,7 +27,7 @@ export interface ConfigForm {
 
 const common = (place: FormPlaces, scheme: string): readonly string[] => [
   '--name=n1',
-  `--data-dir=${place.folder}/data`,
+  `--data-dir=${place.directory}/data`,
   `--listen-client-urls=${scheme}://${place.client}`,
   `--advertise-client-urls=${scheme}://${place.client}`,
   `--listen-peer-urls=${scheme}://${place.peer}`,
@@ -55,7 +55,7 @@ const sample = (
   place: FormPlaces,
 ): string => `# A configuration with every key that people know from etcd's sample.
 name: 'n1'
-data-dir: ${place.folder}/data
+data-dir: ${place.directory}/data
 wal-dir:
 snapshot-count: 10000
 heartbeat-interval: 100
@@ -122,7 +122,7 @@ const fileOfK3s = (place: FormPlaces): string => {
   return `advertise-client-urls: https://${place.client}
 client-transport-security:
 ${tls}
-data-dir: ${place.folder}/data
+data-dir: ${place.directory}/data
 election-timeout: 5000
 experimental-initial-corrupt-check: true
 experimental-watch-progress-notify-interval: 5000000000

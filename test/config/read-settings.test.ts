@@ -10,7 +10,7 @@ import { sourceFiles } from '../../tools/check/imports.js'
 import { configOf, given } from './given.js'
 
 const src = new URL('../../src', import.meta.url).pathname
-const folder = join(src, 'config')
+const directory = join(src, 'config')
 const withoutComments = (file: string): string =>
   readFileSync(file, 'utf8').replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '')
 const files = sourceFiles(src).map((file) => ({ file, text: withoutComments(file) }))
@@ -26,7 +26,7 @@ const WAITING: Readonly<Record<string, Parameters<typeof limitationOf>[0]>> = {}
 
 test('every flag and gate is read, or says that it has no effect', () => {
   const readers = files
-    .filter(({ file }) => file.startsWith(folder) && !/\/flags-[a-z]+\.ts$/.test(file))
+    .filter(({ file }) => file.startsWith(directory) && !/\/flags-[a-z]+\.ts$/.test(file))
     .map(({ text }) => text.replace(/^const RENAMED = [\s\S]*?^\]/m, ''))
     .join('\n')
   const isRead = (name: string): boolean => readers.includes(`'${name}'`)
@@ -53,7 +53,7 @@ function namesRead(text: string): readonly string[] {
 
 test('every field of the configuration is read, or its setting says that it has no effect', () => {
   const read = new Set(
-    files.filter(({ file }) => !file.startsWith(folder)).flatMap(({ text }) => namesRead(text)),
+    files.filter(({ file }) => !file.startsWith(directory)).flatMap(({ text }) => namesRead(text)),
   )
   const fields = Object.keys(configOf(given([])))
   expect(fields.length).toBeGreaterThan(50)

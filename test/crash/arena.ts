@@ -259,7 +259,7 @@ export class Arena {
   setClock({ options }: Pick<MemberProcess, 'options'>, offsetSeconds: number): void {
     // The same length every time, and no truncation: the member reads the file concurrently.
     const offset = `${offsetSeconds < 0 ? '-' : '+'}${`${Math.abs(offsetSeconds)}`.padStart(6, '0')}`
-    const path = join(options.folder, 'clock')
+    const path = join(options.directory, 'clock')
     writeFileSync(path, `${offset}\n`, { flag: existsSync(path) ? 'r+' : 'w' })
   }
 
@@ -288,12 +288,12 @@ export class Arena {
     const failpoints = `127.0.0.1:${await freePort()}`
     this.#failpointUrls.set(planned.name, `http://${failpoints}`)
     if (position === 0 && hasSmallDisk === true) {
-      this.smallDisk = SmallDisk.mount(join(planned.folder, 'data'))
+      this.smallDisk = SmallDisk.mount(join(planned.directory, 'data'))
     }
     this.setClock({ options }, 0)
     const fakeClock = {
       LD_PRELOAD: FAKE_TIME ?? '',
-      FAKETIME_TIMESTAMP_FILE: join(planned.folder, 'clock'),
+      FAKETIME_TIMESTAMP_FILE: join(planned.directory, 'clock'),
       FAKETIME_CACHE_DURATION: '1',
       FAKETIME_DONT_FAKE_MONOTONIC: '1',
     }
@@ -312,7 +312,7 @@ export class Arena {
   }
 
   async #issueCertificates(): Promise<void> {
-    const authority = await Authority.create(this.cluster.folder)
+    const authority = await Authority.create(this.cluster.directory)
     for (const user of ['root', 'certificate', 'token'] as const) {
       // The common name of the token's user is no user, so only the token can grant access.
       const { certFile, keyFile } = await authority.issue(user, user === 'token' ? 'nobody' : user)

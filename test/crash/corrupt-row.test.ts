@@ -44,7 +44,7 @@ describe('a corrupt row', () => {
       await serves(place)
       await expect(post('kv/range', { key: base64('b') })).rejects.toThrow()
     })
-    const backups = join(members.folder, 'backups')
+    const backups = join(members.directory, 'backups')
     await expectExit(['--backup-dir', backups, '--backup-interval', '1s'], async () => undefined)
     const names = existsSync(backups) ? readdirSync(backups, { recursive: true }) : []
     expect(names.filter((name) => String(name).endsWith('.db'))).toEqual([])

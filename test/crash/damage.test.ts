@@ -44,15 +44,15 @@ type Outcome =
   | { readonly kind: 'refused'; readonly error: string; readonly log: string }
 
 /** The files of one kind in a directory, oldest first. */
-const filesOf = (folder: string, pattern: RegExp): string[] =>
-  readdirSync(folder)
+const filesOf = (directory: string, pattern: RegExp): string[] =>
+  readdirSync(directory)
     .filter((name) => pattern.test(name))
     .sort()
-    .map((name) => join(folder, name))
+    .map((name) => join(directory, name))
 
-const newest = (folder: string, pattern: RegExp): string => {
-  const file = filesOf(folder, pattern).at(-1)
-  if (file === undefined) throw new Error(`no ${String(pattern)} in ${folder}`)
+const newest = (directory: string, pattern: RegExp): string => {
+  const file = filesOf(directory, pattern).at(-1)
+  if (file === undefined) throw new Error(`no ${String(pattern)} in ${directory}`)
   return file
 }
 
@@ -94,8 +94,8 @@ function insideValue(path: string, offset: number): number {
 }
 
 /** Flips a bit of a value in the newest WAL file, `bytesFromEnd` before its end. */
-function flipInLog(folder: string, bytesFromEnd: number): void {
-  const path = newest(folder, /\.wal$/)
+function flipInLog(directory: string, bytesFromEnd: number): void {
+  const path = newest(directory, /\.wal$/)
   flip(path, insideValue(path, usedBytes(path) - bytesFromEnd))
 }
 
@@ -137,8 +137,8 @@ describeWith(['daemon', 'etcdctl'], 'a member with corrupt files', () => {
     const last = cluster.members.at(-1)
     if (last === undefined) throw new Error('no member')
     member = last
-    pristine = join(cluster.folder, 'pristine')
-    earlierStore = join(cluster.folder, 'earlier-store')
+    pristine = join(cluster.directory, 'pristine')
+    earlierStore = join(cluster.directory, 'earlier-store')
     await member.restart()
     await cluster.healthy()
   })

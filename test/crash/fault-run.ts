@@ -61,7 +61,7 @@ export async function withFaultRun(
     await arena.halt()
     await workload?.close()
     rmSync(evidence, { recursive: true, force: true })
-    renameSync(arena.cluster.folder, evidence)
+    renameSync(arena.cluster.directory, evidence)
     const lines = [...(workload?.history.lines() ?? [])]
     writeFileSync(join(evidence, 'history.jsonl'), `${lines.join('\n')}\n`)
     note(`${current} FAILED: ${String(cause)}`)

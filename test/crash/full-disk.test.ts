@@ -91,7 +91,7 @@ const defragment = (): Promise<void> =>
 
 async function start(context: TestContext, count: number): Promise<readonly MemberProcess[]> {
   const adapt = async (options: MemberOptions): Promise<MemberOptions> => {
-    const disk = SmallDisk.mountInMemory(join(options.folder, 'data'), DISK_BYTES)
+    const disk = SmallDisk.mountInMemory(join(options.directory, 'data'), DISK_BYTES)
     if (disk === undefined) return context.skip('cannot mount a tmpfs')
     disks.set(options.name, disk)
     return { ...options, environment: { ETCD_TEST_SEGMENT_BYTES: String(4 * MIB) } }

@@ -68,7 +68,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
       flags: [`--backup-dir=${SAVED}`, ...times, ...flags],
       adapt: async (planned) => {
         const environment = {
-          CLOCK_FILE: join(planned.folder, 'clock'),
+          CLOCK_FILE: join(planned.directory, 'clock'),
           NODE_OPTIONS: `--require ${join(ROOT, 'test/crash/shifted-clock.cjs')}`,
         }
         writeFileSync(environment.CLOCK_FILE, '0')
@@ -78,7 +78,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
     cluster = of
     const [member] = of.members
     if (member === undefined) throw new Error('no member')
-    const backups = join(member.options.folder, SAVED)
+    const backups = join(member.options.directory, SAVED)
     await until('there is a backup', async () => {
       return existsSync(backups) && groupBackupFiles(readdirSync(backups)).stores.length > 0
     })
@@ -118,7 +118,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
     }
     await member.stop()
     for (const [at, revision] of [newest, newest - 3, 2 + below(newest - 2)].entries()) {
-      const to = join(of.folder, `restored-${at}`)
+      const to = join(of.directory, `restored-${at}`)
       const words = ['snapshot', 'restore', backups, '--data-dir', to]
       const { code, said } = await utl(...words, '--to-revision', `${revision}`)
       expect(code, said).toBe(0)
@@ -132,7 +132,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
 
   test('never give a state later than the target time, despite clock steps', async () => {
     const { of, member, backups } = await start('--backup-retention=3')
-    const clock = join(member.options.folder, 'clock')
+    const clock = join(member.options.directory, 'clock')
     const moments: { readonly time: string; readonly revision: number }[] = []
     for (let round = 0; round < ROUNDS * 3; round += 1) {
       writeFileSync(clock, `${round % 2 === 0 ? 0 : [-STEP_MS, STEP_MS][below(2)]}`)
@@ -153,7 +153,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
     await member.stop()
     let certain = 0
     for (const [at, { time, revision }] of moments.entries()) {
-      const to = join(of.folder, `at-${at}`)
+      const to = join(of.directory, `at-${at}`)
       const { code, said } = await utl(
         ...['snapshot', 'restore', backups, '--data-dir', to, '--to-time', time],
       )
@@ -178,7 +178,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
     const own = await openLevelDbBackend(member.dataDir, new MemoryLog())
     const rows = await rowsOf(own, Infinity)
     for (let round = 0; round < ROUNDS * 2; round += 1) {
-      const to = join(of.folder, 'exported')
+      const to = join(of.directory, 'exported')
       const words = ['export', member.dataDir, '--to', to]
       const child = spawn(process.execPath, [join(ROOT, 'bin/etcdutl'), ...words])
       const ended = endingOf(child)

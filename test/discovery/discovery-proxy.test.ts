@@ -16,21 +16,21 @@ import { CERTIFICATE, KEY } from '../net/peer/tls-fixture.js'
 
 const servers: Server[] = []
 let asked: string[]
-let folder: string
+let directory: string
 /** The number of open tunnels. */
 let open = 0
 
 beforeEach(() => {
   asked = []
   mkdirSync('.tmp', { recursive: true })
-  folder = mkdtempSync(join('.tmp', 'route-'))
-  const file = join(folder, 'ca.pem')
+  directory = mkdtempSync(join('.tmp', 'route-'))
+  const file = join(directory, 'ca.pem')
   writeFileSync(file, CERTIFICATE)
   vi.stubEnv('SSL_CERT_FILE', file)
 })
 afterEach(async () => {
   vi.unstubAllEnvs()
-  rmSync(folder, { recursive: true })
+  rmSync(directory, { recursive: true })
   for (const server of servers.splice(0)) {
     server.closeAllConnections()
     await new Promise((resolve) => server.close(resolve))

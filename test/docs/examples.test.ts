@@ -26,16 +26,16 @@ const SETTINGS = {
 function problemsOf(programs: Readonly<Record<string, string>>): string {
   mkdirSync(join(ROOT, '.tmp'), { recursive: true })
   // Inside the package, where its own name resolves to its exports.
-  const folder = mkdtempSync(join(ROOT, '.tmp', 'examples-'))
+  const directory = mkdtempSync(join(ROOT, '.tmp', 'examples-'))
   try {
-    for (const [name, code] of Object.entries(programs)) writeFileSync(join(folder, name), code)
+    for (const [name, code] of Object.entries(programs)) writeFileSync(join(directory, name), code)
     const settings = { compilerOptions: SETTINGS, include: ['*.mts'] }
-    writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(settings))
+    writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify(settings))
     const compiler = join(ROOT, 'node_modules/typescript/lib/tsc.js')
     const words = [compiler, '-p', '.', '--pretty', 'false']
-    return spawnSync(process.execPath, words, { cwd: folder, encoding: 'utf8' }).stdout
+    return spawnSync(process.execPath, words, { cwd: directory, encoding: 'utf8' }).stdout
   } finally {
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 }
 

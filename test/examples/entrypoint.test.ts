@@ -12,19 +12,19 @@ const DEFAULTS = {
   ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379',
 }
 
-let folder = ''
+let directory = ''
 beforeAll(() => {
   mkdirSync(join(ROOT, '.tmp'), { recursive: true })
-  folder = mkdtempSync(join(ROOT, '.tmp', 'entrypoint-'))
-  writeFileSync(join(folder, 'etcd'), '#!/bin/sh\necho "$@"\nenv | grep ^ETCD_ || true\n')
-  chmodSync(join(folder, 'etcd'), 0o755)
+  directory = mkdtempSync(join(ROOT, '.tmp', 'entrypoint-'))
+  writeFileSync(join(directory, 'etcd'), '#!/bin/sh\necho "$@"\nenv | grep ^ETCD_ || true\n')
+  chmodSync(join(directory, 'etcd'), 0o755)
 })
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 /** The arguments and variables that etcd got, or the output of another program. */
 function run(words: readonly string[], variables: Readonly<Record<string, string>> = {}) {
   const entrypoint = join(ROOT, 'examples', 'image', 'entrypoint')
-  const env = { PATH: `${folder}:${process.env.PATH}`, ...variables }
+  const env = { PATH: `${directory}:${process.env.PATH}`, ...variables }
   const { stdout, stderr } = spawnSync(entrypoint, words, { env, encoding: 'utf8' })
   const [first = '', ...rest] = stdout.trimEnd().split('\n')
   const pairs = rest.map((line) => [

@@ -10,11 +10,11 @@ import { nodeDisk } from '../../src/platform/fs/disk.js'
 import { KeptLog } from './test-cluster.js'
 
 mkdirSync('.tmp', { recursive: true })
-const folder = mkdtempSync('.tmp/join-')
-afterAll(() => rmSync(folder, { recursive: true }))
+const directory = mkdtempSync('.tmp/join-')
+afterAll(() => rmSync(directory, { recursive: true }))
 
 function dataDirectory(name: string): { dataDir: string; walDir: string } {
-  const dataDir = join(folder, name)
+  const dataDir = join(directory, name)
   mkdirSync(join(dataDir, 'member/wal'), { recursive: true })
   writeFileSync(join(dataDir, 'member/wal/0.wal'), 'log')
   return { dataDir, walDir: `${dataDir}/member/wal` }
@@ -36,7 +36,7 @@ test('the join marker round-trips, and a truncated one is ignored', () => {
 
 test('data and a separate WAL directory are set aside under a free name, up to a limit', () => {
   const place = dataDirectory('aside')
-  const walDir = join(folder, 'own-log')
+  const walDir = join(directory, 'own-log')
   mkdirSync(walDir)
   setAside(nodeDisk, { ...place, walDir }, new KeptLog())
   expect(existsSync(join(place.dataDir, 'member-removed-1/wal/0.wal'))).toBe(true)

@@ -132,8 +132,8 @@ describe('a release with TLS, authentication and backups', () => {
   test('serves rotated certificates without a restart', async () => {
     const before = await release.pods()
     await issueCertificates()
-    const expected = [ca, peerCa].map(({ folder }) => {
-      const pem = readFileSync(join(folder, 'test.pem'))
+    const expected = [ca, peerCa].map(({ directory }) => {
+      const pem = readFileSync(join(directory, 'test.pem'))
       return new X509Certificate(pem).fingerprint256
     })
     const program = readFileSync(join(import.meta.dirname, 'chart', 'served-certificates.cjs'))

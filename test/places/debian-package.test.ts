@@ -14,19 +14,22 @@ const canRun =
 const BOOT_SECONDS_MAX = 170
 
 describe.skipIf(!canRun)('the Debian package', () => {
-  let folder = ''
+  let directory = ''
   let seen: ReadonlyMap<string, string> = new Map()
 
   beforeAll(() => {
     mkdirSync(join(ROOT, '.tmp'), { recursive: true })
-    folder = mkdtempSync(join(ROOT, '.tmp', 'debian-'))
+    directory = mkdtempSync(join(ROOT, '.tmp', 'debian-'))
     const options: ExecFileSyncOptionsWithStringEncoding = {
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'ignore'],
     }
     // The package contents are already built.
     const env = { ...process.env, npm_config_ignore_scripts: 'true' }
-    const made = execFileSync(join(ROOT, 'tools/debian-package.sh'), [folder], { ...options, env })
+    const made = execFileSync(join(ROOT, 'tools/debian-package.sh'), [directory], {
+      ...options,
+      env,
+    })
     const steps = join(SUPPORT, 'debian-steps.sh')
     const words = [String(BOOT_SECONDS_MAX), steps, made.trim()]
     const output = execFileSync(join(SUPPORT, 'in-systemd.sh'), words, options)
@@ -37,7 +40,7 @@ describe.skipIf(!canRun)('the Debian package', () => {
       }),
     )
   }, 600_000)
-  afterAll(() => rmSync(folder, { recursive: true, force: true }))
+  afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
   test.each([
     ['after the installation', 'active, hello'],

@@ -37,14 +37,14 @@ async function member(...words: readonly string[]): Promise<void> {
 }
 
 describe.skipIf(!canRun)('the image', () => {
-  let folder = ''
+  let directory = ''
   beforeAll(() => {
     execFileSync(join(import.meta.dirname, 'support', 'image.sh'), [PLACE], { stdio: 'ignore' })
     mkdirSync(join(ROOT, '.tmp'), { recursive: true })
-    folder = mkdtempSync(join(ROOT, '.tmp', 'volume-'))
+    directory = mkdtempSync(join(ROOT, '.tmp', 'volume-'))
   }, 900_000)
   afterEach(() => void podman('rm', '--force', '--volumes', NAME))
-  afterAll(() => rmSync(folder, { recursive: true, force: true }))
+  afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
   test('has its programs at the usual paths', () => {
     expect(run('etcd-server', 'etcd', '--version').stdout).toMatch(/^etcd Version: /)
@@ -101,7 +101,7 @@ describe.skipIf(!canRun)('the image', () => {
   })
 
   test('names the owner of a directory that it cannot access', () => {
-    const { stdout, stderr } = run('--volume', `${folder}:/data`, 'etcd-server')
+    const { stdout, stderr } = run('--volume', `${directory}:/data`, 'etcd-server')
     expect(stdout + stderr).toContain(
       '/data belongs to user 0, group 0; this process runs as user 1000',
     )

@@ -30,7 +30,7 @@ const MARKER_CHECKED_SINCE = '0.8.1'
 
 /** Reads a copy, because opening LevelDB would change the directory under test. */
 async function hasPersistedIndex(stopped: MemberProcess): Promise<boolean> {
-  const copy = join(stopped.options.folder, 'leveldb-copy')
+  const copy = join(stopped.options.directory, 'leveldb-copy')
   cpSync(join(stopped.dataDir, 'member/leveldb'), copy, { recursive: true })
   const engine = new Level<Buffer, Buffer>(copy, { keyEncoding: 'buffer' })
   try {
@@ -48,7 +48,7 @@ async function expectRejectedBy(version: string, stopped: MemberProcess): Promis
   expect((await server.ended()).code).toBe(1)
   expect(server.log(2000)).toContain('formats up to 1')
   if (!isAtLeast(version, MARKER_CHECKED_SINCE)) return
-  const to = join(stopped.options.folder, 'output')
+  const to = join(stopped.options.directory, 'output')
   const exported = etcdutl(kind, 'export', stopped.dataDir, '--to', to)
   await expect(exported).rejects.toThrow('data-format-2-needs-version-0.10')
   await expect(etcdutl(kind, 'rescue', stopped.dataDir, '--data-dir', to)).rejects.toThrow()
@@ -82,7 +82,7 @@ for (const { version } of RELEASES) {
       await content.verify()
       await content.change()
 
-      const backup = join(cluster.folder, 'backup.db')
+      const backup = join(cluster.directory, 'backup.db')
       await cluster.ctl([...content.rootFlags, 'snapshot', 'save', backup])
       await member.stop()
       expect(await hasPersistedIndex(member)).toBe(needsFormatOne(released))
@@ -90,7 +90,7 @@ for (const { version } of RELEASES) {
       await content.verify()
 
       const savedHash = await etcdutl('ours', 'hashkv', backup)
-      const restored = join(cluster.folder, 'restored')
+      const restored = join(cluster.directory, 'restored')
       await etcdutl('ours', 'snapshot', 'restore', backup, '--data-dir', restored)
       expect(await etcdutl('ours', 'hashkv', restored)).toBe(savedHash)
 

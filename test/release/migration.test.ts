@@ -29,7 +29,7 @@ describeWith(['daemon', 'etcdctl', `etcd-${RELEASE}`], 'the migration to data fo
   let cluster: Cluster
   let old: MemberProcess
   let expected: ReadonlySet<string>
-  const saved = (): string => join(cluster.folder, 'saved')
+  const saved = (): string => join(cluster.directory, 'saved')
   const pathOf = (...names: readonly string[]): string => join(old.dataDir, 'member', ...names)
   const format = (): string => readFileSync(pathOf('format'), 'utf8').trim()
 

@@ -27,18 +27,18 @@ const quiet = {
 }
 
 const parent = resolve('.tmp')
-let folder = ''
+let directory = ''
 let blockers: Server[] = []
 
 beforeEach(() => {
   mkdirSync(parent, { recursive: true })
-  folder = mkdtempSync(join(parent, 'server-'))
+  directory = mkdtempSync(join(parent, 'server-'))
 })
 
 afterEach(() => {
   for (const blocker of blockers) blocker.close()
   blockers = []
-  rmSync(folder, { recursive: true, force: true })
+  rmSync(directory, { recursive: true, force: true })
 })
 
 async function taken(): Promise<{ port: number; release: () => Promise<void> }> {
@@ -59,7 +59,7 @@ function configOf(ports: Ports, more: readonly string[] = []) {
   const client = `http://127.0.0.1:${ports.client}`
   const outcome = parseServerConfig(
     [
-      ...['--data-dir', join(folder, 'data'), '--initial-cluster', `default=${peer}`],
+      ...['--data-dir', join(directory, 'data'), '--initial-cluster', `default=${peer}`],
       ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
       ...['--listen-client-urls', client, '--advertise-client-urls', client],
       ...['--listen-metrics-urls', `http://127.0.0.1:${ports.metrics}`, '--enable-v2', ...more],
@@ -135,13 +135,13 @@ test.each([
   const before = await settled()
   await expect(start({ ...ANY, [side]: blocker.port })).rejects.toThrow('address already in use')
   await expectNothingOpen(before)
-  expect(readdirSync(folder)).toEqual([])
+  expect(readdirSync(directory)).toEqual([])
   await blocker.release()
   await expectStarts({ ...ANY, [side]: blocker.port })
 })
 
 test('a start fails cleanly with an invalid certificate', async () => {
-  const file = join(folder, 'bad.pem')
+  const file = join(directory, 'bad.pem')
   writeFileSync(file, 'no certificate')
   const before = await settled()
   const secure = [
@@ -220,7 +220,7 @@ test('a full disk at shutdown is logged, and leaves nothing open', async () => {
 
 test('a start fails cleanly with a corrupt backend, and succeeds once it is repaired', async () => {
   await expectStarts(ANY)
-  const current = join(folder, 'data', 'member', LIVE, 'CURRENT')
+  const current = join(directory, 'data', 'member', LIVE, 'CURRENT')
   const whole = readFileSync(current)
   writeFileSync(current, 'MANIFEST-999999\n')
   const before = await settled()

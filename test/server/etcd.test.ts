@@ -11,18 +11,18 @@ import { METHODS } from '../../src/client/methods.js'
 import { Etcd, type EtcdOptions } from '../../src/index.js'
 
 const parent = resolve('.tmp')
-let folder = ''
+let directory = ''
 
 beforeEach(() => {
   mkdirSync(parent, { recursive: true })
-  folder = mkdtempSync(join(parent, 'etcd-'))
+  directory = mkdtempSync(join(parent, 'etcd-'))
 })
-afterEach(() => rmSync(folder, { recursive: true, force: true }))
+afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
 const start = (name: string, more: EtcdOptions = {}) =>
   Etcd.start({
     name,
-    dataDir: join(folder, name),
+    dataDir: join(directory, name),
     listenClientUrls: ['http://127.0.0.1:0'],
     listenPeerUrls: ['http://127.0.0.1:0'],
     enableV2: true,
@@ -125,7 +125,7 @@ test.each([
 test('a single member needs no name, whatever address it listens on', async () => {
   const anywhere = ['http://127.0.0.1:0']
   const etcd = await Etcd.start({
-    dataDir: join(folder, 'nameless'),
+    dataDir: join(directory, 'nameless'),
     listenClientUrls: anywhere,
     listenPeerUrls: anywhere,
   })
@@ -137,8 +137,8 @@ test('a single member needs no name, whatever address it listens on', async () =
 })
 
 test('a first start that failed to create its directories can be retried', async () => {
-  symlinkSync('absent/disk', join(folder, 'link'))
-  await expect(start('m1', { walDir: join(folder, 'link/wal') })).rejects.toThrow('link')
+  symlinkSync('absent/disk', join(directory, 'link'))
+  await expect(start('m1', { walDir: join(directory, 'link/wal') })).rejects.toThrow('link')
   const etcd = await start('m1')
   await etcd.stop()
 })

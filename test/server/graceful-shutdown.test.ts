@@ -13,15 +13,15 @@ const parent = resolve('.tmp')
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 const WATCH = { create_request: { key: base64('a') } }
 const STOPPED = 'etcdserver: server stopped'
-let folder = ''
+let directory = ''
 let etcd: Etcd
 
 beforeEach(async () => {
   mkdirSync(parent, { recursive: true })
-  folder = mkdtempSync(join(parent, 'orderly-stop-'))
+  directory = mkdtempSync(join(parent, 'orderly-stop-'))
   etcd = await Etcd.start({
     name: 'one',
-    dataDir: folder,
+    dataDir: directory,
     enableV2: true,
     listenClientUrls: ['http://127.0.0.1:0'],
     listenPeerUrls: ['http://127.0.0.1:0'],
@@ -29,7 +29,7 @@ beforeEach(async () => {
 })
 afterEach(async () => {
   await etcd.stop()
-  rmSync(folder, { recursive: true, force: true })
+  rmSync(directory, { recursive: true, force: true })
 })
 
 const ask = (path: string, body: object): Promise<Response> =>

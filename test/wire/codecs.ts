@@ -40,13 +40,13 @@ export function expectSame(actual: unknown, expected: unknown): void {
   if (!isDeepStrictEqual(actual, expected)) expect(actual).toEqual(expected)
 }
 
-const protoFolder = new URL('../../proto/', import.meta.url).pathname
+const protoDirectory = new URL('../../proto/', import.meta.url).pathname
 
 /** The schemas of `proto/`, read by protobufjs. */
 export function loadSchemas(): protobuf.Root {
   const root = new protobuf.Root()
   root.resolvePath = (_origin, target) =>
-    target.startsWith('/') ? target : `${protoFolder}${target}`
+    target.startsWith('/') ? target : `${protoDirectory}${target}`
   return root.loadSync([
     'etcd/api/etcdserverpb/rpc.proto',
     'etcd/server/v3lockpb/v3lock.proto',

@@ -11,10 +11,10 @@ import { ReflectionRequest, ReflectionResponse } from '../../src/wire/grpc-refle
 import { Profile } from '../../src/wire/pprof.js'
 import type { AnyCodec } from './codecs.js'
 
-const folder = new URL('../../proto/grpc/', import.meta.url).pathname
+const directory = new URL('../../proto/grpc/', import.meta.url).pathname
 const schemas = new protobuf.Root().loadSync([
-  `${folder}health/v1/health.proto`,
-  `${folder}reflection/v1/reflection.proto`,
+  `${directory}health/v1/health.proto`,
+  `${directory}reflection/v1/reflection.proto`,
 ])
 // The published fields that we write.
 protobuf.parse(

@@ -9,21 +9,21 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest
 import { ConsolePage } from '../../../src/api/console/console-page.js'
 import { registerConsoleRoutes } from '../../../src/api/console/console-routes.js'
 
-const folder = resolve(import.meta.dirname, '../../../.tmp/console-page')
+const directory = resolve(import.meta.dirname, '../../../.tmp/console-page')
 const STYLE = 'p { color: red }\n'
 const PAGE = `<!doctype html><style>${STYLE}</style>`
 let app: FastifyInstance
 
 beforeAll(() => {
-  mkdirSync(folder, { recursive: true })
-  writeFileSync(`${folder}/index.html`, PAGE)
-  writeFileSync(`${folder}/console.js`, 'start()')
-  writeFileSync(`${folder}/secret`, 'secret')
+  mkdirSync(directory, { recursive: true })
+  writeFileSync(`${directory}/index.html`, PAGE)
+  writeFileSync(`${directory}/console.js`, 'start()')
+  writeFileSync(`${directory}/secret`, 'secret')
 })
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
 beforeEach(() => {
   app = fastify()
-  registerConsoleRoutes(app, new ConsolePage(folder))
+  registerConsoleRoutes(app, new ConsolePage(directory))
 })
 afterEach(() => app.close())
 

@@ -37,9 +37,9 @@ describe('simulation hooks', () => {
     ...BUGGIFY_SITES,
     ...COVERAGE_MARKS,
   ])('%s is used in the directory that it names', (name) => {
-    const [folder = ''] = name.split('/')
+    const [directory = ''] = name.split('/')
     const text = sourceFiles('src')
-      .filter((file) => file.includes(`/${folder}/`))
+      .filter((file) => file.includes(`/${directory}/`))
       .map((file) => readFileSync(file, 'utf8'))
     expect(text.some((source) => source.includes(`'${name}'`))).toBe(true)
   })

@@ -9,7 +9,7 @@ import { METHODS } from '../../../src/client/methods.js'
 import { selfSignedCertificate } from '../../../src/platform/tls/self-signed.js'
 import { startMember, type TestMember } from '../test-member.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'etcd-client-tls-'))
+const directory = mkdtempSync(join(tmpdir(), 'etcd-client-tls-'))
 let member: TestMember
 
 beforeAll(async () => {
@@ -20,7 +20,7 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await member.stop()
-  rmSync(folder, { recursive: true })
+  rmSync(directory, { recursive: true })
 })
 
 async function statusOf(tls: ClientOptions['tls'], endpoint = member.url) {
@@ -50,7 +50,7 @@ test('an endpoint without a scheme uses TLS if TLS options are given', async () 
 
 test('a "certificate required" alert after the handshake is reported', async () => {
   const { certFile, keyFile } = await selfSignedCertificate({
-    directory: folder,
+    directory: directory,
     hosts: ['127.0.0.1'],
     validityYears: 1,
     nowMs: Date.now(),
@@ -73,7 +73,7 @@ test('a "certificate required" alert after the handshake is reported', async () 
 })
 
 test('a missing CA file is reported when the client is created', () => {
-  const missing = join(folder, 'missing.pem')
+  const missing = join(directory, 'missing.pem')
   const create = () => new EtcdClient({ endpoints: [member.url], tls: { caFile: missing } })
   expect(create).toThrow(`open ${missing}: no such file or directory`)
 })

@@ -11,14 +11,14 @@ import { startMember, type TestMember } from '../../client/test-member.js'
 import { RecordedConsole } from './recorded-console.js'
 
 let member: TestMember
-let folder: string
+let directory: string
 beforeAll(async () => {
   member = await startMember()
-  folder = mkdtempSync(join(tmpdir(), 'etcdctl-'))
+  directory = mkdtempSync(join(tmpdir(), 'etcdctl-'))
 })
 afterAll(async () => {
   await member.stop()
-  rmSync(folder, { recursive: true })
+  rmSync(directory, { recursive: true })
 })
 
 const MASKS: readonly (readonly [RegExp, string])[] = [
@@ -37,7 +37,7 @@ const MASKS: readonly (readonly [RegExp, string])[] = [
 async function ctl(line: string, stdin = '') {
   const console = new RecordedConsole(stdin)
   const environment = { ETCDCTL_ENDPOINTS: member.url }
-  const words = line.split(' ').map((word) => word.replace('FOLDER', folder))
+  const words = line.split(' ').map((word) => word.replace('DIRECTORY', directory))
   const code = await runEtcdctl(words, { console, environment })
   const [stdout, stderr] = [console.stdout, console.stderr].map((text) =>
     MASKS.reduce((rest, [pattern, mask]) => rest.replace(pattern, mask), text),
@@ -115,23 +115,23 @@ test('del with two keys warns that it deletes a range', async () => {
 })
 
 test('snapshot save creates the final file only when it is complete', async () => {
-  const { stdout, code } = await ctl('snapshot save FOLDER/saved.db')
-  expect([code, readdirSync(folder)]).toEqual([0, ['saved.db']])
+  const { stdout, code } = await ctl('snapshot save DIRECTORY/saved.db')
+  expect([code, readdirSync(directory)]).toEqual([0, ['saved.db']])
   expect(stdout).toMatch(/^Snapshot saved at .*\/saved\.db\nServer version <version>\n$/)
-  const missing = await ctl('snapshot save FOLDER/no/saved.db')
-  expect([missing.code, existsSync(join(folder, 'no'))]).toEqual([5, false])
+  const missing = await ctl('snapshot save DIRECTORY/no/saved.db')
+  expect([missing.code, existsSync(join(directory, 'no'))]).toEqual([5, false])
   expect(missing.stderr).toMatch(/^Error: could not open .* \(open .*: no such file or directory\)/)
 })
 
 test('commands that moved to etcdutl still work, with a notice', async () => {
-  const status = await ctl('snapshot status FOLDER/saved.db')
+  const status = await ctl('snapshot status DIRECTORY/saved.db')
   expect(status).toMatchObject({
     stderr: expect.stringMatching(/^Deprecated: Use `etcdutl/),
     code: 0,
   })
-  const restored = await ctl('snapshot restore FOLDER/saved.db --data-dir FOLDER/restored')
-  expect([restored.code, existsSync(join(folder, 'restored', 'member'))]).toEqual([0, true])
-  expect(await ctl('defrag --data-dir FOLDER/restored')).toMatchObject({ code: 0 })
+  const restored = await ctl('snapshot restore DIRECTORY/saved.db --data-dir DIRECTORY/restored')
+  expect([restored.code, existsSync(join(directory, 'restored', 'member'))]).toEqual([0, true])
+  expect(await ctl('defrag --data-dir DIRECTORY/restored')).toMatchObject({ code: 0 })
 })
 
 test('make-mirror copies existing keys and later changes under the new prefix', async () => {

@@ -8,24 +8,24 @@ import { Etcd } from '../../../src/index.js'
 import { RecordedConsole } from './recorded-console.js'
 
 const parent = resolve('.tmp')
-let folder = ''
+let directory = ''
 let etcd: Etcd
 
 const start = () =>
   Etcd.start({
-    dataDir: join(folder, 'data'),
+    dataDir: join(directory, 'data'),
     listenClientUrls: ['http://127.0.0.1:0'],
     listenPeerUrls: ['http://127.0.0.1:0'],
   })
 
 beforeAll(async () => {
   mkdirSync(parent, { recursive: true })
-  folder = mkdtempSync(join(parent, 'tenant-'))
+  directory = mkdtempSync(join(parent, 'tenant-'))
   etcd = await start()
 })
 afterAll(async () => {
   await etcd.stop()
-  rmSync(folder, { recursive: true, force: true })
+  rmSync(directory, { recursive: true, force: true })
 })
 
 async function ctl(...words: readonly string[]) {

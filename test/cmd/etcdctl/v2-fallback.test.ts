@@ -131,8 +131,8 @@ test.each([
 })
 
 test('import copies a snapshot, and hidden keys only if they are named', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'etcd-import-'))
-  const [nowMs, snap] = [Date.now(), join(folder, 'snap')]
+  const directory = mkdtempSync(join(tmpdir(), 'etcd-import-'))
+  const [nowMs, snap] = [Date.now(), join(directory, 'snap')]
   const store = new V2Store([])
   const inTenSeconds = BigInt(nowMs + 10_000) * 1_000_000n
   for (const [path, expirationNs] of [['/i/a'], ['/i/soon', inTenSeconds], ['/i/_h/b']] as const) {
@@ -155,5 +155,5 @@ test('import copies a snapshot, and hidden keys only if they are named', async (
     code: 1,
     stderr: 'no snapshot file provided (use --snap)\n',
   })
-  rmSync(folder, { recursive: true })
+  rmSync(directory, { recursive: true })
 })

@@ -15,15 +15,15 @@ import { readDatabase, run, savedDatabase } from './offline.js'
 
 const TMP = join(import.meta.dirname, '../../../.tmp')
 const log = new MemoryLog()
-let folder = ''
+let directory = ''
 let dataDir = ''
 beforeEach(async () => {
   mkdirSync(TMP, { recursive: true })
-  folder = mkdtempSync(join(TMP, 'etcd-directory-'))
-  dataDir = join(folder, 'm1')
-  await run('snapshot', 'restore', await savedDatabase(folder), '--data-dir', dataDir)
+  directory = mkdtempSync(join(TMP, 'etcd-directory-'))
+  dataDir = join(directory, 'm1')
+  await run('snapshot', 'restore', await savedDatabase(directory), '--data-dir', dataDir)
 })
-afterEach(() => rmSync(folder, { recursive: true, force: true }))
+afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
 const statusOf = async (path: string): Promise<Record<string, unknown>> =>
   JSON.parse((await run('snapshot', 'status', path, '-w', 'json')).out)
@@ -52,9 +52,9 @@ test('migrate writes the storage version, and removes it for 3.5', async () => {
 
 test('a file that etcd has locked fails after --timeout', async () => {
   // The exit code of flock when another process holds the lock.
-  writeFileSync(join(folder, 'flock'), '#!/bin/sh\nexit 1\n', { mode: 0o755 })
+  writeFileSync(join(directory, 'flock'), '#!/bin/sh\nexit 1\n', { mode: 0o755 })
   const { PATH } = process.env
-  process.env.PATH = folder
+  process.env.PATH = directory
   try {
     expect(await run('defrag', '--data-dir', dataDir, '--timeout', '1ms')).toEqual({
       code: 1,
@@ -98,7 +98,7 @@ test('verify accepts an intact directory, and reports a corrupt WAL record', asy
 })
 
 test('a backup has a placeholder member, which --force-new-cluster replaces', async () => {
-  const to = join(folder, 'backup')
+  const to = join(directory, 'backup')
   const words = ['backup', '--data-dir', dataDir, '--backup-dir', to]
   expect(await run(...words)).toEqual({ code: 0, out: '', err: '' })
   const members = [...readDatabase(databasePath(to)).entries('members')]
@@ -116,7 +116,7 @@ test.each([
 ])('check v2store classifies a write to %s', async (path, code, said) => {
   const request = V2Request.create({ Method: 'PUT', Path: path, Val: '3.5.0' })
   const entry = { term: term(1), index: logIndex(1), data: V2Request.encode(request) }
-  const other = join(folder, 'other')
+  const other = join(directory, 'other')
   mkdirSync(snapPath(other), { recursive: true })
   await writeMemberLog(
     { snapDir: snapPath(other), walDir: walPath(other), log },
@@ -132,6 +132,6 @@ test.each([
 })
 
 test("export rejects a directory that is already in etcd's format", async () => {
-  const { code, err } = await run('export', dataDir, '--to', join(folder, 'to'))
+  const { code, err } = await run('export', dataDir, '--to', join(directory, 'to'))
   expect([code, err]).toEqual([1, expect.stringContaining('needs no export')])
 })

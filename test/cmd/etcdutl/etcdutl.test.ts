@@ -26,14 +26,14 @@ import { planDatabase } from '../../../src/store/bolt/database-writer.js'
 import { readDatabase, run, savedDatabase } from './offline.js'
 
 const TMP = join(import.meta.dirname, '../../../.tmp')
-let folder = ''
+let directory = ''
 beforeEach(() => {
   mkdirSync(TMP, { recursive: true })
-  folder = mkdtempSync(join(TMP, 'etcdutl-'))
+  directory = mkdtempSync(join(TMP, 'etcdutl-'))
 })
-afterEach(() => rmSync(folder, { recursive: true, force: true }))
+afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
-const database = (): Promise<string> => savedDatabase(folder)
+const database = (): Promise<string> => savedDatabase(directory)
 
 test('snapshot status and hashkv report on a snapshot', async () => {
   const path = await database()
@@ -55,7 +55,7 @@ test('snapshot status and hashkv report on a snapshot', async () => {
 
 test('a restore writes the new membership, and honours --bump-revision', async () => {
   const path = await database()
-  const dataDir = join(folder, 'restored')
+  const dataDir = join(directory, 'restored')
   const bump = ['--bump-revision', '100', '--mark-compacted']
   expect(await run('snapshot', 'restore', path, '--data-dir', dataDir, ...bump)).toEqual({
     code: 0,
@@ -77,13 +77,13 @@ test('a restore writes the new membership, and honours --bump-revision', async (
 test('a restore logs "added member", which scripts look for', async () => {
   const lines: string[] = []
   const terminal = { out: () => {}, err: (text: string) => void lines.push(text) }
-  const words = ['snapshot', 'restore', await database(), '--data-dir', join(folder, 'restored')]
+  const words = ['snapshot', 'restore', await database(), '--data-dir', join(directory, 'restored')]
   await runUtl(words, terminal)
   expect(lines.join('')).toMatch(/\tadded member\t.*"http:\/\/localhost:2380"/)
 })
 
 test('a restore accepts a directory with only lost+found, and rejects a non-empty one', async () => {
-  const dataDir = join(folder, 'volume')
+  const dataDir = join(directory, 'volume')
   const words = ['snapshot', 'restore', await database(), '--data-dir', dataDir]
   mkdirSync(join(dataDir, 'lost+found'), { recursive: true })
   expect(await run(...words)).toEqual({ code: 0, out: '', err: '' })
@@ -94,11 +94,11 @@ test('a restore accepts a directory with only lost+found, and rejects a non-empt
 test('a restore can target an earlier revision that the snapshot still has', async () => {
   const path = await database()
   const back = (revision: string) => {
-    const dataDir = join(folder, `at-${revision}`)
+    const dataDir = join(directory, `at-${revision}`)
     return run('snapshot', 'restore', path, '--data-dir', dataDir, '--to-revision', revision)
   }
   expect(await back('3')).toEqual({ code: 0, out: '', err: '' })
-  const rows = [...readDatabase(join(folder, 'at-3/member/snap/db')).entries('key')]
+  const rows = [...readDatabase(join(directory, 'at-3/member/snap/db')).entries('key')]
   expect(rows.map(({ key }) => Buffer.from(key).readBigUInt64BE())).toEqual([2n, 3n])
   expect(await back('9')).toMatchObject({
     code: 1,
@@ -111,7 +111,7 @@ test('a corrupt snapshot is rejected before anything is written', async () => {
   const bytes = readFileSync(path)
   bytes[5000] = 1
   writeFileSync(path, bytes)
-  const dataDir = join(folder, 'restored')
+  const dataDir = join(directory, 'restored')
   const { code, err } = await run('snapshot', 'restore', path, '--data-dir', dataDir)
   expect([code, err]).toEqual([1, expect.stringMatching(/^Error: expected sha256 \[.*\], got \[/)])
   expect(existsSync(dataDir)).toBe(false)
@@ -122,7 +122,7 @@ test('a truncated snapshot is reported as such, with a limited list of page erro
   const rows = () => [2, 3].map((revision) => ({ key: revisionBytes(revision), value }))
   const parts: Uint8Array[] = []
   for await (const part of (await planDatabase([{ name: 'key', rows }])).parts()) parts.push(part)
-  const path = join(folder, 'cut.db')
+  const path = join(directory, 'cut.db')
   writeFileSync(path, Buffer.concat(parts).subarray(0, 300_000))
   const lines = (await run('snapshot', 'status', path)).err.trimEnd().split('\n')
   expect(lines[1]).toMatch(/^the file ends after 73 of \d+ pages$/)
@@ -221,7 +221,7 @@ test('a failed restore leaves no files, and keeps an existing directory', async 
   expect(firstKey).toBeGreaterThan(0)
   bytes.writeUInt32LE(0xffff, firstKey - 3 * 16 + 12)
   writeFileSync(path, bytes)
-  const dataDir = join(folder, 'restored')
+  const dataDir = join(directory, 'restored')
   mkdirSync(dataDir)
   const skip = ['--data-dir', dataDir, '--skip-hash-check']
   const { code, err } = await run('snapshot', 'restore', path, ...skip)

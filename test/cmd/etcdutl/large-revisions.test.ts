@@ -15,7 +15,7 @@ import { writeDatabase } from '../../../src/cmd/etcdutl/datadir/write-files.js'
 import { engineKey } from '../../../src/store/backend/buckets.js'
 import { promisedVoid } from '../../../src/store/backend/promised.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
-import { createFolder, startWith } from '../../config/every-flag/running.js'
+import { createDirectory, startWith } from '../../config/every-flag/running.js'
 import { run, savedDatabase } from './offline.js'
 
 const TOO_HIGH = /the revision of .* is above 9007194959773695.*make-mirror/
@@ -29,7 +29,7 @@ const writeCompacted = (path: string, revision: number): Promise<void> =>
 
 /** Restores a snapshot of revision 4, or one that is compacted at this revision and has no key. */
 async function restore(bump: bigint, compacted?: number) {
-  const base = createFolder()
+  const base = createDirectory()
   const dataDir = join(base, 'data')
   const path = compacted === undefined ? await savedDatabase(base) : join(base, 'db')
   if (compacted !== undefined) await writeCompacted(path, compacted)

@@ -42,13 +42,13 @@ const content: Readonly<Record<string, readonly BoltEntry[]>> = {
 }
 
 /** Saves the snapshot `saved.db` in a directory, and returns its path. */
-export async function savedDatabase(folder: string): Promise<string> {
+export async function savedDatabase(directory: string): Promise<string> {
   const names = Object.keys(content)
   const sources = names.map((name) => ({ name, rows: () => content[name] ?? [] }))
   const parts: Uint8Array[] = []
   for await (const part of (await planDatabase(sources)).parts()) parts.push(part)
   const file = Buffer.concat(parts)
-  const path = join(folder, 'saved.db')
+  const path = join(directory, 'saved.db')
   writeFileSync(path, Buffer.concat([file, createHash('sha256').update(file).digest()]))
   return path
 }

@@ -4,11 +4,11 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { makeDataDirectory } from '../../../src/cmd/etcdutl/datadir/new-directory.js'
-import { createFolder, startWith } from '../../config/every-flag/running.js'
+import { createDirectory, startWith } from '../../config/every-flag/running.js'
 import { run, savedDatabase } from './offline.js'
 
 async function setUp() {
-  const base = createFolder()
+  const base = createDirectory()
   const dataDir = join(base, 'data')
   const saved = await savedDatabase(base)
   const restore = (to: string, ...flags: readonly string[]) =>
@@ -28,7 +28,7 @@ test('a backup into a directory with a WAL leaves that WAL', async () => {
 })
 
 test('a failed run removes only its own files from the WAL directory', async () => {
-  const [base, walDir] = [createFolder(), createFolder()]
+  const [base, walDir] = [createDirectory(), createDirectory()]
   writeFileSync(join(walDir, 'notes'), '')
   const failing = makeDataDirectory({ dataDir: join(base, 'data'), walDir }, async () => {
     writeFileSync(join(walDir, '0.wal'), '')

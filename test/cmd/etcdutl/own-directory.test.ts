@@ -15,15 +15,15 @@ import { MemoryLog } from '../../api/v2/memory-log.js'
 import { startMember, type TestMember } from '../../client/test-member.js'
 import { RecordedConsole } from '../etcdctl/recorded-console.js'
 
-let folder: string
+let directory: string
 let dataDir: string
 let member: TestMember
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'etcdutl-'))
-  dataDir = join(folder, 'm0')
+  directory = mkdtempSync(join(tmpdir(), 'etcdutl-'))
+  dataDir = join(directory, 'm0')
   member = await startMember({ dataDir })
 })
-afterAll(() => rmSync(folder, { recursive: true }))
+afterAll(() => rmSync(directory, { recursive: true }))
 
 async function run(...words: readonly string[]): Promise<readonly [code: number, said: string]> {
   let said = ''
@@ -45,9 +45,9 @@ async function setRow(bucket: Bucket, key: string, value: string): Promise<void>
 
 test('backup copies the v2 keys of a running member, but rejects a v3 backup', async () => {
   const backup = ['backup', '--data-dir', dataDir, '--backup-dir']
-  expect((await run(...backup, join(folder, 'v2'), '--with-v3=false'))[0]).toBe(0)
-  expect(readdirSync(join(folder, 'v2/member'))).toEqual(['snap', 'wal'])
-  expect(await run(...backup, join(folder, 'v3'))).toEqual([
+  expect((await run(...backup, join(directory, 'v2'), '--with-v3=false'))[0]).toBe(0)
+  expect(readdirSync(join(directory, 'v2/member'))).toEqual(['snap', 'wal'])
+  expect(await run(...backup, join(directory, 'v3'))).toEqual([
     ...[1, expect.stringContaining('is in use')],
   ])
   await member.stop()
@@ -60,9 +60,9 @@ test('etcdctl backup warns that it omits v3 keys, unless --with-v3 is given', as
     const code = await runV2(all, {}, console)
     return [code, console.stderr.includes('stop the member and use --with-v3')]
   }
-  expect(await backup(join(folder, 'old'))).toEqual([0, true])
-  expect(await backup(join(folder, 'old-v2'), '--with-v3=false')).toEqual([0, false])
-  expect(await backup(join(folder, 'old-v3'), '--with-v3')).toEqual([0, false])
+  expect(await backup(join(directory, 'old'))).toEqual([0, true])
+  expect(await backup(join(directory, 'old-v2'), '--with-v3=false')).toEqual([0, false])
+  expect(await backup(join(directory, 'old-v3'), '--with-v3')).toEqual([0, false])
 })
 
 test('migrate changes the storage version, and logs it', async () => {
@@ -87,7 +87,7 @@ test.each([
   ['3.5', '3.5.0', undefined],
   ['3.6', '3.6.0', '3.6.0'],
 ])('an export for etcd %s has no later cluster or storage version', async (version, cluster, storage) => {
-  const to = join(folder, `for-${version}`)
+  const to = join(directory, `for-${version}`)
   await setRow('cluster', 'clusterVersion', '3.7.0')
   expect((await run('export', dataDir, '--to', to, '--etcd-version', version))[0]).toBe(0)
   const store = await openDatabase(join(to, 'member/snap/db'))

@@ -28,8 +28,8 @@ import { parseInShell } from '../etcdctl/pasted-command.js'
 import { run, savedDatabase } from './offline.js'
 
 const TMP = join(import.meta.dirname, '../../../.tmp')
-let folder = ''
-const at = (name: string): string => join(folder, name)
+let directory = ''
+const at = (name: string): string => join(directory, name)
 
 /** Every file under a directory, with its content and timestamps. */
 function pictureOf(path: string): readonly string[] {
@@ -47,7 +47,7 @@ function pictureOf(path: string): readonly string[] {
 
 beforeAll(async () => {
   mkdirSync(TMP, { recursive: true })
-  folder = mkdtempSync(join(TMP, 'rescue-'))
+  directory = mkdtempSync(join(TMP, 'rescue-'))
   const member = await startMember({ dataDir: at('new') })
   const write = async (pairs: Readonly<Record<string, string>>): Promise<void> => {
     const client = new SimpleClient({ endpoints: [member.url] })
@@ -59,13 +59,13 @@ beforeAll(async () => {
   await write({ b: '2', c: '2' })
   await member.stop()
 })
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 test('names the newest directory and what the older one lacks, and changes neither', async () => {
   const before = [pictureOf(at('new')), pictureOf(at('old'))]
   const { code, out } = await run('rescue', at('old'), at('new'), at('none'))
   expect(code).toBe(0)
-  const shown = out.replaceAll(folder, '')
+  const shown = out.replaceAll(directory, '')
   expect(shown).toMatch(/^\/new: member m0, term \d+, entry \d+, revision 5 with 3 keys/)
   expect(shown).toContain('\n  loses nothing that the others have\n/old: member m0')
   expect(shown).toMatch(
@@ -81,7 +81,7 @@ test('names the newest directory and what the older one lacks, and changes neith
   expect(directories[1].lacks).toMatchObject([{ of: at('new'), writes: ['put b', 'put c'] }])
   expect((await run('rescue', at('old'), '-w', 'table')).out).toContain('REVISION')
   expect([pictureOf(at('new')), pictureOf(at('old'))]).toEqual(before)
-  expect(readdirSync(folder).sort()).toEqual(['new', 'old'])
+  expect(readdirSync(directory).sort()).toEqual(['new', 'old'])
 })
 
 test('the new cluster has the whole Raft log of the newest directory', async () => {
@@ -112,7 +112,7 @@ test('the new cluster has the whole Raft log of the newest directory', async () 
 
 test("accepts an etcd directory, and rejects another cluster's or a missing one", async () => {
   const etcd = at('etcd')
-  await run('snapshot', 'restore', await savedDatabase(folder), '--data-dir', etcd)
+  await run('snapshot', 'restore', await savedDatabase(directory), '--data-dir', etcd)
   const { out } = await run('rescue', etcd, '--data-dir', at('from-etcd'))
   expect(out).toContain('member default, term 1, entry 1, revision 4 with 1 key\n')
   expect((await run('snapshot', 'status', at('from-etcd'))).out).toContain(', 4, 1, ')

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { createFolder, startWith } from './running.js'
+import { createDirectory, startWith } from './running.js'
 
 const statusOf = async (url: string, init?: RequestInit): Promise<number> =>
   (await fetch(url, init)).status
@@ -53,7 +53,7 @@ test.each([
   ['--audit-log-level=write', ['Put']],
   ['--audit-log-level=all', ['Put', 'Range']],
 ])('--audit-log records the calls for %s', async (level, wanted) => {
-  const file = join(createFolder(), 'audit.log')
+  const file = join(createDirectory(), 'audit.log')
   const { client } = await startWith([`--audit-log=${file}`, level])
   await client.put('k', 'v')
   await client.get('k')

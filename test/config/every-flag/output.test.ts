@@ -6,15 +6,15 @@ import { expect, test } from 'vitest'
 import { openLog } from '../../../src/cmd/etcd/open-log.js'
 import type { ProcessLog } from '../../../src/platform/log/log.js'
 import { configOf, given } from '../given.js'
-import { createFolder } from './running.js'
+import { createDirectory } from './running.js'
 
 function written(flags: readonly string[], write: (log: ProcessLog) => void): readonly string[] {
-  const folder = createFolder()
-  const log = openLog(configOf(given([`--log-outputs=${join(folder, 'a.log')}`, ...flags])).log)
+  const directory = createDirectory()
+  const log = openLog(configOf(given([`--log-outputs=${join(directory, 'a.log')}`, ...flags])).log)
   if (log === undefined) throw new Error('no log')
   write(log)
   log.flush()
-  return readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'))
+  return readdirSync(directory).map((name) => readFileSync(join(directory, name), 'utf8'))
 }
 
 test.each([
@@ -37,7 +37,7 @@ test('--log-format=console writes tab-separated lines', () => {
 })
 
 test('--log-output works as the older name of --log-outputs', () => {
-  const file = join(createFolder(), 'b.log')
+  const file = join(createDirectory(), 'b.log')
   expect(configOf(given([`--log-output=${file}`])).log.outputs).toEqual([file])
 })
 

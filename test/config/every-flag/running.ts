@@ -29,11 +29,11 @@ const LOCAL = 'http://127.0.0.1:0'
 const parent = resolve('.tmp')
 
 /** A directory that is removed when the test ends. */
-export function createFolder(): string {
+export function createDirectory(): string {
   mkdirSync(parent, { recursive: true })
-  const folder = mkdtempSync(join(parent, 'flags-'))
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
-  return folder
+  const directory = mkdtempSync(join(parent, 'flags-'))
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }))
+  return directory
 }
 
 /**
@@ -41,7 +41,7 @@ export function createFolder(): string {
  */
 export async function startWith(
   flags: readonly string[],
-  dataDir = join(createFolder(), 'data'),
+  dataDir = join(createDirectory(), 'data'),
   entropy?: Entropy,
 ): Promise<Running> {
   const ports = [

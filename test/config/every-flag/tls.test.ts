@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
 import { expect, onTestFinished, test } from 'vitest'
 import { type Issued, issue } from '../../platform/tls/issuer.js'
-import { createFolder, startPair, startWith } from './running.js'
+import { createDirectory, startPair, startWith } from './running.js'
 
 /** The extended key usage of server-only certificates. */
 const SERVER_ONLY = '1.3.6.1.5.5.7.3.1'
@@ -52,17 +52,17 @@ test("--self-signed-cert-validity sets the certificate's lifetime", async () => 
   expect(Math.round(years)).toBe(3)
 })
 
-async function peerFlags(folder: string): Promise<{ flags: readonly string[]; ca: Issued }> {
+async function peerFlags(directory: string): Promise<{ flags: readonly string[]; ca: Issued }> {
   const ca = await issue('ca', { authority: true })
   const own = await issue('server', { usages: [SERVER_ONLY] }, ca)
   const client = await issue('client', {}, ca)
   const texts = { ca: ca.cert, cert: own.cert, key: own.key }
   const all = { ...texts, 'client-cert': client.cert, 'client-key': client.key }
-  for (const [name, text] of Object.entries(all)) writeFileSync(join(folder, name), text)
+  for (const [name, text] of Object.entries(all)) writeFileSync(join(directory, name), text)
   const files = [
-    `--peer-cert-file=${join(folder, 'cert')}`,
-    `--peer-key-file=${join(folder, 'key')}`,
-    `--peer-trusted-ca-file=${join(folder, 'ca')}`,
+    `--peer-cert-file=${join(directory, 'cert')}`,
+    `--peer-key-file=${join(directory, 'key')}`,
+    `--peer-trusted-ca-file=${join(directory, 'ca')}`,
     '--peer-client-cert-auth',
   ]
   return { ca, flags: files }
@@ -71,7 +71,7 @@ async function peerFlags(folder: string): Promise<{ flags: readonly string[]; ca
 const names = (value: string) => ({ names: [{ type: 'dns' as const, value }] })
 
 test('--peer-cert-allowed-hostname and --peer-skip-client-san-verification select the accepted peers', async () => {
-  const { ca, flags } = await peerFlags(createFolder())
+  const { ca, flags } = await peerFlags(createDirectory())
   const { cert, key } = await issue('other', names('a.example'), ca)
   const peerOf = (more: readonly string[]) =>
     startWith([...PEER, ...flags, ...more]).then(({ server }) =>
@@ -85,9 +85,9 @@ test('--peer-cert-allowed-hostname and --peer-skip-client-san-verification selec
 })
 
 test('--client-cert-allowed-cn rejects other common names', async () => {
-  const folder = createFolder()
-  const { ca } = await peerFlags(folder)
-  const files = ['cert', 'key', 'ca'].map((name) => join(folder, name))
+  const directory = createDirectory()
+  const { ca } = await peerFlags(directory)
+  const files = ['cert', 'key', 'ca'].map((name) => join(directory, name))
   const flags = [
     ...[`--listen-client-urls=${SECURE}`, `--advertise-client-urls=${SECURE}`],
     ...[`--cert-file=${files[0]}`, `--key-file=${files[1]}`, `--trusted-ca-file=${files[2]}`],
@@ -103,13 +103,13 @@ test('--client-cert-allowed-cn rejects other common names', async () => {
 })
 
 test('--peer-client-cert-file and --peer-client-key-file are used to dial peers', async () => {
-  const folder = createFolder()
-  const { flags } = await peerFlags(folder)
+  const directory = createDirectory()
+  const { flags } = await peerFlags(directory)
   // The members' server certificate is not valid as a client certificate.
   const [first, second] = await startPair('https', [
     ...flags,
-    `--peer-client-cert-file=${join(folder, 'client-cert')}`,
-    `--peer-client-key-file=${join(folder, 'client-key')}`,
+    `--peer-client-cert-file=${join(directory, 'client-cert')}`,
+    `--peer-client-key-file=${join(directory, 'client-key')}`,
   ])
   await first.client.put('k', 'v')
   await second.server.stop()

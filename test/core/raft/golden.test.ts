@@ -7,14 +7,14 @@ import { describe, expect, test } from 'vitest'
 import { playTranscript } from './conformance/datadriven.js'
 import { InteractionEnvironment } from './conformance/environment.js'
 
-const folder = fileURLToPath(new URL('../../golden/raft', import.meta.url))
+const directory = fileURLToPath(new URL('../../golden/raft', import.meta.url))
 const { UPDATE_GOLDEN } = process.env
 const isUpdating = UPDATE_GOLDEN === '1'
 
 describe('golden transcripts', () => {
-  for (const file of readdirSync(folder).filter((entry) => entry.endsWith('.txt'))) {
+  for (const file of readdirSync(directory).filter((entry) => entry.endsWith('.txt'))) {
     test(file, () => {
-      const path = join(folder, file)
+      const path = join(directory, file)
       const environment = new InteractionEnvironment()
       const played = playTranscript(readFileSync(path, 'utf8'), (command) =>
         environment.run(command),

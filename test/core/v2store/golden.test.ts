@@ -9,9 +9,9 @@ import { V2Store } from '../../../src/core/v2store/store.js'
 import { Entry } from '../../../src/wire/raftpb.js'
 import { firstDifference, makeReads, replay, savedText } from './replay.js'
 
-const folder = join(import.meta.dirname, '../../golden/v2store')
-const expected = readFileSync(join(folder, 'etcd-3.4-snapshot.json'), 'utf8')
-const entries = readFileSync(join(folder, 'etcd-3.4-entries.txt'), 'utf8')
+const directory = join(import.meta.dirname, '../../golden/v2store')
+const expected = readFileSync(join(directory, 'etcd-3.4-snapshot.json'), 'utf8')
+const entries = readFileSync(join(directory, 'etcd-3.4-entries.txt'), 'utf8')
   .trim()
   .split('\n')
   .map((line) => Entry.decode(new Uint8Array(Buffer.from(line, 'base64'))))

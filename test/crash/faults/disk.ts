@@ -167,15 +167,15 @@ async function startCopy({ arena }: FaultContext, copy: MemberProcess): Promise<
 export const copyWhileRunning: Fault = async (context) => {
   const { arena, workload } = context
   const original = ownMember(context)
-  const folder = join(arena.cluster.folder, 'copy')
-  mkdirSync(folder)
+  const directory = join(arena.cluster.directory, 'copy')
+  mkdirSync(directory)
   const { protocol } = new URL(original.clientUrl)
   const url = async (): Promise<string> => `${protocol}//127.0.0.1:${await freePort()}`
   const [clientUrl, peerUrl] = [await url(), await url()]
   const identity = ['--initial-cluster', `${original.name}=${peerUrl}`]
   const copy = new MemberProcess({
     ...original.options,
-    folder,
+    directory,
     clientUrl,
     peerUrl,
     listenPeerUrl: peerUrl,
@@ -191,7 +191,7 @@ export const copyWhileRunning: Fault = async (context) => {
     const hasStarted = await startCopy(context, copy)
     const rejection = /"error":"([^"]*)[^\n]*\n?$/.exec(copy.log(3000))?.[1]
     if (!hasStarted) {
-      const source = join(folder, 'rejected')
+      const source = join(directory, 'rejected')
       renameSync(copy.dataDir, source)
       await etcdutl(original, [
         ...['rescue', source, '--data-dir', copy.dataDir, '--name', original.name],
@@ -215,7 +215,7 @@ export const copyWhileRunning: Fault = async (context) => {
       }
     }
     await copy.kill()
-    rmSync(folder, { recursive: true })
+    rmSync(directory, { recursive: true })
     return `${original.name}, ${attempts} attempts${hasStarted ? '' : `, rescued after: ${rejection}`}`
   } finally {
     client.connection.reset()

@@ -14,9 +14,9 @@ import { Authority } from '../../interop/support/certificates.js'
 import { Connection } from './connection.js'
 
 test('a failed write ends the streams of a TLS connection', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'etcd-connection-'))
-  onTestFinished(() => rmSync(folder, { recursive: true }))
-  const authority = await Authority.create(folder)
+  const directory = mkdtempSync(join(tmpdir(), 'etcd-connection-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const authority = await Authority.create(directory)
   const { certFile, keyFile } = await authority.issue('server')
   const [ca, cert, key] = [authority.caFile, certFile, keyFile].map((path) => readFileSync(path))
   const server = createSecureServer({ cert, key }).listen(0, '127.0.0.1')

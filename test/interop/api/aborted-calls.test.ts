@@ -11,7 +11,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createRandom, pick } from '../../crash/random.js'
 import { testSeed } from '../../support/test-seed.mjs'
 import type { CertificateFiles } from '../support/certificates.js'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { MemberProcess } from '../support/member-process.js'
 import { OpensslAuthority } from '../support/openssl-authority.js'
 import { freePort } from '../support/ports.js'
@@ -95,7 +95,7 @@ const PEER = [
 ]
 
 describeWith(['daemon', 'openssl'], `aborted requests, seed ${SEED}`, () => {
-  const folder = temporaryFolder('rude-callers')
+  const directory = temporaryDirectory('rude-callers')
   const proxies: ProxyProcess[] = []
   const doors: Door[] = []
   const networks: RudeProxy[] = []
@@ -104,14 +104,14 @@ describeWith(['daemon', 'openssl'], `aborted requests, seed ${SEED}`, () => {
 
   async function place(name: string, says: string, args: (port: number) => string[]) {
     const port = await freePort()
-    const proxy = new ProxyProcess({ kind: 'ours', name, folder, args: args(port) })
+    const proxy = new ProxyProcess({ kind: 'ours', name, directory, args: args(port) })
     proxies.push(proxy)
     await proxy.startUntil(says)
     return port
   }
 
   beforeAll(async () => {
-    const authority = new OpensslAuthority(join(folder, 'ca'))
+    const authority = new OpensslAuthority(join(directory, 'ca'))
     const server = authority.issue('server', 'IP:127.0.0.1,DNS:localhost')
     const tlsOf = ({ certFile, keyFile }: CertificateFiles): ConnectionOptions => ({
       cert: readFileSync(certFile),
@@ -121,7 +121,7 @@ describeWith(['daemon', 'openssl'], `aborted requests, seed ${SEED}`, () => {
     // Both need a DNS lookup, and the name of one does not match its address.
     const near = tlsOf(authority.issue('near', 'DNS:localhost,DNS:near.invalid'))
     const far = tlsOf(authority.issue('far', 'DNS:far.invalid'))
-    writeFileSync(join(folder, 'slow-dns.cjs'), SLOW_DNS)
+    writeFileSync(join(directory, 'slow-dns.cjs'), SLOW_DNS)
     const [peer, secure, metrics] = [await freePort(), await freePort(), await freePort()]
     const peerUrl = `https://127.0.0.1:${peer}`
     const files = (side: '' | 'peer-'): string[] => [
@@ -133,7 +133,7 @@ describeWith(['daemon', 'openssl'], `aborted requests, seed ${SEED}`, () => {
     member = new MemberProcess({
       kind: 'ours',
       name: 'm',
-      folder: join(folder, 'm'),
+      directory: join(directory, 'm'),
       clientUrl,
       peerUrl,
       flags: [
@@ -141,14 +141,14 @@ describeWith(['daemon', 'openssl'], `aborted requests, seed ${SEED}`, () => {
         ...['--listen-client-urls', `${clientUrl},https://127.0.0.1:${secure}`],
         ...['--listen-metrics-urls', `http://127.0.0.1:${metrics}`],
       ],
-      environment: { NODE_OPTIONS: `--require ${join(folder, 'slow-dns.cjs')}` },
+      environment: { NODE_OPTIONS: `--require ${join(directory, 'slow-dns.cjs')}` },
     })
     member.start()
     await untilReady('the member serves', async () => (await fetch(`${clientUrl}/health`)).ok)
     const discovery = [await freePort(), await freePort()].map((port) => `http://127.0.0.1:${port}`)
     const [v2, grpcProxy, gateway, service] = await Promise.all([
       place('v2-proxy', 'v2 proxy started listening on client requests', (port) => [
-        ...['--name', 'p', '--data-dir', join(folder, 'p'), '--proxy', 'on', ...files('peer-')],
+        ...['--name', 'p', '--data-dir', join(directory, 'p'), '--proxy', 'on', ...files('peer-')],
         ...['--listen-client-urls', `http://127.0.0.1:${port}`],
         ...['--initial-cluster', `m=${peerUrl}`],
       ]),
@@ -161,7 +161,14 @@ describeWith(['daemon', 'openssl'], `aborted requests, seed ${SEED}`, () => {
         ...['--listen-addr', `127.0.0.1:${port}`],
       ]),
       place('discovery', 'serving discovery', (port) => [
-        ...['discovery', 'serve', '--addr', `127.0.0.1:${port}`, '--data-dir', join(folder, 's')],
+        ...[
+          'discovery',
+          'serve',
+          '--addr',
+          `127.0.0.1:${port}`,
+          '--data-dir',
+          join(directory, 's'),
+        ],
         ...['--listen-client-url', discovery[0] ?? '', '--listen-peer-url', discovery[1] ?? ''],
       ]),
     ])
@@ -202,7 +209,7 @@ describeWith(['daemon', 'openssl'], `aborted requests, seed ${SEED}`, () => {
   afterAll(async () => {
     await Promise.all(networks.map((network) => network.become('refuse')))
     await Promise.all([member.kill(), ...proxies.map((proxy) => proxy.stop('SIGKILL'))])
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+    rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
   })
 
   async function call({ port, tls, requests }: Door): Promise<void> {

@@ -6,7 +6,7 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Authority, type CertificateFiles } from '../support/certificates.js'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { etcdctl, TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { MANY_PROCESSORS, MemberProcess } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
@@ -19,7 +19,7 @@ type Threads = (typeof THREADS)[number]
 const LARGE = 'x'.repeat(120_000)
 
 describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', () => {
-  const folder = temporaryFolder('client-threads')
+  const directory = temporaryDirectory('client-threads')
   const members = new Map<string, MemberProcess>()
   let caFile: string
 
@@ -30,7 +30,7 @@ describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', ()
       kind: 'ours',
       name: 'n',
       peerUrl,
-      folder: join(folder, `${scheme}-${threads}`),
+      directory: join(directory, `${scheme}-${threads}`),
       clientUrl: `${scheme}://127.0.0.1:${await freePort()}`,
       flags: [
         ...['--initial-cluster', `n=${peerUrl}`, '--enable-v2'],
@@ -45,15 +45,15 @@ describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', ()
   }
 
   beforeAll(async () => {
-    mkdirSync(join(folder, 'ca'), { recursive: true })
-    const authority = await Authority.create(join(folder, 'ca'))
+    mkdirSync(join(directory, 'ca'), { recursive: true })
+    const authority = await Authority.create(join(directory, 'ca'))
     caFile = authority.caFile
     const files = await authority.issue('member')
     for (const scheme of SCHEMES) for (const threads of THREADS) await start(scheme, threads, files)
   })
   afterAll(async () => {
     await Promise.all([...members.values()].map((member) => member.kill()))
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+    rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
   })
 
   const memberOf = (name: string): MemberProcess => {
@@ -116,7 +116,7 @@ describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', ()
   test.each(SCHEMES)('serves and counts the calls of many connections over %s', (scheme) => {
     const member = memberOf(`${scheme} -1`)
     // A gRPC message that puts key `k`.
-    const file = join(folder, 'put.bin')
+    const file = join(directory, 'put.bin')
     writeFileSync(file, Buffer.from([0, 0, 0, 0, 3, 0x0a, 1, 0x6b]))
     const { stdout } = spawnSync(
       'h2load',

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { API_VERSION, SERVER_VERSION } from '../../../src/base/version.js'
 import { exchange, type RawResponse, request } from '../support/clients/raw-http.js'
 import { V3Client } from '../support/clients/v3-client.js'
-import { Cluster, temporaryFolder } from '../support/cluster.js'
+import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { type MemberProcess, OURS } from '../support/member-process.js'
 import { plainJson } from '../support/plain-json.js'
@@ -255,7 +255,7 @@ describeWith(['daemon', 'etcd-3.7', 'etcdctl'], 'the host whitelist', () => {
 describeWith(['daemon'], 'a failed start', () => {
   const run = (flags: readonly string[]): { text: string; status: number | null } => {
     const [program, ...first] = OURS
-    const cwd = temporaryFolder('refused')
+    const cwd = temporaryDirectory('refused')
     const { stdout, stderr, status } = spawnSync(program, [...first, ...flags], {
       cwd,
       encoding: 'utf8',

@@ -116,7 +116,7 @@ async function sessionOn(kind: MemberKind, hasProxy = false): Promise<readonly s
     if (hasProxy) {
       const address = `127.0.0.1:${await freePort()}`
       const args = ['grpc-proxy', 'start', '--listen-addr', address, '--endpoints', hosts.join()]
-      proxy = new ProxyProcess({ kind, name: 'proxy', folder: cluster.folder, args })
+      proxy = new ProxyProcess({ kind, name: 'proxy', directory: cluster.directory, args })
       await proxy.startUntil('started gRPC proxy')
       hosts.unshift(address)
     }

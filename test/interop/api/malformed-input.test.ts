@@ -6,7 +6,7 @@ import { connect as connectTls } from 'node:tls'
 import { expect, test } from 'vitest'
 import { Authority } from '../support/certificates.js'
 import { exchange, exchangeForAnswer } from '../support/clients/raw-http.js'
-import { Cluster, temporaryFolder } from '../support/cluster.js'
+import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { etcdctl } from '../support/etcdctl.js'
 import { describeWith } from '../support/requirements.js'
 import { untilReady } from '../support/until.js'
@@ -84,8 +84,8 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'unexpected bytes', () => {
   })
 
   test('on TLS ports, and inside TLS, leave the member serving', async () => {
-    const folder = temporaryFolder('garbage-tls')
-    const authority = await Authority.create(folder)
+    const directory = temporaryDirectory('garbage-tls')
+    const authority = await Authority.create(directory)
     const { certFile, keyFile } = await authority.issue('server')
     const cluster = new Cluster({
       name: 'garbage-tls',
@@ -112,7 +112,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'unexpected bytes', () => {
       expect(member.isRunning).toBe(true)
     } finally {
       await cluster.destroy()
-      rmSync(folder, { recursive: true, force: true })
+      rmSync(directory, { recursive: true, force: true })
     }
   })
 })

@@ -148,7 +148,7 @@ describeWith(['etcd-3.5', 'daemon'], 'a watch session', () => {
     const proxy = new ProxyProcess({
       kind: 'ours',
       name: 'proxy',
-      folder: cluster?.folder ?? '',
+      directory: cluster?.directory ?? '',
       args,
     })
     await proxy.startUntil('started gRPC proxy')

@@ -8,14 +8,14 @@ import * as grpc from '@grpc/grpc-js'
 import { afterAll, expect, test } from 'vitest'
 import { Authority, type CertificateFiles } from '../support/certificates.js'
 import { AuthAsker } from '../support/clients/auth-request.js'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { type MemberKind, MemberProcess } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
 import { untilReady } from '../support/until.js'
 
-const folder = temporaryFolder('auth-certificates')
-afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
+const directory = temporaryDirectory('auth-certificates')
+afterAll(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }))
 
 const A = { key: Buffer.from('a') }
 
@@ -27,11 +27,11 @@ describeWith(['daemon', 'etcd-3.5'], 'certificate authentication', () => {
     const peerUrl = `http://127.0.0.1:${await freePort()}`
     const port = await freePort()
     const files = ['--cert-file', own.certFile, '--key-file', own.keyFile]
-    mkdirSync(join(folder, kind))
+    mkdirSync(join(directory, kind))
     const member = new MemberProcess({
       kind,
       name: 'n',
-      folder: join(folder, kind),
+      directory: join(directory, kind),
       peerUrl,
       clientUrl: `https://127.0.0.1:${port}`,
       flags: [
@@ -114,7 +114,7 @@ describeWith(['daemon', 'etcd-3.5'], 'certificate authentication', () => {
   }
 
   test('gives the same responses as etcd', async () => {
-    const authority = await Authority.create(folder)
+    const authority = await Authority.create(directory)
     const theirs = await answersOf('etcd-3.5', authority)
     expect(theirs[0]).toMatchObject({ count: '0' })
     const ours = await answersOf('ours', authority)

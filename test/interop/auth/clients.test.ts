@@ -9,7 +9,7 @@ import { createServer } from 'node:tls'
 import { Etcd3, EtcdAuthenticationFailedError, EtcdPermissionDeniedError } from 'etcd3'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Authority } from '../support/certificates.js'
-import { Cluster, temporaryFolder } from '../support/cluster.js'
+import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { etcdctl, TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import type { MemberKind, MemberProcess } from '../support/member-process.js'
@@ -18,7 +18,7 @@ import { ProxyProcess } from '../support/proxy-process.js'
 import { describeWith } from '../support/requirements.js'
 import { pause, until } from '../support/until.js'
 
-const secretFile = join(temporaryFolder('auth-clients-secret'), 'secret')
+const secretFile = join(temporaryDirectory('auth-clients-secret'), 'secret')
 writeFileSync(secretFile, '0123456789abcdef'.repeat(2))
 
 /** Returns a program's standard output and standard error. */
@@ -138,7 +138,12 @@ describeWith(['daemon', 'etcdctl'], 'authenticated clients', () => {
     const member = new URL(cluster.endpoints[0] ?? '').host
     const where = ['--endpoints', member, '--listen-addr', address, '--advertise-client-url', '']
     const args = ['grpc-proxy', 'start', ...where]
-    const proxy = new ProxyProcess({ kind: 'ours', name: 'proxy', folder: cluster.folder, args })
+    const proxy = new ProxyProcess({
+      kind: 'ours',
+      name: 'proxy',
+      directory: cluster.directory,
+      args,
+    })
     try {
       await proxy.startUntil('proxy client requests')
       const said = async (line: string, enough?: (text: string) => boolean): Promise<string> => {
@@ -173,7 +178,7 @@ describeWith(['daemon', 'etcdctl'], 'authenticated clients', () => {
   describeWith(['python3-etcd3', 'openssl'], 'in Python', () => {
     test('etcd3 authenticates, and is held to its permissions', async () => {
       const cluster = await startProtected('auth-clients-python', ['ours'], [])
-      const authority = await Authority.create(cluster.folder)
+      const authority = await Authority.create(cluster.directory)
       const { certFile, keyFile } = await authority.issue('localhost', 'localhost', 'localhost')
       const [cert, key] = [certFile, keyFile].map((file) => readFileSync(file))
       const member = Number(new URL(cluster.endpoints[0] ?? '').port)

@@ -6,7 +6,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { AuthAsker } from '../support/clients/auth-request.js'
-import { Cluster, temporaryFolder } from '../support/cluster.js'
+import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { describeWith } from '../support/requirements.js'
 import {
   AUTH_STEPS,
@@ -18,11 +18,11 @@ import {
   USERS,
 } from '../support/scenarios/auth-steps.js'
 
-const folder = temporaryFolder('auth-table-keys')
-const keyFile = join(folder, 'jwt.pem')
+const directory = temporaryDirectory('auth-table-keys')
+const keyFile = join(directory, 'jwt.pem')
 const pem = { type: 'pkcs8', format: 'pem' } as const
 writeFileSync(keyFile, generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export(pem))
-afterAll(() => rmSync(folder, { recursive: true }))
+afterAll(() => rmSync(directory, { recursive: true }))
 
 interface Difference {
   readonly step: AuthStep

@@ -5,7 +5,7 @@ import { existsSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { ETCDCTL_35, type MemberKind, MemberProcess } from '../support/member-process.js'
 import { OpensslAuthority } from '../support/openssl-authority.js'
 import { freePort } from '../support/ports.js'
@@ -13,20 +13,20 @@ import { describeWith } from '../support/requirements.js'
 import { until, untilReady } from '../support/until.js'
 
 describeWith(['daemon', 'etcd-3.5', 'etcdctl-3.5', 'openssl'], 'the ports of a member', () => {
-  const folder = temporaryFolder('doors')
+  const directory = temporaryDirectory('doors')
   const members: MemberProcess[] = []
   let tls: readonly string[]
   let files: Readonly<Record<'cert' | 'key' | 'ca', string>>
 
   beforeAll(() => {
-    const authority = new OpensslAuthority(join(folder, 'ca'))
+    const authority = new OpensslAuthority(join(directory, 'ca'))
     const { certFile: cert, keyFile: key } = authority.issue('one')
     files = { cert, key, ca: authority.caFile }
     tls = ['--cacert', files.ca, '--cert', cert, '--key', key]
   })
   afterAll(async () => {
     await Promise.all(members.map((member) => member.kill()))
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+    rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
   })
 
   /** Bootstraps a member, alone or with `others`, which are not running. */
@@ -40,7 +40,7 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl-3.5', 'openssl'], 'the ports of a m
       kind,
       name,
       peerUrl,
-      folder: join(folder, `${name}-${kind}`),
+      directory: join(directory, `${name}-${kind}`),
       clientUrl: `http://127.0.0.1:${await freePort()}`,
       flags: ['--initial-cluster', `${name}=${peerUrl}${others}`, ...flags],
     })

@@ -17,7 +17,7 @@ describeWith(
   ['daemon', 'etcd-3.5', 'etcdctl-3.5', 'etcdutl-3.5'],
   'data with authentication enabled',
   () => {
-    const { folder, start } = loneMembers('protected')
+    const { directory, start } = loneMembers('protected')
     const ctl = ({ clientUrl }: Place, ...args: readonly string[]): Promise<string> =>
       mustEtcdctl({ program: ETCDCTL_35, endpoints: [clientUrl], args })
     const refusal = async ({ clientUrl }: Place, ...args: readonly string[]): Promise<string> => {
@@ -61,7 +61,7 @@ describeWith(
 
     /** Restores a backup with etcdutl, for a member at this address. */
     function restore(file: string, own: string, at: Place): void {
-      const into = ['--data-dir', join(folder, own, 'data'), '--name', 'n']
+      const into = ['--data-dir', join(directory, own, 'data'), '--name', 'n']
       const urls = ['--initial-cluster', `n=${at.peerUrl}`]
       const restored = spawnSync(
         ETCDUTL_35,
@@ -98,7 +98,7 @@ describeWith(
       const at = await freePlace()
       const saved = await start(from, `${from}-to-${to}`, at)
       await protect(at)
-      const file = join(folder, `${from}-to-${to}.db`)
+      const file = join(directory, `${from}-to-${to}.db`)
       await ctl(at, ...ROOT, 'snapshot', 'save', file)
       await saved.kill()
       const there = await freePlace()

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { revocationListOf } from '../../platform/tls/issuer.js'
 import { type Knock, knock } from '../support/clients/port-probe.js'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { type MemberKind, MemberProcess, ROOT } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
@@ -65,10 +65,10 @@ interface House {
 }
 
 describeWith(['daemon', 'etcd-3.5'], 'TLS client verification', () => {
-  const folder = temporaryFolder('who-gets-in')
+  const directory = temporaryDirectory('who-gets-in')
   const houses = new Map<string, House>()
   let visitors: Visitors
-  const file = (name: string): string => join(folder, name)
+  const file = (name: string): string => join(directory, name)
 
   /** Flags by setting; each has a client port and a peer port to try. */
   function settings(): Readonly<Record<string, readonly string[]>> {
@@ -108,7 +108,7 @@ describeWith(['daemon', 'etcd-3.5'], 'TLS client verification', () => {
     const member = new MemberProcess({
       kind,
       name: 'n',
-      folder: file(`${setting}-${kind}`),
+      directory: file(`${setting}-${kind}`),
       clientUrl: urls.client,
       peerUrl: urls.peer,
       flags: [
@@ -142,7 +142,7 @@ describeWith(['daemon', 'etcd-3.5'], 'TLS client verification', () => {
   }
 
   beforeAll(async () => {
-    mkdirSync(folder, { recursive: true })
+    mkdirSync(directory, { recursive: true })
     visitors = await inviteVisitors()
     const { root, intermediate, server, revokedSerial } = visitors
     writeFileSync(file('root.pem'), root.cert)
@@ -158,7 +158,7 @@ describeWith(['daemon', 'etcd-3.5'], 'TLS client verification', () => {
   })
   afterAll(async () => {
     await Promise.all([...houses.values()].map(({ member }) => member.kill()))
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+    rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
   })
 
   function cases(): readonly Case[] {

@@ -6,7 +6,7 @@ import { rmSync } from 'node:fs'
 import { connect } from 'node:http2'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Authority, type CertificateFiles } from '../support/certificates.js'
-import { Cluster, temporaryFolder } from '../support/cluster.js'
+import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { freePort } from '../support/ports.js'
 import { asToday } from '../support/redirects.js'
@@ -90,7 +90,7 @@ const comparable = ({ status, type, body }: Page, url: string): object => ({
 })
 
 describeWith(['daemon', 'etcd'], `HTTP endpoints over TLS${hasCurl ? '' : ' (no curl)'}`, () => {
-  const folder = temporaryFolder('pages-certificates')
+  const directory = temporaryDirectory('pages-certificates')
   let authority: Authority
   let server: CertificateFiles
   let ours: Cluster
@@ -107,7 +107,7 @@ describeWith(['daemon', 'etcd'], `HTTP endpoints over TLS${hasCurl ? '' : ' (no 
     until('the first page', async () => (await ask(`${url}/health`, '--http1.1')).status === 200)
 
   beforeAll(async () => {
-    authority = await Authority.create(folder)
+    authority = await Authority.create(directory)
     server = await authority.issue('server')
     const options = { scheme: 'https', flags: flags() } as const
     ours = new Cluster({ name: 'pages-ours', ...options })
@@ -124,7 +124,7 @@ describeWith(['daemon', 'etcd'], `HTTP endpoints over TLS${hasCurl ? '' : ' (no 
   afterAll(async () => {
     await ours?.destroy()
     await theirs?.destroy()
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   })
 
   test.runIf(hasCurl)('curl negotiates HTTP/2 by default, and reaches the endpoints', async () => {

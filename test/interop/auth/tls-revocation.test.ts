@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { connect } from 'node:tls'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { CertificateFiles } from '../support/certificates.js'
-import { Cluster, temporaryFolder } from '../support/cluster.js'
+import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { etcdctl } from '../support/etcdctl.js'
 import { MemberProcess } from '../support/member-process.js'
 import { OpensslAuthority } from '../support/openssl-authority.js'
@@ -19,22 +19,22 @@ import { until, untilReady } from '../support/until.js'
 const KINDS = ['etcd', 'ours'] as const
 
 describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'certificate revocation', () => {
-  const folder = temporaryFolder('revocation')
+  const directory = temporaryDirectory('revocation')
   let authority: OpensslAuthority
   let server: CertificateFiles
   let good: CertificateFiles
   let bad: CertificateFiles
-  const list = join(folder, 'revoked.list')
+  const list = join(directory, 'revoked.list')
 
   beforeAll(() => {
-    authority = new OpensslAuthority(join(folder, 'ca'))
+    authority = new OpensslAuthority(join(directory, 'ca'))
     server = authority.issue('server')
     good = authority.issue('good')
     bad = authority.issue('bad')
-    authority.writeList(join(folder, 'empty.list'))
+    authority.writeList(join(directory, 'empty.list'))
     authority.revoke('bad')
   })
-  afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
+  afterAll(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }))
 
   async function canRead(endpoint: string, { certFile, keyFile }: CertificateFiles) {
     const files = ['--cacert', authority.caFile, '--cert', certFile, '--key', keyFile]
@@ -102,12 +102,12 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'certificate revocation',
 
   for (const kind of KINDS) {
     test(`a member of ${kind} checks clients against the current CRL`, async () => {
-      const own = join(folder, kind)
+      const own = join(directory, kind)
       const peerUrl = `http://127.0.0.1:${await freePort()}`
       const member = new MemberProcess({
         kind,
         name: 'n',
-        folder: own,
+        directory: own,
         peerUrl,
         clientUrl: `https://127.0.0.1:${await freePort()}`,
         flags: ['--initial-cluster', `n=${peerUrl}`, '--client-cert-auth', ...clientFlags()],
@@ -127,7 +127,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'certificate revocation',
       const address = `127.0.0.1:${await freePort()}`
       const at = ['--listen-addr', address, '--endpoints', new URL(cluster.endpoints[0] ?? '').host]
       const args = ['grpc-proxy', 'start', ...at, ...clientFlags()]
-      const proxy = new ProxyProcess({ kind, name: `${kind}-proxy`, folder, args })
+      const proxy = new ProxyProcess({ kind, name: `${kind}-proxy`, directory, args })
       try {
         await proxy.startUntil('listening for gRPC proxy client requests')
         expect(await table(`https://${address}`)).toEqual(expectedOf(kind))
@@ -141,7 +141,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'certificate revocation',
   for (const revoked of KINDS) {
     test(`peers reject connections from a member of ${revoked} with a revoked certificate`, async () => {
       // Our members send the CA certificate too, so its serial number must not be in this CRL.
-      const peerAuthority = new OpensslAuthority(join(folder, `peers-${revoked}`))
+      const peerAuthority = new OpensslAuthority(join(directory, `peers-${revoked}`))
       const shown = ['first', 'second', 'third'].map((name) => peerAuthority.issue(name))
       const cluster: Cluster = new Cluster({
         name: 'revocation-peers',
@@ -174,7 +174,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'certificate revocation',
           await until(`${one.name} refuses it`, () =>
             one.log().includes('transport: certificate serial 03 revoked'),
           )
-        copyFileSync(join(folder, 'empty.list'), list)
+        copyFileSync(join(directory, 'empty.list'), list)
         await cluster.healthy()
         expect(await cluster.ctl(['put', 'among', 'all'], { at: third })).toBe('OK')
       } catch (error) {

@@ -4,7 +4,7 @@ import { readFileSync, rmSync } from 'node:fs'
 import { connect } from 'node:tls'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Authority, type CertificateFiles } from '../support/certificates.js'
-import { Cluster, temporaryFolder } from '../support/cluster.js'
+import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { etcdctl, mustEtcdctl, type Output } from '../support/etcdctl.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { describeWith } from '../support/requirements.js'
@@ -45,7 +45,7 @@ function shownSerial(url: string, files: CertificateFiles): Promise<string> {
 for (const kinds of [['ours', 'ours', 'ours'] as const, ['etcd', 'ours', 'ours'] as const]) {
   const needs = kinds.includes('etcd' as never) ? (['etcd'] as const) : []
   describeWith(['daemon', 'etcdctl', ...needs], `TLS on ${kinds.join(', ')}`, () => {
-    const folder = temporaryFolder('certificates')
+    const directory = temporaryDirectory('certificates')
     let cluster: Cluster
     let authority: Authority
     let client: CertificateFiles
@@ -61,7 +61,7 @@ for (const kinds of [['ours', 'ours', 'ours'] as const, ['etcd', 'ours', 'ours']
       etcdctl({ endpoints: cluster.endpoints, args: ['--command-timeout', '3s', ...args] })
 
     beforeAll(async () => {
-      authority = await Authority.create(folder)
+      authority = await Authority.create(directory)
       client = await authority.issue('client')
       server = await authority.issue('server')
       const peer = await authority.issue('peer')
@@ -80,7 +80,7 @@ for (const kinds of [['ours', 'ours', 'ours'] as const, ['etcd', 'ours', 'ours']
     })
     afterAll(async () => {
       await cluster?.destroy()
-      rmSync(folder, { recursive: true, force: true })
+      rmSync(directory, { recursive: true, force: true })
     })
 
     test('etcdctl with --cacert, --cert and --key works', async () => {
@@ -93,7 +93,7 @@ for (const kinds of [['ours', 'ours', 'ours'] as const, ['etcd', 'ours', 'ours']
     test('etcdctl is rejected without a certificate, or with one from another CA', async () => {
       const without = await refused(['--cacert', authority.caFile, 'get', 'over'])
       expect(without).toMatchObject({ code: 1, stdout: '' })
-      const stranger = await (await Authority.create(folder, 'other-ca')).issue('stranger')
+      const stranger = await (await Authority.create(directory, 'other-ca')).issue('stranger')
       const { certFile, keyFile } = stranger
       const files = ['--cacert', authority.caFile, '--cert', certFile, '--key', keyFile]
       expect(await refused([...files, 'get', 'over'])).toMatchObject({ code: 1, stdout: '' })

@@ -23,12 +23,12 @@ describeWith(['daemon'], 'the client manual', () => {
 
   test('has examples that run and print the documented output', async () => {
     mkdirSync(join(ROOT, '.tmp'), { recursive: true })
-    const folder = mkdtempSync(join(ROOT, '.tmp', 'client-'))
+    const directory = mkdtempSync(join(ROOT, '.tmp', 'client-'))
     const { host } = new URL(member.url)
     const run = async (code: string): Promise<string> => {
-      writeFileSync(join(folder, 'example.mjs'), code.replaceAll(EXAMPLE_ADDRESS, host))
+      writeFileSync(join(directory, 'example.mjs'), code.replaceAll(EXAMPLE_ADDRESS, host))
       const child = spawn(process.execPath, ['example.mjs'], {
-        cwd: folder,
+        cwd: directory,
         stdio: ['ignore', 'pipe', 'inherit'],
         timeout: 60_000,
       })
@@ -41,7 +41,7 @@ describeWith(['daemon'], 'the client manual', () => {
       for (const { line, code, printed } of examplesOf('docs/develop/client.md'))
         expect([line, await run(code)]).toEqual([line, printed])
     } finally {
-      rmSync(folder, { recursive: true, force: true })
+      rmSync(directory, { recursive: true, force: true })
     }
   })
 })

@@ -12,17 +12,17 @@ describeWith(['daemon'], 'the embedding manual', () => {
     const manual = readFileSync(join(ROOT, 'docs/develop/embedding.md'), 'utf8')
     const [, example = ''] = /```js\n(.*?)```/s.exec(manual) ?? []
     mkdirSync(join(ROOT, '.tmp'), { recursive: true })
-    const folder = mkdtempSync(join(ROOT, '.tmp', 'embedding-'))
+    const directory = mkdtempSync(join(ROOT, '.tmp', 'embedding-'))
     try {
-      writeFileSync(join(folder, 'example.mjs'), example)
-      const options = { cwd: folder, encoding: 'utf8', timeout: 60_000 } as const
+      writeFileSync(join(directory, 'example.mjs'), example)
+      const options = { cwd: directory, encoding: 'utf8', timeout: 60_000 } as const
       const { stdout, stderr, status } = spawnSync(process.execPath, ['example.mjs'], options)
       expect(stderr).toBe('')
       expect(stdout).toBe('watched: hello\nstill there: hello\nin the second: 0\n')
       // The process exits by itself, so no handle is left open.
       expect(status).toBe(0)
     } finally {
-      rmSync(folder, { recursive: true, force: true })
+      rmSync(directory, { recursive: true, force: true })
     }
   })
 })

@@ -80,8 +80,8 @@ describeWith(['daemon', 'go-client'], 'clients under load', () => {
     describe.each<LoadProxyKind>(['nginx', 'haproxy', 'grpc-proxy'])('%s', (kind) => {
       let proxy: LoadProxy
       beforeAll(async () => {
-        const folder = join(cluster.folder, kind)
-        proxy = await LoadProxy.start(kind, { folder, listenPort: await freePort(), upstream })
+        const directory = join(cluster.directory, kind)
+        proxy = await LoadProxy.start(kind, { directory, listenPort: await freePort(), upstream })
       })
       afterAll(() => proxy?.stop())
 

@@ -53,8 +53,8 @@ async function run(command: string, ...args: readonly string[]): Promise<string>
   return out
 }
 
-const folder = resolve('.tmp', `grpc-clients-${process.pid}`)
-const message = join(folder, 'message')
+const directory = resolve('.tmp', `grpc-clients-${process.pid}`)
+const message = join(directory, 'message')
 const GRPC = ['-H', 'content-type: application/grpc', '-H', 'te: trailers']
 let authority: Authority
 let files: CertificateFiles
@@ -68,12 +68,12 @@ function framed(note: Partial<NoteValue>): Uint8Array {
 }
 
 beforeAll(async () => {
-  mkdirSync(folder, { recursive: true })
+  mkdirSync(directory, { recursive: true })
   writeFileSync(message, framed({ text: 'hello', count: 7 }))
-  authority = await Authority.create(folder)
+  authority = await Authority.create(directory)
   files = await authority.issue('localhost')
 })
-afterAll(() => rmSync(folder, { recursive: true }))
+afterAll(() => rmSync(directory, { recursive: true }))
 
 describe.each(['plain', 'TLS'] as const)('%s', (transport) => {
   const isPlain = transport === 'plain'
@@ -118,7 +118,7 @@ describe.each(['plain', 'TLS'] as const)('%s', (transport) => {
   test.skipIf(missing.nghttp)(
     named('nghttp', 'nghttp sends a large body with padding and continuation'),
     async () => {
-      const large = join(folder, 'large')
+      const large = join(directory, 'large')
       writeFileSync(large, framed({ blob: new Uint8Array(2_000_000) }))
       const out = await run(
         'nghttp',
@@ -133,7 +133,7 @@ describe.each(['plain', 'TLS'] as const)('%s', (transport) => {
     isPlain ? ['--http2-prior-knowledge'] : ['--http2', '--cacert', authority.caFile]
 
   test.skipIf(missing.curl)(named('curl', 'curl gets the echo'), async () => {
-    const reply = join(folder, 'reply')
+    const reply = join(directory, 'reply')
     await run(
       'curl',
       ...['-s', ...curlFlags(), '--data-binary', `@${message}`, ...GRPC, '-o', reply],
@@ -169,7 +169,7 @@ describe.each(['plain', 'TLS'] as const)('%s', (transport) => {
   test.skipIf(missing.python)(
     named('python', 'grpcio works with unary calls, streams, compression and errors'),
     async () => {
-      const script = join(folder, 'client.py')
+      const script = join(directory, 'client.py')
       writeFileSync(script, PYTHON_CLIENT)
       const out = await run(python, script, target, ...(isPlain ? [] : [authority.caFile]))
       expect(out.trim().split('\n')).toEqual([

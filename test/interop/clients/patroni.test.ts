@@ -16,7 +16,7 @@ const STEP_MAX_MS = 90_000
 
 describeWith(['daemon', 'etcdctl', 'patroni', 'postgresql-15'], 'Patroni on the v3 API', () => {
   let cluster: Cluster
-  let folder = ''
+  let directory = ''
   let members: readonly [PatroniMember, PatroniMember]
   let rows: RowWitness
   let split: SplitBrainWitness
@@ -35,9 +35,9 @@ describeWith(['daemon', 'etcdctl', 'patroni', 'postgresql-15'], 'Patroni on the 
   beforeAll(async () => {
     const kinds = ['ours', 'ours', 'ours'] as const
     cluster = await Cluster.start({ name: 'patroni-v3', kinds, flags: ['--enable-v2=false'] })
-    folder = postgresFolder()
+    directory = postgresFolder()
     const etcdHosts = cluster.members.map(({ clientUrl }) => new URL(clientUrl).host)
-    const options = { folder, etcdHosts, api: 'etcd3' } as const
+    const options = { directory, etcdHosts, api: 'etcd3' } as const
     members = [
       await PatroniMember.create({ name: 'pg1', ...options }),
       await PatroniMember.create({ name: 'pg2', ...options }),
@@ -59,7 +59,7 @@ describeWith(['daemon', 'etcdctl', 'patroni', 'postgresql-15'], 'Patroni on the 
     for (const witness of [rows, split]) await witness?.stop()
     for (const member of members ?? []) await member.kill()
     await cluster?.destroy()
-    if (folder !== '') rmSync(folder, { recursive: true, force: true, maxRetries: 20 })
+    if (directory !== '') rmSync(directory, { recursive: true, force: true, maxRetries: 20 })
   }, 60_000)
 
   afterEach(({ task }) => {

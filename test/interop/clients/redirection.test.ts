@@ -193,7 +193,7 @@ describeWith(
       const proxy = new ProxyProcess({
         kind: 'ours',
         name: `${command}-${port}`,
-        folder: cluster.folder,
+        directory: cluster.directory,
         args,
       })
       onTestFinished(async () => void (await proxy.stop('SIGKILL')))
@@ -218,7 +218,7 @@ describeWith(
           startProxy('gateway', only),
         ])
         const nginx = await startNginx(
-          cluster.folder,
+          cluster.directory,
           `location / { grpc_pass ${hostOf(member.clientUrl)}; }`,
           'http2',
         )

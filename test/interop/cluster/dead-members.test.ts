@@ -16,12 +16,12 @@ const TIMEOUT_MS = 90_000
 const AFTER = '--replace-dead-members-after=5s'
 
 async function joining(cluster: Cluster, name: string): Promise<MemberProcess> {
-  const folder = join(cluster.folder, name)
-  mkdirSync(folder)
+  const directory = join(cluster.directory, name)
+  mkdirSync(directory)
   const url = async (): Promise<string> => `http://127.0.0.1:${await freePort()}`
   const urls = { clientUrl: await url(), peerUrl: await url() }
   const flags = ['--join', cluster.endpoints.join(','), AFTER]
-  const member = new MemberProcess({ kind: 'ours', name, folder, ...urls, flags })
+  const member = new MemberProcess({ kind: 'ours', name, directory, ...urls, flags })
   cluster.members.push(member)
   member.start()
   return member
@@ -86,8 +86,8 @@ describeWith(['daemon', 'etcdctl', 'etcd-3.7'], 'a dead member in a cluster with
   test('is removed while one of our members leads', async () => {
     const [one, other] = cluster.members
     if (one === undefined || other === undefined) throw new Error('there are two')
-    const folder = join(cluster.folder, 'go')
-    mkdirSync(folder)
+    const directory = join(cluster.directory, 'go')
+    mkdirSync(directory)
     const urls = {
       clientUrl: `http://127.0.0.1:${await freePort()}`,
       peerUrl: `http://127.0.0.1:${await freePort()}`,
@@ -97,7 +97,7 @@ describeWith(['daemon', 'etcdctl', 'etcd-3.7'], 'a dead member in a cluster with
     const named = [...cluster.members.map(({ name, options }) => `${name}=${options.peerUrl}`)]
     const initial = [...named, `go=${urls.peerUrl}`].join(',')
     const flags = ['--initial-cluster-state=existing', `--initial-cluster=${initial}`]
-    const go = new MemberProcess({ kind: 'etcd-3.7', name: 'go', folder, ...urls, flags })
+    const go = new MemberProcess({ kind: 'etcd-3.7', name: 'go', directory, ...urls, flags })
     cluster.members.push(go)
     go.start()
     await vote([one.clientUrl], [one.name, other.name, 'go'])

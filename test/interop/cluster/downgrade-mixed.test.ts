@@ -97,8 +97,8 @@ describeWith(
 
       for (const [turn, theirs] of of.members.entries()) {
         await theirs.stop()
-        const { folder, clientUrl, peerUrl } = theirs.options
-        const at = { kind: 'ours', name: theirs.name, folder, clientUrl, peerUrl } as const
+        const { directory, clientUrl, peerUrl } = theirs.options
+        const at = { kind: 'ours', name: theirs.name, directory, clientUrl, peerUrl } as const
         const ours = new MemberProcess({ ...at, flags: of.joinFlags() })
         of.members[turn] = ours
         ours.start()

@@ -31,11 +31,11 @@ async function joining(
   flags: readonly string[],
   scheme = 'http',
 ): Promise<MemberProcess> {
-  const folder = join(cluster.folder, name)
-  mkdirSync(folder)
+  const directory = join(cluster.directory, name)
+  mkdirSync(directory)
   const url = async (): Promise<string> => `${scheme}://127.0.0.1:${await freePort()}`
   const urls = { clientUrl: await url(), peerUrl: await url() }
-  const member = new MemberProcess({ kind: 'ours', name, folder, ...urls, flags })
+  const member = new MemberProcess({ kind: 'ours', name, directory, ...urls, flags })
   cluster.members.push(member)
   return member
 }
@@ -216,7 +216,7 @@ describeWith(['daemon', 'etcdctl'], 'a cluster with authentication and TLS on bo
 
   beforeAll(async () => {
     cluster = new Cluster({ name: 'join-tls', scheme: 'https' })
-    const authority = await Authority.create(cluster.folder)
+    const authority = await Authority.create(cluster.directory)
     const { certFile, keyFile } = await authority.issue('member')
     tls = ['', 'peer-'].flatMap((side) => [
       ...[`--${side}cert-file`, certFile, `--${side}key-file`, keyFile],

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, expect, test } from 'vitest'
 import { API_VERSION } from '../../../src/base/version.js'
 import { sampled } from '../../support/sampled.js'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import { onlyLong } from '../support/long-run.js'
 import { type MemberKind, MemberProcess, ROOT } from '../support/member-process.js'
@@ -29,7 +29,7 @@ describeWith(
   ['daemon', 'etcd', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7'],
   'rolling replacement under load',
   () => {
-    const folder = temporaryFolder('rolling')
+    const directory = temporaryDirectory('rolling')
     const members: MemberProcess[] = []
     let writer: LightWriter | undefined
     afterEach(async ({ task }) => {
@@ -39,7 +39,7 @@ describeWith(
       await writer?.stop()
       await Promise.all(members.splice(0).map((member) => member.kill()))
     })
-    afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
+    afterAll(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }))
 
     const ctl = (on: readonly MemberProcess[], ...args: readonly string[]): Promise<string> =>
       mustEtcdctl({ endpoints: on.map(({ clientUrl }) => clientUrl), args })
@@ -82,7 +82,12 @@ describeWith(
       const initial = places.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',')
       const flags = ['--initial-cluster', initial, '--snapshot-count', '50']
       const run = (of: MemberKind, at: Place, own: string): MemberProcess => {
-        const member = new MemberProcess({ kind: of, ...at, folder: join(folder, own), flags })
+        const member = new MemberProcess({
+          kind: of,
+          ...at,
+          directory: join(directory, own),
+          flags,
+        })
         members.push(member)
         member.start()
         return member
@@ -123,9 +128,9 @@ describeWith(
           const own = `${kind}-${at.name}`
           const words = [
             'export',
-            join(folder, own, 'data'),
+            join(directory, own, 'data'),
             '--to',
-            join(folder, own, 'back/data'),
+            join(directory, own, 'back/data'),
           ]
           const utl = [join(ROOT, 'bin/etcdutl'), ...words, '--etcd-version', to]
           const exported = spawnSync(process.execPath, utl, { encoding: 'utf8' })

@@ -61,7 +61,7 @@ describeWith(['daemon', 'etcdctl'], 'a second cluster at the same addresses', ()
   test('that is restored from a backup takes no entries from a member that was not', async () => {
     cluster = await Cluster.start({ name: 'second-cluster', kinds: ['ours', 'ours', 'ours'] })
     const [stale, ...restored] = cluster.members as [MemberProcess, ...MemberProcess[]]
-    const backup = join(cluster.folder, 'backup.db')
+    const backup = join(cluster.directory, 'backup.db')
     await cluster.ctl(['put', 'k', 'saved'])
     expect(await valueAt(stale)).toBe('saved')
     await cluster.ctl(['snapshot', 'save', backup], { at: stale })

@@ -7,7 +7,7 @@ import { afterAll, expect, test } from 'vitest'
 import { createRandom } from '../../crash/random.js'
 import { testSeed } from '../../support/test-seed.mjs'
 import { V3Client } from '../support/clients/v3-client.js'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { mustEtcdctl, TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { MemberProcess } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
@@ -24,7 +24,7 @@ const DIALS = 50
 const RUDE_MS = 2500
 
 describeWith(['daemon', 'etcdctl'], `unreliable peer connections, seed ${SEED}`, () => {
-  const folder = temporaryFolder('rude-peers')
+  const directory = temporaryDirectory('rude-peers')
   const members: MemberProcess[] = []
   const proxies: RudeProxy[] = []
   const become = (mood: Mood) => Promise.all(proxies.map((proxy) => proxy.become(mood)))
@@ -32,7 +32,7 @@ describeWith(['daemon', 'etcdctl'], `unreliable peer connections, seed ${SEED}`,
   afterAll(async () => {
     await Promise.all(members.map((member) => member.kill()))
     await become('refuse')
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+    rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
   })
 
   test('a late member with unreliable connections eventually joins', async () => {
@@ -48,7 +48,7 @@ describeWith(['daemon', 'etcdctl'], `unreliable peer connections, seed ${SEED}`,
         new MemberProcess({
           kind: 'ours',
           name,
-          folder: join(folder, name),
+          directory: join(directory, name),
           clientUrl,
           peerUrl,
           listenPeerUrl: `http://127.0.0.1:${target}`,

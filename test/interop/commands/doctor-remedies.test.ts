@@ -132,7 +132,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.6', 'etcd-3.7'], 'remedies of
 
     test('a member that was left out of a restore is removed', async () => {
       const [first, second, stale] = await start(THREE)
-      const backup = join(cluster.folder, 'backup.db')
+      const backup = join(cluster.directory, 'backup.db')
       await cluster.ctl(['put', 'k', 'saved'], { at: first })
       await operator.ctl('snapshot', 'save', backup)
       await Promise.all(cluster.members.map((member) => member.kill()))
@@ -163,7 +163,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.6', 'etcd-3.7'], 'remedies of
     test('old members that return after a rescue are a split brain until they are stopped', async () => {
       const [rescued, ...old] = await start(THREE)
       await Promise.all(cluster.members.map((member) => member.kill()))
-      const dataDir = join(cluster.folder, 'rescued')
+      const dataDir = join(cluster.directory, 'rescued')
       execFileSync(join(ROOT, 'bin/etcdutl'), ['rescue', rescued.dataDir, '--data-dir', dataDir])
       rescued.wipe()
       renameSync(dataDir, rescued.dataDir)
@@ -226,7 +226,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.6', 'etcd-3.7'], 'remedies of
       await overwrite(110, 'v')
       await found(/Slow disk/)
       await member.stop()
-      const walDir = join(cluster.folder, 'fast')
+      const walDir = join(cluster.directory, 'fast')
       renameSync(join(member.dataDir, 'member/wal'), walDir)
       member.start([...cluster.joinFlags(), '--wal-dir', walDir])
       await gone(/Slow disk/)
@@ -238,7 +238,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.6', 'etcd-3.7'], 'remedies of
       await restart(member, ['--backup-dir', 'my backups', '--backup-interval', '5s'])
       const { commands: [restore = ''] = [] } = await found(/No backup has ever been restored/)
       const env = { ...process.env, PATH: `${join(ROOT, 'bin')}:${process.env.PATH}` }
-      execFileSync('sh', ['-c', restore], { cwd: member.options.folder, env, stdio: 'ignore' })
+      execFileSync('sh', ['-c', restore], { cwd: member.options.directory, env, stdio: 'ignore' })
       await gone(/backup/)
     })
 

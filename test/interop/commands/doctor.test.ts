@@ -4,7 +4,7 @@
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Authority } from '../support/certificates.js'
-import { Cluster, temporaryFolder } from '../support/cluster.js'
+import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { etcdctl, type Output } from '../support/etcdctl.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { type MemberKind, ROOT } from '../support/member-process.js'
@@ -68,7 +68,7 @@ describeWith(['daemon'], 'doctor over TLS', () => {
   let cluster: Cluster
   let flags: readonly string[]
   beforeAll(async () => {
-    const authority = await Authority.create(temporaryFolder('doctor-ca'))
+    const authority = await Authority.create(temporaryDirectory('doctor-ca'))
     const { certFile, keyFile } = await authority.issue('member')
     flags = ['--cacert', authority.caFile, '--cert', certFile, '--key', keyFile]
     const tls = ['--cert-file', certFile, '--key-file', keyFile, '--client-cert-auth']

@@ -135,7 +135,7 @@ const stories: Readonly<Record<string, (whose: Whose) => Promise<readonly string
     return [said.replace(/ (?:6f|74)\b/g, ' <own>')]
   },
   'a snapshot is a file that etcd can read': async (whose) => {
-    const path = join(cluster.folder, `${whose}.db`)
+    const path = join(cluster.directory, `${whose}.db`)
     const saved = await new Running(whose, ['snapshot', 'save', path]).outcome()
     const mode = (statSync(path).mode & 0o777).toString(8)
     const status = spawn(ETCDUTL_37, ['snapshot', 'status', path])

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { readMemberLog } from '../../../src/cmd/etcdutl/datadir/member-files.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import {
   ETCDCTL_35,
@@ -151,8 +151,8 @@ const REMOVED: readonly (readonly string[])[] = [
 ]
 
 describeWith(['etcd-3.7', 'etcdutl-3.7', 'etcdutl-3.5', 'daemon'], 'etcdutl', () => {
-  const folder = temporaryFolder('etcdutl')
-  const places = { go: join(folder, 'go'), ours: join(folder, 'ours') }
+  const directory = temporaryDirectory('etcdutl')
+  const places = { go: join(directory, 'go'), ours: join(directory, 'ours') }
   let member: MemberProcess | undefined
 
   beforeAll(async () => {
@@ -162,7 +162,7 @@ describeWith(['etcd-3.7', 'etcdutl-3.7', 'etcdutl-3.5', 'daemon'], 'etcdutl', ()
     member = new MemberProcess({
       kind: 'etcd-3.7',
       name: 'm1',
-      folder: join(folder, 'member'),
+      directory: join(directory, 'member'),
       clientUrl,
       peerUrl,
       flags: ['--initial-cluster', `m1=${peerUrl}`, '--snapshot-count', '20'],
@@ -171,13 +171,13 @@ describeWith(['etcd-3.7', 'etcdutl-3.7', 'etcdutl-3.5', 'daemon'], 'etcdutl', ()
     await untilReady('etcd serves', async () => (await fetch(`${clientUrl}/health`)).ok)
     await fill(clientUrl, join(places.go, 'saved.db'))
     await member.stop()
-    cpSync(join(folder, 'member/data'), join(places.go, 'm1'), { recursive: true })
+    cpSync(join(directory, 'member/data'), join(places.go, 'm1'), { recursive: true })
     damage(places.go)
     cpSync(places.go, places.ours, { recursive: true })
   })
   afterAll(async () => {
     await member?.kill()
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+    rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
   })
 
   const log = new MemoryLog()
@@ -247,29 +247,29 @@ async function fill(endpoint: string, snapshot: string): Promise<void> {
 }
 
 /** Creates corrupt files that etcd's tool can report on without crashing. */
-function damage(folder: string): void {
-  writeFileSync(join(folder, 'text.db'), 'This is no database.\n'.repeat(500))
-  const saved = readFileSync(join(folder, 'saved.db'))
+function damage(directory: string): void {
+  writeFileSync(join(directory, 'text.db'), 'This is no database.\n'.repeat(500))
+  const saved = readFileSync(join(directory, 'saved.db'))
   const write = (name: string, corrupt: (copy: Buffer) => void): void => {
     const copy = Buffer.from(saved)
     corrupt(copy)
-    writeFileSync(join(folder, name), copy)
+    writeFileSync(join(directory, name), copy)
   }
   write('changed.db', (copy) => {
     const value = copy.indexOf('again')
     copy.write('AGAIN', value, 'latin1')
   })
   // etcd's files have no freelist, and its tool then crashes when it finds corruption.
-  cpSync(join(folder, 'm1'), join(folder, 'listed'), { recursive: true })
-  const defragment = [OURS, 'defrag', '--data-dir', join(folder, 'listed')]
+  cpSync(join(directory, 'm1'), join(directory, 'listed'), { recursive: true })
+  const defragment = [OURS, 'defrag', '--data-dir', join(directory, 'listed')]
   expect(spawnSync(process.execPath, defragment).status).toBe(0)
-  const listed = readFileSync(join(folder, 'listed/member/snap/db'))
-  rmSync(join(folder, 'listed'), { recursive: true })
+  const listed = readFileSync(join(directory, 'listed/member/snap/db'))
+  rmSync(join(directory, 'listed'), { recursive: true })
   const leaf = leafOfKeys(listed)
   const corrupt = (name: string, change: (copy: Buffer) => void): void => {
     const copy = Buffer.from(listed)
     change(copy)
-    writeFileSync(join(folder, name), copy)
+    writeFileSync(join(directory, name), copy)
   }
   corrupt('sound.db', () => {})
   for (const [at, byte] of [0xff, 0x00].entries()) {

@@ -2,14 +2,14 @@
 // screen.
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { MemberProcess, ROOT } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
 import { Terminal, type TerminalOptions } from '../support/terminal.js'
 
 describeWith(['daemon', 'tmux', 'zsh', 'fish'], 'at a terminal', () => {
-  const folder = temporaryFolder('terminal')
+  const directory = temporaryDirectory('terminal')
   const open = new Set<Terminal>()
   let member: MemberProcess
 
@@ -20,7 +20,7 @@ describeWith(['daemon', 'tmux', 'zsh', 'fish'], 'at a terminal', () => {
     member = new MemberProcess({
       kind: 'ours',
       name: 'm1',
-      folder,
+      directory,
       flags: [],
       clientUrl: clientUrl ?? '',
       peerUrl: peerUrl ?? '',
@@ -36,12 +36,12 @@ describeWith(['daemon', 'tmux', 'zsh', 'fish'], 'at a terminal', () => {
   const terminalOf = (options: Partial<TerminalOptions> = {}): Terminal => {
     const environment = {
       PATH: `${join(ROOT, 'bin')}:${process.env.PATH}`,
-      HOME: folder,
+      HOME: directory,
       NO_COLOR: '1',
       ETCDCTL_ENDPOINTS: member.clientUrl,
       ...options.environment,
     }
-    const terminal = new Terminal({ folder, ...options, environment })
+    const terminal = new Terminal({ directory, ...options, environment })
     open.add(terminal)
     return terminal
   }

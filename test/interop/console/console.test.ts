@@ -328,7 +328,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     const clientUrl = `http://127.0.0.1:${client}`
     const program = OURS.map((word) => `'${word}'`).join(' ')
     const flags = `--listen-client-urls ${clientUrl} --advertise-client-urls ${clientUrl}`
-    const data = join(cluster.folder, 'second.etcd')
+    const data = join(cluster.directory, 'second.etcd')
     const line = `exec ${command.replace(/^etcd/, program)} ${flags} --data-dir '${data}'`
     const second = spawn('sh', ['-c', line], { stdio: 'ignore' })
     try {

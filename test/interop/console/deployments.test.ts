@@ -37,7 +37,7 @@ describeWith(['daemon', 'chromium', 'nginx', 'etcdctl'], 'the console with --aut
 
   beforeAll(async () => {
     await cluster.startAll(['ours'])
-    const nginx = await startNginx(cluster.folder, docsLocation(url()))
+    const nginx = await startNginx(cluster.directory, docsLocation(url()))
     proxy = nginx.process
     proxied = `${nginx.url}/etcd/console`
     browser = await startBrowser()
@@ -53,10 +53,10 @@ describeWith(['daemon', 'chromium', 'nginx', 'etcdctl'], 'the console with --aut
   test('has a certificate that Go, curl and Node.js accept', async () => {
     const trusting = ['--cacert', certificate()]
     await mustEtcdctl({ endpoints: [url()], args: [...trusting, 'put', 'a', 'b'] })
-    const log = join(cluster.folder, 'curl.log')
+    const log = join(cluster.directory, 'curl.log')
     const curl = spawnLogged(['curl', '-sSf', ...trusting, `${url()}/health`], {
       log,
-      cwd: cluster.folder,
+      cwd: cluster.directory,
     })
     await endingOf(curl)
     expect(readFileSync(log, 'utf8')).toContain('"health":"true"')

@@ -56,7 +56,7 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the import of the conso
     await press('Export as JSON')
     const download = await downloading
     const saved = await readFile(await download.path())
-    await writeFile(join(cluster.folder, download.suggestedFilename()), saved)
+    await writeFile(join(cluster.directory, download.suggestedFilename()), saved)
     await open('#/import')
     await choose(saved, download.suggestedFilename())
     await press('Preview')
@@ -89,7 +89,7 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the import of the conso
 
   test.each(['ours', 'etcd'] as const)('imports a prefix of a snapshot: %s', async (kind) => {
     const source = await Cluster.start({ name: 'console-snapshot', kinds: [kind] })
-    const file = join(cluster.folder, `${kind}.db`)
+    const file = join(cluster.directory, `${kind}.db`)
     try {
       await putMany(source, { prefix: 'app/many/', count: 300 })
       await source.ctl(['put', 'app/many/00007', 'newest'])

@@ -43,10 +43,10 @@ describeWith(['daemon', 'chromium', 'nginx'], 'the console behind a password', (
     ] as const) {
       expect((await ask(`v3/auth/${path}`, body)).status, path).toBe(200)
     }
-    const users = join(cluster.folder, 'users')
+    const users = join(cluster.directory, 'users')
     writeFileSync(users, 'ops:{PLAIN}door\n')
     const password = `auth_basic "door"; auth_basic_user_file ${users};`
-    const nginx = await startNginx(cluster.folder, password + docsLocation(url()))
+    const nginx = await startNginx(cluster.directory, password + docsLocation(url()))
     proxy = nginx.process
     proxied = nginx.url
     await until('the proxy answers', async () => {

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import * as grpc from '@grpc/grpc-js'
 import * as protoLoader from '@grpc/proto-loader'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { freePlace, type Place, serves } from '../support/lone-members.js'
 import { type MemberKind, MemberProcess, ROOT } from '../support/member-process.js'
 import type { Step } from './steps.js'
@@ -98,7 +98,7 @@ export class Subject {
     this.#member = new MemberProcess({
       kind,
       name: 'n',
-      folder: temporaryFolder(`differential-${kind}`),
+      directory: temporaryDirectory(`differential-${kind}`),
       ...place,
       flags: ['--initial-cluster', `n=${place.peerUrl}`, ...timing, ...flags],
     })
@@ -125,7 +125,7 @@ export class Subject {
   async close(): Promise<void> {
     this.#client?.close()
     await this.#member.kill()
-    rmSync(this.#member.options.folder, { recursive: true, force: true })
+    rmSync(this.#member.options.directory, { recursive: true, force: true })
   }
 
   /** Runs a step. The result includes the watch events so far if the step could otherwise race with them. */

@@ -42,8 +42,8 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'dnsmasq', 'unshare', 'ip'], 'discove
   let authority: Authority
 
   beforeAll(async () => {
-    network = await PrivateNetwork.start(company.folder, records)
-    authority = await Authority.create(company.folder)
+    network = await PrivateNetwork.start(company.directory, records)
+    authority = await Authority.create(company.directory)
   })
   afterAll(async () => {
     await company.destroy()

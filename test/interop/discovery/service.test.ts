@@ -22,8 +22,8 @@ describeWith(['daemon', 'etcd', 'etcd-discovery'], 'a discovery service', () => 
   })
 
   function run(command: readonly string[]): ChildProcess {
-    const log = `${company.folder}/service.log`
-    const child = spawnLogged(command, { log, cwd: company.folder })
+    const log = `${company.directory}/service.log`
+    const child = spawnLogged(command, { log, cwd: company.directory })
     started.push(child)
     return child
   }
@@ -74,7 +74,7 @@ describeWith(['daemon', 'etcd', 'etcd-discovery'], 'a discovery service', () => 
   })
 
   test('works with a backing etcd cluster, over TLS', async () => {
-    const authority = await Authority.create(company.folder)
+    const authority = await Authority.create(company.directory)
     const { certFile, keyFile } = await authority.issue('service')
     const port = await freePort()
     const address = `127.0.0.1:${port}`

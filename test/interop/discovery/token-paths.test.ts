@@ -5,7 +5,7 @@ import type { ChildProcess } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { afterAll, expect, test } from 'vitest'
 import { request } from '../support/clients/raw-http.js'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { endingOf, MemberProcess, OURS, spawnLogged } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
@@ -14,7 +14,7 @@ import { until } from '../support/until.js'
 const ESCAPES = ['..%2F..%2F..%2F', '%2E%2E%2F%2e%2e%2F%2E%2E%2F', '%2F..%2F..%2F..%2F..%2F']
 
 describeWith(['daemon', 'etcd', 'etcd-2.3'], 'the discovery service', () => {
-  const folder = temporaryFolder('discovery-paths')
+  const directory = temporaryDirectory('discovery-paths')
   const members: MemberProcess[] = []
   const services: ChildProcess[] = []
   afterAll(async () => {
@@ -31,13 +31,13 @@ describeWith(['daemon', 'etcd', 'etcd-2.3'], 'the discovery service', () => {
       `http://127.0.0.1:${await freePort()}`,
       await freePort(),
     ]
-    const own = `${folder}/${kind}`
+    const own = `${directory}/${kind}`
     mkdirSync(own)
     const initial = ['--initial-cluster', `keys=${peerUrl}`]
     const member = new MemberProcess({
       kind,
       name: 'keys',
-      folder: own,
+      directory: own,
       clientUrl,
       peerUrl,
       flags: [...initial, ...flags],

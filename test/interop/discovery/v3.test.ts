@@ -161,7 +161,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'v3 discovery', () => {
   })
 
   test('the service may require client certificates and a password', async () => {
-    const authority = await Authority.create(company.folder, 'service-ca')
+    const authority = await Authority.create(company.directory, 'service-ca')
     const files = await authority.issue('service')
     const clientUrl = `https://127.0.0.1:${await freePort()}`
     const peerUrl = `http://127.0.0.1:${await freePort()}`

@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
-import { Cluster, temporaryFolder } from '../support/cluster.js'
+import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { type MemberKind, type MemberProcess, ROOT } from '../support/member-process.js'
 import { describeWith, placeOf } from '../support/requirements.js'
@@ -62,16 +62,16 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl', 'promtool'], 'alerts', () => {
         if (Number.isFinite(value)) input_series.push(series(key, name, from, value - from))
       }
     }
-    const folder = join(of.folder, 'alerts')
-    mkdirSync(folder, { recursive: true })
-    copyFileSync(join(ROOT, 'examples/prometheus-alerts.yml'), join(folder, 'alerts.yml'))
+    const directory = join(of.directory, 'alerts')
+    mkdirSync(directory, { recursive: true })
+    copyFileSync(join(ROOT, 'examples/prometheus-alerts.yml'), join(directory, 'alerts.yml'))
     const exp_samples = expected.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 }))
     const others = `alertname!~"${ignored.join('|')}"`
     const expr = `group by (alertname) (ALERTS{alertstate="firing",${others}})`
     const promql_expr_test = [{ expr, eval_time: '55m', exp_samples }]
     // JSON is YAML too.
     const tests = [{ interval: '1m', input_series, promql_expr_test }]
-    const file = join(folder, 'test.yml')
+    const file = join(directory, 'test.yml')
     writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], tests }))
     const { stdout, stderr } = spawnSync(placeOf('promtool'), ['test', 'rules', file])
     return `${stdout}${stderr}`
@@ -129,9 +129,9 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl', 'promtool'], 'alerts', () => {
 
 describeWith(['promtool'], 'backup alerts', () => {
   test('fire for a stale backup, failing backups, and a lagging WAL archive', () => {
-    const folder = temporaryFolder('alerts-backups')
+    const directory = temporaryDirectory('alerts-backups')
     try {
-      copyFileSync(join(ROOT, 'examples/prometheus-alerts.yml'), join(folder, 'alerts.yml'))
+      copyFileSync(join(ROOT, 'examples/prometheus-alerts.yml'), join(directory, 'alerts.yml'))
       // Three days of samples every four minutes, evaluated every half hour.
       const count = (3 * 24 * 60) / 4
       const one = (name: string, values: string, labels = '') => ({
@@ -154,7 +154,7 @@ describeWith(['promtool'], 'backup alerts', () => {
         firing(['EtcdBackupLogLate'], sound, late),
         firing(['EtcdBackupFails'], sound, fails),
       ]
-      const file = join(folder, 'test.yml')
+      const file = join(directory, 'test.yml')
       writeFileSync(
         file,
         JSON.stringify({ rule_files: ['alerts.yml'], evaluation_interval: '30m', tests }),
@@ -162,7 +162,7 @@ describeWith(['promtool'], 'backup alerts', () => {
       const { stdout, stderr } = spawnSync(placeOf('promtool'), ['test', 'rules', file])
       expect(`${stdout}${stderr}`).toMatch(/SUCCESS/)
     } finally {
-      rmSync(folder, { recursive: true, force: true })
+      rmSync(directory, { recursive: true, force: true })
     }
   })
 })

@@ -4,7 +4,7 @@ import type { ChildProcess } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { type Container, containerOf, render } from '../support/helm.js'
 import { endingOf, ROOT, spawnLogged } from '../support/member-process.js'
 import { PrivateNetwork } from '../support/private-network.js'
@@ -106,7 +106,7 @@ describeWith(['daemon', 'helm', 'dnsmasq', 'unshare', 'ip'], "the Helm chart's s
   const IMPATIENT = { TIMEOUT_SECONDS: '0' }
 
   beforeAll(async () => {
-    directory = temporaryFolder('helm-hooks')
+    directory = temporaryDirectory('helm-hooks')
     const records = ORDINALS.map((n) => `--host-record=db-${n}.db.apps.svc,${addressOf(n)}`)
     network = await PrivateNetwork.start(directory, ['--local=/svc/', ...records])
     release = await render(VALUES)

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, onTestFinished, test } from 'vitest'
-import { Cluster, temporaryFolder } from '../support/cluster.js'
+import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { render } from '../support/helm.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { describeWith, placeOf } from '../support/requirements.js'
@@ -67,7 +67,7 @@ describeWith(['daemon', 'helm', 'promtool'], 'the queries of the Helm chart', ()
     expect(names.size).toBeGreaterThan(20)
 
     // Some series exist only with peers, TLS or backups, and one only after a peer has failed.
-    const backups = temporaryFolder('helm-backups')
+    const backups = temporaryDirectory('helm-backups')
     onTestFinished(() => rmSync(backups, { recursive: true, force: true }))
     const secure = (url: string): string => url.replace('http:', 'https:')
     cluster = await Cluster.start({
@@ -98,8 +98,8 @@ describeWith(['daemon', 'helm', 'promtool'], 'the queries of the Helm chart', ()
     ]
     const tests = [{ interval: '1m', input_series: seriesOf(metrics, names), promql_expr_test }]
     // JSON is YAML too. Loading the rules checks their syntax and their templates.
-    const file = join(cluster.folder, 'test.yml')
-    writeFileSync(join(cluster.folder, 'rules.yml'), JSON.stringify(rules))
+    const file = join(cluster.directory, 'test.yml')
+    writeFileSync(join(cluster.directory, 'rules.yml'), JSON.stringify(rules))
     writeFileSync(file, JSON.stringify({ rule_files: ['rules.yml'], tests }))
     const { stdout, stderr } = spawnSync(placeOf('promtool'), ['test', 'rules', file])
     expect(`${stdout}${stderr}`).toMatch(/SUCCESS/)

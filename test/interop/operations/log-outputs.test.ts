@@ -4,7 +4,7 @@ import { execFileSync, spawn } from 'node:child_process'
 import { closeSync, constants, openSync, readSync, rmSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { endingOf, MemberProcess } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
@@ -14,10 +14,10 @@ const { O_NONBLOCK, O_RDWR, O_WRONLY } = constants
 
 /** A pipe of which this process has the reading end too. */
 function pipeIn(
-  folder: string,
+  directory: string,
   name: string,
 ): { readonly reader: number; readonly writer: number } {
-  const path = join(folder, `${name}.pipe`)
+  const path = join(directory, `${name}.pipe`)
   execFileSync('mkfifo', [path])
   const reader = openSync(path, O_RDWR | O_NONBLOCK)
   return { reader, writer: openSync(path, O_WRONLY) }
@@ -45,8 +45,8 @@ function readAll(pipe: number): string {
 }
 
 describeWith(['daemon'], 'a member with a failing log output', () => {
-  const folder = temporaryFolder('log-outputs')
-  afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
+  const directory = temporaryDirectory('log-outputs')
+  afterAll(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }))
 
   /** Starts a member with this standard error, and stops it when `serving` is done. */
   async function serve(
@@ -57,8 +57,15 @@ describeWith(['daemon'], 'a member with a failing log output', () => {
     const clientUrl = `http://127.0.0.1:${await freePort()}`
     const peerUrl = `http://127.0.0.1:${await freePort()}`
     const flags = ['--initial-cluster', `${name}=${peerUrl}`]
-    const at = join(folder, name)
-    const planned = new MemberProcess({ kind: 'ours', name, folder: at, clientUrl, peerUrl, flags })
+    const at = join(directory, name)
+    const planned = new MemberProcess({
+      kind: 'ours',
+      name,
+      directory: at,
+      clientUrl,
+      peerUrl,
+      flags,
+    })
     const [program = '', ...args] = planned.commandLine()
     const member = spawn(program, args, { stdio: ['ignore', 'ignore', stderr] })
     try {
@@ -74,7 +81,7 @@ describeWith(['daemon'], 'a member with a failing log output', () => {
   }
 
   test('serves while the pipe is full, and a later reader gets all lines', async () => {
-    const { reader, writer } = pipeIn(folder, 'unread')
+    const { reader, writer } = pipeIn(directory, 'unread')
     fill(reader)
     await serve('unread', writer, async (isHealthy) => {
       await until('a member without a reader', isHealthy)
@@ -95,7 +102,7 @@ describeWith(['daemon'], 'a member with a failing log output', () => {
   })
 
   test('serves after the pipe is closed', async () => {
-    const { reader, writer } = pipeIn(folder, 'closed')
+    const { reader, writer } = pipeIn(directory, 'closed')
     closeSync(reader)
     await serve('closed', writer, (isHealthy) =>
       until('a member behind a closed pipe', isHealthy).then(() => undefined),

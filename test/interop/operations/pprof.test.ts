@@ -21,7 +21,7 @@ describeWith(['daemon', 'etcdctl', 'go'], 'profiles', () => {
   afterAll(() => cluster.destroy())
 
   const top = async (path: string): Promise<string> => {
-    const env = { ...process.env, PPROF_TMPDIR: cluster.folder }
+    const env = { ...process.env, PPROF_TMPDIR: cluster.directory }
     return (await run(PPROF[0], [...PPROF.slice(1), '-top', `${url}/${path}`], { env })).stdout
   }
 

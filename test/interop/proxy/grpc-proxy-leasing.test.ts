@@ -36,7 +36,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'a leasing gRPC proxy', () => {
     const words = ['grpc-proxy', 'start', '--endpoints', endpoints, '--listen-addr', address]
     const args = [...words, '--experimental-leasing-prefix', PREFIX, ...flags]
     const name = `${kind}-${proxies.length}`
-    const proxy = new ProxyProcess({ kind, name, folder: cluster.folder, args })
+    const proxy = new ProxyProcess({ kind, name, directory: cluster.directory, args })
     proxies.push(proxy)
     await proxy.startUntil('listening for gRPC proxy client requests')
     return address

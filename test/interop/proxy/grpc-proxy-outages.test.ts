@@ -44,7 +44,7 @@ for (const kind of sampled(['ours', 'etcd-3.7'])) {
         const proxy = new ProxyProcess({
           kind: 'ours',
           name: 'proxy',
-          folder: cluster.folder,
+          directory: cluster.directory,
           args,
         })
         ends.push(() => proxy.stop())

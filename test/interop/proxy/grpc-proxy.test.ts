@@ -114,7 +114,7 @@ describeWith(['etcdctl', 'daemon'], 'a gRPC proxy of ours', () => {
   async function start(name: string, ...flags: readonly string[]): Promise<string> {
     const address = `127.0.0.1:${await freePort()}`
     const args = ['grpc-proxy', 'start', '--listen-addr', address, ...flags]
-    const proxy = new ProxyProcess({ kind: 'ours', name, folder: cluster.folder, args })
+    const proxy = new ProxyProcess({ kind: 'ours', name, directory: cluster.directory, args })
     proxies.push(proxy)
     await proxy.startUntil('started gRPC proxy')
     return address
@@ -271,7 +271,7 @@ describeWith(['etcdctl', 'daemon'], 'a gRPC proxy of ours', () => {
   })
 
   test('supports TLS on both sides, but rejects an upstream certificate with a common name', async () => {
-    const authority = await Authority.create(cluster.folder)
+    const authority = await Authority.create(cluster.directory)
     const server = await authority.issue('server')
     const secure = new Cluster({
       name: 'grpc-proxy-tls',
@@ -297,7 +297,7 @@ describeWith(['etcdctl', 'daemon'], 'a gRPC proxy of ours', () => {
       const words = ['grpc-proxy', 'start', ...upstream, ...named]
       const refused = spawnSync(program, [...rest, ...words], { encoding: 'utf8', timeout: 20_000 })
       expect(refused.stderr).toBe(
-        `cert has non empty Common Name (CN): ${join(cluster.folder, 'server.pem')}\n`,
+        `cert has non empty Common Name (CN): ${join(cluster.directory, 'server.pem')}\n`,
       )
       expect(refused.status).toBe(1)
     } finally {

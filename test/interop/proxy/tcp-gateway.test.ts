@@ -67,7 +67,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'etcd gateway', () => {
       const gateway = new ProxyProcess({
         kind,
         name: `${kind}-gateway`,
-        folder: cluster.folder,
+        directory: cluster.directory,
         args: [
           ...['gateway', 'start', '--listen-addr', address, '--retry-delay', '300ms'],
           ...['--endpoints', cluster.endpoints.join(',')],

@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Authority } from '../support/certificates.js'
-import { Cluster, temporaryFolder } from '../support/cluster.js'
+import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { etcdctl, V2_TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import type { MemberKind, MemberProcess } from '../support/member-process.js'
@@ -56,9 +56,9 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'the v2 proxy', () => {
     const process = new ProxyProcess({
       kind,
       name,
-      folder: cluster.folder,
+      directory: cluster.directory,
       args: [
-        ...['--name', 'p', '--data-dir', join(cluster.folder, name), '--proxy', mode],
+        ...['--name', 'p', '--data-dir', join(cluster.directory, name), '--proxy', mode],
         ...['--listen-client-urls', url, '--initial-cluster', cluster.initialCluster()],
         ...['--proxy-failure-wait', String(FAILURE_WAIT_MS)],
         ...['--proxy-refresh-interval', String(REFRESH_INTERVAL_MS)],
@@ -168,17 +168,17 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'the v2 proxy', () => {
 
   test('remembers the cluster and the proxy role in its data directory', async () => {
     const { process, url } = proxies[1] as Placed
-    const file = join(cluster.folder, 'ours-on', 'proxy', 'cluster')
+    const file = join(cluster.directory, 'ours-on', 'proxy', 'cluster')
     expect(readFileSync(file, 'utf8')).toBe(
-      readFileSync(join(cluster.folder, 'etcd-on', 'proxy', 'cluster'), 'utf8'),
+      readFileSync(join(cluster.directory, 'etcd-on', 'proxy', 'cluster'), 'utf8'),
     )
     expect(await process.stop()).toMatchObject({ signal: 'SIGTERM' })
     const again = new ProxyProcess({
       kind: 'ours',
       name: 'again',
-      folder: cluster.folder,
+      directory: cluster.directory,
       args: [
-        ...['--data-dir', join(cluster.folder, 'ours-on'), '--listen-client-urls', url],
+        ...['--data-dir', join(cluster.directory, 'ours-on'), '--listen-client-urls', url],
         ...['--advertise-client-urls', url],
       ],
     })
@@ -187,7 +187,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'the v2 proxy', () => {
     expect(again.log()).toContain('proxy using peer URLS from cluster file')
     expect((await ask(url, '/v2/keys/a')).body).toContain('"value":"first"')
     await again.stop()
-    mkdirSync(join(cluster.folder, 'ours-on', 'member'))
+    mkdirSync(join(cluster.directory, 'ours-on', 'member'))
     again.start()
     await until('it has ended', () => !again.isRunning)
     expect(again.log()).toContain('invalid datadir; both member and proxy directories exist')
@@ -195,7 +195,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'the v2 proxy', () => {
 })
 
 describeWith(['etcdctl', 'daemon'], 'the v2 proxy over TLS', () => {
-  const folder = temporaryFolder('v2-proxy-certificates')
+  const directory = temporaryDirectory('v2-proxy-certificates')
   let cluster: Cluster
   let proxy: ProxyProcess | undefined
   logsOnFailure(() => cluster)
@@ -203,11 +203,11 @@ describeWith(['etcdctl', 'daemon'], 'the v2 proxy over TLS', () => {
   afterAll(async () => {
     await proxy?.stop()
     await cluster?.destroy()
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   })
 
   test('presents its certificate to members, and requires one from clients', async () => {
-    const authority = await Authority.create(folder)
+    const authority = await Authority.create(directory)
     const { certFile, keyFile } = await authority.issue('all')
     const side = (prefix: string): readonly string[] => [
       ...[`--${prefix}cert-file`, certFile, `--${prefix}key-file`, keyFile],
@@ -220,9 +220,9 @@ describeWith(['etcdctl', 'daemon'], 'the v2 proxy over TLS', () => {
     proxy = new ProxyProcess({
       kind: 'ours',
       name: 'proxy',
-      folder: cluster.folder,
+      directory: cluster.directory,
       args: [
-        ...['--data-dir', join(cluster.folder, 'proxy'), '--proxy', 'on', ...flags],
+        ...['--data-dir', join(cluster.directory, 'proxy'), '--proxy', 'on', ...flags],
         ...['--listen-client-urls', url, '--initial-cluster', cluster.initialCluster()],
       ],
     })

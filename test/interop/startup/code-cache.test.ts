@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { ROOT } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 
@@ -38,21 +38,21 @@ function keepCompiled(root: string, between = ''): void {
 }
 
 /** A copy of the launcher with a small bundle and its code cache. */
-function smallProgram(folder: string): string {
-  cpSync(join(ROOT, 'bin'), join(folder, 'bin'), { recursive: true })
-  const bundle = join(folder, 'dist', 'bundle')
+function smallProgram(directory: string): string {
+  cpSync(join(ROOT, 'bin'), join(directory, 'bin'), { recursive: true })
+  const bundle = join(directory, 'dist', 'bundle')
   mkdirSync(bundle, { recursive: true })
   writeFileSync(join(bundle, 'etcd.cjs'), 'exports.main = async () => {}')
-  keepCompiled(folder)
+  keepCompiled(directory)
   return join(bundle, 'compiled')
 }
 
 describeWith(['daemon'], 'the V8 code cache', () => {
-  let folder = ''
+  let directory = ''
   beforeEach(() => {
-    folder = temporaryFolder('code-cache')
+    directory = temporaryDirectory('code-cache')
   })
-  afterEach(() => rmSync(folder, { recursive: true, force: true }))
+  afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
   test('is used for every file of the bundle', () => {
     // A member that another test killed at startup may have invalidated the cache.
@@ -63,57 +63,57 @@ describeWith(['daemon'], 'the V8 code cache', () => {
   })
 
   test('is ignored if the source has changed', () => {
-    smallProgram(folder)
-    expect(loaded(folder)).toBe('1 of 1')
-    writeFileSync(join(folder, 'dist/bundle/etcd.cjs'), 'exports.main = async () => 1;;')
-    expect(loaded(folder)).toBe('0 of 1')
+    smallProgram(directory)
+    expect(loaded(directory)).toBe('1 of 1')
+    writeFileSync(join(directory, 'dist/bundle/etcd.cjs'), 'exports.main = async () => 1;;')
+    expect(loaded(directory)).toBe('0 of 1')
   })
 
   test('is ignored by any other Node.js version', () => {
-    smallProgram(folder)
+    smallProgram(directory)
     const other = "Object.defineProperty(process, 'version', { value: 'v20.19.99' })"
-    expect(loaded(folder, other)).toBe('0 of 1')
-    expect(loaded(folder)).toBe('1 of 1')
+    expect(loaded(directory, other)).toBe('0 of 1')
+    expect(loaded(directory)).toBe('1 of 1')
   })
 
   test('is not written while V8 flags differ from those at startup', () => {
-    const compiled = smallProgram(folder)
+    const compiled = smallProgram(directory)
     rmSync(compiled, { recursive: true })
-    keepCompiled(folder, "require('node:v8').setFlagsFromString('--heap-growing-percent=400')")
+    keepCompiled(directory, "require('node:v8').setFlagsFromString('--heap-growing-percent=400')")
     expect(existsSync(compiled)).toBe(false)
-    keepCompiled(folder)
-    expect(loaded(folder)).toBe('1 of 1')
+    keepCompiled(directory)
+    expect(loaded(directory)).toBe('1 of 1')
   })
 
   test('is not generated if it cannot be stored', () => {
-    const compiled = smallProgram(folder)
+    const compiled = smallProgram(directory)
     rmSync(compiled, { recursive: true })
     // A file in place of the directory also blocks root.
     writeFileSync(compiled, '')
-    const made = join(folder, 'made')
+    const made = join(directory, 'made')
     const noting = `require('node:vm').Script.prototype.createCachedData = () =>
       require('node:fs').writeFileSync('${made}', '') ?? ''`
-    keepCompiled(folder, noting)
+    keepCompiled(directory, noting)
     expect(existsSync(made)).toBe(false)
     rmSync(compiled)
-    keepCompiled(folder, noting)
+    keepCompiled(directory, noting)
     expect(existsSync(made)).toBe(true)
   })
 
   test('is discarded after a start that crashed while reading it', () => {
-    const compiled = smallProgram(folder)
+    const compiled = smallProgram(directory)
     const [own = ''] = readdirSync(compiled)
     const { pid } = spawnSync(process.execPath, ['-e', ''])
     writeFileSync(join(compiled, own, `reading-${pid}`), '')
-    expect(loaded(folder)).toBe('0 of 1')
+    expect(loaded(directory)).toBe('0 of 1')
     expect(readdirSync(compiled)).toEqual([])
   })
 
   test('an unbuilt checkout explains how to build it', () => {
-    smallProgram(folder)
-    mkdirSync(join(folder, 'src'))
-    rmSync(join(folder, 'dist'), { recursive: true })
-    const { status, stderr } = spawnSync(join(folder, 'bin/etcd'), { encoding: 'utf8' })
+    smallProgram(directory)
+    mkdirSync(join(directory, 'src'))
+    rmSync(join(directory, 'dist'), { recursive: true })
+    const { status, stderr } = spawnSync(join(directory, 'bin/etcd'), { encoding: 'utf8' })
     expect(stderr).toMatch(/^etcd is not built\. Run this first: .*npm run build\n$/)
     expect(status).toBe(1)
   })

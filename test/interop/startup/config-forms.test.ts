@@ -7,14 +7,14 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type ConfigForm, configForms } from '../../config/config-forms.js'
 import { Authority, type CertificateFiles } from '../support/certificates.js'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { endingOf, OURS, spawnLogged } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
 import { untilReady } from '../support/until.js'
 
 const names = configForms({
-  folder: '',
+  directory: '',
   client: '',
   peer: '',
   metrics: '',
@@ -25,17 +25,17 @@ const names = configForms({
 }).map(({ name }) => name)
 
 describeWith(['daemon'], 'a member starts with the settings of', () => {
-  let folder = ''
+  let directory = ''
   let caFile = ''
   let files: CertificateFiles
 
   beforeAll(async () => {
-    folder = temporaryFolder('config-forms')
-    const authority = await Authority.create(folder)
+    directory = temporaryDirectory('config-forms')
+    const authority = await Authority.create(directory)
     caFile = authority.caFile
     files = await authority.issue('member')
   })
-  afterAll(() => rmSync(folder, { recursive: true, force: true }))
+  afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
   function health(form: ConfigForm, address: string): Promise<string> {
     const read = (file: string): Buffer => readFileSync(file)
@@ -56,11 +56,11 @@ describeWith(['daemon'], 'a member starts with the settings of', () => {
   }
 
   test.each(names)('%s', async (name) => {
-    const own = join(folder, name.replace(/\W/g, '-'))
+    const own = join(directory, name.replace(/\W/g, '-'))
     mkdirSync(own)
     const at = async (): Promise<string> => `127.0.0.1:${await freePort()}`
     const place = {
-      folder: own,
+      directory: own,
       caFile,
       ...files,
       client: await at(),

@@ -13,13 +13,13 @@ import { ETCD, ETCD_35, ETCD_36, ETCD_37 } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 
 const base = new URL('../../../.tmp/', import.meta.url).pathname
-let folder = ''
+let directory = ''
 
 beforeAll(() => {
   mkdirSync(base, { recursive: true })
-  folder = mkdtempSync(join(base, 'config-oracle-'))
+  directory = mkdtempSync(join(base, 'config-oracle-'))
 })
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 interface Failure {
   readonly error: string
@@ -38,7 +38,7 @@ function textOf(stderr: string): string {
 
 function etcdEnding(argv: readonly string[], environment: Record<string, string>): Ending {
   const { status, stderr } = spawnSync(ETCD_37, argv, {
-    cwd: folder,
+    cwd: directory,
     env: environment,
     encoding: 'utf8',
     timeout: 10_000,
@@ -48,7 +48,7 @@ function etcdEnding(argv: readonly string[], environment: Record<string, string>
 
 function ourEnding(argv: readonly string[], environment: Record<string, string>): Ending {
   const outcome = parseServerConfig(argv, environment, (path) =>
-    readFileSync(join(folder, path), 'utf8'),
+    readFileSync(join(directory, path), 'utf8'),
   )
   if (outcome.kind === 'run') return { text: 'runs', exitCode: null }
   const notices = outcome.kind === 'refuse' ? outcome.notices : []
@@ -230,7 +230,7 @@ describeWith(['etcd-3.7'], 'errors and exit codes match etcd 3.7', () => {
   })
 
   test.each(files)('file %j', (text) => {
-    writeFileSync(join(folder, 'c.yml'), text)
+    writeFileSync(join(directory, 'c.yml'), text)
     const argv = ['--config-file=c.yml']
     expect(ourEnding(argv, {})).toEqual(etcdEnding(argv, {}))
   })

@@ -6,7 +6,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { Cluster, temporaryFolder } from '../support/cluster.js'
+import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { programOf } from '../support/member-process.js'
 import { OpensslAuthority } from '../support/openssl-authority.js'
 import { freePort } from '../support/ports.js'
@@ -18,24 +18,24 @@ interface Ending {
 }
 
 describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'a start that fails', () => {
-  const folder = temporaryFolder('failed-starts')
+  const directory = temporaryDirectory('failed-starts')
   const ports = { client: 0, peer: 0, metrics: 0 }
   let authority: OpensslAuthority
-  const pem = (name: string): string => join(folder, 'ca', name)
+  const pem = (name: string): string => join(directory, 'ca', name)
 
   beforeAll(async () => {
     for (const side of ['client', 'peer', 'metrics'] as const) ports[side] = await freePort()
-    authority = new OpensslAuthority(join(folder, 'ca'))
+    authority = new OpensslAuthority(join(directory, 'ca'))
     authority.issue('one')
     authority.issue('two')
     writeFileSync(pem('junk.pem'), 'junk')
-    writeFileSync(join(folder, 'a-file'), 'x')
+    writeFileSync(join(directory, 'a-file'), 'x')
   })
-  afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
+  afterAll(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }))
 
   const flagsOf = (flag: string): string => flag.split('=')[0] ?? ''
   function end(kind: 'etcd' | 'ours', given: readonly string[]): Ending {
-    const data = join(folder, 'data')
+    const data = join(directory, 'data')
     rmSync(data, { recursive: true, force: true })
     const [client, peer] = [ports.client, ports.peer].map((port) => `http://127.0.0.1:${port}`)
     const usual = [
@@ -45,7 +45,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'a start that fails', () 
     ].filter((flag) => !given.some((own) => flagsOf(own) === flagsOf(flag)))
     const [program = '', ...rest] = programOf(kind)
     const { status, stderr } = spawnSync(program, [...rest, ...usual, ...given], {
-      cwd: folder,
+      cwd: directory,
       encoding: 'utf8',
       timeout: 15_000,
       killSignal: 'SIGKILL',
@@ -85,8 +85,8 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'a start that fails', () 
   })
 
   test('with a data directory of both a member and a proxy', () => {
-    mkdirSync(join(folder, 'both', 'member'), { recursive: true })
-    mkdirSync(join(folder, 'both', 'proxy'))
+    mkdirSync(join(directory, 'both', 'member'), { recursive: true })
+    mkdirSync(join(directory, 'both', 'proxy'))
     expectSame('--data-dir=both')
   })
 

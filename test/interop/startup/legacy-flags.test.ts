@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import { endingOf, OURS, spawnLogged } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
@@ -12,13 +12,13 @@ import { describeWith } from '../support/requirements.js'
 import { untilReady } from '../support/until.js'
 
 describeWith(['daemon', 'etcdctl'], 'flags of etcd 2.x', () => {
-  let folder = ''
+  let directory = ''
   let stop: () => Promise<void> = async () => undefined
   beforeAll(() => {
-    folder = temporaryFolder('legacy-flags')
+    directory = temporaryDirectory('legacy-flags')
   })
   afterEach(() => stop())
-  afterAll(() => rmSync(folder, { recursive: true, force: true }))
+  afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
   /** Starts a member and waits until `port` is served. */
   async function start(
@@ -27,11 +27,11 @@ describeWith(['daemon', 'etcdctl'], 'flags of etcd 2.x', () => {
     environment: readonly string[] = [],
   ): Promise<void> {
     const command = ['/usr/bin/env', ...environment, ...OURS, ...argv]
-    const child = spawnLogged(command, { log: join(folder, 'log'), cwd: folder })
+    const child = spawnLogged(command, { log: join(directory, 'log'), cwd: directory })
     stop = async () => {
       child.kill('SIGKILL')
       await endingOf(child)
-      rmSync(join(folder, 'data'), { recursive: true, force: true })
+      rmSync(join(directory, 'data'), { recursive: true, force: true })
     }
     await untilReady('it serves', async () => (await fetch(`http://127.0.0.1:${port}/health`)).ok)
   }
@@ -113,7 +113,7 @@ describeWith(['daemon', 'etcdctl'], 'flags of etcd 2.x', () => {
   test.each(refused)('%j with %j is rejected', (argv, environment, text, exitCode) => {
     const [program = '', ...words] = [...environment, ...OURS, ...argv]
     const { status, stderr } = spawnSync('/usr/bin/env', [program, ...words], {
-      cwd: folder,
+      cwd: directory,
       env: { PATH: process.env.PATH ?? '' },
       encoding: 'utf8',
       timeout: 20_000,

@@ -17,33 +17,39 @@ const run = (cwd: string, command: string, ...words: string[]) =>
 
 describeWith(['daemon'], 'the packed package', () => {
   // Outside the checkout: Node.js would find its packages there.
-  const folder = mkdtempSync(join(tmpdir(), 'etcd-package-'))
+  const directory = mkdtempSync(join(tmpdir(), 'etcd-package-'))
   const useInstalled = join(ROOT, 'tools/package/use-installed.mjs')
 
   beforeAll(() => {
-    run(ROOT, 'npm', 'pack', '--ignore-scripts', '--pack-destination', folder)
-    const [tarball = ''] = readdirSync(folder)
-    writeFileSync(join(folder, 'package.json'), '{"name":"try","version":"1.0.0"}')
+    run(ROOT, 'npm', 'pack', '--ignore-scripts', '--pack-destination', directory)
+    const [tarball = ''] = readdirSync(directory)
+    writeFileSync(join(directory, 'package.json'), '{"name":"try","version":"1.0.0"}')
     const install = ['install', '--ignore-scripts', '--no-audit', '--prefer-offline']
-    const { status, stderr } = run(folder, 'npm', ...install, `./${tarball}`, ...CONSUMER_TOOLS)
+    const { status, stderr } = run(directory, 'npm', ...install, `./${tarball}`, ...CONSUMER_TOOLS)
     expect(status, stderr).toBe(0)
     expect(stderr).not.toContain('EBADENGINE')
   }, 600_000)
-  afterAll(() => rmSync(folder, { recursive: true, force: true }))
+  afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
   test('serves both APIs and exits on a signal', () => {
-    const { stdout } = run(folder, process.execPath, useInstalled, folder, 'node_modules/.bin/etcd')
+    const { stdout } = run(
+      directory,
+      process.execPath,
+      useInstalled,
+      directory,
+      'node_modules/.bin/etcd',
+    )
     expect(stdout).toBe('put, get, etcdctl, v2 and SIGTERM are right\n')
   })
 
   test('exits when the npx process that started it gets a signal', () => {
-    const { stdout } = run(folder, process.execPath, useInstalled, folder, 'npx', 'etcd')
+    const { stdout } = run(directory, process.execPath, useInstalled, directory, 'npx', 'etcd')
     expect(stdout).toBe('put, get, etcdctl, v2 and SIGTERM are right\n')
   })
 
   test('has etcdctl for both APIs', () => {
     const ask = (api: string, ...words: string[]) =>
-      run(folder, 'env', `ETCDCTL_API=${api}`, 'node_modules/.bin/etcdctl', ...words).stdout
+      run(directory, 'env', `ETCDCTL_API=${api}`, 'node_modules/.bin/etcdctl', ...words).stdout
     expect(ask('3', 'version')).toMatch(/^etcdctl version: [\d.]+\nAPI version: 3\.\d\n$/)
     expect(ask('2', '--version')).toMatch(/^etcdctl version: [\d.]+\nAPI version: 2\n$/)
   })
@@ -70,11 +76,11 @@ describeWith(['daemon'], 'the packed package', () => {
       export const other = connect({ transport: overGrpcJs(channel) })
       // @ts-expect-error Values are text or bytes.
       void client.put('a', 1)`
-    writeFileSync(join(folder, file), program)
-    const tsc = join(version === '5' ? folder : ROOT, 'node_modules/.bin/tsc')
+    writeFileSync(join(directory, file), program)
+    const tsc = join(version === '5' ? directory : ROOT, 'node_modules/.bin/tsc')
     const flags = ['--noEmit', '--strict', '--target', 'es2022', '--module', module]
     const types = ['--types', 'node', '--typeRoots', join(ROOT, 'node_modules/@types')]
-    expect(run(folder, tsc, ...flags, ...types, file)).toMatchObject({
+    expect(run(directory, tsc, ...flags, ...types, file)).toMatchObject({
       stdout: '',
       status: 0,
     })
@@ -90,23 +96,23 @@ describeWith(['daemon'], 'the packed package', () => {
         console.log(value)
         return client.close()
       })`
-    writeFileSync(join(folder, 'application.mjs'), application)
+    writeFileSync(join(directory, 'application.mjs'), application)
     const flags = ['--bundle', '--platform=node', `--format=${format}`, `--outfile=${name}`]
-    const built = run(folder, 'node_modules/.bin/esbuild', 'application.mjs', ...flags)
+    const built = run(directory, 'node_modules/.bin/esbuild', 'application.mjs', ...flags)
     expect(built.status, built.stderr).toBe(0)
     const withMember = `require('etcd-server').TestCluster.start({ size: 1 }).then((cluster) => {
       const words = ['${name}', cluster.endpoints[0]]
       require('node:child_process').spawn(process.execPath, words, { stdio: 'inherit' })
         .on('exit', () => cluster.stop())
     })`
-    const { stdout, stderr } = run(folder, process.execPath, '--eval', withMember)
+    const { stdout, stderr } = run(directory, process.execPath, '--eval', withMember)
     expect(stdout, stderr).toBe('bundled\n')
   })
 
   test('has the licences of the code that is bundled', () => {
-    const bundle = readdirSync(join(folder, 'node_modules/etcd-server/dist/bundle'))
+    const bundle = readdirSync(join(directory, 'node_modules/etcd-server/dist/bundle'))
     expect(bundle).toContain('NOTICES.txt')
-    expect(readdirSync(join(folder, 'node_modules/etcd-server'))).toContain('NOTICE')
+    expect(readdirSync(join(directory, 'node_modules/etcd-server'))).toContain('NOTICE')
     expect(bundle.filter((name) => name.endsWith('.ts'))).toEqual([])
   })
 })

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import { endingOf, ROOT, spawnLogged } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
@@ -39,7 +39,7 @@ function isAlive(pid: number): boolean {
 }
 
 /** The Procfile with this machine's free ports and the launcher's full path. */
-async function procfile(folder: string): Promise<readonly string[]> {
+async function procfile(directory: string): Promise<readonly string[]> {
   let text = readFileSync(join(ROOT, 'Procfile'), 'utf8')
   const ports = new Map<string, string>()
   for (const port of new Set(text.match(/\b[123]23(?:79|80)\b/g))) {
@@ -47,7 +47,7 @@ async function procfile(folder: string): Promise<readonly string[]> {
   }
   text = text.replace(/\b[123]23(?:79|80)\b/g, (port) => ports.get(port) ?? port)
   text = text.replace(/: bin\/etcd/g, `: ${join(ROOT, 'bin/etcd')}`)
-  writeFileSync(join(folder, 'Procfile'), text)
+  writeFileSync(join(directory, 'Procfile'), text)
   return ['12379', '22379', '32379'].map((port) => `http://127.0.0.1:${ports.get(port)}`)
 }
 
@@ -58,12 +58,12 @@ for (const [name, command, needs] of [
 ] as const) {
   describeWith(['daemon', 'etcdctl', ...needs], `the Procfile through ${name}`, () => {
     test('three members start, form one cluster, and exit with foreman', async () => {
-      const folder = temporaryFolder('procfile')
-      const endpoints = await procfile(folder)
-      const log = join(folder, 'log')
+      const directory = temporaryDirectory('procfile')
+      const endpoints = await procfile(directory)
+      const log = join(directory, 'log')
       const foreman = spawnLogged([command, 'start', '-f', 'Procfile'], {
         log,
-        cwd: folder,
+        cwd: directory,
         isGroup: true,
       })
       let children: readonly number[] = []
@@ -95,7 +95,7 @@ for (const [name, command, needs] of [
         for (const pid of [foreman.pid ?? 0, ...children].filter(isAlive)) {
           process.kill(pid, 'SIGKILL')
         }
-        rmSync(folder, { recursive: true, force: true })
+        rmSync(directory, { recursive: true, force: true })
       }
     })
   })

@@ -40,9 +40,9 @@ describeWith(['daemon'], 'runtime tuning', () => {
   /** Starts a member, reads from it, and returns the tuning APIs that it used. */
   async function apisUsed(flags: readonly string[], environment: Record<string, string> = {}) {
     const adapt = async (plan: MemberOptions): Promise<MemberOptions> => {
-      const reporter = join(plan.folder, 'reporter.cjs')
+      const reporter = join(plan.directory, 'reporter.cjs')
       writeFileSync(reporter, REPORTER)
-      writeFileSync(join(plan.folder, 'etcd.yaml'), configFile(plan))
+      writeFileSync(join(plan.directory, 'etcd.yaml'), configFile(plan))
       const preload = { NODE_OPTIONS: `--require ${reporter}`, ...environment }
       return { ...plan, within: THROUGH_SHELL, environment: preload }
     }

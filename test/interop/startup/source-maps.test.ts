@@ -4,7 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { ROOT } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 
@@ -21,25 +21,25 @@ function firstSourceLine(stack: string): string {
 }
 
 describeWith(['daemon'], 'stack traces with source maps', () => {
-  let folder = ''
+  let directory = ''
   let installed = ''
   beforeAll(() => {
-    folder = temporaryFolder('source-maps')
-    installed = join(folder, 'node_modules', 'etcd-server')
+    directory = temporaryDirectory('source-maps')
+    installed = join(directory, 'node_modules', 'etcd-server')
     const { files } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
     // `npm pack` would rebuild dist/ while other tests use it.
     mkdirSync(installed, { recursive: true })
     const copy = `tar -c package.json ${files.join(' ')} | tar -x -C "$0"`
     execFileSync('sh', ['-c', copy, installed], { cwd: ROOT })
-    writeFileSync(join(folder, 'print-stack.cjs'), PRINT_STACK)
+    writeFileSync(join(directory, 'print-stack.cjs'), PRINT_STACK)
   })
-  afterAll(() => rmSync(folder, { recursive: true, force: true }))
+  afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
   const stderrOf = (...args: string[]): string =>
     spawnSync(process.execPath, ['--enable-source-maps', ...args], { encoding: 'utf8' }).stderr
 
   test.each(['etcd', 'etcdctl', 'etcdutl'])('of %s lead to src/', (program) => {
-    const preload = ['--require', join(folder, 'print-stack.cjs')]
+    const preload = ['--require', join(directory, 'print-stack.cjs')]
     const stack = stderrOf(...preload, join(installed, 'bin', program), 'version')
     expect(firstSourceLine(stack)).toContain('write')
   })
@@ -49,7 +49,7 @@ describeWith(['daemon'], 'stack traces with source maps', () => {
     const script = `import { Worker } from 'node:worker_threads'
       import { builtProgram } from '${ROOT}/dist/platform/built-program.js'
       new Worker(builtProgram('client-thread')).on('error', ({ stack }) => console.error(stack))`
-    writeFileSync(join(folder, 'worker.mjs'), script)
-    expect(firstSourceLine(stderrOf(join(folder, 'worker.mjs')))).toContain('toWorker')
+    writeFileSync(join(directory, 'worker.mjs'), script)
+    expect(firstSourceLine(stderrOf(join(directory, 'worker.mjs')))).toContain('toWorker')
   })
 })

@@ -46,7 +46,7 @@ describeWith(['daemon'], 'a member that archives its log', () => {
     cluster = of
     const [member] = of.members
     if (member === undefined) throw new Error('no member')
-    const backups = join(member.options.folder, saved)
+    const backups = join(member.options.directory, saved)
     const stores = () => groupBackupFiles(readdirSync(backups)).stores.length
     await until('there is a backup', async () => stores() > 0)
     let revision = 0
@@ -71,7 +71,7 @@ describeWith(['daemon'], 'a member that archives its log', () => {
     // No crash has split the WAL archive into two chains.
     expect(new Set(groupBackupFiles(names).logs.map(({ chain }) => chain)).size).toBe(1)
     for (const at of [2, 3, 7, 11].map((part) => Math.floor((revision * part) / 11))) {
-      const dataDir = join(of.folder, `at-${at}`)
+      const dataDir = join(of.directory, `at-${at}`)
       const words = [
         'snapshot',
         'restore',

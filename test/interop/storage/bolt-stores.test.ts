@@ -46,11 +46,11 @@ describeWith(['etcdutl-3.7'], 'bbolt files of random stores', () => {
     async () => {
       const base = new URL('../../../.tmp/', import.meta.url).pathname
       mkdirSync(base, { recursive: true })
-      const folder = mkdtempSync(`${base}bolt-stores-`)
+      const directory = mkdtempSync(`${base}bolt-stores-`)
       try {
         const first = testSeed()
         for (let seed = first; seed < first + STORES; seed += 1) {
-          const path = `${folder}/${seed}.db`
+          const path = `${directory}/${seed}.db`
           await writeDatabase(path, randomStore(seed))
           const words = ['snapshot', 'status', path, '-w', 'json']
           const theirs = spawn(placeOf('etcdutl-3.7'), words)
@@ -65,7 +65,7 @@ describeWith(['etcdutl-3.7'], 'bbolt files of random stores', () => {
           rmSync(path)
         }
       } finally {
-        rmSync(folder, { recursive: true, force: true })
+        rmSync(directory, { recursive: true, force: true })
       }
     },
     10_000 + STORES * TIMEOUT_MS,

@@ -6,7 +6,7 @@ import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
 import { sampled } from '../../support/sampled.js'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { etcdctl, mustEtcdctl, V2_TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { type MemberKind, MemberProcess } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
@@ -35,13 +35,13 @@ async function v2Files(member: MemberProcess): Promise<Readonly<Record<string, s
 
 describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
   const members: MemberProcess[] = []
-  let folder = ''
+  let directory = ''
   afterEach(async ({ task }) => {
     if (task.result?.state === 'fail') {
       for (const member of members) console.error(`--- ${member.name}\n${member.log(3000)}`)
     }
     await Promise.all(members.splice(0).map((member) => member.kill()))
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+    rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
   })
 
   const ctl = (member: MemberProcess, api: '2' | '3', ...args: string[]): Promise<string> =>
@@ -62,8 +62,8 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
     const url = async (): Promise<string> => `http://127.0.0.1:${await freePort()}`
     const [clientUrl, peerUrl] = [await url(), await url()]
     const flags = ['--enable-v2', '--snapshot-count', SNAPSHOT_COUNT]
-    const own = join(folder, name)
-    const member = new MemberProcess({ kind, name, folder: own, clientUrl, peerUrl, flags })
+    const own = join(directory, name)
+    const member = new MemberProcess({ kind, name, directory: own, clientUrl, peerUrl, flags })
     members.push(member)
     return member
   }
@@ -75,7 +75,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
 
   /** A single-member cluster with v2 keys and a directory, written before and after a snapshot. */
   async function begun(kind: MemberKind, cutsLog = true): Promise<MemberProcess> {
-    folder = temporaryFolder('disaster')
+    directory = temporaryDirectory('disaster')
     const member = await plan(kind, 'first')
     const flags = startFlags(`first=${member.options.peerUrl}`, 'new')
     member.start(cutsLog ? flags : flags.filter((flag) => !/^(--snapshot-count|\d+)$/.test(flag)))
@@ -87,7 +87,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
 
   /** `etcdctl backup` of a member into the data directory of a new one, which is started on it. */
   async function restored(from: MemberProcess, ...more: string[]): Promise<MemberProcess> {
-    const backup = join(folder, 'backup')
+    const backup = join(directory, 'backup')
     const args = ['backup', ...more, '--data-dir', from.dataDir, '--backup-dir', backup]
     await mustEtcdctl({ endpoints: [], args, api: '2' })
     await from.kill()
@@ -189,12 +189,12 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
   test('the data directory of a Debian member is imported with its v2 and v3 keys', async () => {
     const { first, held } = await debian()
     const { clientUrl, peerUrl } = first.options
-    const own = join(folder, 'first')
+    const own = join(directory, 'first')
     const flags = ['--enable-v2', '--snapshot-count', SNAPSHOT_COUNT]
     const member = new MemberProcess({
       kind: 'ours',
       name: 'first',
-      folder: own,
+      directory: own,
       clientUrl,
       peerUrl,
       flags,
@@ -231,12 +231,12 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'disaster recovery', () => {
     const { first } = await debian()
     rmSync(join(first.dataDir, 'member', 'snap', 'db'))
     const { clientUrl, peerUrl } = first.options
-    const own = join(folder, 'first')
+    const own = join(directory, 'first')
     const flags = ['--enable-v2', '--snapshot-count', SNAPSHOT_COUNT]
     const member = new MemberProcess({
       kind: 'ours',
       name: 'first',
-      folder: own,
+      directory: own,
       clientUrl,
       peerUrl,
       flags,

@@ -14,9 +14,9 @@ describeWith(
   ['daemon', 'age', 'etcd-3.7', 'etcdctl-3.7', 'etcdutl-3.7'],
   'an encrypted backup',
   () => {
-    const { folder, start } = loneMembers('encrypted-backup')
+    const { directory, start } = loneMembers('encrypted-backup')
     const run = (program: string, ...args: readonly string[]): string =>
-      execFileSync(program, args, { cwd: folder, encoding: 'utf8', stdio: 'pipe' }).trim()
+      execFileSync(program, args, { cwd: directory, encoding: 'utf8', stdio: 'pipe' }).trim()
 
     test('is unpacked by age and gunzip, and etcd starts from it', async () => {
       run('age-keygen', '-o', 'key')
@@ -26,7 +26,7 @@ describeWith(
       const ours = await start('ours', 'ours', place)
       await ctl('put', 'secret', 'value')
       await ours.stop()
-      const backups = join(folder, 'backups')
+      const backups = join(directory, 'backups')
       ours.start([
         `--initial-cluster=n=${place.peerUrl}`,
         ...[`--backup-dir=${backups}`, '--backup-interval=1s', '--backup-compression=gzip'],

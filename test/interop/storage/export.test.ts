@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, expect, test } from 'vitest'
 import { flagsRejectedBy } from '../../../src/cmd/etcdutl/datadir/etcd-flags.js'
 import { flagTable } from '../../../src/config/flags/flag-table.js'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import { ETCDCTL_35, type MemberKind, MemberProcess, ROOT } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
@@ -18,14 +18,14 @@ import { untilReady } from '../support/until.js'
 const OURS = join(ROOT, 'bin/etcdutl')
 
 describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl-3.5'], 'etcdutl export', () => {
-  const folder = temporaryFolder('export')
+  const directory = temporaryDirectory('export')
   const members: MemberProcess[] = []
   afterEach(async ({ task }) => {
     if (task.result?.state === 'fail')
       for (const member of members) console.error(`--- ${member.name}\n${member.log(3000)}`)
     await Promise.all(members.splice(0).map((member) => member.kill()))
   })
-  afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
+  afterAll(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }))
 
   async function start(
     kind: MemberKind,
@@ -34,7 +34,13 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl-3.5'], 'etcdutl export', ()
   ): Promise<MemberProcess> {
     const v2 = kind === 'ours' ? [] : ['--enable-v2']
     const flags = ['--initial-cluster', `n=${at.peerUrl}`, '--snapshot-count', '25', ...v2]
-    const member = new MemberProcess({ kind, name: 'n', folder: join(folder, own), ...at, flags })
+    const member = new MemberProcess({
+      kind,
+      name: 'n',
+      directory: join(directory, own),
+      ...at,
+      flags,
+    })
     members.push(member)
     member.start()
     await untilReady(`${kind} serves`, async () => (await fetch(`${at.clientUrl}/health`)).ok)
@@ -88,8 +94,8 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl-3.5'], 'etcdutl export', ()
     await write(ours, 100)
     const expected = await everything(ours)
     await ours.stop()
-    const back = join(folder, `back-${version}`)
-    const words = ['export', join(folder, version, 'data'), '--to', join(back, 'data')]
+    const back = join(directory, `back-${version}`)
+    const words = ['export', join(directory, version, 'data'), '--to', join(back, 'data')]
     const run = spawnSync(process.execPath, [OURS, ...words, '--etcd-version', version], {
       encoding: 'utf8',
     })

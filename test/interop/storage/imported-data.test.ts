@@ -29,7 +29,7 @@ function compare(version: Version): void {
   const theirKind = `etcd-${version}` as const
   const etcdctl = onPath(`etcdctl-${version}`)
   const etcdutl = onPath(`etcdutl-${version}`)
-  const { folder, start } = loneMembers(theirKind, ['--snapshot-count', '20'])
+  const { directory, start } = loneMembers(theirKind, ['--snapshot-count', '20'])
   const ctl = (member: MemberProcess, ...args: readonly string[]): Promise<string> =>
     mustEtcdctl({ program: etcdctl, endpoints: [member.clientUrl], args })
 
@@ -78,7 +78,7 @@ function compare(version: Version): void {
 
   /** Restores a backup with etcdutl, for a member at this address. */
   function restore(file: string, own: string, at: Place): void {
-    const into = ['--data-dir', join(folder, own, 'data'), '--name', 'n']
+    const into = ['--data-dir', join(directory, own, 'data'), '--name', 'n']
     const urls = ['--initial-cluster', `n=${at.peerUrl}`]
     const restored = spawnSync(
       etcdutl,
@@ -91,7 +91,7 @@ function compare(version: Version): void {
   test('our member starts on a backup that its etcdutl restored', async () => {
     const theirs = await start(theirKind, 'saved', await freePlace())
     const lease = await fill(theirs)
-    const file = join(folder, 'backup.db')
+    const file = join(directory, 'backup.db')
     await ctl(theirs, 'snapshot', 'save', file)
     await theirs.kill()
     const at = await freePlace()
@@ -106,7 +106,7 @@ function compare(version: Version): void {
     const saved = await start('ours', 'backed-up', await freePlace())
     const lease = await fill(saved)
     const hash = await hashOf(saved)
-    const files = [join(folder, 'by-3.5.db'), join(folder, 'by-3.4.db')] as const
+    const files = [join(directory, 'by-3.5.db'), join(directory, 'by-3.4.db')] as const
     await ctl(saved, 'snapshot', 'save', files[0])
     const endpoints = [saved.clientUrl]
     await mustEtcdctl({ endpoints, args: ['snapshot', 'save', files[1]] })

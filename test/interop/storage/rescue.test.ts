@@ -41,16 +41,29 @@ for (const [kind, needs] of kinds) {
       expect(seen.stdout).toMatch(new RegExp(`${behind.dataDir}: .*\\n.* loses .*: put b`))
       const url = async (): Promise<string> => `http://127.0.0.1:${await freePort()}`
       const urls = { clientUrl: await url(), peerUrl: await url() }
-      const folder = join(cluster.folder, 'again')
+      const directory = join(cluster.directory, 'again')
       const made = rescue(
-        ...[behind.dataDir, newest.dataDir, '--data-dir', join(folder, 'data'), '--name', 'again'],
+        ...[
+          behind.dataDir,
+          newest.dataDir,
+          '--data-dir',
+          join(directory, 'data'),
+          '--name',
+          'again',
+        ],
         ...['--initial-advertise-peer-urls', urls.peerUrl],
       )
       expect([made.status, made.stdout]).toEqual([
         0,
         expect.stringContaining('begins a new cluster'),
       ])
-      const again = new MemberProcess({ kind: 'ours', name: 'again', folder, ...urls, flags: [] })
+      const again = new MemberProcess({
+        kind: 'ours',
+        name: 'again',
+        directory,
+        ...urls,
+        flags: [],
+      })
       cluster.members.push(again)
       again.start()
       const endpoints = [urls.clientUrl]

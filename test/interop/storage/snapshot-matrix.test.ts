@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, expect, test } from 'vitest'
 import { SERVER_VERSION } from '../../../src/base/version.js'
 import { V3Client } from '../support/clients/v3-client.js'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import { IS_LONG } from '../support/long-run.js'
 import { type MemberKind, MemberProcess, onPath, ROOT } from '../support/member-process.js'
@@ -56,19 +56,19 @@ describeWith(
   ],
   'snapshots between all versions',
   () => {
-    const folder = temporaryFolder('matrix')
+    const directory = temporaryDirectory('matrix')
     const members: MemberProcess[] = []
     afterEach(async ({ task }) => {
       if (task.result?.state === 'fail')
         for (const member of members) console.error(`--- ${member.name}\n${member.log(3000)}`)
       await Promise.all(members.splice(0).map((member) => member.kill()))
     })
-    afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
+    afterAll(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }))
 
     async function start(kind: MemberKind, own: string, peerUrl: string): Promise<MemberProcess> {
       const clientUrl = `http://127.0.0.1:${await freePort()}`
       const flags = ['--initial-cluster', `n=${peerUrl}`]
-      const at = { kind, name: 'n', folder: join(folder, own), clientUrl, peerUrl, flags }
+      const at = { kind, name: 'n', directory: join(directory, own), clientUrl, peerUrl, flags }
       const member = new MemberProcess(at)
       members.push(member)
       member.start()
@@ -143,7 +143,7 @@ describeWith(
         expect(new Set(hashes.values()).size, JSON.stringify([...hashes])).toBe(1)
         const files: string[] = []
         for (const by of VERSIONS) {
-          const file = join(folder, `${version}-by-${by}.db`)
+          const file = join(directory, `${version}-by-${by}.db`)
           const args = ['--endpoints', member.clientUrl, 'snapshot', 'save', file]
           await run([clientOf(by), ...args])
           files.push(file)
@@ -158,7 +158,7 @@ describeWith(
           for (const by of tools) {
             statuses.push(await statusOf(version, by, file))
             const own = `${version}-${saved}-by-${by}`
-            const data = join(folder, own, 'data')
+            const data = join(directory, own, 'data')
             const to = ['--data-dir', data, '--name', 'n', '--initial-cluster', `n=${peerUrl}`]
             const urls = ['--initial-advertise-peer-urls', peerUrl]
             await run([...toolOf(by), 'snapshot', 'restore', file, ...to, ...urls])

@@ -7,9 +7,9 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
+import { packDirectory, unpackDirectory } from '../support/directory-archive.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
-import { packFolder, unpackFolder } from '../support/folder-archive.js'
 import { MemberProcess, ROOT } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
@@ -23,10 +23,13 @@ const COMPACTED = 20
 /** Small segments, so that a directory has sealed ones with deleted rows. */
 const environment = { ETCD_TEST_SEGMENT_BYTES: '500' }
 
-async function startMember(folder: string, flags: readonly string[] = []): Promise<MemberProcess> {
+async function startMember(
+  directory: string,
+  flags: readonly string[] = [],
+): Promise<MemberProcess> {
   const url = async () => `http://127.0.0.1:${await freePort()}`
   const [clientUrl, peerUrl] = [await url(), await url()]
-  const options = { kind: 'ours', name: 'keeper', folder, clientUrl, peerUrl } as const
+  const options = { kind: 'ours', name: 'keeper', directory, clientUrl, peerUrl } as const
   const first = [...flags, '--initial-cluster', `keeper=${peerUrl}`]
   const member = new MemberProcess({ ...options, flags: first, environment })
   member.start()
@@ -78,7 +81,7 @@ async function fill(member: MemberProcess): Promise<void> {
   await ctl(member, 'compact', String(COMPACTED))
   const granted = await ctl(member, 'lease', 'grant', '86400')
   const lease = /lease ([0-9a-f]+) granted/.exec(granted)?.[1] ?? ''
-  writeFileSync(join(member.options.folder, 'lease'), lease)
+  writeFileSync(join(member.options.directory, 'lease'), lease)
   await put('/leased', 'kept for a day', `--lease=${lease}`)
   await put('binary', '\u0001 ünï 😀')
   for (let at = 0; at < 12; at += 1) await setV2(member, `many/k${at}`, { value: `value ${at}` })
@@ -124,27 +127,27 @@ async function contentOf(
 }
 
 describeWith(['daemon', 'etcdctl'], 'data that an earlier version stored', () => {
-  let folder = ''
+  let directory = ''
   let member: MemberProcess | undefined
   beforeEach(() => {
-    folder = temporaryFolder('stored-data')
+    directory = temporaryDirectory('stored-data')
   })
   afterEach(async () => {
     await member?.kill()
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   })
 
   const { UPDATE_GOLDEN, STORE_FORMAT } = process.env
   if (UPDATE_GOLDEN === '1' && STORE_FORMAT !== undefined) {
     test.each(['stopped', 'killed'] as const)('is written: %s', async (end) => {
-      member = await startMember(folder, ['--snapshot-count=20', '--bcrypt-cost=4'])
+      member = await startMember(directory, ['--snapshot-count=20', '--bcrypt-cost=4'])
       await fill(member)
-      const lease = readFileSync(join(folder, 'lease'), 'utf8')
+      const lease = readFileSync(join(directory, 'lease'), 'utf8')
       await addLearnerAndUsers(member)
       const content = await contentOf(member, lease, true)
       await (end === 'stopped' ? member.stop() : member.kill())
       const name = join(golden, `format-${STORE_FORMAT}-${end}`)
-      packFolder(member.dataDir, `${name}.gz`)
+      packDirectory(member.dataDir, `${name}.gz`)
       mkdirSync(golden, { recursive: true })
       writeFileSync(`${name}.json`, `${JSON.stringify({ lease, content }, null, 2)}\n`)
     })
@@ -155,9 +158,9 @@ describeWith(['daemon', 'etcdctl'], 'data that an earlier version stored', () =>
     const { lease, content } = JSON.parse(
       readFileSync(join(golden, archive.replace(/gz$/, 'json')), 'utf8'),
     )
-    unpackFolder(join(golden, archive), join(folder, 'data'))
+    unpackDirectory(join(golden, archive), join(directory, 'data'))
     for (let start = 0; start < 2; start += 1) {
-      member = await startMember(folder)
+      member = await startMember(directory)
       expect(await contentOf(member, lease, 'rights' in content)).toEqual(content)
       await member.stop()
     }

@@ -12,7 +12,7 @@ import { freePort } from '../support/ports.js'
 
 const BINARY = '/usr/bin/etcd'
 const CONTROL = '/usr/bin/etcdctl'
-const folder = join(import.meta.dirname, '../../../.tmp/wire-entries')
+const directory = join(import.meta.dirname, '../../../.tmp/wire-entries')
 const golden = join(import.meta.dirname, '../../golden/wire/etcd-3.4.23-entries.txt')
 
 /** Entry records of the first segment. */
@@ -37,7 +37,7 @@ async function record(): Promise<Uint8Array[]> {
   const child: ChildProcess = spawn(
     BINARY,
     [
-      ...['--name', 'n1', '--data-dir', folder, '--enable-v2=true'],
+      ...['--name', 'n1', '--data-dir', directory, '--enable-v2=true'],
       ...['--listen-client-urls', url, '--advertise-client-urls', url],
       ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
       ...['--initial-cluster', `n1=${peer}`],
@@ -82,14 +82,14 @@ async function record(): Promise<Uint8Array[]> {
     child.kill('SIGTERM')
     await ended
   }
-  return entriesOf(join(folder, 'member/wal'))
+  return entriesOf(join(directory, 'member/wal'))
 }
 
 test.skipIf(!existsSync(BINARY))(
   "every entry in etcd's WAL decodes to a known request type",
   async () => {
-    rmSync(folder, { recursive: true, force: true })
-    mkdirSync(join(folder, '..'), { recursive: true })
+    rmSync(directory, { recursive: true, force: true })
+    mkdirSync(join(directory, '..'), { recursive: true })
     const entries = await record()
     const kinds = new Set<string>()
     for (const data of entries) {
@@ -107,6 +107,6 @@ test.skipIf(!existsSync(BINARY))(
       const lines = entries.map((data) => Buffer.from(data).toString('base64'))
       writeFileSync(golden, `${lines.join('\n')}\n`)
     }
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   },
 )

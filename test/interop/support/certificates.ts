@@ -26,21 +26,21 @@ function validity(): { notBefore: Date; notAfter: Date } {
 /** A CA in a directory, which issues certificates for 127.0.0.1. */
 export class Authority {
   readonly caFile: string
-  readonly #folder: string
+  readonly #directory: string
   readonly #keys: webcrypto.CryptoKeyPair
   readonly #name: string
   #serial = 1
 
-  private constructor(folder: string, name: string, keys: webcrypto.CryptoKeyPair) {
-    this.#folder = folder
+  private constructor(directory: string, name: string, keys: webcrypto.CryptoKeyPair) {
+    this.#directory = directory
     this.#name = `CN=${name}`
     this.#keys = keys
-    this.caFile = join(folder, `${name}.pem`)
+    this.caFile = join(directory, `${name}.pem`)
   }
 
-  static async create(folder: string, name = 'ca'): Promise<Authority> {
+  static async create(directory: string, name = 'ca'): Promise<Authority> {
     const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
-    const authority = new Authority(folder, name, keys)
+    const authority = new Authority(directory, name, keys)
     const certificate = await x509.X509CertificateGenerator.createSelfSigned({
       ...validity(),
       serialNumber: '01',
@@ -85,8 +85,8 @@ export class Authority {
       ],
     })
     const files = {
-      certFile: join(this.#folder, `${name}.pem`),
-      keyFile: join(this.#folder, `${name}-key.pem`),
+      certFile: join(this.#directory, `${name}.pem`),
+      keyFile: join(this.#directory, `${name}-key.pem`),
     }
     writeFileSync(files.keyFile, await pemOf(keys.privateKey))
     writeFileSync(files.certFile, certificate.toString('pem'))

@@ -30,7 +30,7 @@ export type Adapt = (options: MemberOptions) => Promise<MemberOptions>
 type Rest = Omit<EtcdctlOptions, 'endpoints' | 'args'> & Readonly<{ at?: MemberProcess }>
 
 /** Creates a new directory under .tmp/interop. */
-export function temporaryFolder(name: string): string {
+export function temporaryDirectory(name: string): string {
   const base = join(ROOT, '.tmp/interop')
   mkdirSync(base, { recursive: true })
   return mkdtempSync(join(base, `${name}-`))
@@ -59,7 +59,7 @@ async function changeMembers(options: EtcdctlOptions, alreadyDone: string): Prom
  * `flags` go to every member.
  */
 export class Cluster {
-  readonly folder: string
+  readonly directory: string
   readonly members: MemberProcess[] = []
   readonly #flags: Flags
   readonly #token: string
@@ -74,7 +74,7 @@ export class Cluster {
   ) {
     this.#adapt = options.adapt ?? (async (planned) => planned)
     this.#scheme = options.scheme ?? 'http'
-    this.folder = temporaryFolder(options.name)
+    this.directory = temporaryDirectory(options.name)
     this.#flags = options.flags ?? []
     this.#token = options.name
   }
@@ -112,12 +112,12 @@ export class Cluster {
   async #plan(kind: MemberKind): Promise<MemberProcess> {
     this.#named += 1
     const name = `${kind}${this.#named}`
-    const folder = join(this.folder, name)
-    mkdirSync(folder)
+    const directory = join(this.directory, name)
+    mkdirSync(directory)
     const options = await this.#adapt({
       kind,
       name,
-      folder,
+      directory,
       clientUrl: `${this.#scheme}://127.0.0.1:${await freePort()}`,
       peerUrl: `${this.#scheme}://127.0.0.1:${await freePort()}`,
       flags: [],
@@ -332,6 +332,6 @@ export class Cluster {
   /** Kills every member and removes the directory. */
   async destroy(): Promise<void> {
     await Promise.all(this.members.map((member) => member.kill()))
-    rmSync(this.folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 50 })
+    rmSync(this.directory, { recursive: true, force: true, maxRetries: 5, retryDelay: 50 })
   }
 }

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { temporaryFolder } from './cluster.js'
+import { temporaryDirectory } from './cluster.js'
 import { type MemberKind, type MemberOptions, MemberProcess } from './member-process.js'
 import { freePort } from './ports.js'
 import { untilReady } from './until.js'
@@ -26,11 +26,11 @@ export function linesOf(log: string, messages: readonly string[]): LogLine[] {
 
 /** Members that discover each other, and their directory. */
 export class Company {
-  readonly folder: string
+  readonly directory: string
   readonly members: MemberProcess[] = []
 
   constructor(name: string) {
-    this.folder = temporaryFolder(name)
+    this.directory = temporaryDirectory(name)
   }
 
   /** Starts one more member. Both kinds log in zap's shape. */
@@ -41,12 +41,12 @@ export class Company {
     other: Partial<MemberOptions> = {},
   ): Promise<MemberProcess> {
     const called = name ?? `${kind}${this.members.length}`
-    const folder = join(this.folder, `${called}-${this.members.length}`)
-    mkdirSync(folder)
+    const directory = join(this.directory, `${called}-${this.members.length}`)
+    mkdirSync(directory)
     const member = new MemberProcess({
       kind,
       name: called,
-      folder,
+      directory,
       clientUrl: `http://127.0.0.1:${await freePort()}`,
       peerUrl: `http://127.0.0.1:${await freePort()}`,
       flags: ['--logger=zap', ...flags],

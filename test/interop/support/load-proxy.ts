@@ -9,7 +9,7 @@ import { untilReady } from './until.js'
 export type LoadProxyKind = 'nginx' | 'haproxy' | 'grpc-proxy'
 
 interface Route {
-  readonly folder: string
+  readonly directory: string
   readonly listenPort: number
   /** Host and port of the member. */
   readonly upstream: string
@@ -19,19 +19,19 @@ interface Route {
  * Both proxies close a connection after 1,000 requests or a minute by default, so these limits are
  * raised.
  */
-const NGINX = ({ folder, listenPort, upstream }: Route): string => `
+const NGINX = ({ directory, listenPort, upstream }: Route): string => `
 daemon off;
-pid ${folder}/nginx.pid;
+pid ${directory}/nginx.pid;
 error_log stderr warn;
 worker_processes 1;
 events { worker_connections 4096; }
 http {
   access_log off;
-  client_body_temp_path ${folder}/body;
-  proxy_temp_path ${folder}/proxy;
-  fastcgi_temp_path ${folder}/fastcgi;
-  uwsgi_temp_path ${folder}/uwsgi;
-  scgi_temp_path ${folder}/scgi;
+  client_body_temp_path ${directory}/body;
+  proxy_temp_path ${directory}/proxy;
+  fastcgi_temp_path ${directory}/fastcgi;
+  uwsgi_temp_path ${directory}/uwsgi;
+  scgi_temp_path ${directory}/scgi;
   upstream member { server ${upstream}; keepalive 64; keepalive_requests 10000000; }
   server {
     listen 127.0.0.1:${listenPort} http2;
@@ -60,11 +60,11 @@ backend member
 `
 
 function commandOf(kind: LoadProxyKind, route: Route): readonly string[] {
-  const { folder, listenPort, upstream } = route
-  const file = join(folder, `${kind}.conf`)
+  const { directory, listenPort, upstream } = route
+  const file = join(directory, `${kind}.conf`)
   if (kind === 'nginx') {
     writeFileSync(file, NGINX(route))
-    return ['/usr/sbin/nginx', '-e', 'stderr', '-p', folder, '-c', file]
+    return ['/usr/sbin/nginx', '-e', 'stderr', '-p', directory, '-c', file]
   }
   if (kind === 'haproxy') {
     writeFileSync(file, HAPROXY(route))
@@ -95,9 +95,9 @@ export class LoadProxy {
 
   /** Resolves once it accepts connections. */
   static async start(kind: LoadProxyKind, route: Route): Promise<LoadProxy> {
-    mkdirSync(route.folder, { recursive: true })
-    const log = join(route.folder, `${kind}.log`)
-    const child = spawnLogged(commandOf(kind, route), { log, cwd: route.folder })
+    mkdirSync(route.directory, { recursive: true })
+    const log = join(route.directory, `${kind}.log`)
+    const child = spawnLogged(commandOf(kind, route), { log, cwd: route.directory })
     const proxy = new LoadProxy(child, `127.0.0.1:${route.listenPort}`, log)
     await untilReady(`${kind} listens`, async () => {
       if (child.exitCode !== null) throw new Error(`it ended: ${proxy.log()}`)

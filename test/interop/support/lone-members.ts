@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach } from 'vitest'
-import { temporaryFolder } from './cluster.js'
+import { temporaryDirectory } from './cluster.js'
 import { type MemberKind, MemberProcess } from './member-process.js'
 import { freePort } from './ports.js'
 import { untilReady } from './until.js'
@@ -25,23 +25,29 @@ export const serves = ({ clientUrl }: Place): Promise<boolean> =>
  * removed after the last.
  */
 export function loneMembers(name: string, more: readonly string[] = []) {
-  const folder = temporaryFolder(name)
+  const directory = temporaryDirectory(name)
   const members: MemberProcess[] = []
   afterEach(async ({ task }) => {
     if (task.result?.state === 'fail')
       for (const member of members) console.error(`--- ${member.name}\n${member.log(3000)}`)
     await Promise.all(members.splice(0).map((member) => member.kill()))
   })
-  afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
+  afterAll(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }))
   return {
-    folder,
+    directory,
     /**
      * Starts a member in the directory of this name; reuse the name to start on another member's
      * data.
      */
     start: async (kind: MemberKind, own: string, at: Place): Promise<MemberProcess> => {
       const flags = ['--initial-cluster', `n=${at.peerUrl}`, ...more]
-      const member = new MemberProcess({ kind, name: 'n', folder: join(folder, own), ...at, flags })
+      const member = new MemberProcess({
+        kind,
+        name: 'n',
+        directory: join(directory, own),
+        ...at,
+        flags,
+      })
       members.push(member)
       member.start()
       await serves(at)

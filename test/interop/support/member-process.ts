@@ -32,8 +32,10 @@ const threadsEnvironment = THREADS === undefined ? {} : { ETCD_CLIENT_THREADS: T
 
 /** The path of a program on PATH; '' if it is not found. */
 export function onPath(name: string): string {
-  const folders = (process.env.PATH ?? '').split(':')
-  return folders.map((folder) => join(folder, name)).find((path) => existsSync(path)) ?? ''
+  const directories = (process.env.PATH ?? '').split(':')
+  return (
+    directories.map((directory) => join(directory, name)).find((path) => existsSync(path)) ?? ''
+  )
 }
 
 /** What test/external/etcd.sh builds; '' where it was not run. */
@@ -89,7 +91,7 @@ export interface MemberOptions {
   readonly kind: MemberKind
   readonly name: string
   /** This member's directory, with its data in `data` and its output in `log`. */
-  readonly folder: string
+  readonly directory: string
   readonly clientUrl: string
   readonly peerUrl: string
   /** The peer listen URL, if the advertised `peerUrl` goes through a relay. */
@@ -164,7 +166,7 @@ export class MemberProcess {
 
   constructor(options: MemberOptions) {
     this.options = options
-    this.logFile = join(options.folder, 'log')
+    this.logFile = join(options.directory, 'log')
     this.#flags = options.flags
   }
 
@@ -177,7 +179,7 @@ export class MemberProcess {
   }
 
   get dataDir(): string {
-    return join(this.options.folder, 'data')
+    return join(this.options.directory, 'data')
   }
 
   get isRunning(): boolean {
@@ -214,7 +216,7 @@ export class MemberProcess {
     this.#isWanted = true
     this.#child = spawnLogged(this.commandLine(), {
       log: this.logFile,
-      cwd: this.options.folder,
+      cwd: this.options.directory,
       environment: { ...this.options.environment, ...environment },
     })
   }

@@ -24,12 +24,12 @@ function outerEnd(file: string, port: number): Promise<Server> {
 
 /** A network namespace with interfaces of its own, in which some ports of our loopback are reachable. Needs root. */
 export class NetworkNamespace {
-  readonly #folder: string
+  readonly #directory: string
   readonly #holder: ChildProcess
   readonly #servers: readonly Server[]
 
-  private constructor(folder: string, holder: ChildProcess, servers: readonly Server[]) {
-    this.#folder = folder
+  private constructor(directory: string, holder: ChildProcess, servers: readonly Server[]) {
+    this.#directory = directory
     this.#holder = holder
     this.#servers = servers
   }
@@ -37,21 +37,23 @@ export class NetworkNamespace {
   /** `interfaces` maps names to `ADDRESS/BITS`. */
   static async create(
     options: Readonly<{
-      folder: string
+      directory: string
       ports: readonly number[]
       interfaces: Readonly<Record<string, string>>
     }>,
   ): Promise<NetworkNamespace> {
-    const { folder, ports, interfaces } = options
-    mkdirSync(folder, { recursive: true })
-    const servers = await Promise.all(ports.map((port) => outerEnd(join(folder, `${port}`), port)))
+    const { directory, ports, interfaces } = options
+    mkdirSync(directory, { recursive: true })
+    const servers = await Promise.all(
+      ports.map((port) => outerEnd(join(directory, `${port}`), port)),
+    )
     const words = Object.entries(interfaces).map(([name, address]) => `${name}=${address}`)
     const holder = spawn(
       '/usr/bin/unshare',
       ['--net', process.execPath, HOLDER, ...words, ...ports.map(String)],
-      { cwd: folder, stdio: ['pipe', 'pipe', 'pipe'] },
+      { cwd: directory, stdio: ['pipe', 'pipe', 'pipe'] },
     )
-    const namespace = new NetworkNamespace(folder, holder, servers)
+    const namespace = new NetworkNamespace(directory, holder, servers)
     let said = ''
     await new Promise<void>((resolve, reject) => {
       holder.stderr.on('data', (text: Buffer) => {
@@ -70,7 +72,7 @@ export class NetworkNamespace {
 
   /** Starts a program inside; its output goes to `log`. */
   spawn(command: readonly string[], log: string): ChildProcess {
-    return spawnLogged([...this.#enter(), ...command], { log, cwd: this.#folder })
+    return spawnLogged([...this.#enter(), ...command], { log, cwd: this.#directory })
   }
 
   /** The IPv4 addresses of an interface. */
@@ -94,6 +96,6 @@ export class NetworkNamespace {
     this.#holder.removeAllListeners('exit')
     this.#holder.kill('SIGKILL')
     for (const server of this.#servers) server.close()
-    rmSync(this.#folder, { recursive: true, force: true })
+    rmSync(this.#directory, { recursive: true, force: true })
   }
 }

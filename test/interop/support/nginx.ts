@@ -13,27 +13,27 @@ export function docsLocation(url: string): string {
   return location.replace('http://127.0.0.1:2379', url)
 }
 
-/** nginx on a free port, with nothing outside of `folder`. `directives` are those of its server. */
+/** nginx on a free port, with nothing outside of `directory`. `directives` are those of its server. */
 export async function startNginx(
-  folder: string,
+  directory: string,
   directives: string,
   listenOptions = '',
 ): Promise<{ process: ChildProcess; url: string }> {
   const port = await freePort()
   const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
-    (name) => `${name}_temp_path ${folder}/${name};`,
+    (name) => `${name}_temp_path ${directory}/${name};`,
   )
   // When started by root, nginx would read files as another user, who may not have access to the
   // directory.
   const user = process.getuid?.() === 0 ? 'user root;' : ''
-  const file = join(folder, 'nginx.conf')
+  const file = join(directory, 'nginx.conf')
   writeFileSync(
     file,
-    `daemon off; ${user} pid ${folder}/nginx.pid; error_log stderr warn; events {}
+    `daemon off; ${user} pid ${directory}/nginx.pid; error_log stderr warn; events {}
     http { access_log off; ${paths.join(' ')}
       server { listen 127.0.0.1:${port} ${listenOptions}; ${directives} } }`,
   )
-  const words = [placeOf('nginx'), '-e', 'stderr', '-p', folder, '-c', file] as const
-  const child = spawnLogged(words, { log: join(folder, 'nginx.log'), cwd: folder })
+  const words = [placeOf('nginx'), '-e', 'stderr', '-p', directory, '-c', file] as const
+  const child = spawnLogged(words, { log: join(directory, 'nginx.log'), cwd: directory })
   return { process: child, url: `http://127.0.0.1:${port}` }
 }

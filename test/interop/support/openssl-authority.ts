@@ -25,21 +25,21 @@ const OWN_SERIAL = '0xAA'
 
 /** An openssl CA with a CRL, in its own directory, as operators run one. */
 export class OpensslAuthority {
-  readonly folder: string
+  readonly directory: string
   readonly caFile: string
 
-  constructor(folder: string) {
-    this.folder = folder
-    mkdirSync(folder, { recursive: true })
+  constructor(directory: string) {
+    this.directory = directory
+    mkdirSync(directory, { recursive: true })
     const files = { 'ca.cnf': CONFIG, 'index.txt': '', serial: '01', crlnumber: '01' }
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
-    this.caFile = join(folder, 'ca.pem')
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text)
+    this.caFile = join(directory, 'ca.pem')
     const whom = ['-subj', '/CN=authority', '-days', '30', '-set_serial', OWN_SERIAL]
     this.#run('req', '-x509', ...EC_KEY, '-keyout', 'ca.key', '-out', 'ca.pem', ...whom)
   }
 
   #run(...args: readonly string[]): void {
-    const { status, stderr } = spawnSync('openssl', args, { cwd: this.folder, encoding: 'utf8' })
+    const { status, stderr } = spawnSync('openssl', args, { cwd: this.directory, encoding: 'utf8' })
     if (status !== 0) throw new Error(`openssl ${args.join(' ')}: ${stderr}`)
   }
 
@@ -56,8 +56,8 @@ export class OpensslAuthority {
     this.#run('req', ...EC_KEY, ...out, '-subj', subject, ...alternatives, ...usage)
     this.#ca('-in', `${name}.csr`, '-out', `${name}.pem`, '-notext')
     return {
-      certFile: join(this.folder, `${name}.pem`),
-      keyFile: join(this.folder, `${name}.key`),
+      certFile: join(this.directory, `${name}.pem`),
+      keyFile: join(this.directory, `${name}.key`),
     }
   }
 

@@ -17,8 +17,8 @@ export class PrivateNetwork {
   }
 
   /** `records` are options of dnsmasq, such as `--srv-host=...` and `--host-record=...`. */
-  static async start(folder: string, records: readonly string[]): Promise<PrivateNetwork> {
-    const resolvConf = join(folder, 'resolv.conf')
+  static async start(directory: string, records: readonly string[]): Promise<PrivateNetwork> {
+    const resolvConf = join(directory, 'resolv.conf')
     writeFileSync(resolvConf, 'nameserver 127.0.0.1\n')
     const dnsmasq = [
       ...['dnsmasq', '--keep-in-foreground', '--conf-file=/dev/null', '--no-resolv', '--no-hosts'],
@@ -31,7 +31,7 @@ export class PrivateNetwork {
         `ip link set lo up && mount --bind ${resolvConf} /etc/resolv.conf && exec "$@"`,
         ...['sh', ...dnsmasq],
       ],
-      { log: join(folder, 'dnsmasq.log'), cwd: folder },
+      { log: join(directory, 'dnsmasq.log'), cwd: directory },
     )
     const network = new PrivateNetwork(server)
     await untilReady('the private DNS server answers', async () => {

@@ -6,9 +6,9 @@ import { untilReady } from './until.js'
 
 export interface ProxyOptions {
   readonly kind: MemberKind
-  /** Names the log file in `folder`, and nothing else. */
+  /** Names the log file in `directory`, and nothing else. */
   readonly name: string
-  readonly folder: string
+  readonly directory: string
   /** The arguments after the program name. */
   readonly args: readonly string[]
 }
@@ -23,7 +23,7 @@ export class ProxyProcess {
   constructor(options: ProxyOptions) {
     this.name = options.name
     this.#options = options
-    this.#logFile = join(options.folder, `${options.name}.log`)
+    this.#logFile = join(options.directory, `${options.name}.log`)
   }
 
   get isRunning(): boolean {
@@ -32,8 +32,8 @@ export class ProxyProcess {
   }
 
   start(): void {
-    const { kind, folder, args } = this.#options
-    this.#child = spawnLogged([...programOf(kind), ...args], { log: this.#logFile, cwd: folder })
+    const { kind, directory, args } = this.#options
+    this.#child = spawnLogged([...programOf(kind), ...args], { log: this.#logFile, cwd: directory })
   }
 
   /** Starts it and waits for this in its log. */

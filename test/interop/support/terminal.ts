@@ -4,7 +4,7 @@ import { until } from './until.js'
 
 export interface TerminalOptions {
   /** For the socket; the shell starts there. */
-  readonly folder: string
+  readonly directory: string
   readonly columns?: number
   readonly rows?: number
   readonly environment: Readonly<Record<string, string>>
@@ -19,12 +19,12 @@ export class Terminal {
   readonly #pid: number
   readonly #environment: TerminalOptions['environment']
 
-  constructor({ folder, columns = 100, rows = 30, environment }: TerminalOptions) {
-    this.#socket = join(folder, `t${counted++}`)
+  constructor({ directory, columns = 100, rows = 30, environment }: TerminalOptions) {
+    this.#socket = join(directory, `t${counted++}`)
     this.#environment = { LANG: 'C.UTF-8', ...environment }
     this.#ask(
       ...['-f', '/dev/null', 'new-session', '-d', '-x', String(columns), '-y', String(rows)],
-      ...['-c', folder],
+      ...['-c', directory],
       "PS1='$ ' exec bash --norc --noprofile",
     )
     this.#pid = Number(this.#ask('display-message', '-p', '#{pid}'))

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { V3Client } from './clients/v3-client.js'
-import { temporaryFolder } from './cluster.js'
+import { temporaryDirectory } from './cluster.js'
 import { etcdctl, TIMEOUT_FLAGS } from './etcdctl.js'
 import { type MemberKind, MemberProcess } from './member-process.js'
 import { ProxyProcess } from './proxy-process.js'
@@ -107,18 +107,18 @@ export async function runTranscript(
   steps: readonly Step[],
   { between, program }: TranscriptOptions = {},
 ): Promise<readonly string[]> {
-  const folder = temporaryFolder(`diff-${kind}`)
-  mkdirSync(join(folder, 'n1'))
+  const directory = temporaryDirectory(`diff-${kind}`)
+  mkdirSync(join(directory, 'n1'))
   const flags = ['--initial-cluster', `n1=${place.peerUrl}`, '--initial-cluster-token', 'diff']
   const member = new MemberProcess({
     kind,
     name: 'n1',
-    folder: join(folder, 'n1'),
+    directory: join(directory, 'n1'),
     ...place,
     flags,
   })
   const client = new V3Client(place.clientUrl)
-  const proxy = between && proxyBetween(between, place, folder)
+  const proxy = between && proxyBetween(between, place, directory)
   try {
     member.start()
     await untilReady(`${kind} serves`, async () => (await fetch(`${place.clientUrl}/health`)).ok)
@@ -135,15 +135,15 @@ export async function runTranscript(
     client.close()
     await proxy?.stop('SIGKILL')
     await member.kill()
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 }
 
-function proxyBetween({ kind, address, flags = [] }: Between, place: Place, folder: string) {
+function proxyBetween({ kind, address, flags = [] }: Between, place: Place, directory: string) {
   const member = new URL(place.clientUrl).host
   const where = ['--endpoints', member, '--listen-addr', address, '--advertise-client-url', '']
   const args = ['grpc-proxy', 'start', ...where, ...flags]
-  return new ProxyProcess({ kind, name: `${kind}-proxy`, folder, args })
+  return new ProxyProcess({ kind, name: `${kind}-proxy`, directory, args })
 }
 
 interface Context {

@@ -10,7 +10,7 @@ import { request } from 'node:https'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Authority, type CertificateFiles } from '../support/certificates.js'
-import { Cluster, temporaryFolder } from '../support/cluster.js'
+import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { etcdctl, mustEtcdctl, V2_TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { ETCDCTL_23, type MemberKind, MemberProcess } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
@@ -214,16 +214,16 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () 
 
     test("our member enforces the same permissions after restoring etcd's backup", async () => {
       const [first] = cluster.members
-      const folder = join(cluster.folder, 'restored')
+      const directory = join(cluster.directory, 'restored')
       const restored = new MemberProcess({
         kind: 'ours',
         name: 'restored',
-        folder,
+        directory,
         clientUrl: `http://127.0.0.1:${await freePort()}`,
         peerUrl: `http://127.0.0.1:${await freePort()}`,
         flags: ['--force-new-cluster'],
       })
-      mkdirSync(folder)
+      mkdirSync(directory)
       const directories = ['--data-dir', first?.dataDir ?? '', '--backup-dir', restored.dataDir]
       await mustEtcdctl({ endpoints: [], args: ['backup', ...directories], api: '2' })
       restored.start()
@@ -251,13 +251,13 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () 
   })
 
   describe('with --client-cert-auth', () => {
-    const folder = temporaryFolder('v2-auth-certificates')
+    const directory = temporaryDirectory('v2-auth-certificates')
     const clusters: Cluster[] = []
     let authority: Authority
     const files = new Map<string, CertificateFiles>()
 
     beforeAll(async () => {
-      authority = await Authority.create(folder)
+      authority = await Authority.create(directory)
       for (const name of ['server', 'root', 'u', 'stranger'])
         files.set(name, await authority.issue(name))
       const server = files.get('server')
@@ -292,7 +292,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () 
     })
     afterAll(async () => {
       for (const cluster of clusters) await cluster.destroy()
-      rmSync(folder, { recursive: true, force: true })
+      rmSync(directory, { recursive: true, force: true })
     })
 
     interface Asked {

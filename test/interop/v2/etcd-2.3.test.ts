@@ -8,7 +8,7 @@ import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { API_VERSION } from '../../../src/base/version.js'
-import { temporaryFolder } from '../support/cluster.js'
+import { temporaryDirectory } from '../support/cluster.js'
 import { mustEtcdctl, V2_TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { ETCDCTL_23, type MemberKind, MemberProcess } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
@@ -40,33 +40,33 @@ interface V2Event {
 
 describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of etcd 2.3', () => {
   const members: MemberProcess[] = []
-  let folder = ''
+  let directory = ''
   beforeEach(() => {
-    folder = temporaryFolder('etcd-2.3')
+    directory = temporaryDirectory('etcd-2.3')
   })
   afterEach(async ({ task }) => {
     if (task.result?.state === 'fail') {
       for (const member of members) console.error(`--- ${member.name}\n${member.log(2500)}`)
     }
     await Promise.all(members.splice(0).map((member) => member.kill()))
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+    rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
   })
 
   async function plan(kind: MemberKind, name: string): Promise<MemberProcess> {
     const url = async (): Promise<string> => `http://127.0.0.1:${await freePort()}`
     const [clientUrl, peerUrl] = [await url(), await url()]
-    const own = join(folder, name)
-    const member = new MemberProcess({ kind, name, folder: own, clientUrl, peerUrl, flags: [] })
+    const own = join(directory, name)
+    const member = new MemberProcess({ kind, name, directory: own, clientUrl, peerUrl, flags: [] })
     members.push(member)
     return member
   }
 
   /** The same member run by another program, on its own data directory or on a copy of it. */
   function heirOf(member: MemberProcess, kind: MemberKind, onCopy = false): MemberProcess {
-    const copy = join(folder, `${member.name}-${kind}`)
+    const copy = join(directory, `${member.name}-${kind}`)
     if (onCopy) cpSync(member.dataDir, join(copy, 'data'), { recursive: true })
     const flags = kind === 'etcd' ? ['--enable-v2'] : []
-    const place = onCopy ? { folder: copy } : {}
+    const place = onCopy ? { directory: copy } : {}
     const heir = new MemberProcess({ ...member.options, ...place, kind, flags })
     members.push(heir)
     return heir

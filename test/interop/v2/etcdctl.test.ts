@@ -247,8 +247,8 @@ function masked(text: string, member: MemberProcess): string {
 }
 
 /** A tree as a snapshot holds it, for `import`, which only the client of 2.3 has. */
-function snapshotFile(folder: string): string {
-  const path = join(folder, 'import.json')
+function snapshotFile(directory: string): string {
+  const path = join(directory, 'import.json')
   const node = (Path: string, rest: object) => ({
     Path,
     CreatedIndex: 1,
@@ -288,14 +288,14 @@ function snapshotFile(folder: string): string {
 async function expectImported(
   member: MemberProcess,
   client: Client,
-  folder: string,
+  directory: string,
 ): Promise<void> {
   const of = async (line: string): Promise<string> => {
     const endpoints = [member.clientUrl]
     const args = [...V2_TIMEOUT_FLAGS, ...line.split(' ')]
     return (await etcdctl({ ...client, endpoints, args, api: '2' })).stdout
   }
-  const file = snapshotFile(folder)
+  const file = snapshotFile(directory)
   await until('all keys are imported', async () => {
     const said = await of(`import --snap ${file} -c 2 --hidden /imported/_h`)
     return (
@@ -311,7 +311,7 @@ async function expectImported(
 /** Commands that only this client has, and their expected effect. */
 interface Only {
   readonly commands: readonly Command[]
-  readonly expect: (member: MemberProcess, client: Client, folder: string) => Promise<void>
+  readonly expect: (member: MemberProcess, client: Client, directory: string) => Promise<void>
 }
 
 /**
@@ -357,9 +357,9 @@ function session(needs: readonly Requirement[], title: string, compared: Compare
           seen.push({ expected: `${line}\n${expected}`, actual: `${line}\n${actual}` })
         }
       }
-      const folder = clusters[0]?.folder ?? ''
+      const directory = clusters[0]?.directory ?? ''
       await runAll([...COMMANDS.slice(0, -2), ...(only?.commands ?? [])])
-      for (const member of members) await only?.expect(member, client, folder)
+      for (const member of members) await only?.expect(member, client, directory)
       // These lose the quorum.
       await runAll(COMMANDS.slice(-2))
       expect(seen.map(({ actual }) => actual)).toEqual(seen.map(({ expected }) => expected))

@@ -6,7 +6,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { CertificateFiles } from '../support/certificates.js'
-import { Cluster, temporaryFolder } from '../support/cluster.js'
+import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { mustEtcdctl, V2_TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { type MemberKind, OURS } from '../support/member-process.js'
 import { OpensslAuthority } from '../support/openssl-authority.js'
@@ -14,7 +14,7 @@ import { describeWith } from '../support/requirements.js'
 import { until, untilReady } from '../support/until.js'
 
 describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'migrate-v2 over TLS', () => {
-  const folder = temporaryFolder('migrate-tls')
+  const directory = temporaryDirectory('migrate-tls')
   const clusters = new Map<MemberKind, Cluster>()
   let authority: OpensslAuthority
   let client: CertificateFiles
@@ -52,10 +52,10 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'migrate-v2 over TLS', ()
   ]
 
   beforeAll(async () => {
-    authority = new OpensslAuthority(join(folder, 'ca'))
+    authority = new OpensslAuthority(join(directory, 'ca'))
     const server = authority.issue('server')
     client = authority.issue('client')
-    stranger = new OpensslAuthority(join(folder, 'other')).issue('stranger')
+    stranger = new OpensslAuthority(join(directory, 'other')).issue('stranger')
     for (const kind of ['etcd', 'ours'] as const) {
       const cluster = new Cluster({
         name: `migrate-tls-${kind}`,
@@ -82,7 +82,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'migrate-v2 over TLS', ()
   })
   afterAll(async () => {
     await Promise.all([...clusters.values()].map((cluster) => cluster.destroy()))
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+    rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
   })
 
   for (const [from, to] of [
@@ -120,7 +120,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'migrate-v2 over TLS', ()
 
   test('fails at startup without valid certificate files', () => {
     const words = ['--prefix', '/app', '--from-user', 'root:pass']
-    const [none, cert] = [join(folder, 'none.pem'), client.certFile]
+    const [none, cert] = [join(directory, 'none.pem'), client.certFile]
     expect(migrate('etcd', 'ours', ...words, '--cacert', none)).toMatchObject({
       code: 1,
       stderr: `migrate-v2: open ${none}: no such file or directory\n`,

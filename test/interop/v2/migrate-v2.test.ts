@@ -185,7 +185,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
     const leases = async (): Promise<readonly string[]> =>
       (await ours.ctl(['lease', 'list'])).split('\n').sort()
     const leasesBefore = await leases()
-    const state = join(ours.folder, 'dry-state')
+    const state = join(ours.directory, 'dry-state')
     const words = ['--prefix', '/dry', '--dry-run', '--state', state]
     const { code, stdout } = await migrate(...from(ours), ...to(ours), ...words).ended
     expect(code).toBe(0)
@@ -199,7 +199,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
 
   test('resumes after a kill, including changes made meanwhile', async () => {
     await fill(debian, '/big', KEYS)
-    const state = join(ours.folder, 'state')
+    const state = join(ours.directory, 'state')
     const words = [...from(debian), ...to(ours), '--prefix', '/big', '--state', state]
     const confirmed = (): number => {
       const text = existsSync(state) ? readFileSync(state, 'utf8') : ''

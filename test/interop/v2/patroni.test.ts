@@ -22,7 +22,7 @@ const STEP_MAX_MS = 90_000
 
 describeWith(['daemon', 'etcdctl', 'patroni', 'postgresql-15'], 'Patroni on the v2 API', () => {
   let cluster: Cluster
-  let folder = ''
+  let directory = ''
   let members: readonly [PatroniMember, PatroniMember]
   let key: LeaderKeyWitness
   let split: SplitBrainWitness
@@ -50,11 +50,11 @@ describeWith(['daemon', 'etcdctl', 'patroni', 'postgresql-15'], 'Patroni on the 
   beforeAll(async () => {
     const kinds = ['ours', 'ours', 'ours'] as const
     cluster = await Cluster.start({ name: 'patroni', kinds, flags: ['--enable-v2'] })
-    folder = postgresFolder()
+    directory = postgresFolder()
     const etcdHosts = cluster.members.map(({ clientUrl }) => new URL(clientUrl).host)
     members = [
-      await PatroniMember.create({ name: 'pg1', folder, etcdHosts }),
-      await PatroniMember.create({ name: 'pg2', folder, etcdHosts }),
+      await PatroniMember.create({ name: 'pg1', directory, etcdHosts }),
+      await PatroniMember.create({ name: 'pg2', directory, etcdHosts }),
     ]
     members[0].start()
     await primary()
@@ -72,7 +72,7 @@ describeWith(['daemon', 'etcdctl', 'patroni', 'postgresql-15'], 'Patroni on the 
     for (const witness of [rows, split, key]) await witness?.stop()
     for (const member of members ?? []) await member.kill()
     await cluster?.destroy()
-    if (folder !== '') rmSync(folder, { recursive: true, force: true, maxRetries: 20 })
+    if (directory !== '') rmSync(directory, { recursive: true, force: true, maxRetries: 20 })
   }, 60_000)
 
   afterEach(({ task }) => {

@@ -29,9 +29,9 @@ async function waitFor<T>(probe: () => Promise<T | undefined> | T | undefined): 
 }
 
 /** The entries of the only segment of a young WAL. */
-function readEntries(folder: string): readonly Entry[] {
-  const name = readdirSync(folder).find((file) => file.endsWith('.wal'))
-  const file = readFileSync(join(folder, name ?? ''))
+function readEntries(directory: string): readonly Entry[] {
+  const name = readdirSync(directory).find((file) => file.endsWith('.wal'))
+  const file = readFileSync(join(directory, name ?? ''))
   const entries: Entry[] = []
   for (let at = 0; at + 8 <= file.length; ) {
     const padding = file.readUInt8(at + 7) & 0x7
@@ -51,7 +51,7 @@ function readSnapshot(path: string): { readonly index: number; readonly json: st
 }
 
 async function withEtcd(
-  folder: string,
+  directory: string,
   work: (url: string, peerUrl: string) => Promise<void>,
 ): Promise<void> {
   const url = `http://127.0.0.1:${await freePort()}`
@@ -59,7 +59,7 @@ async function withEtcd(
   const child: ChildProcess = spawn(
     BINARY,
     [
-      ...['--name', 'n1', '--data-dir', folder, '--enable-v2=true', '--snapshot-count', '10'],
+      ...['--name', 'n1', '--data-dir', directory, '--enable-v2=true', '--snapshot-count', '10'],
       ...['--listen-client-urls', url, '--advertise-client-urls', url],
       ...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl],
       ...['--initial-cluster', `n1=${peerUrl}`],
@@ -132,15 +132,15 @@ interface Recorded {
 }
 
 /** Creates this directory, records a history in it, and compares its snapshots with ours. */
-async function record(folder: string): Promise<Recorded> {
-  mkdirSync(folder, { recursive: true })
+async function record(directory: string): Promise<Recorded> {
+  mkdirSync(directory, { recursive: true })
   let peer = ''
-  await withEtcd(folder, async (url, peerUrl) => {
+  await withEtcd(directory, async (url, peerUrl) => {
     peer = peerUrl
     await run(url)
     await pause(500)
   })
-  const entries = readEntries(join(folder, 'member/wal'))
+  const entries = readEntries(join(directory, 'member/wal'))
   const initial = Membership.fromInitialCluster({
     urlsByName: new Map([['n1', [peer]]]),
     token: 'etcd-cluster',
@@ -148,11 +148,11 @@ async function record(folder: string): Promise<Recorded> {
   if (initial.kind !== 'membership') throw new Error(initial.reason)
   expect(bootstrapEntries(initial.membership.members())).toEqual(entries.slice(0, 1))
 
-  const names = readdirSync(join(folder, 'member/snap')).filter((name) => /\.snap$/.test(name))
+  const names = readdirSync(join(directory, 'member/snap')).filter((name) => /\.snap$/.test(name))
   expect(names.length).toBeGreaterThan(1)
   const differences: string[] = []
   for (const name of names) {
-    const snapshot = readSnapshot(join(folder, 'member/snap', name))
+    const snapshot = readSnapshot(join(directory, 'member/snap', name))
     const part = entries.filter((entry) => entry.index <= snapshot.index)
     const { store, membership } = replay(part, TTLS)
     makeReads(store, snapshot.json)
@@ -172,13 +172,13 @@ if (!hasBinary) console.warn(`skipped: ${BINARY} is missing, so there is nothing
 
 describe.skipIf(!hasBinary)('compared with a real etcd', () => {
   test('replaying its WAL gives the bytes of its snapshots', async () => {
-    const folder = join(root, `v2store-snap-${process.pid}`)
+    const directory = join(root, `v2store-snap-${process.pid}`)
     try {
-      const { entries, names, differences } = await record(folder)
+      const { entries, names, differences } = await record(directory)
       if (process.env.UPDATE_GOLDEN === '1') {
         // The remaining TTLs match only if etcd applied all entries within one second. The golden file must have them.
         expect(differences, 'the recording was too slow; run it again').toEqual([])
-        const last = readSnapshot(join(folder, 'member/snap', [...names].sort().at(-1) ?? ''))
+        const last = readSnapshot(join(directory, 'member/snap', [...names].sort().at(-1) ?? ''))
         const part = entries.filter((entry) => entry.index <= last.index)
         const lines = part.map((entry) => Buffer.from(Entry.encode(entry)).toString('base64'))
         mkdirSync(golden, { recursive: true })
@@ -186,7 +186,7 @@ describe.skipIf(!hasBinary)('compared with a real etcd', () => {
         writeFileSync(join(golden, 'etcd-3.4-snapshot.json'), last.json)
       }
     } finally {
-      rmSync(folder, { recursive: true, force: true })
+      rmSync(directory, { recursive: true, force: true })
     }
   })
 })

@@ -27,7 +27,7 @@ describeWith(['daemon', 'etcdctl', 'vip-manager', 'iproute2'], 'vip-manager', ()
     const kinds = ['ours', 'ours', 'ours'] as const
     cluster = await Cluster.start({ name: 'vip', kinds, flags: ['--enable-v2'] })
     namespace = await NetworkNamespace.create({
-      folder: join(cluster.folder, 'net'),
+      directory: join(cluster.directory, 'net'),
       ports: cluster.members.map(({ clientUrl }) => Number(new URL(clientUrl).port)),
       interfaces: { one: '10.99.0.1/24', two: '10.99.0.2/24' },
     })
@@ -38,7 +38,7 @@ describeWith(['daemon', 'etcdctl', 'vip-manager', 'iproute2'], 'vip-manager', ()
           ...['--trigger-key', KEY, '--trigger-value', host, '--interval', '200'],
           ...['--dcs-type', 'etcd', '--dcs-endpoints', cluster.endpoints.join(',')],
         ],
-        join(cluster.folder, `vip-manager-${host}.log`),
+        join(cluster.directory, `vip-manager-${host}.log`),
       ),
     )
   })

@@ -143,18 +143,18 @@ class Run {
   }
 }
 
-let folder: string | undefined
+let directory: string | undefined
 
 afterEach(() => {
-  if (folder !== undefined) rmSync(folder, { recursive: true, force: true })
+  if (directory !== undefined) rmSync(directory, { recursive: true, force: true })
 })
 
 test.each(SEEDS)('every watcher gets every revision once and in order (seed %i)', async (seed) => {
   mkdirSync(TMP, { recursive: true })
-  folder = mkdtempSync(join(TMP, 'over-the-engine-'))
+  directory = mkdtempSync(join(TMP, 'over-the-engine-'))
   const sides = [
-    await WatchedStore.open(join(folder, 'leader')),
-    await WatchedStore.open(join(folder, 'follower')),
+    await WatchedStore.open(join(directory, 'leader')),
+    await WatchedStore.open(join(directory, 'follower')),
   ] as const
   const run = new Run(createRandom(seed), sides)
   await run.play(STEPS)

@@ -71,8 +71,8 @@ export class WatchedStore {
     })
   }
 
-  static async open(folder: string): Promise<WatchedStore> {
-    const engines = new LevelEngines(folder)
+  static async open(directory: string): Promise<WatchedStore> {
+    const engines = new LevelEngines(directory)
     const opened = await openEngine(engines)
     return new WatchedStore(engines, await WatchedStore.#restored(opened.engine))
   }

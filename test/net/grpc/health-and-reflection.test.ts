@@ -9,7 +9,7 @@ import { reflectionMethods } from '../../../src/net/grpc/reflection.js'
 import { type RunningServer, startEchoServer } from './echo-service.js'
 
 const tool = new URL('../../../tools/build/descriptors.mjs', import.meta.url).href
-const { describeServices } = (await import(tool)) as { describeServices(folder: string): object }
+const { describeServices } = (await import(tool)) as { describeServices(directory: string): object }
 const read = (): string => JSON.stringify(describeServices('proto'))
 
 const definition = loadSync(

@@ -6,19 +6,19 @@ import { afterAll, expect, test } from 'vitest'
 import { failureWithOwner, ownerHint } from '../../../src/platform/fs/owner-hint.js'
 
 mkdirSync('.tmp', { recursive: true })
-const folder = mkdtempSync('.tmp/folder-owner-')
-afterAll(() => rmSync(folder, { recursive: true }))
+const directory = mkdtempSync('.tmp/directory-owner-')
+afterAll(() => rmSync(directory, { recursive: true }))
 
 /** Like a DiskError: it has our code, and the system error as its cause. */
 class DiskFailure extends Error {
   readonly code = 'DENIED'
-  readonly path = folder
+  readonly path = directory
 }
 
 test("the hint names the directory's owner and the process's user", () => {
   const me = process.getuid?.() ?? 0
   // Only root can change a directory's owner; other users test with /, which they do not own.
-  const theirs = me === 0 ? join(folder, 'theirs') : '/'
+  const theirs = me === 0 ? join(directory, 'theirs') : '/'
   mkdirSync(theirs, { recursive: true })
   if (me === 0) chownSync(theirs, 12345, 12345)
   const path = join(theirs, 'not', 'there')
@@ -27,7 +27,7 @@ test("the hint names the directory's owner and the process's user", () => {
   expect(hint).toContain(`${theirs} belongs to user ${owner}, group ${owner}`)
   expect(hint).toContain(`this process runs as user ${me}`)
   expect(ownerHint(theirs, 'ENOSPC')).toBe('')
-  expect(ownerHint(folder, 'EACCES')).toBe('')
+  expect(ownerHint(directory, 'EACCES')).toBe('')
   const cause = Object.assign(new Error('no'), { code: 'EACCES', path })
   expect(failureWithOwner(new DiskFailure('cannot begin', { cause }))).toBe(`cannot begin${hint}`)
   expect(failureWithOwner(new Error('cannot begin'))).toBe('cannot begin')

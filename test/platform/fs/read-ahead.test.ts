@@ -8,14 +8,14 @@ import { readAhead } from '../../../src/platform/fs/read-ahead.js'
 
 const TMP = join(import.meta.dirname, '../../../.tmp')
 mkdirSync(TMP, { recursive: true })
-const folder = mkdtempSync(join(TMP, 'read-ahead-'))
-const path = join(folder, 'file')
+const directory = mkdtempSync(join(TMP, 'read-ahead-'))
+const path = join(directory, 'file')
 const content = Uint8Array.from({ length: 700_000 }, (_, at) => (at * 7 + (at >>> 8)) & 0xff)
 writeFileSync(path, content)
 const descriptor = openSync(path, 'r')
 afterAll(() => {
   closeSync(descriptor)
-  rmSync(folder, { recursive: true })
+  rmSync(directory, { recursive: true })
 })
 const open = () => readAhead(descriptor, { path, bytes: content.length })
 

@@ -7,14 +7,14 @@ import { join, relative } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { JournalSink } from '../../../src/platform/log/journal-sink.js'
 
-const folder = join(import.meta.dirname, '../../../.tmp/journal-sink')
+const directory = join(import.meta.dirname, '../../../.tmp/journal-sink')
 // The name of a socket is at most 108 bytes long.
-const path = relative(process.cwd(), join(folder, 'stdout'))
+const path = relative(process.cwd(), join(directory, 'stdout'))
 beforeAll(() => {
-  rmSync(folder, { recursive: true, force: true })
-  mkdirSync(folder, { recursive: true })
+  rmSync(directory, { recursive: true, force: true })
+  mkdirSync(directory, { recursive: true })
 })
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 async function startJournal() {
   const server = createServer().listen(path)

@@ -6,15 +6,15 @@ import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeEach, expect, test } from 'vitest'
 import { LogFile, type RotationRules } from '../../../src/platform/log/log-file.js'
 
-const folder = join(import.meta.dirname, '../../../.tmp/platform-log-file')
-const path = join(folder, 'etcd.log')
+const directory = join(import.meta.dirname, '../../../.tmp/platform-log-file')
+const path = join(directory, 'etcd.log')
 const HALF = Buffer.from(`${'x'.repeat(524_287)}\n`)
 
 beforeEach(() => {
-  rmSync(folder, { recursive: true, force: true })
-  mkdirSync(folder, { recursive: true })
+  rmSync(directory, { recursive: true, force: true })
+  mkdirSync(directory, { recursive: true })
 })
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 const rules: RotationRules = {
   megabytesMax: 1,
@@ -35,14 +35,14 @@ async function fill(file: LogFile, halves: number): Promise<void> {
   }
   await file.tidied()
 }
-const aside = (): readonly string[] => readdirSync(folder).filter((name) => name !== 'etcd.log')
+const aside = (): readonly string[] => readdirSync(directory).filter((name) => name !== 'etcd.log')
 
 test('a full file is rotated to a name with a timestamp', async () => {
   await fill(create(), 5)
   expect(aside()).toHaveLength(2)
   for (const name of aside()) {
     expect(name).toMatch(/^etcd-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}\.log$/)
-    expect(readFileSync(join(folder, name))).toHaveLength(2 * HALF.length)
+    expect(readFileSync(join(directory, name))).toHaveLength(2 * HALF.length)
   }
   expect(readFileSync(path)).toHaveLength(HALF.length)
 })
@@ -68,7 +68,7 @@ test('rotated files are pruned by count and by age', async () => {
   await fill(create({ filesMax: 2 }), 9)
   expect(aside()).toHaveLength(2)
   const [oldest = ''] = aside()
-  utimesSync(join(folder, oldest), 0, 0)
+  utimesSync(join(directory, oldest), 0, 0)
   await fill(create({ daysMax: 1 }), 2)
   expect(aside()).not.toContain(oldest)
 })
@@ -78,7 +78,7 @@ test('rotated files are compressed', async () => {
   const [name = ''] = aside()
   expect(aside()).toHaveLength(1)
   expect(name).toMatch(/\.log\.gz$/)
-  expect(gunzipSync(readFileSync(join(folder, name)))).toHaveLength(2 * HALF.length)
+  expect(gunzipSync(readFileSync(join(directory, name)))).toHaveLength(2 * HALF.length)
 })
 
 test('no line is lost if another process removes the file', async () => {

@@ -5,17 +5,17 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { callSite } from '../../../src/platform/log/call-site.js'
 import { createLog, type LogOptions } from '../../../src/platform/log/log.js'
 
-const folder = join(import.meta.dirname, '../../../.tmp/platform-log')
+const directory = join(import.meta.dirname, '../../../.tmp/platform-log')
 let count = 0
 
-beforeAll(() => mkdirSync(folder, { recursive: true }))
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+beforeAll(() => mkdirSync(directory, { recursive: true }))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 function lines(
   options: Partial<LogOptions>,
   write: (log: ReturnType<typeof createLog>) => void,
 ): string[] {
-  const file = join(folder, `${++count}.log`)
+  const file = join(directory, `${++count}.log`)
   const log = createLog({ level: 'info', format: 'json', outputs: [file], ...options })
   write(log)
   log.flush()
@@ -95,7 +95,7 @@ test('the console format is one tab-separated line', () => {
 })
 
 test('every output gets every line', () => {
-  const [one, two] = [join(folder, 'one.log'), join(folder, 'two', 'two.log')]
+  const [one, two] = [join(directory, 'one.log'), join(directory, 'two', 'two.log')]
   const log = createLog({ level: 'info', format: 'json', outputs: [one, two] })
   log.info('m')
   log.flush()
@@ -106,7 +106,7 @@ test('every output gets every line', () => {
 test.skipIf(!existsSync('/dev/full'))(
   'a full disk under one output is reported on the other outputs',
   () => {
-    const file = join(folder, 'beside-full.log')
+    const file = join(directory, 'beside-full.log')
     const log = createLog({ level: 'error', format: 'json', outputs: ['/dev/full', file] })
     for (const message of ['one', 'two', 'three']) log.error(message)
     log.flush()
@@ -121,12 +121,14 @@ test.skipIf(!existsSync('/dev/full'))(
 test('an output that cannot be opened is named, with the reason', () => {
   const open = (output: string) => () =>
     createLog({ level: 'info', format: 'json', outputs: [output] })
-  expect(open(folder)).toThrow(`couldn't open sink "${folder}": open ${folder}: is a directory`)
+  expect(open(directory)).toThrow(
+    `couldn't open sink "${directory}": open ${directory}: is a directory`,
+  )
   expect(open('/dev/null/log')).toThrow(/couldn't open sink "\/dev\/null\/log": .*/)
 })
 
 test('an output may be a file URL, as in etcd', () => {
-  const file = join(folder, 'by-url.log')
+  const file = join(directory, 'by-url.log')
   createLog({ level: 'info', format: 'json', outputs: [`file://${file}`] }).info('m')
   expect(readFileSync(file, 'utf8')).toContain('"msg":"m"')
 })

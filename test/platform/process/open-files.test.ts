@@ -6,15 +6,15 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { networkBytes } from '../../../src/platform/process/open-files.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'open-files-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const directory = mkdtempSync(join(tmpdir(), 'open-files-'))
+afterAll(() => rmSync(directory, { recursive: true }))
 
 test('network byte counters are found by their column names', () => {
-  const path = join(folder, 'netstat')
+  const path = join(directory, 'netstat')
   const tcp = 'TcpExt: SyncookiesSent InOctets\nTcpExt: 1 2\n'
   writeFileSync(path, `${tcp}IpExt: InNoRoutes InOctets OutOctets\nIpExt: 0 123 456\n`)
   expect(networkBytes(path)).toEqual({ received: 123, sent: 456 })
   writeFileSync(path, tcp)
   expect(networkBytes(path)).toBeUndefined()
-  expect(networkBytes(join(folder, 'none'))).toBeUndefined()
+  expect(networkBytes(join(directory, 'none'))).toBeUndefined()
 })

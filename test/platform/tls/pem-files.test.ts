@@ -8,14 +8,14 @@ import { assertPair, fileStamp, readPath } from '../../../src/platform/tls/pem-f
 import { selfSignedCertificate } from '../../../src/platform/tls/self-signed.js'
 
 const base = new URL('../../../.tmp/', import.meta.url).pathname
-let folder = ''
+let directory = ''
 let cert = ''
 let key = ''
 beforeAll(async () => {
   mkdirSync(base, { recursive: true })
-  folder = mkdtempSync(join(base, 'pem-'))
+  directory = mkdtempSync(join(base, 'pem-'))
   const made = await selfSignedCertificate({
-    directory: folder,
+    directory: directory,
     hosts: ['localhost'],
     validityYears: 1,
     nowMs: Date.now(),
@@ -23,7 +23,7 @@ beforeAll(async () => {
   cert = readFileSync(made.certFile, 'utf8')
   key = readFileSync(made.keyFile, 'utf8')
 })
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 const newKey = (pair: { readonly privateKey: import('node:crypto').KeyObject }): string =>
   pair.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
@@ -65,7 +65,7 @@ test('each kind of invalid pair has its own error', () => {
 })
 
 test('a missing file gives the error of Go', () => {
-  const missing = join(folder, 'none')
+  const missing = join(directory, 'none')
   const text = `open ${missing}: no such file or directory`
   expect(() => readPath(missing)).toThrow(text)
   expect(() => fileStamp(missing)).toThrow(text)

@@ -9,12 +9,12 @@ import { MemoryLog } from '../../api/v2/memory-log.js'
 import { issue } from './issuer.js'
 
 const base = new URL('../../../.tmp/', import.meta.url).pathname
-let folder = ''
+let directory = ''
 beforeAll(() => {
   mkdirSync(base, { recursive: true })
-  folder = mkdtempSync(join(base, 'revoked-'))
+  directory = mkdtempSync(join(base, 'revoked-'))
 })
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 function element(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts)
@@ -68,7 +68,7 @@ test('a truncated CRL, or one with trailing data, is rejected', () => {
 })
 
 test('the last valid CRL stays in force, and without one every client is rejected', async () => {
-  const file = join(folder, 'list')
+  const file = join(directory, 'list')
   const log = new MemoryLog()
   const list = new RevocationList(file, log)
   const one = new X509Certificate((await issue('one', { serial: '0a01' })).cert)

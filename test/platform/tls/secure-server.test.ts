@@ -16,7 +16,7 @@ const SERVER_USAGE = '1.3.6.1.5.5.7.3.1'
 const CLIENT_USAGE = '1.3.6.1.5.5.7.3.2'
 const KEY_ENCIPHERMENT = 4
 const base = new URL('../../../.tmp/', import.meta.url).pathname
-let folder = ''
+let directory = ''
 let root: Issued
 let intermediate: Issued
 let certificates: readonly Row[]
@@ -25,17 +25,17 @@ const rejections: Rejection[] = []
 
 beforeAll(async () => {
   mkdirSync(base, { recursive: true })
-  folder = mkdtempSync(join(base, 'secure-server-'))
+  directory = mkdtempSync(join(base, 'secure-server-'))
   root = await issue('root', { authority: true })
   intermediate = await issue('intermediate', { authority: true }, root)
   const own = await issue('server', {}, intermediate)
-  writeFileSync(join(folder, 'server.pem'), own.cert + intermediate.cert)
-  writeFileSync(join(folder, 'server-key.pem'), own.key)
-  writeFileSync(join(folder, 'root.pem'), root.cert)
-  writeFileSync(join(folder, 'intermediate.pem'), intermediate.cert)
+  writeFileSync(join(directory, 'server.pem'), own.cert + intermediate.cert)
+  writeFileSync(join(directory, 'server-key.pem'), own.key)
+  writeFileSync(join(directory, 'root.pem'), root.cert)
+  writeFileSync(join(directory, 'intermediate.pem'), intermediate.cert)
   certificates = await issueRows()
 })
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
 afterEach(() => {
   server?.close()
   rejections.length = 0
@@ -43,11 +43,11 @@ afterEach(() => {
 
 const identityWith = (options: Partial<TlsOptions>): TlsIdentity =>
   new TlsIdentity({
-    certFile: join(folder, 'server.pem'),
-    keyFile: join(folder, 'server-key.pem'),
+    certFile: join(directory, 'server.pem'),
+    keyFile: join(directory, 'server-key.pem'),
     clientCertFile: '',
     clientKeyFile: '',
-    trustedCaFile: join(folder, 'root.pem'),
+    trustedCaFile: join(directory, 'root.pem'),
     clientCertAuth: true,
     minVersion: 'TLS1.2',
     maxVersion: undefined,
@@ -244,12 +244,14 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('with %s', (version) => {
   })
 
   test('an intermediate CA can be the trust anchor', async () => {
-    const port = await listen({ trustedCaFile: join(folder, 'intermediate.pem') })
+    const port = await listen({ trustedCaFile: join(directory, 'intermediate.pem') })
     const under = await issue('under', {}, intermediate)
     expect(await greeted(port, { ...by, ...shown(under) })).toBe('hello')
     const beside = await issue('beside', {}, root)
     expect(await greeted(port, { ...by, ...shown(beside) })).toBe('SSL alert number 48')
-    const dials = identityWith({ trustedCaFile: join(folder, 'intermediate.pem') }).clientOptions()
+    const dials = identityWith({
+      trustedCaFile: join(directory, 'intermediate.pem'),
+    }).clientOptions()
     expect(await greeted(port, { ...dials, ...by, ...shown(under) })).toBe('hello')
   })
 
@@ -315,12 +317,12 @@ test('renegotiation is rejected, so that a client cannot switch certificates', a
 describe('a server that is dialled', () => {
   /** What the client reads, or why it disconnected, and whether its own data arrived. */
   async function dialled(own: Issued, host = '127.0.0.1'): Promise<readonly [string, boolean]> {
-    writeFileSync(join(folder, 'dialled.pem'), own.cert)
-    writeFileSync(join(folder, 'dialled-key.pem'), own.key)
+    writeFileSync(join(directory, 'dialled.pem'), own.cert)
+    writeFileSync(join(directory, 'dialled-key.pem'), own.key)
     let hasArrived = false
     const files = {
-      certFile: join(folder, 'dialled.pem'),
-      keyFile: join(folder, 'dialled-key.pem'),
+      certFile: join(directory, 'dialled.pem'),
+      keyFile: join(directory, 'dialled-key.pem'),
     }
     const port = await listen({ ...files, trustedCaFile: '', clientCertAuth: false }, (socket) => {
       socket.once('data', () => {
@@ -406,7 +408,7 @@ test('a plaintext client and an early disconnect are logged with their reasons',
 })
 
 test('a replaced CA file applies to new connections', async () => {
-  const trustedCaFile = join(folder, 'changing.pem')
+  const trustedCaFile = join(directory, 'changing.pem')
   writeFileSync(trustedCaFile, root.cert)
   const log = new MemoryLog()
   const port = await listen({ trustedCaFile, log })
@@ -432,7 +434,7 @@ test('a replaced CA file applies to new connections', async () => {
 })
 
 test('a connected client can be disconnected once its CA is no longer trusted', async () => {
-  const trustedCaFile = join(folder, 'leaving.pem')
+  const trustedCaFile = join(directory, 'leaving.pem')
   writeFileSync(trustedCaFile, root.cert)
   let onInside = (): void => undefined
   const inside = new Promise<void>((resolve) => {

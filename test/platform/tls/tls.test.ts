@@ -18,22 +18,27 @@ import { selfSignedCertificate } from '../../../src/platform/tls/self-signed.js'
 import { opensslCiphers, TlsIdentity, type TlsOptions } from '../../../src/platform/tls/tls.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 
-const folder = join(import.meta.dirname, '../../../.tmp/platform-tls')
+const directory = join(import.meta.dirname, '../../../.tmp/platform-tls')
 const NOW_MS = Date.UTC(2026, 0, 1)
-const used = { cert: join(folder, 'used.pem'), key: join(folder, 'used-key.pem') }
+const used = { cert: join(directory, 'used.pem'), key: join(directory, 'used-key.pem') }
 let first: { readonly certFile: string; readonly keyFile: string }
 let second: { readonly certFile: string; readonly keyFile: string }
 
 const make = (name: string, hosts: readonly string[]) =>
-  selfSignedCertificate({ directory: join(folder, name), hosts, validityYears: 2, nowMs: NOW_MS })
+  selfSignedCertificate({
+    directory: join(directory, name),
+    hosts,
+    validityYears: 2,
+    nowMs: NOW_MS,
+  })
 
 beforeAll(async () => {
-  rmSync(folder, { recursive: true, force: true })
-  mkdirSync(folder, { recursive: true })
+  rmSync(directory, { recursive: true, force: true })
+  mkdirSync(directory, { recursive: true })
   first = await make('first', ['localhost', '127.0.0.1', '::1'])
   second = await make('second', ['localhost'])
 })
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
 beforeEach(() => {
   copyFileSync(first.certFile, used.cert)
   copyFileSync(first.keyFile, used.key)
@@ -137,13 +142,13 @@ describe('TlsIdentity', () => {
   })
 
   test('fails at startup if files are missing or do not match', () => {
-    expect(() => identity({ certFile: join(folder, 'none.pem') })).toThrow(
+    expect(() => identity({ certFile: join(directory, 'none.pem') })).toThrow(
       'no such file or directory',
     )
     expect(() => identity({ keyFile: second.keyFile })).toThrow(
       'tls: private key does not match public key',
     )
-    expect(() => identity({ trustedCaFile: join(folder, 'none.pem') })).toThrow(
+    expect(() => identity({ trustedCaFile: join(directory, 'none.pem') })).toThrow(
       'no such file or directory',
     )
   })

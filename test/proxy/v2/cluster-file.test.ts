@@ -7,9 +7,9 @@ import { nodeDisk } from '../../../src/platform/fs/disk.js'
 import { ClusterFile } from '../../../src/proxy/v2/cluster-file.js'
 
 mkdirSync('.tmp', { recursive: true })
-const folder = mkdtempSync('.tmp/cluster-file-')
-const file = new ClusterFile(nodeDisk, folder)
-afterAll(() => rmSync(folder, { recursive: true }))
+const directory = mkdtempSync('.tmp/cluster-file-')
+const file = new ClusterFile(nodeDisk, directory)
+afterAll(() => rmSync(directory, { recursive: true }))
 
 test('the cluster file does not exist at first', () => {
   expect(file.read()).toBeUndefined()
@@ -18,9 +18,9 @@ test('the cluster file does not exist at first', () => {
 test("the cluster file has the last write in etcd's format, and no temporary file remains", () => {
   file.write(['http://a:1', 'http://b:1', 'http://c:1'])
   file.write(['http://a:1'])
-  expect(readFileSync(join(folder, 'cluster'), 'utf8')).toBe('{"PeerURLs":["http://a:1"]}')
+  expect(readFileSync(join(directory, 'cluster'), 'utf8')).toBe('{"PeerURLs":["http://a:1"]}')
   expect(file.read()).toEqual(['http://a:1'])
-  expect(readdirSync(folder)).toEqual(['cluster'])
+  expect(readdirSync(directory)).toEqual(['cluster'])
 })
 
 test('a null list is read as empty', () => {

@@ -15,27 +15,27 @@ export function whyNoMemoryGroup(): string | undefined {
 
 /** A cgroup with a memory limit, as in a container. The kernel kills a process that exceeds it. */
 export class MemoryGroup {
-  readonly #folder: string
+  readonly #directory: string
 
   constructor(name: string, limitBytes: number) {
-    this.#folder = join(CONTROLLER, `${name}-${process.pid}`)
-    mkdirSync(this.#folder)
-    writeFileSync(join(this.#folder, 'memory.limit_in_bytes'), String(limitBytes))
+    this.#directory = join(CONTROLLER, `${name}-${process.pid}`)
+    mkdirSync(this.#directory)
+    writeFileSync(join(this.#directory, 'memory.limit_in_bytes'), String(limitBytes))
   }
 
   /** The command prefix that runs a program in the group. */
   get within(): readonly string[] {
-    return ['sh', '-c', `echo $$ >${join(this.#folder, 'cgroup.procs')} && exec "$@"`, 'sh']
+    return ['sh', '-c', `echo $$ >${join(this.#directory, 'cgroup.procs')} && exec "$@"`, 'sh']
   }
 
   /** How many processes the kernel's OOM killer has killed. */
   get killedCount(): number {
-    const text = readFileSync(join(this.#folder, 'memory.oom_control'), 'utf8')
+    const text = readFileSync(join(this.#directory, 'memory.oom_control'), 'utf8')
     return Number(/^oom_kill (\d+)$/m.exec(text)?.[1] ?? 0)
   }
 
   /** Its processes must have ended. */
   remove(): void {
-    rmdirSync(this.#folder)
+    rmdirSync(this.#directory)
   }
 }

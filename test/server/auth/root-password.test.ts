@@ -17,7 +17,7 @@ const BUILT = '../../../dist/server/etcd-server.js'
 const { EtcdServer } = (await import(BUILT)) as typeof Server
 
 const PASSWORD = 'correct horse'
-let folder = ''
+let directory = ''
 const lines: string[] = []
 const write = (message: string, fields?: unknown): void => {
   lines.push(message + JSON.stringify(fields))
@@ -26,15 +26,15 @@ const log = { isDebugEnabled: true, debug: write, info: write, warn: write, erro
 
 beforeAll(() => {
   mkdirSync(resolve('.tmp'), { recursive: true })
-  folder = mkdtempSync(join(resolve('.tmp'), 'password-'))
+  directory = mkdtempSync(join(resolve('.tmp'), 'password-'))
 })
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 function start(rootPassword?: string): Promise<Server.EtcdServer> {
   const url = 'http://127.0.0.1:0'
   const outcome = parseServerConfig(
     [
-      ...['--data-dir', join(folder, 'data'), '--initial-cluster', `default=${url}`],
+      ...['--data-dir', join(directory, 'data'), '--initial-cluster', `default=${url}`],
       ...['--listen-peer-urls', url, '--initial-advertise-peer-urls', url],
       ...['--listen-client-urls', url, '--advertise-client-urls', url, '--bcrypt-cost', '4'],
     ],
@@ -43,7 +43,7 @@ function start(rootPassword?: string): Promise<Server.EtcdServer> {
     () => undefined,
   )
   if (outcome.kind !== 'run') throw new Error(JSON.stringify(outcome))
-  const config = withHealthSocket(outcome.config, { HEALTH_SOCKET: join(folder, 'health.sock') })
+  const config = withHealthSocket(outcome.config, { HEALTH_SOCKET: join(directory, 'health.sock') })
   return EtcdServer.start({ config, log, rootPassword, onEnd: () => undefined })
 }
 
@@ -71,7 +71,7 @@ test('removes the password from the environment, or reads it from the named file
   const variables = { ETCD_ROOT_PASSWORD: PASSWORD, ETCD_NAME: 'one' }
   expect(takeRootPassword(variables)).toBe(PASSWORD)
   expect(variables).toEqual({ ETCD_NAME: 'one' })
-  const file = join(folder, 'password')
+  const file = join(directory, 'password')
   writeFileSync(file, `${PASSWORD}\n`)
   expect(takeRootPassword({ ETCD_ROOT_PASSWORD_FILE: file })).toBe(PASSWORD)
   expect(takeRootPassword({})).toBeUndefined()

@@ -15,7 +15,7 @@ import { WalMetadata } from '../../../src/wire/disk-messages.js'
 import { ConfChange, ConfState, Entry, type Snapshot } from '../../../src/wire/raftpb.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { run } from '../../cmd/etcdutl/offline.js'
-import { createFolder, startPair, startWith } from '../../config/every-flag/running.js'
+import { createDirectory, startPair, startWith } from '../../config/every-flag/running.js'
 
 const [OWN, OTHER] = [memberId(1n), memberId(2n)]
 const FORCE = '--force-new-cluster'
@@ -37,7 +37,7 @@ const remove = (nodeId: typeof OWN): Uint8Array =>
 
 /** The data directory of member OWN with these committed changes. */
 async function directoryWith(changes: readonly Uint8Array[], snapshot?: Snapshot) {
-  const dataDir = join(createFolder(), 'data')
+  const dataDir = join(createDirectory(), 'data')
   const [snapDir, walDir] = [join(dataDir, 'member/snap'), join(dataDir, 'member/wal')]
   mkdirSync(snapDir, { recursive: true })
   const entries = changes.map((data, at) =>
@@ -80,7 +80,7 @@ test('a WAL that removes the last voter fails the start with a command that work
   const { dataDir } = await directoryWith([...REMOVAL, add(OWN), remove(OTHER)])
   const error = await startWith([], dataDir).then(() => '', String)
   expect(error).toContain('WAL entry 5 removes the last voter')
-  const rescued = join(createFolder(), 'rescued')
+  const rescued = join(createDirectory(), 'rescued')
   const command = /"etcdutl (.*)"/.exec(error)?.[1]?.replace('NEW-DIR', rescued) ?? ''
   expect(await run(...command.split(' '))).toMatchObject({ code: 0 })
   const { server } = await startWith([], rescued)

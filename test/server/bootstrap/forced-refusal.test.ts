@@ -13,14 +13,14 @@ import { readWal } from '../../../src/store/wal/replay.js'
 
 const URLS = ['http://127.0.0.1:0']
 const FORCED = { forceNewCluster: true }
-let folder: string
-const inMember = (name: string): string => join(folder, 'data', 'member', name)
+let directory: string
+const inMember = (name: string): string => join(directory, 'data', 'member', name)
 
 async function withMember<Result>(
   settings: EtcdSettings,
   use: (client: SimpleClient, url: string) => Promise<Result>,
 ): Promise<Result> {
-  const place = { dataDir: join(folder, 'data'), listenClientUrls: URLS, listenPeerUrls: URLS }
+  const place = { dataDir: join(directory, 'data'), listenClientUrls: URLS, listenPeerUrls: URLS }
   const etcd = await Etcd.start({ ...place, enableV2: true, ...settings })
   const client = connect({ endpoints: [etcd.clientUrl] })
   try {
@@ -44,17 +44,17 @@ function loggedState() {
 }
 
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'forced-'))
+  directory = mkdtempSync(join(tmpdir(), 'forced-'))
   const learner = JSON.stringify({ peerURLs: ['http://127.0.0.1:1'], isLearner: true })
   await withMember({}, (_, url) => ask(`${url}/v3/cluster/member/add`, 'POST', learner))
 })
-afterEach(() => rmSync(folder, { recursive: true }))
+afterEach(() => rmSync(directory, { recursive: true }))
 
 test('a backend ahead of the WAL is rejected, and the WAL is unchanged', async () => {
-  cpSync(inMember('wal'), join(folder, 'older'), { recursive: true })
+  cpSync(inMember('wal'), join(directory, 'older'), { recursive: true })
   await withMember({}, (client) => client.put('a', 'b'))
   rmSync(inMember('wal'), { recursive: true })
-  cpSync(join(folder, 'older'), inMember('wal'), { recursive: true })
+  cpSync(join(directory, 'older'), inMember('wal'), { recursive: true })
   const before = loggedState()
   const refusal = await withMember(FORCED, memberCount).catch(String)
   expect(loggedState()).toEqual(before)

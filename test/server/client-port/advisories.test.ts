@@ -8,16 +8,16 @@ import { Etcd } from '../../../src/index.js'
 import { issue, revocationListOf } from '../../platform/tls/issuer.js'
 
 const parent = resolve('.tmp')
-let folder = ''
+let directory = ''
 beforeEach(() => {
   mkdirSync(parent, { recursive: true })
-  folder = mkdtempSync(join(parent, 'advisories-'))
+  directory = mkdtempSync(join(parent, 'advisories-'))
 })
-afterEach(() => rmSync(folder, { recursive: true, force: true }))
+afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
 const file = (name: string, content: string | Uint8Array): string => {
-  writeFileSync(join(folder, name), content)
-  return join(folder, name)
+  writeFileSync(join(directory, name), content)
+  return join(directory, name)
 }
 
 const BEGINNINGS: Readonly<Record<string, string | Uint8Array>> = {
@@ -35,7 +35,7 @@ test('GHSA-3wh4-j44w-pg92: gRPC rejects a revoked certificate even if HTTP has a
   ]
   const etcd = await Etcd.start({
     name: 'n',
-    dataDir: join(folder, 'data'),
+    dataDir: join(directory, 'data'),
     listenPeerUrls: ['http://127.0.0.1:0'],
     listenClientUrls: ['https://127.0.0.1:0'],
     listenClientHttpUrls: ['https://localhost:0'],
@@ -73,7 +73,7 @@ test('GHSA-3wh4-j44w-pg92: gRPC rejects a revoked certificate even if HTTP has a
 test('the peer port limits request bodies, and the data directory is owner-only', async () => {
   const etcd = await Etcd.start({
     name: 'n',
-    dataDir: join(folder, 'data'),
+    dataDir: join(directory, 'data'),
     listenPeerUrls: ['http://127.0.0.1:0'],
     listenClientUrls: ['http://127.0.0.1:0'],
   })
@@ -82,7 +82,7 @@ test('the peer port limits request bodies, and the data directory is owner-only'
     const answer = await fetch(url, { method: 'POST', body: 'x'.repeat(65 * 1024) })
     expect(answer.status).toBe(413)
     // CVE-2020-15113.
-    expect(statSync(join(folder, 'data')).mode & 0o077).toBe(0)
+    expect(statSync(join(directory, 'data')).mode & 0o077).toBe(0)
   } finally {
     await etcd.stop()
   }

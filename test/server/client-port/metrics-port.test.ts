@@ -14,14 +14,14 @@ test.each([
   'the other initial member of --join',
 ])('a member that waits for %s is alive', async (awaited) => {
   mkdirSync('.tmp', { recursive: true })
-  const folder = mkdtempSync(join('.tmp', 'metrics-port-'))
+  const directory = mkdtempSync(join('.tmp', 'metrics-port-'))
   const peers = [await freePort(), await freePort()].map((port) => `http://127.0.0.1:${port}`)
   const metricsUrl = `http://127.0.0.1:${await freePort()}`
   const start = (at: number, more: readonly string[] = []): Promise<EtcdServer> => {
     const peer = peers[at] ?? ''
     const outcome = parseServerConfig(
       [
-        ...['--name', `m${at}`, '--data-dir', join(folder, `m${at}`)],
+        ...['--name', `m${at}`, '--data-dir', join(directory, `m${at}`)],
         ...['--initial-cluster', peers.map((url, index) => `m${index}=${url}`).join(',')],
         ...(awaited === 'a quorum' ? [] : ['--join', peers.join(',')]),
         ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
@@ -57,6 +57,6 @@ test.each([
     const servers = await Promise.all([first, start(1)])
     expect(await statusOf('readyz')).toBe(200)
     await Promise.all(servers.map((server) => server.stop()))
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 }, 60_000)

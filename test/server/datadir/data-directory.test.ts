@@ -11,8 +11,8 @@ import {
 } from '../../../src/server/datadir/data-directory.js'
 
 mkdirSync('.tmp', { recursive: true })
-const folder = mkdtempSync('.tmp/data-directory-')
-afterAll(() => rmSync(folder, { recursive: true }))
+const directory = mkdtempSync('.tmp/data-directory-')
+afterAll(() => rmSync(directory, { recursive: true }))
 
 const said: string[] = []
 const say = (message: string): void => {
@@ -21,7 +21,7 @@ const say = (message: string): void => {
 const log: Log = { isDebugEnabled: false, debug: say, info: say, warn: say, error: say }
 
 function kindOf(name: string, ...content: readonly string[]): string {
-  const path = join(folder, name)
+  const path = join(directory, name)
   for (const entry of content) mkdirSync(join(path, entry), { recursive: true })
   said.length = 0
   return identifyDataDirectory(nodeDisk, path, log)
@@ -70,7 +70,7 @@ test("an unreadable directory is rejected with etcd's message", () => {
   const list = (path: string): never => {
     throw new Error(`readdir ${path}: EACCES: permission denied`, { cause })
   }
-  expect(() => identifyDataDirectory({ ...nodeDisk, list }, folder, log)).toThrow(
-    new UnlistableDirectoryError(`open ${folder}: permission denied`),
+  expect(() => identifyDataDirectory({ ...nodeDisk, list }, directory, log)).toThrow(
+    new UnlistableDirectoryError(`open ${directory}: permission denied`),
   )
 })

@@ -12,20 +12,20 @@ import {
 } from '../../../src/server/datadir/format-version.js'
 
 const base = join(import.meta.dirname, '../../../.tmp')
-let folder = ''
+let directory = ''
 beforeEach(() => {
   mkdirSync(base, { recursive: true })
-  folder = mkdtempSync(join(base, 'store-format-'))
+  directory = mkdtempSync(join(base, 'store-format-'))
 })
-afterEach(() => rmSync(folder, { recursive: true, force: true }))
+afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
 test('a directory without a format file has format 1 until the current one is recorded', () => {
-  expect(formatProblem(nodeDisk, folder)).toBeUndefined()
-  ensureStoreFormat(nodeDisk, folder)
-  expect(readFileSync(join(folder, 'format'), 'utf8')).toBe('1\n')
-  recordStoreFormat(nodeDisk, folder)
-  ensureStoreFormat(nodeDisk, folder)
-  expect(readFileSync(join(folder, 'format'), 'utf8')).toBe(`${STORE_FORMAT}\n`)
+  expect(formatProblem(nodeDisk, directory)).toBeUndefined()
+  ensureStoreFormat(nodeDisk, directory)
+  expect(readFileSync(join(directory, 'format'), 'utf8')).toBe('1\n')
+  recordStoreFormat(nodeDisk, directory)
+  ensureStoreFormat(nodeDisk, directory)
+  expect(readFileSync(join(directory, 'format'), 'utf8')).toBe(`${STORE_FORMAT}\n`)
 })
 
 test.each([
@@ -39,9 +39,9 @@ test.each([
   ['1.5', /format is corrupt: it holds "1.5" instead/],
   ['x'.repeat(1000), /format is corrupt: it holds "x{20}…" instead/],
 ])('%j is reported with the file and its content', (text, why) => {
-  const path = join(folder, 'format')
+  const path = join(directory, 'format')
   writeFileSync(path, text)
-  expect(formatProblem(nodeDisk, folder)).toEqual({
+  expect(formatProblem(nodeDisk, directory)).toEqual({
     path,
     problem: expect.stringMatching(why),
     isNewer: Number(text) > STORE_FORMAT,

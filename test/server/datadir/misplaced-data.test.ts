@@ -8,12 +8,12 @@ import { nodeDisk } from '../../../src/platform/fs/disk.js'
 import { checkForMisplacedData } from '../../../src/server/datadir/misplaced-data.js'
 
 mkdirSync('.tmp', { recursive: true })
-const folder = mkdtempSync('.tmp/misplaced-data-')
-afterAll(() => rmSync(folder, { recursive: true }))
+const directory = mkdtempSync('.tmp/misplaced-data-')
+afterAll(() => rmSync(directory, { recursive: true }))
 
 /** The warnings of a start with these flags. */
 function check(name: string, ...flags: readonly string[]): readonly string[] {
-  const argv = ['--data-dir', join(folder, name), ...flags]
+  const argv = ['--data-dir', join(directory, name), ...flags]
   const outcome = parseServerConfig(argv, {}, () => new Uint8Array(0))
   if (outcome.kind !== 'run') throw new Error('the flags are refused')
   const said: string[] = []
@@ -22,13 +22,13 @@ function check(name: string, ...flags: readonly string[]): readonly string[] {
 }
 
 test('member data in a subdirectory is reported with its path', () => {
-  mkdirSync(join(folder, 'm1/backup/member/snap'), { recursive: true })
-  const problem = `data directory ${folder}/m1 has no member data, but ${folder}/m1/backup has`
+  mkdirSync(join(directory, 'm1/backup/member/snap'), { recursive: true })
+  const problem = `data directory ${directory}/m1 has no member data, but ${directory}/m1/backup has`
   expect(() => check('m1', '--force-new-cluster')).toThrow(`${problem}: point --data-dir at`)
   expect(check('m1')).toEqual([`${problem}; starting a new member`])
-  mkdirSync(join(folder, 'm1/member/snap'), { recursive: true })
+  mkdirSync(join(directory, 'm1/member/snap'), { recursive: true })
   expect(check('m1', '--force-new-cluster')).toEqual([])
-  mkdirSync(join(folder, 'm2/lost+found'), { recursive: true })
-  writeFileSync(join(folder, 'm2/server.crt'), '')
+  mkdirSync(join(directory, 'm2/lost+found'), { recursive: true })
+  writeFileSync(join(directory, 'm2/server.crt'), '')
   expect([check('m2', '--force-new-cluster'), check('none')]).toEqual([[], []])
 })

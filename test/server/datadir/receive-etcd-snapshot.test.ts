@@ -15,47 +15,47 @@ const TMP = join(import.meta.dirname, '../../../.tmp')
 const INDEX = logIndex(7)
 const rows = [putRow(2, 3_000_000), putRow(3)]
 const image = await databaseOf({ key: rows })
-let folder = ''
+let directory = ''
 beforeEach(() => {
   mkdirSync(TMP, { recursive: true })
-  folder = mkdtempSync(join(TMP, 'received-database-'))
-  mkdirSync(join(folder, 'snap'))
+  directory = mkdtempSync(join(TMP, 'received-database-'))
+  mkdirSync(join(directory, 'snap'))
 })
-afterEach(() => rmSync(folder, { recursive: true, force: true }))
+afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
 async function* sent(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += 100_000) yield bytes.subarray(at, at + 100_000)
 }
 
 test('two concurrent transfers for one index leave one complete snapshot', async () => {
-  const engines = new LevelEngines(join(folder, 'member'))
-  const stage = databaseStage(engines, join(folder, 'snap'))
+  const engines = new LevelEngines(join(directory, 'member'))
+  const stage = databaseStage(engines, join(directory, 'snap'))
   const outcomes = await Promise.allSettled([stage(INDEX, sent(image)), stage(INDEX, sent(image))])
   expect(outcomes.some(({ status }) => status === 'fulfilled')).toBe(true)
-  expect(readdirSync(join(folder, 'snap'))).toEqual([])
+  expect(readdirSync(join(directory, 'snap'))).toEqual([])
   const engine = await openNamed(engines, stagedName(INDEX))
   expect(await readAndClose(engine)).toEqual(digests(rows))
 })
 
 test('concurrent transfers from two leaders are both staged', async () => {
-  const engines = new LevelEngines(join(folder, 'member'))
-  const stage = databaseStage(engines, join(folder, 'snap'))
+  const engines = new LevelEngines(join(directory, 'member'))
+  const stage = databaseStage(engines, join(directory, 'snap'))
   const indexes = [INDEX, logIndex(9)]
   await Promise.all(indexes.map((index) => stage(index, sent(image))))
-  expect(readdirSync(join(folder, 'member')).sort()).toEqual(indexes.map(stagedName).sort())
+  expect(readdirSync(join(directory, 'member')).sort()).toEqual(indexes.map(stagedName).sort())
 })
 
 test('a truncated transfer leaves no files', async () => {
-  const engines = new LevelEngines(join(folder, 'member'))
-  const stage = databaseStage(engines, join(folder, 'snap'))
+  const engines = new LevelEngines(join(directory, 'member'))
+  const stage = databaseStage(engines, join(directory, 'snap'))
   await expect(stage(INDEX, sent(image.subarray(0, image.length - 100_000)))).rejects.toThrow()
-  expect(readdirSync(join(folder, 'snap'))).toEqual([])
-  expect(readdirSync(join(folder, 'member'))).toEqual([])
+  expect(readdirSync(join(directory, 'snap'))).toEqual([])
+  expect(readdirSync(join(directory, 'member'))).toEqual([])
 })
 
 test('a start at a staged snapshot installs it, and logs that once', async () => {
-  const engines = new LevelEngines(join(folder, 'member'))
-  await databaseStage(engines, join(folder, 'snap'))(INDEX, sent(image))
+  const engines = new LevelEngines(join(directory, 'member'))
+  await databaseStage(engines, join(directory, 'snap'))(INDEX, sent(image))
   const lines: string[] = []
   const log = { info: (line: string) => lines.push(line) }
   for (let starts = 0; starts < 2; starts++) {

@@ -22,7 +22,7 @@ import { UrlListeners } from '../../../src/server/listeners/url-listeners.js'
 import { RangeRequest, RangeResponse } from '../../../src/wire/rpc.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 
-const folder = join(import.meta.dirname, '../../../.tmp/listener')
+const directory = join(import.meta.dirname, '../../../.tmp/listener')
 /** Short, because the tests wait for it, but long enough to serve clients on a slow machine. */
 const LIMIT_MS = 2000
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
@@ -30,11 +30,11 @@ let tls: TlsIdentity
 let listener: Listener | undefined
 
 beforeAll(async () => {
-  rmSync(folder, { recursive: true, force: true })
-  mkdirSync(folder, { recursive: true })
+  rmSync(directory, { recursive: true, force: true })
+  mkdirSync(directory, { recursive: true })
   const nowMs = Date.now()
   const files = await selfSignedCertificate({
-    directory: folder,
+    directory: directory,
     hosts: ['127.0.0.1'],
     validityYears: 1,
     nowMs,
@@ -58,7 +58,7 @@ afterEach(() => {
     one.destroyConnections()
   }
 })
-afterAll(() => rmSync(folder, { recursive: true }))
+afterAll(() => rmSync(directory, { recursive: true }))
 
 const targets: ConnectionTargets = {
   http1: (socket) => socket.write('http1'),

@@ -16,7 +16,7 @@ import {
   RevisionsResponse,
 } from '../../../src/wire/overviewpb.js'
 
-let folder = ''
+let directory = ''
 let etcd: Etcd
 let other: Server
 let otherId = 0n
@@ -26,10 +26,10 @@ const asked: (string | undefined)[] = []
 
 beforeAll(async () => {
   mkdirSync(resolve('.tmp'), { recursive: true })
-  folder = mkdtempSync(join(resolve('.tmp'), 'overview-'))
+  directory = mkdtempSync(join(resolve('.tmp'), 'overview-'))
   etcd = await Etcd.start({
     name: 'one',
-    dataDir: join(folder, 'one'),
+    dataDir: join(directory, 'one'),
     listenClientUrls: ['http://127.0.0.1:0'],
     listenPeerUrls: ['http://127.0.0.1:0'],
   })
@@ -49,7 +49,7 @@ afterAll(async () => {
   await etcd.stop()
   other.close()
   other.closeAllConnections()
-  rmSync(folder, { recursive: true, force: true })
+  rmSync(directory, { recursive: true, force: true })
 })
 
 async function ask(path: string, body: Record<string, unknown>, token = '') {

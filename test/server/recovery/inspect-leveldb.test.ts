@@ -91,7 +91,7 @@ beforeAll(async () => {
 afterAll(() => rmSync(parent, { recursive: true, force: true }))
 
 let copies = 0
-function damaged(damage: (folder: string) => void): string {
+function damaged(damage: (directory: string) => void): string {
   const name = `copy${copies++}`
   cpSync(pristine, join(parent, name), { recursive: true })
   damage(join(parent, name))
@@ -99,7 +99,7 @@ function damaged(damage: (folder: string) => void): string {
 }
 
 /** Opens a copy. Returns the number of the last batch, or the error that names a file. */
-async function outcomeOf(damage: (folder: string) => void): Promise<number | string> {
+async function outcomeOf(damage: (directory: string) => void): Promise<number | string> {
   const name = damaged(damage)
   try {
     return await lastBatch(name)
@@ -127,10 +127,10 @@ test('any changed byte is rejected with file and offset, or loses only the newes
   for (const file of filesOf()) {
     const { length } = readFileSync(join(pristine, file))
     for (let at = 0; at < length; at += Math.max(1, Math.floor(length / 12))) {
-      const outcome = await outcomeOf((folder) => {
-        const bytes = readFileSync(join(folder, file))
+      const outcome = await outcomeOf((directory) => {
+        const bytes = readFileSync(join(directory, file))
         bytes[at] = (bytes[at] as number) ^ 0x41
-        writeFileSync(join(folder, file), bytes)
+        writeFileSync(join(directory, file), bytes)
       })
       if (typeof outcome === 'string') expect(outcome).toMatch(/^\S+ at offset \d+: .+/)
       // A footer has a few bytes that LevelDB does not read.
@@ -150,11 +150,11 @@ const seenFooter = (seen: ReadonlySet<string>): string[] =>
 
 test('a truncated or missing file is rejected, or loses only the newest batches', async () => {
   for (const file of filesOf()) {
-    const cut = await outcomeOf((folder) => {
-      const bytes = readFileSync(join(folder, file))
-      writeFileSync(join(folder, file), bytes.subarray(0, bytes.length >> 1))
+    const cut = await outcomeOf((directory) => {
+      const bytes = readFileSync(join(directory, file))
+      writeFileSync(join(directory, file), bytes.subarray(0, bytes.length >> 1))
     })
-    const removed = await outcomeOf((folder) => rmSync(join(folder, file)))
+    const removed = await outcomeOf((directory) => rmSync(join(directory, file)))
     for (const outcome of [cut, removed]) {
       if (typeof outcome === 'string') expect(outcome).toContain(' at offset ')
       else expect(file).toMatch(/\.log$|MANIFEST/)
@@ -163,12 +163,12 @@ test('a truncated or missing file is rejected, or loses only the newest batches'
 })
 
 test('log data after a corrupt record is truncated and saved in a .broken file', () => {
-  const name = damaged((folder) => {
+  const name = damaged((directory) => {
     const file = filesOf().find((one) => one.endsWith('.log')) ?? ''
-    const bytes = readFileSync(join(folder, file))
+    const bytes = readFileSync(join(directory, file))
     bytes[Math.floor(bytes.length / 2)] = 0xee
-    writeFileSync(join(folder, file), bytes)
-    writeFileSync(join(folder, '999999.log'), bytes)
+    writeFileSync(join(directory, file), bytes)
+    writeFileSync(join(directory, '999999.log'), bytes)
   })
   repairLevelDb(join(parent, name))
   const kept = readdirSync(join(parent, name)).filter((one) => one.endsWith('.broken'))
@@ -184,12 +184,12 @@ test('a log is set aside when the previous log or the manifest is truncated', ()
     layers: [changes('a', 'b'), changes('c')],
     logs: [[changes('d'), changes('e')], [changes('f')]],
   }
-  const rowsAfter = (damage: (folder: string) => void): string => {
-    const folder = join(parent, `logs${copies++}`)
-    writeLevelFiles(nodeDisk, folder, whole)
-    damage(folder)
-    repairLevelDb(folder)
-    return [...readLevelFiles(nodeDisk, folder).keys()].join('')
+  const rowsAfter = (damage: (directory: string) => void): string => {
+    const directory = join(parent, `logs${copies++}`)
+    writeLevelFiles(nodeDisk, directory, whole)
+    damage(directory)
+    repairLevelDb(directory)
+    return [...readLevelFiles(nodeDisk, directory).keys()].join('')
   }
   const cutInHalf = (path: string): void => {
     const bytes = readFileSync(path)
@@ -197,16 +197,16 @@ test('a log is set aside when the previous log or the manifest is truncated', ()
   }
   expect(rowsAfter(() => undefined)).toBe('abcdef')
   // Both records have the same size, so the log ends at a record boundary.
-  expect(rowsAfter((folder) => cutInHalf(join(folder, '000006.log')))).toBe('abcd')
-  expect(rowsAfter((folder) => writeFileSync(join(folder, '000006.log'), ''))).toBe('abc')
-  expect(rowsAfter((folder) => cutInHalf(join(folder, 'MANIFEST-000002')))).toBe('ab')
+  expect(rowsAfter((directory) => cutInHalf(join(directory, '000006.log')))).toBe('abcd')
+  expect(rowsAfter((directory) => writeFileSync(join(directory, '000006.log'), ''))).toBe('abc')
+  expect(rowsAfter((directory) => cutInHalf(join(directory, 'MANIFEST-000002')))).toBe('ab')
 })
 
 test('trailing zeros in a log or manifest are treated as a torn write', async () => {
   for (const file of filesOf().filter((name) => /\.log$|^MANIFEST/.test(name))) {
-    const outcome = await outcomeOf((folder) => {
-      const bytes = readFileSync(join(folder, file))
-      writeFileSync(join(folder, file), Buffer.concat([bytes, Buffer.alloc(5000)]))
+    const outcome = await outcomeOf((directory) => {
+      const bytes = readFileSync(join(directory, file))
+      writeFileSync(join(directory, file), Buffer.concat([bytes, Buffer.alloc(5000)]))
     })
     expect(outcome).toBe(BATCHES)
   }
@@ -217,11 +217,11 @@ describe('files left by earlier releases', () => {
     join(pristine, filesOf().find((name) => name.endsWith('.ldb')) ?? '')
 
   test('a link to an unverified table is verified, although the table was rewritten', async () => {
-    const withLink = (flip: number) => (folder: string) => {
+    const withLink = (flip: number) => (directory: string) => {
       const bytes = readFileSync(firstTable())
       bytes[10] = (bytes[10] as number) ^ flip
-      mkdirSync(join(folder, 'unchecked'))
-      writeFileSync(join(folder, 'unchecked', basename(firstTable())), bytes)
+      mkdirSync(join(directory, 'unchecked'))
+      writeFileSync(join(directory, 'unchecked', basename(firstTable())), bytes)
     }
     expect(await outcomeOf(withLink(1))).toMatch(/ldb at offset 0: block checksum mismatch/)
     const name = damaged(withLink(0))
@@ -243,13 +243,13 @@ describe('files left by earlier releases', () => {
 })
 
 test('an error that only LevelDB detects is reported with recovery advice', async () => {
-  const folder = join(parent, 'without-next-file')
-  mkdirSync(folder)
+  const directory = join(parent, 'without-next-file')
+  mkdirSync(directory)
   // A manifest record with the log number and last sequence, but no next file number.
   const record = Buffer.from([0, 0, 0, 0, 6, 0, 1, 2, 0, 9, 0, 4, 0])
   record.writeUInt32LE(masked(crc32c(record, 6)), 0)
-  writeFileSync(join(folder, 'MANIFEST-000001'), record)
-  writeFileSync(join(folder, 'CURRENT'), 'MANIFEST-000001\n')
+  writeFileSync(join(directory, 'MANIFEST-000001'), record)
+  writeFileSync(join(directory, 'CURRENT'), 'MANIFEST-000001\n')
   await expect(open('without-next-file')).rejects.toThrow(
     /^store: .*without-next-file cannot be read: Corruption: .*; replace this member/,
   )

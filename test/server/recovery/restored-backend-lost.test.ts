@@ -10,11 +10,11 @@ import { Etcd } from '../../../src/server/etcd.js'
 import { run, savedDatabase } from '../../cmd/etcdutl/offline.js'
 
 const URLS = ['http://127.0.0.1:0']
-let folder: string
-const inMember = (...names: string[]): string => join(folder, 'data', 'member', ...names)
+let directory: string
+const inMember = (...names: string[]): string => join(directory, 'data', 'member', ...names)
 
 async function withMember(use: (client: SimpleClient) => Promise<unknown>): Promise<unknown> {
-  const dataDir = join(folder, 'data')
+  const dataDir = join(directory, 'data')
   const etcd = await Etcd.start({ dataDir, listenClientUrls: URLS, listenPeerUrls: URLS })
   const client = connect({ endpoints: [etcd.clientUrl] })
   try {
@@ -29,11 +29,17 @@ const values = async (client: SimpleClient) =>
   (await Promise.all([client.get('a'), client.get('b')])).map((entry) => entry?.value)
 
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'restored-'))
-  await run('snapshot', 'restore', await savedDatabase(folder), '--data-dir', join(folder, 'data'))
+  directory = mkdtempSync(join(tmpdir(), 'restored-'))
+  await run(
+    'snapshot',
+    'restore',
+    await savedDatabase(directory),
+    '--data-dir',
+    join(directory, 'data'),
+  )
   await withMember((client) => client.put('b', 'later'))
 })
-afterEach(() => rmSync(folder, { recursive: true }))
+afterEach(() => rmSync(directory, { recursive: true }))
 
 test('without the restored file, startup fails and asks for a backup', async () => {
   rmSync(inMember('leveldb'), { recursive: true })

@@ -2,7 +2,7 @@
 // learners, restarts, and replays those entries from its WAL.
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { createFolder, type Running, startWith } from '../../config/every-flag/running.js'
+import { createDirectory, type Running, startWith } from '../../config/every-flag/running.js'
 
 async function addLearners({ server }: Running, hosts: readonly number[]): Promise<void> {
   const service = server.member.members
@@ -17,7 +17,7 @@ test.each([
   [2, 0],
   [1, 2],
 ])('learners added with --max-learners=%i are the same with %i', async (before, after) => {
-  const dataDir = join(createFolder(), 'data')
+  const dataDir = join(createDirectory(), 'data')
   const first = await startWith([`--max-learners=${before}`], dataDir)
   await addLearners(first, [2, 3])
   const ids = first.server.member.membership.memberIds()
@@ -28,7 +28,7 @@ test.each([
 })
 
 test('a removed learner is replayed as removed when the limit is lower', async () => {
-  const dataDir = join(createFolder(), 'data')
+  const dataDir = join(createDirectory(), 'data')
   const first = await startWith([], dataDir)
   await addLearners(first, [2])
   const { membership, members } = first.server.member

@@ -12,11 +12,11 @@ import { issue } from '../../platform/tls/issuer.js'
 const HOUR_MS = 3_600_000
 const base = new URL('../../../.tmp/', import.meta.url).pathname
 mkdirSync(base, { recursive: true })
-const folder = mkdtempSync(join(base, 'certificate-ends-'))
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+const directory = mkdtempSync(join(base, 'certificate-ends-'))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 test('certificate expiry is always reported, with one warning on the last day and one after expiry', async () => {
-  const [certFile, keyFile] = [join(folder, 'cert.pem'), join(folder, 'key.pem')]
+  const [certFile, keyFile] = [join(directory, 'cert.pem'), join(directory, 'key.pem')]
   const renew = async (days: number): Promise<void> => {
     // The bundled CA certificate expires first.
     const authority = await issue('authority', { authority: true, days: [-1, days] })

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import type { SimulationOptions } from '../options.js'
 import type { RunResult } from '../simulation.js'
 
-const FOLDER = '.tmp/simulation-failures'
+const DIRECTORY = '.tmp/simulation-failures'
 
 function commitOf(): string {
   try {
@@ -16,8 +16,8 @@ function commitOf(): string {
 /** Everything needed to reproduce a failure. Its options are also written to a file. */
 export function reportFailure(result: RunResult, options: SimulationOptions, name: string): string {
   const { seed, violation } = result
-  mkdirSync(FOLDER, { recursive: true })
-  const file = `${FOLDER}/${seed}${name}.json`
+  mkdirSync(DIRECTORY, { recursive: true })
+  const file = `${DIRECTORY}/${seed}${name}.json`
   writeFileSync(file, `${JSON.stringify(options, undefined, 1)}\n`)
   return [
     `VIOLATION of ${violation?.checker} at ${violation?.atUs} us: ${violation?.message}`,

@@ -11,17 +11,17 @@ import { closed, type Fixture, hashKvOf, openFixture, put } from './store-fixtur
 
 const TMP = join(import.meta.dirname, '../../../.tmp')
 const ROWS = 3000
-let folder: string
+let directory: string
 
 beforeEach(() => {
   mkdirSync(TMP, { recursive: true })
-  folder = mkdtempSync(join(TMP, 'close-behind-reads-'))
+  directory = mkdtempSync(join(TMP, 'close-behind-reads-'))
 })
-afterEach(() => rmSync(folder, { recursive: true, force: true }))
+afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
 /** A store whose rows are all in its engine. */
 async function filled(): Promise<Fixture> {
-  const engines = new LevelEngines(folder)
+  const engines = new LevelEngines(directory)
   const first = await openFixture({ engines })
   for (let count = 0; count < ROWS; count++) put(first.store, `key${count}`, 'value')
   await closed(first.backend)

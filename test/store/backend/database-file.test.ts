@@ -20,12 +20,12 @@ import { SimulatedEngines } from '../../simulation/world/engine.js'
 import { compacted, defer, openFixture, put, remove } from './store-fixture.js'
 
 const TMP = join(import.meta.dirname, '../../../.tmp')
-let folder = ''
+let directory = ''
 beforeEach(() => {
   mkdirSync(TMP, { recursive: true })
-  folder = mkdtempSync(join(TMP, 'database-file-'))
+  directory = mkdtempSync(join(TMP, 'database-file-'))
 })
-afterEach(() => rmSync(folder, { recursive: true, force: true }))
+afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
 type Row = readonly [bucket: Bucket, key: string | Uint8Array, value: Uint8Array]
 const latin1 = (bytes: Uint8Array) => Buffer.from(bytes).toString('latin1')
@@ -40,7 +40,7 @@ async function wholeFile(file: DatabaseFile): Promise<Buffer> {
 }
 
 async function check(rows: readonly Row[]): Promise<void> {
-  const engines = new LevelEngines(mkdtempSync(join(folder, 'engines-')))
+  const engines = new LevelEngines(mkdtempSync(join(directory, 'engines-')))
   const engine = await openNamed(engines, 'store')
   const batch = engine.batch()
   for (const [bucket, key, value] of rows) batch.put(engineKey(bucket, Buffer.from(key)), value)

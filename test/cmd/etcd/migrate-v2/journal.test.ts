@@ -8,15 +8,15 @@ import { Journal } from '../../../../src/cmd/etcd/migrate-v2/journal.js'
 
 const base = new URL('../../../../.tmp/', import.meta.url).pathname
 const identity = { fromCluster: 'a', toCluster: 'b', prefix: '/', strip: false }
-let folder = ''
+let directory = ''
 let path = ''
 
 beforeEach(() => {
   mkdirSync(base, { recursive: true })
-  folder = mkdtempSync(join(base, 'journal-'))
-  path = join(folder, 'state')
+  directory = mkdtempSync(join(base, 'journal-'))
+  path = join(directory, 'state')
 })
-afterEach(() => rmSync(folder, { recursive: true, force: true }))
+afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
 const put = (key: string, index: number): Change => ({
   kind: 'put',

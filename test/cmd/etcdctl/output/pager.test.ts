@@ -7,11 +7,11 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { page } from '../../../../src/cmd/etcdctl/output/pager.js'
 import { RecordedConsole } from '../recorded-console.js'
 
-let folder: string
+let directory: string
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'pager-'))
+  directory = mkdtempSync(join(tmpdir(), 'pager-'))
 })
-afterAll(() => rmSync(folder, { recursive: true }))
+afterAll(() => rmSync(directory, { recursive: true }))
 
 /** A console on a terminal with four rows. */
 const atTerminal = () => new RecordedConsole('', true, { rows: 4, columns: 10 })
@@ -40,7 +40,7 @@ test.each([
   ['many lines', LONG],
   ['one line that wraps', ['x'.repeat(45)]],
 ])('output longer than the screen goes to the pager: %s', async (_, texts) => {
-  const [program, output] = [join(folder, 'pager.mjs'), join(folder, 'read.txt')]
+  const [program, output] = [join(directory, 'pager.mjs'), join(directory, 'read.txt')]
   writeFileSync(
     program,
     `import { readFileSync, writeFileSync } from 'node:fs'

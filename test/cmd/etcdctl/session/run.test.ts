@@ -283,13 +283,13 @@ test('hints are shown on a terminal, but not to a script', async () => {
 })
 
 test('snapshot save does not remove a directory that has the name of its .part file', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'etcdctl-'))
-  const path = join(folder, 'backup.db')
+  const directory = mkdtempSync(join(tmpdir(), 'etcdctl-'))
+  const path = join(directory, 'backup.db')
   mkdirSync(`${path}.part/mine`, { recursive: true })
   const { code, stderr } = await ctl(['snapshot', 'save', path])
   expect([code, stderr]).toEqual([5, expect.stringContaining('is a directory')])
   expect(existsSync(`${path}.part/mine`)).toBe(true)
-  rmSync(folder, { recursive: true })
+  rmSync(directory, { recursive: true })
 })
 
 test('a large result is written in chunks', async () => {

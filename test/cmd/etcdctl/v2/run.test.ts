@@ -139,12 +139,12 @@ test('--debug prints each request as a curl command', async () => {
 })
 
 test('import fails for an unreadable snapshot file', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'import-'))
+  const directory = mkdtempSync(join(tmpdir(), 'import-'))
   try {
-    const missing = join(folder, 'none')
+    const missing = join(directory, 'none')
     const [code, , stderr] = await run(`import --snap ${missing}`)
     expect([code, stderr]).toEqual([1, matching(/^cannot read snapshot file /)])
   } finally {
-    rmSync(folder, { recursive: true })
+    rmSync(directory, { recursive: true })
   }
 })

@@ -21,9 +21,9 @@ const placeOf = (name: string, wal = `${name}/member/wal`) => ({
   walDir: join(base, wal),
 })
 
-const write = (folder: string, name: string): void => {
-  mkdirSync(folder, { recursive: true })
-  writeFileSync(join(folder, name), '')
+const write = (directory: string, name: string): void => {
+  mkdirSync(directory, { recursive: true })
+  writeFileSync(join(directory, name), '')
 }
 
 test('a directory is marked incomplete until all its content is written', async () => {

@@ -9,7 +9,7 @@ import { type Command, playTranscript } from './datadriven.js'
 import { InteractionEnvironment } from './environment.js'
 import { runQuorumCommand } from './quorum-driver.js'
 
-const folder = fileURLToPath(new URL('../../../../../shared/raft-conformance', import.meta.url))
+const directory = fileURLToPath(new URL('../../../../../shared/raft-conformance', import.meta.url))
 
 const drivers: Readonly<Record<string, () => (command: Command) => string>> = {
   interaction: () => {
@@ -21,7 +21,7 @@ const drivers: Readonly<Record<string, () => (command: Command) => string>> = {
 }
 
 for (const [name, createDriver] of Object.entries(drivers)) {
-  const path = join(folder, name)
+  const path = join(directory, name)
   describe(`conformance: ${name}`, () => {
     if (!existsSync(path)) {
       test.skip(`transcripts not found: ${path}`, () => undefined)

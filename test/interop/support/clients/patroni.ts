@@ -1,7 +1,7 @@
 import { type ChildProcess, execFile, execFileSync } from 'node:child_process'
 import { chmodSync, chownSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { temporaryFolder } from '../cluster.js'
+import { temporaryDirectory } from '../cluster.js'
 import { endingOf, spawnLogged } from '../member-process.js'
 import { freePort } from '../ports.js'
 
@@ -22,8 +22,8 @@ const SWITCH_USER = ['/usr/bin/setpriv', '--reuid=postgres', '--regid=postgres',
 const asPostgres = (command: readonly string[]): readonly string[] =>
   isRoot ? [...SWITCH_USER, ...command] : command
 
-function canEnter(folder: string): boolean {
-  const [program = '', ...words] = asPostgres(['/usr/bin/test', '-x', folder])
+function canEnter(directory: string): boolean {
+  const [program = '', ...words] = asPostgres(['/usr/bin/test', '-x', directory])
   try {
     execFileSync(program, words)
     return true
@@ -34,15 +34,15 @@ function canEnter(folder: string): boolean {
 
 /** A directory owned by the user `postgres`. */
 export function postgresFolder(): string {
-  const own = temporaryFolder('patroni')
+  const own = temporaryDirectory('patroni')
   chmodSync(own, 0o755)
-  const folder = canEnter(own) ? own : mkdtempSync(join(OPEN_BASE, 'patroni-'))
+  const directory = canEnter(own) ? own : mkdtempSync(join(OPEN_BASE, 'patroni-'))
   if (isRoot) {
     const id = (flag: string): number =>
       Number(execFileSync('/usr/bin/id', [flag, 'postgres']).toString())
-    chownSync(folder, id('-u'), id('-g'))
+    chownSync(directory, id('-u'), id('-g'))
   }
-  return folder
+  return directory
 }
 
 /** The result of a psql run. */
@@ -85,37 +85,37 @@ export class PatroniMember {
   readonly name: string
   readonly port: number
   readonly #restPort: number
-  readonly #folder: string
+  readonly #directory: string
   #child: ChildProcess | undefined
 
-  private constructor(name: string, folder: string, port: number, restPort: number) {
+  private constructor(name: string, directory: string, port: number, restPort: number) {
     this.name = name
     this.port = port
     this.#restPort = restPort
-    this.#folder = folder
+    this.#directory = directory
   }
 
   /** Writes the settings of a member, which keeps its leader key in the v2 API of these hosts, or with `etcd3` in v3. */
   static async create(
     options: Readonly<{
       name: string
-      folder: string
+      directory: string
       etcdHosts: readonly string[]
       api?: 'etcd' | 'etcd3'
     }>,
   ): Promise<PatroniMember> {
-    const { name, folder, etcdHosts, api = 'etcd' } = options
-    const member = new PatroniMember(name, folder, await freePort(), await freePort())
-    mkdirSync(folder, { recursive: true })
+    const { name, directory, etcdHosts, api = 'etcd' } = options
+    const member = new PatroniMember(name, directory, await freePort(), await freePort())
+    mkdirSync(directory, { recursive: true })
     writeFileSync(
-      join(folder, `${name}.yml`),
+      join(directory, `${name}.yml`),
       JSON.stringify(member.#settings({ [api]: { hosts: etcdHosts } })),
     )
     return member
   }
 
   get #dataDir(): string {
-    return join(this.#folder, this.name)
+    return join(this.#directory, this.name)
   }
 
   #settings(store: object): object {
@@ -144,7 +144,7 @@ export class PatroniMember {
         ...listen(this.port),
         data_dir: this.#dataDir,
         bin_dir: POSTGRES_BIN,
-        pgpass: join(this.#folder, `${this.name}.pgpass`),
+        pgpass: join(this.#directory, `${this.name}.pgpass`),
         pg_hba: trusted,
         authentication: {
           superuser: { username: 'postgres', password: PASSWORD },
@@ -158,8 +158,8 @@ export class PatroniMember {
 
   start(): void {
     this.#child = spawnLogged(
-      asPostgres(['/usr/bin/patroni', join(this.#folder, `${this.name}.yml`)]),
-      { log: join(this.#folder, `${this.name}.log`), cwd: this.#folder },
+      asPostgres(['/usr/bin/patroni', join(this.#directory, `${this.name}.yml`)]),
+      { log: join(this.#directory, `${this.name}.log`), cwd: this.#directory },
     )
   }
 
@@ -207,6 +207,6 @@ export class PatroniMember {
   }
 
   log(bytes = 4000): string {
-    return readFileSync(join(this.#folder, `${this.name}.log`), 'utf8').slice(-bytes)
+    return readFileSync(join(this.#directory, `${this.name}.log`), 'utf8').slice(-bytes)
   }
 }

@@ -23,11 +23,11 @@ interface NodeLevel extends FilesOfLevel {
   compactRange(start: Uint8Array, end: Uint8Array): Promise<void>
 }
 
-let folder = ''
+let directory = ''
 let database: NodeLevel
 
 async function open(): Promise<void> {
-  const opened = new Level<Uint8Array, Uint8Array>(folder, {
+  const opened = new Level<Uint8Array, Uint8Array>(directory, {
     keyEncoding: 'view',
     valueEncoding: 'view',
     compression: false,
@@ -39,12 +39,12 @@ async function open(): Promise<void> {
 
 beforeEach(async () => {
   mkdirSync(TMP, { recursive: true })
-  folder = mkdtempSync(join(TMP, 'level-iterator-'))
+  directory = mkdtempSync(join(TMP, 'level-iterator-'))
   await open()
 })
 afterEach(async () => {
   await database.close()
-  rmSync(folder, { recursive: true, force: true })
+  rmSync(directory, { recursive: true, force: true })
 })
 
 /** Writes a table of its own. */
@@ -117,7 +117,7 @@ test('opening the engine prevents the resurrection of a row that an earlier vers
   await deleteBeside(iteratorOfLevel)
   await database.close()
   const engines = new LevelEngines(TMP)
-  const engine = await openNamed(engines, basename(folder))
+  const engine = await openNamed(engines, basename(directory))
   await completed((done) => engine.close(done))
   await open()
   expect(await valueAfterCompaction()).toBeUndefined()

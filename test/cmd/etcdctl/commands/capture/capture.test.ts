@@ -12,14 +12,14 @@ import { startMember } from '../../../../client/test-member.js'
 import { RecordedConsole } from '../../recorded-console.js'
 
 let members: Awaited<ReturnType<typeof startMember>>[]
-let folder: string
+let directory: string
 beforeAll(async () => {
   members = await Promise.all([startMember(), startMember()])
-  folder = mkdtempSync(join(tmpdir(), 'capture-'))
+  directory = mkdtempSync(join(tmpdir(), 'capture-'))
 })
 afterAll(async () => {
   await Promise.all(members.map((member) => member.stop()))
-  rmSync(folder, { recursive: true })
+  rmSync(directory, { recursive: true })
 })
 
 /** A busy machine may need seconds. */
@@ -60,7 +60,7 @@ async function work(client: EtcdClient): Promise<void> {
 }
 
 test('capture omits secrets, and replay repeats the calls on another member', async () => {
-  const file = join(folder, 'calls')
+  const file = join(directory, 'calls')
   const client = new EtcdClient({ endpoints: members[0]?.url ?? '' })
   const { end, ended } = begin(0, 'capture', file)
   const written = async (): Promise<string> => {
@@ -105,14 +105,14 @@ test('capture omits secrets, and replay repeats the calls on another member', as
 })
 
 test('replay reports an invalid or missing file', async () => {
-  const file = join(folder, 'notes')
+  const file = join(directory, 'notes')
   writeFileSync(file, 'hello\n')
   const { stderr, code } = await ctl(1, 'replay', file)
   expect({ stderr, code }).toEqual({
     stderr: `Error: ${file} is not an \`etcdctl capture\` file\n`,
     code: 1,
   })
-  expect((await ctl(1, 'replay', join(folder, 'none'))).stderr).toContain('no such file')
+  expect((await ctl(1, 'replay', join(directory, 'none'))).stderr).toContain('no such file')
   expect((await ctl(1, 'replay', file, '--speed', 'fast')).stderr).toContain('--speed has to be')
   const head = '{"format":"etcd-capture-1","clusterId":"1"}\n'
   writeFileSync(file, `${head}{"atMs":0,"call":"KV/Put","client":1,"request":{"kee":"a"}}\n`)

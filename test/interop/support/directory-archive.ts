@@ -12,14 +12,14 @@ const withoutZeros = (content: Buffer): Buffer => {
 }
 
 /** Packs the files of a directory into one small archive. */
-export function packFolder(folder: string, archive: string): void {
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true })
+export function packDirectory(directory: string, archive: string): void {
+  const files = readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry): Packed => {
       const path = join(entry.parentPath, entry.name)
       const content = readFileSync(path)
       return {
-        path: relative(folder, path),
+        path: relative(directory, path),
         bytes: content.length,
         content: withoutZeros(content).toString('base64'),
       }
@@ -28,12 +28,12 @@ export function packFolder(folder: string, archive: string): void {
   writeFileSync(archive, gzipSync(JSON.stringify(files), { level: 9 }))
 }
 
-export function unpackFolder(archive: string, folder: string): void {
+export function unpackDirectory(archive: string, directory: string): void {
   const files = JSON.parse(gunzipSync(readFileSync(archive)).toString()) as readonly Packed[]
   for (const { path, bytes, content } of files) {
     const whole = Buffer.alloc(bytes)
     whole.set(Buffer.from(content, 'base64'))
-    const file = join(folder, path)
+    const file = join(directory, path)
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
     writeFileSync(file, whole, { mode: 0o600 })
   }
