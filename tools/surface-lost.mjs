@@ -1,7 +1,7 @@
 /**
  * Lists what a release offered and the current program does not. Exits with 1 if anything is lost.
  *
- * Usage: node tools/surface-lost.mjs NOW                    compares with every release in test/release/releases.txt
+ * Usage: node tools/surface-lost.mjs NOW                    compares with every surface in test/release/releases.txt
  *        node tools/surface-lost.mjs RELEASED NOW CHANGES   compares with one recorded surface
  *
  * RELEASED and NOW are outputs of tools/surface.sh. CHANGES lists intended differences as `SECTION | LINE | REASON`, where
@@ -60,9 +60,10 @@ const { files: args } = parseCommandLine({
   positionals: { files: { type: 'string', describe: 'NOW, or RELEASED NOW CHANGES' } },
 })
 if (args.length === 1) {
-  for (const [index, { version, surface }] of RELEASES.entries()) {
+  const recorded = RELEASES.filter(({ surface }) => surface !== undefined)
+  for (const [index, { version, surface }] of recorded.entries()) {
     // A change since a later release is also a change since this one.
-    const changes = RELEASES.slice(index).map((release) => release.changes)
+    const changes = recorded.slice(index).map((release) => release.changes)
     compare({ name: `the surface of ${version}`, released: surface, now: args[0], changes })
   }
 } else if (args.length === 3) {

@@ -25,13 +25,13 @@ test('the list of releases ends with the newest release in the changelog', () =>
 })
 
 test('the newest release keeps the surface of all releases', () => {
-  const stdout = RELEASES.map(({ version }) => `0 lines of the surface of ${version} are lost\n`)
+  const recorded = RELEASES.filter(({ surface }) => surface !== undefined)
+  const stdout = recorded.map(({ version }) => `0 lines of the surface of ${version} are lost\n`)
   expect(check(newest)).toMatchObject({ stdout: stdout.join(''), status: 0 })
 })
 
-test('losing a variable that was added after 0.2.0 fails the check', () => {
+test('losing a variable fails the check', () => {
   const { stdout, status } = check(newest.replace('\nETCD_JOIN_TOKEN\n', '\n'))
-  expect(stdout).toContain('0 lines of the surface of 0.2.0 are lost')
-  expect(stdout).toContain('  - ETCD_JOIN_TOKEN\n1 lines of the surface of 0.8.1 are lost')
+  expect(stdout).toContain('  - ETCD_JOIN_TOKEN\n1 lines of the surface of 0.10.3 are lost')
   expect(status).toBe(1)
 })

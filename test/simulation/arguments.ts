@@ -19,7 +19,6 @@ Ends with 1 when a run failed, or when --nightly leaves something unreached; wit
   --trace             print every event
   --shrink            look for the smallest run in which the same check fails
   --history FILE      write what clients did, for npm run checker
-  --ledger FILE       append the sum of many runs to a file
   --known-bugs        look for the first seed that shows each known bug, of 500
   --bug TEXT          only the known bugs with TEXT in their names
   --general           look for them with the options that each seed draws, not with those of the bug
@@ -37,7 +36,6 @@ export interface Arguments {
   readonly seconds: number | undefined
   readonly options: string | undefined
   readonly history: string | undefined
-  readonly ledger: string | undefined
   readonly bug: string
   readonly without: readonly string[]
   readonly isTraced: boolean
@@ -75,7 +73,6 @@ export function parseArguments(given: readonly string[]): Arguments {
     seconds: wholeNumber('--seconds', values.seconds, 1),
     options: values.options,
     history: values.history,
-    ledger: values.ledger,
     bug: values.bug ?? '',
     without: values.without,
     isTraced: values.trace,
@@ -102,7 +99,6 @@ function parsed(given: readonly string[]) {
         seconds: TEXT,
         options: TEXT,
         history: TEXT,
-        ledger: TEXT,
         bug: TEXT,
         without: { type: 'string', multiple: true, default: [] },
         trace: SWITCH,

@@ -1,5 +1,5 @@
 /** `npm run sim`: the simulator from the command line; `arguments.ts` has the usage. */
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { type Arguments, parseArguments, USAGE, UsageError } from './arguments.js'
 import { everything, NIGHTLY_SEEDS, unhit } from './coverage.js'
 import { searchKnownBugs } from './known-bugs/search.js'
@@ -161,5 +161,4 @@ if (isMany) {
     console.log(`never reached: ${unhit(marks).join(', ')}`)
     process.exitCode = 1
   }
-  if (given.ledger !== undefined) appendFileSync(given.ledger, `${JSON.stringify(summary)}\n`)
 }

@@ -1,10 +1,10 @@
 export interface Release {
   readonly version: string
   readonly commit: string
-  /** Path of the release's recorded public surface. */
-  readonly surface: string
+  /** Path of the release's recorded public surface. Old releases have none. */
+  readonly surface: string | undefined
   /** Path of the list of intended differences from that surface. */
-  readonly changes: string
+  readonly changes: string | undefined
 }
 
 /** The releases that the working tree must stay compatible with, oldest first. */

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 
 const root = resolve(import.meta.dirname, '../..')
-const golden = (name) => resolve(root, 'test/golden', name)
+const golden = (name) => name && resolve(root, 'test/golden', name)
 
 export const RELEASES = readFileSync(resolve(root, 'test/release/releases.txt'), 'utf8')
   .split('\n')
