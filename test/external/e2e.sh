@@ -131,11 +131,13 @@ END
 fi
 
 one() {
-  local attempt=$1 program=$2 test=$3 started=$SECONDS result why=''
+  local attempt=$1 program=$2 test=$3 started=$SECONDS result why='' limit=1200
+  # Some expected failures wait forever.
+  if listed_reason expected "$VERSION" "$test" >/dev/null; then limit=120; fi
   # Tests write into their working directory, and look for certificates one or two levels above it.
   local folder="$SUITE/$test"
   mkdir -p "$folder"
-  (cd "$folder" && TMPDIR="$RUN/tmp" run_isolated 1220 "$program" -bin-dir "$RUN/bin" -test.v -test.timeout 1200s \
+  (cd "$folder" && TMPDIR="$RUN/tmp" run_isolated $((limit + 20)) "$program" -bin-dir "$RUN/bin" -test.v -test.timeout "${limit}s" \
     -test.run "^$test\$") >"$RUN/$test.log" 2>&1 || true
   rm -rf "$folder"
   result=$(sed -n "s/^--- \([A-Z]*\): $test .*/\1/p" "$RUN/$test.log" | tail -1)
