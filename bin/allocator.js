@@ -11,10 +11,11 @@ function restartWithAllocatorSettings() {
   if (isRuntimeTuningDisabled()) return
   const limitBytes = process.constrainedMemory()
   const isLimited = limitBytes > 0 && limitBytes < require('node:os').totalmem()
-  if (!isLimited || process.execve === undefined || 'MALLOC_MMAP_THRESHOLD_' in process.env) return
+  const execve = Reflect.get(process, 'execve')
+  if (!isLimited || execve === undefined || 'MALLOC_MMAP_THRESHOLD_' in process.env) return
   const words = [process.argv0, ...process.execArgv, ...process.argv.slice(1)]
   const env = { ...process.env, MALLOC_MMAP_THRESHOLD_: String(MMAP_THRESHOLD_BYTES) }
-  process.execve(process.execPath, words, env)
+  execve(process.execPath, words, env)
 }
 
 module.exports = { restartWithAllocatorSettings }

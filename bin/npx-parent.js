@@ -8,6 +8,7 @@ const POLL_INTERVAL_MS = 500
 /**
  * Whether npx runs this program directly. Children of other programs under npx inherit the
  * variables too, and may have to outlive their parent.
+ * @param {NodeJS.ProcessEnv} environment
  */
 const isStartedByNpx = ({ npm_lifecycle_event: event, npm_lifecycle_script: script = '' }) =>
   event === 'npx' && /^\W*(?:\S*\/)?etcd\b/.test(script)

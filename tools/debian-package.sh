@@ -56,7 +56,7 @@ recommended='Recommends: etcd-client'
 if [[ $programs == *etcdctl* ]]; then replaced="$replaced, etcd-client" recommended=''; fi
 mkdir -p "$package/usr/share/man/man1" "$package/usr/share/bash-completion/completions"
 for page in "$place"/docs/man/*.1; do
-  gzip -9n <"$page" >"$package/usr/share/man/man1/$(basename "$page").gz"
+  gzip -9n <"$page" >"$package/usr/share/man/man1/${page##*/}.gz"
 done
 rm -r "$place/docs/man"
 documents="$package/usr/share/doc/etcd-server-node"

@@ -13,7 +13,9 @@ const stampOf = (sourcesHash) => `${sourcesHash} ${statSync(buildInfo).mtimeMs}\
 
 export function hashSources() {
   const hash = createHash('sha1')
-  const files = readdirSync(src, { recursive: true }).filter((name) => /\.(ts|json)$/.test(name))
+  const files = readdirSync(src, { recursive: true, encoding: 'utf8' }).filter((name) =>
+    /\.(ts|json)$/.test(name),
+  )
   for (const name of files.sort()) hash.update(name).update(readFileSync(join(src, name)))
   return hash.digest('hex')
 }

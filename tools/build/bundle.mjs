@@ -85,7 +85,7 @@ async function bundleProgram(input, output) {
     ...output,
   })
   await bundle.close()
-  return written.flatMap((chunk) => chunk.moduleIds ?? [])
+  return written.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []))
 }
 
 rmSync(folder, { recursive: true, force: true })
@@ -157,7 +157,7 @@ function staticImportsOf(main) {
   const found = new Set([join(dist, main)])
   for (const file of found) {
     const imports = readFileSync(file, 'utf8').matchAll(IMPORT)
-    for (const [, path] of imports) found.add(resolve(dirname(file), path))
+    for (const [, path = ''] of imports) found.add(resolve(dirname(file), path))
   }
   return found
 }
@@ -172,7 +172,7 @@ function removeBuiltinRequires() {
   const chunks = new Set(['client.cjs'])
   for (const chunk of chunks) {
     const code = readFileSync(join(folder, chunk), 'utf8')
-    for (const [, other] of code.matchAll(/require\("\.\/([^"]+)"\)/g)) chunks.add(other)
+    for (const [, other = ''] of code.matchAll(/require\("\.\/([^"]+)"\)/g)) chunks.add(other)
     writeFileSync(
       join(folder, chunk),
       code.replace(/\brequire(?=\("node:)/g, 'process.getBuiltinModule'),

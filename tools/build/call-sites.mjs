@@ -38,8 +38,10 @@ export function callSites(dist) {
       const map = JSON.parse(readFileSync(`${id}.map`, 'utf8'))
       const places = new SourceMap(map)
       const placeOf = (line, column) => {
-        const { originalSource, originalLine } = places.findEntry(line, column)
-        return `${belowSrc(originalSource)}:${originalLine + 1}`
+        const entry = places.findEntry(line, column)
+        if (!('originalLine' in entry))
+          throw new Error(`${id}.map has no entry for line ${line + 1}`)
+        return `${belowSrc(entry.originalSource)}:${entry.originalLine + 1}`
       }
       // The import goes on the first line, so that the line numbers of the source map stay valid.
       const changed = addCallSites(code, placeOf)

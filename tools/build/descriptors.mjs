@@ -53,18 +53,21 @@ function* namesIn(object) {
 export function describeServices(directory) {
   const root = new protobuf.Root()
   root.resolvePath = (_origin, path) => join(directory, path)
-  const sources = readdirSync(directory, { recursive: true }).filter((path) => PUBLIC.test(path))
+  const sources = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((path) =>
+    PUBLIC.test(path),
+  )
   root.loadSync(sources.sort(), { keepCase: true }).resolveAll()
   const described = root.toDescriptor('proto3').file
   const fileOfSymbol = new Map()
   for (const file of described) {
-    for (const { name } of [...file.messageType, ...file.enumType, ...file.service]) {
+    const { messageType = [], enumType = [], service = [] } = file
+    for (const { name } of [...messageType, ...enumType, ...service]) {
       const object = root.lookup(`${file.package}.${name}`)
       for (const symbol of namesIn(object)) fileOfSymbol.set(symbol, file.name)
     }
   }
   const files = described.map((file) => {
-    for (const message of file.messageType)
+    for (const message of file.messageType ?? [])
       nameTypes(message, root.lookupType(`${file.package}.${message.name}`))
     const names = JSON.stringify(file).matchAll(/"(?:typeName|inputType|outputType)":"\.([^"]+)"/g)
     const needed = new Set(Array.from(names, ([, name]) => fileOfSymbol.get(name)))

@@ -25,7 +25,9 @@ function run(command, ...words) {
 
 /** Puts back the empty directory that the outer install is about to fill. */
 function removeGlobalLink() {
-  const installed = join(env.npm_config_global_prefix, 'lib/node_modules', env.npm_package_name)
+  const { npm_config_global_prefix: prefix, npm_package_name: name } = env
+  if (prefix === undefined || name === undefined) return
+  const installed = join(prefix, 'lib/node_modules', name)
   if (!existsSync(installed) || realpathSync(installed) !== root) return
   unlinkSync(installed)
   mkdirSync(installed)

@@ -3,6 +3,7 @@
 own=/var/lib/etcd-server-node
 store=$own/etcd
 usual=/var/lib/etcd
+# shellcheck disable=SC2034 # postinst uses it.
 settings=/etc/default/etcd
 guard=/etc/dpkg/dpkg.cfg.d/etcd-server-node
 

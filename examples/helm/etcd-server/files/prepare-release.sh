@@ -39,6 +39,7 @@ check_rollout() {
   [ "$count" -gt 1 ] || return 0
   SECONDS=0
   while :; do
+    # shellcheck disable=SC2207 # The output has only numbers.
     unready=($(unready_ordinals "$count"))
     [ "${unready[*]}" = "$previous" ] || since=$SECONDS
     previous=${unready[*]}
