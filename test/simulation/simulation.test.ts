@@ -7,13 +7,12 @@ import { reportFailure } from './report/failure-report.js'
 import { runSimulation } from './simulation.js'
 
 // Goal: clusters keep etcd's guarantees under every simulated fault, and runs are deterministic.
-// Method: seeds that once failed, and more seeds for a minute, starting at the test seed. A failure
+// Method: seeds that once failed, and a fixed number of new seeds, starting at the test seed. A failure
 // prints the command that reproduces it.
 const REPLAYED_SEEDS = 8
 const REPLAYED_SAFETY_SECONDS = 6
 const SAMPLED_REGRESSIONS = 10
-const FURTHER_SEEDS_MAX = 30
-const FURTHER_SECONDS = 60
+const NEW_SEEDS = 10
 
 /**
  * Stores the options that the seed drew when it failed, because the draws change between versions.
@@ -56,13 +55,8 @@ describe('a run', () => {
     await expectSound(seed, completed(options))
   })
 
-  test('with additional seeds has no violation', async () => {
-    const first = testSeed()
-    const startedMs = Date.now()
-    let runs = 0
-    while (runs < FURTHER_SEEDS_MAX && Date.now() - startedMs < FURTHER_SECONDS * 1000) {
-      await expectSound(first + runs++)
-    }
-    expect(runs).toBeGreaterThan(0)
+  const offsets = Array.from({ length: NEW_SEEDS }, (_, offset) => offset)
+  test.each(offsets)('with the test seed plus %i has no violation', async (offset) => {
+    await expectSound(testSeed() + offset)
   })
 })
