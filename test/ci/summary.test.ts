@@ -56,6 +56,11 @@ test.each<readonly [string, Step, string]>([
   expect(summarize(UNIT, step)).toEqual([`${counts} skipped`, 1])
 })
 
+test('a test that is reserved for a full run counts as skipped in every suite', () => {
+  const crash = report('passed', 'skipped').replace('"t"', '"(full run only) t"')
+  expect(summarize(UNIT, ['crash', 'passed', crash])).toEqual(['1 passed, 0 failed, 1 skipped', 0])
+})
+
 test('a run without any test fails', () => {
   expect(summarize(['lint', 'passed'])).toEqual(['0 passed, 1 failed, 0 skipped', 1])
 })

@@ -1,6 +1,7 @@
 // Goal: no method or route lets clients exhaust a member's memory. Method: one member in a small container is flooded, row by
 // row. It must survive, reject with a clear error, keep serving other clients, and release its reservations afterwards.
 // `npm run release-check -- floods` has more rows, and sends ten times as much.
+
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,6 +18,7 @@ import { Cluster } from '../interop/support/cluster.js'
 import { type MemberOptions, ROOT } from '../interop/support/member-process.js'
 import { describeWith } from '../interop/support/requirements.js'
 import { until } from '../interop/support/until.js'
+import { reportOmitted } from '../support/omitted.js'
 import { EXHAUSTING_ROWS, httpRequest } from './support/floods/exhausting-rows.js'
 import { FloodClient, framed, httpCall, times, written } from './support/floods/flood-client.js'
 import {
@@ -141,6 +143,11 @@ function floodRows(member: CappedMember, hasThreads: boolean): () => FloodClient
 
   const rows = EXHAUSTING_ROWS.filter(({ isLong, withThread }) =>
     hasThreads ? withThread === 'always' || (withThread === 'long' && IS_LONG) : IS_LONG || !isLong,
+  )
+  reportOmitted(
+    EXHAUSTING_ROWS.filter(
+      (row) => !rows.includes(row) && (!hasThreads || row.withThread === 'long'),
+    ),
   )
   test.each(rows.map((row) => [row.name, row] as const))('%s', async (_name, row) => {
     const { use, error, step } = row

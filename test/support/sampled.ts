@@ -1,10 +1,13 @@
+import { reportOmitted } from './omitted.js'
 import { testSeed } from './test-seed.mjs'
 
 /**
  * All cases, or `count` consecutive ones if `SAMPLE_CASES=true`, as in CI. The test seed chooses
- * them, so different commits run different cases.
+ * them, so different commits run different cases. The others are reported as skipped tests.
  */
 export function sampled<const Case>(cases: readonly Case[], count = 1): readonly Case[] {
   if (process.env.SAMPLE_CASES !== 'true') return cases
-  return cases.filter((_, at) => (at + testSeed()) % cases.length < count)
+  const isChosen = (at: number): boolean => (at + testSeed()) % cases.length < count
+  reportOmitted(cases.filter((_, at) => !isChosen(at)))
+  return cases.filter((_, at) => isChosen(at))
 }

@@ -4,22 +4,33 @@
  *
  * DIRECTORY holds `steps.tsv`, with one line `NAME<tab>OUTCOME` per step, and the JSON report `NAME.json` of each vitest step.
  * OUTCOME is `passed`, `skipped: REASON` or `failed: REASON`.
+ * The names of all skipped tests are written to `skipped.txt` in DIRECTORY.
  * It uses no packages, because it must also work when `npm ci` has failed.
  */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 
 /** CI installs everything that these suites need, so a skipped test in them is a failure. */
-const SUITES_WITHOUT_SKIPS = ['interop', 'client-threads', 'crash', 'places']
+const SUITES_WITHOUT_SKIPS = /^(interop|client-threads|crash|places)/
+/** Marks the tests that are skipped on purpose (test/support/omitted.ts). */
+const FULL_RUN_ONLY = '(full run only)'
 const LISTED_MAX = 30
 const SLOWEST_FILES = 40
 const MESSAGE_LINES = 12
 
 const results = { passed: [], skipped: [], retried: [], failed: [] }
 const durations = []
+/** The titles of the skipped tests, by suite and file. */
+const skippedByFile = new Map()
 
 const withMessage = (title, message) =>
   [title, ...message.split('\n').slice(0, MESSAGE_LINES)].join('\n    ')
+
+function countSkipped(file, title) {
+  results.skipped.push(`${file} > ${title}`)
+  if (!skippedByFile.has(file)) skippedByFile.set(file, [])
+  skippedByFile.get(file).push(title)
+}
 
 function countFile(suite, { name, status, message, assertionResults, startTime, endTime }) {
   const file = `[${suite}] ${relative('.', name)}`
@@ -31,9 +42,13 @@ function countFile(suite, { name, status, message, assertionResults, startTime, 
     if (test.status === 'passed') results.passed.push(title)
     else if (test.status === 'failed')
       results.failed.push(withMessage(title, test.failureMessages.join('\n')))
-    else if (status !== 'failed' && SUITES_WITHOUT_SKIPS.includes(suite))
+    else if (
+      status !== 'failed' &&
+      SUITES_WITHOUT_SKIPS.test(suite) &&
+      !title.includes(FULL_RUN_ONLY)
+    )
       results.failed.push(withMessage(title, 'skipped, but CI must run this test'))
-    else results.skipped.push(title)
+    else countSkipped(file, test.fullName)
   }
   if (status === 'failed' && assertionResults.every((test) => test.status !== 'failed'))
     results.failed.push(withMessage(file, message || 'a beforeAll or afterAll hook failed'))
@@ -53,7 +68,7 @@ function countStep(directory, line) {
   const failedBefore = results.failed.length
   const report = join(directory, `${name}.json`)
   if (existsSync(report)) countReport(name, report)
-  if (outcome.startsWith('skipped')) results.skipped.push(`step ${name} ${outcome}`)
+  if (outcome.startsWith('skipped')) countSkipped('steps', `${name} ${outcome}`)
   else if (outcome !== 'passed' && results.failed.length === failedBefore)
     results.failed.push(`step ${name} ${outcome}`)
 }
@@ -63,11 +78,20 @@ for (const line of readFileSync(join(directory, 'steps.tsv'), 'utf8').split('\n'
   if (line !== '') countStep(directory, line)
 if (results.passed.length === 0 && results.failed.length === 0) results.failed.push('no test ran')
 
+const skippedFile = join(directory, 'skipped.txt')
+writeFileSync(skippedFile, results.skipped.map((line) => `${line}\n`).join(''))
+console.log('=== skipped')
+for (const [file, titles] of skippedByFile) {
+  console.log(`${file}: ${titles.length} skipped`)
+  for (const title of titles.slice(0, LISTED_MAX)) console.log(`    ${title}`)
+  if (titles.length > LISTED_MAX)
+    console.log(`    and ${titles.length - LISTED_MAX} more, listed in ${skippedFile}`)
+}
 console.log('=== slowest files, in seconds')
 durations.sort((one, other) => other.seconds - one.seconds)
 for (const { seconds, file } of durations.slice(0, SLOWEST_FILES)) console.log(seconds, file)
 // Failures come last, because often only the end of a log is kept.
-for (const kind of ['skipped', 'retried', 'failed']) {
+for (const kind of ['retried', 'failed']) {
   for (const line of results[kind].slice(0, LISTED_MAX)) console.log(`${kind}: ${line}`)
   if (results[kind].length > LISTED_MAX)
     console.log(`and ${results[kind].length - LISTED_MAX} more ${kind}`)

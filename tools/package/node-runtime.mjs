@@ -17,11 +17,20 @@ import { join } from 'node:path'
 
 /** The newest LTS release. The package `node-linux-ARCH` on npm contains the official build. */
 export const NODE_VERSION = '26.15.1'
+/** The oldest release that `engines` in package.json allows. CI tests both releases. */
+export const OLDEST_NODE_VERSION = '20.19.0'
 /** From `npm view node-linux-ARCH@VERSION dist.integrity`. */
 const INTEGRITY = {
-  x64: 'sha512-82fwYN3CqtVzekJVN9X42nvUc15qwR7kfgT0+njmxH/edUbwyqicOE+8pZ0CMxFqb1lZRi6kUjpoN7JQ5fkmLQ==',
-  arm64:
-    'sha512-NK7EaNKQmgpHGI3bk48eZsXdgLUlg5Bj3kFw0xZqdDcNnZqlIZzcmUeR9NmMTIanFSIpVzrcTi9zOzfdFoyxFQ==',
+  [NODE_VERSION]: {
+    x64: 'sha512-82fwYN3CqtVzekJVN9X42nvUc15qwR7kfgT0+njmxH/edUbwyqicOE+8pZ0CMxFqb1lZRi6kUjpoN7JQ5fkmLQ==',
+    arm64:
+      'sha512-NK7EaNKQmgpHGI3bk48eZsXdgLUlg5Bj3kFw0xZqdDcNnZqlIZzcmUeR9NmMTIanFSIpVzrcTi9zOzfdFoyxFQ==',
+  },
+  [OLDEST_NODE_VERSION]: {
+    x64: 'sha512-HzVYgEgabV/n3nP2F9mcxS0Nxgg99jynX9CMovakLmSYTuTdQRbbtw0yadY8+qKcqXfiDAtb2hmtR7nDPzclGA==',
+    arm64:
+      'sha512-kT7jX7frbsrMrXMsBaFt3Th1SWs5VjxTzd0U8vxcmdCFkaqeu5hFK0+QoYfIo5drmr3DmwJfLtO2gnD/7hNE/Q==',
+  },
 }
 /** The libraries that even a minimal installation of a glibc distribution has. */
 const SYSTEM_LIBRARY = /^(ld-linux.*|lib(c|dl|m|pthread|rt|gcc_s|stdc\+\+))\.so/
@@ -32,20 +41,20 @@ It is licensed under the GNU General Public License, version 3 or later, with th
 Library Exception. The licence texts and the source are at https://gcc.gnu.org/.
 `
 
-/** Downloads and unpacks the pinned release in `directory`, and returns the path of its root. */
-function download(directory) {
-  const expected = INTEGRITY[process.arch]
+/** Downloads and unpacks a pinned release in `directory`, and returns the path of its root. */
+export function downloadNode(version, directory) {
+  const expected = INTEGRITY[version][process.arch]
   if (expected === undefined)
     throw new Error(`no Node.js build is pinned for ${process.arch}; pass one with --node`)
   const name = `node-linux-${process.arch}`
-  execFileSync('npm', ['pack', '--loglevel=error', '--prefer-offline', `${name}@${NODE_VERSION}`], {
+  execFileSync('npm', ['pack', '--loglevel=error', '--prefer-offline', `${name}@${version}`], {
     cwd: directory,
     stdio: ['ignore', 'ignore', 'inherit'],
   })
-  const tarball = join(directory, `${name}-${NODE_VERSION}.tgz`)
+  const tarball = join(directory, `${name}-${version}.tgz`)
   const actual = `sha512-${createHash('sha512').update(readFileSync(tarball)).digest('base64')}`
   if (actual !== expected)
-    throw new Error(`${name}@${NODE_VERSION} has the checksum ${actual} instead of ${expected}`)
+    throw new Error(`${name}@${version} has the checksum ${actual} instead of ${expected}`)
   execFileSync('tar', ['-xzf', tarball, 'package/bin/node', 'package/LICENSE'], { cwd: directory })
   return join(directory, 'package')
 }
@@ -71,7 +80,7 @@ function copyLibraries(node, directory) {
 export function installNodeRuntime(target, release) {
   const work = mkdtempSync(join(tmpdir(), 'etcd-node-'))
   try {
-    const source = release ?? download(work)
+    const source = release ?? downloadNode(NODE_VERSION, work)
     for (const directory of ['bin', 'lib']) mkdirSync(join(target, directory), { recursive: true })
     for (const file of ['bin/node', 'LICENSE']) {
       if (!existsSync(join(source, file)))

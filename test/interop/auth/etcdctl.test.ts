@@ -1,7 +1,9 @@
 // Goal: enabling and using authentication with etcdctl looks the same as with etcd. Method: run one
 // long session against etcd 3.7 and against our member on the same ports, and compare the output
 // and exit code of every command. It uses etcdctl 3.4 and 3.7; INTEROP_LONG=true adds 3.5 and 3.6.
+
 import { beforeAll, expect, test } from 'vitest'
+import { describeFullRun } from '../../support/omitted.js'
 import { ETCDCTL_35, ETCDCTL_36, ETCDCTL_37 } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
@@ -78,10 +80,10 @@ describeWith(['etcd-3.7', 'etcdctl', 'etcdctl-3.5', 'daemon'], 'authentication',
   describeWith(['daemon'], 'by etcdctl 3.4', () => compare(undefined, plain()))
   describeWith(['daemon', 'etcdctl-3.7'], 'by etcdctl 3.7', () => compare(ETCDCTL_37, STATUS))
   // Each session takes as long as dozens of other tests.
-  if (process.env.INTEROP_LONG === 'true') {
+  describeFullRun(process.env.INTEROP_LONG === 'true', () => {
     describeWith(['daemon'], 'by etcdctl 3.5', () => compare(ETCDCTL_35, STATUS))
     describeWith(['daemon', 'etcdctl-3.6'], 'by etcdctl 3.6', () => compare(ETCDCTL_36, STATUS))
-  }
+  })
 })
 
 /** `more` has steps that only this program supports; they run at the end of each part. */

@@ -5,10 +5,12 @@
  * marked as quick run unless INTEROP_LONG=true. CLIENTV3_PROGRAM=etcd-3.5 substitutes another
  * program, to verify the list.
  */
+
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { reportOmitted } from '../../support/omitted.js'
 import { OURS, ROOT } from '../support/member-process.js'
 import { describeWith, placeOf } from '../support/requirements.js'
 
@@ -23,8 +25,9 @@ function readList(): ReadonlyMap<string, readonly string[]> {
   const names = new Map<string, string[]>()
   for (const line of lines.split('\n')) {
     const [folder = '', name, mark] = line.split(' ')
-    if (name === undefined || folder === '#' || !(isLong || mark === 'quick')) continue
-    names.set(folder, [...(names.get(folder) ?? []), name])
+    if (name === undefined || folder === '#') continue
+    if (!isLong && mark !== 'quick') reportOmitted([`${folder} ${name}`])
+    else names.set(folder, [...(names.get(folder) ?? []), name])
   }
   return names
 }

@@ -4,12 +4,14 @@
  * proxies, each with a watch that must see every revision. INTEROP_LONG=true runs the long variants
  * (`npm run release-check -- interop`).
  */
+
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
 import { LoadProxy, type LoadProxyKind } from '../support/load-proxy.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
+import { onlyLong } from '../support/long-run.js'
 import { ROOT } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
@@ -36,7 +38,7 @@ type Scenario = readonly [title: string, name: string, ...flags: string[]]
 const scenarios: readonly Scenario[] = [
   ['32 workers put', 'puts', isLong ? '-for=30s' : '-for=3s'],
   ['2,000 watches at once', 'watches', '-count=2000'],
-  ...(isLong ? [['20,000 watches at once', 'watches', '-count=20000'] as const] : []),
+  ...onlyLong(['20,000 watches at once', 'watches', '-count=20000'] as const),
   ['12,000 keep-alives of one call each', 'keepalives', '-count=12000'],
   ['8 workers as kube-apiserver', 'kubernetes', '-workers=8', '-count=2000'],
   ['32 workers as kube-apiserver', 'kubernetes', '-workers=32', '-count=2000'],

@@ -1,8 +1,10 @@
 // Goal: Patroni in v3 mode, which uses the JSON gateway, manages a PostgreSQL pair on this server.
 // Method: as in v2/patroni.test.ts; each round kills a follower, then the leader, then the primary.
 // The short suite has one PostgreSQL and kills only our leader; PATRONI_KILLS=10 runs the long one.
+
 import { rmSync } from 'node:fs'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import { reportOmitted } from '../../support/omitted.js'
 import { PatroniMember, postgresFolder, SCOPE, sql } from '../support/clients/patroni.js'
 import { RowWitness, SplitBrainWitness } from '../support/clients/patroni-witnesses.js'
 import { Cluster } from '../support/cluster.js'
@@ -81,7 +83,7 @@ describeWith(['daemon', 'etcdctl', 'patroni', 'postgresql-15'], 'Patroni on the 
     ROUND_MAX_MS,
   )
 
-  if (!isLong) return
+  if (!isLong) return reportOmitted(['no row is lost when members and the primary are killed'])
   test(
     `a follower and the leader of etcd and the primary are killed ${KILLS} times, and no row is lost`,
     async () => {

@@ -1,13 +1,15 @@
 // Goal: the remedy of each finding of `etcdctl doctor` works on real clusters, also on etcd. Method: cause the problem, paste
 // the suggested commands or restart with the suggested flags, and run `doctor` again. Most cases need INTEROP_LONG=true.
+
 import { execFileSync } from 'node:child_process'
 import { readdirSync, renameSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import { afterEach, describe, expect, test } from 'vitest'
+import { afterEach, expect, test } from 'vitest'
 import { SimpleClient } from '../../../src/client/simple-client.js'
 import type { Finding } from '../../../src/diagnosis/finding.js'
 import { Operator } from '../../cmd/etcdctl/pasted-command.js'
+import { describeFullRun } from '../../support/omitted.js'
 import { Cluster } from '../support/cluster.js'
 import { damageStore } from '../support/damage-store.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
@@ -80,9 +82,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.6', 'etcd-3.7'], 'remedies of
     })
   })
 
-  // CI counts a skipped test as a failure.
-  if (!IS_LONG) return
-  describe('in a long run', () => {
+  describeFullRun(IS_LONG, () => {
     test('a lost member is removed and joins again', async () => {
       const [, , lost] = await start(THREE)
       await lost.kill()

@@ -1,7 +1,9 @@
 // Goal: Debian's etcdctl prints the same with our server as with etcd. Method: run one long session
 // on etcd and on our member with the same ports, and hence the same ids. Output and exit codes must
 // be equal, except for times, sizes, the version and random ids.
+
 import { beforeAll, expect, test } from 'vitest'
+import { describeFullRun } from '../../support/omitted.js'
 import { Cluster } from '../support/cluster.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
@@ -31,7 +33,7 @@ describeWith(['etcd', 'etcdctl', 'daemon'], 'etcdctl on ours and on etcd', () =>
   }
 })
 
-if (process.env.INTEROP_CHECK_PERF === 'true') {
+describeFullRun(process.env.INTEROP_CHECK_PERF === 'true', () => {
   describeWith(['etcdctl', 'daemon'], 'etcdctl check', () => {
     /**
      * Checks only that each write was accepted and counted, not that the machine was fast enough.
@@ -48,4 +50,4 @@ if (process.env.INTEROP_CHECK_PERF === 'true') {
       }
     })
   })
-}
+})

@@ -1,8 +1,10 @@
 // Goal: our etcdctl can replace etcd's newest one. Method: each program runs the same long session
 // on its own member; output and exit codes must be equal, except for times, sizes and random ids.
 // To compare with the next minor version, name its program in NEWEST.
+
 import { join } from 'node:path'
 import { beforeAll, expect, test } from 'vitest'
+import { describeFullRun, reportOmitted } from '../../support/omitted.js'
 import { ETCDCTL_35, ETCDCTL_37, type MemberKind, ROOT } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
@@ -52,6 +54,7 @@ const compare = (kind: MemberKind, all: typeof parts, program: string) => {
 
 const isLong = process.env.INTEROP_LONG === 'true'
 const newest = isLong ? [...parts, ...laterParts] : laterParts
+if (!isLong) reportOmitted(parts.map(([name]) => name))
 
 describeWith(['etcdctl-3.7', 'daemon'], 'our etcdctl and that of etcd 3.7', () =>
   compare('ours', newest, NEWEST),
@@ -59,9 +62,8 @@ describeWith(['etcdctl-3.7', 'daemon'], 'our etcdctl and that of etcd 3.7', () =
 describeWith(['etcdctl-3.5', 'daemon'], 'commands that moved from etcdctl 3.5 to etcdutl', () =>
   compare('ours', [['moved', movedSteps]], ETCDCTL_35),
 )
-// `npm run release-check -- interop` runs everything, and also against etcd 3.7.
-if (isLong) {
+describeFullRun(isLong, () => {
   describeWith(['etcdctl-3.7', 'etcd-3.7', 'daemon'], 'the same on a member of etcd 3.7', () =>
     compare('etcd-3.7', laterParts, NEWEST),
   )
-}
+})

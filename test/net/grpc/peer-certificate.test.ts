@@ -7,11 +7,13 @@ import { echoClient, echoDefinition, startEchoServer } from './echo-service.js'
 
 test('the last of several common names identifies the client', async () => {
   const root = await issue('root', { authority: true })
-  const own = await issue('server', {}, root)
+  const own = await issue('server', { names: [{ type: 'dns', value: 'localhost' }] }, root)
   const shown = await issue('client', { commonName: 'eve, CN=ann' }, root)
   const server = await startEchoServer({}, { cert: own.cert, key: own.key, ca: root.cert })
   const pem = [root.cert, shown.key, shown.cert].map((text) => Buffer.from(text))
-  const client = echoClient(server.port, {}, credentials.createSsl(pem[0], pem[1], pem[2]))
+  // Node.js 26 rejects an IP address as the server name, which grpc-js would send.
+  const options = { 'grpc.ssl_target_name_override': 'localhost' }
+  const client = echoClient(server.port, options, credentials.createSsl(pem[0], pem[1], pem[2]))
   const method = echoDefinition.Unary
   if (method === undefined) throw new Error('there is such a method')
   const { path, requestSerialize, responseDeserialize } = method
