@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { LevelEngines } from '../../src/platform/leveldb/level-engine.js'
+import { LevelEngines } from '../../src/platform/leveldb/level-engines.js'
 import { SimulatedEngines } from '../simulation/world/engine.js'
 import { keyValueEngineContract } from './key-value-engine.contract.js'
 

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
-import { LevelEngines } from '../../src/platform/leveldb/level-engine.js'
+import { LevelEngines } from '../../src/platform/leveldb/level-engines.js'
 import { promised } from '../../src/store/backend/promised.js'
 import { SimulatedEngines } from '../simulation/world/engine.js'
 import { segmentFilesContract } from './segment-files.contract.js'

@@ -9,7 +9,7 @@ import type {
   OpenOptions,
 } from '../../ports/disk.js'
 import { promisedVoid } from '../../store/backend/promised.js'
-import type { RetentionPolicy } from './copy-grace-period.js'
+import type { RetentionPolicy } from './retention-policy.js'
 
 /** An empty file still takes a directory entry and an inode. */
 const FILE_BYTES_MIN = 4096

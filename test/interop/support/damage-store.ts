@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
+import { LevelEngines } from '../../../src/platform/leveldb/level-engines.js'
 import { BackendBuilder } from '../../../src/store/backend/backend-builder.js'
 import { BackendView, flattened } from '../../../src/store/backend/backend-view.js'
 import { BUCKETS, engineKey } from '../../../src/store/backend/buckets.js'

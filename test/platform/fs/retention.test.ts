@@ -12,13 +12,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { COPY_WINDOW_MS, CopyDetector } from '../../../src/platform/fs/copy-detector.js'
+import { nodeDisk } from '../../../src/platform/fs/disk.js'
+import { RetainingDisk } from '../../../src/platform/fs/retaining-disk.js'
 import {
   RETAINED_BYTES_MAX,
   RETAINED_MS_MAX,
   RetentionPolicy,
-} from '../../../src/platform/fs/copy-grace-period.js'
-import { nodeDisk } from '../../../src/platform/fs/disk.js'
-import { RetainingDisk } from '../../../src/platform/fs/retaining-disk.js'
+} from '../../../src/platform/fs/retention-policy.js'
 
 let directory: string
 let nowMs: number

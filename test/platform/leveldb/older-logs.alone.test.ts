@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import type * as Files from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { afterAll, expect, test, vi } from 'vitest'
-import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
+import { LevelEngines } from '../../../src/platform/leveldb/level-engines.js'
 import type { KeyValueEngine } from '../../../src/ports/key-value-engine.js'
 
 const synced: string[] = []

@@ -7,7 +7,7 @@ import { logIndex, ZERO_INDEX } from '../../../src/base/ids.js'
 import { counterBytes, textRow } from '../../../src/cmd/etcdutl/backend/stored-rows.js'
 import { openLive } from '../../../src/member/compose/engine-lifecycle.js'
 import { nodeDisk } from '../../../src/platform/fs/disk.js'
-import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
+import { LevelEngines } from '../../../src/platform/leveldb/level-engines.js'
 import {
   type ImportOptions,
   importEtcdDatabase,

@@ -17,7 +17,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { crc32c } from '../../../src/base/bytes/crc32c.js'
 import { nodeDisk } from '../../../src/platform/fs/disk.js'
 import { checkTable, masked, scanLog } from '../../../src/platform/leveldb/format/level-format.js'
-import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
+import { LevelEngines } from '../../../src/platform/leveldb/level-engines.js'
 import { BackendCorrupt } from '../../../src/platform/leveldb/verify/level-check.js'
 import type { EngineEntry, KeyValueEngine } from '../../../src/ports/key-value-engine.js'
 import {

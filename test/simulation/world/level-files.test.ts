@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { bytesFromLatin1, latin1FromBytes } from '../../../src/base/bytes/latin1.js'
 import { nodeDisk } from '../../../src/platform/fs/disk.js'
-import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
+import { LevelEngines } from '../../../src/platform/leveldb/level-engines.js'
 import type { EngineEntry, KeyValueEngine } from '../../../src/ports/key-value-engine.js'
 import { type Changes, readLevelFiles, writeLevelFiles } from './level-files.js'
 

@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { EventsOutcome } from '../../../src/core/mvcc/events-since.js'
-import { LevelEngines } from '../../../src/platform/leveldb/level-engine.js'
+import { LevelEngines } from '../../../src/platform/leveldb/level-engines.js'
 import { closed, type Fixture, hashKvOf, openFixture, put } from './store-fixture.js'
 
 const TMP = join(import.meta.dirname, '../../../.tmp')

@@ -1,7 +1,7 @@
 import { invariant } from '../../../base/invariant.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
-import { LevelEngines } from '../../../platform/leveldb/level-engine.js'
+import { LevelEngines } from '../../../platform/leveldb/level-engines.js'
 import type { KeyValueEngine, KeyValueEngines } from '../../../ports/key-value-engine.js'
 import type { Log } from '../../../ports/log.js'
 import { memberPath } from '../../../server/recovery/data-location.js'

@@ -1,6 +1,6 @@
 import { linkSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { RetentionPolicy } from '../../fs/copy-grace-period.js'
+import type { RetentionPolicy } from '../../fs/retention-policy.js'
 import { statPath } from '../../fs/stat-path.js'
 import { setTimeout } from '../../timers.js'
 import { type OpenIterator, openIterator } from '../binding/level-iterator.js'

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { FrozenLevel } from '../../../../src/platform/leveldb/binding/frozen-level.js'
 import { LevelIterator } from '../../../../src/platform/leveldb/binding/level-iterator.js'
 import type { FilesOfLevel } from '../../../../src/platform/leveldb/binding/table-list.js'
-import { LevelEngines } from '../../../../src/platform/leveldb/level-engine.js'
+import { LevelEngines } from '../../../../src/platform/leveldb/level-engines.js'
 import type { EngineEntry, EngineIterator } from '../../../../src/ports/key-value-engine.js'
 import { completed, given, openNamed } from '../../../contract/key-value-engine.contract.js'
 
