@@ -72,7 +72,7 @@ test('changes before, between and after bulk deletions keep their order', async 
 test('a transaction throws if it is used after its end', async () => {
   const transaction = (await openFixture()).store.begin()
   transaction.end()
-  expect(() => transaction.deleteRange('a', '')).toThrow('ended')
+  expect(() => transaction.deleteRange('a', '')).toThrow('after its end')
 })
 
 test('events read from history equal the live events, including previous values', async () => {
