@@ -116,7 +116,6 @@ export class PeerTransport implements PeerNetwork {
   }
 
   readonly #deliver = (message: Message): void => {
-    if (message.type === 'MsgProp') this.#peers.get(message.from)?.onProposal()
     try {
       this.#context.events.deliver(message)
     } catch (error) {

@@ -11,8 +11,6 @@ import type { PeerAgent } from './http/dial.js'
 import { Pipeline } from './pipeline.js'
 import { Prober } from './prober.js'
 import { SnapshotSender } from './snapshot/snapshot-sender.js'
-import { CommitCoalescer } from './stream/commit-coalescer.js'
-import type { OutgoingStream } from './stream/outgoing-stream.js'
 import type { StreamKind } from './stream/stream-kind.js'
 import { StreamReader } from './stream/stream-reader.js'
 import { StreamWriter } from './stream/stream-writer.js'
@@ -64,7 +62,6 @@ export class Peer {
   readonly #readers: readonly StreamReader[]
   readonly #pipeline: Pipeline
   readonly #snapshots: SnapshotSender
-  readonly #commits: CommitCoalescer
   #prober: Prober
   /** The history id that the peer sent when it last opened a stream. */
   #history = UNKNOWN_HISTORY
@@ -83,15 +80,6 @@ export class Peer {
       append: new StreamWriter({ ...common, shared, kind: 'append' }),
       message: new StreamWriter({ ...common, shared, kind: 'message' }),
     }
-    this.#commits = new CommitCoalescer({
-      clock: context.clock,
-      timers: context.timers,
-      // Without a stream the commit update is dropped; heartbeats carry the commit index too.
-      send: (message, nowMs) => {
-        const { stream } = this.#writers.append
-        if (stream !== undefined) this.#append(stream, message, nowMs)
-      },
-    })
     this.#snapshots = new SnapshotSender(common)
     this.#readers = [
       new StreamReader({ ...common, kind: 'append' }),
@@ -136,16 +124,23 @@ export class Peer {
     return this.#prober.roundTripMs
   }
 
-  /** Sends a MsgApp; `nowMs` is the current time. */
-  sendAppend(message: Message, nowMs: number): void {
-    if (this.#writers.append.stream === undefined) this.send(message)
-    else this.#commits.offer(message, nowMs)
+  /** Sends a MsgApp; `startMs` is the current time. */
+  sendAppend(message: Message, startMs: number): void {
+    const { observer, clock } = this.#context
+    const { stream } = this.#writers.append
+    if (stream === undefined) this.send(message)
+    else if (!stream.send(message)) this.#drop(message, 'streamMsgAppV2')
+    else if (observer !== undefined) {
+      let bytes = 0
+      for (const entry of message.entries) bytes += entry.data.length
+      const nowMs = clock.monotonicMs()
+      observer.appendSent(message.to, bytes, (nowMs - startMs) / 1000, nowMs)
+    }
   }
 
   /** Never blocks: if the send buffer is full, the message is dropped and reported. */
   send(message: Message): void {
     const { message: general } = this.#writers
-    this.#commits.flush()
     if (message.type === 'MsgSnap') {
       if (!this.#pipeline.send(message)) this.#drop(message, 'pipeline')
     } else if (general.stream !== undefined) {
@@ -153,24 +148,6 @@ export class Peer {
     } else if (!this.#pipeline.send(message)) {
       this.#drop(message, 'pipeline')
     }
-  }
-
-  /** The peer forwarded a proposal: see CommitCoalescer. */
-  onProposal(): void {
-    this.#commits.onProposal()
-  }
-
-  #append(stream: OutgoingStream, message: Message, startMs: number): void {
-    const { observer, clock } = this.#context
-    if (!stream.send(message)) {
-      this.#drop(message, 'streamMsgAppV2')
-      return
-    }
-    if (observer === undefined) return
-    let bytes = 0
-    for (const entry of message.entries) bytes += entry.data.length
-    const nowMs = clock.monotonicMs()
-    observer.appendSent(message.to, bytes, (nowMs - startMs) / 1000, nowMs)
   }
 
   #drop(message: Message, channel: string): void {
@@ -207,7 +184,6 @@ export class Peer {
   stop(): void {
     const fields = { 'remote-peer-id': idToHex(this.#options.id) }
     this.#context.log.info('stopping remote peer', fields)
-    this.#commits.stop()
     this.#writers.append.stop(true)
     this.#writers.message.stop(true)
     this.#pipeline.stop()
