@@ -12,7 +12,6 @@ const { dist } = parseCommandLine({
   positionals: { dist: DIST_ARGUMENT },
 })
 const load = moduleLoader(dist)
-const { SharedEntries } = await load('net/peer/frames/frame-encoder.js')
 const { PeerTransport } = await load('net/peer/peer-transport.js')
 const { Entry, Message } = await load('wire/raftpb.js')
 
@@ -130,26 +129,6 @@ async function throughput(one, others, shape) {
   return (shape.batches * shape.entries) / ((performance.now() - start) / 1000)
 }
 
-/** Encoding alone, with and without sharing between two followers. */
-function encoding() {
-  const entries = Array.from({ length: 64 }, (_, at) => entry(at + 1, 256))
-  for (const isShared of [false, true]) {
-    const shared = new SharedEntries()
-    const start = performance.now()
-    for (let round = 0; round < 20_000; round++) {
-      shared.block(entries)
-      if (!isShared) shared.clear()
-      shared.block(entries)
-      shared.clear()
-    }
-    const nanos = ((performance.now() - start) * 1e6) / (20_000 * 128)
-    console.log(
-      `encode for two followers, ${isShared ? 'shared' : 'apart'}: ${nanos.toFixed(0)} ns an entry each`,
-    )
-  }
-}
-
-encoding()
 const sides = [await start(1), await start(2), await start(3)]
 const [one, two, three] = sides
 for (const side of sides) {

@@ -18,7 +18,7 @@ import { HpackDecoder } from '../../src/net/http2/hpack/decoder.js'
 import { Http2ConnectionError } from '../../src/net/http2/protocol.js'
 import { AppendFrameDecoder, AppendFrameEncoder } from '../../src/net/peer/frames/append-frames.js'
 import { StreamFormatError } from '../../src/net/peer/frames/frame-decoder.js'
-import { type FrameEncoder, SharedEntries } from '../../src/net/peer/frames/frame-encoder.js'
+import type { FrameEncoder } from '../../src/net/peer/frames/frame-encoder.js'
 import {
   MessageFrameDecoder,
   MessageFrameEncoder,
@@ -148,7 +148,7 @@ const PARSERS: Readonly<Record<string, () => Parser>> = {
     errors: [StreamFormatError],
   }),
   'peer append stream': () => ({
-    samples: [peerStream(new AppendFrameEncoder(new SharedEntries()))],
+    samples: [peerStream(new AppendFrameEncoder())],
     parse: inChunks(
       () => new AppendFrameDecoder({ remoteId: id(1), localId: id(2) }, { onFrame: ignore }),
     ),

@@ -7,7 +7,6 @@ import { FlushQueue } from '../http2/framing/flush-queue.js'
 import type { PeerContext, PeerTransportOptions } from './context/peer-context.js'
 import { IDLE_CHECKS, PEER_SIZES, PEER_TIMINGS, REMOTES_MAX } from './context/peer-limits.js'
 import { SharedInterval } from './context/shared-interval.js'
-import { SharedEntries } from './frames/frame-encoder.js'
 import { PeerAgent } from './http/dial.js'
 import { NODE_TIMERS } from './http/peer-timers.js'
 import { Peer, Remote } from './peer.js'
@@ -46,7 +45,6 @@ function createContext(
 export class PeerTransport implements PeerNetwork {
   readonly #context: PeerContext
   readonly #agent: PeerAgent
-  readonly #shared = new SharedEntries()
   readonly #peers = new Map<MemberId, Peer>()
   readonly #remotes = new Map<MemberId, Remote>()
   readonly #handler: PeerHandler
@@ -112,7 +110,6 @@ export class PeerTransport implements PeerNetwork {
         'unknown-target-peer-id': idToHex(message.to),
       })
     }
-    if (nowMs !== undefined) this.#shared.clear()
   }
 
   readonly #deliver = (message: Message): void => {
@@ -152,12 +149,8 @@ export class PeerTransport implements PeerNetwork {
     }
     this.#remotes.get(id)?.stop()
     this.#remotes.delete(id)
-    const { context, agent, shared } = {
-      context: this.#context,
-      agent: this.#agent,
-      shared: this.#shared,
-    }
-    this.#peers.set(id, new Peer({ context, agent, shared, id, urls }))
+    const context = this.#context
+    this.#peers.set(id, new Peer({ context, agent: this.#agent, id, urls }))
     context.log.info('added remote peer', this.#fields('remote', id, urls))
   }
 

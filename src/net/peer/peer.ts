@@ -6,7 +6,6 @@ import { areDifferentHistories, type HistoryId, UNKNOWN_HISTORY } from './contex
 import type { PeerContext } from './context/peer-context.js'
 import { PeerStatus } from './context/peer-status.js'
 import { UrlPicker } from './context/url-picker.js'
-import type { SharedEntries } from './frames/frame-encoder.js'
 import type { PeerAgent } from './http/dial.js'
 import { Pipeline } from './pipeline.js'
 import { Prober } from './prober.js'
@@ -18,7 +17,6 @@ import { StreamWriter } from './stream/stream-writer.js'
 export interface PeerOptions {
   readonly context: PeerContext
   readonly agent: PeerAgent
-  readonly shared: SharedEntries
   readonly id: MemberId
   readonly urls: readonly string[]
 }
@@ -67,7 +65,7 @@ export class Peer {
   #history = UNKNOWN_HISTORY
 
   constructor(options: PeerOptions) {
-    const { context, agent, id, urls, shared } = options
+    const { context, agent, id, urls } = options
     const fields = { 'remote-peer-id': idToHex(id) }
     context.log.info('starting remote peer', fields)
     this.#context = context
@@ -77,8 +75,8 @@ export class Peer {
     const common = { context, peerId: id, status: this.#status, picker: this.#picker }
     this.#pipeline = new Pipeline({ ...common, agent })
     this.#writers = {
-      append: new StreamWriter({ ...common, shared, kind: 'append' }),
-      message: new StreamWriter({ ...common, shared, kind: 'message' }),
+      append: new StreamWriter({ ...common, kind: 'append' }),
+      message: new StreamWriter({ ...common, kind: 'message' }),
     }
     this.#snapshots = new SnapshotSender(common)
     this.#readers = [
@@ -204,7 +202,7 @@ export class Remote {
   readonly #status: PeerStatus
   readonly #pipeline: Pipeline
 
-  constructor({ context, agent, id, urls }: Omit<PeerOptions, 'shared'>) {
+  constructor({ context, agent, id, urls }: PeerOptions) {
     this.#context = context
     this.#status = new PeerStatus(context, id, () => false)
     const picker = new UrlPicker(urls)

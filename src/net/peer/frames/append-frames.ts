@@ -18,69 +18,51 @@ import {
   ZERO_TERM,
 } from '../../../base/ids.js'
 import { invariant } from '../../../base/invariant.js'
-import { preEncoded } from '../../../wire/codec.js'
 import { Entry, Message } from '../../../wire/raftpb.js'
 import { Reader, WireError } from '../../../wire/reader.js'
 import type { Writer } from '../../../wire/writer.js'
 import { type DecoderSizes, FRAME_BYTES_MAX } from '../context/peer-limits.js'
 import { FrameDecoder, type FrameSink, readU64, StreamFormatError } from './frame-decoder.js'
-import {
-  closeU64,
-  type FrameEncoder,
-  openU64,
-  type SharedEntries,
-  writeU64,
-} from './frame-encoder.js'
+import { closeU64, type FrameEncoder, openU64, writeU64 } from './frame-encoder.js'
 import { decodeMessage } from './message-frames.js'
 
 const LINK_HEARTBEAT = 0
 const APP_ENTRIES = 1
 const WHOLE_APPEND = 2
-/** Reserved after the entries, so that the few bytes that follow do not double the buffer. */
-const TRAILING_BYTES = 256
 const NO_BYTES = new Uint8Array(0)
 
 /** The index of the append's last entry, or of the preceding entry if the append is empty. */
 const reachedIndex = (message: Message): LogIndex => message.entries.at(-1)?.index ?? message.index
 
 export class AppendFrameEncoder implements FrameEncoder {
-  readonly #shared: SharedEntries
   #term: Term = ZERO_TERM
   #index: LogIndex = ZERO_INDEX
-
-  constructor(shared: SharedEntries) {
-    this.#shared = shared
-  }
 
   message(message: Message, out: Writer): void {
     invariant(message.type === 'MsgApp', 'the append stream carries only appends')
     const { term, logTerm, index, entries, commit } = message
     if (index === this.#index && logTerm === this.#term && logTerm === term) {
-      if (out.position === out.buffer.length) out.reserve(1)
-      out.buffer[out.position++] = APP_ENTRIES
+      out.byte(APP_ENTRIES)
       writeU64(out, entries.length)
-      if (entries.length > 0) {
-        const block = this.#shared.block(entries)
-        out.reserve(block.length + TRAILING_BYTES)
-        out.raw(block)
+      for (const entry of entries) {
+        const start = openU64(out)
+        Entry.write(entry, out)
+        closeU64(out, start)
       }
       writeU64(out, commit)
       this.#index = addIndex(this.#index, entries.length)
       return
     }
-    out.reserve(1)
-    out.buffer[out.position++] = WHOLE_APPEND
+    out.byte(WHOLE_APPEND)
     const start = openU64(out)
-    const encoded = this.#shared.each(entries).map((bytes) => preEncoded<Entry>(bytes))
-    Message.write({ ...message, entries: encoded }, out)
+    Message.write(message, out)
     closeU64(out, start)
     this.#term = term
     this.#index = reachedIndex(message)
   }
 
   linkHeartbeat(out: Writer): void {
-    out.reserve(1)
-    out.buffer[out.position++] = LINK_HEARTBEAT
+    out.byte(LINK_HEARTBEAT)
   }
 }
 

@@ -1,6 +1,5 @@
-import type { Entry, Message } from '../../../wire/raftpb.js'
-import { Entry as EntryCodec } from '../../../wire/raftpb.js'
-import { Writer } from '../../../wire/writer.js'
+import type { Message } from '../../../wire/raftpb.js'
+import type { Writer } from '../../../wire/writer.js'
 
 /** Appends frames of one stream to its output. */
 export interface FrameEncoder {
@@ -40,61 +39,4 @@ export function openU64(out: Writer): number {
 
 export function closeU64(out: Writer, contentStart: number): void {
   putU64(out.buffer, contentStart - 8, out.position - contentStart)
-}
-
-/** The scratch buffer is released if a batch grew it beyond this size. */
-const KEPT_BYTES_MAX = 1 << 22
-
-/**
- * Caches entries in the encoding of the append stream, because one `send` usually sends the same
- * entries to every follower. Call `clear` at the end of the `send`.
- */
-export class SharedEntries {
-  #entries: readonly Entry[] = []
-  #writer = new Writer(4096)
-  /** Offset of each entry's eight-byte length prefix in the scratch buffer. */
-  #starts: number[] = []
-
-  /** `count × { u64 size; Entry }`, valid until the next call. On a cache hit it only compares. */
-  block(entries: readonly Entry[]): Uint8Array {
-    this.#prepare(entries)
-    return this.#writer.view()
-  }
-
-  /** The encoded entries without length prefixes, valid until the next call. */
-  each(entries: readonly Entry[]): Uint8Array[] {
-    this.#prepare(entries)
-    const bytes = this.#writer.view()
-    return this.#starts.map((start, at) => bytes.subarray(start + 8, this.#starts[at + 1]))
-  }
-
-  clear(): void {
-    if (this.#entries.length === 0) return
-    this.#entries = []
-    this.#starts = []
-    if (this.#writer.buffer.length > KEPT_BYTES_MAX) this.#writer = new Writer(4096)
-    this.#writer.position = 0
-  }
-
-  #isPrepared(entries: readonly Entry[]): boolean {
-    const known = this.#entries
-    if (entries === known) return true
-    if (entries.length !== known.length) return false
-    for (let at = 0; at < known.length; at++) if (entries[at] !== known[at]) return false
-    return true
-  }
-
-  #prepare(entries: readonly Entry[]): void {
-    if (this.#isPrepared(entries)) return
-    const writer = this.#writer
-    writer.position = 0
-    this.#entries = entries
-    this.#starts = []
-    for (const entry of entries) {
-      this.#starts.push(writer.position)
-      const start = openU64(writer)
-      EntryCodec.write(entry, writer)
-      closeU64(writer, start)
-    }
-  }
 }

@@ -4,7 +4,6 @@ import type { LogFields } from '../../../ports/log.js'
 import type { PeerContext } from '../context/peer-context.js'
 import type { PeerStatus } from '../context/peer-status.js'
 import { AppendFrameEncoder } from '../frames/append-frames.js'
-import type { SharedEntries } from '../frames/frame-encoder.js'
 import { MessageFrameEncoder } from '../frames/message-frames.js'
 import { OutgoingStream } from './outgoing-stream.js'
 import { STREAM_NAMES, type StreamKind } from './stream-kind.js'
@@ -14,7 +13,6 @@ interface StreamWriterOptions {
   readonly kind: StreamKind
   readonly peerId: MemberId
   readonly status: PeerStatus
-  readonly shared: SharedEntries
 }
 
 /**
@@ -36,12 +34,12 @@ export class StreamWriter {
 
   /** Attaches a response whose headers have been sent. */
   attach(response: ServerResponse): void {
-    const { context, kind, status, shared, peerId } = this.#options
+    const { context, kind, status, peerId } = this.#options
     if (this.stream !== undefined) {
       this.#closeStream(false)
       context.log.warn('closed TCP streaming connection with remote peer', this.#fields())
     }
-    const encoder = kind === 'append' ? new AppendFrameEncoder(shared) : new MessageFrameEncoder()
+    const encoder = kind === 'append' ? new AppendFrameEncoder() : new MessageFrameEncoder()
     context.log.info('set message encoder', {
       from: context.idText,
       to: idToHex(peerId),

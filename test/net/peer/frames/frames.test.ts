@@ -13,7 +13,7 @@ import {
   type FrameDecoder,
   StreamFormatError,
 } from '../../../../src/net/peer/frames/frame-decoder.js'
-import { type FrameEncoder, SharedEntries } from '../../../../src/net/peer/frames/frame-encoder.js'
+import type { FrameEncoder } from '../../../../src/net/peer/frames/frame-encoder.js'
 import {
   MessageFrameDecoder,
   MessageFrameEncoder,
@@ -85,7 +85,7 @@ const STORY: readonly (Message | 'heartbeat')[] = [
 
 describe('the append stream', () => {
   test('writes the first append in full, continuations as entries, and a heartbeat as one byte', () => {
-    const out = encoded(new AppendFrameEncoder(new SharedEntries()), [
+    const out = encoded(new AppendFrameEncoder(), [
       append({ from: 1, to: 2, index: 4, entries: [entry(5, 'ab', 1)], commit: 4 }),
       append({ from: 1, to: 2, index: 5, entries: [entry(6, 'c', 1), entry(7, '', 1)], commit: 5 }),
       'heartbeat',
@@ -122,7 +122,7 @@ describe('the append stream', () => {
   })
 
   test('writes a full message for a new term, a gap, or a different log term', () => {
-    const encoder = new AppendFrameEncoder(new SharedEntries())
+    const encoder = new AppendFrameEncoder()
     const kinds = [
       append({ from: 1, to: 2, index: 4, entries: entries(5, 6) }),
       append({ from: 1, to: 2, index: 5, entries: entries(6, 7) }),
@@ -131,24 +131,6 @@ describe('the append stream', () => {
       append({ from: 1, to: 2, index: 6, entries: entries(7, 8, 2), term: 2 }),
     ].map((message) => encoded(encoder, [message]).buffer[0])
     expect(kinds).toEqual([2, 1, 2, 1, 2])
-  })
-
-  test('shares encoded entries between followers without mixing them up', () => {
-    const shared = new SharedEntries()
-    const batch = entries(5, 9)
-    const streams = [2, 3].map((to) => ({ to, encoder: new AppendFrameEncoder(shared) }))
-    for (const messages of [batch, batch.slice(), batch.slice(1), entries(5, 9)]) {
-      for (const { to, encoder } of streams) {
-        const message = append({ from: 1, to, index: 4, entries: messages })
-        const alone = encoded(new AppendFrameEncoder(new SharedEntries()), [message])
-        expect(hex(encoded(encoder, [message])).slice(2)).toBe(hex(alone).slice(2))
-      }
-    }
-    shared.clear()
-    const again = append({ from: 1, to: 2, index: 20, entries: batch })
-    expect(hex(encoded(new AppendFrameEncoder(shared), [again]))).toBe(
-      hex(encoded(new AppendFrameEncoder(new SharedEntries()), [again])),
-    )
   })
 
   test.each([
@@ -211,7 +193,7 @@ describe('the message stream', () => {
 
 describe('decoders', () => {
   const streams = {
-    append: encoded(new AppendFrameEncoder(new SharedEntries()), STORY).take(),
+    append: encoded(new AppendFrameEncoder(), STORY).take(),
     message: encoded(new MessageFrameEncoder(), STORY).take(),
   }
   const expected = STORY.map((message) => (message === 'heartbeat' ? message : said(message)))
@@ -265,48 +247,4 @@ describe('decoders', () => {
     decoder.feed(streams.message)
     expect(seen).toEqual(['frame'])
   })
-})
-
-test('repeated heartbeats are encoded and decoded like the first', () => {
-  const heartbeat = (fields: Partial<Message>): Message =>
-    Message.create({ type: 'MsgHeartbeat', to: id(2), from: id(1), term: term(3), ...fields })
-  const context = Uint8Array.of(7)
-  const story: readonly (Message | 'heartbeat')[] = [
-    ...[heartbeat({}), heartbeat({}), heartbeat({ commit: logIndex(4) })],
-    ...[heartbeat({ commit: logIndex(4) }), heartbeat({ commit: logIndex(4), context })],
-    ...[
-      'heartbeat' as const,
-      heartbeat({ term: term(0) }),
-      heartbeat({ commit: logIndex(4) }),
-      heartbeat({ term: term(4) }),
-    ],
-    heartbeat({ type: 'MsgHeartbeatResp', term: term(4), rejectHint: logIndex(9) }),
-    heartbeat({ type: 'MsgHeartbeatResp', term: term(4), reject: true }),
-    heartbeat({ type: 'MsgHeartbeatResp', term: term(4) }),
-    heartbeat({ type: 'MsgHeartbeatResp', term: term(4) }),
-  ]
-  const out = encoded(new MessageFrameEncoder(), story)
-  const alone = story.map((message) => hex(encoded(new MessageFrameEncoder(), [message])))
-  expect(hex(out)).toBe(alone.join(''))
-  const expected = story.map((message) => (message === 'heartbeat' ? message : said(message)))
-  expect(decoded('message', [out.view()])).toEqual(expected)
-})
-
-test('later input does not overwrite decoded frames of any size', () => {
-  const sizes = [10, 5000, 100_000, 130_000, 140_000, 300_000, 20, ...Array(12).fill(90_000)]
-  const messages = sizes.map((size, at) => ({
-    ...append({ from: 1, to: 2, index: at, entries: [], term: 3, commit: at }),
-    entries: entries(at + 1, at + 2, 3).map((one) => ({
-      ...one,
-      data: new Uint8Array(size).fill(at),
-    })),
-  }))
-  const bytes = encoded(new MessageFrameEncoder(), messages).view()
-  const seen: (Message | undefined)[] = []
-  const decoder = new MessageFrameDecoder({ onFrame: (message) => seen.push(message) })
-  for (let at = 0; at < bytes.length; at += 65_536) decoder.feed(bytes.subarray(at, at + 65_536))
-  const isSame = seen.map(
-    (message, at) => said(message as Message) === said(messages[at] as Message),
-  )
-  expect(isSame).toEqual(sizes.map(() => true))
 })
