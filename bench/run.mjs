@@ -21,9 +21,10 @@ function fail(message) {
 
 function printRow({ name, durationSeconds, measurements, failure }) {
   print(`${name} (${durationSeconds} s)${failure === undefined ? '' : ` FAILED: ${failure}`}`)
-  for (const { name, unit, better, etcd, ours } of measurements) {
+  for (const { name, unit, better, etcd, ours, ratioMin, ratioMax } of measurements) {
     const ratio = better === 'higher' ? ours / etcd : etcd / ours
-    print(`  ${name} (${unit}): etcd ${etcd}, ours ${ours}, ratio ${ratio.toFixed(2)}`)
+    const ratios = `${ratio.toFixed(2)} (${ratioMin.toFixed(2)} to ${ratioMax.toFixed(2)})`
+    print(`  ${name} (${unit}): etcd ${etcd}, ours ${ours}, ratio ${ratios}`)
   }
 }
 

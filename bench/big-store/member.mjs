@@ -1,9 +1,9 @@
 /** A member of the big-store benchmark. It keeps its ports and data directory across restarts. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync, rmSync } from 'node:fs'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePort, sleep } from '../lib/servers.mjs'
+import { anonymousBytes, freePort, sleep } from '../lib/servers.mjs'
 
 /** Generous, because etcd reads its whole backend at startup. */
 const WAIT_MS_MAX = 3_600_000
@@ -39,9 +39,7 @@ export class Member {
 
   /** Resident anonymous memory in bytes, or 0 if the member is not running. */
   get anonymousBytes() {
-    if (!this.#isRunning) return 0
-    const status = readFileSync(`/proc/${this.pid}/status`, 'utf8')
-    return Number(/RssAnon:\s+(\d+)/.exec(status)?.[1] ?? 0) * 1024
+    return this.#isRunning ? anonymousBytes(this.pid) : 0
   }
 
   start(members, state = 'new') {

@@ -14,6 +14,7 @@ export const options = parseCommandLine({
     },
   },
   options: {
+    rounds: { type: 'number', default: 3, describe: 'runs of each server; reports the medians' },
     gigabytes: { type: 'number', default: 8, describe: 'data in the scale scenario, half history' },
     objects: { type: 'number', default: 60_000, describe: 'objects in the store scenario' },
     'put-mebibytes': { type: 'number', default: 200, describe: 'data for each value size' },

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { relative, resolve } from 'node:path'
 import { buildGoProgram } from '../lib/go-program.mjs'
+import { comparisonCells, printTable } from '../lib/medians.mjs'
 import { OURS, PEER, scratchFile } from '../lib/servers.mjs'
 import { options } from './options.mjs'
 import { ScenarioRun, valueBytesOf } from './scenario-run.mjs'
@@ -35,26 +36,21 @@ function checkDiskSpace(directory) {
   )
 }
 
-/** Three columns: etcd's value, ours and the ratio. */
-function columns(etcd, ours, digits) {
-  const ratio = etcd > 0 && ours > 0 ? etcd / ours : undefined
-  return [etcd?.toFixed(digits), ours?.toFixed(digits), ratio?.toFixed(2)]
+/** `etcd` and `ours` hold the results of each round. */
+function printResults(scenario, { etcd, ours }) {
+  const steps = new Map([...etcd, ...ours].flat().map((result) => [result.name, result]))
+  const rows = [...steps.values()].map(({ name, unit }) => {
+    const cellsOf = (field, digits) => {
+      const valueIn = (results) => results.find((result) => result.name === name)?.[field]
+      return comparisonCells(etcd.map(valueIn), ours.map(valueIn), digits)
+    }
+    const [cpu, disk] = [cellsOf('cpuSeconds', 2), cellsOf('writtenMB', 0)]
+    return [`${name} (${unit})`, ...cellsOf('value', 0), ...[cpu, disk].map(pairOf)]
+  })
+  printTable([scenario, 'etcd', 'ours', 'Ratio', 'Range', 'CPU s', 'MB written'], rows)
 }
 
-function printTable(scenario, { etcd = [], ours }) {
-  const printRow = (name, cells) =>
-    print(`${name.padEnd(46)}${cells.map((cell = '') => cell.padStart(8)).join('')}`.trimEnd())
-  printRow(`\n${scenario.padEnd(46)}`, ['result', '', '', 'CPU s', '', '', 'disk MB'])
-  printRow('', Array(3).fill(['etcd', 'ours', 'ratio']).flat())
-  for (const [name, { unit }] of new Map([...etcd, ...ours].map((row) => [row.name, row]))) {
-    const [theirs, own] = [etcd, ours].map((rows) => rows.find((row) => row.name === name))
-    printRow(`${name} (${unit})`, [
-      ...columns(theirs?.value, own?.value, 0),
-      ...columns(theirs?.cpuSeconds, own?.cpuSeconds, 2),
-      ...columns(theirs?.writtenMB, own?.writtenMB, 0),
-    ])
-  }
-}
+const pairOf = ([etcd, ours]) => `${etcd} / ${ours}`
 
 if (options.etcd && !existsSync(PEER.command[0]))
   fail('no etcd to compare with: run test/external/etcd.sh .tmp/gobin 3.7, or use --no-etcd')
@@ -77,16 +73,18 @@ if (options.etcd) print(`Compared with etcd ${PEER.version}. A ratio above 1 mea
 const resultFile = scratchFile('big-store.json')
 const measured = {}
 for (const scenario of options.scenarios) {
-  measured[scenario] = {}
-  for (const kind of options.etcd ? [PEER, OURS] : [OURS]) {
-    current = new ScenarioRun({ kind, scenario, directory, generator })
-    const { results, failure } = await current.run()
-    measured[scenario][kind.name] = results
-    if (failure === undefined) continue
-    print(`${scenario} FAILED on ${kind.name}: ${failure.message}`)
-    process.exitCode = 1
+  measured[scenario] = { etcd: [], ours: [] }
+  for (let round = 0; round < options.rounds; round++) {
+    for (const kind of options.etcd ? [PEER, OURS] : [OURS]) {
+      current = new ScenarioRun({ kind, scenario, directory, generator })
+      const { results, failure } = await current.run()
+      measured[scenario][kind.name].push(results)
+      if (failure === undefined) continue
+      print(`${scenario} FAILED on ${kind.name}: ${failure.message}`)
+      process.exitCode = 1
+    }
   }
-  printTable(scenario, measured[scenario])
+  printResults(scenario, measured[scenario])
   writeFileSync(resultFile, `${JSON.stringify(measured, null, 2)}\n`)
 }
 print(`\nWrote ${relative('.', resultFile)}.`)

@@ -1,8 +1,8 @@
-/** Compares the CPU time that three members use behind a real Kubernetes control plane, ours and etcd's. */
+/** Compares the CPU time and memory of three members behind a real Kubernetes control plane, ours and etcd's. */
 import { resolve } from 'node:path'
 import { parseCommandLine } from '../../tools/lib/command-line.mjs'
-import { medians } from '../lib/medians.mjs'
-import { cpuSeconds, OURS, PEER, sleep } from '../lib/servers.mjs'
+import { comparisonCells, printTable } from '../lib/medians.mjs'
+import { anonymousBytes, cpuSeconds, OURS, PEER, sleep } from '../lib/servers.mjs'
 import { withControlPlane } from './control-plane.mjs'
 import { WORKLOADS } from './workloads.mjs'
 
@@ -25,6 +25,7 @@ const workloads = WORKLOADS.filter(({ name }) => new RegExp(options.only).test(n
 /** The members count as settled after a second in which they used less CPU time than this. */
 const SETTLED_CPU_SECONDS = 0.15
 const SETTLE_SECONDS_MAX = 60
+const MEMORY_SAMPLE_MS = 100
 
 async function measure({ api, pids }) {
   const used = () => pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0)
@@ -37,27 +38,36 @@ async function measure({ api, pids }) {
     }
   }
   await settle()
+  const largestMegabytes = () => Math.max(...pids.map(anonymousBytes)) / 1e6
+  let peakMegabytes = 0
+  const sampler = setInterval(() => {
+    peakMegabytes = Math.max(peakMegabytes, largestMegabytes())
+  }, MEMORY_SAMPLE_MS)
   const result = {}
-  for (const { name, run, isIdle } of workloads) {
-    const before = used()
-    await run(api)
-    if (!isIdle) await settle()
-    result[name] = used() - before
+  try {
+    for (const { name, run, isIdle, delayMs = 0 } of workloads) {
+      await sleep(delayMs)
+      const before = used()
+      await run(api)
+      if (!isIdle) await settle()
+      result[`${name} (CPU s)`] = used() - before
+    }
+  } finally {
+    clearInterval(sampler)
   }
+  result['Peak anonymous memory of the largest member (MB)'] = peakMegabytes
+  result['Anonymous memory of the largest member at the end (MB)'] = largestMegabytes()
   return result
 }
 
-const kinds = [{ ...OURS, command: [resolve(options.program)] }, PEER]
+const kinds = [PEER, { ...OURS, command: [resolve(options.program)] }]
 const rounds = kinds.map(() => [])
 for (let round = 0; round < options.rounds; round++) {
   for (const [at, kind] of kinds.entries()) rounds[at].push(await withControlPlane(kind, measure))
 }
 
-const [ours, etcd] = rounds.map(medians)
-process.stdout.write(
-  `| CPU seconds | etcd-server | etcd ${PEER.version} | ratio |\n|---|---|---|---|\n`,
-)
-for (const { name } of workloads) {
-  const cells = [ours[name], etcd[name], ours[name] / etcd[name]].map((value) => value.toFixed(2))
-  process.stdout.write(`| ${name} | ${cells.join(' | ')} |\n`)
-}
+const rows = Object.keys(rounds[0][0]).map((name) => {
+  const [etcd, ours] = rounds.map((results) => results.map((result) => result[name]))
+  return [name, ...comparisonCells(etcd, ours, name.endsWith('(MB)') ? 0 : 2)]
+})
+printTable(['Workload', `etcd ${PEER.version}`, 'etcd-server', 'Ratio', 'Range'], rows)

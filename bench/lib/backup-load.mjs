@@ -6,7 +6,6 @@ import { once } from 'node:events'
 import { existsSync, rmSync } from 'node:fs'
 import { putRequest } from './grpc-frames.mjs'
 import { fill, openSession, unary } from './load.mjs'
-import { medians } from './medians.mjs'
 import { residentBytes, scratchFile, sleep, startCluster } from './servers.mjs'
 
 /** Debian's etcdctl is the client for both servers. */
@@ -49,8 +48,8 @@ const WARM_UP_MS = 10_000
 const SAVES = 5
 
 /**
- * Runs `snapshot save` on each server alternately. Returns the medians of its duration, of the p99
- * latency of concurrent puts, and of the additional memory.
+ * Runs `snapshot save` on each server alternately. Returns each save's duration, the p99
+ * latency of concurrent puts, and the additional memory.
  */
 export async function alternatingSaves(kinds, keys) {
   const path = scratchFile(`${process.pid}.db`)
@@ -72,7 +71,7 @@ export async function alternatingSaves(kinds, keys) {
     for (const { cluster } of sides) await cluster.stop()
     rmSync(path, { force: true })
   }
-  return sides.map(({ saves }) => medians(saves))
+  return sides.map(({ saves }) => saves)
 }
 
 async function saveLoad({ cluster, bytesBefore }, path) {

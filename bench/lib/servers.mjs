@@ -45,11 +45,16 @@ export const OURS = {
   extra: ['--log-level=error'],
 }
 
+/** The kernel may offer a port again before its server has bound it. */
+const offeredPorts = new Set()
+
 export async function freePort() {
   const server = createServer()
   await new Promise((done) => server.listen(0, '127.0.0.1', done))
   const { port } = server.address()
   await new Promise((done) => server.close(done))
+  if (offeredPorts.has(port)) return freePort()
+  offeredPorts.add(port)
   return port
 }
 
@@ -146,11 +151,16 @@ export async function startCluster(
   }
 }
 
-/** Resident bytes of a process. */
-export function residentBytes(pid) {
-  const line = /VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))
-  return Number(line[1]) * 1024
+function memoryBytes(pid, name) {
+  const line = new RegExp(`${name}:\\s+(\\d+) kB`).exec(readFileSync(`/proc/${pid}/status`, 'utf8'))
+  return Number(line?.[1] ?? 0) * 1024
 }
+
+/** Resident bytes of a process. */
+export const residentBytes = (pid) => memoryBytes(pid, 'VmRSS')
+
+/** Resident bytes without mapped files, such as the program and etcd's backend. */
+export const anonymousBytes = (pid) => memoryBytes(pid, 'RssAnon')
 
 /** Seconds of CPU a process has used. */
 export function cpuSeconds(pid) {

@@ -6,8 +6,8 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { removeScratchOf } from '../lib/servers.mjs'
 
-const TIMEOUT_SECONDS = 150
-const LONG_TIMEOUT_SECONDS = 1800
+const TIMEOUT_SECONDS = 450
+const LONG_TIMEOUT_SECONDS = 5400
 
 function killGroup(pid) {
   try {

@@ -5,7 +5,7 @@ const values = parseCommandLine({
   description:
     'Benchmarks this server and etcd, and writes a result file. Run `npm run build` first.',
   options: {
-    quick: { type: 'boolean', default: false, describe: 'run a tenth of the load' },
+    quick: { type: 'boolean', default: false, describe: 'run one round, with a tenth of the load' },
     full: { type: 'boolean', default: false, describe: 'also run the longest rows' },
     only: {
       type: 'string',
@@ -20,6 +20,7 @@ const values = parseCommandLine({
 })
 
 export const isQuick = values.quick
+export const roundCount = isQuick ? 1 : 3
 export const isFull = values.full
 export const only = values.only?.toLowerCase()
 export const manyKeys = values.keys ?? (isQuick ? 50_000 : 1_000_000)

@@ -1,7 +1,7 @@
 /**
- * The rows of the benchmark. `run` measures one server at a time, and `both` alternates between the
- * servers and returns etcd's values and ours. `isLong` rows need `--full` or `--only`. The chart
- * shows the first metric of each row.
+ * The rows of the benchmark. `run` measures one round on a new cluster. `both` alternates between
+ * running servers, and returns etcd's rounds and ours. `isLong` rows need `--full` or `--only`. The
+ * chart shows the first metric of each row.
  */
 import { alternatingSaves, restoreLoad } from '../lib/backup-load.mjs'
 import { putRequest, rangeRequest } from '../lib/grpc-frames.mjs'
@@ -59,7 +59,7 @@ export const ROWS = [
     },
     {
       name: 'Range, 500 keys without values',
-      run: workloads.page({ keysOnly: true, requests: 20_000 }),
+      run: workloads.page({ keysOnly: true, requests: 8_000 }),
     },
   ]),
   ...group('Watch', [
@@ -71,8 +71,8 @@ export const ROWS = [
     },
   ]),
   ...group('TLS', [
-    { name: 'Put over TLS, 2 client threads', run: overTls('Put', putRequest(key, value), 2) },
-    { name: 'Range over TLS, 2 client threads', run: overTls('Range', rangeRequest(key), 2) },
+    { name: 'Put over TLS', run: overTls('Put', putRequest(key, value)) },
+    { name: 'Range over TLS', run: overTls('Range', rangeRequest(key)) },
   ]),
   ...group('JSON gateway', [
     { name: 'JSON gateway put', both: workloads.gateway('put') },
@@ -89,7 +89,10 @@ export const ROWS = [
     },
   ]),
   ...group('Cold start and restart', [
-    { name: 'Cold start, first 2,500 puts, 3 members', both: workloads.firstPuts },
+    {
+      name: 'Cold start, first 2,500 puts, 3 members',
+      run: put({ requests: 2_500, members: 3, isCold: true, ...SEQUENTIAL }),
+    },
     { name: 'Start, empty data directory', run: workloads.emptyStart, metrics: ['startMs'] },
     {
       name: 'Restart after SIGKILL, 300,000 keys',

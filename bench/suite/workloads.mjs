@@ -12,7 +12,6 @@ import {
   withWaiters,
   withWatches,
 } from '../lib/load.mjs'
-import { medians } from '../lib/medians.mjs'
 import { mixedLoad } from '../lib/mixed-load.mjs'
 import { OURS, PEER, residentBytes, sleep, startCluster, V2_PEER } from '../lib/servers.mjs'
 import { isQuick, manyKeys } from './options.mjs'
@@ -64,18 +63,6 @@ export const put =
       return grpcLoad({ ...load, requests: requests * scale })
     })
 
-const COLD_ROUNDS = isQuick ? 1 : 3
-
-/** Cold clusters of both servers, alternating: the latency that a user sees in the first seconds. */
-export async function firstPuts() {
-  const kinds = [PEER, OURS]
-  const first = put({ requests: 2500, connections: 1, streams: 1, members: 3, isCold: true })
-  const results = kinds.map(() => [])
-  for (let round = 0; round < COLD_ROUNDS; round++)
-    for (const [at, kind] of kinds.entries()) results[at].push(await first(kind))
-  return results.map(medians)
-}
-
 export const range = (serializable) => (kind) =>
   withCluster(kind, 1, async (cluster) => {
     const session = openSession(cluster.port)
@@ -109,9 +96,7 @@ export const largePut = (valueBytes) => (kind) =>
     }),
   )
 
-/** Requests over TLS. `threads` is the number of client threads of our server. */
-export const overTls = (method, message, threads) => (kind) => {
-  const flags = kind === OURS ? [`--client-threads=${threads}`] : []
+export const overTls = (method, message) => (kind) => {
   const work = async (cluster) => {
     const load = {
       port: cluster.port,
@@ -120,13 +105,13 @@ export const overTls = (method, message, threads) => (kind) => {
       streams: 10,
       tls: true,
     }
-    const ask = (name, asked, requests) =>
-      grpcLoad({ ...load, path: `/etcdserverpb.KV/${name}`, message: asked, requests })
-    await ask('Put', putRequest(key, value), 1000)
-    await ask(method, message, WARM_UP_PUTS * scale)
-    return ask(method, message, 100_000 * scale)
+    const send = (name, request, requests) =>
+      grpcLoad({ ...load, path: `/etcdserverpb.KV/${name}`, message: request, requests })
+    await send('Put', putRequest(key, value), 1000)
+    await send(method, message, WARM_UP_PUTS * scale)
+    return send(method, message, 40_000 * scale)
   }
-  return withCluster(kind, 1, work, { tls: true, flags })
+  return withCluster(kind, 1, work, { tls: true })
 }
 
 /** Pages of 500 keys, as clients request them when they list a prefix. */
@@ -152,8 +137,8 @@ export const watch = (kind) =>
     watchLoad({ port: cluster.port, pids: pidsOf(cluster), puts: 1000 * scale }),
   )
 
-/** Rounds of alternating measurements. The result is the median. */
-const ROUNDS = isQuick ? 1 : 5
+/** Short rounds on the same two servers. */
+const HTTP_ROUNDS = isQuick ? 1 : 5
 const ROUND_SECONDS = 1
 
 /** Runs a wrk load on both servers alternately. Returns etcd's results and ours. */
@@ -163,10 +148,10 @@ const alternating = (peerKind, loadOf) => () =>
       const sides = [await loadOf(peer), await loadOf(own)]
       for (const load of sides) await httpLoad({ ...load, seconds: isQuick ? 1 : 3 })
       const results = sides.map(() => [])
-      for (let round = 0; round < ROUNDS; round++)
+      for (let round = 0; round < HTTP_ROUNDS; round++)
         for (const [at, load] of sides.entries())
           results[at].push(await httpLoad({ ...load, seconds: ROUND_SECONDS }))
-      return results.map(medians)
+      return results
     }),
   )
 
@@ -242,14 +227,7 @@ export const idle = (kind) =>
     return { megabytes: residentBytes(pidsOf(cluster)[0]) / 1e6 }
   })
 
-const EMPTY_STARTS = 5
-
-export async function emptyStart(kind) {
-  const starts = []
-  for (let times = 0; times < EMPTY_STARTS; times++)
-    starts.push(await withCluster(kind, 1, ({ readyMs }) => ({ startMs: readyMs })))
-  return medians(starts)
-}
+export const emptyStart = (kind) => withCluster(kind, 1, ({ readyMs }) => ({ startMs: readyMs }))
 
 export async function large(kind) {
   const cluster = await startCluster(kind, 1)
@@ -265,23 +243,16 @@ export async function large(kind) {
 
 /** How long a member runs before it is stopped, ms, so that it is not stopped under load. */
 const SETTLE_MS = 5000
-const RESTARTS = 3
 
 /**
  * Time from process start to the first healthy response, after a member with `keys` keys was
  * stopped by `signal`.
  */
 export const restart = (keys, signal) => async (kind) => {
-  let cluster = await startCluster(kind, 1)
-  const { directory } = cluster.members[0]
+  const cluster = await startCluster(kind, 1)
   await fill({ port: cluster.port, keys: keys * scale })
-  const starts = []
-  for (let times = 0; times < RESTARTS; times++) {
-    await sleep(SETTLE_MS)
-    await cluster.stop({ remove: false, signal })
-    cluster = await startCluster(kind, 1, { keepData: true, data: directory })
-    starts.push({ startMs: cluster.readyMs })
-  }
-  await cluster.stop()
-  return medians(starts)
+  await sleep(SETTLE_MS)
+  await cluster.stop({ remove: false, signal })
+  const options = { keepData: true, data: cluster.members[0].directory }
+  return withCluster(kind, 1, ({ readyMs }) => ({ startMs: readyMs }), options)
 }

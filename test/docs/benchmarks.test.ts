@@ -35,8 +35,9 @@ describe('the generator', () => {
     durationSeconds: 1,
     measurements,
   })
-  const throughput = { name: 'throughput', unit: 'requests/s', better: 'higher' } as const
-  const latency = { name: 'p99 latency', unit: 'ms', better: 'lower' } as const
+  const range = { ratioMin: 0.2, ratioMax: 5 }
+  const throughput = { ...range, name: 'throughput', unit: 'requests/s', better: 'higher' } as const
+  const latency = { ...range, name: 'p99 latency', unit: 'ms', better: 'lower' } as const
   const result: BenchmarkResult = {
     versions: { product: '1.0.0', etcd: '3.7.0', node: '24.0.0' },
     machine: { cpu: 'CPU', cores: 2, memoryGiB: 4, os: 'Linux' },
@@ -50,7 +51,7 @@ describe('the generator', () => {
   }
   const sections = (...names: string[]): string =>
     names.map((name) => `<!-- ${name} -->\n<!-- /${name} -->\n`).join('')
-  const slowLine = '| Slow (etcd 3.4.0) | p99 latency (ms) | 1 | 4 | 0.25 |'
+  const slowLine = '| Slow (etcd 3.4.0) | p99 latency (ms) | 1 | 4 | 0.25 | 0.20 to 5.00 |'
 
   test('reports failed rows, and lists exactly the slower cases', () => {
     const page = benchmarksPage(sections('summary', 'results', 'slower'), result)

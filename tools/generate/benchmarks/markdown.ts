@@ -29,14 +29,17 @@ const amount = (value: number): string =>
     value >= 100 ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: 3 },
   )
 
+const ratioText = (ratio: number | null): string =>
+  ratio !== null && Number.isFinite(ratio) ? ratio.toFixed(2) : '–'
+
 function table(comparisons: readonly Comparison[]): string {
-  const lines = comparisons.map(({ workload, name, unit, etcd, ours, ratio }) => {
-    const shownRatio = Number.isFinite(ratio) ? ratio.toFixed(2) : '–'
-    return `| ${workload} | ${name} (${unit}) | ${amount(etcd)} | ${amount(ours)} | ${shownRatio} |`
+  const lines = comparisons.map(({ workload, name, unit, etcd, ours, ...ratios }) => {
+    const range = `${ratioText(ratios.ratioMin)} to ${ratioText(ratios.ratioMax)}`
+    return `| ${workload} | ${name} (${unit}) | ${amount(etcd)} | ${amount(ours)} | ${ratioText(ratios.ratio)} | ${range} |`
   })
   return [
-    '| Workload | Metric | etcd | etcd-server | Ratio |',
-    '|---|---|--:|--:|--:|',
+    '| Workload | Metric | etcd | etcd-server | Ratio | Range |',
+    '|---|---|--:|--:|--:|--:|',
     ...lines,
   ].join('\n')
 }
@@ -88,7 +91,7 @@ export function readmeWithBenchmarks(readme: string, result: BenchmarkResult): s
   )
   const slower = slowerCases(all)
   const worst = WORST_CASE_METRICS.flatMap((name) => slower.find((one) => one.name === name) ?? [])
-  const caption = `The table compares ${describeRun(result)} A ratio above 1 means that etcd-server is better.`
+  const caption = `The table compares ${describeRun(result)} A ratio above 1 means that etcd-server is better. Values are medians of alternating rounds, and the range has the lowest and the highest ratio of a round.`
   return replaceSection(
     readme,
     'benchmarks',

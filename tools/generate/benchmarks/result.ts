@@ -4,8 +4,12 @@ export interface Measurement {
   readonly name: string
   readonly unit: string
   readonly better: 'higher' | 'lower'
+  /** The medians of the rounds. */
   readonly etcd: number
   readonly ours: number
+  /** The lowest and the highest ratio of a round; null if a divisor was 0. */
+  readonly ratioMin: number | null
+  readonly ratioMax: number | null
 }
 
 export interface Row {
