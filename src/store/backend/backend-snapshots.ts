@@ -67,8 +67,8 @@ export class BackendSnapshots {
   }
 
   /**
-   * Opens the current contents as an etcd database file. Returns a function that cancels the work;
-   * `done` is called even then.
+   * Opens the current contents as an etcd database file, each part of which is valid only until the
+   * next is requested. Returns a function that cancels the work; `done` is called even then.
    */
   openDatabaseFile(done: CompletionWith<DatabaseFile | undefined>): () => void {
     let isCancelled = false
@@ -84,7 +84,7 @@ export class BackendSnapshots {
         planning = undefined
         done(error, file)
       }
-      createDatabaseFile(view, this.#options.defer).then(
+      createDatabaseFile(view, this.#options.defer, { isTransient: true }).then(
         (file) => finish(undefined, file),
         (error: Error) => finish(error, undefined),
       )

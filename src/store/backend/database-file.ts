@@ -8,11 +8,12 @@ import { BUCKETS } from './buckets.js'
 /**
  * Plans an etcd database file with the contents of a view, which the file then owns. Planning reads
  * no segment. Memory: about 10 bytes per 4 KiB page, plus the current part. Closing the view
- * cancels the work.
+ * cancels the work. With `isTransient`, a part is valid only until the next is requested.
  */
 export async function createDatabaseFile(
   view: BackendView,
   defer: (task: () => void) => void,
+  { isTransient = false }: { readonly isTransient?: boolean } = {},
 ): Promise<DatabaseFile> {
   async function* sizes(): AsyncGenerator<readonly BoltEntry[]> {
     for (const batch of view.rowSizes()) {
@@ -29,7 +30,7 @@ export async function createDatabaseFile(
   })
   try {
     const planned = await planDatabase(sources)
-    const parts = planned.parts()
+    const parts = planned.parts(isTransient)
     return {
       bytes: planned.bytes,
       next: async () => (await parts.next()).value,

@@ -35,8 +35,8 @@ async function* batchesOf(rows: Rows): AsyncGenerator<Iterable<BoltEntry>> {
 interface PlannedDatabase {
   /** Length of the whole file. */
   readonly bytes: number
-  /** The file, part by part. */
-  parts(): AsyncGenerator<Uint8Array, undefined>
+  /** The file, part by part. With `isTransient`, a part is valid only until the next is requested. */
+  parts(isTransient?: boolean): AsyncGenerator<Uint8Array, undefined>
 }
 
 /** Pages are yielded in parts of this size: yielding a single page costs more than writing it. */
@@ -57,12 +57,12 @@ export async function planDatabase(
   const pages = assignBucketPages(planned)
   return {
     bytes: pages * PAGE_BYTES,
-    async *parts() {
+    async *parts(isTransient = false) {
       yield headerPages(planned, pages)
       for (const [at, { content }] of planned.entries()) {
         const source = buckets[at]
         if (source === undefined || !(content instanceof BucketPlan)) continue
-        yield* leavesOf(source, content)
+        yield* leavesOf(source, new LeafWriter(content, PART_BYTES, isTransient))
         yield* content.branches()
       }
       return undefined
@@ -93,8 +93,7 @@ async function contentOf(
   return small ?? plan
 }
 
-async function* leavesOf(source: BucketSource, plan: BucketPlan): AsyncGenerator<Uint8Array> {
-  const leaves = new LeafWriter(plan, PART_BYTES)
+async function* leavesOf(source: BucketSource, leaves: LeafWriter): AsyncGenerator<Uint8Array> {
   for await (const batch of batchesOf(source.rows())) {
     for (const row of batch) {
       const part = leaves.add(row)

@@ -6,7 +6,10 @@ import { type BucketPlan, PAGE_BYTES, writeHeader } from './bucket-plan.js'
 export class LeafWriter {
   readonly #leaves: ReturnType<BucketPlan['leaves']>
   readonly #partBytes: number
+  readonly #isTransient: boolean
   #part = new Uint8Array()
+  /** The buffer of the previous part. */
+  #spare = this.#part.buffer
   #view = viewOf(this.#part)
   /** End offset of the current leaf. */
   #end = 0
@@ -17,8 +20,12 @@ export class LeafWriter {
   #data = 0
   #hasMismatch = false
 
-  /** Leaves are returned in parts of `partBytes`, or of one leaf if that is larger. */
-  constructor(plan: BucketPlan, partBytes: number) {
+  /**
+   * Leaves are returned in parts of `partBytes`, or of one leaf if that is larger. With
+   * `isTransient`, a part is valid only until the next `add`.
+   */
+  constructor(plan: BucketPlan, partBytes: number, isTransient: boolean) {
+    this.#isTransient = isTransient
     this.#leaves = plan.leaves()
     this.#partBytes = partBytes
   }
@@ -62,7 +69,7 @@ export class LeafWriter {
     let full: Uint8Array | undefined
     if (this.#end + bytes > this.#part.length) {
       if (this.#end > 0) full = this.#part.subarray(0, this.#end)
-      this.#part = new Uint8Array(Math.max(this.#partBytes, bytes))
+      this.#part = this.#nextPart(Math.max(this.#partBytes, bytes))
       this.#view = viewOf(this.#part)
       this.#end = 0
     }
@@ -74,5 +81,12 @@ export class LeafWriter {
     this.#element = start + HEADER_BYTES
     this.#data = this.#element + count * ELEMENT_BYTES
     return full
+  }
+
+  #nextPart(bytes: number): Uint8Array<ArrayBuffer> {
+    const spare = this.#spare
+    this.#spare = this.#part.buffer
+    const canReuse = this.#isTransient && spare.byteLength >= bytes
+    return canReuse ? new Uint8Array(spare, 0, bytes).fill(0) : new Uint8Array(bytes)
   }
 }

@@ -3,6 +3,7 @@
 // reuse corrupts the output.
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import * as tls from 'node:tls'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { acquireBuffer, clearBufferPool } from '../../../src/base/bytes/buffer-pool.js'
 import { FlushQueue } from '../../../src/net/http2/framing/flush-queue.js'
@@ -16,11 +17,21 @@ const PART_BYTES = 60_000
 const WINDOW_BYTES = 2 ** 30
 const nextTurn = (): Promise<void> => new Promise((done) => setImmediate(done))
 
-async function openStream() {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const client = connect((server.address() as AddressInfo).port, '127.0.0.1').pause()
-  const [socket] = (await once(server, 'connection')) as [Socket]
+/** A pre-shared key, so that TLS needs no certificate. */
+const psk = Buffer.alloc(32, 1)
+const ciphers = 'PSK+HIGH'
+
+async function openStream(isTls: boolean) {
+  const server = isTls ? tls.createServer({ ciphers, pskCallback: () => psk }) : createServer()
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
+  const secure = {
+    ciphers,
+    pskCallback: () => ({ psk, identity: 'test' }),
+    checkServerIdentity: () => undefined,
+  }
+  const client = (isTls ? tls.connect({ ...address, ...secure }) : connect(address)).pause()
+  const [socket] = (await once(server, isTls ? 'secureConnection' : 'connection')) as [Socket]
   onTestFinished(() => {
     client.destroy()
     socket.destroy()
@@ -53,8 +64,11 @@ function payloadOf(frames: Buffer): Buffer {
   return Buffer.concat(payloads)
 }
 
-test('a slow reader gets intact data although buffers are reused', async () => {
-  const { client, socket, sender, stream } = await openStream()
+test.for([
+  'TCP',
+  'TLS',
+])('a slow %s reader gets intact data although buffers are reused', async (kind) => {
+  const { client, socket, sender, stream } = await openStream(kind === 'TLS')
   const sent: Buffer[] = []
   const buffers: ArrayBufferLike[] = []
   const placeOf = ({ buffer, byteOffset }: Uint8Array): string => {
@@ -70,9 +84,8 @@ test('a slow reader gets intact data although buffers are reused', async () => {
     sender.flush()
     await nextTurn()
   }
-  while (socket.writableLength === 0) await send()
+  while (stream.queuedBytes < 10 * PART_BYTES) await send()
   expect(places.size).toBeLessThan(sent.length)
-  for (let more = 0; more < 5; more++) await send()
   const chunks: Buffer[] = []
   client.on('data', (chunk: Buffer) => chunks.push(chunk)).resume()
   await vi.waitUntil(() => stream.queuedBytes + sender.pendingBytes === 0, { timeout: 20_000 })

@@ -12,6 +12,7 @@ import { BackendView } from '../../../src/store/backend/backend-view.js'
 import { BUCKETS, type Bucket, engineKey } from '../../../src/store/backend/buckets.js'
 import { createDatabaseFile } from '../../../src/store/backend/database-file.js'
 import { promised } from '../../../src/store/backend/promised.js'
+import type { StoreSnapshot } from '../../../src/store/backend/snapshot-stream.js'
 import { checkDatabase } from '../../../src/store/bolt/bolt-check.js'
 import { BoltFile } from '../../../src/store/bolt/bolt-file.js'
 import { completed, openNamed } from '../../contract/key-value-engine.contract.js'
@@ -32,7 +33,8 @@ const latin1 = (bytes: Uint8Array) => Buffer.from(bytes).toString('latin1')
 
 async function wholeFile(file: DatabaseFile): Promise<Buffer> {
   const parts: Uint8Array[] = []
-  for (let part = await file.next(); part !== undefined; part = await file.next()) parts.push(part)
+  for (let part = await file.next(); part !== undefined; part = await file.next())
+    parts.push(part.slice())
   file.close()
   const whole = Buffer.concat(parts)
   expect(whole.length).toBe(file.bytes)
@@ -102,10 +104,15 @@ test.each([1, 5, 3000])('the live rows of segments with %i puts are read back', 
   remove(store, 'k0')
   await compacted(store)
   const opened = await promised<DatabaseFile>((done) => void backend.whole.openDatabaseFile(done))
+  const unshared = await promised<StoreSnapshot>((done) =>
+    backend.whole.openSnapshot(done, undefined, 'etcd'),
+  )
   const rows = await rowsOf(fixture)
   put(store, 'later', 'not in the file')
   await completed((done) => backend.defragment(done))
   const whole = await wholeFile(opened)
+  // Reused buffers leave no old bytes in the unused parts of pages.
+  expect(whole.equals(await wholeFile(unshared.body as DatabaseFile))).toBe(true)
   const file = new BoltFile((offset, bytes) => whole.subarray(offset, offset + bytes), whole.length)
   const found = [...file.entries('key')].map(({ key, value }) => latin1(key) + latin1(value))
   const wanted = rows.map(

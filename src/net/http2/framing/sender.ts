@@ -199,7 +199,8 @@ export class Sender implements Flushable {
    * it.
    */
   returnWhenSent(part: Uint8Array): void {
-    if (!this.#isPlainSocket) return
+    // Other streams may complete a write while they still refer to its bytes.
+    if (!(this.#options.socket instanceof Socket)) return
     this.#endedParts ??= []
     this.#endedParts.push(part)
   }
@@ -281,10 +282,13 @@ export class Sender implements Flushable {
       return
     }
     const hadParts = this.#parts !== undefined
-    if (hadParts) this.#writeParts(socket)
-    else socket.write(this.#isPlainSocket ? writer.view() : Buffer.from(writer.view()))
+    const ended = this.#endedParts
+    this.#endedParts = undefined
+    // Writes complete in order, so the callback of the last one covers all earlier ones.
+    const onWritten = ended && ((): void => releaseBuffers(ended))
+    if (hadParts) this.#writeParts(socket, onWritten)
+    else socket.write(this.#isPlainSocket ? writer.view() : Buffer.from(writer.view()), onWritten)
     this.#release(this.#isPlainSocket ? socket.writableLength === 0 : !hadParts)
-    if (this.#endedParts !== undefined) this.#returnEnded(socket, this.#endedParts)
     this.traffic.bytesSent += pendingBytes
     this.#writeQuantum.onWritten(pendingBytes)
     this.isBlocked = this.#writeQuantum.isExhausted || socket.writableNeedDrain
@@ -315,17 +319,12 @@ export class Sender implements Flushable {
     this.pump()
   }
 
-  #returnEnded(socket: Duplex, parts: readonly Uint8Array[]): void {
-    this.#endedParts = undefined
-    if (socket.writableLength === 0) releaseBuffers(parts)
-    // Writes complete in order, so the callback of an empty write covers all earlier ones.
-    else socket.write(NOTHING, () => releaseBuffers(parts))
-  }
-
-  #writeParts(socket: Duplex): void {
+  #writeParts(socket: Duplex, onWritten: (() => void) | undefined): void {
     this.#seal()
+    const parts = this.#parts ?? []
     socket.cork()
-    for (const part of this.#parts ?? []) socket.write(part)
+    for (const [at, part] of parts.entries())
+      socket.write(part, at === parts.length - 1 ? onWritten : undefined)
     socket.uncork()
     this.#parts = undefined
   }
