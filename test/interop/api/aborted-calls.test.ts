@@ -244,10 +244,10 @@ describeWith(['daemon', 'openssl'], `aborted requests, seed ${SEED}`, () => {
     }
     const pages = doors.filter(({ name, tls }) => tls === undefined && name !== 'client, gRPC')
     for (const { name, port } of pages) {
-      const { status } = await fetch(`http://127.0.0.1:${port}/health`, {
-        signal: AbortSignal.timeout(20_000),
-      })
-      expect(status, name).toBe(200)
+      const status = async (): Promise<number> =>
+        (await fetch(`http://127.0.0.1:${port}/health`)).status
+      // After a dial timeout on a busy machine, the v2 proxy skips the member for 5 s.
+      await expect.poll(status, { message: name, timeout: 20_000, interval: 250 }).toBe(200)
     }
   })
 })
