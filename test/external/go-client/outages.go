@@ -17,8 +17,8 @@ import (
 // Seconds that leases and sessions live: longer than any outage.
 const outageTTL = 60
 
-// An endurance is what goes on while members die. Failed calls are told on standard error, with their time; what was
-// acknowledged, watched, leased or locked must hold.
+// An endurance is a workload that runs while members are killed. It logs failed calls with their time, and checks
+// acknowledged writes, watches, leases and locks.
 type endurance struct {
 	client *clientv3.Client
 	end    time.Time

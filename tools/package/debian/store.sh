@@ -50,7 +50,7 @@ move_store() {
   elif [ -e "$store" ]; then
     aside="$own/etcd-before-$(date +%Y%m%d%H%M%S)"
     mv -T "$store" "$aside"
-    echo "etcd goes on with the data in $usual. Older data of this package is now in $aside" >&2
+    echo "etcd continues with the data in $usual. Older data of this package is now in $aside" >&2
   fi
   mv -T "$usual" "$store"
   chown etcd:etcd "$store"

@@ -104,7 +104,7 @@ export function rangesOf(timeline: MergedTimeline, unusable: Unusable): readonly
   return ranges
 }
 
-/** Why a range ends at entry `index` although the timeline goes on; undefined if it does not. */
+/** Why a range ends at entry `index` although the timeline continues; undefined if it does not. */
 export function gapAfter(
   timeline: MergedTimeline,
   index: number,
