@@ -35,7 +35,7 @@ async function* batchesOf(rows: Rows): AsyncGenerator<Iterable<BoltEntry>> {
 interface PlannedDatabase {
   /** Length of the whole file. */
   readonly bytes: number
-  /** The file, part by part. With `isTransient`, a part is valid only until the next is requested. */
+  /** The file in parts. With `isTransient`, a part is valid only until the next is requested. */
   parts(isTransient?: boolean): AsyncGenerator<Uint8Array, undefined>
 }
 
