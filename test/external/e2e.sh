@@ -82,6 +82,15 @@ build_in_two() {
     with_longer_limits "$file" >"${file#"$source/"}"
   done
   sed -i 's/8\.8\.8\.8\|10\.0\.0\.12/127.0.0.1/' e2e/*.go
+  # The suite runs the server on a terminal, where it prints a summary of its start between the JSON records.
+  sed -i 's/for _, line := range .*{$/& if isStartupSummary(line) { continue }/' e2e/*logging_test.go
+  cat >e2e/startup_summary_test.go <<'END'
+package e2e
+
+import "regexp"
+
+var isStartupSummary = regexp.MustCompile(`^(\s*$|etcd is ready\.|  (Client URL|Console|Data directory): )`).MatchString
+END
   sed -i "s/TickDuration + time.Second/TickDuration + 12*time.Second/; s/(tb.Context(), 30/(tb.Context(), 12*30/" framework/e2e/cluster.go
   sed -i 's/DialTimeout: 5 /DialTimeout: 12 * 5 /' {framework/e2e/etcdctl,e2e/utils}.go
   cp -r fixtures "$SUITE/"
