@@ -265,8 +265,8 @@ export class MemberProcess {
     rmSync(this.dataDir, { recursive: true, force: true })
   }
 
-  /** The last `bytes` bytes of its output. */
-  log(bytes = 1_000_000): string {
+  /** Its output, or only the last `bytes` bytes. An offset into the whole output stays valid. */
+  log(bytes = Number.POSITIVE_INFINITY): string {
     try {
       return readFileSync(this.logFile, 'utf8').slice(-bytes)
     } catch {
