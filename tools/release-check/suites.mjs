@@ -6,7 +6,9 @@
  * An `exclusive` suite rebuilds dist/, and starts only when no other suite is running.
  */
 
-const vitest = (project, files = '') => `vitest run --project ${project} ${files} "$@"`
+/** The default reporter prints nothing until a file ends, which can take an hour. */
+const vitest = (project, files = '') =>
+  `vitest run --reporter=verbose --project ${project} ${files} "$@"`
 const faults = vitest('crash', 'test/crash/faults.test.ts')
 
 const GO_SUITE = ['root', 'go', 'unshare', 'ip', 'curl']
