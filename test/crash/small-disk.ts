@@ -1,5 +1,5 @@
 /** A file system in a file or in memory, which a test can fill up or freeze. */
-import { execFileSync, spawn } from 'node:child_process'
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
   closeSync,
@@ -19,11 +19,17 @@ const WRITTEN_BYTES = 4 * 1024 ** 2
 
 export class SmallDisk {
   readonly #directory: string
+  /** Unmounts the disk when its input closes, which also happens if the test is killed. */
+  readonly #watchdog: ChildProcess
   #isMounted = true
 
   private constructor(directory: string) {
     this.#directory = directory
-    process.once('exit', () => this.unmount())
+    this.#watchdog = spawn('sh', ['-c', 'read -r _; umount --lazy "$0"', directory], {
+      detached: true,
+      stdio: ['pipe', 'ignore', 'ignore'],
+    })
+    this.#watchdog.unref()
   }
 
   /** Mounts it at a new directory. Returns undefined without root or loop devices. */
@@ -97,6 +103,7 @@ export class SmallDisk {
   }
 
   unmount(): void {
+    this.#watchdog.kill()
     if (this.#isMounted) execFileSync('umount', ['--lazy', this.#directory], { stdio: 'ignore' })
     this.#isMounted = false
   }
