@@ -2,27 +2,27 @@ import { parseArgs } from 'node:util'
 
 export const USAGE = `usage: npm run sim -- [options]
 
-Runs a simulated cluster under faults and judges what its clients saw. Everything follows from the seed.
-Ends with 1 when a run failed, or when --nightly leaves something unreached; with 2 when it is called wrongly.
+Runs a simulated cluster under faults, and checks the history of its clients. The seed determines the whole run.
+Exits with 1 if a run fails or --nightly misses a coverage goal, and with 2 for invalid arguments.
 
-  --seed N            the first seed (default: one drawn from the time)
-  --count K           run K seeds, one after the other; the last line sums them up
-  --minutes M         run further seeds for M minutes
-  --keep-going        go on after a seed that failed
-  --nightly           the seeds in which everything has to happen; each is run with all faults on in its own way
-  --everything        the same options for other seeds
+  --seed N            the first seed (default: derived from the time)
+  --count K           run K consecutive seeds, and print a summary
+  --minutes M         run consecutive seeds for M minutes
+  --keep-going        continue after a failed seed
+  --nightly           run 200 fixed seeds with all faults enabled, and check their coverage
+  --everything        enable all faults, as --nightly does, for any seed
   --lifecycle         give every seed a lifecycle run, and skip its main run
-  --options FILE      the options of the run as JSON, instead of those drawn from the seed
-  --seconds S         let faults happen for S virtual seconds, whatever the seed says
-  --without NAME      leave out a fault, a kind of work, a site or a part of the world; may be given again
+  --options FILE      read the options of the run from a JSON file, instead of drawing them from the seed
+  --seconds S         inject faults for S virtual seconds, instead of the duration that the seed draws
+  --without NAME      disable a fault, a workload, a buggify site or a simulated component; can be repeated
   --show-options      print the options of each run
   --trace             print every event
-  --shrink            look for the smallest run in which the same check fails
-  --history FILE      write what clients did, for npm run checker
-  --known-bugs        look for the first seed that shows each known bug, of 500
-  --bug TEXT          only the known bugs with TEXT in their names
-  --general           look for them with the options that each seed draws, not with those of the bug
-  --help              this text
+  --shrink            find the smallest run in which the same check fails
+  --history FILE      write the client history, for npm run checker
+  --known-bugs        find the first of 500 seeds that exposes each known bug
+  --bug TEXT          search only for the known bugs with TEXT in their names
+  --general           search with the options that each seed draws, instead of those chosen for the bug
+  --help              print this help
 `
 
 /** An invalid command line. The message explains the problem. */

@@ -34,7 +34,7 @@ import java.util.concurrent.TimeUnit;
  * etcd's API says ends the program with an exception.
  */
 public class JetcdClient {
-  private static final long PATIENCE_SECONDS = 30;
+  private static final long TIMEOUT_SECONDS = 30;
 
   private interface Part {
     void run(Client client) throws Exception;
@@ -45,7 +45,7 @@ public class JetcdClient {
   }
 
   private static <T> T get(CompletableFuture<T> future) throws Exception {
-    return future.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    return future.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   private static void same(Object expected, Object actual) {
@@ -109,16 +109,16 @@ public class JetcdClient {
     try (var watcher = client.getWatchClient().watch(bytes("w/"), option, listener)) {
       get(kv.put(bytes("w/0"), bytes("after")));
       get(kv.delete(bytes("w/0")));
-      same("before", events.poll(PATIENCE_SECONDS, TimeUnit.SECONDS).getKeyValue().getValue().toString(UTF_8));
-      same("before", events.poll(PATIENCE_SECONDS, TimeUnit.SECONDS).getPrevKV().getValue().toString(UTF_8));
-      same(WatchEvent.EventType.DELETE, events.poll(PATIENCE_SECONDS, TimeUnit.SECONDS).getEventType());
+      same("before", events.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS).getKeyValue().getValue().toString(UTF_8));
+      same("before", events.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS).getPrevKV().getValue().toString(UTF_8));
+      same(WatchEvent.EventType.DELETE, events.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS).getEventType());
       same(0, errors.size());
     }
     long now = get(kv.put(bytes("w/1"), bytes("x"))).getHeader().getRevision();
     get(kv.compact(now));
     var compacted = WatchOption.builder().withRevision(start).build();
     try (var watcher = client.getWatchClient().watch(bytes("w/0"), compacted, listener)) {
-      Throwable error = errors.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+      Throwable error = errors.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
       same(true, String.valueOf(error.getMessage()).contains("required revision has been compacted"));
     }
   }
@@ -133,7 +133,7 @@ public class JetcdClient {
     same("leased", life.getKeys().get(0).toString(UTF_8));
     BlockingQueue<Long> kept = new LinkedBlockingQueue<>();
     try (var keeping = leases.keepAlive(id, observer(response -> kept.add(response.getTTL())))) {
-      same(60L, kept.poll(PATIENCE_SECONDS, TimeUnit.SECONDS));
+      same(60L, kept.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS));
     }
     get(leases.revoke(id));
     same(0L, get(client.getKVClient().get(bytes("leased"))).getCount());
@@ -184,9 +184,9 @@ public class JetcdClient {
     });
     long lease = get(client.getLeaseClient().grant(60)).getID();
     var leader = get(election.campaign(bytes("election"), lease, bytes("one"))).getLeader();
-    same("one", seen.poll(PATIENCE_SECONDS, TimeUnit.SECONDS));
+    same("one", seen.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS));
     get(election.proclaim(leader, bytes("two")));
-    same("two", seen.poll(PATIENCE_SECONDS, TimeUnit.SECONDS));
+    same("two", seen.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS));
     same("two", get(election.leader(bytes("election"))).getKv().getValue().toString(UTF_8));
     get(election.resign(leader));
     refusal(election.leader(bytes("election")));

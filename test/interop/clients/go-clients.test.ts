@@ -21,17 +21,17 @@ const isLong = process.env.INTEROP_LONG === 'true'
  * With three other proxies and a member on a small machine, the slowest run needs most of this
  * time.
  */
-const PATIENCE_MS = isLong ? 600_000 : 150_000
+const TIMEOUT_MS = isLong ? 600_000 : 150_000
 
 /** Returns a program's standard output and standard error. */
 function run(program: string, ...args: readonly string[]): Promise<string> {
-  const options = { encoding: 'utf8', timeout: PATIENCE_MS } as const
+  const options = { encoding: 'utf8', timeout: TIMEOUT_MS } as const
   return new Promise((resolve) => {
     execFile(program, args, options, (_error, stdout, stderr) => resolve(`${stdout}${stderr}`))
   })
 }
 const load = (address: string, scenario: string, ...flags: readonly string[]): Promise<string> =>
-  run('go-client', `-patience=${PATIENCE_MS}ms`, ...flags, address, scenario)
+  run('go-client', `-patience=${TIMEOUT_MS}ms`, ...flags, address, scenario)
 
 type Scenario = readonly [title: string, name: string, ...flags: string[]]
 
@@ -64,13 +64,13 @@ describeWith(['daemon', 'go-client'], 'clients under load', () => {
     await cluster?.destroy()
   })
 
-  test.each(scenarios)('%s', { timeout: PATIENCE_MS }, async (_title, name, ...flags) => {
+  test.each(scenarios)('%s', { timeout: TIMEOUT_MS }, async (_title, name, ...flags) => {
     expect(await load(upstream, name, ...flags)).toMatch(new RegExp(`^ok ${name}: `))
   })
 
   describeWith(['python3-grpcio', 'python3-etcd3'], 'grpcio', () => {
     test('calls and streams on one channel survive the load', {
-      timeout: PATIENCE_MS,
+      timeout: TIMEOUT_MS,
     }, async () => {
       const script = join(ROOT, 'test/interop/support/clients/grpcio_load.py')
       const printed = await run('/usr/bin/python3', script, upstream, isLong ? '20000' : '3000')
@@ -87,7 +87,7 @@ describeWith(['daemon', 'go-client'], 'clients under load', () => {
       })
       afterAll(() => proxy?.stop())
 
-      test.each(throughProxy)('%s', { timeout: PATIENCE_MS }, async (_title, name, ...flags) => {
+      test.each(throughProxy)('%s', { timeout: TIMEOUT_MS }, async (_title, name, ...flags) => {
         expect(await load(proxy.address, name, ...flags)).toMatch(new RegExp(`^ok ${name}: `))
       })
     })

@@ -102,7 +102,7 @@ func (c *Cluster) TakeClient(i int) { c.Members[i].Client = nil }
 
 // WaitLeader returns the place of the leader that all running members name.
 func (c *Cluster) WaitLeader(t testing.TB) int {
-	for end := time.Now().Add(startPatience); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(startTimeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		if leader := c.leader(); leader >= 0 {
 			return leader
 		}
@@ -157,7 +157,7 @@ func NewClient(_ testing.TB, config clientv3.Config) (*clientv3.Client, error) {
 
 // WaitClientV3 returns once a client gets answers.
 func WaitClientV3(t testutil.TB, kv clientv3.KV) {
-	for end := time.Now().Add(startPatience); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(startTimeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		ctx, cancel := context.WithTimeout(context.Background(), RequestWaitTimeout)
 		_, err := kv.Get(ctx, "/")
 		cancel()

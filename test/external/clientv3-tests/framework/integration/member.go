@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	startPatience = 60 * time.Second
-	stopPatience  = 20 * time.Second
+	startTimeout = 60 * time.Second
+	stopTimeout  = 20 * time.Second
 )
 
 // ServerConfig has what tests ask of a member's settings.
@@ -149,7 +149,7 @@ func (m *Member) start(initialCluster string) error {
 
 // waitHealthy returns once the member answers that it is healthy.
 func (m *Member) waitHealthy(t testutil.TB) {
-	for end := time.Now().Add(startPatience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(startTimeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		if text, err := m.page("/health"); err == nil && strings.Contains(text, `"health":"true"`) {
 			return
 		}
@@ -194,7 +194,7 @@ func (m *Member) Stop(t testutil.TB) {
 	_ = m.process.Process.Signal(syscall.SIGTERM)
 	select {
 	case <-m.processEnd:
-	case <-time.After(stopPatience):
+	case <-time.After(stopTimeout):
 		_ = m.process.Process.Kill()
 		<-m.processEnd
 		t.Errorf("%s did not stop", m.Name)
@@ -212,7 +212,7 @@ func (m *Member) Restart(t testutil.TB) error {
 
 // waitServing returns once the member accepts connections: without a quorum it is not healthy yet.
 func (m *Member) waitServing(t testutil.TB) {
-	for end := time.Now().Add(startPatience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(startTimeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		if _, err := m.page("/version"); err == nil {
 			return
 		}
