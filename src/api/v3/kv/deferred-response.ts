@@ -1,7 +1,8 @@
-/** Completes and streams the response of a transaction or deletion whose reads were deferred. */
+/** Completes and streams the response of a transaction, deletion or put whose reads were deferred. */
 
 import { errors } from '../../../base/errors.js'
 import { threshold } from '../../../base/fault-injection/buggify.js'
+import { invariant } from '../../../base/invariant.js'
 import type { MvccStore } from '../../../core/mvcc/mvcc-store.js'
 import { queryOf } from '../../../core/mvcc/range/range-request.js'
 import { revisionToHold } from '../../../core/mvcc/range/read-position.js'
@@ -26,10 +27,13 @@ const DELETE_PREV_KVS = 3
 /** Key-values beyond this are read twice, so that one request cannot take the whole budget. */
 const BUFFER_BYTES_MAX = 16 * 1024 * 1024
 
+/** A response that can contain key-values from before or during a write. */
+export type WriteResponse = rpc.TxnResponse | rpc.DeleteRangeResponse | rpc.PutResponse
+
 interface DeferredResponse {
   readonly store: MvccStore
   /** The response as the MVCC store returned it. */
-  readonly response: rpc.TxnResponse | rpc.DeleteRangeResponse
+  readonly response: WriteResponse
   readonly header: rpc.ResponseHeader
   readonly deferred: DeferredReads
   /** Whether the request went through the Raft log, so that the client must not retry it. */
@@ -62,16 +66,13 @@ export function completeResponse(
   const finish = (): void => {
     const isBuffered = [...results.values()].every(({ buffered }) => buffered !== undefined)
     if (isBuffered) hold.release()
-    const isTxn = 'responses' in response
-    const segments = isTxn
-      ? txnSegments({ ...response, header }, results)
-      : deletionSegments({ ...response, header }, results.get(response))
+    const segments = responseSegments(response, header, results)
     hold.onClientProgress()
     const message = new ChunkedMessage(segments, {
       slots: context.responseBudget.sendSlots,
       client: clientOf(context, call),
       header,
-      succeeded: isTxn ? response.succeeded : undefined,
+      succeeded: 'succeeded' in response ? response.succeeded : undefined,
       onProgress: () => hold.onClientProgress(),
       onClosed: () => hold.release(),
       explain,
@@ -116,6 +117,19 @@ const asField = (field: number, segments: readonly Segment[]): Segment[] => [
   ...segments,
 ]
 
+function responseSegments(
+  response: WriteResponse,
+  header: rpc.ResponseHeader,
+  results: Results,
+): Segment[] {
+  if ('responses' in response) return txnSegments({ ...response, header }, results)
+  const previous = results.get(response)
+  invariant(previous !== undefined, 'a put or deletion defers only its previous key-values')
+  return 'prevKvs' in response
+    ? deletionSegments({ ...response, header }, previous)
+    : putSegments(header, previous)
+}
+
 function txnSegments(response: rpc.TxnResponse, results: Results): Segment[] {
   const { header, succeeded, responses } = response
   const operations = responses.flatMap((operation) =>
@@ -131,22 +145,26 @@ function operationSegments(operation: rpc.ResponseOp, results: Results): Segment
   const result = message === undefined ? undefined : results.get(message)
   if (message === undefined || result === undefined) return [rpc.ResponseOp.encode(operation)]
   const { header } = message
-  const { source, framedBytes: length, more, count } = result
+  const { more, count } = result
   if (responseDeleteRange !== undefined) {
     return asField(OP_DELETE_RANGE, deletionSegments(responseDeleteRange, result))
   }
   if (responseRange !== undefined) {
     return asField(OP_RANGE, rangeSegments({ header, more, count }, result))
   }
-  const prevKv = { source, field: PUT_PREV_KV, length }
-  return asField(OP_PUT, [rpc.PutResponse.encode({ header }), prevKv])
+  return asField(OP_PUT, putSegments(header, result))
+}
+
+function putSegments(
+  header: rpc.ResponseHeader | undefined,
+  { source, framedBytes: length }: CollectedRange,
+): Segment[] {
+  return [rpc.PutResponse.encode({ header }), { source, field: PUT_PREV_KV, length }]
 }
 
 function deletionSegments(
   response: rpc.DeleteRangeResponse,
-  previous: CollectedRange | undefined,
+  { source, framedBytes: length }: CollectedRange,
 ): Segment[] {
-  const start = rpc.DeleteRangeResponse.encode(response)
-  if (previous === undefined) return [start]
-  return [start, { source: previous.source, field: DELETE_PREV_KVS, length: previous.framedBytes }]
+  return [rpc.DeleteRangeResponse.encode(response), { source, field: DELETE_PREV_KVS, length }]
 }

@@ -22,7 +22,7 @@ import {
 import { failureOf, replyWithOutcome, type ServiceContext, unary } from '../method.js'
 import type { ProposalOutcome } from '../served-member.js'
 import { asChunkedMessage } from './chunked-message.js'
-import { completeResponse } from './deferred-response.js'
+import { completeResponse, type WriteResponse } from './deferred-response.js'
 import { rangeInParts } from './large-range.js'
 import { failRange, serveRange } from './range.js'
 import { serveReadOnlyTxn } from './read-only-txn.js'
@@ -71,14 +71,15 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
     unary(
       context,
       '/etcdserverpb.KV/Put',
-      { request: rpc.PutRequest, response: rpc.PutResponse },
+      { request: rpc.PutRequest, response: rpc.PutResponse, inChunks: asChunkedMessage },
       (request, call, bytes, caller) => {
         const refusal = checkPutRequest(request)
         if (refusal !== undefined) call.fail(failureOf(refusal))
         else {
           const done = (outcome: ProposalOutcome): void => {
-            if (outcome.kind === 'failed') call.fail(failureOf(outcome.code, outcome.message))
-            else {
+            if (outcome.kind === 'failed' || outcome.deferred !== undefined) {
+              replyToWrite(context, call)(outcome)
+            } else {
               const { prevKv } = outcome.response as rpc.PutResponse
               call.reply({ header: member.header(outcome.revision), prevKv })
             }
@@ -160,7 +161,7 @@ function proposeWithinQuota(
   })
 }
 
-/** Returns a callback that responds to a transaction or deletion, in chunks if it read much. */
+/** Returns a callback that responds to a write, in chunks if its reads were deferred. */
 function replyToWrite(
   context: ServiceContext,
   call: UnaryCall<Pick<rpc.TxnResponseInit, 'header'>>,
@@ -172,7 +173,7 @@ function replyToWrite(
       return
     }
     const { deferred } = outcome
-    const response = outcome.response as rpc.TxnResponse | rpc.DeleteRangeResponse
+    const response = outcome.response as WriteResponse
     const header = member.header(outcome.revision)
     const incomplete = { store: member.store, response, header, deferred, isApplied: true }
     completeResponse(context, call, incomplete, (result) =>
