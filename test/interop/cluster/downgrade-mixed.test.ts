@@ -116,7 +116,10 @@ describeWith(
         const answer = await fetch(`${last?.options.peerUrl}/downgrade/enabled`)
         return (await answer.text()) === 'false'
       })
-      await until('the version is that of all', async () => (await versionAt(promoted)) === '3.5.0')
+      await until(
+        'the cluster version stays at the target',
+        async () => (await versionAt(promoted)) === `${to}.0`,
+      )
       await of.add('ours')
       expect((await of.hashes()).size).toBe(1)
     })

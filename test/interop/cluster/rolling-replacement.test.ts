@@ -4,7 +4,7 @@
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, afterEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test } from 'vitest'
 import { API_VERSION } from '../../../src/base/version.js'
 import { sampled } from '../../support/sampled.js'
 import { temporaryDirectory } from '../support/cluster.js'
@@ -29,17 +29,20 @@ describeWith(
   ['daemon', 'etcd', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7'],
   'rolling replacement under load',
   () => {
-    const directory = temporaryDirectory('rolling')
+    let directory: string
     const members: MemberProcess[] = []
     let writer: LightWriter | undefined
+    beforeEach(() => {
+      directory = temporaryDirectory('rolling')
+    })
     afterEach(async ({ task }) => {
       if (task.result?.state === 'fail')
         for (const member of members)
           console.error(`--- ${member.options.kind} ${member.name}\n${member.log(3000)}`)
       await writer?.stop()
       await Promise.all(members.splice(0).map((member) => member.kill()))
+      rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
     })
-    afterAll(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }))
 
     const ctl = (on: readonly MemberProcess[], ...args: readonly string[]): Promise<string> =>
       mustEtcdctl({ endpoints: on.map(({ clientUrl }) => clientUrl), args })

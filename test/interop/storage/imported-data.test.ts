@@ -9,7 +9,7 @@ import { V3Client } from '../support/clients/v3-client.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import { freePlace, loneMembers, type Place } from '../support/lone-members.js'
 import { onlyLong } from '../support/long-run.js'
-import { type MemberProcess, onPath } from '../support/member-process.js'
+import { type MemberProcess, onPath, ROOT } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 import { untilReady } from '../support/until.js'
 
@@ -88,6 +88,20 @@ function compare(version: Version): void {
     expect(restored.status, restored.stderr).toBe(0)
   }
 
+  function lowerStorageVersion(own: string): void {
+    const args = [
+      'migrate',
+      '--data-dir',
+      join(directory, own, 'data'),
+      '--target-version',
+      version,
+    ]
+    const migrated = spawnSync(process.execPath, [join(ROOT, 'bin/etcdutl'), ...args], {
+      encoding: 'utf8',
+    })
+    expect(migrated.status, migrated.stderr).toBe(0)
+  }
+
   test('our member starts on a backup that its etcdutl restored', async () => {
     const theirs = await start(theirKind, 'saved', await freePlace())
     const lease = await fill(theirs)
@@ -120,6 +134,8 @@ function compare(version: Version): void {
     for (const kind of [theirKind, 'ours'] as const) {
       const at = await freePlace()
       restore(files[0], `${kind}-restored`, at)
+      // etcd 3.6 rejects the storage version of a 3.7 cluster.
+      if (kind === 'etcd-3.6') lowerStorageVersion(`${kind}-restored`)
       const restored = await start(kind, `${kind}-restored`, at)
       await expectAll(restored, lease)
       expect(await hashOf(restored)).toBe(hash)
