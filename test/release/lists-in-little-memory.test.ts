@@ -18,11 +18,11 @@ const why = whyNoMemoryGroup()
 describeWith(['daemon'], why === undefined ? 'lists' : `lists (${why})`, () => {
   let cluster: Cluster | undefined
   let group: MemoryGroup | undefined
-  logsOnFailure(() => cluster)
   afterEach(async () => {
     await cluster?.destroy()
     group?.remove()
   })
+  logsOnFailure(() => cluster)
 
   async function startMember(): Promise<{ url: string; killedCount: () => number }> {
     const small = new MemoryGroup('lists', LIMIT_BYTES)

@@ -18,11 +18,11 @@ describeWith(
   () => {
     let cluster: Cluster | undefined
     let group: MemoryGroup | undefined
-    logsOnFailure(() => cluster)
     afterEach(async () => {
       await cluster?.destroy()
       group?.remove()
     })
+    logsOnFailure(() => cluster)
 
     test.skipIf(why !== undefined).each([32_000, 200_000])(
       '20 MB of v2 values of %d bytes are snapshotted and loaded in a small container',

@@ -30,11 +30,11 @@ const cases = MEBIBYTES.flatMap((mebibytes) => VALUE_BYTES.map((bytes) => [mebib
 describeWith(['daemon'], why === undefined ? 'little memory' : `little memory (${why})`, () => {
   let cluster: Cluster | undefined
   let group: MemoryGroup | undefined
-  logsOnFailure(() => cluster)
   afterEach(async () => {
     await cluster?.destroy()
     group?.remove()
   })
+  logsOnFailure(() => cluster)
 
   const timeoutMs = ROUNDS * (LOAD_MS + 2 * RESTART_MS_MAX)
   test.skipIf(why !== undefined).each(cases)(

@@ -15,11 +15,11 @@ const WAITING = { timeout: 20_000 }
 describeWith(['daemon'], 'a burst of large puts', () => {
   let cluster: Cluster | undefined
   let end = (): void => undefined
-  logsOnFailure(() => cluster)
   afterEach(async () => {
     end()
     await cluster?.destroy()
   })
+  logsOnFailure(() => cluster)
 
   async function begin(flags: readonly string[]) {
     // Slows the apply, because nothing is queued while the member keeps up with its client.

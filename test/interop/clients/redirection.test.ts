@@ -128,7 +128,6 @@ describeWith(
   () => {
     let cluster: Cluster
     let sessions: Readonly<Record<string, Session>>
-    logsOnFailure(() => cluster)
     beforeAll(async () => {
       cluster = await Cluster.start({
         name: 'redirection',
@@ -150,6 +149,7 @@ describeWith(
       isolated = undefined
       await cluster.healthy()
     })
+    logsOnFailure(() => cluster)
     afterAll(async () => {
       for (const cleanup of cleanups) await cleanup()
       await cluster?.destroy()

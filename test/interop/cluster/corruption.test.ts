@@ -21,11 +21,11 @@ const COMPACTIONS = [
 
 describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'corruption', () => {
   let cluster: Cluster | undefined
-  logsOnFailure(() => cluster)
   afterEach(async () => {
     await cluster?.destroy()
     cluster = undefined
   })
+  logsOnFailure(() => cluster)
 
   async function started(kinds: readonly MemberKind[], flags: readonly string[]): Promise<Cluster> {
     cluster = await Cluster.start({ name: 'corruption', kinds, flags })

@@ -15,11 +15,11 @@ describeWith(
   'downgrade in a mixed cluster',
   () => {
     let cluster: Cluster | undefined
-    logsOnFailure(() => cluster)
     afterEach(async () => {
       await cluster?.destroy()
       cluster = undefined
     })
+    logsOnFailure(() => cluster)
 
     /**
      * etcdctl's output for this member, as one line; a version has three components in 3.5 and two

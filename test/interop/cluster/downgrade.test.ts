@@ -25,11 +25,11 @@ const STEPS = ['3.6', '3.5', '3.4']
 
 describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcd-3.6', 'etcdctl'], 'downgrade', () => {
   let cluster: Cluster | undefined
-  logsOnFailure(() => cluster)
   afterEach(async () => {
     await cluster?.destroy()
     cluster = undefined
   })
+  logsOnFailure(() => cluster)
 
   async function downgrade(at: MemberProcess, action: string, version = ''): Promise<string> {
     const body = JSON.stringify({ action, version })

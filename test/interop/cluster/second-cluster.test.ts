@@ -15,8 +15,8 @@ const JOIN_MS = 90_000
 
 describeWith(['daemon', 'etcdctl'], 'a second cluster at the same addresses', () => {
   let cluster: Cluster
-  logsOnFailure(() => cluster)
   afterEach(() => cluster?.destroy())
+  logsOnFailure(() => cluster)
 
   const valueAt = (at: MemberProcess): Promise<string> =>
     until('a read', () => cluster.ctl(['get', 'k', '--print-value-only'], { at }), JOIN_MS)

@@ -35,11 +35,11 @@ describeWith(
   'snapshots between members of both kinds',
   () => {
     let cluster: Cluster | undefined
-    logsOnFailure(() => cluster)
     afterEach(async () => {
       await cluster?.destroy()
       cluster = undefined
     })
+    logsOnFailure(() => cluster)
 
     async function catchUp(
       leading: MemberKind,

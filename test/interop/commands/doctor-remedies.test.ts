@@ -23,8 +23,8 @@ const THREE = ['ours', 'ours', 'ours'] as const
 describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.6', 'etcd-3.7'], 'remedies of doctor', () => {
   let cluster: Cluster
   let operator: Operator
-  logsOnFailure(() => cluster)
   afterEach(() => cluster?.destroy())
+  logsOnFailure(() => cluster)
 
   /** Starts a cluster. The operator knows only its first member. */
   async function start(kinds: readonly MemberKind[], flags: readonly string[] = []) {

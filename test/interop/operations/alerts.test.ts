@@ -36,11 +36,11 @@ function series(name: string, instance: string, from: number, step: number): obj
 
 describeWith(['daemon', 'etcd-3.5', 'etcdctl', 'promtool'], 'alerts', () => {
   let cluster: Cluster | undefined
-  logsOnFailure(() => cluster)
   afterEach(async () => {
     await cluster?.destroy()
     cluster = undefined
   })
+  logsOnFailure(() => cluster)
 
   /** The alerts that fire if the activity during `work` continues for an hour. */
   async function firing(

@@ -15,8 +15,8 @@ const REPORTER = `import v8 from 'node:v8'
 
 describeWith(['daemon'], 'the heap of a member', () => {
   let cluster: Cluster | undefined
-  logsOnFailure(() => cluster)
   afterEach(() => cluster?.destroy())
+  logsOnFailure(() => cluster)
 
   test('gets headroom during large puts, and loses it when they end', async () => {
     const environment = { NODE_OPTIONS: `--import=data:text/javascript;base64,${btoa(REPORTER)}` }

@@ -56,8 +56,8 @@ function seriesOf(metrics: string, names: ReadonlySet<string>): readonly object[
 
 describeWith(['daemon', 'helm', 'promtool'], 'the queries of the Helm chart', () => {
   let cluster: Cluster | undefined
-  logsOnFailure(() => cluster)
   afterEach(() => cluster?.destroy())
+  logsOnFailure(() => cluster)
 
   test('find their series in the metrics of a member', async () => {
     const { rules, panels } = await renderQueries()

@@ -10,8 +10,8 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
 describeWith(['daemon', 'etcdctl'], 'a memory limit', () => {
   let cluster: Cluster | undefined
-  logsOnFailure(() => cluster)
   afterEach(() => cluster?.destroy())
+  logsOnFailure(() => cluster)
 
   test.each([
     { full: 'process', limitBytes: 75_000_000, v8: '--max-semi-space-size=1', keyBytes: 0 },

@@ -19,7 +19,6 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'a leasing gRPC proxy', () => {
   let cluster: Cluster
   const proxies: ProxyProcess[] = []
   const clients: V3Client[] = []
-  logsOnFailure(() => cluster)
 
   beforeAll(async () => {
     cluster = await Cluster.start({ name: 'leasing', kinds: ['ours'] })
@@ -28,6 +27,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'a leasing gRPC proxy', () => {
     for (const client of clients.splice(0)) client.close()
     await Promise.all(proxies.splice(0).map((proxy) => proxy.stop()))
   })
+  logsOnFailure(() => cluster)
   afterAll(() => cluster?.destroy())
 
   async function start(kind: MemberKind, ...flags: readonly string[]): Promise<string> {

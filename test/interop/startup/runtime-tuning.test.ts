@@ -34,8 +34,8 @@ const configFile = ({ clientUrl, peerUrl }: MemberOptions): string =>
 
 describeWith(['daemon'], 'runtime tuning', () => {
   let cluster: Cluster | undefined
-  logsOnFailure(() => cluster)
   afterEach(() => cluster?.destroy())
+  logsOnFailure(() => cluster)
 
   /** Starts a member, reads from it, and returns the tuning APIs that it used. */
   async function apisUsed(flags: readonly string[], environment: Record<string, string> = {}) {

@@ -29,11 +29,11 @@ async function historyOf(store: StoredRows, revisionMax: number): Promise<readon
 
 describeWith(['daemon'], 'a member that archives its log', () => {
   let cluster: Cluster | undefined
-  logsOnFailure(() => cluster)
   afterEach(async () => {
     await cluster?.destroy()
     cluster = undefined
   })
+  logsOnFailure(() => cluster)
 
   test('can be restored to past revisions after repeated kill -9', async () => {
     const saved = '../saved'

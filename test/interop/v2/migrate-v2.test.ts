@@ -50,7 +50,6 @@ const WRITES_AT_ONCE = 50
 describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
   let ours: Cluster
   let debian: Cluster
-  logsOnFailure(() => ours)
   beforeAll(async () => {
     const flags = ['--enable-v2']
     ours = await Cluster.start({ name: 'migrate', kinds: ['ours', 'ours', 'ours'], flags })
@@ -59,6 +58,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
   afterEach(() => {
     for (const child of alive) child.kill('SIGKILL')
   })
+  logsOnFailure(() => ours)
   afterAll(async () => {
     await ours?.destroy()
     await debian?.destroy()

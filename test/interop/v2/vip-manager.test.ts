@@ -21,7 +21,6 @@ describeWith(['daemon', 'etcdctl', 'vip-manager', 'iproute2'], 'vip-manager', ()
   let cluster: Cluster
   let namespace: NetworkNamespace
   let managers: readonly ChildProcess[] = []
-  logsOnFailure(() => cluster)
 
   beforeAll(async () => {
     const kinds = ['ours', 'ours', 'ours'] as const
@@ -51,6 +50,7 @@ describeWith(['daemon', 'etcdctl', 'vip-manager', 'iproute2'], 'vip-manager', ()
   afterEach(() => {
     expect(managers.map(({ exitCode }) => exitCode)).toEqual([null, null])
   })
+  logsOnFailure(() => cluster)
 
   const holders = (): Host[] => hosts.filter((host) => namespace.addresses(host).includes(ADDRESS))
   const heldBy = (...wanted: readonly Host[]): Promise<boolean> =>
