@@ -9,9 +9,9 @@ import { V3Client } from '../support/clients/v3-client.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import { freePlace, loneMembers, type Place } from '../support/lone-members.js'
 import { onlyLong } from '../support/long-run.js'
-import { type MemberProcess, onPath, ROOT } from '../support/member-process.js'
+import { type MemberProcess, onPath } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
-import { untilReady } from '../support/until.js'
+import { until, untilReady } from '../support/until.js'
 
 const KEYS = 60
 
@@ -88,18 +88,12 @@ function compare(version: Version): void {
     expect(restored.status, restored.stderr).toBe(0)
   }
 
-  function lowerStorageVersion(own: string): void {
-    const args = [
-      'migrate',
-      '--data-dir',
-      join(directory, own, 'data'),
-      '--target-version',
-      version,
-    ]
-    const migrated = spawnSync(process.execPath, [join(ROOT, 'bin/etcdutl'), ...args], {
-      encoding: 'utf8',
+  async function lowerClusterVersion(member: MemberProcess): Promise<void> {
+    await until('the downgrade starts', () => ctl(member, 'downgrade', 'enable', version))
+    await until('the cluster version is lowered', async () => {
+      const shown = await (await fetch(`${member.clientUrl}/version`)).json()
+      return shown.etcdcluster === `${version}.0`
     })
-    expect(migrated.status, migrated.stderr).toBe(0)
   }
 
   test('our member starts on a backup that its etcdutl restored', async () => {
@@ -120,6 +114,8 @@ function compare(version: Version): void {
     const saved = await start('ours', 'backed-up', await freePlace())
     const lease = await fill(saved)
     const hash = await hashOf(saved)
+    // etcd 3.6 does not start on a backup of a 3.7 cluster. etcd 3.5 does not check.
+    if (version === '3.6') await lowerClusterVersion(saved)
     const files = [join(directory, 'by-3.5.db'), join(directory, 'by-3.4.db')] as const
     await ctl(saved, 'snapshot', 'save', files[0])
     const endpoints = [saved.clientUrl]
@@ -134,8 +130,6 @@ function compare(version: Version): void {
     for (const kind of [theirKind, 'ours'] as const) {
       const at = await freePlace()
       restore(files[0], `${kind}-restored`, at)
-      // etcd 3.6 rejects the storage version of a 3.7 cluster.
-      if (kind === 'etcd-3.6') lowerStorageVersion(`${kind}-restored`)
       const restored = await start(kind, `${kind}-restored`, at)
       await expectAll(restored, lease)
       expect(await hashOf(restored)).toBe(hash)
