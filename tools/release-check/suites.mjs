@@ -10,6 +10,7 @@
 const vitest = (project, files = '') =>
   `vitest run --reporter=verbose --project ${project} ${files} "$@"`
 const faults = vitest('crash', 'test/crash/faults.test.ts')
+const smallMemory = vitest('release', 'test/release/small-memory.test.ts')
 
 const GO_SUITE = ['root', 'go', 'unshare', 'ip', 'curl']
 const ETCD = ['etcd', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7']
@@ -65,8 +66,10 @@ export const SUITES = [
     name: 'memory',
     minutes: 20,
     needs: MEMORY_CGROUP,
-    command: `SMALL_MEMORY_ROUNDS=10 SMALL_MEMORY_LOAD_MS=20000 SMALL_MEMORY_MEBIBYTES=128,256 \
-      SMALL_MEMORY_VALUE_BYTES=200,300000 ${vitest('release', 'test/release/small-memory.test.ts')}`,
+    // The manual asks for 256 MiB if values have hundreds of kilobytes.
+    command: `export SMALL_MEMORY_ROUNDS=10 SMALL_MEMORY_LOAD_MS=20000
+      SMALL_MEMORY_MEBIBYTES=256 SMALL_MEMORY_VALUE_BYTES=200,300000 ${smallMemory} &&
+      SMALL_MEMORY_MEBIBYTES=128 SMALL_MEMORY_VALUE_BYTES=200 ${smallMemory}`,
   },
   {
     name: 'floods',
