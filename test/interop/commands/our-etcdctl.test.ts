@@ -4,7 +4,7 @@
 
 import { join } from 'node:path'
 import { beforeAll, expect, test } from 'vitest'
-import { describeFullRun, reportOmitted } from '../../support/omitted.js'
+import { describeFullRun } from '../../support/omitted.js'
 import { ETCDCTL_35, ETCDCTL_37, type MemberKind, ROOT } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
@@ -53,16 +53,18 @@ const compare = (kind: MemberKind, all: typeof parts, program: string) => {
 }
 
 const isLong = process.env.INTEROP_LONG === 'true'
-const newest = isLong ? [...parts, ...laterParts] : laterParts
-if (!isLong) reportOmitted(parts.map(([name]) => name))
 
 describeWith(['etcdctl-3.7', 'daemon'], 'our etcdctl and that of etcd 3.7', () =>
-  compare('ours', newest, NEWEST),
+  compare('ours', laterParts, NEWEST),
 )
 describeWith(['etcdctl-3.5', 'daemon'], 'commands that moved from etcdctl 3.5 to etcdutl', () =>
   compare('ours', [['moved', movedSteps]], ETCDCTL_35),
 )
 describeFullRun(isLong, () => {
+  // A separate session, because its random lease ids would change the hashes of the later steps.
+  describeWith(['etcdctl-3.7', 'daemon'], 'the basic commands of both programs', () =>
+    compare('ours', parts, NEWEST),
+  )
   describeWith(['etcdctl-3.7', 'etcd-3.7', 'daemon'], 'the same on a member of etcd 3.7', () =>
     compare('etcd-3.7', laterParts, NEWEST),
   )

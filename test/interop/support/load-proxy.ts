@@ -37,6 +37,7 @@ http {
     listen 127.0.0.1:${listenPort} http2;
     keepalive_requests 10000000;
     client_max_body_size 0;
+    client_body_timeout 1h;
     location / { grpc_pass grpc://member; grpc_read_timeout 1h; grpc_send_timeout 1h; }
   }
 }

@@ -186,8 +186,9 @@ const leases: readonly Step[] = [
   // A new lease, because the previous one may have expired.
   { line: 'lease grant 100', capture: ['L6', granted] },
   { line: 'lease revoke $L6 -w json' },
-  { line: 'lease grant 60 -w json', capture: ['L3', /"ID":(\d+)/] },
-  { line: 'lease grant 60 -w fields', capture: ['L4', /"ID" : (\d+)/] },
+  // These outlive the session, because an expiry would change the Raft index of later steps.
+  { line: 'lease grant 3600 -w json', capture: ['L3', /"ID":(\d+)/] },
+  { line: 'lease grant 3600 -w fields', capture: ['L4', /"ID" : (\d+)/] },
   { line: 'lease grant 0', capture: ['L5', granted] },
   ...plain('lease grant', 'lease grant x', 'lease grant 9000000001'),
   ...plain(
@@ -208,6 +209,12 @@ const indexMask = [
   [/(, 2, )\d+, \d+, $/gm, '$1<index>, <index>, '],
 ] as const
 
+/** The latency determines a column's width, also in the box-drawing characters of etcdctl 3.7. */
+const healthTableMask = [
+  [/[\d.]+(?:Âµ|µ|m)?s\b/g, '<took>'],
+  [/[^!-~\n]+/g, ' '],
+] as const
+
 /**
  * The Alarm response of 3.4 has no header, which crashes its own `-w fields`; 3.5 and ours send
  * one.
@@ -223,7 +230,9 @@ const cluster: readonly Step[] = [
     line: `endpoint status${rest}`,
     mask: indexMask,
   })),
-  ...plain('endpoint health', 'endpoint health -w table', 'endpoint health -w json'),
+  ...plain('endpoint health'),
+  { line: 'endpoint health -w table', mask: healthTableMask },
+  ...plain('endpoint health -w json'),
   ...plain('endpoint health --cluster', 'endpoint bogus'),
   ...plain('alarm list', 'alarm list -w json', 'alarm disarm', 'alarm list x').map(alarmHeader),
   { line: 'alarm list', alarm: 'NOSPACE' },
