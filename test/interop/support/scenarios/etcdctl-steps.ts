@@ -205,8 +205,8 @@ const index = /("raft(?:Applied)?Index":)\d+/g
 const indexMask = [
   [index, '$1<index>'],
   [/("Raft(?:Applied)?Index" : )\d+/g, '$1<index>'],
-  [/(\| +2 \| +)\d+( \| +)\d+( \| +\|)/g, '$1<index>$2<index>$3'],
-  [/(, 2, )\d+, \d+, $/gm, '$1<index>, <index>, '],
+  // In a table or a line, the indexes follow the learner flag and the term.
+  [/(false\W+2\W+)\d+(\W+)\d+/g, '$1<index>$2<index>'],
 ] as const
 
 /** The latency determines a column's width, also in the box-drawing characters of etcdctl 3.7. */
@@ -242,10 +242,7 @@ const cluster: readonly Step[] = [
   { line: 'txn', stdin: '\nget a\n\n\n' },
   ...plain('endpoint status -w json', 'endpoint status -w table').map((step) => ({
     ...step,
-    mask: [
-      ...indexMask,
-      [/(\| +2 \| +)\d+( \| +)\d+( \| +[^|]*\|)/g, '$1<index>$2<index>$3'],
-    ] as const,
+    mask: indexMask,
   })),
   ...plain('alarm disarm', 'alarm list', 'put a free'),
   ...plain('defrag', 'defrag --cluster', 'defrag -w json', 'get a'),
