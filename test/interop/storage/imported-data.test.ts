@@ -92,7 +92,7 @@ function compare(version: Version): void {
     await until('the downgrade starts', () => ctl(member, 'downgrade', 'enable', version))
     await until('the cluster version is lowered', async () => {
       const shown = await (await fetch(`${member.clientUrl}/version`)).json()
-      return shown.etcdcluster === `${version}.0`
+      return (shown as { etcdcluster: string }).etcdcluster === `${version}.0`
     })
   }
 

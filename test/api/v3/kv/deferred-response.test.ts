@@ -156,24 +156,16 @@ test('the previous key-values of a large deletion are streamed', async () => {
   expect(Buffer.compare(encoded, expected)).toBe(0)
 })
 
-const OLD = { key: bytes(keyOf(1)), prevKv: true }
-test.each([
-  ['a put', PUT, { ...OLD, value: bytes('new') }, (response) => [response.prevKv]],
-  ['a deletion', DELETE, OLD, (response) => response.prevKvs],
-  [
-    'a put in a transaction',
-    TXN,
-    { success: [putOp(keyOf(1), OLD)] },
-    (response) => [response.responses[0].responsePut.prevKv],
-  ],
-])('%s returns the previous key-value on a slow disk', async (_, method, request, previousOf) => {
+test('writes return the previous key-value on a slow disk', async () => {
   const { channel, member } = gateway.local
-  const { kvs } = await channel.unary(RANGE, { key: OLD.key })
-  const isSlow = vi.spyOn(member.backend.rows, 'isReadBudgetSpent', 'get').mockReturnValue(true)
-  const response = await channel.unary(method, request)
-  isSlow.mockRestore()
-  expect(previousOf(response)).toEqual(kvs)
-  expect(response.header).toEqual(member.header(revision(KEYS + 2)))
+  const { kvs } = await channel.unary(RANGE, { ...ALL, limit: 3 })
+  vi.spyOn(member.backend.rows, 'isReadBudgetSpent', 'get').mockReturnValue(true)
+  const written = await channel.unary(PUT, { key: bytes(keyOf(0)), prevKv: true })
+  expect(written).toEqual({ header: member.header(revision(KEYS + 2)), prevKv: kvs[0] })
+  const { prevKvs } = await channel.unary(DELETE, { key: bytes(keyOf(1)), prevKv: true })
+  expect(prevKvs).toEqual([kvs[1]])
+  const { responses } = await channel.unary(TXN, { success: [putOp(keyOf(2), { prevKv: true })] })
+  expect(responses[0]?.responsePut?.prevKv).toEqual(kvs[2])
 })
 
 test('a put of a new key returns no previous key-value on a slow disk', async () => {
