@@ -1,4 +1,4 @@
-/** Completes and streams the response of a transaction, deletion or put whose reads were deferred. */
+/** Completes and streams the response of a transaction or write whose reads were deferred. */
 
 import { errors } from '../../../base/errors.js'
 import { threshold } from '../../../base/fault-injection/buggify.js'
