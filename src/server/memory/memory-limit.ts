@@ -16,15 +16,21 @@ const BUDGET_SHARE = 1 / 3
 const BUDGET_HEAP_SHARE = 3 / 4
 const BUDGET_BYTES_MIN = 16 * MEBIBYTE
 const RAFT_LOG_SHARE = 1 / 16
+/** The fraction of the limit that stays free of data. */
+const HEADROOM_SHARE = 0.15
 /**
- * Fractions of the limit: writes that add data are rejected above the first, until use falls below
- * the second.
+ * A member that rejects writes still needs memory for reads, deletes, garbage and the kernel. Under
+ * load that takes up to 20 MiB, even with a small limit.
  */
-const PRESSURE_SHARE = 0.85
-const RELIEVED_SHARE = 0.8
+const HEADROOM_BYTES_MIN = 24 * MEBIBYTE
+/** Caps that minimum, so that the smallest limits still leave memory for data. */
+const HEADROOM_SHARE_MAX = 0.2
+/** Writes are accepted again when use is this fraction of the limit below the threshold. */
+const HYSTERESIS_SHARE = 0.05
 /**
- * The same for V8's old generation. Above 80%, V8 aborts if collections take most of the time, and
- * deleting keys needs memory too.
+ * Fractions of V8's old generation: writes that add data are rejected above the first, until use
+ * falls below the second. Above 80%, V8 aborts if collections take most of the time, and deleting
+ * keys needs memory too.
  */
 const HEAP_PRESSURE_SHARE = 0.75
 const HEAP_RELIEVED_SHARE = 0.7
@@ -73,6 +79,12 @@ export function budgetBytes(limitBytes: number | undefined): number {
   return Math.max(BUDGET_BYTES_MIN, Math.floor(Math.min(availableBytes * BUDGET_SHARE, heapBytes)))
 }
 
+/** The memory use above which writes that add data are rejected. */
+export function pressureBytes(limitBytes: number): number {
+  const headroomBytesMin = Math.min(HEADROOM_BYTES_MIN, limitBytes * HEADROOM_SHARE_MAX)
+  return limitBytes - Math.max(headroomBytesMin, limitBytes * HEADROOM_SHARE)
+}
+
 /** The payload limit of the in-memory Raft log, which keeps entries for slow followers. */
 export const raftLogBytesMax = (limitBytes: number | undefined): number =>
   Math.max(MEBIBYTE, Math.floor((limitBytes ?? totalmem()) * RAFT_LOG_SHARE))
@@ -101,6 +113,7 @@ const canCollectHeap = (): boolean =>
  */
 export class MemoryGuard {
   readonly limitBytes: number
+  readonly #pressureBytes: number
   readonly #log: Log
   readonly #heapBytesMax = oldGenerationBytesMax()
   #isShort = false
@@ -111,6 +124,7 @@ export class MemoryGuard {
 
   constructor(limitBytes: number, log: Log) {
     this.limitBytes = limitBytes
+    this.#pressureBytes = pressureBytes(limitBytes)
     this.#log = log
   }
 
@@ -135,7 +149,7 @@ export class MemoryGuard {
   shouldReject(bytes: number): boolean {
     this.recordTraffic(bytes)
     const neededBytes = this.#lastBytes + bytes * REQUEST_MEMORY_FACTOR
-    return this.#isShort || neededBytes > this.limitBytes * PRESSURE_SHARE
+    return this.#isShort || neededBytes > this.#pressureBytes
   }
 
   /** Call this before a large allocation. Near the limit, it first collects all garbage. */
@@ -143,8 +157,7 @@ export class MemoryGuard {
     // The allocation soon becomes garbage that only a major collection frees.
     this.#samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
     // The factor 2 allows for the garbage that filling the allocation creates.
-    if (anonymousBytes() + 2 * bytes <= this.limitBytes * PRESSURE_SHARE || !canCollectHeap())
-      return
+    if (anonymousBytes() + 2 * bytes <= this.#pressureBytes || !canCollectHeap()) return
     collectGarbage('major')
     // Background threads free the buffers, and the next collection waits for them.
     collectGarbage('minor')
@@ -155,8 +168,8 @@ export class MemoryGuard {
     const usedBytes = this.#usedBytes()
     this.#lastBytes = usedBytes
     this.#isHeapFull = this.#checkHeap()
-    const share = this.#isShort ? RELIEVED_SHARE : PRESSURE_SHARE
-    const isShort = usedBytes > this.limitBytes * share || this.#isHeapFull
+    const hysteresisBytes = this.#isShort ? this.limitBytes * HYSTERESIS_SHARE : 0
+    const isShort = usedBytes > this.#pressureBytes - hysteresisBytes || this.#isHeapFull
     if (isShort === this.#isShort) return
     this.#isShort = isShort
     const fields = {
@@ -188,7 +201,7 @@ export class MemoryGuard {
     if (bytes < this.limitBytes * FORCED_GC_SHARE) return bytes
     collectGarbage('minor')
     const leftBytes = anonymousBytes()
-    const hasHeadroom = leftBytes <= this.limitBytes * PRESSURE_SHARE
+    const hasHeadroom = leftBytes <= this.#pressureBytes
     if (hasHeadroom || this.#samplesSinceMajor < SAMPLES_BETWEEN_MAJOR || !canCollectHeap())
       return leftBytes
     this.#samplesSinceMajor = 0

@@ -6,6 +6,7 @@ import {
   cacheSizes,
   MemoryGuard,
   memoryLimit,
+  pressureBytes,
   raftLogBytesMax,
 } from '../../../src/server/memory/memory-limit.js'
 
@@ -35,6 +36,15 @@ test.each([64, 128, 512])('all caches together use less than a quarter of %d MiB
   const sum = parts.reduce((total, part) => total + part, raftLogBytesMax(mebibytes * MIB))
   expect(sum).toBeLessThan((mebibytes * MIB) / 4)
   for (const part of parts) expect(part).toBeGreaterThanOrEqual(MIB)
+})
+
+test.each([
+  [80, 16],
+  [128, 24],
+  [160, 24],
+  [1000, 150],
+])('a limit of %d MiB keeps %d MiB free of data', (limit, headroom) => {
+  expect(limit - pressureBytes(limit * MIB) / MIB).toBeCloseTo(headroom)
 })
 
 test('the guard logs memory pressure once', () => {
