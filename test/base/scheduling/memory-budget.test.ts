@@ -72,3 +72,20 @@ test('an account serves its allowance from a full budget, and releases everythin
   modest.release(1)
   expect(budget.bytesOf('requests')).toBe(0)
 })
+
+test('an account keeps the reservation for the bytes that it still holds', () => {
+  const budget = new MemoryBudget()
+  const garbage: number[] = []
+  budget.onGarbage = (bytes) => garbage.push(bytes)
+  const account = new MemoryAccount(budget, 'requests', 1000)
+  account.tryCharge(1000 + 4 * 4096)
+  const reserved = [4096, 2 * 4096, 4096].map((bytes) => {
+    account.release(bytes)
+    return budget.bytesOf('requests')
+  })
+  expect(reserved).toEqual([3 * 4096, 4096, 0])
+  // Only a release of more than one granule counts as garbage.
+  expect([garbage, account.isEmpty]).toEqual([[2 * 4096], false])
+  account.release(1000)
+  expect(account.isEmpty).toBe(true)
+})

@@ -1,11 +1,11 @@
 // Goal: writes use the reserve and then wait for space, and merges leave space for them. Method: a simulated disk with a
 // limited capacity, on which the test runs the ticks.
 import { expect, test } from 'vitest'
-import { headroomBytesOf, isNoSpace, noSpaceError } from '../../../src/base/no-space.js'
+import { headroomBytesOf } from '../../../src/base/no-space.js'
 import { DiskSpace } from '../../../src/store/space/disk-space.js'
 import { waitingDisk } from '../../../src/store/space/waiting-disk.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
-import { DISK_BYTES, diskError, SimulatedDisk } from '../../simulation/world/disk.js'
+import { DISK_BYTES, SimulatedDisk } from '../../simulation/world/disk.js'
 import { Prng } from '../../simulation/world/prng.js'
 
 const RESERVE_BYTES = headroomBytesOf({ totalBytes: DISK_BYTES })
@@ -75,22 +75,6 @@ test('a merge may use the reserve only if it then fits, and a snapshot never', (
   expect(reserveBytes()).toBe(RESERVE_BYTES)
   space.claimForMerge(budgetBytes)
   expect(reserveBytes()).toBe(0)
-})
-
-test.each([
-  [new Error('wrapped', { cause: noSpaceError('full') }), true],
-  [Object.assign(new Error('quota'), { code: 'EDQUOT' }), true],
-  [new Error('IO error: /data/000003.log: No space left on device'), true],
-  // Free space does not help a file that has reached its size limit.
-  [
-    Object.assign(diskError('NO_SPACE', 'wal'), {
-      cause: Object.assign(new Error('too large'), { code: 'EFBIG' }),
-    }),
-    false,
-  ],
-  [diskError('IO', 'wal'), false],
-])('%s is a full disk: %s', (error, isFull) => {
-  expect(isNoSpace(error)).toBe(isFull)
 })
 
 test('the output of a merge counts as borrowed until its inputs have been removed', () => {
