@@ -16,8 +16,8 @@ export interface StartPoint {
    */
   snapshot: Snapshot | undefined
   /**
-   * Members of the running cluster that this member joins. They are needed as peers before the Raft
-   * log, which also lists them, has arrived.
+   * The other members of the cluster that this member bootstraps or joins. They are needed as peers
+   * before the Raft entries that add them have been applied.
    */
   readonly remotes: readonly ClusterMember[]
   readonly isNew: boolean

@@ -143,8 +143,9 @@ export class PeerTransport implements PeerNetwork {
 
   addPeer(id: MemberId, urls: readonly string[]): void {
     if (this.#isStopped || id === this.#context.id) return
-    if (this.#peers.has(id)) {
-      this.updatePeer(id, urls)
+    const known = this.#peers.get(id)
+    if (known !== undefined) {
+      if (!known.hasUrls(urls)) this.updatePeer(id, urls)
       return
     }
     this.#remotes.get(id)?.stop()

@@ -60,6 +60,7 @@ export class Peer {
   readonly #readers: readonly StreamReader[]
   readonly #pipeline: Pipeline
   readonly #snapshots: SnapshotSender
+  #urls: readonly string[]
   #prober: Prober
   /** The history id that the peer sent when it last opened a stream. */
   #history = UNKNOWN_HISTORY
@@ -71,6 +72,7 @@ export class Peer {
     this.#context = context
     this.#options = options
     this.#status = new PeerStatus(context, id, () => this.#isStreaming)
+    this.#urls = urls
     this.#picker = new UrlPicker(urls)
     const common = { context, peerId: id, status: this.#status, picker: this.#picker }
     this.#pipeline = new Pipeline({ ...common, agent })
@@ -156,8 +158,13 @@ export class Peer {
     return this.#snapshots.send(message, body)
   }
 
+  hasUrls(urls: readonly string[]): boolean {
+    return urls.join() === this.#urls.join()
+  }
+
   update(urls: readonly string[]): void {
     const { context, agent, id } = this.#options
+    this.#urls = urls
     this.#picker.update(urls)
     this.#prober.stop()
     this.#prober = new Prober(context, agent, id, urls)

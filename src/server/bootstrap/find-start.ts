@@ -262,7 +262,7 @@ export async function bootstrapCluster(
     wal,
     storage,
     snapshot: undefined,
-    remotes: [],
+    remotes: membership.members().filter(({ id }) => id !== own),
     isNew: true,
     isAlone: entries.length === 1,
   }

@@ -46,6 +46,13 @@ const LOCAL_TYPES = new Set(
   ),
 )
 
+test('adding a known peer updates it only if its URLs differ', async () => {
+  const one = await startMember(1)
+  members = [one]
+  for (const port of [1, 1, 2, 2, 1]) one.transport.addPeer(id(2), [`http://127.0.0.1:${port}`])
+  expect(one.log.lines.filter((line) => line.message === 'updated remote peer')).toHaveLength(2)
+})
+
 describe('streams', () => {
   test('carry every type of message that members exchange', async () => {
     const [one, two] = await pair()
