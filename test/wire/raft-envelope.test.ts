@@ -9,6 +9,7 @@ import { allocatePadded } from '../../src/wire/padded-buffer.js'
 import {
   type EntryRequest,
   isKeyChange,
+  isTxn,
   type Operation,
   openEntry,
   openOperation,
@@ -58,6 +59,14 @@ test('isKeyChange detects exactly the key changes without decoding, also after a
   expect([[], [8], [8, 0x80]].map((bytes) => isKeyChange(Uint8Array.from(bytes)))).not.toContain(
     true,
   )
+})
+
+test('isTxn detects transactions, and no other key change', () => {
+  const header = RequestHeader.create({ ID: requestId(1n) })
+  const sealed = (['put', 'deleteRange', 'txn'] as const).map((operation) =>
+    sealEncoded(operation, new Uint8Array(), header),
+  )
+  expect(sealed.map(isTxn)).toEqual([false, false, true])
 })
 
 describe('the Raft log of etcd 3.4.23', () => {

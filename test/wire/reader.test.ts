@@ -9,6 +9,7 @@ import {
   message,
   optional,
   preEncoded,
+  preEncodedField,
   repeated,
   uint32,
 } from '../../src/wire/codec.js'
@@ -66,6 +67,13 @@ describe('strictness', () => {
       'a0 06 05  a1 06 0000000000000000  a2 06 01 ff  a5 06 00000000  a3 06 08 01 a4 06'
     const known = { ...PutRequest.create(), key: hex('6b') }
     expect(PutRequest.decode(hex(`${unknown} 0a 01 6b ${unknown}`))).toEqual(known)
+  })
+
+  test('skips up to 64 nested groups, and rejects more', () => {
+    const decode = (depth: number) => () =>
+      PutRequest.decode(hex('a3 06 '.repeat(depth) + 'a4 06 '.repeat(depth)))
+    expect(decode(64)).not.toThrow()
+    expect(decode(65)).toThrow('groups are nested too deeply')
   })
 
   test('keeps the last of a field that comes twice, and of a oneof', () => {
@@ -222,6 +230,30 @@ describe('codecs', () => {
     expect(TxnRequest.decode(outer).success[0]?.requestPut?.value).toEqual(hex('76'))
   })
 
+  test('pre-encoded bytes can stand in for a repeated field', () => {
+    const encoded = TxnRequest.encode({ compare: [Compare.create({ key: hex('6b') })] })
+    expect(TxnRequest.encode({ compare: preEncodedField<Compare>(encoded) })).toEqual(encoded)
+  })
+
+  test('write fields in the order of their numbers, not of their declaration', () => {
+    const unordered = define('test.Unordered', { second: uint32(2), first: uint32(1) })
+    expect(unordered.encode({ second: 2, first: 1 })).toEqual(hex('08 01 10 02'))
+  })
+
+  test('write the same bytes for any initial capacity of the writer', () => {
+    const request = { limit: 2 ** 31 - 1, sortOrder: 'DESCEND', keysOnly: true } as const
+    const expected = RangeRequest.encode(request)
+    for (let capacity = 0; capacity < expected.length; capacity++) {
+      const writer = new Writer(capacity)
+      RangeRequest.write(request, writer)
+      expect(writer.view(), `${capacity} bytes`).toEqual(expected)
+    }
+  })
+
+  test('decode an empty bytes field without a reference to the input', () => {
+    expect(PutRequest.decode(hex('0a 01 6b 12 00')).value.buffer.byteLength).toBe(0)
+  })
+
   test('may be used while another encodes', () => {
     const inner = define('test.Inner', { number: uint32(1) })
     const outer = define('test.Outer', {
@@ -252,6 +284,13 @@ describe('Writer', () => {
     writer.reset()
     expect(writer.view().length).toBe(0)
     expect(writer.buffer.length).toBe(1024)
+  })
+
+  test('keeps its bytes when it frees its unused capacity', () => {
+    const writer = new Writer()
+    writer.raw(hex('01 02'))
+    writer.shrink()
+    expect(writer.buffer).toEqual(hex('01 02'))
   })
 
   test('grows in few steps, and not while it has capacity', () => {

@@ -131,6 +131,24 @@ test('read permission for all keys allows a watch of all keys', () => {
   expect(told({ operation: 'watch', request })).toBe(OWN)
 })
 
+test('a query requires read permission for its whole range', () => {
+  expect(told({ operation: 'query', key: 'a', end: '' })).toBe(OWN)
+  expect(told({ operation: 'query', key: 'a', end: 'c' })).toBe(
+    'ok PERMISSION_DENIED PERMISSION_DENIED USER_EMPTY',
+  )
+})
+
+test('revoking a lease requires write permission for its keys, also in a Raft entry', () => {
+  const key = new Uint8Array([98])
+  state.auth.grantPermission({ name: 'r', perm: { permType: 'READ', key, rangeEnd } })
+  const header = { ID: requestId(1n), username: 'ann', authRevision: state.auth.revision }
+  const request = { ID: LEASE }
+  const entry = { kind: 'v3', id: header.ID, header, operation: 'leaseRevoke', request } as const
+  expect(authoriseEntry(state, entry)).toBeUndefined()
+  leased = ['b']
+  expect(authoriseEntry(state, entry)).toBe('PERMISSION_DENIED')
+})
+
 test('Authenticate and AuthStatus need no credentials', () => {
   expect([byName('authenticate'), byName('authStatus')].map(told)).toEqual([
     ...['ok ok ok ok', 'ok ok ok ok'],

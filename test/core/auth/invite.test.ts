@@ -6,7 +6,9 @@ import {
   inviteToken,
   inviteUser,
   isExpired,
+  isOfExpiredInvite,
   readInviteToken,
+  removalUserPrefix,
 } from '../../../src/core/auth/invite.js'
 
 const login = (memberName: string): { user: string; password: string } => ({
@@ -39,4 +41,19 @@ test('truncated and malformed invite tokens are rejected', () => {
 test('an invite expires exactly at its expiry time', () => {
   const invite = { id: '0a', expiresAtSeconds: 10, memberName: '' }
   expect([9.9, 10].map((seconds) => isExpired(invite, seconds))).toEqual([false, true])
+})
+
+test('the users of an invite and of its removals expire with it, and ordinary users never', () => {
+  const invite = { id: '0a', expiresAtSeconds: 10, memberName: '' }
+  const users = [inviteUser(invite), `${removalUserPrefix(invite)}m4`, 'ann']
+  const expiredAt = (seconds: number) => users.map((user) => isOfExpiredInvite(user, seconds))
+  expect(expiredAt(9)).toEqual([false, false, false])
+  expect(expiredAt(10)).toEqual([true, true, false])
+})
+
+test('a token round-trips if its base64 has the characters that are unsafe in URLs', () => {
+  const given = login('???>>>~~~')
+  const token = inviteToken(given)
+  expect([token.includes('-'), token.includes('_')]).toEqual([true, true])
+  expect(readInviteToken(token)).toEqual(given)
 })

@@ -154,6 +154,26 @@ describe('users', () => {
     expect(auth.deleteUser('root')).toBeUndefined()
   })
 
+  test('must authenticate again after a password change', () => {
+    addUser('ann')
+    const before = auth.revision
+    expect(auth.isAuthenticationValid('ann', before)).toBe(true)
+    auth.changePassword({ name: 'ann', password: '', hashedPassword: btoa(HASH) })
+    expect(auth.isAuthenticationValid('ann', before)).toBe(false)
+    expect(auth.isAuthenticationValid('ann', auth.revision)).toBe(true)
+  })
+
+  test('can lose roles while authentication is enabled, except that root keeps the root role', () => {
+    enabled()
+    addUser('ann')
+    auth.addRole('r')
+    auth.grantRole('root', 'r')
+    auth.grantRole('ann', 'root')
+    expect(auth.revokeRole('root', 'r')).toBeUndefined()
+    expect(auth.revokeRole('ann', 'root')).toBeUndefined()
+    expect(auth.revokeRole('root', 'root')).toBe('INVALID_AUTH_MANAGEMENT')
+  })
+
   test('reject a password hash that is not base64', () => {
     addUser('ann')
     const change = { name: 'ann', password: '', hashedPassword: '%' }
@@ -251,6 +271,18 @@ describe('permissions', () => {
     expect(revoke('r', 'm')).toBeUndefined()
     expect(shown('r')).toEqual(['READ a-a~', 'WRITE m-m~', 'READ z-z~'])
     expect(revoke('r', 'm')).toBe('PERMISSION_NOT_GRANTED')
+  })
+
+  test("change only for the role's own users, also when a grant narrows a permission", () => {
+    for (const name of ['ann', 'bob']) addUser(name)
+    auth.addRole('r')
+    auth.grantRole('ann', 'r')
+    const writers = () => ['ann', 'bob'].filter((name) => auth.mayTouchKey(name, 'a', 'write'))
+    expect(writers()).toEqual([])
+    grant('r', permission('a'))
+    expect(writers()).toEqual(['ann'])
+    grant('r', permission('a', '', 'READ'))
+    expect(writers()).toEqual([])
   })
 
   test("apply to the role's users from the grant until the revocation", () => {

@@ -1,0 +1,30 @@
+// Goal: lease responses that are written item by item have the bytes of the general codec, and the
+// predicted sizes. Method: keys and ids on both sides of the varint boundaries.
+import { expect, test } from 'vitest'
+import { leaseId } from '../../src/base/ids.js'
+import { ATTACHED_KEY, LISTED_LEASE, timeToLiveWithKeys } from '../../src/wire/lease-lists.js'
+import { LeaseLeasesResponse, LeaseTimeToLiveResponse } from '../../src/wire/rpc.js'
+import { Writer } from '../../src/wire/writer.js'
+
+const KEYS = [1, 127, 128, 16_383, 16_384].map((length) => '\xff'.padEnd(length, 'k'))
+const bytesOf = (key: string) => Buffer.from(key, 'latin1')
+
+test('the size of an attached key is the size of its field', () => {
+  const sizes = KEYS.map((key) => LeaseTimeToLiveResponse.encode({ keys: [bytesOf(key)] }).length)
+  expect(KEYS.map(ATTACHED_KEY.bytesOf)).toEqual(sizes)
+})
+
+test('a response with attached keys has the bytes of the general codec', () => {
+  const fields = { ID: leaseId(7n), TTL: 5, grantedTTL: 10 }
+  const expected = LeaseTimeToLiveResponse.encode({ ...fields, keys: KEYS.map(bytesOf) })
+  const encoded = timeToLiveWithKeys(fields, KEYS) as unknown as Uint8Array
+  expect(Buffer.compare(encoded, expected)).toBe(0)
+})
+
+test.each([1n, 128n, 2n ** 63n - 1n, -1n])('the listed lease %s has its predicted size', (id) => {
+  const ID = leaseId(id)
+  const writer = new Writer()
+  LISTED_LEASE.write(ID, writer)
+  expect(LeaseLeasesResponse.decode(writer.view()).leases).toEqual([{ ID }])
+  expect(LISTED_LEASE.bytesOf(ID)).toBe(writer.position)
+})
