@@ -123,6 +123,20 @@ describe('joining a running cluster', () => {
     })
   })
 
+  test('needs all peer URLs of a member to match', () => {
+    expect(compareUrlTexts(['a', 'b'], ['b', 'a']).isEqual).toBe(true)
+    expect(compareUrlTexts(['a', 'b'], ['a', 'c']).isEqual).toBe(false)
+    expect(compareUrlTexts(['a'], ['a', 'b']).isEqual).toBe(false)
+  })
+
+  test('is rejected with the last error of the resolver', () => {
+    const members = [member(1n, 'a', 'http://a:1')]
+    const compare = () => ({ isEqual: false, error: 'no such host' }) as const
+    expect(validateClusterAndAssignIds(members, members, compare)).toMatchObject({
+      reason: expect.stringContaining('last resolver error (no such host)'),
+    })
+  })
+
   test("is rejected with etcd's error texts if the member lists differ", () => {
     const local = [member(1n, 'a', 'http://a:1')]
     const refuse = (existing: readonly ClusterMember[]) => {

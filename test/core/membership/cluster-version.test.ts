@@ -38,7 +38,7 @@ test('versions are parsed and formatted', () => {
 
 test('versions are ordered by the rules of semantic versions', () => {
   const ordered =
-    '3.4.33 3.5.0-alpha 3.5.0-alpha.1 3.5.0-alpha.2 3.5.0-alpha.10 3.5.0-alpha.x 3.5.0-beta 3.5.0 3.5.1 3.10.0 4.0.0'
+    '3.4.33 3.5.0-alpha 3.5.0-alpha.1 3.5.0-alpha.2 3.5.0-alpha.10 3.5.0-alpha.x 3.5.0-alpha.x1 3.5.0-beta 3.5.0 3.5.1 3.10.0 4.0.0'
       .split(' ')
       .map(version)
   for (const [at, a] of ordered.entries()) {
@@ -111,6 +111,7 @@ describe('joining', () => {
   const range = (isDowngrading: boolean) => joinableRange({ ...OWN, isDowngrading })
 
   test.each([
+    [['3.0.0'], true],
     [['3.4.0'], true],
     [['3.5.0', 'not_decided'], true],
     [['3.4.0', '3.6.0'], true],

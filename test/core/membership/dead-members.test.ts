@@ -170,3 +170,10 @@ test('a silence report round-trips through JSON, and malformed ones are rejected
   for (const text of [...broken, '{"members":[{"id":"a","silentMs":"1","voterCount":3}]}'])
     expect(parseSilenceReport(text)).toBeUndefined()
 })
+
+test('a silence report may list at most 1,000 members', () => {
+  const silence = { id: 'a', silentMs: 1, voterCount: 3 }
+  const parse = (count: number) =>
+    parseSilenceReport(JSON.stringify({ members: Array(count).fill(silence) }))
+  expect([parse(1000)?.silences.size, parse(1001)]).toEqual([1, undefined])
+})

@@ -351,3 +351,13 @@ describe('static bootstrap', () => {
     )
   })
 })
+
+test('a clone has the same members, removed ids and version, and changes independently', () => {
+  const version = { major: 3, minor: 7, patch: 0, preRelease: '' }
+  const stored = { members: [member(A)], removed: [C, B], version }
+  const original = new Membership({ clusterId: clusterId(9n), stored })
+  const copy = original.clone()
+  expect([copy.memberIds(), copy.removedIds(), copy.version]).toEqual([[A], [B, C], version])
+  copy.apply({ kind: 'remove', id: A }, {})
+  expect([copy.memberIds(), original.memberIds()]).toEqual([[], [A]])
+})

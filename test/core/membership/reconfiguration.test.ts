@@ -5,6 +5,7 @@ import { memberId } from '../../../src/base/ids.js'
 import type { ClusterMember } from '../../../src/core/membership/cluster-member.js'
 import {
   checkAdd,
+  checkAddSuccessor,
   checkPromote,
   checkRemove,
   isLearnerCaughtUp,
@@ -90,6 +91,12 @@ describe('with connections', () => {
     expect(adding('Su', {}, voter)).toBe('NOT_ENOUGH_STARTED_MEMBERS')
   })
 
+  test('adding a successor requires only that a quorum of the current voters is connected', () => {
+    const adding = (since: Readonly<Record<number, number>>) =>
+      checkAddSuccessor(cluster('SSS'), { isLearner: true }, connections(since))
+    expect([adding({ 2: 0 }), adding({})]).toEqual([undefined, 'UNHEALTHY_CLUSTER'])
+  })
+
   test('removing a member requires a healthy remaining quorum, unless it is down or a learner', () => {
     const members = cluster('SSS')
     expect(checkRemove(members, id(2), connections({ 2: 0, 3: 0 }))).toBeUndefined()
@@ -97,7 +104,7 @@ describe('with connections', () => {
     expect(checkRemove(members, id(3), connections({ 2: 0 }))).toBeUndefined()
     expect(checkRemove(members, id(1), connections({ 2: 0 }))).toBe('UNHEALTHY_CLUSTER')
     expect(checkRemove(cluster('S'), id(1), connections({}))).toBe('NOT_ENOUGH_STARTED_MEMBERS')
-    expect(checkRemove(cluster('SL'), id(2), connections({}))).toBeUndefined()
+    expect(checkRemove(cluster('SL'), id(2), connections({ 2: 0 }))).toBeUndefined()
   })
 })
 
