@@ -229,6 +229,11 @@ describe('the TLS manifest of 0.8.1', () => {
     await release.kubectl(['set', 'env', 'statefulset/etcd', 'ETCD_FORCE_NEW_CLUSTER-'])
     await ready('--selector=app=etcd')
     await useStrategy('RollingUpdate')
+    // The template is the original one again, so `rollout status` does not wait for this pod.
+    await expect
+      .poll(() => release.kubectl(['get', 'pod/etcd-0', '--output=json']))
+      .not.toContain('ETCD_FORCE_NEW_CLUSTER')
+    await ready('etcd-0')
     await release.settled(3)
     await writer.checkStored(release.etcdctl, acknowledged)
   })
