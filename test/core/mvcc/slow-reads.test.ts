@@ -2,7 +2,7 @@
 // Method: a store whose budget allows two reads per simulated event-loop iteration.
 import { expect, test, vi } from 'vitest'
 import { applyTxn } from '../../../src/core/mvcc/txn/txn-request.js'
-import { Compare, RequestOp, TxnRequest } from '../../../src/wire/rpc.js'
+import { Compare, DeleteRangeRequest, RequestOp, TxnRequest } from '../../../src/wire/rpc.js'
 import { bytes, openFixture, put } from '../../store/backend/store-fixture.js'
 
 async function setup() {
@@ -53,4 +53,34 @@ test('comparisons that were prepared at an older revision are evaluated again', 
   store.prepareTxn(request)
   put(store, 'a', 'other')
   expect(applyTxn(store, request, () => true)).toMatchObject({ response: { succeeded: false } })
+})
+
+test.each([
+  ['VALUE', 'z', 2],
+  ['VALUE', '', 0],
+  ['MOD', 'z', 0],
+  ['CREATE', 'z', 0],
+  ['VERSION', 'z', 0],
+] as const)('preparing a %s comparison up to %j reads %d rows', async (target, end, count) => {
+  const { store, endIteration } = await setup()
+  const compare = [
+    Compare.create({ key: bytes('a'), rangeEnd: bytes(end), target, result: 'GREATER' }),
+  ]
+  store.prepareTxn(TxnRequest.create({ compare }))
+  expect(endIteration()).toBe(count)
+})
+
+test('a previous value that cannot be read at once is deferred', async () => {
+  const { store } = await setup()
+  for (const key of 'ab') store.range({ key, end: '' })
+  const requestDeleteRange = DeleteRangeRequest.create({
+    key: bytes('a'),
+    rangeEnd: bytes('z'),
+    prevKv: true,
+  })
+  const request = TxnRequest.create({ success: [RequestOp.create({ requestDeleteRange })] })
+  expect(applyTxn(store, request, () => true)).toMatchObject({
+    response: { responses: [{ responseDeleteRange: { deleted: 7, prevKvs: [] } }] },
+    deferred: { size: 1 },
+  })
 })

@@ -80,6 +80,23 @@ test('an event is encoded like the reference object', () => {
   )
 })
 
+test.each<Partial<V2NodeView>>([
+  {},
+  { key: '/1' },
+  { key: '/1/"' },
+  { value: '"' },
+  { dir: true },
+  { expirationNs: 1n },
+  { ttlSeconds: 5 },
+  { modifiedIndex: 0 },
+  { createdIndex: 0 },
+])('a plain file with %o is encoded like the reference object', (change) => {
+  const file = { key: '/1/a', value: 'v', dir: false, ttlSeconds: 0 }
+  const node = { ...file, modifiedIndex: 2, createdIndex: 1, ...change }
+  const encoded = encodeV2Event({ action: 'get', node, etcdIndex: 2, refresh: false }, '/1')
+  expect(encoded).toBe(JSON.stringify({ action: 'get', node: shown(node, '/1') }))
+})
+
 test('chunked encoding gives the same JSON', () => {
   fc.assert(
     fc.property(event, fc.integer({ min: 1, max: 200 }), ({ action, node }, lengthMin) => {

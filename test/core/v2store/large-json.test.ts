@@ -56,3 +56,18 @@ test('a truncated or corrupt document gives the same result as with JSON.parse',
     { numRuns: 1000 },
   )
 })
+
+test('long values that contain or end with escapes are read as JSON.parse reads them', () => {
+  const long = 'x'.repeat(200)
+  for (const end of ['"', '\\', '\\"', '\\\\'])
+    expectSame(encoder.encode(JSON.stringify([long + end, `"${long}`, '\u00000', long])))
+})
+
+test('only long values of the skipped property are dropped', () => {
+  const long = 'x'.repeat(2000)
+  const bytes = encoder.encode(JSON.stringify([{ Path: long, Value: long }, { Path: '/a' }]))
+  expect(parseLargeJson(bytes, { largeBytesMin: 0, skippedName: 'Path' })).toEqual([
+    { Path: '', Value: long },
+    { Path: '/a' },
+  ])
+})

@@ -32,6 +32,22 @@ test('a directory is saved with an empty value', () => {
   expect(recover(json)).toBe('recovered')
 })
 
+test('a snapshot without paths below the root and without expiry times is restored', () => {
+  const saved = savedText(store)
+  const sparse = saved
+    .replaceAll(/"Path":"\/[^"]+",/g, '')
+    .replaceAll('"ExpireTime":"0001-01-01T00:00:00Z",', '')
+  expect(recover(JSON.parse(sparse))).toBe('recovered')
+  expect(savedText(store)).toBe(saved)
+})
+
+test('an event without a value is restored without one', () => {
+  store.delete({ path: '/1/a/b', nowMs, isDirectory: false, isRecursive: false })
+  const saved = savedText(store)
+  expect(recover(JSON.parse(saved))).toBe('recovered')
+  expect(savedText(store)).toBe(saved)
+})
+
 test('a snapshot that is not an object is rejected', () => {
   expect([recover(7), recover([])]).toEqual([
     'the store is not an object',
