@@ -403,6 +403,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     network,
     node,
     settings,
+    storage,
     leadership,
     health,
     slowDisk,

@@ -1,5 +1,6 @@
 import { errors } from '../../base/errors.js'
 import { type MemberId, NO_MEMBER } from '../../base/ids.js'
+import { quorumOf } from '../../core/membership/reconfiguration.js'
 import type { LeadershipTransfer } from '../cluster/leadership-transfer.js'
 import type { MemberOptions } from '../member-options.js'
 import type { Leadership } from '../raft/leadership.js'
@@ -17,9 +18,9 @@ const RETRY_TIMEOUTS = 3
 type Reason = 'disk_full' | 'disk_stalled' | 'disk_slow' | 'apply_lag'
 
 interface LeaderHandoverOptions
-  extends Pick<MemberOptions, 'id' | 'log' | 'network' | 'node' | 'settings'> {
+  extends Pick<MemberOptions, 'id' | 'log' | 'network' | 'node' | 'settings' | 'storage'> {
   readonly leadership: Pick<Leadership, 'isLeader'>
-  readonly health: Pick<MemberHealth, 'isDiskBehindQuorum' | 'state'>
+  readonly health: Pick<MemberHealth, 'isDiskBehindQuorum' | 'isDiskHung' | 'state'>
   readonly slowDisk: Pick<SlowDiskDetector, 'tick'>
   readonly space?: Pick<SpaceMonitor, 'hasSpace' | 'isLow'> | undefined
   readonly transfer: Pick<LeadershipTransfer, 'start'>
@@ -52,10 +53,20 @@ export class LeaderHandover {
     const isCoolingDown = sinceMs < HANDOVER_COOLDOWN_MS
     const stalledTicksMax = isCoolingDown ? COOLDOWN_STALL_TIMEOUTS * settings.electionTicks : 0
     if (this.#options.space?.isLow && this.#handOver('disk_full', nowMs)) return
-    if (this.#stalledTicks > stalledTicksMax) this.#handOver('disk_stalled', nowMs)
+    // The followers commit nothing on their own while one of them needs a snapshot from this disk.
+    const blocksQuorum = health.isDiskHung && this.#hasQuorumWithoutSelf()
+    if (this.#stalledTicks > stalledTicksMax || blocksQuorum) this.#handOver('disk_stalled', nowMs)
     else if (isSlow && !isCoolingDown) this.#handOver('disk_slow', nowMs)
     else if (health.state === 'apply_lag' && (!isCoolingDown || this.#failedTarget !== NO_MEMBER))
       this.#handOver('apply_lag', nowMs)
+  }
+
+  /** Whether the other voters that are connected are a quorum. */
+  #hasQuorumWithoutSelf(): boolean {
+    const { id: self, network, node } = this.#options
+    const voters = [...node.status().progress].filter(([, { isLearner }]) => !isLearner)
+    const others = voters.filter(([id]) => id !== self && network.activeSinceMs(id) !== undefined)
+    return others.length >= quorumOf(voters.length)
   }
 
   /** Returns false if no follower can take over. */
@@ -75,11 +86,14 @@ export class LeaderHandover {
 
   /** A connected voter that has every committed entry; undefined during another transfer. */
   #target(reason: Reason): MemberId | undefined {
-    const { id: self, network, node, space } = this.#options
+    const { id: self, network, node, space, storage } = this.#options
     const { leadTransferee, progress } = node.status()
     if (leadTransferee !== NO_MEMBER) return undefined
+    // A follower that has stored no more than a stalled leader may be stalled too.
+    const unstored = reason === 'disk_stalled' ? storage.lastIndex() + 1 : 0
+    const matchMin = Math.max(node.committed, unstored)
     const ready = [...progress]
-      .filter(([id, { isLearner, match }]) => id !== self && !isLearner && match >= node.committed)
+      .filter(([id, { isLearner, match }]) => id !== self && !isLearner && match >= matchMin)
       .map(([id]) => id)
       .filter((id) => network.activeSinceMs(id) !== undefined)
     const withSpace = ready.filter((id) => space?.hasSpace(id))

@@ -125,8 +125,7 @@ export class MemberHealth {
       this.#silenceTicksMax = settings.electionTicks
     }
     if (this.#options.space?.isFull) return 'disk_full'
-    if (this.isDiskBehindQuorum || this.#hasWriteOlderThan(this.#requestTicks))
-      return 'disk_stalled'
+    if (this.isDiskBehindQuorum || this.isDiskHung) return 'disk_stalled'
     if (this.#ticks - this.#contactTick > this.#silenceTicksMax) return 'no_leader'
     return loop.appliedIndex < this.#commits.ago(this.#requestTicks) ? 'apply_lag' : 'healthy'
   }
@@ -136,6 +135,11 @@ export class MemberHealth {
     const { settings, storage } = this.#options
     const ticks = settings.electionTicks
     return this.#hasWriteOlderThan(ticks) && storage.lastIndex() < this.#commits.ago(ticks)
+  }
+
+  /** Whether a WAL write has been in flight for the request timeout. */
+  get isDiskHung(): boolean {
+    return this.#hasWriteOlderThan(this.#requestTicks)
   }
 
   #hasWriteOlderThan(ticks: number): boolean {

@@ -1,6 +1,6 @@
 // Goal: a member knows when it cannot serve, and a leader with a bad disk hands over without flapping. Method: three members
 // with virtual time, whose disks complete writes only when the test releases them.
-import { beforeEach, expect, test } from 'vitest'
+import { beforeEach, expect, test, vi } from 'vitest'
 import { linesOf, MemberGroup, TICK_MS } from '../member-group.js'
 
 const HANDOVER = 'handing over leadership; check the disk of this member'
@@ -116,6 +116,28 @@ test('a leader whose disk hangs hands over, and waits longer the next time', asy
   expect(leader()).toBe(0)
   await group.advance(1200)
   expect(leader()).toBeGreaterThan(0)
+})
+
+test('a leader whose disk hangs hands over although a lagging follower blocks all commits', async () => {
+  const { events } = group.host(2)
+  const deliver = events.deliver.bind(events)
+  // This follower needs a snapshot, for example, which the leader cannot read.
+  vi.spyOn(events, 'deliver').mockImplementation((message) => {
+    if (message.type !== 'MsgApp' || leader() !== 0) deliver(message)
+  })
+  await stall(0)
+  await group.advance(6500)
+  expect(leader()).toBe(0)
+  await group.advance(1000)
+  expect(handovers()).toEqual([{ reason: 'disk_stalled' }])
+  expect(await group.put(1, 'key')).toBe('applied')
+})
+
+test('a leader whose disk hangs keeps leading if the other members are no quorum', async () => {
+  group.host(2).isCutOff = true
+  await stall(0)
+  await group.advance(10_000)
+  expect([leader(), handovers()]).toEqual([0, []])
 })
 
 test('a stall of all disks changes no leader, and counts only after the request timeout', async () => {
