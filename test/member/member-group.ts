@@ -289,7 +289,7 @@ export class MemberGroup {
       addRemote: () => undefined,
       updatePeer: (id, urls) => peers.set(id, urls),
       removePeer: (id) => peers.delete(id),
-      activeSinceMs: (id) => (reach(id) === undefined ? undefined : 0),
+      activeSinceMs: (id) => ([undefined, this.hosts[at]].includes(reach(id)) ? undefined : 0),
       isOfEtcd: (id) => !this.hosts.some(({ member }) => member.id === id),
       acceptsSegments: () => true,
       ignoresBackendRequests: () => false,

@@ -175,3 +175,25 @@ test('a leader whose backend accepts no more changes reports its apply lag and h
   expect(states()).toEqual(['apply_lag', 'healthy', 'healthy'])
   expect(leader()).toBeGreaterThan(0)
 })
+
+test('a failed handover is retried after three election timeouts, with the other follower', async () => {
+  for (const at of [1, 2]) {
+    const { events } = group.host(at)
+    const deliver = events.deliver.bind(events)
+    vi.spyOn(events, 'deliver').mockImplementation((message) => {
+      if (message.type !== 'MsgTimeoutNow') deliver(message)
+    })
+  }
+  await stall(0)
+  await group.advance(4000)
+  expect(handovers()).toHaveLength(1)
+  await group.advance(1200)
+  const attempts = linesOf(group.host(0), 'leadership transfer starting')
+  expect(new Set(attempts.map((fields) => fields['transferee-member-id'])).size).toBe(2)
+})
+
+test('a leader that abdicates is replaced without an election timeout', async () => {
+  group.host(0).member.life.abdicate()
+  await group.settle()
+  expect(leader()).toBeGreaterThan(0)
+})

@@ -1,19 +1,20 @@
 // Goal: a read-only transaction that takes several steps has the result of its first revision.
 // Method: a comparison over more keys than one step reads, with changes between the steps.
 import { expect, test } from 'vitest'
+import { revision } from '../../../../src/base/ids.js'
 import { ReadOnlyTxn } from '../../../../src/core/mvcc/txn/read-only-txn.js'
 import { Compare, RangeRequest, RequestOp, TxnRequest } from '../../../../src/wire/rpc.js'
 import { bytes, NO_LEASE, openFixture, put } from '../../../store/backend/store-fixture.js'
 
 /** The key `old` at revisions 2 and 3, and `count` keys from `1000` on at revision 4. */
-async function start(count: number, revision = 0) {
+async function start(count: number, rangeRevision = 0) {
   const { store } = await openFixture({ hashesCompactions: false })
   for (const value of ['2', '3']) put(store, 'old', value)
   const transaction = store.begin()
   for (let at = 0; at < count; at++) transaction.put(bytes(`${1000 + at}`), bytes('v'), NO_LEASE)
   transaction.end()
   const range = { key: bytes('1'), rangeEnd: bytes('9') }
-  const requestRange = RangeRequest.create({ key: bytes('old'), revision })
+  const requestRange = RangeRequest.create({ key: bytes('old'), revision: revision(rangeRevision) })
   const request = TxnRequest.create({
     compare: [Compare.create({ ...range, target: 'VALUE', value: bytes('v') })],
     success: [RequestOp.create({ requestRange })],
@@ -42,8 +43,8 @@ test('a large transaction ignores later writes, and defers its reads to its own 
 test.each([
   [0, 'more'],
   [2, 'waiting'],
-])('with a range at revision %d, a compaction at 3 is %s', async (revision, state) => {
-  const { store, txn } = await start(2100, revision)
+])('with a range at revision %d, a compaction at 3 is %s', async (rangeRevision, state) => {
+  const { store, txn } = await start(2100, rangeRevision)
   txn.step()
   store.compact(3)
   expect(store.compactSome(1)).toBe(state)
