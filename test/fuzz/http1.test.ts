@@ -51,6 +51,11 @@ test('a header with a long run of blanks is parsed in linear time', () => {
   expect(parseSimpleHeaders(`Host: h\r\nA:${' '.repeat(1_000_000)}\x01`)).toBeUndefined()
 })
 
+test("a Content-Length that ends with a tab is left to Node's parser", () => {
+  expect(parseSimpleHeaders('Host: h\r\nContent-Length: 2 ')?.contentLength).toBe(2)
+  expect(parseSimpleHeaders('Host: h\r\nContent-Length: 2\t')).toBeUndefined()
+})
+
 test("the fast path agrees with Node's parser", async () => {
   const parser = createParser()
   let compared = 0

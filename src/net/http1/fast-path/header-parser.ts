@@ -57,6 +57,8 @@ export function parseSimpleHeaders(block: string): SimpleHeaders | undefined {
     if (found.has(name)) return undefined
     // Empty credentials are rejected, unlike absent ones.
     if (name === 'authorization' && value === '') return undefined
+    // Node's parser rejects a tab after the length.
+    if (name === 'content-length' && line.includes('\t')) return undefined
     found.set(name, value)
   }
   const host = found.get('host')
