@@ -241,11 +241,11 @@ describe('codecs', () => {
   })
 
   test('write the same bytes for any initial capacity of the writer', () => {
-    const request = { limit: 2 ** 31 - 1, sortOrder: 'DESCEND', keysOnly: true } as const
-    const expected = RangeRequest.encode(request)
+    const numbers = define('test.Numbers', { small: uint32(1), large: uint32(200) })
+    const expected = hex('08 01 c0 0c ff ff ff ff 07')
     for (let capacity = 0; capacity < expected.length; capacity++) {
       const writer = new Writer(capacity)
-      RangeRequest.write(request, writer)
+      numbers.write({ small: 1, large: 2 ** 31 - 1 }, writer)
       expect(writer.view(), `${capacity} bytes`).toEqual(expected)
     }
   })
