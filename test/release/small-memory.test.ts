@@ -45,7 +45,8 @@ describeWith(['daemon'], why === undefined ? 'little memory' : `little memory ($
       group = small
       const within = [...small.within, 'env', ALLOCATOR]
       const adapt = async (plan: MemberOptions) => ({ ...plan, within })
-      cluster = new Cluster({ name: 'small-memory', flags: ['--enable-v2=true'], adapt })
+      const flags = ['--enable-v2=true', `--quota-backend-bytes=${8 * 1024 ** 3}`]
+      cluster = new Cluster({ name: 'small-memory', flags, adapt })
       await cluster.startAll([KIND])
       await cluster.healthy()
       const [member] = cluster.members

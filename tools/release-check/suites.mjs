@@ -66,10 +66,10 @@ export const SUITES = [
     name: 'memory',
     minutes: 20,
     needs: MEMORY_CGROUP,
-    // The manual asks for 256 MiB if values have hundreds of kilobytes.
-    command: `export SMALL_MEMORY_ROUNDS=10 SMALL_MEMORY_LOAD_MS=20000
-      SMALL_MEMORY_MEBIBYTES=256 SMALL_MEMORY_VALUE_BYTES=200,300000 ${smallMemory} &&
-      SMALL_MEMORY_MEBIBYTES=128 SMALL_MEMORY_VALUE_BYTES=200 ${smallMemory}`,
+    // The manual asks for 256 MiB if values have hundreds of kilobytes. Long rounds of such values would fill the quota.
+    command: `export SMALL_MEMORY_ROUNDS=10
+      SMALL_MEMORY_MEBIBYTES=128,256 SMALL_MEMORY_LOAD_MS=20000 ${smallMemory} &&
+      SMALL_MEMORY_MEBIBYTES=256 SMALL_MEMORY_VALUE_BYTES=300000 ${smallMemory}`,
   },
   {
     name: 'floods',
