@@ -110,3 +110,12 @@ test('encodes varints of every length, and detects a page that is too large', ()
   expect(store.keysPage(ALL, size)).toEqual(page)
   expect(store.keysPage(ALL, size - 1)).toBeUndefined()
 })
+
+test('a key that outgrows the buffer of the encoder is encoded with all its fields', async () => {
+  const { store } = await openFixture({ hashesCompactions: false })
+  const key = 'k'.repeat(1_100_000)
+  put(store, key, 'v')
+  const outcome = store.range({ ...ALL, isKeysOnly: true })
+  const [kv] = outcome.kind === 'range' ? outcome.kvs.map((kv) => KeyValue.decode(kv)) : []
+  expect([kv?.key.length, kv?.modRevision, kv?.version]).toEqual([key.length, 2, 1])
+})

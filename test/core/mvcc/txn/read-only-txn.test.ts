@@ -1,6 +1,6 @@
 // Goal: a read-only transaction that takes several steps has the result of its first revision.
 // Method: a comparison over more keys than one step reads, with changes between the steps.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { revision } from '../../../../src/base/ids.js'
 import { ReadOnlyTxn } from '../../../../src/core/mvcc/txn/read-only-txn.js'
 import { Compare, RangeRequest, RequestOp, TxnRequest } from '../../../../src/wire/rpc.js'
@@ -38,6 +38,13 @@ test('a large transaction ignores later writes, and defers its reads to its own 
   if (outcome?.kind !== 'done') throw new Error('the second step is the last')
   expect([outcome.revision, outcome.response.succeeded]).toEqual([4, true])
   expect([...(outcome.deferred?.values() ?? [])]).toMatchObject([{ position: { main: 4 } }])
+})
+
+test('only the first step yields if the read budget is spent', async () => {
+  const { store, txn } = await start(10)
+  vi.spyOn(store, 'isReadBudgetSpent', 'get').mockReturnValue(true)
+  expect(txn.step()).toBeUndefined()
+  expect(txn.step()).toMatchObject({ response: { succeeded: true } })
 })
 
 test.each([
