@@ -90,8 +90,8 @@ export class LeaderHandover {
     const { leadTransferee, progress } = node.status()
     if (leadTransferee !== NO_MEMBER) return undefined
     // A follower that has stored no more than a stalled leader may be stalled too.
-    const unstored = reason === 'disk_stalled' ? storage.lastIndex() + 1 : 0
-    const matchMin = Math.max(node.committed, unstored)
+    const firstUnstored = reason === 'disk_stalled' ? storage.lastIndex() + 1 : 0
+    const matchMin = Math.max(node.committed, firstUnstored)
     const ready = [...progress]
       .filter(([id, { isLearner, match }]) => id !== self && !isLearner && match >= matchMin)
       .map(([id]) => id)
