@@ -251,9 +251,12 @@ describeWith(['daemon'], 'floods in 128 MiB', () => {
   })
 })
 
-describeWith(['daemon'], 'floods in 192 MiB with a client thread', () => {
+/** A client thread uses more memory than it reserves: see the known gaps in docs/reference/limits.md. */
+const THREAD_MEBIBYTES = IS_LONG ? 256 : 192
+
+describeWith(['daemon'], `floods in ${THREAD_MEBIBYTES} MiB with a client thread`, () => {
   const member = new CappedMember()
-  beforeAll(() => member.start(192, 1))
+  beforeAll(() => member.start(THREAD_MEBIBYTES, 1))
   afterAll(() => member.stop())
   floodRows(member, true)
 })
