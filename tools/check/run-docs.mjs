@@ -2,13 +2,9 @@
  * Runs the commands of the manual as written, in a clean clone, and compares their output with the
  * page. Exits with 1 if a command fails or prints something else.
  *
- * A page takes part if it has the line `<!-- run -->`, or `<!-- run with: COMMAND -->` to start a
- * member on the default ports first. Each page runs in one shell and an empty directory. Blocks
- * marked `sh` run; blocks marked `sh example` do not. A `text` block right after a block is the
- * expected end of its output.
- *
- * A page with the line `<!-- run on hosts -->` is a runbook (docs/runbook.mjs), and starts from the
- * cluster that docs/operate/production.md sets up.
+ * A page takes part if it has test directions in docs/pages/, which docs/internals/testing.md
+ * describes. A runbook starts from the cluster that docs/operate/production.md sets up. Any other
+ * page runs in one shell and an empty directory.
  *
  * Needs git, the npm registry, /usr/bin/etcd, curl and openssl; for runbooks, also root and iproute2.
  */
@@ -26,6 +22,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseCommandLine } from '../lib/command-line.mjs'
+import { readPages } from './docs/directions.mjs'
 import { runRunbook } from './docs/runbook.mjs'
 
 const root = resolve(import.meta.dirname, '../..')
@@ -33,33 +30,15 @@ const LIMIT_MS = 240_000
 /** Lines printed from each log of a failed session. They show why a member did not respond. */
 const LOG_LINES = 15
 
-const readPage = (page) => readFileSync(join(root, page), 'utf8')
-
-const MARKER = /^<!-- run(?: with: (.+))? -->$/m
-const manual = readdirSync(join(root, 'docs'), { recursive: true })
-  .filter((name) => name.endsWith('.md'))
-  .map((name) => `docs/${name}`)
-const SESSIONS = ['README.md', ...manual.sort()].flatMap((page) => {
-  const marker = MARKER.exec(readPage(page))
-  return marker === null ? [] : [{ page, server: marker[1] }]
-})
-const RUNBOOKS = manual.filter((page) => /^<!-- run on hosts -->$/m.test(readPage(page)))
+const PAGES = readPages()
+const SESSIONS = PAGES.filter(({ steps }) => steps === undefined)
+const RUNBOOKS = PAGES.filter(({ steps }) => steps !== undefined)
 const PRODUCTION = 'docs/operate/production.md'
 /** The README's block that installs, starts the server and runs the tests. It is skipped. */
 const SET_UP = /^npm ci /
 /** The environment that docs/operate/install.md sets up once for all pages. */
 const ENVIRONMENT = 'export PATH=$PWD/bin:$PATH ETCDCTL_API=3'
 const UNTIL_SERVED = 'until curl -sf http://localhost:2379/health > health.log; do sleep 0.5; done'
-
-/** The runnable blocks of a page, each with the expected end of its output. */
-function blocksOf(page) {
-  const fences = [...readPage(page).matchAll(/^```(.*)\n([\s\S]*?)^```$/gm)]
-  return fences.flatMap(([, kind, code], at) => {
-    if (kind !== 'sh' || SET_UP.test(code)) return []
-    const [, nextKind, expected] = fences[at + 1] ?? []
-    return [{ code, expected: nextKind === 'text' ? expected : undefined }]
-  })
-}
 
 /** The end of each log in a folder. */
 function logsOf(folder) {
@@ -70,8 +49,8 @@ function logsOf(folder) {
 }
 
 /** Runs one session and returns its failures. */
-async function run({ page, server }, folder) {
-  const blocks = blocksOf(page)
+async function run({ page, server, blocks: all }, folder) {
+  const blocks = all.filter(({ code }) => !SET_UP.test(code))
   const script = [
     'set -e',
     ENVIRONMENT,
@@ -101,7 +80,7 @@ async function run({ page, server }, folder) {
     const { code: commands } = blocks[Number(read('block'))]
     return [`${page}: exited with ${code ?? signal} in\n${commands}${logsOf(folder)}`]
   }
-  return blocks.flatMap(({ expected }, at) =>
+  return blocks.flatMap(({ printed: expected }, at) =>
     expected === undefined || read(`printed.${at}`).endsWith(expected)
       ? []
       : [`${page}: printed\n${read(`printed.${at}`)}instead of\n${expected}`],
@@ -132,7 +111,7 @@ const { pages: wanted = [], local } = parseCommandLine({
   },
   positionals: {
     pages: {
-      choices: [...SESSIONS.map(({ page }) => page), ...RUNBOOKS],
+      choices: PAGES.map(({ page }) => page),
       describe: 'pages to run; all by default',
     },
   },
@@ -157,9 +136,11 @@ async function runSessions(folder) {
 
 /** Runs pages from a queue, which other calls share, until it is empty. */
 async function runRunbooks(queue, checkout) {
-  for (let page = queue.shift(); page !== undefined; page = queue.shift()) {
-    const text = [...new Set([PRODUCTION, page])].map(readPage).join('')
-    const found = process.getuid() === 0 ? await runRunbook(text, checkout) : ['needs root']
+  const setup = RUNBOOKS.find(({ page }) => page === PRODUCTION).steps
+  while (queue.length > 0) {
+    const { page, steps } = queue.shift()
+    const all = page === PRODUCTION ? steps : [...setup, ...steps]
+    const found = process.getuid() === 0 ? await runRunbook(all, checkout) : ['needs root']
     report(
       page,
       found.map((failure) => `${page}: ${failure}`),
@@ -175,7 +156,7 @@ try {
   if (local) linkCheckout(folder)
   else buildCleanClone(folder)
   // Every runbook starts with the setup, so that page runs by itself only on request.
-  const queue = RUNBOOKS.filter((page) =>
+  const queue = RUNBOOKS.filter(({ page }) =>
     page === PRODUCTION ? wanted.includes(page) : isWanted(page),
   )
   const drain = () => runRunbooks(queue, local ? root : folder)

@@ -1,13 +1,7 @@
 /**
  * Runs a runbook: a page whose commands are written for production hosts. hosts.sh provides the
  * hosts, and the programs in bin/ stand in for systemd, apt and scp.
- *
- * - A block marked `sh` starts with a comment that names its hosts: `# On m1 and m2`, or `# On each
- *   member`. It runs on one host after the other, as root, each time in a new login shell.
- * - A block marked `sh retry` is repeated until it succeeds, as a reader would repeat a check.
- * - Each line of a `text` block right after it must be in the output. `…` matches any text.
- * - `<!-- On m3: COMMAND -->` runs a command that the reader does not see, such as a failure.
- *   `<!-- On m3, retry: COMMAND -->` repeats it.
+ * Each step runs as root, in a new login shell.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -16,8 +10,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { MEMBERS } from './directions.mjs'
 
-const MEMBERS = ['m1', 'm2', 'm3']
 const STEP_LIMIT_MS = 120_000
 const RETRY_INTERVAL_MS = 1000
 const PATH = '/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
@@ -29,20 +23,6 @@ const ENVIRONMENT = {
   ETCDCTL_COMMAND_TIMEOUT: '20s',
 }
 const LOGIN = 'cd; for file in /etc/profile.d/*.sh; do [ ! -e "$file" ] || . "$file"; done'
-const STEP =
-  /^<!-- (On .+?): (.+) -->$|^```sh( retry)?\n(.*)\n([\s\S]*?)^```\n(?:\n```text\n([\s\S]*?)^```$)?/gm
-
-/** The steps of a page, one for each block and host. Throws if a block names no host. */
-function stepsOf(page) {
-  return [...page.matchAll(STEP)].flatMap(([, hiddenOn, hidden, retry, comment, code, printed]) => {
-    const where = hiddenOn ?? comment
-    const hosts = /On each member/.test(where) ? MEMBERS : where.match(/\b(m[123]|admin)\b/g)
-    if (hosts === null) throw new Error(`the first line of a block names no host: ${where}`)
-    const isRetried = retry !== undefined || where.endsWith(', retry')
-    const expected = printed?.trimEnd().split('\n') ?? []
-    return hosts.map((host) => ({ host, code: hidden ?? code, retry: isRetried, expected }))
-  })
-}
 
 function hasLine(output, line) {
   const parts = line.split('…').map((part) => part.replace(/[^\w ]/g, '\\$&'))
@@ -82,9 +62,8 @@ async function runStep(sandbox, { host, code, retry, expected }) {
   return `on ${host},\n${code}\n${failure}\n`
 }
 
-/** Runs the text of a runbook on new hosts, with a built checkout. Returns its failures. */
-export async function runRunbook(page, checkout) {
-  const steps = stepsOf(page)
+/** Runs the steps of a runbook on new hosts, with a built checkout. Returns its failures. */
+export async function runRunbook(steps, checkout) {
   const directory = mkdtempSync(join(tmpdir(), 'etcd-hosts-'))
   const sandbox = spawn(
     'unshare',

@@ -1,0 +1,2 @@
+page: docs/operate/authentication.md
+server: bin/etcd --data-dir users.etcd

@@ -1,0 +1,41 @@
+page: docs/operate/backup-restore.md
+runbook: true
+retry: [--verify, endpoint health, --keys-only]
+steps:
+  - before: --verify
+    hosts: m1
+    run: |
+      echo ETCD_BACKUP_INTERVAL=2s >> /etc/default/etcd
+      echo ETCD_BACKUP_RETENTION=100 >> /etc/default/etcd
+      systemctl restart etcd
+  - before: --verify
+    hosts: m1
+    retry: true
+    run: etcdctl put /app/price 10 && ls /var/backups/etcd/*.db
+
+  # A bad write, and a restore to the second before it.
+  - before: systemctl stop etcd
+    hosts: m1
+    run: sleep 1; date -u +%Y-%m-%dT%H:%M:%SZ > good; etcdctl put /app/price 0
+  - after: '> target'
+    hosts: m1
+    run: |
+      echo --to-time=$(cat good) > target; scp target m2:; scp target m3:
+  - after: endpoint health
+    hosts: m1
+    retry: true
+    run: etcdctl get /app/price --print-value-only
+    prints: '10'
+
+  # A deletion, and the recovery of its keys.
+  - before: snapshot save now.db
+    hosts: m1
+    run: etcdctl put /app/price 11; etcdctl del /app/ --prefix
+  - before: $((BAD - 1))
+    hosts: m1
+    run: |
+      etcdctl get x -w fields | awk '/"Revision"/ { print "BAD=" $3 }' > /etc/profile.d/bad.sh
+  - block: 16379 get /app/
+    prints: /app/price
+  - block: make-mirror
+    prints: /app/price

@@ -1,0 +1,1 @@
+page: docs/getting-started.md

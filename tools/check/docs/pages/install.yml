@@ -1,0 +1,1 @@
+page: docs/operate/install.md

@@ -1,0 +1,2 @@
+page: docs/reference/json-gateway.md
+server: bin/etcd --data-dir gateway.etcd

@@ -1,0 +1,2 @@
+page: docs/operate/monitoring.md
+server: bin/etcd --data-dir monitoring.etcd

@@ -1,0 +1,3 @@
+page: docs/operate/production.md
+runbook: true
+retry: [endpoint health]

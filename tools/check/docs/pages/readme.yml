@@ -1,0 +1,2 @@
+page: README.md
+server: npm start

@@ -1,0 +1,2 @@
+page: docs/develop/recipes.md
+server: bin/etcd --data-dir recipes.etcd

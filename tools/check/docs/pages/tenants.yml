@@ -1,0 +1,2 @@
+page: docs/operate/tenants.md
+server: bin/etcd --data-dir tenants.etcd

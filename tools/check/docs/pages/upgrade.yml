@@ -1,0 +1,3 @@
+page: docs/operate/upgrade.md
+runbook: true
+retry: [endpoint health, endpoint hashkv]
