@@ -1,4 +1,5 @@
 import { stat, statfs } from 'node:fs/promises'
+import { isNoSpace } from '../base/no-space.js'
 
 /** Space that backups leave free on the member's data disk: enough for two WAL segments. */
 const RESERVED_BYTES = 128 * 1024 * 1024
@@ -20,8 +21,9 @@ class DiskReserveError extends Error {
 
 /** Whether a write failed because a disk, a quota or an S3 server is full. */
 export function isOutOfSpace(error: unknown): boolean {
-  const { code, name } = (error ?? {}) as NodeJS.ErrnoException
-  return code === 'ENOSPC' || code === 'EDQUOT' || /QuotaExceeded|StorageFull/.test(name)
+  return (
+    isNoSpace(error) || (error instanceof Error && /QuotaExceeded|StorageFull/.test(error.name))
+  )
 }
 
 /**

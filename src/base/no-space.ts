@@ -1,4 +1,5 @@
 /** The thresholds and the errors of a full disk. */
+import { failureKind } from './system-error.js'
 
 const LOW_BYTES_MAX = 64 * 1024 * 1024
 /** The threshold of a small disk is this share of it. */
@@ -19,12 +20,5 @@ export const headroomBytesOf = (size: DiskSize): number => Math.floor(lowBytesOf
 export const noSpaceError = (message: string, cause?: unknown): Error =>
   Object.assign(new Error(message, { cause }), { code: 'ENOSPC' })
 
-/** Whether a full disk or an exhausted disk quota caused the error. The innermost cause decides. */
-export function isNoSpace(error: unknown): boolean {
-  if (!(error instanceof Error)) return false
-  if (error.cause instanceof Error) return isNoSpace(error.cause)
-  const { code } = error as { readonly code?: unknown }
-  if (code === 'ENOSPC' || code === 'EDQUOT' || code === 'NO_SPACE') return true
-  // LevelDB has one code for all I/O errors.
-  return /: (No space left on device|Disk quota exceeded)$/.test(error.message)
-}
+/** Whether the error was caused by a lack of free blocks or inodes, or by a disk quota. */
+export const isNoSpace = (error: unknown): boolean => failureKind(error) === 'NO_SPACE'

@@ -1,5 +1,5 @@
 import { failureText } from '../base/failure-text.js'
-import { systemReason } from '../base/system-reason.js'
+import { systemReason } from '../base/system-error.js'
 
 /** Exit codes of the command-line tools. Scripts depend on them. */
 export const EXIT = {

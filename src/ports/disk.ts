@@ -9,9 +9,10 @@
  * the file's length. Creating, renaming or removing a file is durable only after `syncDirectory` on
  * its directory. Nothing else is guaranteed.
  */
+import type { FailureKind } from '../base/system-error.js'
 
 /** The failures that callers can act on. Everything else is `IO`. */
-export type DiskErrorCode = 'NOT_FOUND' | 'EXISTS' | 'NO_SPACE' | 'DENIED' | 'IO'
+export type DiskErrorCode = FailureKind
 
 /** A file operation failed. The message names the operation and the path. */
 export interface DiskError extends Error {

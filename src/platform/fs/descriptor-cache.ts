@@ -1,4 +1,5 @@
 import { closeSync } from 'node:fs'
+import { failureKind } from '../../base/system-error.js'
 
 /** Idle descriptors are closed beyond this number. It fits the reserve of the descriptor budget. */
 const DESCRIPTORS_MAX = 32
@@ -66,8 +67,7 @@ export class DescriptorCache {
     try {
       return this.#open(id)
     } catch (error) {
-      const { code } = error as NodeJS.ErrnoException
-      if (code !== 'EMFILE' && code !== 'ENFILE') throw error
+      if (failureKind(error) !== 'NO_DESCRIPTORS') throw error
       for (const other of this.#files.keys()) this.evict(other)
       return this.#open(id)
     }

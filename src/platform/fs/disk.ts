@@ -24,6 +24,7 @@ import { dirname } from 'node:path'
 import { failureText } from '../../base/failure-text.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { noSpaceError } from '../../base/no-space.js'
+import { failureKind } from '../../base/system-error.js'
 import type {
   Disk,
   DiskDone,
@@ -54,7 +55,7 @@ class FileError extends Error implements DiskError {
     // Node.js appends the operation and path to the reason; do not repeat them.
     const reason = text.replace(/, [a-z]+( '.*')?$/s, '')
     super(`${operation} ${path}: ${reason}`, { cause })
-    this.code = codeOf(cause)
+    this.code = failureKind(cause)
     this.path = path
   }
 }
@@ -65,27 +66,6 @@ const noSpace = (): Error => noSpaceError('ENOSPC: no space left on device, writ
 const UNLIMITED: DiskUsage = {
   freeBytes: Number.POSITIVE_INFINITY,
   totalBytes: Number.POSITIVE_INFINITY,
-}
-
-function codeOf(cause: unknown): DiskErrorCode {
-  switch ((cause as NodeJS.ErrnoException | undefined)?.code) {
-    case 'ENOENT':
-    case 'ENOTDIR':
-      return 'NOT_FOUND'
-    case 'EEXIST':
-    case 'ENOTEMPTY':
-      return 'EXISTS'
-    case 'ENOSPC':
-    case 'EDQUOT':
-    case 'EFBIG':
-      return 'NO_SPACE'
-    case 'EACCES':
-    case 'EPERM':
-    case 'EROFS':
-      return 'DENIED'
-    default:
-      return 'IO'
-  }
 }
 
 function attempt<Result>(operation: string, path: string, work: () => Result): Result {

@@ -11,6 +11,7 @@ import {
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { failureText } from '../../base/failure-text.js'
+import { isNoSpace } from '../../base/no-space.js'
 import { statPath } from '../fs/stat-path.js'
 import { openError } from '../tls/pem-files.js'
 import { JOURNAL_SOCKET, JournalSink } from './journal-sink.js'
@@ -21,10 +22,6 @@ const { O_APPEND, O_CREAT, O_NOCTTY, O_NONBLOCK, O_RDWR, O_WRONLY } = constants
 const FILE_MODE = 0o666
 /** The output that is the systemd journal. */
 const JOURNAL_OUTPUT = 'systemd/journal'
-/** Disk-full errors. If they prevent creating a log file, it is retried and startup continues. */
-const FULL = new Set(['ENOSPC', 'EDQUOT'])
-
-const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? ''
 
 const descriptorSink = (descriptor: number, isStderr: boolean): LogSink => ({
   isStderr,
@@ -77,7 +74,7 @@ function openFile(path: string): number {
     mkdirSync(dirname(path), { recursive: true })
     return openSync(path, flagsFor(statPath(path)), FILE_MODE)
   } catch (error) {
-    throw FULL.has(codeOf(error)) ? error : openError(path, error)
+    throw isNoSpace(error) ? error : openError(path, error)
   }
 }
 
@@ -86,7 +83,7 @@ function fileSink(path: string, rotation: RotationRules | undefined): LogSink {
   try {
     file.prepare()
   } catch (error) {
-    if (!FULL.has(codeOf(error))) throw error
+    if (!isNoSpace(error)) throw error
   }
   return { isStderr: false, write: (bytes) => file.write(bytes) }
 }

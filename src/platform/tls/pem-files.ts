@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
-import { systemReason } from '../../base/system-reason.js'
+import { systemReason } from '../../base/system-error.js'
 import { decodePem } from '../fs/text-file.js'
 
 /** The error for a file that cannot be opened, with etcd's message. */

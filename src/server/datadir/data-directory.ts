@@ -1,7 +1,7 @@
 import { closeSync, openSync, rmdirSync, rmSync, unlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { failureText } from '../../base/failure-text.js'
-import { systemReason } from '../../base/system-reason.js'
+import { systemReason } from '../../base/system-error.js'
 import { isSetAside } from '../../join/removed-member-data.js'
 import { makeDurableDirectory } from '../../member/compose/durable-directory.js'
 import { nodeDisk } from '../../platform/fs/disk.js'

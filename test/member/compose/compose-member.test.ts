@@ -4,6 +4,7 @@ import { expect, test, vi } from 'vitest'
 import type { MembershipOutcome } from '../../../src/member/cluster/membership-service.js'
 import type { StartPoint } from '../../../src/member/compose/start-point.js'
 import { diskError } from '../../store/wal/memory-disk.js'
+import { type SystemErrorName, systemError } from '../../support/system-errors.js'
 import { linesOf, MemberGroup, observedOf, restart } from '../member-group.js'
 import { TestClient } from '../watch/test-client.js'
 
@@ -90,10 +91,10 @@ test('a purge that finds no free descriptor is retried, and any other failure is
   const group = await MemberGroup.start(1, { settings })
   for (const key of 'abcdefgh') await group.put(0, key)
   const host = group.host(0)
-  const purgeWith = (code: string | undefined) => {
+  const purgeWith = (code: SystemErrorName | undefined) => {
     if (code !== undefined)
       vi.spyOn(host.disk, 'list').mockImplementationOnce((path) => {
-        throw Object.assign(diskError('IO', path), { cause: { code } })
+        throw Object.assign(diskError('IO', path), { cause: systemError(code, 'scandir', path) })
       })
     group.nowMs = (Math.floor(group.nowMs / 30_000) + 1) * 30_000 - 100
     return group.advance(100)

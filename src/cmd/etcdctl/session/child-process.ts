@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
-import { systemReason } from '../../../base/system-reason.js'
+import { systemReason } from '../../../base/system-error.js'
 import type { Environment } from './environment.js'
 
 /** Why a child process failed, worded as in Go. */
