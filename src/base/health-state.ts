@@ -11,6 +11,17 @@ export type UnhealthyReason = keyof typeof UNHEALTHY_REASONS
 /** Whether a member can serve requests that need a quorum, and if not, why. */
 export type HealthState = 'healthy' | UnhealthyReason
 
+/** Why a server has no running member, with the text that operators see. */
+export const INACTIVE_REASONS = {
+  starting: 'the member is reading its data or waiting to join its cluster',
+  repairing: 'the member is repairing its data',
+  stopping: 'the member is shutting down',
+} as const
+
+export type InactiveReason = keyof typeof INACTIVE_REASONS
+
+const REASONS = { ...UNHEALTHY_REASONS, ...INACTIVE_REASONS }
+
 /** The reason with its explanation, as the health endpoints and `doctor` print it. */
-export const describeUnhealthy = (reason: UnhealthyReason): string =>
-  `${reason}: ${UNHEALTHY_REASONS[reason]}`
+export const describeUnhealthy = (reason: UnhealthyReason | InactiveReason): string =>
+  `${reason}: ${REASONS[reason]}`

@@ -46,5 +46,5 @@ export const networkJoinPorts = (calls: CallOptions, mayJoin: JoinPorts['mayJoin
 export const networkJoin = (
   start: JoiningStart,
   calls: CallOptions,
-  mayJoin: JoinPorts['mayJoin'],
-): Joining => createJoining(start, networkJoinPorts(calls, mayJoin))
+  { mayJoin, sleep }: Pick<JoinPorts, 'mayJoin' | 'sleep'>,
+): Joining => createJoining(start, { ...networkJoinPorts(calls, mayJoin), sleep })

@@ -1,41 +1,53 @@
 import { Metrics } from '../api/ops/metrics.js'
 import { failureText } from '../base/failure-text.js'
-import { InvariantViolation, invariant } from '../base/invariant.js'
+import type { InactiveReason } from '../base/health-state.js'
+import { invariant } from '../base/invariant.js'
 import { urlTexts } from '../config/urls/server-url.js'
 import type { Member } from '../member/member.js'
 import type { ClientChannel } from '../net/grpc/client-channel.js'
 import { RpcError } from '../net/grpc/rpc-error.js'
 import { SERVER_STOPPED } from './client-port/client-port.js'
+import { MetricsPort } from './client-port/metrics-port.js'
+import { ServerLifecycle, type ServerRun } from './lifecycle/server-lifecycle.js'
+import { createEarlyOpsSource } from './metrics/ops-source.js'
 import type { LateDamage } from './recovery/findings.js'
 import { lateCorruption, lateDamageIn } from './recovery/late-corruption.js'
 import { RecoveryError } from './recovery/recovery-error.js'
 import { createServerParts, type ServerOptions, type ServerParts } from './run/server-parts.js'
 import { startServer } from './run/start-server.js'
 import type { OnEnd } from './startup/phases.js'
-import { StartupAbort } from './startup/startup-abort.js'
+import type { StartupAbort } from './startup/startup-abort.js'
+
+interface Run extends ServerRun {
+  readonly parts: ServerParts
+}
 
 /**
  * The server: a member with its peer port and client port. Startup runs in phases, each of which
  * registers how to close what it opened. Those steps run in reverse order at shutdown, or when a
- * later phase fails. If the member finds damage, the server closes everything and starts again in
- * this process, so that recovery repairs it.
+ * later phase fails. If the member finds damage, the server closes everything but the metrics port
+ * and starts again in this process, so that recovery repairs it. `ServerState` lists the states.
  */
 export class EtcdServer {
   #options: ServerOptions
-  #parts: ServerParts
   readonly #resetMetrics: () => void
-  /** Settles when the current start or repair has ended. */
-  #starting: Promise<void> = Promise.resolve()
-  #stopping: Promise<void> | undefined
-  /** Whether `onEnd` has been called. */
-  #hasEnded = false
-  /** Defined during a start or a repair. */
-  #startup: StartupAbort | undefined
+  readonly #metricsPort: MetricsPort
+  readonly #lifecycle: ServerLifecycle<Run, LateDamage>
 
   private constructor({ metrics = new Metrics(), ...options }: ServerOptions) {
+    const { config, log } = options
     this.#options = { ...options, metrics }
     this.#resetMetrics = metrics.checkpoint()
-    this.#parts = this.#createParts(undefined)
+    const source = createEarlyOpsSource(() => this.#probedMember(), metrics, log)
+    this.#metricsPort = new MetricsPort({ config, log, source })
+    this.#lifecycle = new ServerLifecycle({
+      createRun: (abort, damage) => this.#createRun(abort, damage),
+      repairableDamageIn: (error) =>
+        this.#repairable(error instanceof RecoveryError ? error.cause : error),
+      onRepairFailed: (error) => this.#onRepairFailed(error),
+      onStopping: () => this.#onStopping(),
+      close: () => this.#close(),
+    })
   }
 
   /**
@@ -44,58 +56,19 @@ export class EtcdServer {
    */
   static async start(options: ServerOptions): Promise<EtcdServer> {
     const server = new EtcdServer(options)
-    await server.#start()
+    await server.#lifecycle.start()
     return server
   }
 
-  #createParts(damage: LateDamage | undefined): ServerParts {
-    const onEnd: OnEnd = (...end) => {
-      if (parts === this.#parts) this.#end(...end)
-    }
-    const parts = createServerParts(this.#options, onEnd, damage)
-    return parts
+  /**
+   * Shuts down gracefully: transfers leadership, drains in-flight requests and closes everything.
+   */
+  stop(): Promise<void> {
+    return this.#lifecycle.stop()
   }
 
-  /** Starts with the current parts, or first replaces them if they have found `damage`. */
-  async #start(damage?: LateDamage): Promise<void> {
-    if (damage !== undefined) {
-      this.#parts.isShuttingDown = true
-      this.#parts.hasFailed = true
-      // The read that found the damage is still on the call stack.
-      await Promise.resolve()
-      this.#parts.clientPort.abort()
-      await this.#close()
-      if (this.#stopping !== undefined) return
-      this.#resetMetrics()
-      this.#parts = this.#createParts(damage)
-    }
-    const startup = new StartupAbort()
-    this.#startup = startup
-    try {
-      await startServer(this.#parts, startup)
-      startup.throwIfAborted()
-    } catch (error) {
-      const found = this.#repairable(error instanceof RecoveryError ? error.cause : error)
-      if (found !== undefined) return this.#start(found)
-      await this.#close()
-      throw error
-    }
-    this.#startup = undefined
-    // A repair resumes this member: on the ports that it has now, and in its present cluster.
-    const { clientPort, config, peerPort } = this.#parts
-    const bound = { ...clientPort.listenUrls, listenPeerUrls: peerPort.boundUrls }
-    this.#options = { ...this.#options, config: { ...config, ...bound, forceNewCluster: false } }
-  }
-
-  #close(): Promise<void> {
-    this.#parts.isShuttingDown = true
-    return this.#parts.closers.close()
-  }
-
-  #repairable(cause: unknown): LateDamage | undefined {
-    const { autoRepair, forceNewCluster } = this.#options.config
-    const mayRepair = autoRepair && !forceNewCluster && this.#stopping === undefined
-    return mayRepair ? lateDamageIn(cause) : undefined
+  get #parts(): ServerParts {
+    return this.#lifecycle.run.parts
   }
 
   get member(): Member {
@@ -111,8 +84,7 @@ export class EtcdServer {
 
   #currentChannel(): ClientChannel {
     const { channel } = this.#parts.clientPort
-    if (channel === undefined || this.#parts.hasFailed || this.#startup !== undefined)
-      throw new RpcError(SERVER_STOPPED)
+    if (channel === undefined || !this.#lifecycle.acceptsCalls) throw new RpcError(SERVER_STOPPED)
     return channel
   }
 
@@ -126,38 +98,56 @@ export class EtcdServer {
     return this.#parts.peerPort.boundAddresses
   }
 
-  /** The bound client addresses, with the actual port in place of port 0. */
+  /** The bound client and metrics addresses, with the actual port in place of port 0. */
   get clientAddresses(): readonly string[] {
-    return this.#parts.clientPort.boundAddresses
+    return [...this.#parts.clientPort.boundAddresses, ...this.#metricsPort.boundAddresses]
   }
 
-  /**
-   * Shuts down gracefully: transfers leadership, drains in-flight requests and closes everything.
-   */
-  stop(): Promise<void> {
-    this.#stopping ??= this.#stop()
-    return this.#stopping
+  /** The member that health checks read from, or why there is none. */
+  #probedMember(): Member | InactiveReason {
+    const { state } = this.#lifecycle
+    if (state === 'stopping' || state === 'stopped') return 'stopping'
+    if (state === 'restarting') return 'repairing'
+    return this.#parts.member ?? (state === 'repairing' ? 'repairing' : 'starting')
   }
 
-  async #stop(): Promise<void> {
-    this.#parts.isShuttingDown = true
-    const { name, dataDir, initialAdvertisePeerUrls, advertiseClientUrls } = this.#parts.config
-    const fields = {
-      name,
-      'data-dir': dataDir,
-      'advertise-peer-urls': urlTexts(initialAdvertisePeerUrls),
-      'advertise-client-urls': urlTexts(advertiseClientUrls),
+  #createRun(abort: StartupAbort, damage: LateDamage | undefined): Run {
+    const parts = createServerParts(this.#options, {
+      abort,
+      damage,
+      metricsPort: this.#metricsPort,
+      onEnd: (...end) => this.#onMemberEnded(run, ...end),
+    })
+    const run: Run = {
+      parts,
+      start: async () => {
+        await startServer(parts)
+        // A repair resumes this member: on the ports that it has now, and in its present cluster.
+        const { clientPort, config, peerPort } = parts
+        const bound = { ...clientPort.listenUrls, listenPeerUrls: peerPort.boundUrls }
+        const resumed = { ...config, ...bound, forceNewCluster: false }
+        this.#options = { ...this.#options, config: resumed }
+      },
+      close: (isDamaged) => {
+        if (isDamaged) {
+          parts.clientPort.abort()
+          this.#resetMetrics()
+        }
+        return parts.closers.close(isDamaged)
+      },
     }
-    this.#parts.health.setStatus('', 'NOT_SERVING')
-    this.#parts.log.info('closing etcd server', fields)
-    this.#startup?.abort(new Error('the server is shutting down'))
-    await this.#starting
-    await this.#close()
-    this.#parts.log.info('closed etcd server', fields)
+    return run
   }
 
-  #end(reason: 'failed' | 'removed', message: string, cause: unknown): void {
-    const { config, log, member } = this.#parts
+  #repairable(cause: unknown): LateDamage | undefined {
+    const { autoRepair, forceNewCluster } = this.#options.config
+    const mayRepair = autoRepair && !forceNewCluster && this.#lifecycle.state !== 'stopping'
+    return mayRepair ? lateDamageIn(cause) : undefined
+  }
+
+  #onMemberEnded(run: Run, ...[reason, message, cause]: Parameters<OnEnd>): void {
+    if (run !== this.#lifecycle.run) return
+    const { config, log, member } = run.parts
     const identity = member && { id: member.id, members: member.membership.members() }
     const corruption = lateCorruption(cause, config, identity)
     const damage = this.#repairable(cause)
@@ -166,24 +156,35 @@ export class EtcdServer {
       const fields = { error: failureText(corruption ?? cause ?? ''), ...corruption?.logFields }
       log.error(message, damage === undefined ? fields : { error: damage.problem })
     }
-    if (this.#parts.isShuttingDown) return
-    if (damage === undefined) {
-      this.#hasEnded = true
-      this.#options.onEnd(reason, corruption ? `${message}: ${corruption.message}` : message)
-    }
-    if (this.#startup !== undefined) {
-      this.#parts.isShuttingDown = true
-      this.#startup.abort(corruption ?? new Error(message, { cause }))
-    } else if (damage === undefined) void this.stop()
-    else this.#starting = this.#start(damage).catch((error) => this.#onRepairFailed(message, error))
+    this.#lifecycle.fail(run, corruption ?? new Error(message, { cause }), damage, () =>
+      this.#options.onEnd(reason, corruption ? `${message}: ${corruption.message}` : message),
+    )
   }
 
-  #onRepairFailed(message: string, error: unknown): void {
-    if (error instanceof InvariantViolation) throw error
-    if (this.#stopping !== undefined) return
+  #onRepairFailed(error: unknown): void {
+    const message = 'failed to repair this member'
     const coded = error instanceof RecoveryError ? error.logFields : {}
-    this.#parts.log.error(message, { error: failureText(error), ...coded })
-    if (!this.#hasEnded) this.#options.onEnd('failed', `${message}: ${failureText(error)}`)
-    void this.stop()
+    this.#options.log.error(message, { error: failureText(error), ...coded })
+    this.#options.onEnd('failed', `${message}: ${failureText(error)}`)
+  }
+
+  #onStopping(): void {
+    this.#parts.health.setStatus('', 'NOT_SERVING')
+    this.#options.log.info('closing etcd server', this.#logFields())
+  }
+
+  async #close(): Promise<void> {
+    await this.#metricsPort.close()
+    this.#options.log.info('closed etcd server', this.#logFields())
+  }
+
+  #logFields(): Readonly<Record<string, unknown>> {
+    const { name, dataDir, initialAdvertisePeerUrls, advertiseClientUrls } = this.#parts.config
+    return {
+      name,
+      'data-dir': dataDir,
+      'advertise-peer-urls': urlTexts(initialAdvertisePeerUrls),
+      'advertise-client-urls': urlTexts(advertiseClientUrls),
+    }
   }
 }

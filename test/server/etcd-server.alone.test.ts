@@ -1,6 +1,6 @@
 // Goal: a start that fails in any phase leaves nothing open, so the same process can start again
 // immediately. Method: start a full server on loopback with each kind of fault, and then without
-// it.
+// it. The same holds for a stop during a repair, which the metrics port outlives.
 
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:net'
@@ -16,7 +16,9 @@ import { parseServerConfig } from '../../src/config/parse-config.js'
 import { EtcdServer } from '../../src/server/etcd-server.js'
 import { LIVE } from '../../src/store/backend/engine-names.js'
 import { promisedVoid } from '../../src/store/backend/promised.js'
+import { CorruptSegment } from '../../src/store/segments/corrupt-segment.js'
 import { PutRequest } from '../../src/wire/rpc.js'
+import { freePort } from '../interop/support/ports.js'
 
 const quiet = {
   isDebugEnabled: false,
@@ -236,3 +238,30 @@ test('a start fails if another server in the process uses the data directory', a
   await server.stop()
   await expectStarts(ANY)
 })
+
+test('a member that waits for a repair is live, and can be stopped', async () => {
+  const before = await settled()
+  const ports = [await freePort(), await freePort()]
+  const cluster = ports.map((port, at) => `m${at}=http://127.0.0.1:${port}`).join(',')
+  const startMember = (at: number): Promise<EtcdServer> =>
+    start({ ...ANY, peer: ports[at] ?? 0 }, [
+      ...['--name', `m${at}`, '--data-dir', join(directory, `m${at}`)],
+      ...['--initial-cluster', cluster, '--heartbeat-interval=20', '--election-timeout=200'],
+    ])
+  const [server, other] = await Promise.all([startMember(0), startMember(1)])
+  const probe = async (path: string): Promise<string> => {
+    const url = `http://${server.clientAddresses.at(-1)}/${path}`
+    return (await fetch(url, { headers: { connection: 'close' } })).text()
+  }
+  await other.stop()
+  server.member.life.fail(
+    'the backend is corrupt',
+    new CorruptSegment('1.seg', 0, 'wrong checksum'),
+  )
+  // No probe fails, neither while the damaged member is closed nor while the next one starts.
+  do expect(await probe('livez')).toBe('ok\n')
+  while (!(await probe('metrics')).includes('etcd_server_repair_in_progress 1'))
+  expect(await probe('readyz')).toContain('repairing: ')
+  await server.stop()
+  await expectNothingOpen(before)
+}, 60_000)

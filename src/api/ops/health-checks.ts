@@ -1,5 +1,9 @@
 import { DaemonError } from '../../base/errors.js'
-import { describeUnhealthy, type HealthState } from '../../base/health-state.js'
+import {
+  describeUnhealthy,
+  type HealthState,
+  type InactiveReason,
+} from '../../base/health-state.js'
 
 export type AlarmKind = 'NOSPACE' | 'CORRUPT'
 
@@ -10,7 +14,7 @@ export interface HealthSource {
   /** Kinds of the alarms that are active anywhere in the cluster. */
   activeAlarms(): readonly AlarmKind[]
   hasLeader(): boolean
-  healthState(): HealthState
+  healthState(): HealthState | InactiveReason
   isLearner(): boolean
   /** Reports why `/health` failed, with etcd's log message. */
   onUnhealthy(line: string, fields?: Readonly<Record<string, string>>): void

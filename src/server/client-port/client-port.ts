@@ -38,7 +38,7 @@ import type { Services } from '../listeners/listener.js'
 import { UrlListeners } from '../listeners/url-listeners.js'
 import { cacheSizes, memoryLimit } from '../memory/memory-limit.js'
 import type { AppendTraffic } from '../metrics/append-traffic.js'
-import { createEarlyOpsSource, createOpsSource } from '../metrics/ops-source.js'
+import { createOpsSource } from '../metrics/ops-source.js'
 import { feedMetrics, RpcCounts } from '../metrics/server-metrics.js'
 import { v2RequestMetrics } from '../metrics/v2-metrics.js'
 import { GRPC_OVERHEAD_BYTES } from '../startup/member-settings.js'
@@ -48,7 +48,6 @@ import { verifiedNames } from '../workers/client-certificate-names.js'
 import type { ClientThreads } from '../workers/client-threads.js'
 import { PROTOCOL } from '../workers/frame-kinds.js'
 import { callMemoryOf } from './call-memory-of.js'
-import { createHttpApp } from './http-app.js'
 import { type ClientHttp, createClientHttp } from './http-routes.js'
 import { tenantMetricsAccess } from './tenant-metrics-access.js'
 import { createClientThreads, threadService } from './thread-setup.js'
@@ -87,13 +86,12 @@ interface ClientService {
   readonly beforeServing: (channel: MemoryChannel) => Promise<void>
 }
 
-/** The listeners for clients: the main port (gRPC and HTTP), HTTP-only ports and metrics ports. */
+/** The listeners for clients: the main port (gRPC and HTTP) and HTTP-only ports. */
 export class ClientPort {
   readonly #options: ClientPortOptions
   /** By default all protocols share one port. */
   readonly #main = new UrlListeners()
   readonly #httpOnly = new UrlListeners()
-  readonly #metricsOnly = new UrlListeners()
   readonly #passwords: PasswordThreads
   readonly #connections: ConnectionMemory
   readonly #apps: FastifyInstance[] = []
@@ -107,9 +105,6 @@ export class ClientPort {
   /** Undefined if the main thread serves all connections. */
   #threads: ClientThreads | undefined
   #member: Member | undefined
-  /** The member that the metrics ports report on. It exists before clients are served. */
-  #probedMember: Member | undefined
-  #servingMetrics: Promise<void> | undefined
   #grpc: GrpcServer | undefined
   #channel: MemoryChannel | undefined
   #gateway: Gateway | undefined
@@ -143,8 +138,6 @@ export class ClientPort {
     const budgeted = { ...options, memory: this.#connections }
     await this.#main.bind(config.listenClientUrls, budgeted)
     await this.#httpOnly.bind(config.listenClientHttpUrls, budgeted)
-    const { metrics: limit } = limits
-    await this.#metricsOnly.bind(config.listenMetricsUrls, { ...options, limit })
   }
 
   /** The gRPC server, which the peer port uses too; undefined before `serve`. */
@@ -163,14 +156,10 @@ export class ClientPort {
   }
 
   /** The URLs of all listeners, with the ports that were bound. */
-  get listenUrls(): Pick<
-    ServerConfig,
-    'listenClientUrls' | 'listenClientHttpUrls' | 'listenMetricsUrls'
-  > {
+  get listenUrls(): Pick<ServerConfig, 'listenClientUrls' | 'listenClientHttpUrls'> {
     return {
       listenClientUrls: this.#main.boundUrls,
       listenClientHttpUrls: this.#httpOnly.boundUrls,
-      listenMetricsUrls: this.#metricsOnly.boundUrls,
     }
   }
 
@@ -185,7 +174,7 @@ export class ClientPort {
   }
 
   get #all(): readonly UrlListeners[] {
-    return [this.#main, this.#httpOnly, this.#metricsOnly]
+    return [this.#main, this.#httpOnly]
   }
 
   /** Whether authentication is enabled for either API. */
@@ -356,30 +345,6 @@ export class ClientPort {
     return pages
   }
 
-  /**
-   * Starts serving the metrics ports. As in etcd, they respond before the member has a quorum, so
-   * that a liveness probe does not kill a member that is waiting for one. A process that waits to
-   * join a cluster calls this without a member, and again once it has one.
-   */
-  serveMetrics(identities: Identities, member?: Member): Promise<void> {
-    this.#probedMember ??= member
-    this.#servingMetrics ??= this.#serveMetrics(identities)
-    return this.#servingMetrics
-  }
-
-  async #serveMetrics(identities: Identities): Promise<void> {
-    const { config, log, metrics } = this.#options
-    if (config.listenMetricsUrls.length === 0) return
-    const source = createEarlyOpsSource(() => this.#probedMember, metrics, log)
-    const none = { access: undefined, addRoutes: () => undefined }
-    const app = await createHttpApp({ source, log, openAnswers: this.#openAnswers, ...none })
-    this.#apps.push(app)
-    const http1 = (socket: Socket): void => {
-      app.server.emit('connection', socket)
-    }
-    this.#metricsOnly.serve(this.#services({ identities }, { http1 }))
-  }
-
   #createV2({ member, audit }: ClientService): V2Handler {
     const { config, log, metrics, traffic, clock } = this.#options
     const source = createMemberSource({
@@ -441,8 +406,6 @@ export class ClientPort {
   }
 
   async close(): Promise<void> {
-    // Startup has already reported a failure.
-    await this.#servingMetrics?.catch(() => undefined)
     for (const listeners of this.#all) listeners.stopAccepting()
     await Promise.all(this.#apps.map((app) => app.close()))
     for (const listeners of this.#all) listeners.destroyConnections()

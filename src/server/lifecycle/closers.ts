@@ -1,7 +1,8 @@
 import { failureText } from '../../base/failure-text.js'
 import type { Log } from '../../ports/log.js'
 
-type Close = () => void | Promise<void>
+/** `isDamaged` means that the member has found damage, and can complete no request. */
+type Close = (isDamaged: boolean) => void | Promise<void>
 
 /**
  * The resources that startup has opened so far. They are closed in reverse order at shutdown, or
@@ -11,6 +12,7 @@ export class Closers {
   readonly #log: Pick<Log, 'warn'>
   readonly #open: { readonly name: string; readonly close: Close }[] = []
   #closing: Promise<void> | undefined
+  #isDamaged = false
 
   constructor(log: Pick<Log, 'warn'>) {
     this.#log = log
@@ -23,7 +25,8 @@ export class Closers {
   }
 
   /** Resolves when everything is closed. A failure is logged and does not stop the rest. */
-  async close(): Promise<void> {
+  async close(isDamaged = false): Promise<void> {
+    this.#isDamaged ||= isDamaged
     this.#closing ??= this.#closeAll()
     await this.#closing
   }
@@ -35,7 +38,7 @@ export class Closers {
 
   async #close(name: string, close: Close): Promise<void> {
     try {
-      await close()
+      await close(this.#isDamaged)
     } catch (error) {
       this.#log.warn('failed to close a part of the server', {
         part: name,

@@ -1,6 +1,7 @@
 import type { Metrics } from '../../api/ops/metrics.js'
 import type { OpsSource } from '../../api/ops/ops-routes.js'
 import { DaemonError } from '../../base/errors.js'
+import type { InactiveReason } from '../../base/health-state.js'
 import { SERVER_VERSION } from '../../base/version.js'
 import { formatVersion, reportedStorageVersion } from '../../core/membership/cluster-version.js'
 import type { Member } from '../../member/member.js'
@@ -16,17 +17,21 @@ const READ_CHECK = 'linearizable_read'
 const STARTUP_CHECKS = [READ_CHECK, 'non_learner']
 
 /**
- * The same for a process that may not have a member yet. While it waits to join a cluster, it is
- * live but not ready, like a member without a leader. Failures of `startupChecks` are not warnings
- * until the check has passed once.
+ * The same for a server that may have no running member. It is then live but not ready, like a
+ * member without a leader. Failures of `startupChecks` are not warnings until the check has passed
+ * once.
  */
 export function createEarlyOpsSource(
-  currentMember: () => Member | undefined,
+  memberOrReason: () => Member | InactiveReason,
   metrics: Metrics,
   log: Log,
   startupChecks: readonly string[] = STARTUP_CHECKS,
 ): OpsSource {
   const neverPassed = new Set(startupChecks)
+  const currentMember = (): Member | undefined => {
+    const member = memberOrReason()
+    return typeof member === 'string' ? undefined : member
+  }
   return {
     serverVersion: SERVER_VERSION,
     clusterVersion: () => {
@@ -57,7 +62,10 @@ export function createEarlyOpsSource(
     activeAlarms: () =>
       (currentMember()?.alarms.list(0n as never, 'NONE') ?? []).map(({ kind }) => kind),
     hasLeader: () => (currentMember()?.leaderId ?? 0n) !== 0n,
-    healthState: () => currentMember()?.health.state ?? 'no_leader',
+    healthState: () => {
+      const member = memberOrReason()
+      return typeof member === 'string' ? member : member.health.state
+    },
     isLearner: () => currentMember()?.isLearner === true,
     probeRead: (kind) =>
       new Promise((resolve, reject) => {
@@ -67,6 +75,8 @@ export function createEarlyOpsSource(
           else reject(new DaemonError('NO_LEADER'))
           return
         }
+        // Installing a snapshot can take long, and a restart would only repeat it.
+        if (kind === 'serializable' && member.isInstallingSnapshot) return resolve()
         const finish = (code: Parameters<Parameters<Member['linearize']>[0]>[0]): void => {
           if (code !== undefined) reject(new DaemonError(code))
           else if (!member.isServing) reject(new DaemonError('STOPPED'))

@@ -28,8 +28,8 @@ export function runMember(
   const { autoCompaction, initialElectionTickAdvance } = server.config
   server.member = member
   // The member needs its timers and peer connections until it has transferred leadership.
-  server.closers.add('member', async () => {
-    if (server.hasFailed) return closeFailedMember(server, member)
+  server.closers.add('member', async (isDamaged) => {
+    if (isDamaged) return closeFailedMember(server, member)
     await server.clientPort.stopAcceptingCalls()
     await new Promise<void>((resolve) => member.life.stop(resolve))
   })
@@ -73,7 +73,7 @@ export function disarmNoSpaceAutomatically(
 function advanceWhenConnected(server: ServerParts, member: Member, transport: PeerTransport): void {
   const untilMs = server.clock.monotonicMs() + PEER_WAIT_MS
   const check = (): void => {
-    if (server.isShuttingDown || server.clock.monotonicMs() > untilMs) return
+    if (server.abort.isAborted || server.clock.monotonicMs() > untilMs) return
     if (transport.activePeers > 0) member.life.advanceTicks(member.settings.electionTicks - 2)
     else server.timers.later(PEER_POLL_MS, check)
   }

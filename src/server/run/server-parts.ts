@@ -7,6 +7,7 @@ import { eventLoopScheduler, systemClock, systemEntropy } from '../../platform/s
 import type { Clock, Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
 import { ClientPort } from '../client-port/client-port.js'
+import type { MetricsPort } from '../client-port/metrics-port.js'
 import { Closers } from '../lifecycle/closers.js'
 import { ServerTimers } from '../lifecycle/server-timers.js'
 import { feedBudgetMetrics } from '../memory/budget-metrics.js'
@@ -15,6 +16,7 @@ import { AppendTraffic } from '../metrics/append-traffic.js'
 import { PeerPort } from '../peer-port/peer-port.js'
 import type { LateDamage } from '../recovery/findings.js'
 import type { OnEnd } from '../startup/phases.js'
+import type { StartupAbort } from '../startup/startup-abort.js'
 
 export interface ServerOptions {
   readonly config: ServerConfig
@@ -37,11 +39,20 @@ export interface ServerOptions {
   readonly entropy?: Entropy | undefined
 }
 
-/** The parts of a server that exist before it starts, and the state that startup fills in. */
-export interface ServerParts {
+/** What the server gives to one of its runs. */
+interface RunContext {
+  readonly onEnd: OnEnd
+  /** Fires when the run must end. */
+  readonly abort: StartupAbort
+  /** What the previous run found, and this one repairs. */
+  readonly damage: LateDamage | undefined
+  readonly metricsPort: MetricsPort
+}
+
+/** The parts of a run that exist before it starts, and those that startup fills in. */
+export interface ServerParts extends RunContext {
   /** Has the actual ports once they are bound. */
   config: ServerConfig
-  readonly onEnd: OnEnd
   readonly log: Log
   readonly rootPassword: string | undefined
   readonly isAlone: boolean
@@ -58,19 +69,10 @@ export interface ServerParts {
   member: Member | undefined
   /** Undefined if there is no memory limit. */
   memory: MemoryGuard | undefined
-  isShuttingDown: boolean
-  /** Whether the member has stopped at once, because it found damage. */
-  hasFailed: boolean
-  /** What the previous member of this server found, and this start repairs. */
-  readonly damage: LateDamage | undefined
 }
 
 /** Creates the parts without opening a port or a file. */
-export function createServerParts(
-  options: ServerOptions,
-  onEnd: OnEnd,
-  damage?: LateDamage,
-): ServerParts {
+export function createServerParts(options: ServerOptions, context: RunContext): ServerParts {
   const { config, log, metrics = new Metrics(), clock = systemClock } = options
   const memoryBudget = new MemoryBudget(budgetBytes(memoryLimit(config.memoryLimitBytes)))
   feedBudgetMetrics(metrics, memoryBudget)
@@ -80,7 +82,7 @@ export function createServerParts(
   const clientPort = new ClientPort(shared)
   return {
     ...shared,
-    onEnd,
+    ...context,
     rootPassword: options.rootPassword,
     isAlone: options.isAlone ?? false,
     entropy: options.entropy ?? systemEntropy,
@@ -90,8 +92,5 @@ export function createServerParts(
     peerPort: new PeerPort({ config, log, grpc: () => clientPort.grpc }),
     member: undefined,
     memory: undefined,
-    isShuttingDown: false,
-    hasFailed: false,
-    damage,
   }
 }

@@ -39,7 +39,6 @@ import { openData } from '../startup/open-data.js'
 import { restoreMember, type StartupContext } from '../startup/phases.js'
 import { prepareDirectories } from '../startup/prepare-directories.js'
 import { openMemberBackups } from '../startup/start-backups.js'
-import type { StartupAbort } from '../startup/startup-abort.js'
 import { assertStateCanRun } from '../startup/state-checks.js'
 import { watchCertificateExpiry } from '../tls/certificate-expiry.js'
 import { createIdentities } from '../tls/identities.js'
@@ -55,7 +54,8 @@ const DRAIN_GRACE_MS = 1000
  * Runs the phases of a start, and resolves once the member serves clients. Each phase registers how
  * to close what it opened in `server.closers`.
  */
-export async function startServer(server: ServerParts, startup: StartupAbort): Promise<void> {
+export async function startServer(server: ServerParts): Promise<void> {
+  const startup = server.abort
   // Start before the keys are loaded, so that the heap profile includes them.
   if (server.config.enablePprof) startProfiling()
   // Invalid options fail startup before anything is modified.
@@ -96,6 +96,7 @@ export async function startServer(server: ServerParts, startup: StartupAbort): P
   server.closers.add('snapshot files', () => snapshots.close())
   const identities = await createIdentities(config, server.log)
   server.peerPort.open(identities.peer)
+  await server.metricsPort.serve(identities.client)
   const context: StartupContext = {
     ...shared,
     entropy: server.entropy,
@@ -114,7 +115,6 @@ export async function startServer(server: ServerParts, startup: StartupAbort): P
     onEnd: server.onEnd,
     publishBootstrapStatus: (status) => server.peerPort.publishBootstrapStatus(status),
     peerCallers: () => server.peerPort.callers.all,
-    beforeWaiting: () => server.clientPort.serveMetrics(identities),
     serveRaftOnly: (transport) => server.peerPort.serveRaftOnly(transport),
     startup,
     damage: server.damage,
@@ -167,20 +167,19 @@ export async function startServer(server: ServerParts, startup: StartupAbort): P
   backups?.run(member)
   if (config.autoDisarmNoSpace) disarmNoSpaceAutomatically(server, member, calls)
   checker.run(config.corruptionChecks, server.timers)
-  await server.clientPort.serveMetrics(identities, member)
   const publication = {
     member,
     name: nameToPublish(identity, config, server.log),
     clientUrls: urlTexts(config.advertiseClientUrls),
     log: server.log,
-    isEnding: () => server.isShuttingDown,
+    isEnding: () => startup.isAborted,
   }
   await startup.run(() => publishMember(publication))
   if (config.join !== undefined && !config.permanentLearners.includes(publication.name)) {
     void promoteWhenCaughtUp({
       member,
       log: server.log,
-      isEnding: () => server.isShuttingDown,
+      isEnding: () => startup.isAborted,
       sleep,
     })
   }
@@ -234,7 +233,7 @@ async function startTracing(server: ServerParts): Promise<Tracing | undefined> {
   const { startTracing } = await import('../tracing/start-tracing.js')
   const parts = { clock: server.clock, log: server.log, metrics: server.metrics }
   const started = startTracing(tracing, parts)
-  server.closers.add('traces', started.close)
+  server.closers.add('traces', () => started.close())
   return started
 }
 
@@ -247,9 +246,10 @@ async function bindPorts(server: ServerParts): Promise<void> {
   const limits = allocateDescriptors(server.log)
   server.closers.add('peer port', () => server.peerPort.close())
   await server.peerPort.bind(limits)
-  server.closers.add('client port', async () => {
-    if (!server.hasFailed) await server.clientPort.drain(DRAIN_GRACE_MS)
+  server.closers.add('client port', async (isDamaged) => {
+    if (!isDamaged) await server.clientPort.drain(DRAIN_GRACE_MS)
     await server.clientPort.close()
   })
   await server.clientPort.bind(limits)
+  await server.metricsPort.bind(limits)
 }

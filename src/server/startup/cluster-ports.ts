@@ -38,7 +38,6 @@ export function clusterPorts(context: StartupContext, engines: LevelEngines): Cl
       }
       try {
         metrics.set('etcd_server_repair_in_progress', 1)
-        await context.beforeWaiting()
         return await startup.run(() => new Promise(run))
       } finally {
         member?.stop()

@@ -52,7 +52,7 @@ export async function openData(context: StartupContext): Promise<OpenedData> {
     snapshots,
     walOptions: walOptionsOf(context),
     log,
-    waitForSpace: () => waitForSpace(location, context),
+    waitForSpace: () => context.startup.run(() => waitForSpace(location, context)),
     replay: {
       clock,
       passwords,

@@ -21,6 +21,7 @@ import { lookupPeer } from '../../platform/dns/resolve-host.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { LevelEngines } from '../../platform/leveldb/level-engines.js'
 import { PasswordThreads } from '../../platform/passwords/password-threads.js'
+import { sleep } from '../../platform/timers.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
 import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
@@ -84,8 +85,6 @@ export interface StartupContext {
   readonly publishBootstrapStatus: (status: string) => void
   /** Members that have sent Raft requests to the peer port so far. */
   readonly peerCallers: () => readonly PeerCaller[]
-  /** Runs before a member without usable data starts to wait for its cluster. */
-  readonly beforeWaiting: () => Promise<void>
   /** Serves only Raft on the peer port, until it is called with undefined. */
   readonly serveRaftOnly: (transport: PeerTransport | undefined) => void
   readonly startup: Pick<StartupAbort, 'run'>
@@ -153,9 +152,12 @@ export function walOptionsOf(context: StartupContext): WalOptions {
 /** Loads the code of `--join`, which only a member without usable data needs. */
 export async function beginJoining(context: StartupContext, start: JoiningStart): Promise<Joining> {
   const calls = callOptions(context)
-  await context.beforeWaiting()
   const { networkJoin } = await import('../../join/network-join.js')
-  return networkJoin(start, calls, (others) => isJoinableVersion(others, calls, context.log))
+  return networkJoin(start, calls, {
+    mayJoin: (others) => isJoinableVersion(others, calls, context.log),
+    // Every wait for the cluster polls, so this lets a shutdown end it.
+    sleep: (ms) => context.startup.run(() => sleep(ms)),
+  })
 }
 
 /** Restarts from `known`, the result of recovery, or else bootstraps or joins a cluster. */
