@@ -33,8 +33,10 @@ for host in "${!addresses[@]}"; do
   for name in "${!addresses[@]}"; do echo "${addresses[$name]} $name"; done >"$root/etc/hosts"
   echo '127.0.0.1 localhost' >>"$root/etc/hosts"
 
-  mkdir "$root/opt/etcd-server"
-  mount --bind -o ro "$checkout" "$root/opt/etcd-server"
+  # This machine may have the user of Debian's etcd.
+  sed -i '/^etcd:/d' "$root"/etc/{passwd,shadow,group,gshadow}
+  mkdir -p "$root/etc/systemd/system" "$root/usr/local/checkout"
+  mount --bind -o ro "$checkout" "$root/usr/local/checkout"
   cp -r "$(dirname "$0")/bin" "$root/usr/local/bin"
   touch "$root/usr/local/bin/node"
   mount --bind -o ro "$node" "$root/usr/local/bin/node"

@@ -1,6 +1,6 @@
 /**
  * Runs a runbook: a page whose commands are written for production hosts. hosts.sh provides the
- * hosts, and the programs in bin/ stand in for systemd, apt and scp.
+ * hosts, and the programs in bin/ stand in for systemd, apt, npm and scp.
  * Each step runs as root, in a new login shell.
  */
 import { spawn } from 'node:child_process'

@@ -1,1 +1,0 @@
-page: docs/operate/install.md
