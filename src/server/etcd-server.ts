@@ -9,6 +9,7 @@ import { RpcError } from '../net/grpc/rpc-error.js'
 import { SERVER_STOPPED } from './client-port/client-port.js'
 import { MetricsPort } from './client-port/metrics-port.js'
 import { ServerLifecycle, type ServerRun } from './lifecycle/server-lifecycle.js'
+import type { StartupAbort } from './lifecycle/startup-abort.js'
 import { createEarlyOpsSource } from './metrics/ops-source.js'
 import type { LateDamage } from './recovery/findings.js'
 import { lateCorruption, lateDamageIn } from './recovery/late-corruption.js'
@@ -16,7 +17,6 @@ import { RecoveryError } from './recovery/recovery-error.js'
 import { createServerParts, type ServerOptions, type ServerParts } from './run/server-parts.js'
 import { startServer } from './run/start-server.js'
 import type { OnEnd } from './startup/phases.js'
-import type { StartupAbort } from './startup/startup-abort.js'
 
 interface Run extends ServerRun {
   readonly parts: ServerParts

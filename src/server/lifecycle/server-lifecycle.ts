@@ -1,5 +1,5 @@
 import { InvariantViolation, invariant } from '../../base/invariant.js'
-import { StartupAbort } from '../startup/startup-abort.js'
+import { StartupAbort } from './startup-abort.js'
 
 /**
  * The state of a server. A *run* is one member with its ports and files, from its start to its

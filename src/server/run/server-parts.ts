@@ -10,13 +10,13 @@ import { ClientPort } from '../client-port/client-port.js'
 import type { MetricsPort } from '../client-port/metrics-port.js'
 import { Closers } from '../lifecycle/closers.js'
 import { ServerTimers } from '../lifecycle/server-timers.js'
+import type { StartupAbort } from '../lifecycle/startup-abort.js'
 import { feedBudgetMetrics } from '../memory/budget-metrics.js'
 import { budgetBytes, type MemoryGuard, memoryLimit } from '../memory/memory-limit.js'
 import { AppendTraffic } from '../metrics/append-traffic.js'
 import { PeerPort } from '../peer-port/peer-port.js'
 import type { LateDamage } from '../recovery/findings.js'
 import type { OnEnd } from '../startup/phases.js'
-import type { StartupAbort } from '../startup/startup-abort.js'
 
 export interface ServerOptions {
   readonly config: ServerConfig

@@ -40,6 +40,7 @@ import type { CopyProtection } from '../datadir/copy-protection.js'
 import { databaseStage } from '../datadir/receive-etcd-snapshot.js'
 import type { Closers } from '../lifecycle/closers.js'
 import type { ServerTimers } from '../lifecycle/server-timers.js'
+import type { StartupAbort } from '../lifecycle/startup-abort.js'
 import type { CacheSizes } from '../memory/memory-limit.js'
 import type { AppendTraffic } from '../metrics/append-traffic.js'
 import { exportHistoryMismatches } from '../metrics/history-metrics.js'
@@ -49,7 +50,6 @@ import { createLeaderCalls, createLeasePool } from '../peer-port/leader-calls.js
 import type { LateDamage } from '../recovery/findings.js'
 import { type Identities, peerDialOptions } from '../tls/identities.js'
 import { memberSettingsOf } from './member-settings.js'
-import type { StartupAbort } from './startup-abort.js'
 
 /** Timeout of a call to another member, ms. */
 const PEER_CALL_TIMEOUT_MS = 5000

@@ -1,6 +1,6 @@
 // Goal: no startup phase runs after an abort, whenever the abort comes. Method: phases that the test completes by hand.
 import { expect, test, vi } from 'vitest'
-import { StartupAbort } from '../../../src/server/startup/startup-abort.js'
+import { StartupAbort } from '../../../src/server/lifecycle/startup-abort.js'
 
 const removed = new Error('removed')
 
