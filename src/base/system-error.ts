@@ -64,7 +64,7 @@ export function systemMessage(error: Error): string {
   return error.message.replace(/^unknown[^,]*/i, `${name}: ${REASONS[name]}`)
 }
 
-/** Classifies an error of Node.js, of LevelDB or of the `Disk` port. The innermost cause decides. */
+/** Classifies an error of Node.js, LevelDB or the `Disk` port. The innermost cause decides. */
 export function failureKind(error: unknown): FailureKind {
   if (!(error instanceof Error)) return 'IO'
   if (error.cause instanceof Error) return failureKind(error.cause)
