@@ -3,54 +3,10 @@
  * know these formats and messages from etcd, so they must match exactly.
  */
 
-/** A parsed value, or Go's error message without a prefix. */
-export type Parsed<T> =
-  | Readonly<{ kind: 'value'; value: T }>
-  | Readonly<{ kind: 'refused'; reason: string }>
+import { goQuote } from '../base/format/go-quote.js'
+import { type Parsed, refused, value } from '../base/parsed.js'
 
-export const value = <T>(read: T): Parsed<T> => ({ kind: 'value', value: read })
-export const refused = (reason: string): Parsed<never> => ({ kind: 'refused', reason })
-
-const SHORT_ESCAPES: Readonly<Record<string, string>> = {
-  '\u0007': '\\a',
-  '\b': '\\b',
-  '\f': '\\f',
-  '\n': '\\n',
-  '\r': '\\r',
-  '\t': '\\t',
-  '\u000b': '\\v',
-  '"': '\\"',
-  '\\': '\\\\',
-}
-
-const PLAIN = /^[ !#-[\]-~]*$/
-/**
- * Whether Go considers the character printable; non-ASCII spaces are not. The regular expression is
- * compiled on first use, which takes a millisecond.
- */
-const isVisible = (character: string): boolean =>
-  /^[ -~\p{L}\p{M}\p{N}\p{P}\p{S}]$/u.test(character)
-const hex = (code: number, digits: number): string => code.toString(16).padStart(digits, '0')
-
-function escapeOf(code: number): string {
-  if (code < 0x20 || code === 0x7f) return `\\x${hex(code, 2)}`
-  // An invalid UTF-8 byte, as `textFromBytes` represents it.
-  if (code >= 0xdc80 && code <= 0xdcff) return `\\x${hex(code - 0xdc00, 2)}`
-  return code > 0xffff ? `\\U${hex(code, 8)}` : `\\u${hex(code, 4)}`
-}
-
-/** Go's `%q`: double quotes, with unprintable characters and invalid bytes escaped. */
-export function goQuote(text: string): string {
-  if (PLAIN.test(text)) return `"${text}"`
-  let quoted = ''
-  for (const character of text) {
-    const short = SHORT_ESCAPES[character]
-    if (short !== undefined) quoted += short
-    else if (isVisible(character)) quoted += character
-    else quoted += escapeOf(character.codePointAt(0) ?? 0)
-  }
-  return `"${quoted}"`
-}
+export { goQuote, type Parsed, refused, value }
 
 /** Go's `%q` of a list of strings: `["a" "b"]`. */
 export function goQuoteList(texts: readonly string[]): string {

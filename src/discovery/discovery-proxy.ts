@@ -1,7 +1,7 @@
+import { parseGoUrl } from '../base/net/go-url.js'
 import { type Parsed, refused, value } from '../cli/go-value.js'
 import { tlsDialer } from '../client/transport/tls.js'
 import { directRoute, proxyRoute, type Route } from '../client/v2/http-route.js'
-import { parseGoUrl } from '../config/urls/server-url.js'
 
 /**
  * Parses `--discovery-proxy`; empty means no proxy. As in etcd, a value that is not an HTTP URL is

@@ -2,12 +2,14 @@
  * A v2 discovery service: issues tokens and forwards requests for their keys to a cluster. It has
  * the same HTTP endpoints as etcd's former public service.
  */
+
 import { createServer, type Server } from 'node:http'
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify'
 import { INT64, parseInteger } from '../cli/go-value.js'
 import { CONNECTION_HEADERS } from '../net/http1/connection-headers.js'
 import { NO_SCHEMAS } from '../net/http1/no-schemas.js'
 import type { Log } from '../ports/log.js'
+import { enableKeepAlive } from '../runtime/tcp-keep-alive.js'
 import { type KeysUpstream, UpstreamUnavailable } from './keys-upstream.js'
 import { parseRegistryKey, REGISTRY } from './registry-key.js'
 import { type CountedEndpoint, ServiceMetrics } from './service-metrics.js'
@@ -183,7 +185,7 @@ export function createDiscoveryService(options: DiscoveryServiceOptions): Fastif
     routerOptions: { ignoreTrailingSlash: true },
     serverFactory: (handler) => {
       const server = options.server ?? createServer()
-      server.on('request', handler)
+      server.on('connection', enableKeepAlive).on('request', handler)
       return server
     },
   })

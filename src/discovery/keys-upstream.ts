@@ -1,9 +1,11 @@
 /** The client of the cluster that backs a discovery service. It tries the members in order. */
+
 import { type IncomingMessage, request } from 'node:http'
 import { type ClientTls, tlsDialer } from '../client/transport/tls.js'
 import { DIAL_TIMEOUT_MS } from '../client/v2/http-route.js'
 import { readWhole } from '../net/http1/request/read-body.js'
 import { networkErrorText, PeerAgent } from '../net/peer/http/dial.js'
+import type { DialUrl } from '../net/peer/http/dial-url.js'
 
 interface UpstreamRequest {
   readonly method: string
@@ -26,13 +28,13 @@ const RESPONSE_BYTES_MAX = 64 * 1024
 const RESPONSE_TIMEOUT_MS = 5000
 
 export class KeysUpstream {
-  readonly #members: readonly URL[]
+  readonly #members: readonly DialUrl[]
   readonly #agent: PeerAgent
   /** Index of the member to try first: the last one that was reachable. */
   #at = 0
 
   /** Throws if a TLS file cannot be read. */
-  constructor(members: readonly URL[], tls: ClientTls = {}) {
+  constructor(members: readonly DialUrl[], tls: ClientTls = {}) {
     this.#members = members
     this.#agent = new PeerAgent({ dialTimeoutMs: DIAL_TIMEOUT_MS, connectTls: tlsDialer(tls) })
     this.#agent.maxFreeSockets = FREE_SOCKETS_MAX

@@ -1,8 +1,10 @@
 /** The command line of `etcd discovery serve`. */
+
 import { failureText } from '../base/failure-text.js'
 import type { Command } from '../cli/command.js'
 import { type FlagValues, textFlag } from '../cli/flag.js'
 import { parseSubCommand } from '../cli/sub-command.js'
+import { type DialUrl, parseDialUrl } from '../net/peer/http/dial-url.js'
 
 export interface ServiceFlags {
   /** The listen address, `host:port`. An empty host means all interfaces. */
@@ -10,7 +12,7 @@ export interface ServiceFlags {
   /** Prefix of token URLs; undefined means the address at which the request arrived. */
   readonly urlPrefix: string | undefined
   /** The cluster that stores the tokens; empty means an embedded member. */
-  readonly members: readonly URL[]
+  readonly members: readonly DialUrl[]
   readonly caFile: string
   readonly clientCertFile: string
   readonly clientKeyFile: string
@@ -65,10 +67,10 @@ export const discoveryCommand: Command<true> = {
 }
 
 /** Accepts `http://` or `https://` followed by a host, and nothing else. */
-function parseMember(text: string): URL {
-  const url = URL.canParse(text) ? new URL(text) : undefined
-  const isBare = url?.pathname === '/' && url.search === '' && url.hash === ''
-  if (url === undefined || !/^https?:$/.test(url.protocol) || !isBare) {
+function parseMember(text: string): DialUrl {
+  const url = parseDialUrl(text)
+  const isBare = /^\/?$/.test(url.pathname) && !/[?#]/.test(text)
+  if (url.problem !== undefined || !/^https?:$/.test(url.protocol) || !isBare) {
     throw new Error(`--etcd: Expected \`http(s)://host:port\`, got ${JSON.stringify(text)}`)
   }
   return url

@@ -1,9 +1,9 @@
 /** Discovery through the keys of a v2 API. */
 import { basename } from 'node:path/posix'
 import { quoteGo } from '../base/format/go-json.js'
+import { parseGoUrl } from '../base/net/go-url.js'
 import { ClusterClient, V2Rejection, V2Unavailable } from '../client/v2/cluster-client.js'
 import { KEY_EXISTS, type KeyNode, nextEvent, requestKey } from '../client/v2/keys.js'
-import { parseGoUrl } from '../config/urls/server-url.js'
 import { cleanPath } from '../core/v2store/node-path.js'
 import { parseTarget } from '../net/http1/request/go-path.js'
 import type { Log, LogFields } from '../ports/log.js'

@@ -6,6 +6,7 @@ import { type ServerUrl, urlTexts } from '../config/urls/server-url.js'
 import { inviteOf, isExpired, readInviteToken } from '../core/auth/invite.js'
 import type { ClusterMember } from '../core/membership/cluster-member.js'
 import type { Membership } from '../core/membership/membership.js'
+import { parseDialUrl } from '../net/peer/http/dial-url.js'
 import type { Disk } from '../ports/disk.js'
 import type { Log } from '../ports/log.js'
 import { awaitReplaceable } from './await-replaceable.js'
@@ -209,7 +210,7 @@ async function isClusterThere(start: JoinContext): Promise<boolean> {
 }
 
 const LOOPBACK = /^(localhost|127\.[\d.]+|\[::1\])$/
-const isLocal = (url: string): boolean => LOOPBACK.test(new URL(url).hostname)
+const isLocal = (url: string): boolean => LOOPBACK.test(parseDialUrl(url).hostname)
 
 /** A member that advertises only loopback addresses would never hear from a remote leader. */
 function rejectLoopbackPeerUrls(own: readonly ServerUrl[], others: readonly ClusterMember[]): void {

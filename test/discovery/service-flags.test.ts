@@ -29,7 +29,7 @@ test('short flags set the address, URL prefix and backing cluster', () => {
     flags: { address: ':80', urlPrefix: 'https://d.test' },
   })
   const members = outcome.kind === 'run' ? outcome.flags.members : []
-  expect(members.map(({ href }) => href)).toEqual(['http://a:1/', 'https://b:2/'])
+  expect(members.map(({ href }) => href)).toEqual(['http://a:1', 'https://b:2'])
 })
 
 test('flags may precede the command', () => {

@@ -1,5 +1,5 @@
 /** Parses and validates the peer URLs of a membership change, with etcd's error texts. */
-import { compareGo, quoteGo } from '../../base/format/go-json.js'
+import { parseServerUrls, urlTexts } from '../../base/net/server-url.js'
 
 type PeerUrls =
   | { readonly kind: 'urls'; readonly urls: readonly string[] }
@@ -43,7 +43,8 @@ export function parsePeerUrls(text: string): PeerUrls {
     }
     texts.push((item ?? '').toWellFormed())
   }
-  return checkUrls(texts)
+  const urls = parseServerUrls(texts)
+  return urls.kind === 'value' ? { kind: 'urls', urls: urlTexts(urls.value) } : bad(urls.reason)
 }
 
 type Json =
@@ -66,36 +67,4 @@ function jsonProblem(text: string): string {
   if (VALUE_START.test(first)) return 'unexpected end of JSON input'
   const shown = first === "'" ? "'\\''" : `'${first}'`
   return `invalid character ${shown} looking for beginning of value`
-}
-
-const PARTS = /^([a-zA-Z][a-zA-Z0-9+.-]*):(?:\/\/([^/?#]*))?([^?#]*)/
-const SCHEMES = new Set(['http', 'https', 'unix', 'unixs'])
-
-/** Validates the URLs and returns them trimmed and sorted, as etcd stores them. */
-function checkUrls(texts: readonly string[]): PeerUrls {
-  if (texts.length === 0) return bad('no valid URLs given')
-  const urls: string[] = []
-  for (const raw of texts) {
-    const text = raw.trim()
-    const problem = urlProblem(text)
-    if (problem !== undefined) return bad(problem)
-    urls.push(text)
-  }
-  return { kind: 'urls', urls: urls.sort(compareGo) }
-}
-
-function urlProblem(text: string): string | undefined {
-  if (text.startsWith(':')) return `parse ${quoteGo(text)}: missing protocol scheme`
-  const [, scheme = '', host, path = ''] = PARTS.exec(text) ?? []
-  if (!SCHEMES.has(scheme.toLowerCase())) {
-    return `URL scheme must be http, https, unix, or unixs: ${text}`
-  }
-  if (scheme.toLowerCase().startsWith('unix')) return undefined
-  const address = host?.slice(host.lastIndexOf('@') + 1) ?? ''
-  const [, port] = /^(?:\[[^\]]*\]|[^:[\]]*):([^:]*)$/.exec(address) ?? []
-  if (port === undefined) return `URL address does not have the form "host:port": ${text}`
-  if (!/^\d*$/.test(port)) {
-    return `parse ${quoteGo(text)}: invalid port ${quoteGo(`:${port}`)} after host`
-  }
-  return path === '' ? undefined : `URL must not contain a path: ${text}`
 }

@@ -2,6 +2,7 @@ import { connect, isIP, type Socket } from 'node:net'
 import { DIAL_ERROR_MESSAGES } from '../../net/peer/http/dial-errors.js'
 import { monotonicMs } from '../../platform/timers.js'
 import { handshakeErrorText } from '../../platform/tls/handshake-error.js'
+import { enableKeepAlive } from '../../runtime/tcp-keep-alive.js'
 import { CANCELLED, onDeadline } from '../deadline.js'
 import { dialAddress } from './dial-address.js'
 import type { Endpoint } from './endpoint.js'
@@ -97,6 +98,7 @@ async function dialPlain(
     const proxy = proxyTo(address, environment)
     const socket = await dialAddress({ ...(proxy ?? address), first: failures }, signal)
     socket.setNoDelay(true)
+    enableKeepAlive(socket)
     if (proxy === undefined) return socket
     const onAbort = (): void => void socket.destroy()
     signal.addEventListener('abort', onAbort)

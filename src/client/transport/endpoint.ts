@@ -1,3 +1,5 @@
+import { decode } from '../../base/net/go-url-text.js'
+
 /** The address of a server, parsed from any of the forms that Go's client accepts. */
 export interface Endpoint {
   /** As it was given. */
@@ -63,5 +65,7 @@ export function parseEndpoint(given: string): Endpoint {
   if (scheme !== undefined && !/^https?$/i.test(scheme))
     throw invalidEndpoint(text, `unknown scheme ${JSON.stringify(scheme)}`)
   const name = rest.replace(/[/?#].*$/s, '')
-  return { text, address: hostAndPort(text, name), name, authority: name, isTls }
+  // In a URL, the `%` before the zone of an IPv6 address is escaped.
+  const address = hostAndPort(text, scheme === undefined ? name : decode(name))
+  return { text, address, name, authority: name, isTls }
 }

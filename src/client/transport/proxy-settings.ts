@@ -23,7 +23,7 @@ const variable = (environment: Environment, name: string): string =>
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443 }
 
 /** The server of an http or https URL. */
-export const targetOf = (url: URL): Target => ({
+export const targetOf = (url: Pick<URL, 'hostname' | 'port' | 'protocol'>): Target => ({
   host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
   port: url.port === '' ? (DEFAULT_PORTS[url.protocol] ?? 0) : Number(url.port),
 })

@@ -1,8 +1,10 @@
 /** The v2 API client: fails over between endpoints, and reports errors like Go's client. */
+
 import { type IncomingHttpHeaders, request, STATUS_CODES } from 'node:http'
 import { escapePath } from '../../net/http1/request/go-path.js'
 import { readWhole } from '../../net/http1/request/read-body.js'
 import { isReadMethod, whenConnected } from '../../net/http1/resend.js'
+import { type DialUrl, parseDialUrl } from '../../net/peer/http/dial-url.js'
 import { setTimeout } from '../../platform/timers.js'
 import { callErrorText, isTlsFailure, type Route } from './http-route.js'
 
@@ -84,7 +86,7 @@ export interface ClusterClientOptions {
 
 export interface SentRequest {
   readonly method: string
-  readonly url: URL
+  readonly url: DialUrl
   readonly body: string | undefined
 }
 
@@ -101,20 +103,26 @@ function encodeForm(fields: Readonly<Record<string, string>>): string {
   return form.toString().replaceAll('*', '%2A').replaceAll('%7E', '~')
 }
 
-function urlOf(endpoint: string, { path, query }: V2HttpRequest): URL {
-  const scheme = /^([a-z][a-z0-9+.-]*):/i.exec(endpoint)?.[1] ?? ''
-  if (!/^(?:https?|unixs?)$/i.test(scheme)) {
-    throw new V2Unavailable('member', `unsupported protocol scheme ${JSON.stringify(scheme)}`)
-  }
-  const url = new URL(endpoint)
-  url.pathname = url.pathname.replace(/\/$/, '') + escapePath(path)
-  url.search = encodeForm({ ...Object.fromEntries(url.searchParams), ...query })
-  return url
+function urlOf(endpoint: string, { path, query }: V2HttpRequest): DialUrl {
+  const url = parseDialUrl(endpoint)
+  if (url.problem !== undefined) throw new V2Unavailable('member', url.problem)
+  const form = encodeForm({ ...Object.fromEntries(new URLSearchParams(url.search)), ...query })
+  return withTarget(url, url.pathname.replace(/\/$/, '') + escapePath(path), form && `?${form}`)
 }
 
-function redirectOf({ location }: IncomingHttpHeaders, from: URL): URL {
+function withTarget(url: DialUrl, pathname: string, search: string): DialUrl {
+  return { ...url, pathname, search, href: `${url.protocol}//${url.host}${pathname}${search}` }
+}
+
+function redirectOf({ location }: IncomingHttpHeaders, from: DialUrl): DialUrl {
   if (location === undefined) throw new V2Unavailable('member', 'location header not set')
-  if (URL.canParse(location, from.href)) return new URL(location, from)
+  // `URL` resolves only the path and the query, because it rejects some valid hosts.
+  const [origin = ''] = /^(?:[a-z][a-z0-9+.-]*:)?\/\/[^/?#]*/i.exec(location) ?? []
+  const server = origin === '' ? from : parseDialUrl(origin.replace(/^(?=\/)/, from.protocol))
+  const base = `http://unused${origin === '' ? from.pathname : ''}`
+  const target = URL.parse(location.slice(origin.length), base)
+  if (target !== null && server.problem === undefined)
+    return withTarget(server, target.pathname, target.search)
   throw new V2Unavailable('member', `location header not valid URL: ${location}`)
 }
 
@@ -199,7 +207,7 @@ export class ClusterClient {
 
   /** Resolves to the complete response. Rejects with a V2Unavailable. */
   #send(
-    url: URL,
+    url: DialUrl,
     endpoint: string,
     { method, body: given, isWait, isQuiet, signal, onConnected }: V2HttpRequest,
   ): Promise<{ status: number; headers: IncomingHttpHeaders; body: string }> {

@@ -1,15 +1,17 @@
 /** Routes HTTP/1 requests to a server, directly or through a proxy. */
+
 import { once } from 'node:events'
 import type { RequestOptions } from 'node:http'
 import { isIP, type Socket } from 'node:net'
 import { dial, networkErrorText } from '../../net/peer/http/dial.js'
+import type { DialUrl } from '../../net/peer/http/dial-url.js'
 import { handshakeErrorText } from '../../platform/tls/handshake-error.js'
 import { tunnelTo } from '../transport/http-tunnel.js'
 import { type Environment, httpProxy, proxyUrlTo, targetOf } from '../transport/proxy-settings.js'
 import type { TlsDialer } from '../transport/tls.js'
 
 /** The request target and the connection for a URL. */
-export type Route = (url: URL) => RequestOptions
+export type Route = (url: DialUrl) => RequestOptions
 
 export const DIAL_TIMEOUT_MS = 30_000
 
@@ -30,7 +32,8 @@ export const directRoute =
   (connectTls: TlsDialer): Route =>
   (url) => ({
     path: url.pathname + url.search,
-    createConnection: () => dial(new URL('/', url), { dialTimeoutMs: DIAL_TIMEOUT_MS, connectTls }),
+    createConnection: () =>
+      dial({ ...url, pathname: '' }, { dialTimeoutMs: DIAL_TIMEOUT_MS, connectTls }),
   })
 
 /** Adapts an asynchronous connection setup to `createConnection`. */
@@ -54,7 +57,7 @@ export function proxyRoute(proxy: URL, connectTls: TlsDialer): Route {
     })
     return socket
   }
-  const toServer = async (url: URL): Promise<Socket> => {
+  const toServer = async (url: DialUrl): Promise<Socket> => {
     const target = targetOf(url)
     const tunnel = await tunnelTo(target, { authorization, ...server }, await toProxy())
     const named = isIP(target.host) === 0 ? { servername: target.host } : {}

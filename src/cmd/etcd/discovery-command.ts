@@ -7,6 +7,7 @@ import { parseServerConfig } from '../../config/parse-config.js'
 import { createDiscoveryService } from '../../discovery/discovery-service.js'
 import { KeysUpstream } from '../../discovery/keys-upstream.js'
 import { parseServiceFlags, type ServiceFlags } from '../../discovery/service-flags.js'
+import { parseDialUrl } from '../../net/peer/http/dial-url.js'
 import { createLog, type ProcessLog } from '../../platform/log/log.js'
 import { readPem } from '../../platform/tls/pem-files.js'
 import { EtcdServer } from '../../server/etcd-server.js'
@@ -48,7 +49,7 @@ async function startMember(flags: ServiceFlags, log: ProcessLog): Promise<EtcdSe
 const given = (file: string): string | undefined => (file === '' ? undefined : readPem(file))
 
 function upstreamOf(flags: ServiceFlags): KeysUpstream {
-  if (flags.members.length === 0) return new KeysUpstream([new URL(flags.listenClientUrl)])
+  if (flags.members.length === 0) return new KeysUpstream([parseDialUrl(flags.listenClientUrl)])
   const { caFile, clientCertFile: certFile, clientKeyFile: keyFile } = flags
   return new KeysUpstream(flags.members, { caFile, certFile, keyFile })
 }

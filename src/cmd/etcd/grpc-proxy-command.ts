@@ -11,6 +11,7 @@ import { SystemDns } from '../../discovery/dns-lookups.js'
 import { GrpcServer } from '../../net/grpc/server.js'
 import { streamsMaxOf } from '../../net/http2/limits.js'
 import type { DialOptions } from '../../net/peer/http/dial.js'
+import { parseDialUrl } from '../../net/peer/http/dial-url.js'
 import { createLog, type ProcessLog } from '../../platform/log/log.js'
 import type { ConnectionTargets } from '../../platform/sockets/protocol-detection.js'
 import { systemEntropy } from '../../platform/system.js'
@@ -193,10 +194,11 @@ async function start(values: FlagValues, log: ProcessLog): Promise<() => Promise
   const listeners = [listener]
   const metricsText = values.text('metrics-addr')
   if (metricsText !== '') {
-    const url = new URL(metricsText)
+    const url = parseDialUrl(metricsText)
+    if (url.problem !== undefined) throw new Error(`--metrics-addr: ${url.problem}`)
     const metrics = new Listener({
       ...common,
-      address: { kind: 'tcp', host: url.hostname, port: Number(url.port) },
+      address: { kind: 'tcp', host: url.hostname.replace(/^\[|\]$/g, ''), port: Number(url.port) },
     })
     metrics.serve(servicesOf({ http1 }, url.protocol === 'https:'))
     await metrics.listen()

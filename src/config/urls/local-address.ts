@@ -1,4 +1,5 @@
 import { isIP } from 'node:net'
+import { decode } from '../../base/net/go-url-text.js'
 import { type ServerUrl, splitHostPort } from './server-url.js'
 
 /** Whether other machines can reach this IP address. */
@@ -17,7 +18,7 @@ function isReachable(host: string): boolean {
 export function memberLocalAddress(advertised: readonly ServerUrl[]): string | undefined {
   for (const url of advertised) {
     const split = splitHostPort(url.host)
-    if (split.kind === 'value' && isReachable(split.value.host)) return split.value.host
+    if (split.kind === 'value' && isReachable(split.value.host)) return decode(split.value.host)
   }
   return undefined
 }

@@ -24,7 +24,7 @@ import {
 } from './context/history-id.js'
 import type { PeerContext } from './context/peer-context.js'
 import { FRAME_BYTES_MAX } from './context/peer-limits.js'
-import { isPeerUrl } from './context/url-picker.js'
+import { parseDialUrl } from './http/dial-url.js'
 import { incompatibility } from './protocol/compatibility.js'
 import { admit } from './protocol/message-gate.js'
 import { SnapshotReceiver } from './snapshot/snapshot-receiver.js'
@@ -126,7 +126,9 @@ export class PeerHandler {
 
   /** Remembers how to reach a sender that we may not know as a member yet. */
   #rememberSender(id: MemberId, request: IncomingMessage): void {
-    const urls = (header(request, 'x-peerurls') ?? '').split(',').filter(isPeerUrl)
+    const urls = (header(request, 'x-peerurls') ?? '')
+      .split(',')
+      .filter((url) => parseDialUrl(url).problem === undefined)
     if (urls.length > 0) this.#target.addRemote(id, urls)
   }
 

@@ -6,6 +6,7 @@ import { ERROR_BODY_BYTES_MAX } from './context/peer-limits.js'
 import type { PeerStatus } from './context/peer-status.js'
 import type { UrlPicker } from './context/url-picker.js'
 import type { PeerAgent } from './http/dial.js'
+import type { DialUrl } from './http/dial-url.js'
 import { callPeer } from './http/peer-request.js'
 import { peerHeaders } from './protocol/peer-headers.js'
 import { postFailure } from './protocol/post-response.js'
@@ -110,7 +111,7 @@ export class Pipeline {
     context.observer?.appendSent(peerId, bytes, (nowMs - startMs) / 1000, nowMs)
   }
 
-  #onFailed(message: Message, url: URL, reason: string): void {
+  #onFailed(message: Message, url: DialUrl, reason: string): void {
     const { context, peerId, status, picker } = this.#options
     picker.unreachable(url)
     status.onRequestFailed({ source: 'pipeline', action: 'write', reason })

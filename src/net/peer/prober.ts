@@ -3,6 +3,7 @@ import { parseRfc3339 } from '../../base/format/rfc3339.js'
 import { idToHex, type MemberId } from '../../base/ids.js'
 import type { PeerContext } from './context/peer-context.js'
 import type { PeerAgent } from './http/dial.js'
+import { type DialUrl, parseDialUrl } from './http/dial-url.js'
 import { callPeer } from './http/peer-request.js'
 
 /**
@@ -28,7 +29,7 @@ export class Prober {
   readonly #context: PeerContext
   readonly #agent: PeerAgent
   readonly #peerId: MemberId
-  readonly #urls: readonly URL[]
+  readonly #urls: readonly DialUrl[]
   readonly #cancelProbes: () => void
   #cancelReport: () => void
   #abort: (() => void) | undefined
@@ -47,7 +48,7 @@ export class Prober {
     this.#context = context
     this.#agent = agent
     this.#peerId = peerId
-    this.#urls = urls.map((url) => new URL(url))
+    this.#urls = urls.map(parseDialUrl)
     const { probeMs, probeReportUnhealthyMs } = context.timings
     this.#cancelProbes = context.timers.every(probeMs, () => this.#probe())
     this.#cancelReport = context.timers.later(probeReportUnhealthyMs, () => this.#reportStatus())

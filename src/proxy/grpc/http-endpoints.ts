@@ -15,6 +15,7 @@ import {
 } from '../../net/http1/response/send.js'
 import { createSerialServer } from '../../net/http1/serial-server.js'
 import { type DialOptions, dial } from '../../net/peer/http/dial.js'
+import { type DialUrl, parseDialUrl } from '../../net/peer/http/dial-url.js'
 import type { Log } from '../../ports/log.js'
 import type { ProxyMetrics } from './proxy-metrics.js'
 
@@ -82,19 +83,19 @@ export class HttpEndpoints {
 
   async #serveMemberMetrics(response: ServerResponse): Promise<void> {
     try {
-      const text = await this.#fetch(new URL('/metrics', this.#options.memberUrl()))
+      const text = await this.#fetch(parseDialUrl(this.#options.memberUrl()))
       sendResponse(response, 200, ['Content-Type', 'text/plain; version=0.0.4'], text)
     } catch {
       sendTextResponse(response, 500, [], 'Internal server error')
     }
   }
 
-  #fetch(url: URL): Promise<string> {
+  #fetch(url: DialUrl): Promise<string> {
     return new Promise((resolve, reject) => {
       const outgoing = openRequest({
-        path: url.pathname,
+        path: '/metrics',
         headers: { Host: url.host },
-        createConnection: () => dial(url, this.#options.dial),
+        createConnection: () => dial({ ...url, pathname: '' }, this.#options.dial),
       })
       outgoing.setTimeout(METRICS_TIMEOUT_MS, () => outgoing.destroy(new Error('i/o timeout')))
       outgoing.on('error', reject)

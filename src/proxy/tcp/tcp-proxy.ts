@@ -5,6 +5,7 @@ import { networkErrorText } from '../../net/peer/http/dial.js'
 import { setInterval } from '../../platform/timers.js'
 import type { Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
+import { enableKeepAlive } from '../../runtime/tcp-keep-alive.js'
 
 /** Maximum concurrent client connections; more are rejected. */
 const CONNECTIONS_MAX = 16_384
@@ -58,6 +59,7 @@ function join(one: Socket, other: Socket): void {
     [one, other],
     [other, one],
   ] as const) {
+    enableKeepAlive(from)
     from.on('error', () => to.destroy())
     from.once('close', () => to.destroySoon())
     from.pipe(to)

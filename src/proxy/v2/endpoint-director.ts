@@ -1,3 +1,4 @@
+import { type DialUrl, parseDialUrl } from '../../net/peer/http/dial-url.js'
 import { setTimeout } from '../../platform/timers.js'
 import type { Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
@@ -23,7 +24,7 @@ interface DirectorOptions {
 
 /** One member that requests can be sent to. */
 export class Endpoint {
-  readonly url: URL
+  readonly url: DialUrl
   /** The URL as the member advertised it, without a trailing slash. */
   readonly text: string
   readonly #failureWaitMs: number
@@ -32,7 +33,7 @@ export class Endpoint {
   #timer: NodeJS.Timeout | undefined
 
   constructor(text: string, options: DirectorOptions) {
-    this.url = new URL(text)
+    this.url = parseDialUrl(text)
     this.text = text
     this.#failureWaitMs = options.failureWaitMs
     this.#log = options.log
@@ -109,11 +110,10 @@ export class EndpointDirector {
     if (this.#isStopped) return
     const found: Endpoint[] = []
     for (const text of urls) {
-      try {
-        found.push(new Endpoint(text, this.#options))
-      } catch (error) {
-        log.info('upstream URL invalid', { url: text, error: String(error) })
-      }
+      const endpoint = new Endpoint(text, this.#options)
+      const { problem } = endpoint.url
+      if (problem === undefined) found.push(endpoint)
+      else log.info('upstream URL invalid', { url: text, error: problem })
     }
     for (const endpoint of this.#endpoints) endpoint.dispose()
     this.#endpoints = shuffled(found, entropy)

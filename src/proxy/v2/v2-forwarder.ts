@@ -14,6 +14,7 @@ import {
   sendMessageResponse,
 } from '../../net/http1/response/send.js'
 import { type DialOptions, networkErrorText, PeerAgent } from '../../net/peer/http/dial.js'
+import type { DialUrl } from '../../net/peer/http/dial-url.js'
 import { setTimeout } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 import type { Endpoint, EndpointDirector } from './endpoint-director.js'
@@ -71,7 +72,7 @@ function requestHeaders(request: IncomingMessage, body: Buffer, access: HeaderLi
 
 interface PeerRequestOptions extends RequestOptions {
   /** The URL that the agent dials. */
-  readonly peerUrl: URL
+  readonly peerUrl: DialUrl
 }
 
 /** The state of one client request while it is forwarded. */

@@ -4,11 +4,10 @@ import { joinHostPort } from '../../base/net/host-port.js'
 import { sleep } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 import { BacklogKeeper } from '../../runtime/backlog-keeper.js'
+import { enableKeepAlive } from '../../runtime/tcp-keep-alive.js'
 import { bind, type ListenAddress } from './bind.js'
 import type { ConnectionLimit, Gate } from './connection-limit.js'
 
-/** TCP keep-alive interval of an idle connection, as in Go, ms. */
-const KEEP_ALIVE_MS = 30_000
 /** Delay between attempts to bind a lost port again, ms. */
 const REBIND_PAUSE_MS = 1000
 
@@ -39,8 +38,9 @@ export class AcceptingSocket implements Gate {
   constructor(options: AcceptingSocketOptions) {
     this.#options = options
     this.#address = options.address
-    const kept = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }
-    this.#server = createServer({ ...kept, pauseOnConnect: true }, (socket) => this.#accept(socket))
+    this.#server = createServer({ noDelay: true, pauseOnConnect: true }, (socket) =>
+      this.#accept(socket),
+    )
   }
 
   /**
@@ -120,6 +120,7 @@ export class AcceptingSocket implements Gate {
       socket.once('close', () => limit.remove())
       limit.add()
     }
+    enableKeepAlive(socket)
     onConnection(socket)
   }
 

@@ -11,6 +11,7 @@ import type { SlowestRequests } from '../../api/v3/overview/slowest-requests.js'
 import type { MemberId } from '../../base/ids.js'
 import type { Member } from '../../member/member.js'
 import type { CallOptions } from '../../net/peer/calls/cluster-discovery.js'
+import { parseDialUrl } from '../../net/peer/http/dial-url.js'
 import { callPeer } from '../../net/peer/http/peer-request.js'
 import type { PeerTransport } from '../../net/peer/peer-transport.js'
 import type { Clock } from '../../ports/clock.js'
@@ -119,7 +120,7 @@ export class MemberOverview implements OverviewSource {
     for (const url of urls) {
       try {
         const { status, body } = await callPeer({
-          url: new URL(url),
+          url: parseDialUrl(url),
           method: 'GET',
           path,
           agent: calls,

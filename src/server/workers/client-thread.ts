@@ -1,7 +1,9 @@
 /** The entry point of a worker thread that serves client connections. */
+
 import { parentPort, workerData } from 'node:worker_threads'
 import { invariant } from '../../base/invariant.js'
 import { receiveSockets } from '../../runtime/socket-transfer.js'
+import { enableKeepAlive } from '../../runtime/tcp-keep-alive.js'
 import { FrameLink } from './frame-link.js'
 import { RingReader, RingWriter } from './ring-buffer.js'
 import {
@@ -34,10 +36,10 @@ port.on('message', (message: ToThread) => {
   switch (message.kind) {
     case 'serve':
       server = new ThreadServer(link, message.settings, report)
-      receiveSockets(channels.sockets, (id, socket) => server?.onSocket(id, socket)).once(
-        'close',
-        onLineClosed,
-      )
+      receiveSockets(channels.sockets, (id, socket) => {
+        if (socket !== undefined) enableKeepAlive(socket)
+        server?.onSocket(id, socket)
+      }).once('close', onLineClosed)
       link.start()
       report({ kind: 'serving' })
       break

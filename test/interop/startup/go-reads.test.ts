@@ -1,9 +1,12 @@
 // Goal: configuration files and URLs are parsed as in etcd. Method: parse hundreds of documents and
 // URLs with Go's packages (test/external/go-reads) and with ours.
+
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { parseGoUrl } from '../../../src/config/urls/server-url.js'
+import { parseGoUrl } from '../../../src/base/net/go-url.js'
 import { parseGoYaml, type YamlNode, YamlScalar } from '../../../src/config/yaml/go-yaml.js'
+import { createRandom, pick } from '../../crash/random.js'
+import { testSeed } from '../../support/test-seed.mjs'
 import { GO_READS } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 import { documents } from '../support/yaml-documents.js'
@@ -43,7 +46,17 @@ const TAILS = [
   '?a=%zz',
   '?#x',
 ]
+const PIECES = [
+  ...['a', '1', 'ä', '😀', '.', ':', '::', '[', ']', '[::1', '[fe80::1%25', '1.2.3.4', '01', '@'],
+  ...['/', '//', '?', '#', '%', '%25', '%20', '%41', '%2f', '%C3', ' ', '\t', '"', '|', '\\', '*'],
+]
+const random = createRandom(testSeed())
+const randomUrl = (): string =>
+  pick(random, ['http://', 'http://[', 'unix://', 'unix:', 'HTTPS:/']) +
+  Array.from({ length: random(6) }, () => pick(random, PIECES)).join('') +
+  pick(random, ['', ':1', ']:1'])
 const urls = [
+  ...Array.from({ length: 20_000 }, randomUrl),
   ...HOSTS.flatMap((host) => TAILS.map((tail) => `http://${host}${tail}`)),
   ...[
     'HTTP://h:1',
@@ -84,7 +97,14 @@ function plain(node: YamlNode): unknown {
 describeWith(['go-reads'], 'parsing compared with Go', () => {
   const ask = (): { documents: readonly Outcome[]; urls: readonly Outcome[] } => {
     const input = JSON.stringify({ documents, urls })
-    const { stdout, stderr } = spawnSync(GO_READS, { input, encoding: 'utf8', maxBuffer: 2 ** 26 })
+    // The default for a module as new as etcd's.
+    const env = { GODEBUG: 'urlstrictcolons=1' }
+    const { stdout, stderr } = spawnSync(GO_READS, {
+      input,
+      env,
+      encoding: 'utf8',
+      maxBuffer: 2 ** 26,
+    })
     expect(stderr).toBe('')
     return JSON.parse(stdout)
   }
@@ -111,6 +131,7 @@ describeWith(['go-reads'], 'parsing compared with Go', () => {
       const parsed = parseGoUrl(text)
       return [text, parsed.kind === 'value' ? parsed.value.text : REFUSED]
     })
-    expect(ours).toEqual(urls.map((text, at) => [text, ofGo(theirs[at] ?? {})]))
+    const both = ours.map((row, at) => [...row, ofGo(theirs[at] ?? {})])
+    expect(both.filter(([, read, readByGo]) => read !== readByGo).slice(0, 20)).toEqual([])
   })
 })

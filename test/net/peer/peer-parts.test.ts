@@ -1,7 +1,7 @@
 /** Goal: the helpers of the peer transport follow etcd's rules. Method: examples. */
 import { describe, expect, test } from 'vitest'
 import { goDuration } from '../../../src/base/format/go-duration.js'
-import { isPeerUrl, UrlPicker } from '../../../src/net/peer/context/url-picker.js'
+import { UrlPicker } from '../../../src/net/peer/context/url-picker.js'
 import { networkErrorText } from '../../../src/net/peer/http/dial.js'
 import { incompatibility, supportsStreams } from '../../../src/net/peer/protocol/compatibility.js'
 
@@ -50,18 +50,8 @@ describe('the URL picker', () => {
     expect(picker.pick().host).toBe('c:1')
   })
 
-  test('accepts only dialable URLs as peer URLs', () => {
-    const urls = [
-      'http://a:1',
-      'https://[::1]:2380',
-      'unix://a:1',
-      'unix:///a',
-      'ftp://a',
-      'a:1',
-      '',
-      'http://',
-    ]
-    expect(urls.map(isPeerUrl)).toEqual([true, true, true, true, false, false, false, false])
+  test('treats a peer without URLs as unreachable', () => {
+    expect(new UrlPicker([]).pick().problem).toBeDefined()
   })
 })
 

@@ -24,6 +24,7 @@ export const systemError = (syscall: string, code: string): Error =>
   Object.assign(new Error(`${syscall} ${code}`), { syscall, code })
 
 const OVERWRITTEN = 0xdb
+const KEEP_ALIVE_MS = 30_000
 
 /**
  * One end of a simulated TCP connection, with the part of `net.Socket` that the peer transport and
@@ -43,7 +44,6 @@ export class VirtualSocket extends Duplex implements Endpoint {
   /** What has arrived and was not read yet; null is the end of the input. */
   readonly #received: (Uint8Array | null)[] = []
   #wantsInput = true
-  #keepAliveMs = 0
   #cancelKeepAlive: (() => void) | undefined
   #timeoutMs = 0
   #cancelTimeout: (() => void) | undefined
@@ -218,16 +218,14 @@ export class VirtualSocket extends Duplex implements Endpoint {
         : this.#options.owner.timers.later(this.#timeoutMs, () => this.emit('timeout'))
   }
 
-  /** Only the first call counts. */
-  setKeepAlive(isEnabled: boolean, intervalMs: number): this {
-    if (isEnabled && this.#keepAliveMs === 0) this.#keepAliveMs = intervalMs
+  /** A dialed socket always sends probes. */
+  setKeepAlive(): this {
     return this
   }
 
   #armKeepAlive(): void {
-    if (this.#keepAliveMs === 0) return
     const { timers } = this.#options.owner
-    this.#cancelKeepAlive = timers.every(this.#keepAliveMs, () => this.#out?.probe())
+    this.#cancelKeepAlive = timers.every(KEEP_ALIVE_MS, () => this.#out?.probe())
   }
 
   setNoDelay(): this {

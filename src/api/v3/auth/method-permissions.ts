@@ -2,9 +2,9 @@
  * The permissions that etcd checks before it handles a method, against the member's current auth
  * state. Other methods are authorized by their handlers, or need no permission.
  */
+import { parseServerUrls } from '../../../base/net/server-url.js'
 import type { GuardedRequest } from '../../../core/auth/authorise.js'
 import type { AlarmRequest, LeaseTimeToLiveRequest, MemberAddRequest } from '../../../wire/rpc.js'
-import { arePeerUrls } from '../peer-urls.js'
 
 const ANY_USER: GuardedRequest = { operation: 'any-user' }
 const ANY_ADMIN: GuardedRequest = { operation: 'any-admin' }
@@ -46,6 +46,8 @@ export function requiredPermission(path: string, request: unknown): GuardedReque
     return { operation: 'leaseTimeToLive', request: request as LeaseTimeToLiveRequest }
   // Invalid peer URLs are rejected with their own error before permissions are checked.
   if (name === 'Cluster/MemberAdd')
-    return arePeerUrls((request as MemberAddRequest).peerURLs) ? ANY_ADMIN : undefined
+    return parseServerUrls((request as MemberAddRequest).peerURLs).kind === 'value'
+      ? ANY_ADMIN
+      : undefined
   return FIXED[name]
 }

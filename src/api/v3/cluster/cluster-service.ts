@@ -1,4 +1,5 @@
 import type { MemberId } from '../../../base/ids.js'
+import { parseServerUrls, urlTexts } from '../../../base/net/server-url.js'
 import type { ClusterMember } from '../../../core/membership/cluster-member.js'
 import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
@@ -6,7 +7,6 @@ import * as rpc from '../../../wire/rpc.js'
 import { tokenOf } from '../auth/identity.js'
 import { addInvited, inviteOfCaller, removeInvited } from '../auth/invites.js'
 import { failureOf, type ServiceContext, unary } from '../method.js'
-import { arePeerUrls } from '../peer-urls.js'
 import type { MembershipOutcome, ServedMember } from '../served-member.js'
 
 type Listed = { readonly members: readonly rpc.Member[] }
@@ -45,11 +45,12 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
       '/etcdserverpb.Cluster/MemberAdd',
       { request: rpc.MemberAddRequest, response: rpc.MemberAddResponse },
       (request, call, _bytes, caller) => {
-        if (!arePeerUrls(request.peerURLs)) {
+        const urls = parseServerUrls(request.peerURLs)
+        if (urls.kind === 'refused') {
           call.fail(failureOf('BAD_MEMBER_URLS'))
           return
         }
-        const added = member.members.newMember(request.peerURLs, request.isLearner)
+        const added = member.members.newMember(urlTexts(urls.value), request.isLearner)
         const done = replyWith<Encodable<typeof rpc.MemberAddResponse>>(call, () => ({
           member: { ...toRpcMember(added) },
           ...memberList(member),
@@ -75,13 +76,19 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
       context,
       '/etcdserverpb.Cluster/MemberUpdate',
       { request: rpc.MemberUpdateRequest, response: rpc.MemberUpdateResponse },
-      (request, call) =>
+      (request, call) => {
+        // etcd omits this check, and its members then panic when they apply the entry.
+        if (parseServerUrls(request.peerURLs).kind === 'refused') {
+          call.fail(failureOf('BAD_MEMBER_URLS'))
+          return
+        }
         member.members.update(
           request.ID as MemberId,
           request.peerURLs,
           replyWith<Encodable<typeof rpc.MemberUpdateResponse>>(call, () => memberList(member)),
           call,
-        ),
+        )
+      },
     ),
     unary(
       context,

@@ -1,6 +1,7 @@
 import type { Command } from '../../../cli/command.js'
 import { type FlagValues, switchFlag, textFlag } from '../../../cli/flag.js'
 import { parseSubCommand } from '../../../cli/sub-command.js'
+import { parseDialUrl } from '../../../net/peer/http/dial-url.js'
 import { readPem } from '../../../platform/tls/pem-files.js'
 
 /** TLS files and user for one of the two clusters. */
@@ -44,11 +45,12 @@ function urlsOf(flag: string, given: string): readonly string[] {
   const urls = given.split(',').map((text) => text.trim())
   return urls.map((text) => {
     const whole = text.includes('://') ? text : `http://${text}`
-    const url = URL.canParse(whole) ? new URL(whole) : undefined
-    const isFit = url !== undefined && /^https?:$/.test(url.protocol) && url.pathname === '/'
+    const url = parseDialUrl(whole)
+    const isFit =
+      url.problem === undefined && /^https?:$/.test(url.protocol) && /^\/?$/.test(url.pathname)
     if (!isFit)
       throw new UsageExit(`--${flag}: "${text}" is not an http or https URL`, USAGE_EXIT_CODE)
-    return url.origin
+    return whole.replace(/^([^/]*\/\/)(?:[^/?#]*@)?([^/?#]*).*$/s, '$1$2')
   })
 }
 

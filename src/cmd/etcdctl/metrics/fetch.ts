@@ -2,6 +2,8 @@ import { X509Certificate } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { type DetailedPeerCertificate, TLSSocket } from 'node:tls'
 import type { ClientOptions } from '../../../client/client.js'
+import { targetOf } from '../../../client/transport/proxy-settings.js'
+import { parseDialUrl } from '../../../net/peer/http/dial-url.js'
 import { readPem } from '../../../platform/tls/pem-files.js'
 
 /** Maximum response length in characters. A typical metrics response has a few hundred thousand. */
@@ -41,18 +43,19 @@ export function fetchFromMember(
   { tls, timeoutMs, readsCertificates = false, token }: FetchOptions,
 ): Promise<MemberHttpResponse> {
   const scheme = tls === undefined ? 'http' : 'https'
-  const url = `${/^https?:\/\//.test(endpoint) ? endpoint : `${scheme}://${endpoint}`}${path}`
+  const url = parseDialUrl(/^https?:\/\//.test(endpoint) ? endpoint : `${scheme}://${endpoint}`)
+  if (url.problem !== undefined) return Promise.reject(new Error(url.problem))
   const read = (file = ''): string | undefined => (file === '' ? undefined : readPem(file))
   const files = { ca: read(tls?.caFile), cert: read(tls?.certFile), key: read(tls?.keyFile) }
   const options = { ...files, rejectUnauthorized: tls?.skipVerify !== true, timeout: timeoutMs }
   // Loaded on first use, to keep the start of etcdctl fast.
-  const { request: send } = url.startsWith('https:')
-    ? process.getBuiltinModule('node:https')
-    : process.getBuiltinModule('node:http')
+  const { request: send } =
+    url.protocol === 'https:'
+      ? process.getBuiltinModule('node:https')
+      : process.getBuiltinModule('node:http')
   return new Promise((resolve, reject) => {
     const request = send(
-      url,
-      readsCertificates ? { ...options, agent: false } : options,
+      { ...targetOf(url), path, ...options, ...(readsCertificates && { agent: false }) },
       (response) => {
         let text = ''
         const status = response.statusCode ?? 0

@@ -1,4 +1,5 @@
 import { failureText } from '../../../base/failure-text.js'
+import { parseGoUrl } from '../../../base/net/go-url.js'
 import { parseCsvList } from '../../../cli/csv-list.js'
 import { goQuote } from '../../../cli/go-value.js'
 import { tlsDialer } from '../../../client/transport/tls.js'
@@ -9,7 +10,6 @@ import {
   V2Unavailable,
 } from '../../../client/v2/cluster-client.js'
 import { defaultRoute } from '../../../client/v2/http-route.js'
-import { parseGoUrl } from '../../../config/urls/server-url.js'
 import { discoverEndpoints } from '../session/discover-endpoints.js'
 import { askPassword } from '../session/password.js'
 import { usageFailure, V2_EXIT, V2Exit, type V2Session } from './command.js'

@@ -1,5 +1,7 @@
 /** The size and quota of a member's backend, for `--auto-disarm-nospace`. Not in etcd. */
+
 import { idToHex, type MemberId } from '../../../base/ids.js'
+import { parseDialUrl } from '../http/dial-url.js'
 import { callPeer } from '../http/peer-request.js'
 import { MEMBER_ID_HEADER } from '../protocol/peer-headers.js'
 import type { CallOptions } from './cluster-discovery.js'
@@ -27,7 +29,7 @@ export async function fetchBackendUsage(
   for (const url of peerUrls) {
     try {
       const { status, headers, body } = await callPeer({
-        url: new URL(url),
+        url: parseDialUrl(url),
         method: 'GET',
         path: BACKEND_USAGE_PATH,
         agent: options,

@@ -1,4 +1,5 @@
 /** HTTP requests to other members outside of Raft: membership, versions and downgrade status. */
+
 import { failureText } from '../../../base/failure-text.js'
 import { parseExactJson } from '../../../base/format/go-json.js'
 import {
@@ -9,6 +10,7 @@ import {
   parseHexId,
 } from '../../../base/ids.js'
 import type { DialOptions } from '../http/dial.js'
+import { parseDialUrl } from '../http/dial-url.js'
 import { callPeer, type PeerResponse } from '../http/peer-request.js'
 import { MEMBER_ID_HEADER } from '../protocol/peer-headers.js'
 
@@ -46,7 +48,7 @@ interface RemoteVersions {
 async function get(url: string, path: string, options: CallOptions): Promise<PeerResponse> {
   const { timeoutMs } = options
   const response = await callPeer({
-    url: new URL(url),
+    url: parseDialUrl(url),
     method: 'GET',
     path,
     agent: options,

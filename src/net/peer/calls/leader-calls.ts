@@ -1,4 +1,5 @@
 /** HTTP requests that a follower sends to the leader on behalf of its clients. */
+
 import { DaemonError, type ErrorCode } from '../../../base/errors.js'
 import type { LeaseId, MemberId } from '../../../base/ids.js'
 import { parseSilenceReport, type SilenceReport } from '../../../core/membership/dead-members.js'
@@ -11,6 +12,7 @@ import {
   LeaseTimeToLiveResponse,
 } from '../../../wire/rpc.js'
 import type { PeerAgent } from '../http/dial.js'
+import { parseDialUrl } from '../http/dial-url.js'
 import { callPeer, type PeerResponse } from '../http/peer-request.js'
 import type { CallOptions } from './cluster-discovery.js'
 
@@ -79,7 +81,7 @@ async function requestFromAny(
     let reply: PeerResponse
     try {
       reply = await callPeer({
-        url: new URL(url),
+        url: parseDialUrl(url),
         method: request.method,
         path: request.path,
         headers: {

@@ -1,10 +1,13 @@
 /** Dials peers over TCP, TLS or a Unix socket, with a dial timeout. */
+
 import { Agent, type AgentOptions, type ClientRequestArgs } from 'node:http'
-import { connect, isIP, type LookupFunction, type OnReadOpts, type Socket } from 'node:net'
+import { connect, isIP, type LookupFunction, type OnReadOpts, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
 import { invariant } from '../../../base/invariant.js'
+import { enableKeepAlive } from '../../../runtime/tcp-keep-alive.js'
 import { DIAL_ERROR_MESSAGES } from './dial-errors.js'
+import type { DialUrl } from './dial-url.js'
 import { NODE_TIMERS, type PeerTimers } from './peer-timers.js'
 
 /**
@@ -12,8 +15,6 @@ import { NODE_TIMERS, type PeerTimers } from './peer-timers.js'
  * Node's streams, which cost 25 function calls and an allocation per read or TLS record.
  */
 const READ_BUFFER = new Uint8Array(64 * 1024)
-/** Interval of TCP keep-alive probes. */
-const KEEP_ALIVE_MS = 30_000
 
 export interface DialOptions {
   readonly dialTimeoutMs: number
@@ -30,8 +31,8 @@ export interface DialOptions {
   readonly timers?: PeerTimers
 }
 
-const isTls = (url: URL): boolean => url.protocol === 'https:' || url.protocol === 'unixs:'
-const isUnix = (url: URL): boolean => url.protocol === 'unix:' || url.protocol === 'unixs:'
+const isTls = (url: DialUrl): boolean => url.protocol === 'https:' || url.protocol === 'unixs:'
+const isUnix = (url: DialUrl): boolean => url.protocol === 'unix:' || url.protocol === 'unixs:'
 
 /** A Unix socket or a TCP address. */
 type DialTarget =
@@ -39,7 +40,7 @@ type DialTarget =
   | { host: string; port: number; localAddress?: string; lookup?: LookupFunction }
 
 /** The address to connect to. `unix://host:port` names a socket file `host:port`, as in etcd. */
-function targetOf(url: URL, { localAddress, lookup }: DialOptions): DialTarget {
+function targetOf(url: DialUrl, { localAddress, lookup }: DialOptions): DialTarget {
   if (isUnix(url)) return { path: url.host + url.pathname.replace(/\/$/, '') }
   const port = url.port === '' ? (isTls(url) ? 443 : 80) : Number(url.port)
   const target = { host: url.hostname.replace(/^\[|\]$/g, ''), port, ...(lookup && { lookup }) }
@@ -48,21 +49,22 @@ function targetOf(url: URL, { localAddress, lookup }: DialOptions): DialTarget {
 
 /**
  * Opens a connection. The socket may be written to immediately; it is destroyed with an error if it
- * does not connect in time. Throws if the TLS options cannot be loaded. `onBytes` receives incoming
- * data, which is valid only during the call; without it, the caller reads the socket.
+ * does not connect in time. Throws if the URL or the TLS options are unusable. `onBytes` receives
+ * incoming data, which is valid only during the call; without it, the caller reads the socket.
  */
 export function dial(
-  url: URL,
+  url: DialUrl,
   options: DialOptions,
   onBytes?: (bytes: Uint8Array) => void,
 ): Socket {
+  if (url.problem !== undefined) throw new Error(url.problem)
   const target = targetOf(url, options)
   const { connectPlain = dialPlain, timers = NODE_TIMERS } = options
   const socket = isTls(url) ? dialTls(url, target, options, onBytes) : connectPlain(target, onBytes)
   // A request listens for errors only until it has its response, but a reset may come later.
   socket.on('error', () => undefined)
   socket.setNoDelay(true)
-  socket.setKeepAlive(true, KEEP_ALIVE_MS)
+  if (socket instanceof Socket) enableKeepAlive(socket)
   const settle = timers.later(options.dialTimeoutMs, () =>
     socket.destroy(new Error(`dial tcp ${url.host}: i/o timeout`)),
   )
@@ -86,7 +88,7 @@ function sharedReads(onBytes: ((bytes: Uint8Array) => void) | undefined): { onre
 }
 
 function dialTls(
-  url: URL,
+  url: DialUrl,
   target: DialTarget,
   options: DialOptions,
   onBytes?: (bytes: Uint8Array) => void,
@@ -129,7 +131,7 @@ export function networkErrorText(error: Error): string {
 
 interface PeerRequestArgs extends ClientRequestArgs {
   /** The URL that the agent dials for this request. */
-  readonly peerUrl?: URL
+  readonly peerUrl?: DialUrl
 }
 
 /** Keep-alive connection pool for pipelined messages, probes and lease requests. */
@@ -157,6 +159,13 @@ export class PeerAgent extends Agent {
       fail?.(error)
       return undefined
     }
+  }
+
+  /** Node's agent sets its own keep-alive timing on every socket that returns to the pool. */
+  override keepSocketAlive(socket: Duplex): unknown {
+    const isKept: unknown = super.keepSocketAlive(socket)
+    if (socket instanceof Socket) enableKeepAlive(socket)
+    return isKept
   }
 
   override getName(args?: PeerRequestArgs): string {

@@ -1,13 +1,15 @@
 /** Non-streaming HTTP requests to peers: pipelined messages, probes and calls to other members. */
+
 import { type Agent, type ClientRequest, type IncomingMessage, request } from 'node:http'
 import { readWhole } from '../../http1/request/read-body.js'
 import { isReadMethod, isResetOfReusedSocket } from '../../http1/resend.js'
 import { type DialOptions, dial, networkErrorText } from './dial.js'
+import type { DialUrl } from './dial-url.js'
 import { NODE_TIMERS, type PeerTimers } from './peer-timers.js'
 
 /** Opens a request to a peer URL, on a pooled connection of the agent or on a dedicated one. */
 export function openPeerRequest(
-  url: URL,
+  url: DialUrl,
   init: Readonly<{
     method: 'GET' | 'POST'
     path: string
@@ -30,7 +32,7 @@ export interface PeerResponse {
 }
 
 interface PeerCall {
-  readonly url: URL
+  readonly url: DialUrl
   readonly method: 'GET' | 'POST'
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>

@@ -12,6 +12,7 @@ import type { PeerStatus } from '../context/peer-status.js'
 import type { UrlPicker } from '../context/url-picker.js'
 import { MessageFrameEncoder } from '../frames/message-frames.js'
 import { networkErrorText } from '../http/dial.js'
+import type { DialUrl } from '../http/dial-url.js'
 import { openPeerRequest } from '../http/peer-request.js'
 import { peerHeaders } from '../protocol/peer-headers.js'
 import { postFailure } from '../protocol/post-response.js'
@@ -118,7 +119,7 @@ export class SnapshotSender {
   }
 
   /** Resolves to the peer's error message, or to undefined if it accepted the snapshot. */
-  #readResponse(request: ClientRequest, url: URL): Promise<string | undefined> {
+  #readResponse(request: ClientRequest, url: DialUrl): Promise<string | undefined> {
     const { context, peerId } = this.#options
     const result = new Promise<string | undefined>((resolve, reject) => {
       request.on('error', reject)
@@ -151,7 +152,12 @@ export class SnapshotSender {
 
   #report(
     failure: string | undefined,
-    sent: Readonly<{ url: URL; bytes: number; seconds: number; fields: Record<string, unknown> }>,
+    sent: Readonly<{
+      url: DialUrl
+      bytes: number
+      seconds: number
+      fields: Record<string, unknown>
+    }>,
   ): void {
     const { context, peerId, status, picker } = this.#options
     const outcome = failure === undefined ? 'finish' : 'failure'

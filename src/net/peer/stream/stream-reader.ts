@@ -14,6 +14,7 @@ import { AppendFrameDecoder } from '../frames/append-frames.js'
 import type { FrameDecoder, FrameSink } from '../frames/frame-decoder.js'
 import { MessageFrameDecoder } from '../frames/message-frames.js'
 import { dial, networkErrorText } from '../http/dial.js'
+import type { DialUrl } from '../http/dial-url.js'
 import {
   CLUSTER_ID_MISMATCH,
   INCOMPATIBLE_VERSION,
@@ -99,7 +100,7 @@ export class StreamReader {
 class StreamAttempt implements FrameSink, ResponseSink {
   readonly #options: StreamReaderOptions
   readonly #onEnded: () => void
-  readonly #url: URL
+  readonly #url: DialUrl
   readonly #parser: ResponseParser
   #socket: Socket | undefined
   #decoder: FrameDecoder | undefined

@@ -3,6 +3,9 @@
  * strings, so any difference would give a member another id than etcd computes.
  */
 
+import { bytesFromText, textFromBytes } from '../bytes/byte-text.js'
+import { bytesFromLatin1, latin1FromBytes } from '../bytes/latin1.js'
+
 /** The characters that stay unescaped in each part of a URL. All others become `%XX`. */
 const KEPT = {
   user: 'A-Za-z0-9\\-_.~$&+,;=',
@@ -23,10 +26,10 @@ const NEEDS_ESCAPE: Readonly<Record<Part, RegExp>> = {
 }
 
 /** A path or fragment with only these characters is already encoded and stays unchanged. */
-const ENCODED = /^[A-Za-z0-9\-_.~!$&'()*+,;=:@[\]%/]*$/
+const ENCODED = /^[A-Za-z0-9\-_.~!$&'()*+,;=:@[\]%/?]*$/
 
 /** One character per byte, because Go strings are byte sequences. */
-const toBytes = (text: string): string => Buffer.from(text, 'utf8').toString('latin1')
+const toBytes = (text: string): string => latin1FromBytes(bytesFromText(text))
 
 const decodeBytes = (bytes: string): string =>
   bytes.replace(/%([0-9a-fA-F]{2})/g, (_whole, digits: string) =>
@@ -38,6 +41,10 @@ const encodeBytes = (bytes: string, part: Part): string =>
     NEEDS_ESCAPE[part],
     (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`,
   )
+
+/** Decodes the percent-escapes in one part of a URL. */
+export const decode = (raw: string): string =>
+  raw.includes('%') ? textFromBytes(bytesFromLatin1(decodeBytes(toBytes(raw)))) : raw
 
 /** Re-encodes one part of a URL as Go does. */
 export function reencode(raw: string, part: Part): string {
