@@ -50,6 +50,7 @@ const SAMPLE_TRAFFIC_SHARE = 1 / 128
 const REQUEST_MEMORY_FACTOR = 24
 /** Minimum number of samples between two major collections, which pause the member. */
 const SAMPLES_BETWEEN_MAJOR = 40
+const HEAP_HINT = 'delete and compact keys, or raise --max-old-space-size in NODE_OPTIONS'
 
 /** The sizes of caches and buffers, bytes. */
 export interface CacheSizes {
@@ -109,10 +110,13 @@ const canCollectHeap = (): boolean =>
   isRuntimeTuningEnabled() && oldGenerationBytes() <= COLLECTED_HEAP_BYTES_MAX
 
 /**
- * Samples memory use. Near the limit, the member rejects writes that add data and keeps running.
+ * Samples memory use. Near the memory limit or V8's heap limit, the member rejects writes that add
+ * data and keeps running.
  */
 export class MemoryGuard {
-  readonly limitBytes: number
+  /** Infinite if only the heap is limited. */
+  readonly #limitBytes: number
+  readonly #sampleTrafficBytes: number
   readonly #pressureBytes: number
   readonly #log: Log
   readonly #heapBytesMax = oldGenerationBytesMax()
@@ -122,15 +126,16 @@ export class MemoryGuard {
   #lastBytes = 0
   #samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
 
-  constructor(limitBytes: number, log: Log) {
-    this.limitBytes = limitBytes
-    this.#pressureBytes = pressureBytes(limitBytes)
+  constructor(limitBytes: number | undefined, log: Log) {
+    this.#limitBytes = limitBytes ?? Number.POSITIVE_INFINITY
+    this.#sampleTrafficBytes = (limitBytes ?? this.#heapBytesMax) * SAMPLE_TRAFFIC_SHARE
+    this.#pressureBytes = limitBytes === undefined ? this.#limitBytes : pressureBytes(limitBytes)
     this.#log = log
   }
 
   /** Whether the limit is too small to trade memory for fewer garbage collections. */
   get isSmall(): boolean {
-    return this.limitBytes < ENOUGH_BYTES
+    return this.#limitBytes < ENOUGH_BYTES
   }
 
   get isUnderPressure(): boolean {
@@ -142,7 +147,7 @@ export class MemoryGuard {
    */
   recordTraffic(bytes: number): void {
     this.#trafficBytes += bytes
-    if (this.#trafficBytes > this.limitBytes * SAMPLE_TRAFFIC_SHARE) this.sample()
+    if (this.#trafficBytes > this.#sampleTrafficBytes) this.sample()
   }
 
   /** Whether a request that adds `bytes` must be rejected. */
@@ -165,18 +170,20 @@ export class MemoryGuard {
 
   sample(): void {
     this.#trafficBytes = 0
-    const usedBytes = this.#usedBytes()
+    this.#samplesSinceMajor++
+    const isLimited = Number.isFinite(this.#limitBytes)
+    const usedBytes = isLimited ? this.#usedBytes() : 0
     this.#lastBytes = usedBytes
     this.#isHeapFull = this.#checkHeap()
-    const hysteresisBytes = this.#isShort ? this.limitBytes * HYSTERESIS_SHARE : 0
+    const hysteresisBytes = this.#isShort && isLimited ? this.#limitBytes * HYSTERESIS_SHARE : 0
     const isShort = usedBytes > this.#pressureBytes - hysteresisBytes || this.#isHeapFull
     if (isShort === this.#isShort) return
     this.#isShort = isShort
     const fields = {
-      'used-bytes': usedBytes,
-      'limit-bytes': this.limitBytes,
+      ...(isLimited && { 'used-bytes': usedBytes, 'limit-bytes': this.#limitBytes }),
       'heap-bytes': oldGenerationBytes(),
       'heap-limit-bytes': this.#heapBytesMax,
+      ...(this.#isHeapFull && { hint: HEAP_HINT }),
     }
     if (isShort)
       this.#log.warn('memory use is near the limit; rejecting writes that add data', fields)
@@ -196,9 +203,8 @@ export class MemoryGuard {
 
   /** Memory in use, bytes. Near the limit, garbage is collected before measuring. */
   #usedBytes(): number {
-    this.#samplesSinceMajor++
     const bytes = anonymousBytes()
-    if (bytes < this.limitBytes * FORCED_GC_SHARE) return bytes
+    if (bytes < this.#limitBytes * FORCED_GC_SHARE) return bytes
     collectGarbage('minor')
     const leftBytes = anonymousBytes()
     const hasHeadroom = leftBytes <= this.#pressureBytes

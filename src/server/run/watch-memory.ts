@@ -15,7 +15,6 @@ export function watchMemory(
   server.closers.add('memory checks', () => server.timers.close())
   warnOfRejections(budget, server.log, server.timers)
   const limitBytes = memoryLimit(server.config.memoryLimitBytes)
-  if (limitBytes === undefined) return { memory: undefined, isShortOfMemory: () => false }
   const guard = new MemoryGuard(limitBytes, server.log)
   server.memory = guard
   budget.onGarbage = (bytes) => guard.recordTraffic(bytes)
@@ -26,6 +25,8 @@ export function watchMemory(
   return {
     memory: cacheSizes(limitBytes),
     isShortOfMemory: (bytes) => guard.shouldReject(bytes),
-    collectBeforeAllocating: (bytes) => guard.collectBeforeAllocating(bytes),
+    ...(limitBytes !== undefined && {
+      collectBeforeAllocating: (bytes) => guard.collectBeforeAllocating(bytes),
+    }),
   }
 }
