@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer'
+import { ownedBytes } from '../base/bytes/owned-bytes.js'
 import type { KeyValue } from '../wire/mvccpb.js'
 import { textOf } from './keys.js'
 import type { Namespace } from './namespace.js'
@@ -8,15 +9,6 @@ export type Decoder<Value> = (text: string, key: string) => Value
 
 /** The decoder of plain text values. */
 export const AS_TEXT: Decoder<string> = (text) => text
-
-/** The largest response buffer that an entry may keep referring to. */
-const SHARED_BYTES_MAX = 64 * 1024
-
-/** A view would make `structuredClone` copy the whole response, and would keep it in memory. */
-function detached(bytes: Uint8Array): Uint8Array {
-  const isSmallPart = bytes.buffer.byteLength > Math.max(SHARED_BYTES_MAX, 2 * bytes.length)
-  return isSmallPart ? new Uint8Array(bytes) : bytes
-}
 
 const base64Of = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
 
@@ -53,8 +45,9 @@ export class Entry<Value = string> {
   readonly lease: bigint
 
   constructor(kv: KeyValue, namespace: Namespace, decode: Decoder<Value>) {
-    this.keyBytes = detached(namespace.relative(kv.key))
-    this.valueBytes = detached(kv.value)
+    // A view would keep the whole response in memory, and `structuredClone` would copy it.
+    this.keyBytes = ownedBytes(namespace.relative(kv.key))
+    this.valueBytes = ownedBytes(kv.value)
     this.key = textOf(namespace.relative(kv.key))
     this.value = decode(textOf(kv.value), this.key)
     this.createRevision = kv.createRevision

@@ -1,13 +1,9 @@
+import { SLAB_BYTES, SLAB_ITEM_BYTES_MAX } from '../base/bytes/slab.js'
 import { Writer } from './writer.js'
 
-/** Size of a shared slab; see `copyToSlab`. */
-const SLAB_BYTES = 256 * 1024
-/** Larger items are allocated separately. */
-const SLAB_ITEM_BYTES_MAX = 16 * 1024
-
 /**
- * Encodes items directly into shared slabs: one allocation for hundreds of them, and no copy. A
- * slab lives as long as any of its items, so use this for data that is freed in allocation order.
+ * Encodes items directly into shared slabs: one allocation for hundreds of them, and no copy.
+ * Like a `SlabAllocator`, each writer serves one kind of data.
  */
 export class SlabWriter {
   readonly #shared = new Writer(0)

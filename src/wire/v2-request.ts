@@ -1,4 +1,5 @@
 /** etcdserverpb.Request: a v2 operation as a Raft entry (proto2, gogo non-nullable). */
+import { SlabAllocator } from '../base/bytes/slab.js'
 import type { RequestId } from '../base/ids.js'
 import {
   always,
@@ -41,6 +42,7 @@ export type V2Request = Decoded<typeof V2Request>
 /** A request without the id that it gets when it is proposed. */
 export type V2Operation = Omit<V2Request, 'ID'>
 
+const payloads = new SlabAllocator()
 const writer = new Writer(4096)
 
 /** The encoding of fields 5 to 16 when all are zero. They are always written. */
@@ -84,7 +86,7 @@ export function encodeV2Operation(operation: V2Operation, requestId: RequestId):
   writer.string(operation.Val)
   if (isPlain(operation)) writer.raw(ZERO_FIELDS)
   else writeConditions(operation)
-  return writer.take()
+  return payloads.copy(writer.view())
 }
 
 /** Fields 5 to 17. */

@@ -1,5 +1,4 @@
 import { bytesFromText } from '../base/bytes/byte-text.js'
-import { copyToSlab } from '../base/bytes/slab.js'
 import { invariant } from '../base/invariant.js'
 
 const words = new Uint32Array(2)
@@ -56,9 +55,9 @@ export class Writer {
     return this.buffer.subarray(0, this.position)
   }
 
-  /** A copy of the bytes so far; the writer is empty afterwards. */
+  /** A copy of the bytes so far, in a buffer of its own. The writer is empty afterwards. */
   take(): Uint8Array {
-    const taken = copyToSlab(this.buffer, 0, this.position)
+    const taken = this.buffer.slice(0, this.position)
     this.reset()
     return taken
   }

@@ -1,3 +1,5 @@
+import { fillsBuffer } from '../../base/bytes/owned-bytes.js'
+import { SlabAllocator } from '../../base/bytes/slab.js'
 import { threshold } from '../../base/fault-injection/buggify.js'
 import {
   addIndex,
@@ -39,6 +41,10 @@ const COMPACTED_ENTRY: Entry = {
  * The Raft log in memory, in chunks. Appending, reading and compacting cost O(entries affected),
  * whatever the log's length. The caller is responsible for durability, and adds entries once they
  * are durable. Compaction leaves an unused prefix in the first chunk; the last chunk grows.
+ *
+ * Payloads are views of slabs and frames. The log retains at most twice `payloadBytes`, and a few
+ * buffers: consecutive entries in one buffer form a run, and a run that leaves most of its buffer
+ * to other data is copied when it ends. Under load, runs fill their buffers and nothing is copied.
  */
 export class MemoryStorage implements RaftStorage {
   readonly #chunkEntries = threshold('raft/chunk-entries', CHUNK_ENTRIES)
@@ -55,6 +61,11 @@ export class MemoryStorage implements RaftStorage {
   #start = 0
   #count = 0
   #payloadBytes = 0
+  readonly #copies = new SlabAllocator()
+  /** The buffer of the last run, the index of the run's first entry, and its payload. */
+  #runBuffer: ArrayBufferLike | undefined
+  #runStart: LogIndex = ZERO_INDEX
+  #runBytes = 0
 
   initialState(): Readonly<{ hardState: HardState; confState: ConfState }> {
     return { hardState: this.#hardState, confState: this.#snapshot.metadata.confState }
@@ -182,6 +193,7 @@ export class MemoryStorage implements RaftStorage {
     this.#start = 0
     this.#count = 0
     this.#payloadBytes = 0
+    this.#runBuffer = undefined
     return 'ok'
   }
 
@@ -232,16 +244,41 @@ export class MemoryStorage implements RaftStorage {
       this.#chunks.push(last)
     }
     this.#count = count
+    // What remains of the run may be a small part of its buffer.
+    this.#runBytes = 0
+    this.#endRun()
+    this.#runBuffer = undefined
+  }
+
+  /** Copies the payloads of the last run, unless they fill its buffer. */
+  #endRun(): void {
+    const buffer = this.#runBuffer
+    if (buffer === undefined || fillsBuffer(this.#runBytes, buffer)) return
+    const first = Math.max(0, this.#runStart - this.#compactedIndex - 1)
+    for (let position = this.#start + first; position < this.#start + this.#count; position++) {
+      const { type, term, index, data } = this.#atPosition(position)
+      const chunk = this.#chunks[Math.floor(position / this.#chunkEntries)] as Entry[]
+      const copy = data.length === 0 ? NO_BYTES : this.#copies.copy(data)
+      chunk[position % this.#chunkEntries] = { type, term, index, data: copy }
+    }
   }
 
   #push(entry: Entry): void {
+    const { buffer, length } = entry.data
+    if (buffer !== this.#runBuffer) {
+      this.#endRun()
+      this.#runBuffer = buffer
+      this.#runStart = entry.index
+      this.#runBytes = 0
+    }
+    this.#runBytes += length
     let chunk = this.#chunks.at(-1)
     if (chunk === undefined || chunk.length === this.#chunkEntries) {
       chunk = []
       this.#chunks.push(chunk)
     }
     chunk.push(entry)
-    this.#payloadBytes += entry.data.length
+    this.#payloadBytes += length
     this.#count += 1
   }
 }

@@ -1,3 +1,4 @@
+import { ownedBytes } from '../../base/bytes/owned-bytes.js'
 import { isCallerGone, type WaitingCaller } from '../../base/caller-gone.js'
 import { invariant } from '../../base/invariant.js'
 import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
@@ -138,7 +139,7 @@ export class MemoryCall extends ServerCall {
     this.host.observer?.sent(this.method, response.length)
     const receiver = this.#receiver
     if (receiver === undefined) {
-      this.#responses.push(response)
+      this.#responses.push(ownedBytes(response))
       this.queuedBytes += response.length
       this.#countOutput()
     } else {

@@ -181,6 +181,7 @@ export class Http2Stream {
     if (this.isEnded) return
     for (const part of parts) this.#enqueue(part)
     this.#sendNow()
+    if (this.queuedBytes > 0) this.#ownLast(parts.length)
   }
 
   /** Ends the response with trailers, after all queued data. */
@@ -341,6 +342,17 @@ export class Http2Stream {
     this.#sender.output?.hold(part)
     this.queuedBytes += part.length
     this.#sender.queuedBytes += part.length
+  }
+
+  /** The last parts of the queue have to wait. Large ones have their own or a pooled buffer. */
+  #ownLast(count: number): void {
+    const { output } = this.#sender
+    if (output === undefined) return
+    const parts = this.#parts
+    for (let at = Math.max(this.#partAt, parts.length - count); at < parts.length; at++) {
+      const part = parts[at] as Uint8Array
+      if (part.length < POOLED_BYTES_MIN) parts[at] = output.own(part)
+    }
   }
 
   /** Sends what flow control and the socket allow now, and schedules the rest. */

@@ -13,7 +13,7 @@ import {
 } from 'node:fs'
 import { open, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { allocate } from '../../base/bytes/slab.js'
+import { SlabAllocator } from '../../base/bytes/slab.js'
 import { failureText } from '../../base/failure-text.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { noSpaceError } from '../../base/no-space.js'
@@ -39,6 +39,7 @@ const READ_QUANTUM_MS = 1
 /** Threads for `readMany` once the read budget is spent. The WAL needs the same thread pool. */
 const POOL_READS_MAX = 2
 const SMALL_READ_BYTES = 4096
+const smallReads = new SlabAllocator()
 const NOTHING = new Uint8Array(0)
 
 /** The name of a segment's file. */
@@ -118,7 +119,8 @@ export class SegmentDirectory implements SegmentFiles {
   }
 
   readSync(span: FileSpan): Uint8Array {
-    const bytes = span.length <= SMALL_READ_BYTES ? allocate(span.length) : unzeroed(span.length)
+    const bytes =
+      span.length <= SMALL_READ_BYTES ? smallReads.allocate(span.length) : unzeroed(span.length)
     const length = this.#readInto(span, bytes, 0)
     return length === span.length ? bytes : bytes.subarray(0, length)
   }

@@ -1,3 +1,4 @@
+import { ownedBytes } from '../../base/bytes/owned-bytes.js'
 import { invariant } from '../../base/invariant.js'
 import { Writer } from '../../wire/writer.js'
 import type { RingReader, RingWriter } from './ring-buffer.js'
@@ -195,11 +196,13 @@ export class FrameLink {
     if (this.#waiting.length === 0) sent = this.#outgoing.write(buffer, 0, position)
     if (sent === position) writer.reset()
     else {
-      // The queue takes ownership of the buffer.
-      this.#waiting.push(buffer.subarray(sent, position))
-      this.#waitingBytes += position - sent
-      writer.buffer = new Uint8Array(2 * FLUSH_BYTES)
-      writer.position = 0
+      const rest = buffer.subarray(sent, position)
+      const owned = ownedBytes(rest)
+      this.#waiting.push(owned)
+      this.#waitingBytes += owned.length
+      // Without a copy, the queue has taken over the buffer.
+      if (owned === rest) writer.buffer = new Uint8Array(2 * FLUSH_BYTES)
+      writer.reset()
       this.#sendWaiting()
     }
     if (this.#outgoing.shouldWakeReader()) this.#wakeup.wake()

@@ -1,4 +1,4 @@
-import { copyToSlab } from '../../base/bytes/slab.js'
+import { SlabAllocator } from '../../base/bytes/slab.js'
 
 /** Revisions with a larger sub revision are not cached, because the map key packs main and sub. */
 const SUBS = 1024
@@ -14,10 +14,11 @@ const isCacheable = (main: number, sub: number, value: Uint8Array): boolean =>
 /**
  * Cache of small values read from the segments, bounded in bytes. It has two generations. When the
  * young one reaches half of the limit, it replaces the old one, which evicts the values not read
- * since.
+ * since. Values are copied into the cache's own slabs, which are freed with their generation.
  */
 export class ValueCache {
   readonly #bytesMax: number
+  #slabs = new SlabAllocator()
   #young = new Map<number, Uint8Array>()
   #old = new Map<number, Uint8Array>()
   #youngBytes = 0
@@ -32,8 +33,7 @@ export class ValueCache {
     const young = this.#young.get(cacheKey)
     if (young !== undefined) return young
     const old = this.#old.get(cacheKey)
-    // Copy, so that one row of the old generation does not keep its whole slab alive.
-    if (old !== undefined) this.#add(cacheKey, copyToSlab(old))
+    if (old !== undefined) this.#add(cacheKey, old)
     return old
   }
 
@@ -43,17 +43,18 @@ export class ValueCache {
 
   /** Like `set`, for a view that would keep a much larger array alive. */
   setCopy(main: number, sub: number, value: Uint8Array): void {
-    if (isCacheable(main, sub, value)) this.#add(main * SUBS + sub, copyToSlab(value))
+    if (isCacheable(main, sub, value)) this.#add(main * SUBS + sub, value)
   }
 
   clear(): void {
+    this.#slabs = new SlabAllocator()
     this.#old = new Map()
     this.#young = new Map()
     this.#youngBytes = 0
   }
 
   #add(cacheKey: number, value: Uint8Array): void {
-    this.#young.set(cacheKey, value)
+    this.#young.set(cacheKey, this.#slabs.copy(value))
     this.#youngBytes += value.length + ENTRY_BYTES
     if (this.#youngBytes * 2 < this.#bytesMax) return
     this.#old = this.#young

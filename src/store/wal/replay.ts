@@ -1,4 +1,4 @@
-import { copyToSlab } from '../../base/bytes/slab.js'
+import { SlabAllocator } from '../../base/bytes/slab.js'
 import type { LogIndex, Term } from '../../base/ids.js'
 import type { Disk } from '../../ports/disk.js'
 import { WalSnapshot } from '../../wire/disk-messages.js'
@@ -15,6 +15,8 @@ import { type ReadEnd, RecordReader } from './record-reader.js'
 import { type SegmentName, segmentsAmong, segmentsFrom } from './segment-name.js'
 import { SegmentWindow } from './segment-window.js'
 import { WalError, walErrorTexts } from './wal-error.js'
+
+const payloads = new SlabAllocator()
 
 /** The snapshot after which reading starts; index 0 and term 0 for the beginning of the WAL. */
 export interface WalPosition {
@@ -222,7 +224,7 @@ class ReplayState {
     if (at < 0) return
     if (at > entries.length) throw new WalError('ENTRY_GAP')
     // Copy, because the next read overwrites `data`.
-    entries.push({ type, term, index, data: this.#omitsData ? NOTHING : copyToSlab(data) })
+    entries.push({ type, term, index, data: this.#omitsData ? NOTHING : payloads.copy(data) })
   }
 
   #snapshot(snapshot: WalSnapshot): void {

@@ -1,4 +1,4 @@
-import { copyToSlab } from '../../../src/base/bytes/slab.js'
+import { SlabAllocator } from '../../../src/base/bytes/slab.js'
 import type {
   Disk,
   DiskDone,
@@ -12,6 +12,8 @@ import type {
 } from '../../../src/ports/disk.js'
 import type { Mark } from './marks.js'
 import type { Prng } from './prng.js'
+
+const slabs = new SlabAllocator()
 
 const PAGE_BYTES = 4096
 const SECTOR_BYTES = 512
@@ -398,7 +400,7 @@ export class SimulatedDisk implements Disk {
       writeSync: (bytes, offset) => {
         const failure = refusal(offset + bytes.length)
         if (failure !== undefined) throw failure
-        write({ kind: 'write', offset, bytes: copyToSlab(bytes) })
+        write({ kind: 'write', offset, bytes: slabs.copy(bytes) })
       },
       fillZeros: (from, to, done) => start(new Uint8Array(to - from), from, done),
       truncate: (bytes) => {

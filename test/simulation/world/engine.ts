@@ -1,5 +1,5 @@
 import { bytesFromLatin1, latin1FromBytes } from '../../../src/base/bytes/latin1.js'
-import { copyToSlab } from '../../../src/base/bytes/slab.js'
+import { SlabAllocator } from '../../../src/base/bytes/slab.js'
 import type {
   Completion,
   CompletionWith,
@@ -21,6 +21,8 @@ import { Prng } from './prng.js'
 import { damageSegment, type SegmentDamage } from './segment-damage.js'
 import { SimulatedSegmentFiles, segmentPath } from './segment-files.js'
 import { apply, LEVEL_DIRECTORY, type StoreDamage, StoredEngine } from './stored-engine.js'
+
+const slabs = new SlabAllocator()
 
 /** Runs a task later: the simulator's event queue, or setImmediate in plain tests. */
 export type Defer = (task: () => void) => void
@@ -349,7 +351,7 @@ class SimulatedEngine implements KeyValueEngine {
         return changes.length
       },
       put: (key, value) => {
-        changes.push([nameOf(key), copyToSlab(value)])
+        changes.push([nameOf(key), slabs.copy(value)])
       },
       delete: (key) => {
         changes.push([nameOf(key), undefined])

@@ -1,4 +1,4 @@
-import { copyToSlab } from '../../../src/base/bytes/slab.js'
+import { SlabAllocator } from '../../../src/base/bytes/slab.js'
 import type { MemberId } from '../../../src/base/ids.js'
 import type { PeerEvents, PeerNetwork, SnapshotBody } from '../../../src/ports/peer-network.js'
 import { Message } from '../../../src/wire/raftpb.js'
@@ -7,6 +7,8 @@ import type { EventQueue } from './event-queue.js'
 import type { Mark } from './marks.js'
 import type { Prng } from './prng.js'
 import type { Trace } from './trace.js'
+
+const slabs = new SlabAllocator()
 
 /** A machine as the network sees it. */
 export interface Host {
@@ -211,7 +213,7 @@ export class SimulatedNetwork {
     if (!this.#prng.perMille(this.options.duplicatePerMille)) return
     this.#mark('doubled')
     // Each receiver gets its own bytes, so that changes by one do not show in the other.
-    this.#carry(from, to, link, copyToSlab(bytes))
+    this.#carry(from, to, link, slabs.copy(bytes))
   }
 
   /** How long one hop takes now. */

@@ -1,7 +1,8 @@
+import { ownedBytes } from '../../../base/bytes/owned-bytes.js'
 import type { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
 
 /** The objects that keep one part queued, bytes. */
-const PART_OVERHEAD_BYTES = 128
+const PART_OVERHEAD_BYTES = 224
 /** Parts from this size are counted once, however many streams queue them. */
 const SHARED_BYTES_MIN = 256
 
@@ -13,6 +14,8 @@ export class QueuedOutput {
   readonly #budget: MemoryBudget
   /** How many queues hold each part. One watch event can be queued for thousands of streams. */
   readonly #holders = new Map<Uint8Array, number>()
+  /** The copies that `own` has made, which the streams share like the originals. */
+  readonly #copies = new WeakMap<Uint8Array, Uint8Array>()
 
   constructor(budget: MemoryBudget) {
     this.#budget = budget
@@ -28,6 +31,20 @@ export class QueuedOutput {
 
   release(part: Uint8Array): void {
     this.#budget.release('output', this.#count(part, -1))
+  }
+
+  /**
+   * Exchanges a held part for one that retains no larger buffer. A watch event is a view of a slab
+   * with the events of all other watchers, and a client may not read it for hours.
+   */
+  own(part: Uint8Array): Uint8Array {
+    if (part.length < SHARED_BYTES_MIN) return ownedBytes(part)
+    const owned = this.#copies.get(part) ?? ownedBytes(part)
+    if (owned === part) return part
+    this.#copies.set(part, owned)
+    this.release(part)
+    this.hold(owned)
+    return owned
   }
 
   /** A response was rejected, or a stream was reset, to limit the queued output. */

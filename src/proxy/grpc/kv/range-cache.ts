@@ -1,3 +1,5 @@
+import { ownedBytes } from '../../../base/bytes/owned-bytes.js'
+
 /** Maximum number of cached ranges. */
 const ENTRIES_MAX = 2048
 /** Maximum total size of cached requests and responses, and of one entry. */
@@ -78,7 +80,7 @@ export class RangeCache {
     const bytes = request.length + entry.response.length
     if (bytes > ENTRY_BYTES_MAX) return
     this.#remove(request)
-    this.#entries.set(request, entry)
+    this.#entries.set(request, { ...entry, response: ownedBytes(entry.response) })
     this.#bytes += bytes
     if (entry.revision === 0) this.#index(request, entry)
     for (const oldest of this.#entries.keys()) {

@@ -1,3 +1,4 @@
+import { ownedBytes } from '../../../base/bytes/owned-bytes.js'
 import { invariant } from '../../../base/invariant.js'
 import type { KeyValue } from '../../../wire/mvccpb.js'
 import type * as rpc from '../../../wire/rpc.js'
@@ -18,6 +19,12 @@ export interface CachedValue {
   readonly kv: KeyValue | undefined
 }
 
+/** A key-value is a view of the transaction that read or wrote it, which may be far larger. */
+const owned = ({ header, kv }: CachedValue): CachedValue => ({
+  header,
+  kv: kv && { ...kv, key: ownedBytes(kv.key), value: ownedBytes(kv.value) },
+})
+
 /** A key of which this proxy is the only writer. */
 export class LeasedKey {
   /** The client's key as latin1. */
@@ -30,7 +37,7 @@ export class LeasedKey {
   constructor(name: string, revision: number, known: CachedValue) {
     this.name = name
     this.revision = revision
-    this.#known = known
+    this.#known = owned(known)
   }
 
   get known(): CachedValue {
@@ -49,7 +56,7 @@ export class LeasedKey {
       known.header.revision >= this.revision,
       'the revision of a leased key never decreases',
     )
-    this.#known = known
+    this.#known = owned(known)
   }
 
   /**

@@ -11,7 +11,7 @@ type Keyed = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array }
 
 /** Copies a message: the server's bytes are valid only until its handler returns. */
 export function copied<Message>(codec: Codec<Message, never>, message: Message): Message {
-  return codec.decode(Uint8Array.from(codec.encode(message as never)))
+  return codec.decode(codec.encode(message as never))
 }
 
 export const put = (request: Parameters<typeof rpc.PutRequest.create>[0]): rpc.RequestOp =>
