@@ -13,14 +13,29 @@ export type HashOutcome =
 export type CheckOutcome = { readonly kind: 'checked'; readonly isRight: boolean } | PasswordFailure
 
 export type PasswordFailure =
-  /** The queue is full. */
+  /** The memory budget has no capacity for another waiting request. */
   | { readonly kind: 'busy' }
-  /** The hashing thread has exited, or the caller has left. */
+  /** The caller left before the work began. */
+  | { readonly kind: 'cancelled' }
+  /** The hashing thread has exited. */
   | { readonly kind: 'failed'; readonly reason: string }
 
+/** The client of a hash or a check, which may fail undone once that client has left. */
+export interface PasswordCaller extends WaitingCaller {
+  /** `host:port` of the client, for fair queuing. */
+  readonly remoteAddress?: string | undefined
+  /** What the request holds while it waits, bytes. Default: the length of the password. */
+  readonly requestBytes?: number
+}
+
 export interface Passwords {
-  /** Hashes a password with bcrypt and a new salt. May fail unhashed once `caller` has left. */
-  hash(password: string, done: (outcome: HashOutcome) => void, caller?: WaitingCaller): void
+  /** Hashes a password with bcrypt and a new salt. */
+  hash(password: string, done: (outcome: HashOutcome) => void, caller?: PasswordCaller): void
   /** Whether `password` matches `hash`. No password matches an invalid bcrypt hash. */
-  check(hash: string, password: string, done: (outcome: CheckOutcome) => void): void
+  check(
+    hash: string,
+    password: string,
+    done: (outcome: CheckOutcome) => void,
+    caller?: PasswordCaller,
+  ): void
 }

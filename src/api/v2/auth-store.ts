@@ -28,7 +28,7 @@ import {
 } from '../../core/auth/v2-user.js'
 import type { V2Store } from '../../core/v2store/store.js'
 import type { Log } from '../../ports/log.js'
-import type { CheckOutcome, HashOutcome, Passwords } from '../../ports/passwords.js'
+import type { CheckOutcome, HashOutcome, PasswordCaller, Passwords } from '../../ports/passwords.js'
 import { AuthFailure } from './auth-failure.js'
 import { AuthTree, isStoreError } from './auth-tree.js'
 import type { V2Source } from './source.js'
@@ -116,9 +116,9 @@ export class AuthStore {
   }
 
   /** Checks a password against the user's hash. */
-  checkPassword(user: V2User, password: string): Promise<CheckOutcome> {
+  checkPassword(user: V2User, password: string, caller?: PasswordCaller): Promise<CheckOutcome> {
     return new Promise((resolve) => {
-      this.#passwords.check(user.password, password, resolve)
+      this.#passwords.check(user.password, password, resolve, caller)
     })
   }
 
@@ -240,6 +240,7 @@ export class AuthStore {
       const done = (outcome: HashOutcome): void => {
         if (outcome.kind === 'hash') resolve(outcome.hash)
         else if (outcome.kind === 'failed') reject(AuthFailure.internal(outcome.reason))
+        else if (outcome.kind === 'cancelled') reject(AuthFailure.internal('request cancelled'))
         else if (outcome.kind === 'busy')
           reject(AuthFailure.internal('the password hashing queue is full'))
         else reject(AuthFailure.internal('password length exceeds 72 bytes'))

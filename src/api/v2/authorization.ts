@@ -1,10 +1,14 @@
 /** Authenticates and authorizes v2 requests while v2 authentication is enabled. */
+import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { joinHostPort } from '../../base/net/host-port.js'
 import { allows, GUEST_ROLE_NAME, type KeyAccess, ROOT_ROLE_NAME } from '../../core/auth/v2-role.js'
 import type { V2User } from '../../core/auth/v2-user.js'
 import { parseBasicAuth } from '../../net/http1/request/basic-auth.js'
+import { HttpCaller } from '../../net/http1/request/http-caller.js'
 import type { Requester } from '../../net/http1/response/reply.js'
 import type { Log } from '../../ports/log.js'
+import type { PasswordCaller } from '../../ports/passwords.js'
 import { AuthFailure } from './auth-failure.js'
 import type { AuthStore } from './auth-store.js'
 
@@ -41,6 +45,17 @@ function maybe<T>(lookup: () => T): T | undefined {
   } catch (thrown) {
     if (thrown instanceof AuthFailure) return undefined
     throw thrown
+  }
+}
+
+function callerOf({ socket }: Requester): PasswordCaller {
+  const { remoteAddress = '', remotePort = 0 } = socket as Partial<Socket>
+  const client = new HttpCaller(socket)
+  return {
+    remoteAddress: joinHostPort(remoteAddress, remotePort),
+    get isAbandoned() {
+      return client.isAbandoned
+    },
   }
 }
 
@@ -123,7 +138,8 @@ export class Access {
     this.#onNamed?.(requester, credentials.user)
     const user = maybe(() => this.#store.user(credentials.user))
     if (user === undefined) return NOBODY
-    const outcome = await this.#store.checkPassword(user, credentials.password)
+    const outcome = await this.#store.checkPassword(user, credentials.password, callerOf(requester))
+    if (outcome.kind === 'cancelled') return { kind: 'overloaded' }
     if (outcome.kind !== 'checked') {
       const error = outcome.kind === 'busy' ? 'too many password checks are queued' : outcome.reason
       this.#log.warn('failed to check a password', { 'user-name': user.user, error })

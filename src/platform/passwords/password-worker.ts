@@ -2,7 +2,7 @@
 import { parentPort } from 'node:worker_threads'
 import { compareSync, genSaltSync, hashSync } from 'bcryptjs'
 import { invariant } from '../../base/invariant.js'
-import type { PasswordJob } from './password-threads.js'
+import type { PasswordJob } from './password-queue.js'
 
 /** A salt with Go's `2a` prefix. The library's `2b` denotes the same algorithm. */
 const goSalt = (cost: number): string => genSaltSync(cost).replace(/^\$2b\$/, '$2a$')

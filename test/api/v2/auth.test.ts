@@ -3,6 +3,7 @@
 // without Raft.
 import { once } from 'node:events'
 import { type AddressInfo, connect } from 'node:net'
+import { PassThrough } from 'node:stream'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { AuthStore } from '../../../src/api/v2/auth-store.js'
 import { Access } from '../../../src/api/v2/authorization.js'
@@ -320,7 +321,7 @@ describe('access checks', () => {
     const store = new AuthStore({ source, passwords, log })
     const certificateNames = names === undefined ? undefined : () => names
     const access = new Access({ store, log, certificateNames })
-    const { socket } = server as unknown as Requester
+    const socket = new PassThrough()
     return { access, log, from: (authorization) => ({ authorization, socket }) }
   }
 

@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs'
 import { afterEach, describe, expect, test } from 'vitest'
 import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
+import { PASSWORD_WAITER_BYTES } from '../../../src/platform/passwords/password-queue.js'
 import {
   PasswordThreads,
   type PasswordThreadsOptions,
@@ -56,24 +57,11 @@ describe.skipIf(!existsSync(PROGRAM))('hashing in threads', () => {
 })
 
 describe('bounds and failures', () => {
-  test('a hash whose caller has left gives up its slot in the queue', async () => {
-    const stuck = program('setInterval(() => {}, 1e6)')
-    const threads = start({ program: stuck, threadsMax: 1, waitingMax: 1 })
-    const outcomes: string[] = []
-    const caller = { isCancelled: false }
-    threads.hash('a', ({ kind }) => outcomes.push(`a ${kind}`))
-    threads.hash('b', ({ kind }) => outcomes.push(`b ${kind}`), caller)
-    caller.isCancelled = true
-    threads.hash('c', ({ kind }) => outcomes.push(`c ${kind}`))
-    await new Promise((resolve) => setImmediate(resolve))
-    expect(outcomes).toEqual(['b failed'])
-  })
-
-  test('a job beyond the queue limit is rejected asynchronously', async () => {
+  test('a job beyond the memory budget is rejected asynchronously', async () => {
     const threads = start({
       program: program('setInterval(() => {}, 1e6)'),
       threadsMax: 1,
-      waitingMax: 1,
+      memoryBudget: new MemoryBudget(4 * PASSWORD_WAITER_BYTES),
     })
     const outcomes: string[] = []
     for (const text of ['a', 'b', 'c']) {
@@ -92,13 +80,13 @@ describe('bounds and failures', () => {
     const once =
       'import { parentPort as port } from "node:worker_threads"; let count = 0;' +
       'port.on("message", ({ password }) => port.postMessage(password === "right" && !count++))'
-    const memoryBudget = new MemoryBudget(2 ** 21)
+    const memoryBudget = new MemoryBudget(1000 * PASSWORD_WAITER_BYTES)
     const threads = start({ program: program(once), threadsMax: 1, memoryBudget })
     const ask = (password: string): Promise<CheckOutcome> => check(threads, 'hash', password)
     const right = { kind: 'checked', isRight: true }
     const together = await Promise.all(Array.from({ length: 1000 }, () => ask('right')))
     expect(together.slice(0, 500)).toEqual(Array(500).fill(right))
-    expect([together.at(-1), memoryBudget.bytesOf('requests')]).toEqual([{ kind: 'busy' }, 0])
+    expect([together.at(-1), memoryBudget.bytesOf('waiters')]).toEqual([{ kind: 'busy' }, 0])
     expect(await ask('right')).toEqual(right)
     expect(await ask('wrong')).toEqual({ ...right, isRight: false })
     // With another hash, the password is checked again.

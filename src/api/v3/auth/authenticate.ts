@@ -1,7 +1,9 @@
 /** Auth.Authenticate: exchanges a password for a token. */
+import { isCallerGone } from '../../../base/caller-gone.js'
 import type { ErrorCode } from '../../../base/errors.js'
 import { ANONYMOUS } from '../../../core/auth/authorise.js'
 import { setTimeout } from '../../../platform/timers.js'
+import type { CheckOutcome, HashOutcome, PasswordCaller } from '../../../ports/passwords.js'
 import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import { InternalAuthenticateRequest } from '../../../wire/raft-request.js'
@@ -25,6 +27,13 @@ const LEADER_LOST: readonly ErrorCode[] = [
 ]
 /** Hashed for an unknown user, so that the rejection takes as long as for a wrong password. */
 const ANY_PASSWORD = 'any'
+/** The error for a password that was not checked. */
+const FAILURES = {
+  busy: 'TOO_MANY_REQUESTS',
+  cancelled: 'CANCELED',
+  failed: 'INTERNAL',
+  'too-long': 'INTERNAL',
+} as const
 
 type Context = Pick<ServiceContext, 'member' | 'passwords' | 'tokens' | 'logins'>
 type Credentials = Pick<rpc.AuthenticateRequest, 'name' | 'password'>
@@ -98,13 +107,28 @@ function authenticate(
   const { name } = credentials
   const { revision } = member.auth
   const attempt = attemptOf(context, credentials)
-  checkPassword(context, credentials, (refusal) => {
+  const { remoteAddress } = call
+  const wasThrottled = logins.isThrottled(name, remoteAddress)
+  // Otherwise a burst of guesses, all queued before the first has failed, would escape the backoff.
+  const mustBackOff = (): boolean => !wasThrottled && logins.isThrottled(name, remoteAddress)
+  const caller: PasswordCaller = {
+    remoteAddress,
+    requestBytes: name.length + credentials.password.length,
+    get isCancelled() {
+      return isCallerGone(call) || mustBackOff()
+    },
+  }
+  checkPassword(context, credentials, caller, (refusal) => {
+    if (refusal === 'CANCELED' && !isCallerGone(call)) {
+      admit(context, credentials, call)
+      return
+    }
     if (refusal !== undefined) {
-      if (refusal === 'AUTH_FAILED') logins.failed(name, call.remoteAddress, attempt)
+      if (refusal === 'AUTH_FAILED') logins.failed(name, remoteAddress, attempt)
       call.fail(failureOf(refusal))
       return
     }
-    logins.succeeded(name, call.remoteAddress)
+    logins.succeeded(name, remoteAddress)
     // The entry carries no password. Every member that applies it learns the token.
     const simpleToken = tokens.newSimpleToken()
     const entry = InternalAuthenticateRequest.encode({ name, simpleToken })
@@ -133,6 +157,7 @@ function authenticate(
 function checkPassword(
   { member, passwords }: Context,
   { name, password }: Credentials,
+  caller: PasswordCaller,
   done: Checked,
 ): void {
   if (!member.auth.isEnabled) {
@@ -141,16 +166,15 @@ function checkPassword(
   }
   const user = member.auth.user(name)
   if (user === undefined) {
-    passwords.hash(ANY_PASSWORD, ({ kind }) => done(kind === 'hash' ? 'AUTH_FAILED' : failed(kind)))
+    const onHashed = ({ kind }: HashOutcome): void =>
+      done(kind === 'hash' ? 'AUTH_FAILED' : FAILURES[kind])
+    passwords.hash(ANY_PASSWORD, onHashed, caller)
   } else if (user.noPassword) done('NO_PASSWORD_USER')
   else {
-    passwords.check(user.passwordHash, password, (outcome) => {
-      if (outcome.kind !== 'checked') done(failed(outcome.kind))
+    const onChecked = (outcome: CheckOutcome): void => {
+      if (outcome.kind !== 'checked') done(FAILURES[outcome.kind])
       else done(outcome.isRight ? undefined : 'AUTH_FAILED')
-    })
+    }
+    passwords.check(user.passwordHash, password, onChecked, caller)
   }
 }
-
-/** The error for a password that could not be checked. */
-const failed = (kind: 'busy' | 'failed' | 'too-long'): ErrorCode =>
-  kind === 'busy' ? 'TOO_MANY_REQUESTS' : 'INTERNAL'

@@ -74,6 +74,13 @@ export class LoginThrottle {
     return true
   }
 
+  /** Whether attempts are subject to the backoff. */
+  isThrottled(user: string, address: string): boolean {
+    const record = this.#records.size === 0 ? undefined : this.#records.get(keyOf(user, address))
+    if (record === undefined || this.#nowMs() - record.lastMs > EXPIRY_MS) return false
+    return record.failures >= FREE_FAILURES
+  }
+
   /** How long an attempt that arrives now must wait, ms; `undefined` if it is rejected. */
   waitMs(user: string, address: string): number | undefined {
     const record = this.#records.get(keyOf(user, address))
@@ -100,7 +107,10 @@ export class LoginThrottle {
     const known = this.#records.get(key)
     const isFresh = known !== undefined && nowMs - known.lastMs <= EXPIRY_MS
     const record = isFresh ? known : { wrong: [], failures: 0, lastMs: 0, nextMs: 0 }
-    if (record.wrong.push(digestOf(attempt)) > WRONG_MAX) record.wrong.shift()
+    const digest = digestOf(attempt)
+    // Concurrent logins with one outdated password are one guess.
+    if (record.wrong.includes(digest)) return
+    if (record.wrong.push(digest) > WRONG_MAX) record.wrong.shift()
     record.failures++
     record.lastMs = nowMs
     if (record.failures === FREE_FAILURES) record.nextMs = nowMs + this.#firstMs

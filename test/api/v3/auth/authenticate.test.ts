@@ -10,6 +10,7 @@ import type { ServiceContext } from '../../../../src/api/v3/method.js'
 import type { TokenProvider } from '../../../../src/api/v3/tokens/token-provider.js'
 import type { ErrorCode } from '../../../../src/base/errors.js'
 import type { MemoryCallOptions } from '../../../../src/net/grpc/memory-call.js'
+import type { Passwords } from '../../../../src/ports/passwords.js'
 import type { UnaryMethod } from '../../../../src/ports/rpc.js'
 import type { Codec } from '../../../../src/wire/codec.js'
 import * as rpc from '../../../../src/wire/rpc.js'
@@ -213,4 +214,32 @@ test('a login is retried after a leader failure', async () => {
   await until('it ends', () => login.ending !== '')
   expect(outcomes).toEqual([])
   expect(login.ending).toBe('ended')
+})
+
+test('queued guesses get the backoff of those that fail before them', () => {
+  const queued: Parameters<Passwords['check']>[] = []
+  const logins = new LoginThrottle(5000, () => 0)
+  const member = {
+    isServing: true,
+    isLearner: false,
+    leaderId: 1n,
+    auth: { isEnabled: true, revision: 1, user: () => ({ passwordHash: '', noPassword: false }) },
+    linearize: (done: () => void) => done(),
+  }
+  const context = {
+    member,
+    access: OPEN_ACCESS,
+    clientRequests: new ClientVersionCounts(),
+    responseBudget: new ResponseMemoryBudget(),
+    logins,
+    passwords: { check: (...check: Parameters<Passwords['check']>) => queued.push(check) },
+  } as unknown as ServiceContext
+  const { handle } = authenticateMethod(context) as UnaryMethod<unknown, unknown>
+  for (let guess = 0; guess < 100; guess++) {
+    const request = rpc.AuthenticateRequest.create({ name: 'ann', password: `${guess}` })
+    handle(request, new PlayedCall(rpc.AuthenticateResponse), new Uint8Array())
+  }
+  for (const [, , done, caller] of queued)
+    done(caller?.isCancelled ? { kind: 'cancelled' } : { kind: 'checked', isRight: false })
+  expect(logins.counts).toEqual({ success: 0, failure: 5, delayed: 6, refused: 89 })
 })

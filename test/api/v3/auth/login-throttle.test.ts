@@ -6,13 +6,14 @@ import { LoginThrottle, TRACKED_MAX } from '../../../../src/api/v3/auth/login-th
 const GUESS = { password: 'guess', passwordHash: '$2a$' }
 
 function start(firstMs = 100) {
-  const state = { nowMs: 0 }
+  const state = { nowMs: 0, guesses: 0 }
   const logins = new LoginThrottle(firstMs, () => state.nowMs)
   /** Waits for the imposed delay, then tries a wrong password. */
   const guess = (address = '10.0.0.1:1'): number | undefined => {
     const waitMs = logins.waitMs('ann', address)
     state.nowMs += waitMs ?? 0
-    if (waitMs !== undefined) logins.failed('ann', address, GUESS)
+    if (waitMs !== undefined)
+      logins.failed('ann', address, { ...GUESS, password: `${state.guesses++}` })
     return waitMs
   }
   return { state, logins, guess }
@@ -22,6 +23,12 @@ test('after five wrong passwords, the delay doubles up to 5 s', () => {
   const { guess } = start()
   const waits = Array.from({ length: 14 }, (_, at) => guess(`10.0.0.1:${at}`))
   expect(waits).toEqual([0, 0, 0, 0, 0, 100, 100, 200, 400, 800, 1600, 3200, 5000, 5000])
+})
+
+test('concurrent failures with one password count as one guess', () => {
+  const { logins } = start()
+  for (let at = 0; at < 100; at++) logins.failed('ann', '10.0.0.1:1', GUESS)
+  expect(logins.isThrottled('ann', '10.0.0.1:1')).toBe(false)
 })
 
 test('the delay is per user and address, and resets after a success or ten idle minutes', () => {
