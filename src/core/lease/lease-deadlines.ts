@@ -35,19 +35,25 @@ export class LeaseDeadlines {
     this.#checkpointIntervalMs = options.checkpointIntervalMs
   }
 
-  /** Resets all deadlines: each lease gets its remaining TTL plus `extendMs`. */
-  begin(leases: readonly Lease[], options: Readonly<{ extendMs: number; nowMs: number }>): void {
+  /**
+   * Resets all deadlines: each lease gets its remaining TTL plus `extendMs`. If there are many,
+   * expiries are postponed just enough that no second has more than can be revoked. Linear in the
+   * number of leases, because they enter the heaps in order.
+   */
+  begin(leases: Iterable<Lease>, options: Readonly<{ extendMs: number; nowMs: number }>): void {
     const { extendMs, nowMs } = options
     this.#overlapEndMs = nowMs + extendMs
     this.#expiries.clear()
     this.#checkpointTimes.clear()
-    for (const lease of leases) {
-      lease.expiryMs = nowMs + extendMs + remainingTtlOf(lease) * 1_000
-      lease.isCheckpointInFlight = false
-    }
-    if (leases.length > PILE_UP_LEASES) spread(leases)
-    for (const lease of leases) {
+    const sorted = sortByRemainingTtl(leases)
+    const spreads = sorted.length > PILE_UP_LEASES
+    for (const [at, lease] of sorted.entries()) {
+      const ahead =
+        spreads && at >= SPREAD_LEASES_PER_SECOND && sorted[at - SPREAD_LEASES_PER_SECOND]
+      const ownMs = nowMs + extendMs + remainingTtlOf(lease) * 1_000
+      lease.expiryMs = ahead ? Math.max(ownMs, ahead.expiryMs + 1_000) : ownMs
       lease.expiryDueMs = lease.expiryMs
+      lease.isCheckpointInFlight = false
       this.#expiries.put(lease)
       this.scheduleCheckpoint(lease, nowMs)
     }
@@ -158,16 +164,20 @@ export function compareIds(a: LeaseId, b: LeaseId): number {
   return a < b ? -1 : 1
 }
 
-/**
- * Postpones expiries just enough that no second has more than can be revoked. Never advances one.
- */
-function spread(leases: readonly Lease[]): void {
-  const sorted = sortByExpiry(leases)
-  for (let at = SPREAD_LEASES_PER_SECOND; at < sorted.length; at++) {
-    const lease = sorted[at] as Lease
-    const ahead = sorted[at - SPREAD_LEASES_PER_SECOND] as Lease
-    lease.expiryMs = Math.max(lease.expiryMs, ahead.expiryMs + 1_000)
+/** A stable sort that compares only the distinct TTLs, which are few. */
+function sortByRemainingTtl(leases: Iterable<Lease>): Lease[] {
+  const byTtl = new Map<number, Lease[]>()
+  for (const lease of leases) {
+    const ttl = remainingTtlOf(lease)
+    const same = byTtl.get(ttl)
+    if (same === undefined) byTtl.set(ttl, [lease])
+    else same.push(lease)
   }
+  const sorted: Lease[] = []
+  for (const ttl of Float64Array.from(byTtl.keys()).sort()) {
+    for (const lease of byTtl.get(ttl) ?? []) sorted.push(lease)
+  }
+  return sorted
 }
 
 /** The remaining TTL that a new leader must honour, in seconds. */
