@@ -275,9 +275,13 @@ export function isKeyChange(data: Uint8Array): boolean {
 }
 
 const TXN_TAG = (InternalRaftRequest.fields.txn?.number ?? 0) * 8 + 2
+const REVOKE_TAG = (InternalRaftRequest.fields.leaseRevoke?.number ?? 0) * 8 + 2
 
-/** Like `isKeyChange`, for transactions only. */
-export const isTxn = (data: Uint8Array): boolean => operationTag(data) === TXN_TAG
+/** Like `isKeyChange`, for transactions and lease revokes. */
+export function isTxnOrRevoke(data: Uint8Array): boolean {
+  const tag = operationTag(data)
+  return tag === TXN_TAG || tag === REVOKE_TAG
+}
 
 function operationTag(data: Uint8Array): number | undefined {
   if (data[0] !== ID_TAG) return data[0]

@@ -9,7 +9,7 @@ import { allocatePadded } from '../../src/wire/padded-buffer.js'
 import {
   type EntryRequest,
   isKeyChange,
-  isTxn,
+  isTxnOrRevoke,
   type Operation,
   openEntry,
   openOperation,
@@ -61,12 +61,12 @@ test('isKeyChange detects exactly the key changes without decoding, also after a
   )
 })
 
-test('isTxn detects transactions, and no other key change', () => {
+test('isTxnOrRevoke detects transactions, but no other key change', () => {
   const header = RequestHeader.create({ ID: requestId(1n) })
   const sealed = (['put', 'deleteRange', 'txn'] as const).map((operation) =>
     sealEncoded(operation, new Uint8Array(), header),
   )
-  expect(sealed.map(isTxn)).toEqual([false, false, true])
+  expect(sealed.map(isTxnOrRevoke)).toEqual([false, false, true])
 })
 
 describe('the Raft log of etcd 3.4.23', () => {

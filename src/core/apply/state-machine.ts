@@ -102,6 +102,18 @@ export class StateMachine {
   }
 
   /**
+   * Does the slow part of the request that is applied next, without changing any state. Returns
+   * false if it was interrupted: call it again in a later event-loop iteration.
+   */
+  prepare(entry: V3Request): boolean {
+    const { lessor, store } = this.#parts
+    if (entry.operation === 'txn') return store.prepareTxn(entry.request)
+    if (entry.operation !== 'leaseRevoke') return true
+    const attached = lessor.keySpan(leaseId(entry.request.ID))
+    return attached === undefined || store.leasedKeys.prepare(attached)
+  }
+
+  /**
    * After a restart, replays an entry that the backend has already applied. The in-memory
    * membership and the v2 tree start from the last snapshot, which lacks later cluster requests.
    */
@@ -217,15 +229,10 @@ export class StateMachine {
   #revoke(id: LeaseId): Applied {
     const { lessor, store, leaseRows } = this.#parts
     if (!lessor.has(id)) return failedWith('LEASE_NOT_FOUND')
-    const keys = lessor.keysOf(id)
+    const attached = lessor.keySpan(id)
     const transaction = store.begin()
-    for (const key of keys) transaction.deleteRange(key, '')
+    if (attached !== undefined) transaction.deleteLeased(store.leasedKeys.take(attached))
     const { events } = transaction.end()
-    invariant(
-      events.length === keys.length,
-      'every attached key exists until its lease is revoked',
-      () => `lease ${id}: ${events.length} of ${keys.length} keys`,
-    )
     lessor.revoke(id)
     leaseRows.deleteLease(leaseRowKey(id))
     return { ...this.#done({}), events }

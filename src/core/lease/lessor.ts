@@ -139,8 +139,8 @@ export class Lessor {
 
   /**
    * Applies a revoke: removes the lease and detaches its remaining keys. Before calling this,
-   * delete the keys of `keysOf` in that order, in one transaction. Returns false if there is no
-   * such lease.
+   * delete its keys in ascending order, in one transaction. Returns false if there is no such
+   * lease.
    */
   revoke(id: LeaseId): boolean {
     const lease = this.#leases.get(id)
@@ -224,10 +224,12 @@ export class Lessor {
     return keys === undefined ? [] : [...keys].sort(compareKeys)
   }
 
-  /** Inclusive bounds on the attached keys; undefined if there are none. */
-  keySpan(id: LeaseId): { readonly first: string; readonly last: string } | undefined {
+  /** The attached keys, unordered, with inclusive bounds; undefined if there are none. */
+  keySpan(
+    id: LeaseId,
+  ): Readonly<{ keys: ReadonlySet<string>; first: string; last: string }> | undefined {
     const lease = this.#leases.get(id)
-    return lease?.keys && { first: lease.firstKey, last: lease.lastKey }
+    return lease?.keys && { keys: lease.keys, first: lease.firstKey, last: lease.lastKey }
   }
 
   /** undefined when there is no such lease. */
@@ -250,7 +252,7 @@ export class Lessor {
    */
   promote(extendMs: number, nowMs: number): void {
     this.#isPrimary = true
-    this.#deadlines.begin([...this.#leases.values()], { extendMs, nowMs })
+    this.#deadlines.begin(this.#leases.values(), { extendMs, nowMs })
   }
 
   /** Makes this lessor a follower, on which nothing expires. */

@@ -8,14 +8,30 @@ const ROWS_PER_CHUNK = 500
 /** Limit on the event bytes read in one call. A single revision may exceed it. */
 const BYTES_MAX = 8 * 1024 * 1024
 
+/** Which events to read. A read has at least one event, and otherwise ends at its first limit. */
+export interface EventsWanted {
+  /** The first and the last revision, inclusive. */
+  readonly from: number
+  readonly to: number
+  /** The `nextSub` of an earlier read, to continue within revision `from`. Default 0. */
+  readonly fromSub?: number
+  /** These two limits never split a revision. */
+  readonly revisionsMax: number
+  readonly bytesMax?: number
+  /** This limit does. Default: none. */
+  readonly eventsMax?: number
+}
+
 /** Events of past revisions, or why there are none. */
 export type EventsOutcome =
   | Readonly<{
       kind: 'events'
-      /** In revision order. The events of one revision are never split. */
+      /** In revision order, without gaps. */
       events: readonly StoreEvent[]
       /** The revision at which to continue. Everything below it was read. */
       nextRevision: Revision
+      /** The sub revision at which to continue, if `eventsMax` has split that revision. */
+      nextSub?: number
     }>
   | Readonly<{ kind: 'compacted'; compactRevision: Revision }>
   | StoreClosed
@@ -27,26 +43,35 @@ export type EventsOutcome =
  */
 export function readEvents(
   state: StoreState,
-  wanted: Readonly<{ from: number; to: number; revisionsMax: number; bytesMax?: number }>,
+  wanted: EventsWanted,
   done: (outcome: EventsOutcome) => void,
 ): void {
-  const bytesMax = wanted.bytesMax ?? BYTES_MAX
-  const cursor = state.rows.rowCursor(wanted.from, wanted.to)
+  const { bytesMax = BYTES_MAX, eventsMax = Number.POSITIVE_INFINITY } = wanted
+  const cursor = state.rows.rowCursor(wanted.from, wanted.to, wanted.fromSub)
   const events: StoreEvent[] = []
   let revisions = 0
   let bytes = 0
   let last = 0
-  const finish = (next: number): void => {
+  const finish = (next: number, nextSub = 0): void => {
     cursor.close()
     const compactRevision = state.compactedRevision
     if (wanted.from < compactRevision) {
       done({ kind: 'compacted', compactRevision: revision(compactRevision) })
     } else {
-      done({ kind: 'events', events, nextRevision: revision(next) })
+      done({
+        kind: 'events',
+        events,
+        nextRevision: revision(next),
+        ...(nextSub > 0 && { nextSub }),
+      })
     }
   }
   const onRows = (rows: readonly Row[]): void => {
     for (const row of rows) {
+      if (events.length >= eventsMax) {
+        finish(row.main, row.main === last ? row.sub : 0)
+        return
+      }
       if (row.main !== last) {
         const isFull = revisions >= wanted.revisionsMax || bytes >= bytesMax
         if (isFull && revisions > 0) {

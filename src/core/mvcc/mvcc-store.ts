@@ -2,7 +2,7 @@ import { type LeaseId, NO_LEASE, type Revision, revision } from '../../base/ids.
 import { invariant } from '../../base/invariant.js'
 import type { Compare, TxnRequest } from '../../wire/rpc.js'
 import { Compaction, compactionMeta } from './compaction.js'
-import { type EventsOutcome, readEvents } from './events-since.js'
+import { type EventsOutcome, type EventsWanted, readEvents } from './events-since.js'
 import { hasLiveKey, type KeyValueHash } from './hash-kv.js'
 import { InflightHashes } from './inflight-hashes.js'
 import type { HashSeed } from './key-index/slot-table.js'
@@ -30,6 +30,7 @@ import type { StoreCounts } from './store-counts.js'
 import type { StoreEvent } from './store-event.js'
 import { NEVER_COMPACTED, StoreState } from './store-state.js'
 import { readStoredMetadata } from './stored-key-value.js'
+import { LeasedKeys } from './txn/leased-keys.js'
 import { PreparedComparisons } from './txn/prepared-comparisons.js'
 import type { Comparisons } from './txn/txn-compare.js'
 import { WriteTransaction } from './txn/write-transaction.js'
@@ -73,6 +74,8 @@ export class MvccStore implements RestoreTarget {
   readonly #comparisons: PreparedComparisons
   /** Sizes of live keys. */
   readonly liveBytes: LiveBytes
+  /** Orders the keys of a lease for `WriteTransaction.deleteLeased`. */
+  readonly leasedKeys: LeasedKeys
   #transaction: WriteTransaction | undefined
   /** Leases of live keys, while rows are being restored. */
   readonly #restoredLeases = new Map<string, LeaseId>()
@@ -81,6 +84,7 @@ export class MvccStore implements RestoreTarget {
     this.#state = new StoreState(options)
     this.#hashes = new InflightHashes(this.#state)
     this.#comparisons = new PreparedComparisons(this.#state)
+    this.leasedKeys = new LeasedKeys(this.#state)
     this.liveBytes = new LiveBytes(this.#state)
     this.#compaction = new Compaction(this.#state, {
       keepsTombstoneAtRevision: options.keepsTombstoneAtRevision ?? true,
@@ -269,15 +273,8 @@ export class MvccStore implements RestoreTarget {
     readPrevious(this.#state, events, done)
   }
 
-  /**
-   * Reads the events of revisions `from` to `to`, inclusive: at most `revisionsMax` revisions and
-   * about `bytesMax` bytes, but at least one whole revision. `done` is called synchronously only if
-   * nothing can be read.
-   */
-  eventsSince(
-    wanted: Readonly<{ from: number; to: number; revisionsMax: number; bytesMax?: number }>,
-    done: (outcome: EventsOutcome) => void,
-  ): void {
+  /** Reads past events. `done` is called synchronously only if nothing can be read. */
+  eventsSince(wanted: EventsWanted, done: (outcome: EventsOutcome) => void): void {
     if (this.isClosed) done(STORE_CLOSED)
     else if (wanted.from < this.#state.compactedRevision) {
       done({ kind: 'compacted', compactRevision: this.compactedRevision })

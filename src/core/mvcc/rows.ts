@@ -22,7 +22,7 @@ export interface RowCursor {
 export interface TombstoneRun {
   readonly main: number
   readonly sub: number
-  /** The deleted keys. */
+  /** The deleted keys, in ascending order. */
   readonly keys: readonly string[]
 }
 
@@ -30,8 +30,11 @@ export interface TombstoneRun {
 export interface BulkTombstones {
   /** Minimum number of keys for which this is worthwhile. */
   readonly keysMin: number
-  /** The rows are visible immediately, and are encoded only when they are read or written. */
-  append(run: TombstoneRun): void
+  /**
+   * The rows are visible immediately, and are encoded only when they are read or written.
+   * `valueBytes` is the total size of their values.
+   */
+  append(run: TombstoneRun, valueBytes: number): void
 }
 
 /** Hashes the rows that existed at its creation. */
@@ -87,8 +90,8 @@ export interface RowStore {
   readonly tombstones?: BulkTombstones
   /** `valueBytes` is the size of the row's value. Reads may find the row until the next flush. */
   deleteRow(main: number, sub: number, isTombstone: boolean, valueBytes: number): void
-  /** Rows with `fromMain <= main <= toMain`. */
-  rowCursor(fromMain: number, toMain: number): RowCursor
+  /** Rows with `fromMain <= main <= toMain`, except those of `fromMain` before `fromSub`. */
+  rowCursor(fromMain: number, toMain: number, fromSub?: number): RowCursor
   rowHasher(): RowHasher
   /** Runs a task in a later event-loop iteration. */
   defer(task: () => void): void

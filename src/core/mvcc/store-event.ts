@@ -1,6 +1,6 @@
 import { bytesFromLatin1 } from '../../base/bytes/latin1.js'
 import { type Revision, revision } from '../../base/ids.js'
-import type { Row } from './rows.js'
+import type { Row, TombstoneRun } from './rows.js'
 import { encodeKeyValue, readStoredKey, readStoredMetadata } from './stored-key-value.js'
 
 /** One change of one key. All events of one revision belong together, in the order of `sub`. */
@@ -20,7 +20,11 @@ export interface StoreEvent {
 }
 
 /** The events of one transaction: an array, or an iterable that creates them lazily. */
-export type StoreEvents = Iterable<StoreEvent> & { readonly length: number }
+export interface StoreEvents extends Iterable<StoreEvent> {
+  readonly length: number
+  /** The same changes with each bulk deletion as one item. Absent if there is none. */
+  readonly parts?: readonly (StoreEvent | TombstoneRun)[]
+}
 
 /**
  * A deletion as watchers see it; the row itself holds only the key. It is encoded on first use,

@@ -15,7 +15,7 @@ import type { PeerNetwork } from '../../ports/peer-network.js'
 import {
   type EntryRequest,
   isKeyChange,
-  isTxn,
+  isTxnOrRevoke,
   openEntry,
   type V3Request,
 } from '../../wire/raft-envelope.js'
@@ -54,7 +54,7 @@ export interface EntryApplierOptions
  */
 export class EntryApplier {
   readonly #options: EntryApplierOptions
-  /** The transaction that is applied next, if `isReady` has decoded it. */
+  /** The request that is applied next, if `isReady` has decoded it. */
   #prepared: { readonly entry: Entry; readonly opened: EntryRequest } | undefined
 
   constructor(options: EntryApplierOptions) {
@@ -69,12 +69,11 @@ export class EntryApplier {
     const { plainPasswords } = this.#options
     const { state } = this.#options.current
     if (entry.index <= state.backend.consistentIndex) return true
-    if (entry.type !== 'EntryNormal' || !isTxn(entry.data))
+    if (entry.type !== 'EntryNormal' || !isTxnOrRevoke(entry.data))
       return plainPasswords.isReady(entry, resume)
     const opened = this.#open(entry)
     this.#prepared = { entry, opened }
-    if (opened.kind !== 'v3' || opened.operation !== 'txn') return true
-    if (state.store.prepareTxn(opened.request)) return true
+    if (opened.kind !== 'v3' || state.machine.prepare(opened)) return true
     state.backend.rows.defer(resume)
     return false
   }

@@ -1,21 +1,7 @@
 import type { Revision } from '../../base/ids.js'
+import type { EventsOutcome, EventsWanted } from '../../core/mvcc/events-since.js'
 import type { PreviousDone } from '../../core/mvcc/previous-values.js'
-import type { StoreClosed } from '../../core/mvcc/store-closed.js'
 import type { StoreEvent } from '../../core/mvcc/store-event.js'
-
-/** Events of past revisions, or why there are none. */
-export type EventsOutcome =
-  | Readonly<{
-      kind: 'events'
-      /** In revision order; a revision is never split. */
-      events: readonly StoreEvent[]
-      /**
-       * `events` holds everything from the start of the read up to, but excluding, this revision.
-       */
-      nextRevision: Revision
-    }>
-  | Readonly<{ kind: 'compacted'; compactRevision: Revision }>
-  | StoreClosed
 
 /** The part of `MvccStore` that watches need. */
 export interface WatchHistory {
@@ -24,14 +10,10 @@ export interface WatchHistory {
   /** Events below it are gone; -1 when nothing was ever compacted. */
   readonly compactedRevision: Revision
   /**
-   * Reads the events from `from` to `to` inclusive, in order: at least one revision, only whole
-   * ones, and without gaps below `nextRevision`. `done` is called once, synchronously or later. The
-   * outcome is `compacted` if `from` is no longer available.
+   * Reads past events. `done` is called once, synchronously or later. The outcome is `compacted` if
+   * `from` is no longer available.
    */
-  eventsSince(
-    wanted: Readonly<{ from: number; to: number; revisionsMax: number; bytesMax?: number }>,
-    done: (outcome: EventsOutcome) => void,
-  ): void
+  eventsSince(wanted: EventsWanted, done: (outcome: EventsOutcome) => void): void
   /**
    * The encoded KeyValue before the event; undefined when there was none or it was compacted.
    * Synchronous.

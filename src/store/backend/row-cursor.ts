@@ -10,6 +10,7 @@ interface StoredRowCursorOptions {
   /** The rows that are newer than those of the segments, oldest first. */
   readonly buffers: () => readonly RowBuffer[]
   readonly fromMain: number
+  readonly fromSub: number
   readonly toMain: number
   readonly defer: (task: () => void) => void
   readonly fail: (failure: Error) => void
@@ -24,12 +25,13 @@ interface StoredRowCursorOptions {
 export class StoredRowCursor implements RowCursor {
   readonly #options: StoredRowCursorOptions
   #main: number
-  #sub = 0
+  #sub: number
   #isClosed = false
 
   constructor(options: StoredRowCursorOptions) {
     this.#options = options
     this.#main = options.fromMain
+    this.#sub = options.fromSub
   }
 
   next(rowsMax: number, done: (rows: readonly Row[]) => void): void {

@@ -4,7 +4,6 @@ import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { invariant } from '../../base/invariant.js'
 import { runSteps } from '../../base/scheduling/steps.js'
 import type { BulkTombstones, RowCursor, RowHasher, RowStore } from '../../core/mvcc/rows.js'
-import { tombstoneBytes } from '../../core/mvcc/stored-key-value.js'
 import { readValues, type WantedRow } from '../segments/read-values.js'
 import { recordBytes } from '../segments/segment-format.js'
 import type { SegmentSet } from '../segments/segment-set.js'
@@ -48,9 +47,8 @@ export class StoredRows implements RowStore {
     get keysMin() {
       return buggify('backend/few-are-many') ? 1 : BULK_KEYS_MIN
     },
-    append: (run) => {
-      let bytes = 0
-      for (const key of run.keys) bytes += recordBytes(true, tombstoneBytes(key))
+    append: (run, valueBytes) => {
+      const bytes = run.keys.length * recordBytes(true, 0) + valueBytes
       const changes = this.#writer.changes
       changes.rows.appendTombstones(run)
       changes.bytes += bytes
@@ -144,12 +142,13 @@ export class StoredRows implements RowStore {
     invariant(this.inUseBytes >= 0, 'a row is deleted once')
   }
 
-  rowCursor(fromMain: number, toMain: number): RowCursor {
+  rowCursor(fromMain: number, toMain: number, fromSub = 0): RowCursor {
     const { defer, reads } = this.#options
     return new StoredRowCursor({
       segments: this.#segments,
       buffers: () => this.#writer.buffers,
       fromMain,
+      fromSub,
       toMain: Math.min(toMain, this.#lastMain),
       defer,
       fail: (failure) => this.#writer.fail(failure),

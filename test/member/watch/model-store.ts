@@ -4,10 +4,11 @@
 
 import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
 import { type Revision, revision } from '../../../src/base/ids.js'
+import type { EventsOutcome } from '../../../src/core/mvcc/events-since.js'
 import type { PreviousDone } from '../../../src/core/mvcc/previous-values.js'
 import { STORE_CLOSED } from '../../../src/core/mvcc/store-closed.js'
 import type { StoreEvent } from '../../../src/core/mvcc/store-event.js'
-import type { EventsOutcome, WatchHistory } from '../../../src/member/watch/watch-history.js'
+import type { WatchHistory } from '../../../src/member/watch/watch-history.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
 
 export interface Change {

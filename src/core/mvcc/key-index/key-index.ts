@@ -1,4 +1,5 @@
 import { invariant } from '../../../base/invariant.js'
+import { tombstoneBytes } from '../stored-key-value.js'
 import { CounterColumn, WordColumn } from './columns.js'
 import { KeyTree } from './key-tree.js'
 import { KeyTreeBuilder } from './key-tree-builder.js'
@@ -13,6 +14,12 @@ export const NO_SLOT = -1
 export interface FoundKeys {
   readonly slots: readonly number[]
   readonly links: readonly number[]
+}
+
+/** Live keys in ascending order, each with its slot. */
+export interface LiveKeys {
+  readonly keys: readonly string[]
+  readonly slots: readonly number[]
 }
 
 /**
@@ -111,19 +118,35 @@ export class KeyIndex {
     this.#ordered.addLive(this.keyOf(slot), -1)
   }
 
+  /** All live keys of [start, end). */
+  liveKeys(start: string, end: string | undefined): LiveKeys {
+    const keys: string[] = []
+    return { keys, slots: this.#ordered.liveSlots(start, end, Number.POSITIVE_INFINITY, keys) }
+  }
+
   /**
-   * Records the deletion of all live keys in [start, end), with sub revisions starting at `sub`.
-   * Returns their slots in key order. Much cheaper than calling `delete` for each.
+   * Records the deletion of many keys, with sub revisions starting at `sub`. Returns the total
+   * value size of their tombstones. Much cheaper than calling `delete` for each.
    */
-  deleteLive(start: string, end: string | undefined, main: number, sub: number): number[] {
-    const slots = this.#ordered.endLive(start, end)
-    let at = sub
-    for (const slot of slots) {
-      this.#head.set(slot, this.chains.push(this.#head.get(slot), main, at++, true))
+  deleteMany({ keys, slots }: LiveKeys, main: number, sub: number): number {
+    this.#ordered.endLive(keys)
+    // In the order of the slots, memory is read sequentially, which is several times as fast.
+    const count = slots.length
+    const order = new Float64Array(count)
+    for (let at = 0; at < count; at++) order[at] = (slots[at] as number) * count + at
+    let totalBytes = 0
+    for (const item of order.sort()) {
+      const slot = Math.floor(item / count)
+      invariant(this.#version.get(slot) !== 0, 'only a live key can be deleted')
+      const link = this.chains.push(this.#head.get(slot), main, sub + item - slot * count, true)
+      const bytes = tombstoneBytes(this.keyOf(slot))
+      this.chains.setRowBytes(link, bytes)
+      totalBytes += bytes
+      this.#head.set(slot, link)
       this.#created.set(slot, 0)
       this.#version.set(slot, 0)
     }
-    return slots
+    return totalBytes
   }
 
   /** Restores a row read from disk. Rows arrive in revision order, followed by `endRestore`. */

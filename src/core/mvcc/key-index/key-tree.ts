@@ -53,30 +53,22 @@ export class KeyTree {
   }
 
   /**
-   * Subtracts all live keys of [start, end) from the counts, and returns their slots in order. The
-   * caller must mark them as deleted before the next call.
+   * Subtracts these live keys, which must be in order, from the counts. The caller must mark them
+   * as deleted before the next call.
    */
-  endLive(start: string, end: string | undefined): number[] {
-    const slots: number[] = []
-    this.#endLive(this.#root, start, end, slots)
-    return slots
-  }
-
-  #endLive(node: Node, start: string, end: string | undefined, slots: number[]): void {
-    const before = slots.length
-    if (node.kind === 'inner') {
-      for (let at = childIndex(node.lows, start); at < node.children.length; at++) {
-        if (at > 0 && end !== undefined && (node.lows[at] as string) >= end) break
-        this.#endLive(childOf(node, at), start, end, slots)
-      }
-    } else {
-      const until = end === undefined ? node.keys.length : lowerBound(node.keys, end)
-      for (let at = lowerBound(node.keys, start); at < until; at++) {
-        const slot = node.slots[at] as number
-        if (this.#isLive(slot)) slots.push(slot)
+  endLive(keys: readonly string[]): void {
+    const subtract = (node: Node, from: number, until: number): void => {
+      node.live -= until - from
+      if (node.kind === 'leaf') return
+      for (let first = from; first < until; ) {
+        const at = childIndex(node.lows, keys[first] as string)
+        const bound = node.lows[at + 1]
+        const next = bound === undefined ? until : lowerBound(keys, bound, first, until)
+        subtract(childOf(node, at), first, next)
+        first = next
       }
     }
-    node.live -= slots.length - before
+    subtract(this.#root, 0, keys.length)
   }
 
   /** Removes a present key that is not live. */
@@ -94,8 +86,8 @@ export class KeyTree {
     return (end === undefined ? this.#root.live : this.#liveBelow(end)) - before
   }
 
-  /** The slots of the first `max` live keys of [start, end), in order. */
-  liveSlots(start: string, end: string | undefined, max: number): number[] {
+  /** The slots of the first `max` live keys of [start, end), in order. `foundKeys` gets the keys. */
+  liveSlots(start: string, end: string | undefined, max: number, foundKeys?: string[]): number[] {
     const found: number[] = []
     let node = this.#root
     while (node.kind === 'inner') node = childOf(node, childIndex(node.lows, start))
@@ -107,7 +99,9 @@ export class KeyTree {
       const areAllLive = leaf.live === keys.length
       for (; at < until && found.length < max; at++) {
         const slot = slots[at] as number
-        if (areAllLive || this.#isLive(slot)) found.push(slot)
+        if (!areAllLive && !this.#isLive(slot)) continue
+        found.push(slot)
+        foundKeys?.push(keys[at] as string)
       }
       if (!isLeafInRange || found.length >= max) break
       leaf = leaf.next
@@ -237,10 +231,15 @@ function childOf(node: Inner, at: number): Node {
   return child
 }
 
-/** The first position whose key is not below `key`. */
-function lowerBound(keys: readonly string[], key: string): number {
-  let low = 0
-  let high = keys.length
+/** The first position in [from, until) whose key is not below `key`; `until` if there is none. */
+export function lowerBound(
+  keys: readonly string[],
+  key: string,
+  from = 0,
+  until = keys.length,
+): number {
+  let low = from
+  let high = until
   while (low < high) {
     const middle = (low + high) >>> 1
     if ((keys[middle] as string) < key) low = middle + 1

@@ -13,6 +13,10 @@ export class ChangeList implements Iterable<StoreEvent> {
     return this.#length
   }
 
+  get parts(): readonly (StoreEvent | TombstoneRun)[] {
+    return this.#parts
+  }
+
   add(event: StoreEvent): void {
     this.#parts.push(event)
     this.#length++

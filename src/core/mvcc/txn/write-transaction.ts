@@ -1,7 +1,7 @@
 import { latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { type LeaseId, NO_LEASE, type Revision, revision } from '../../../base/ids.js'
 import { invariant } from '../../../base/invariant.js'
-import { NO_SLOT } from '../key-index/key-index.js'
+import { type LiveKeys, NO_SLOT } from '../key-index/key-index.js'
 import {
   endBound,
   type RangeOutcome,
@@ -11,10 +11,9 @@ import {
   readRangeWithin,
 } from '../range/range-query.js'
 import { positionAfter, type ReadPosition } from '../range/read-position.js'
-import type { BulkTombstones } from '../rows.js'
 import { deleteEvent, type StoreEvent, type StoreEvents } from '../store-event.js'
 import type { StoreState } from '../store-state.js'
-import { encodeKeyValue, encodeTombstone, tombstoneBytes } from '../stored-key-value.js'
+import { encodeKeyValue, encodeTombstone } from '../stored-key-value.js'
 import { ChangeList } from './change-list.js'
 
 /** The result of a finished transaction. */
@@ -109,44 +108,39 @@ export class WriteTransaction {
   deleteRange(key: string, end: string): number {
     invariant(this.#isOpen, 'a transaction is not written after its end')
     this.#deletes++
-    const { index, rows } = this.#state
+    const { attachments, index } = this.#state
     if (end === '') {
       const slot = index.slotOf(key)
       if (slot === NO_SLOT || !index.isLive(slot)) return 0
       this.#delete(slot)
       return 1
     }
-    const { tombstones } = rows
-    if (tombstones !== undefined) {
-      const count = index.countLive(key, endBound(end))
-      if (count >= tombstones.keysMin) {
-        this.#deleteMany(tombstones, key, endBound(end))
-        return count
-      }
+    const live = index.liveKeys(key, endBound(end))
+    this.#deleteKeys(live)
+    for (const deleted of live.keys) {
+      const lease = attachments.leaseOf(deleted)
+      if (lease !== NO_LEASE) attachments.detach(lease, deleted)
     }
-    const slots: number[] = []
-    index.walk(key, endBound(end), (_, slot) => {
-      if (index.isLive(slot)) slots.push(slot)
-      return true
-    })
-    for (const slot of slots) this.#delete(slot)
-    return slots.length
+    return live.keys.length
   }
 
-  /** Equivalent to calling `#delete` for each live key. */
-  #deleteMany(tombstones: BulkTombstones, start: string, end: string | undefined): void {
-    const { attachments, index } = this.#state
-    const main = this.beginRevision + 1
-    const sub = this.changeCount
-    const keys = index.deleteLive(start, end, main, sub).map((slot) => {
-      const key = index.keyOf(slot)
-      index.setRowBytes(slot, tombstoneBytes(key))
-      const lease = attachments.leaseOf(key)
-      if (lease !== NO_LEASE) attachments.detach(lease, key)
-      return key
-    })
-    const run = { main, sub, keys }
-    tombstones.append(run)
+  /** Deletes the keys of a lease, and leaves it to the revoke to detach them. */
+  deleteLeased(leased: LiveKeys): void {
+    invariant(this.#isOpen, 'a transaction is not written after its end')
+    this.#deletes += leased.keys.length
+    this.#deleteKeys(leased)
+  }
+
+  /** Many keys are deleted in bulk, and then stay attached to their leases. */
+  #deleteKeys(live: LiveKeys): void {
+    const { index, rows } = this.#state
+    const { keys, slots } = live
+    if (rows.tombstones === undefined || keys.length < rows.tombstones.keysMin) {
+      for (const slot of slots) this.#delete(slot)
+      return
+    }
+    const run = { main: this.beginRevision + 1, sub: this.changeCount, keys }
+    rows.tombstones.append(run, index.deleteMany(live, run.main, run.sub))
     this.#list ??= this.#listOfAll()
     this.#list.addTombstones(run)
   }

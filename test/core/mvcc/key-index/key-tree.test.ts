@@ -65,7 +65,9 @@ function check(order: Order, count: number, salt: number): void {
   compare(tree, present, live)
   // A range deletion, after which some keys are recreated.
   const [from, until] = [count >>> 2, (count >>> 1) + (salt % 40)]
-  const gone = tree.endLive(name(from), name(until))
+  const keys: string[] = []
+  const gone = tree.liveSlots(name(from), name(until), count, keys)
+  tree.endLive(keys)
   const lived = [...live].filter((at) => at >= from && at < until)
   expect(gone).toEqual(lived.sort((a, b) => a - b))
   for (const at of gone) live.delete(at)

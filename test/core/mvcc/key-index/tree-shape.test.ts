@@ -127,5 +127,4 @@ test('a small range query touches no leaf after the range', () => {
   expect(tree.liveSlots(name(50), undefined, 62)).toHaveLength(62)
   // A leaf records whether all its keys are live.
   expect(seen.looks).toBe(0)
-  expect(tree.endLive(name(110), `${name(112)}000`)).toEqual([110, 111])
 })
