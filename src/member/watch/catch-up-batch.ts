@@ -32,7 +32,8 @@ interface CatchUpBatchOptions {
 /**
  * Builds one response for each of a set of unsynced watchers, as large as etcd makes it: all events
  * up to the current revision, or 1,000 matching revisions. Events are added in chunks, and those
- * that no watcher wants are discarded. The responses end early at `bytesMax`, which bounds memory.
+ * that no watcher wants are discarded. The responses end early at `bytesMax`, which bounds memory,
+ * and as soon as one is full: reading on would leave its watchers behind, to read the same again.
  */
 export class CatchUpBatch {
   readonly #options: CatchUpBatchOptions
@@ -40,7 +41,7 @@ export class CatchUpBatch {
   readonly #interests = new IntervalMap<CatchUpGroup>()
   /** The groups that want prev_kv. */
   readonly #previousInterests = new IntervalMap<CatchUpGroup>()
-  #fullCount = 0
+  #hasFullGroup = false
   #bytes = 0
   #lastRevision = 0
   #nextRevision = 0
@@ -62,7 +63,7 @@ export class CatchUpBatch {
         return
       }
       group.revisionCount++
-      if (group.revisionCount === revisionsMax) this.#fullCount++
+      if (group.revisionCount === revisionsMax) this.#hasFullGroup = true
       group.lastRevision = modRevision
     }
     const field = this.#options.fieldOf(shared, sample.settings.wantsPrevious)
@@ -97,9 +98,14 @@ export class CatchUpBatch {
     return this.#nextRevision
   }
 
+  /** Whether the batch has only some events of `nextRevision`. It must not be sent then. */
+  get isIncomplete(): boolean {
+    return this.#lastRevision !== 0 && this.#lastRevision >= this.#nextRevision
+  }
+
   /**
-   * Adds the events from the batch's position up to, but excluding, `nextRevision`. They must be in
-   * order and comprise whole revisions. Returns false when no watcher can take more.
+   * Adds the events from the batch's position on, in order: all below `nextRevision`, and possibly
+   * the first ones of that revision. Returns false when the batch should be sent.
    *
    * If `mustWait` is true for an event, returns the event's index. The batch must not be sent then,
    * until a call with that index as `start` has completed.
@@ -126,7 +132,7 @@ export class CatchUpBatch {
       this.#takeOne(shared)
     }
     this.#nextRevision = nextRevision
-    return this.#bytes < this.#options.bytesMax && this.#fullCount < this.#groups.size
+    return this.isIncomplete || (this.#bytes < this.#options.bytesMax && !this.#hasFullGroup)
   }
 
   /** Whether adding this event may read its previous key-value. */

@@ -2,12 +2,14 @@ import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { invariant } from '../../base/invariant.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { CatchUpBatch } from './catch-up-batch.js'
+import { CatchUpOrder } from './catch-up-order.js'
 import { contentOfFields, type EventDelivery } from './event-delivery.js'
 import type { PermissionRecheck } from './permission-recheck.js'
 import { SharedEvent } from './shared-event.js'
 import type { WatchHistory } from './watch-history.js'
 import {
   CATCH_UP_BYTES_MAX,
+  CATCH_UP_EVENTS_MAX,
   READS_PER_RESPONSE_MAX,
   RESPONSE_BUDGET_SHARE,
   RESPONSE_BYTES_MAX,
@@ -40,7 +42,7 @@ interface CatchUpOptions {
 
 /**
  * Catches up unsynced watchers: from the recent events in memory if those reach back far enough,
- * otherwise from the MVCC store. One read at a time is in flight, shared by the watchers of a pass.
+ * otherwise from the MVCC store. One read at a time is in flight, shared by watchers at nearby positions.
  */
 export class CatchUp {
   readonly #history: WatchHistory
@@ -52,6 +54,7 @@ export class CatchUp {
   readonly #revisionNow: () => number
   readonly #waitingBytes: () => number
   readonly #onWork: () => void
+  readonly #order = new CatchUpOrder()
   /** The watchers of the read in flight. */
   #reading: ReadonlySet<Watcher> | undefined
   /** Incremented when the MVCC store is replaced, so that reads of the old one are discarded. */
@@ -91,28 +94,31 @@ export class CatchUp {
   }
 
   /**
-   * Serves up to WATCHERS_PER_PASS_MAX unsynced watchers. Those that are not covered by the events
-   * in memory share one read of the MVCC store.
+   * Serves up to WATCHERS_PER_PASS_MAX unsynced watchers from the events in memory, and starts a
+   * read of the MVCC store for as many others. Linear in the number of unsynced watchers.
    */
   pass(): void {
     if (this.isPaused) return
     const near: Watcher[] = []
-    const far: Watcher[] = []
+    let far: Watcher[] = []
     const { compactedRevision } = this.#history
-    const watchersMax = buggify('watch/one-watcher')
+    const countMax = buggify('watch/one-watcher')
       ? 1
       : threshold('watch/watchers-per-pass', WATCHERS_PER_PASS_MAX)
+    let cancelledCount = 0
     for (const watcher of this.#watchers.behind) {
-      if (near.length + far.length >= watchersMax) break
+      if (near.length + cancelledCount >= countMax) break
       if (watcher.stream.isBlocked) this.#watchers.park(watcher)
       else if (watcher.nextRevision < compactedRevision) {
+        cancelledCount++
         watcher.stream.cancelCompacted(watcher, compactedRevision)
       } else if (this.#reading?.has(watcher) === true) continue
       else if (watcher.nextRevision >= this.#watchers.recent.coversFrom) near.push(watcher)
       else if (!this.isReading) far.push(watcher)
     }
-    if (!this.#maybeServeFromMemory(near) && !this.isReading) far.push(...near)
-    if (far.length > 0) this.#readFor(far)
+    if (!this.#maybeServeFromMemory(near) && !this.isReading) far = far.concat(near)
+    if (far.length === 0) return
+    this.#readFor(this.#order.choose(far, { span: this.#revisionsMax, countMax }))
   }
 
   /** Returns false if the disk is too slow to read the previous key-values at once. */
@@ -147,55 +153,69 @@ export class CatchUp {
   #readFor(watchers: readonly Watcher[]): void {
     mark('watch/from-store')
     this.#reading = new Set(watchers)
-    this.#readFrom(
-      this.#begin(watchers),
-      lowestRevision(watchers),
-      threshold('watch/reads-per-response', READS_PER_RESPONSE_MAX),
-    )
+    this.#readFrom(this.#begin(watchers), { from: lowestRevision(watchers), fromSub: 0 }, 1)
   }
 
-  #readFrom(batch: CatchUpBatch, from: number, readsLeft: number): void {
+  /** `readCount` counts the reads for this batch, including this one. */
+  #readFrom(
+    batch: CatchUpBatch,
+    { from, fromSub }: Readonly<{ from: number; fromSub: number }>,
+    readCount: number,
+  ): void {
     const generation = this.#generation
     this.#history.eventsSince(
       {
         from,
-        to: this.#history.currentRevision,
+        fromSub,
+        // The rest of a split revision is read alone, so that the batch can end after it.
+        to: fromSub > 0 ? from : this.#history.currentRevision,
         revisionsMax: buggify('watch/one-revision') ? 1 : this.#revisionsMax,
         bytesMax: buggify('watch/few-bytes')
           ? 1
           : threshold('watch/catch-up-bytes', CATCH_UP_BYTES_MAX),
+        eventsMax: threshold('watch/catch-up-events', CATCH_UP_EVENTS_MAX),
       },
       (outcome) => {
         if (generation !== this.#generation) return
         if (outcome.kind === 'events') {
-          invariant(outcome.nextRevision > from, 'a catch-up read makes progress')
+          const { nextRevision, nextSub = 0 } = outcome
+          invariant(nextRevision > from || nextSub > fromSub, 'a catch-up read makes progress')
           const events = outcome.events.map((event) => new SharedEvent(event))
-          this.#take(batch, events, outcome.nextRevision, () =>
-            this.#continue(batch, readsLeft - 1),
-          )
+          this.#take(batch, events, nextRevision, () => this.#continue(batch, nextSub, readCount))
           return
         }
-        // Earlier reads are complete and can be sent. A watcher still below a compaction is
+        // Earlier reads can be sent if they are complete. A watcher still below a compaction is
         // cancelled later, and the watchers of a closed store continue in its replacement.
         if (outcome.kind === 'compacted' && batch.nextRevision === 0)
           this.#cancelBelow(batch, from, outcome.compactRevision)
-        this.#endRead(batch)
+        this.#endRead(batch.isIncomplete ? undefined : batch)
       },
     )
   }
 
-  /** Adds the events that follow those of the last read. */
-  #continue(batch: CatchUpBatch, readsLeft: number): void {
+  /** Adds the events that follow those of the last read, or ends the batch. */
+  #continue(batch: CatchUpBatch, fromSub: number, readCount: number): void {
     const { recent } = this.#watchers
-    const { nextRevision } = batch
-    if (nextRevision >= recent.coversFrom) {
-      const events = recent.since(nextRevision)
-      this.#take(batch, events, this.#revisionNow() + 1, () => this.#endRead(batch))
+    const from = batch.nextRevision
+    if (fromSub === 0 && from >= recent.coversFrom) {
+      this.#take(batch, recent.since(from), this.#revisionNow() + 1, () => this.#endRead(batch))
       return
     }
     // If the unsynced watchers have closed meanwhile, there may be no events after those read.
-    if (recent.isKeeping && readsLeft > 0) this.#readFrom(batch, nextRevision, readsLeft)
+    const mayContinue =
+      recent.isKeeping &&
+      readCount < threshold('watch/reads-per-response', READS_PER_RESPONSE_MAX) &&
+      !this.#isAnyWaiting(from)
+    if (fromSub > 0 || mayContinue) this.#readFrom(batch, { from, fromSub }, readCount + 1)
     else this.#endRead(batch)
+  }
+
+  /** Whether a watcher gains nothing from the reads so far, which have reached `nextRevision`. */
+  #isAnyWaiting(nextRevision: number): boolean {
+    for (const watcher of this.#watchers.behind) {
+      if (this.#reading?.has(watcher) !== true || watcher.nextRevision >= nextRevision) return true
+    }
+    return false
   }
 
   /**
@@ -258,6 +278,8 @@ export class CatchUp {
       // The remaining watchers keep their positions.
       if (this.isPaused) return
       const nextRevision = batch.nextOf(group)
+      // A group that the batch has not reached keeps its turn.
+      if (nextRevision === group.from && nextRevision <= this.#revisionNow()) continue
       const content = group.fields.length === 0 ? undefined : contentOfFields(group.fields)
       for (const watcher of group.watchers) {
         if (watcher.state !== 'behind' || !this.#permissions.maySee(watcher)) continue

@@ -3,6 +3,7 @@ import { invariant } from '../../base/invariant.js'
 import { MemoryBudget, memoryRejection } from '../../base/scheduling/memory-budget.js'
 import type { StoreEvent, StoreEvents } from '../../core/mvcc/store-event.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
+import { affectedWatchers } from './affected-watchers.js'
 import { CatchUp } from './catch-up.js'
 import { type EventContent, EventDelivery } from './event-delivery.js'
 import { PermissionRecheck } from './permission-recheck.js'
@@ -14,7 +15,9 @@ import type { WatchHistory } from './watch-history.js'
 import {
   BLOCKED_RETRY_MS,
   FRAGMENT_BYTES,
+  LARGE_REVISION_EVENTS,
   PROGRESS_INTERVAL_MS,
+  REMOVALS_PER_PASS_MAX,
   REVISIONS_PER_RESPONSE_MAX,
   STREAM_BYTES_MAX,
   STREAM_RESPONSES_MAX,
@@ -79,6 +82,9 @@ export class WatchHub {
   readonly #watchers: WatcherSets
   readonly #permissions = new PermissionRecheck(this.#streams)
   readonly #blocked = new Set<WatchStream>()
+  /** Closed streams that still have watchers, and how many may be removed before the next pass. */
+  readonly #closing = new Set<WatchStream>()
+  #removalsLeft = threshold('watch/removals-per-pass', REMOVALS_PER_PASS_MAX)
   #limits: WatchLimits | undefined = undefined
   /** The newest revision that `notify` was called with. */
   #revision: number
@@ -160,15 +166,18 @@ export class WatchHub {
         this.#watchers.unpark(stream)
       },
       onClosed: (stream) => {
-        this.#streams.delete(stream)
         this.#blocked.delete(stream)
+        const wasIdle = this.#closing.size === 0
+        this.#closing.add(stream)
+        this.#removeClosed()
+        if (wasIdle && this.#closing.size > 0) this.#onWork()
       },
     }
   }
 
   /** Number of open streams. */
   get streamCount(): number {
-    return this.#streams.size
+    return this.#streams.size - this.#closing.size
   }
 
   /** Number of watchers on all streams. */
@@ -222,6 +231,10 @@ export class WatchHub {
     invariant(events.length > 0, 'a transaction that changes nothing has no revision')
     this.#revision = revision
     if (this.#watchers.synced.count === 0 && !this.#watchers.recent.isKeeping) return
+    if (events.length >= threshold('watch/large-revision-events', LARGE_REVISION_EVENTS)) {
+      this.#notifyLarge(revision, events)
+      return
+    }
     const [first] = events
     this.#timeDelivery(() => {
       if (events.length === 1 && first !== undefined) this.#notifyOne(revision, first)
@@ -230,11 +243,13 @@ export class WatchHub {
   }
 
   /**
-   * Runs one bounded pass of background work: unblocks drained streams, sends due progress
-   * notifications, rechecks the permissions of a batch of watchers, and serves up to
-   * WATCHERS_PER_PASS_MAX unsynced ones. Returns true if more work is ready.
+   * Runs one bounded pass of background work: removes watchers of closed streams, unblocks drained
+   * streams, sends due progress notifications, rechecks the permissions of a batch of watchers, and
+   * serves up to WATCHERS_PER_PASS_MAX unsynced ones. Returns true if more work is ready.
    */
   syncSome(nowMs: number): boolean {
+    this.#removalsLeft = threshold('watch/removals-per-pass', REMOVALS_PER_PASS_MAX)
+    this.#removeClosed()
     for (const stream of this.#blocked) stream.maybeUnblock()
     const startedMs = this.#nowMs()
     if (this.#progress.run(nowMs, this.#revision)) {
@@ -287,7 +302,16 @@ export class WatchHub {
   }
 
   get #hasWork(): boolean {
-    return this.#catchUp.hasWork || this.#permissions.isRunning
+    return this.#catchUp.hasWork || this.#permissions.isRunning || this.#closing.size > 0
+  }
+
+  #removeClosed(): void {
+    for (const stream of this.#closing) {
+      this.#removalsLeft -= stream.removeWatchers(this.#removalsLeft)
+      if (stream.watcherCount > 0) return
+      this.#closing.delete(stream)
+      this.#streams.delete(stream)
+    }
   }
 
   #nowMs(): number {
@@ -355,6 +379,18 @@ export class WatchHub {
       this.#delivery.sendMany(watcher, content, revision)
     }
     touched.length = 0
+  }
+
+  /** Leaves the delivery to the catch-up, which reads and encodes the revision in parts. */
+  #notifyLarge(revision: number, events: StoreEvents): void {
+    const watchers = this.#watchers
+    watchers.recent.stop()
+    for (const watcher of affectedWatchers(events, watchers.synced, this.#streams)) {
+      if (watcher.nextRevision > revision) continue
+      watcher.nextRevision = revision
+      watchers.fallBehind(watcher, revision + 1)
+    }
+    if (watchers.unsyncedCount > 0) watchers.recent.start(revision + 1)
   }
 
   /** Reads the previous key-values that a watcher needs. Returns false if the disk is too slow. */

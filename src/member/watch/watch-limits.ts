@@ -16,8 +16,14 @@ export const RESPONSE_BYTES_MIN = 1024 * 1024
 export const WAITING_BYTES_MAX = 256 * 1024 * 1024
 /** Bytes of events in one read of the MVCC store, and in the buffer of recent events. */
 export const CATCH_UP_BYTES_MAX = 1024 * 1024
-/** Reads of the MVCC store for one response, so that other unsynced watchers are not starved. */
+/** Events in one read of the MVCC store. A larger revision is read in parts. */
+export const CATCH_UP_EVENTS_MAX = 5_000
+/** Reads of the MVCC store for one response. It gets only one while other watchers wait. */
 export const READS_PER_RESPONSE_MAX = 100
+/** A revision with this many events would block the event loop, so watchers catch up on it. */
+export const LARGE_REVISION_EVENTS = 100_000
+/** Watchers of closed streams that are removed between two passes. */
+export const REMOVALS_PER_PASS_MAX = 5_000
 /** Polling interval for blocked streams, in addition to their drain event, ms. */
 export const BLOCKED_RETRY_MS = 10
 /** Queued bytes at which a stream is blocked; its watchers then catch up later. */

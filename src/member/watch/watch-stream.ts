@@ -121,16 +121,24 @@ export class WatchStream {
     return this.#controlBytes > CONTROL_BYTES_MAX ? 'overflow' : 'taken'
   }
 
-  /** Removes all watches without a response. Idempotent. */
+  /** Ends all watches without a response. The hub removes many of them in batches. Idempotent. */
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    for (const watcher of this.#watchers.values()) this.#host.remove(watcher)
-    this.#watchers.clear()
     this.#host.budget.release('watches', this.#compactedIds.size * COMPACTED_ID_BYTES)
     this.#compactedIds.clear()
-    this.#parked = undefined
     this.#host.onClosed(this)
+  }
+
+  /** Removes up to `countMax` watchers of a closed stream, and returns their number. */
+  removeWatchers(countMax: number): number {
+    let count = 0
+    for (const watcher of this.#watchers.values()) {
+      if (count === countMax) break
+      this.#drop(watcher)
+      count++
+    }
+    return count
   }
 
   /**

@@ -74,9 +74,9 @@ test('each group gets its matching events from its own revision on, without dupl
   expect(shown()).toEqual(['235>6', '3345>6', '>9', '>6'])
 })
 
-test('a group is full at the revision limit, and the batch when all groups are', () => {
+test('a group is full at the revision limit, and so is its batch', () => {
   const { batch, shown } = batchOf([watcherOf('a', 'z'), watcherOf('b')], 2)
-  expect([batch.take(EVENTS.slice(0, 3), 4), batch.take(EVENTS, 6)]).toEqual([true, false])
+  expect([batch.take(EVENTS.slice(0, 1), 3), batch.take(EVENTS, 6)]).toEqual([true, false])
   expect(shown()).toEqual(['233>4', '34>6'])
 })
 

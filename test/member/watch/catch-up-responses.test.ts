@@ -37,6 +37,7 @@ test('a response has up to 1,000 matching revisions, and never splits one', () =
   }
   const client = new TestClient(hub)
   client.create({ key: 'a', end: 'c', from: 1 })
+  settle()
   client.create({ key: 'b', from: 2_002 })
   settle()
   const responses = client.take()

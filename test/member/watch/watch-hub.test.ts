@@ -135,16 +135,18 @@ describe('catching up', () => {
   })
 
   test('serves many watchers with one read, up to the limit per pass', () => {
-    const { hub, store, put } = setUp()
+    const { hub, store, put, settle } = setUp()
     for (let at = 0; at < 10; at++) put('a', `${at}`)
-    const clients = Array.from({ length: WATCHERS_PER_PASS_MAX + 10 }, () => new TestClient(hub))
+    const clients = Array.from({ length: 600 }, () => new TestClient(hub))
     for (const [at, client] of clients.entries()) client.create({ key: 'a', from: 2 + (at % 10) })
+    // The first read is for the newest position alone, and the second starts at the oldest.
     hub.syncSome(0)
     store.completeReads()
-    expect([store.reads, hub.slowWatcherCount]).toEqual([1, 10])
-    expect(hub.syncSome(0)).toBe(false)
+    expect([store.reads, hub.slowWatcherCount]).toEqual([1, clients.length - 60])
+    hub.syncSome(0)
     store.completeReads()
-    expect([store.reads, hub.slowWatcherCount]).toEqual([2, 0])
+    expect([store.reads, hub.slowWatcherCount]).toEqual([2, 540 - WATCHERS_PER_PASS_MAX])
+    settle()
     clients.forEach((client, at) => {
       expect(revisionsOf(client)).toHaveLength(10 - (at % 10))
     })
