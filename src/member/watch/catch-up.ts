@@ -42,7 +42,7 @@ interface CatchUpOptions {
 
 /**
  * Catches up unsynced watchers: from the recent events in memory if those reach back far enough,
- * otherwise from the MVCC store. One read at a time is in flight, shared by watchers at nearby positions.
+ * otherwise from the MVCC store. One read at a time is in flight, shared by nearby watchers.
  */
 export class CatchUp {
   readonly #history: WatchHistory

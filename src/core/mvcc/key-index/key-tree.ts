@@ -86,7 +86,7 @@ export class KeyTree {
     return (end === undefined ? this.#root.live : this.#liveBelow(end)) - before
   }
 
-  /** The slots of the first `max` live keys of [start, end), in order. `foundKeys` gets the keys. */
+  /** The slots of the first `max` live keys of [start, end), in order, and their `foundKeys`. */
   liveSlots(start: string, end: string | undefined, max: number, foundKeys?: string[]): number[] {
     const found: number[] = []
     let node = this.#root

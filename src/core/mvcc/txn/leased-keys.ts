@@ -31,7 +31,7 @@ export class LeasedKeys {
     this.#state = state
   }
 
-  /** Takes one step. Returns false if more remain: call it again in a later event-loop iteration. */
+  /** Takes one step. Returns false if more remain, for a later event-loop iteration. */
   prepare(lease: LeaseKeys): boolean {
     const { currentRevision: revision, index } = this.#state
     const stepKeysMax = threshold('lease/step-keys', STEP_KEYS_MAX)
