@@ -5,6 +5,7 @@ import type { MemberListResponse } from './member/messages.js'
 import { loginStore } from './member/saved-login.js'
 import { h } from './page/elements.js'
 import { showFormDialog } from './page/form-dialog.js'
+import { connectPreviewSwitch } from './page/preview-switch.js'
 import { listenForShortcuts, showShortcuts } from './page/shortcuts.js'
 import { isAborted, messageOf, type Page, type View, type ViewOptions } from './page/view.js'
 import { createUsersView } from './views/auth/users-view.js'
@@ -108,7 +109,13 @@ function apiBaseUrl(): URL {
 const promptSignIn = (): Promise<boolean> =>
   showFormDialog({
     title: 'Sign in',
-    text: [h('p', {}, 'Authentication is enabled on this cluster.')],
+    text: [
+      h(
+        'p',
+        {},
+        'Authentication is enabled on this cluster. Sign in as a user that has a password; a client certificate alone cannot sign in.',
+      ),
+    ],
     fields: [
       { name: 'name', label: 'User' },
       { name: 'password', label: 'Password', type: 'password', isOptional: true },
@@ -214,6 +221,7 @@ for (const skip of document.querySelectorAll('.skip')) {
 }
 slot('shortcuts').addEventListener('click', () => void showShortcuts())
 listenForShortcuts()
+connectPreviewSwitch(slot('previews') as HTMLInputElement)
 // Reports the errors of event handlers that nothing awaits.
 window.addEventListener('unhandledrejection', (event) => {
   if (!isAborted(event.reason)) page.notify(messageOf(event.reason))

@@ -73,7 +73,11 @@ export class MemberClient {
     const body = JSON.stringify({ name, password })
     const response = await this.#send('v3/auth/authenticate', { method: 'POST', body })
     const text = await response.text()
-    if (!response.ok) throw failureOf(response.status, text)
+    if (!response.ok) {
+      const failure = failureOf(response.status, text)
+      if (!failure.message.endsWith('no password user')) throw failure
+      throw new CallFailure('refused', noPasswordAdvice(name))
+    }
     this.#setLogin({ user: name, token: parseResponse<{ token?: string }>(text).token })
   }
 
@@ -193,6 +197,10 @@ export class MemberClient {
     }
   }
 }
+
+/** `etcdctl user passwd` succeeds for such a user, as in etcd, but sets no password. */
+const noPasswordAdvice = (name: string): string =>
+  `The user "${name}" was created without a password, for client certificates only, and cannot get one later. Create another user with "etcdctl user add NAME", give it a role with "etcdctl user grant-role NAME ROLE", and sign in as that user.`
 
 const isTimeout = (reason: unknown): boolean =>
   reason instanceof DOMException && reason.name === 'TimeoutError'

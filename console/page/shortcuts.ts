@@ -21,7 +21,7 @@ const TREE_KEYS: readonly (readonly [keys: string, meaning: string])[] = [
 ]
 const OTHER_KEYS: readonly (readonly [keys: string, meaning: string])[] = [
   ['Ctrl+Enter', 'Review the edited value; press again to save it'],
-  ['Esc', 'Close a dialog'],
+  ['Esc', 'Close a dialog or menu'],
 ]
 /**
  * Shortcuts can be disabled: speech input and some assistive tools type letters unintentionally.
@@ -48,7 +48,7 @@ export const showShortcuts = (): Promise<boolean> =>
       tableOf(KEYS),
       h('h3', {}, 'In the key tree'),
       tableOf(TREE_KEYS),
-      h('h3', {}, 'In editors and dialogs'),
+      h('h3', {}, 'In editors, dialogs and menus'),
       tableOf(OTHER_KEYS),
     ],
     fields: [
@@ -71,7 +71,7 @@ export const showShortcuts = (): Promise<boolean> =>
   })
 
 /** Events from the editor's shadow root have its host as their target. */
-const TYPING_TARGETS = 'input, select, textarea, dialog, .code-editor'
+const TYPING_TARGETS = 'input:not(#previews), select, textarea, dialog, .code-editor'
 
 /** Activates the element whose shortcut was pressed, unless the user is typing. */
 export function listenForShortcuts(): void {

@@ -70,6 +70,7 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'the console in daily use', () =
     await press('Find')
     await see('10 of 10 keys found')
     expect(await page.locator('[data-row]').first().innerText()).toContain('00006')
+    await press('More')
     await press('Copy or move…')
     await page.getByLabel('New prefix').fill('moved/')
     await page.getByLabel('Move: delete the original keys').check()

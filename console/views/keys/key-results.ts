@@ -144,7 +144,8 @@ export class KeyResults {
         tabindex: -1,
       })
       const note = this.#noteOf(found)
-      if (note !== '') row.append(h('span', { class: 'excerpt' }, note))
+      const classes = found.excerpt === undefined ? 'excerpt' : 'excerpt preview'
+      if (note !== '') row.append(h('span', { class: classes }, note))
       this.#mark(row)
       return this.#summaries.item(found.key, row)
     }

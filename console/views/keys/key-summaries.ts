@@ -3,13 +3,13 @@ import { sizeText } from '../../data/format-numbers.js'
 import { type KeySummary, summaryOf } from '../../data/keys/key-summary.js'
 import type { KeyReader } from '../../member/key-reader.js'
 import { h, present } from '../../page/elements.js'
+import { arePreviewsShown, onPreviewsToggled } from '../../page/preview-switch.js'
 
 /** A value may have megabytes, so few are read at a time. */
 const KEYS_PER_REQUEST = 10
 
 interface Row {
   readonly key: ByteString
-  readonly link: HTMLElement
   readonly line: HTMLElement
 }
 
@@ -35,7 +35,7 @@ export class KeySummaries {
     // Screen readers get the summary as the description of the link.
     const line = h('div', { class: 'key-summary', 'aria-hidden': 'true' })
     const item = h('li', { class: 'key-row', role: 'none' }, link, line)
-    this.#rows.set(item, { key, link, line })
+    this.#rows.set(item, { key, line })
     this.#observer.observe(item)
     return item
   }
@@ -77,15 +77,23 @@ export class KeySummaries {
 /** The last digits tell leases apart, and leave space for the preview. */
 const shortId = (id: string): string => (id.length > 4 ? `…${id.slice(-4)}` : id)
 
-function show({ link, line }: Row, { preview, valueBytes, lease }: KeySummary): void {
+function show({ line }: Row, { preview, valueBytes, lease }: KeySummary): void {
   const parts = present([
     h('span', { class: 'preview' }, preview),
     lease !== undefined && h('span', { class: 'lease' }, `lease ${shortId(lease)}`),
     h('span', {}, sizeText(valueBytes)),
   ])
   line.replaceChildren(...parts)
-  link.setAttribute(
-    'aria-description',
-    Array.from(line.children, (part) => part.textContent).join(', '),
-  )
+  describe(line)
 }
+
+/** Copies the visible parts of a summary to the description of the link before it. */
+function describe(line: Element): void {
+  const parts = [...line.children].filter((part) => arePreviewsShown() || !part.matches('.preview'))
+  const text = parts.map((part) => part.textContent).join(', ')
+  line.previousElementSibling?.setAttribute('aria-description', text)
+}
+
+onPreviewsToggled(() => {
+  for (const line of document.querySelectorAll('.key-summary')) describe(line)
+})

@@ -1,6 +1,7 @@
 import { writeAddress } from '../../data/address.js'
 import { toText } from '../../data/byte-string.js'
 import { countOf } from '../../data/format-numbers.js'
+import { actionMenu } from '../../page/action-menu.js'
 import { button, type Child, h } from '../../page/elements.js'
 import type { Parameters, ViewOptions } from '../../page/view.js'
 import { keyExportButton } from './key-export-button.js'
@@ -73,8 +74,9 @@ export function prefixActions(options: PrefixActionsOptions): PrefixActions {
   const saved = () => ({ prefix: shown().prefix ?? '', revision: shown().rev })
   const saves = (['CSV', 'JSON'] as const).map((form) => keyExportButton(options, form, saved))
   const load = h('a', { class: 'button' }, 'Import…')
+  const more = actionMenu('More', [...saves, load, copy, removeAll], options.signal)
   return {
-    buttons: [watch, ...saves, load, copy, restorePast, removeAll],
+    buttons: [watch, more, restorePast],
     undo,
     refresh() {
       const { prefix, rev } = shown()

@@ -204,6 +204,6 @@ function eventRow({ type, kv }: WatchEvent, time: string): HTMLElement {
     h('span', { class: isDeleted ? 'mark bad' : 'mark' }, change),
     link(nameOfKey(key), writeAddress('keys', { key }), { class: 'code' }),
     countText(kv.mod_revision),
-    isDeleted ? '' : [h('span', { class: 'code' }, preview), ' ', isWhole ? '' : all],
+    isDeleted ? '' : [h('span', { class: 'code preview' }, preview), ' ', isWhole ? '' : all],
   )
 }

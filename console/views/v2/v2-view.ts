@@ -111,7 +111,7 @@ function nodeRow({ key = '', dir, value = '', ttl, modifiedIndex = 0 }: V2Node):
   const name = partsOf(key).at(-1) ?? key
   return row(
     link(dir === true ? `${name}/` : name, address(key), { class: 'code' }),
-    dir !== true && h('span', { class: 'code' }, previewOf(value)),
+    dir !== true && h('span', { class: 'code preview' }, previewOf(value)),
     ttl === undefined ? '' : durationText(ttl),
     countText(modifiedIndex),
   )

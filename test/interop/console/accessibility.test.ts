@@ -61,7 +61,15 @@ describeWith(['daemon', 'chromium'], 'console accessibility', () => {
       expect(await findings(page), `${view}`).toEqual([])
     }
     await open(page, '#/keys?key=app/a')
-    for (const name of ['Edit', 'History', 'New key…', 'Copy or move…', 'Delete all…']) {
+    for (const name of [
+      'Edit',
+      'History',
+      'New key…',
+      'More',
+      'Copy or move…',
+      'More',
+      'Delete all…',
+    ]) {
       await page.getByRole('button', { name, exact: true }).click()
       await page.locator('main [aria-busy]').first().waitFor({ state: 'detached' })
       expect(await findings(page), name).toEqual([])

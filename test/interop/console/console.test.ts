@@ -140,6 +140,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await put('locks/taken', 'mine')
     await open('#/keys?prefix=locks/&find=alive')
     await see('1 of 3 keys found')
+    await press('More')
     await press('Delete all…')
     await see('The search does not limit this action.')
     await page.getByLabel('Type 3 to confirm').fill('3')
@@ -164,6 +165,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
         ? route.fulfill({ json: { header: { revision: '1' }, count: '50001' } })
         : route.fallback(),
     )
+    await press('More')
     await press('Delete all…')
     await see('This deletion cannot be undone.')
     await press('Cancel')
@@ -215,6 +217,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await page.getByLabel('Value', { exact: true }).fill('1')
     await press('Create')
     await page.getByRole('heading', { name: 'app/new' }).waitFor()
+    await press('More')
     await press('Delete all…')
     await see('Delete 3 keys?')
     await page.getByLabel('Type 3 to confirm').fill('3')
@@ -302,6 +305,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await put('=1+1', '@SUM(A1)')
     await open('#/keys?prefix=%3D')
     const downloading = page.waitForEvent('download')
+    await press('More')
     await press('Export as CSV')
     const download = await downloading
     expect(download.suggestedFilename()).toBe('_.csv')
@@ -379,11 +383,17 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
   })
 
   test('enables authentication, and prompts for user and password', async () => {
+    await call('auth/user/add', { name: 'app', options: { no_password: true } })
     await open('#/users')
     await press('Enable…')
     await page.getByLabel('Password for the root user').fill('secret')
     await page.getByRole('dialog').getByRole('button', { name: 'Enable' }).click()
     await press('Sign out')
+    await page.getByLabel('User', { exact: true }).fill('app')
+    await press('Sign in')
+    await see('"app" was created without a password')
+    // As in etcd, this error has the gRPC code Unknown.
+    expect(complaints.pop()).toContain('status of 500')
     await page.getByLabel('User', { exact: true }).fill('root')
     await page.getByLabel('Password').fill('wrong')
     await press('Sign in')

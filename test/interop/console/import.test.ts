@@ -38,6 +38,7 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the import of the conso
   test("writes etcdctl's JSON output under another prefix", async () => {
     const json = await cluster.ctl(['get', '--prefix', 'old/', '-w', 'json'])
     await open('#/keys?prefix=old/')
+    await press('More')
     await page.getByRole('link', { name: 'Import…' }).click()
     await choose(Buffer.from(json), 'keys.json')
     await page.getByLabel('New prefix').fill('new/')
@@ -53,6 +54,7 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the import of the conso
   test("reads the console's own export, and explains an invalid file", async () => {
     await open('#/keys?prefix=new/')
     const downloading = page.waitForEvent('download')
+    await press('More')
     await press('Export as JSON')
     const download = await downloading
     const saved = await readFile(await download.path())

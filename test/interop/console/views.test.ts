@@ -108,7 +108,7 @@ describeWith(['daemon', 'chromium'], 'the console of three members', () => {
     }
     await open('#/keys?prefix=many/')
     await page.getByRole('treeitem', { name: '0000' }).waitFor()
-    await page.getByRole('button', { name: 'Delete all…' }).focus()
+    await page.getByRole('button', { name: 'More', exact: true }).focus()
     for (let stops = 0; !(await focused()).startsWith('treeitem'); stops++) {
       expect(stops).toBeLessThan(4)
       await page.keyboard.press('Tab')
@@ -137,6 +137,7 @@ describeWith(['daemon', 'chromium'], 'the console of three members', () => {
     await press('Find')
     await see('1 of 2 keys found.')
     await open('#/keys?prefix=team/')
+    await press('More')
     await press('Delete all…')
     await page.getByLabel('Type 2 to confirm').fill('2')
     await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
@@ -157,6 +158,40 @@ describeWith(['daemon', 'chromium'], 'the console of three members', () => {
     await page.getByRole('navigation', { name: 'Views' }).getByText('Watch').click()
     await see('Watching since revision')
     expect(await page.getByLabel('Prefix').inputValue()).toBe('held/')
+  })
+
+  test('the menu of the Keys view works with the keyboard alone', async () => {
+    await open('#/keys?prefix=held/')
+    const removeAll = page.getByRole('button', { name: 'Delete all…' })
+    await page.getByRole('button', { name: 'More', exact: true }).focus()
+    expect(await removeAll.isVisible()).toBe(false)
+    for (const key of ['Enter', 'Tab', 'ArrowDown']) await page.keyboard.press(key)
+    expect(await focused()).toMatch(/Export as JSON$/)
+    for (const key of ['Escape', 'ArrowUp', 'Enter']) await page.keyboard.press(key)
+    await page.getByRole('dialog').waitFor()
+    await page.keyboard.press('Escape')
+    expect(await focused()).toMatch(/More$/)
+    for (const key of ['ArrowUp', 'Tab']) await page.keyboard.press(key)
+    expect(await removeAll.isVisible()).toBe(false)
+  })
+
+  test('a switch hides the value previews of every list, also after a reload', async () => {
+    await put('hidden/a', 'password')
+    await fetch(`${cluster.members[0]?.clientUrl}/v2/keys/a?value=password`, { method: 'PUT' })
+    const previews = page.getByRole('checkbox', { name: 'Value previews' })
+    await open('#/keys?prefix=hidden/')
+    await see('password')
+    await previews.uncheck()
+    await page.locator('[role=treeitem][aria-description="8 B"]').waitFor()
+    await page.reload()
+    const lists = ['keys?prefix=hidden/', 'keys?find=pass&in=values', 'watch?prefix=hidden/&rev=1']
+    for (const view of [...lists, 'v2']) {
+      await open(`#/${view}`)
+      await page.locator('main').getByText('password').first().waitFor({ state: 'attached' })
+      expect(await page.locator('main').innerText(), view).not.toContain('password')
+    }
+    await previews.check()
+    await see('password')
   })
 
   test('has no view that is wider than a phone screen', async () => {
