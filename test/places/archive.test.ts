@@ -42,6 +42,9 @@ describe.skipIf(!canRun)('the release archive', () => {
     ['checksum', 'OK'],
     ['unpacked programs', Array(3).fill(`Release: ${PROJECT_VERSION}`).join(' ')],
     ['licences', '4'],
+    ['LevelDB and Snappy', '2'],
+    ['libatomic', '2'],
+    ['alert rules', '1'],
     ['copied program', 'link to the program instead of copying it'],
     [
       'terminal',

@@ -44,6 +44,7 @@ describe.skipIf(!canRun)('the Debian package', () => {
 
   test.each([
     ['after the installation', 'active, hello'],
+    ['alert rules', '/usr/share/doc/etcd-server-node/examples/prometheus-alerts.yml'],
     // As in the Debian and RHEL units: systemd accepts notifications only from the main process.
     ['who may report', 'main'],
     ['found by pidof', 'yes'],

@@ -195,10 +195,15 @@ function notices(files) {
     if (root === undefined || !existsSync(join(root, 'package.json'))) continue
     const { name, version, license } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
     packages.set(`${name} ${version} (${license})`, licenceText(root))
+    if (name !== 'classic-level') continue
+    // Its native addon contains these two libraries.
+    const text = (path) => readFileSync(join(root, 'deps', path), 'utf8')
+    packages.set('LevelDB (BSD-3-Clause)', text('leveldb/leveldb-1.20/LICENSE'))
+    packages.set('Snappy (BSD-3-Clause)', text('snappy/snappy/COPYING'))
   }
   const parts = [...packages].sort(([a], [b]) => (a < b ? -1 : 1))
   return [
-    'This folder contains code of these packages.',
+    'The programs contain code of these packages and libraries.',
     ...parts.map(([title, text]) => `${title}\n\n${text.trim()}`),
   ].join(`\n\n${'-'.repeat(80)}\n\n`)
 }

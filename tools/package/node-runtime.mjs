@@ -10,7 +10,6 @@ import {
   realpathSync,
   rmSync,
   symlinkSync,
-  writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -36,10 +35,7 @@ const INTEGRITY = {
 const SYSTEM_LIBRARY = /^(ld-linux.*|lib(c|dl|m|pthread|rt|gcc_s|stdc\+\+))\.so/
 /** Node.js 25 and later need this library, which minimal installations lack. */
 const LIBATOMIC = 'libatomic.so.1'
-const LIBATOMIC_NOTICE = `${LIBATOMIC} is part of GCC, Copyright (C) Free Software Foundation, Inc.
-It is licensed under the GNU General Public License, version 3 or later, with the GCC Runtime
-Library Exception. The licence texts and the source are at https://gcc.gnu.org/.
-`
+const LIBATOMIC_LICENCE = join(import.meta.dirname, 'archive/libatomic-licence.txt')
 
 /** Downloads and unpacks a pinned release in `directory`, and returns the path of its root. */
 export function downloadNode(version, directory) {
@@ -69,7 +65,7 @@ function copyLibraries(node, directory) {
     if (!existsSync(path))
       throw new Error(`Node.js needs ${name}; install the package libatomic1 or libatomic`)
     copyFileSync(realpathSync(path), join(directory, name))
-    writeFileSync(join(directory, 'NOTICE'), LIBATOMIC_NOTICE)
+    copyFileSync(LIBATOMIC_LICENCE, join(directory, 'LICENSE'))
   }
 }
 

@@ -9,7 +9,8 @@ const root = resolve(import.meta.dirname, '../..')
 const PROGRAMS = ['etcd', 'etcdctl', 'etcdutl']
 const COPIED = [
   ...['bin', 'dist/bundle', 'dist/console', 'proto', 'package.json'],
-  ...['README.md', 'CHANGELOG.md', 'LICENSE', 'NOTICE', 'docs', 'examples/etcd.service'],
+  ...['README.md', 'CHANGELOG.md', 'LICENSE', 'NOTICE', 'docs'],
+  ...['examples/etcd.service', 'examples/prometheus-alerts.yml'],
 ]
 /** The shell runs a line with this prefix, and Node.js ignores it. */
 const SHELL = "':' //;"

@@ -109,6 +109,11 @@ describeWith(['daemon'], 'the packed package', () => {
     expect(stdout, stderr).toBe('bundled\n')
   })
 
+  test('has the alert rules', () => {
+    const examples = readdirSync(join(directory, 'node_modules/etcd-server/examples'))
+    expect(examples).toContain('prometheus-alerts.yml')
+  })
+
   test('has the licences of the code that is bundled', () => {
     const bundle = readdirSync(join(directory, 'node_modules/etcd-server/dist/bundle'))
     expect(bundle).toContain('NOTICES.txt')

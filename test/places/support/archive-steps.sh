@@ -19,6 +19,9 @@ report 'unpacked programs' "$(cd etcd-server-v*-linux-*/ && for program in etcd 
   ./$program --version | tail -n 1
 done | xargs)"
 report licences "$(cd etcd-server-v*-linux-*/ && ls LICENSE NOTICE node/LICENSE dist/bundle/NOTICES.txt | wc -l)"
+report 'LevelDB and Snappy' "$(grep -c -E '^Copyright.* 2011,? (The LevelDB Authors|Google Inc)' etcd-server-v*/dist/bundle/NOTICES.txt)"
+report libatomic "$(grep -c -E '^ *(GNU GENERAL PUBLIC LICENSE|GCC RUNTIME LIBRARY EXCEPTION)$' etcd-server-v*/node/lib/LICENSE)"
+report 'alert rules' "$(grep -c 'alert: EtcdNoLeader' etcd-server-v*/examples/prometheus-alerts.yml)"
 
 home='/opt/with space:and colon'
 mv etcd-server-v*-linux-*/ "$home"

@@ -1,5 +1,5 @@
-# Alerts for a cluster that Prometheus scrapes as job "etcd". They use the same metrics as etcd's own alerts, so
-# they also work for members that run etcd. The thresholds assume that all members are in one data center.
+# Alerts for a cluster that Prometheus scrapes as job "etcd". They also work for members that run etcd, except
+# where etcd lacks the metric. The thresholds assume that all members are in one data center.
 groups:
   - name: etcd
     rules:
@@ -7,48 +7,48 @@ groups:
         expr: up{job="etcd"} == 0
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: 'Member {{ $labels.instance }} does not answer.' }
+        annotations: { summary: 'Member {{ $labels.instance }} is not responding.' }
       - alert: EtcdPeerUnreachable
         expr: sum by (job, instance, To) (rate(etcd_network_peer_sent_failures_total{job="etcd"}[5m])) > 0.05
         for: 10m
         labels: { severity: warning }
-        annotations: { summary: '{{ $labels.instance }} cannot send to member {{ $labels.To }}.' }
+        annotations: { summary: '{{ $labels.instance }} cannot send messages to member {{ $labels.To }}.' }
       - alert: EtcdQuorumLost
         expr: sum by (job) (up{job="etcd"}) <= count by (job) (up{job="etcd"}) / 2
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: 'Half of the members or more are down: no writes.' }
+        annotations: { summary: 'At least half of the members are down, so the cluster cannot accept writes.' }
       - alert: EtcdNoLeader
         expr: min by (job, instance) (etcd_server_has_leader{job="etcd"}) < 1
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: '{{ $labels.instance }} knows no leader.' }
+        annotations: { summary: '{{ $labels.instance }} has no leader.' }
       - alert: EtcdMemberUnhealthy
         expr: max by (job, instance, reason) (etcd_server_unhealthy{job="etcd"}) > 0
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: '{{ $labels.instance }} cannot serve: {{ $labels.reason }}.' }
+        annotations: { summary: '{{ $labels.instance }} cannot serve requests: {{ $labels.reason }}.' }
       - alert: EtcdDiskFillingUp
         expr: etcd_disk_free_bytes{job="etcd"} < 0.1 * etcd_disk_size_bytes{job="etcd"}
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: 'The disk of {{ $labels.instance }} is more than 90 % full.' }
+        annotations: { summary: 'The disk of {{ $labels.instance }} is more than 90% full.' }
       - alert: EtcdDiskNearlyFull
         expr: etcd_disk_space_low{job="etcd"} > 0
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: 'The disk of {{ $labels.instance }} is nearly full: free some space.' }
+        annotations: { summary: 'The disk of {{ $labels.instance }} is nearly full. Free up space.' }
       - alert: EtcdMemberRepaired
         expr: >-
           etcd_server_recent_repairs{job="etcd"} > 0
           or etcd_server_repair_in_progress{job="etcd"} > 0
         labels: { severity: warning }
-        annotations: { summary: '{{ $labels.instance }} had corrupt files: check its disk.' }
+        annotations: { summary: '{{ $labels.instance }} found corrupt files. Check its disk.' }
       - alert: EtcdManyElections
         expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job="etcd"}[15m])) > 3
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: 'The leader changes often: disks or network are too slow.' }
+        annotations: { summary: 'The leader changes frequently. Check the disk and network latency.' }
       - alert: EtcdRequestsFail
         expr: >-
           sum by (job, instance, grpc_method) (rate(grpc_server_handled_total{job="etcd",
@@ -56,12 +56,12 @@ groups:
           > 0.05 * sum by (job, instance, grpc_method) (rate(grpc_server_handled_total{job="etcd"}[5m]))
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: 'More than 5 % of {{ $labels.grpc_method }} fail on {{ $labels.instance }}.' }
+        annotations: { summary: 'More than 5% of {{ $labels.grpc_method }} requests fail on {{ $labels.instance }}.' }
       - alert: EtcdProposalsFail
         expr: increase(etcd_server_proposals_failed_total{job="etcd"}[15m]) > 100
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: 'Writes time out or are refused on {{ $labels.instance }}.' }
+        annotations: { summary: 'Writes time out or are rejected on {{ $labels.instance }}.' }
       - alert: EtcdDiskSlow
         expr: >-
           histogram_quantile(0.99, sum by (job, instance, le)
@@ -70,47 +70,40 @@ groups:
           (rate(etcd_disk_backend_commit_duration_seconds_bucket{job="etcd"}[5m]))) > 0.5
         for: 10m
         labels: { severity: warning }
-        annotations: { summary: 'The disk of {{ $labels.instance }} takes over half a second for a write.' }
+        annotations: { summary: 'The p99 WAL fsync or backend commit latency of {{ $labels.instance }} exceeds 500 ms.' }
       - alert: EtcdPeersSlow
         expr: >-
           histogram_quantile(0.99, sum by (job, instance, To, le)
           (rate(etcd_network_peer_round_trip_time_seconds_bucket{job="etcd"}[5m]))) > 0.2
         for: 10m
         labels: { severity: warning }
-        annotations: { summary: '{{ $labels.instance }} waits over 0.2 s for member {{ $labels.To }}.' }
+        annotations: { summary: 'The p99 round-trip time from {{ $labels.instance }} to member {{ $labels.To }} exceeds 200 ms.' }
       - alert: EtcdBackupOld
         expr: >-
           time() - etcd_server_backup_last_success_timestamp_seconds{job="etcd"} > 2 * 86400
           and etcd_server_backup_last_success_timestamp_seconds{job="etcd"} > 0
         for: 10m
         labels: { severity: warning }
-        annotations: { summary: 'The newest good backup of {{ $labels.instance }} is two days old.' }
+        annotations: { summary: 'The last successful backup of {{ $labels.instance }} is older than two days.' }
       - alert: EtcdBackupFails
         expr: increase(etcd_server_backups_total{job="etcd",outcome="failure"}[30m]) > 1
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: '{{ $labels.instance }} cannot save its store.' }
+        annotations: { summary: 'Backups of {{ $labels.instance }} are failing. Check its server log.' }
       - alert: EtcdBackupLogLate
         expr: etcd_server_backup_log_lag_seconds{job="etcd"} > 600
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: 'The log behind the backups of {{ $labels.instance }} is ten minutes late.' }
+        annotations: { summary: 'The WAL archive of {{ $labels.instance }} lags by more than ten minutes.' }
       - alert: EtcdStoreNearlyFull
         expr: >-
           (etcd_server_quota_backend_used_bytes{job="etcd"} or etcd_mvcc_db_total_size_in_bytes{job="etcd"})
           > 0.8 * etcd_server_quota_backend_bytes{job="etcd"} > 0
         for: 5m
         labels: { severity: critical }
-        annotations: { summary: 'The store of {{ $labels.instance }} uses 80 % of its quota.' }
-      - alert: EtcdStoreFragmented
-        expr: >-
-          etcd_mvcc_db_total_size_in_bytes{job="etcd"} > 2 * etcd_mvcc_db_total_size_in_use_in_bytes{job="etcd"}
-          and etcd_mvcc_db_total_size_in_bytes{job="etcd"} > 200e6
-        for: 10m
-        labels: { severity: warning }
-        annotations: { summary: 'Defragment {{ $labels.instance }}: over half of its store is free.' }
+        annotations: { summary: 'The backend of {{ $labels.instance }} uses more than 80% of its quota.' }
       - alert: EtcdCertificateEnds
         expr: etcd_server_certificate_end_timestamp_seconds{job="etcd"} - time() < 14 * 86400
         for: 10m
         labels: { severity: warning }
-        annotations: { summary: 'The {{ $labels.side }} certificate of {{ $labels.instance }} ends within two weeks.' }
+        annotations: { summary: 'The {{ $labels.side }} certificate of {{ $labels.instance }} expires within two weeks.' }

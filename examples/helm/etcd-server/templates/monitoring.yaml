@@ -28,7 +28,7 @@ spec:
 {{- $rules := $.Files.Get "files/alerts.yml"
   | replace `job="etcd"` (printf "job=%q,namespace=%q" $name $.Release.Namespace)
   | replace "> 2 * 86400" (printf "> 2 * %d" $seconds)
-  | replace "is two days old" (printf "is older than twice the interval of %s" $interval)
+  | replace "is older than two days" (printf "is older than twice the interval of %s" $interval)
   | fromYaml }}
 {{- range (first $rules.groups).rules }}
 {{- $_ := set .labels "namespace" $.Release.Namespace }}
