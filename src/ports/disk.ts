@@ -32,9 +32,11 @@ export interface DiskEntry {
 
 /** The space of a file system. Both sizes are infinite if it does not report them. */
 export interface DiskUsage {
-  /** What a process without privileges may still write. */
+  /** An estimate of what this process may still write. It does not know of disk quotas. */
   readonly freeBytes: number
   readonly totalBytes: number
+  /** Too few files can be created, so `freeBytes` is 0. */
+  readonly isOutOfInodes?: boolean
 }
 
 /**

@@ -12,6 +12,7 @@ import { SmallDisk } from './small-disk.js'
 
 const MIB = 1024 ** 2
 const DISK_BYTES = 120 * MIB
+const INODES = 500
 const RESERVE_BYTES = DISK_BYTES / 40
 const NO_SPACE = 'etcdserver: mvcc: database space exceeded'
 const WAIT_MS = 120_000
@@ -89,10 +90,14 @@ const defragment = (): Promise<void> =>
     async () => (await cluster.tryCtl([...TIMEOUT_FLAGS, 'defrag'])).code === 0,
   )
 
-async function start(context: TestContext, count: number): Promise<readonly MemberProcess[]> {
+async function start(
+  context: TestContext,
+  count: number,
+  mount = (path: string) => SmallDisk.mountInMemory(path, DISK_BYTES, INODES),
+): Promise<readonly MemberProcess[]> {
   const adapt = async (options: MemberOptions): Promise<MemberOptions> => {
-    const disk = SmallDisk.mountInMemory(join(options.directory, 'data'), DISK_BYTES)
-    if (disk === undefined) return context.skip('cannot mount a tmpfs')
+    const disk = mount(join(options.directory, 'data'))
+    if (disk === undefined) return context.skip('cannot mount a file system')
     disks.set(options.name, disk)
     return { ...options, environment: { ETCD_TEST_SEGMENT_BYTES: String(4 * MIB) } }
   }
@@ -217,6 +222,34 @@ test('a single member rejects growth on a full disk, and resumes', async (contex
   )
   free()
   await expectNoLoss()
+})
+
+test('a member treats a disk without free inodes as full, also at its start', async (context) => {
+  const [member] = (await start(context, 1)) as [MemberProcess]
+  const disk = disks.get(member.name) as SmallDisk
+  // Before the first put, so that the first segment file is still to be created.
+  let free = disk.exhaustInodes()
+  startLoad()
+  await rejectsPuts(member)
+  free()
+  await acceptsPuts(10)
+  await member.kill()
+  free = disk.exhaustInodes()
+  const logged = member.log().length
+  member.start()
+  await eventually('the start waits', () => member.log().slice(logged).includes('free inodes'))
+  free()
+  await expectNoLoss()
+})
+
+test('root starts and writes on the blocks that ext4 reserves for it', async (context) => {
+  const [member] = (await start(context, 1, (path) => SmallDisk.mount(path, 30))) as [MemberProcess]
+  await member.kill()
+  disks.get(member.name)?.fillUnreserved()
+  member.start()
+  startLoad()
+  await expectNoLoss()
+  expect(member.log()).not.toContain('nearly full')
 })
 
 test('a cluster keeps writing while the disk of a follower or of the leader is full', async (context) => {

@@ -33,13 +33,15 @@ export class SmallDisk {
   }
 
   /** Mounts it at a new directory. Returns undefined without root or loop devices. */
-  static mount(directory: string): SmallDisk | undefined {
+  static mount(directory: string, reservedPercent = 0): SmallDisk | undefined {
     const image = `${directory}.image`
     try {
       writeFileSync(image, '')
       truncateSync(image, DISK_BYTES)
       mkdirSync(directory, { mode: 0o700 })
-      execFileSync('mkfs.ext4', ['-q', '-F', '-m', '0', image], { stdio: 'ignore' })
+      execFileSync('mkfs.ext4', ['-q', '-F', '-m', `${reservedPercent}`, image], {
+        stdio: 'ignore',
+      })
       execFileSync('mount', ['-o', 'loop', image, directory], { stdio: 'ignore' })
       return new SmallDisk(directory)
     } catch {
@@ -48,10 +50,10 @@ export class SmallDisk {
   }
 
   /** Mounts a tmpfs, which cannot be frozen. Returns undefined without root. */
-  static mountInMemory(directory: string, bytes: number): SmallDisk | undefined {
+  static mountInMemory(directory: string, bytes: number, inodes = 10_000): SmallDisk | undefined {
     try {
       mkdirSync(directory, { mode: 0o700 })
-      const options = `size=${bytes},mode=700`
+      const options = `size=${bytes},nr_inodes=${inodes},mode=700`
       execFileSync('mount', ['-t', 'tmpfs', '-o', options, 'none', directory], { stdio: 'ignore' })
       return new SmallDisk(directory)
     } catch {
@@ -80,6 +82,23 @@ export class SmallDisk {
     }
     closeSync(file)
     return () => rmSync(path)
+  }
+
+  /** Takes the space that is not reserved for root. */
+  fillUnreserved(): void {
+    const { bavail, bsize } = statfsSync(this.#directory)
+    execFileSync('fallocate', ['-l', `${bavail * bsize}`, join(this.#directory, 'ballast')])
+  }
+
+  /** Takes all free inodes. Returns a function that releases them. */
+  exhaustInodes(): () => void {
+    const path = join(this.#directory, 'empty-files')
+    mkdirSync(path)
+    try {
+      for (let count = 0; ; count++) writeFileSync(join(path, `${count}`), '')
+    } catch {
+      return () => rmSync(path, { recursive: true })
+    }
   }
 
   /**

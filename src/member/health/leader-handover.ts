@@ -22,7 +22,7 @@ interface LeaderHandoverOptions
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly health: Pick<MemberHealth, 'isDiskBehindQuorum' | 'isDiskHung' | 'state'>
   readonly slowDisk: Pick<SlowDiskDetector, 'tick'>
-  readonly space?: Pick<SpaceMonitor, 'hasSpace' | 'isLow'> | undefined
+  readonly space?: Pick<SpaceMonitor, 'isLow' | 'spaceOf'> | undefined
   readonly transfer: Pick<LeadershipTransfer, 'start'>
 }
 
@@ -30,7 +30,7 @@ interface LeaderHandoverOptions
  * Transfers leadership away from a member whose disk hangs, is nearly full, or is much slower than
  * its followers'. Such a leader still sends heartbeats, so no follower would replace it. The
  * cooldown keeps leadership from flapping if the trouble follows the leader, or hits each member in
- * turn. A nearly full disk needs none, because only a follower with space takes over.
+ * turn. A nearly full disk needs none, because no follower that is low takes over.
  */
 export class LeaderHandover {
   readonly #options: LeaderHandoverOptions
@@ -96,8 +96,10 @@ export class LeaderHandover {
       .filter(([id, { isLearner, match }]) => id !== self && !isLearner && match >= matchMin)
       .map(([id]) => id)
       .filter((id) => network.activeSinceMs(id) !== undefined)
-    const withSpace = ready.filter((id) => space?.hasSpace(id))
-    const candidates = reason === 'disk_full' || withSpace.length > 0 ? withSpace : ready
+    const ample = ready.filter((id) => space?.spaceOf(id) === 'ample')
+    const unknown = ready.filter((id) => space?.spaceOf(id) !== 'low')
+    const preferred = [ample, unknown, reason === 'disk_full' ? [] : ready]
+    const candidates = preferred.find((ids) => ids.length > 0) ?? []
     // Start after the voter that failed, so that each one is tried in turn.
     return candidates.find((id) => id > this.#failedTarget) ?? candidates[0]
   }

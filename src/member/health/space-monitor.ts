@@ -25,10 +25,13 @@ const SNAPSHOT_BACKOFF_TIMEOUTS = 10
 /** Larger snapshot budgets are reported as this, which also stands for an unknown one. */
 const BUDGET_BYTES_MAX = 2 ** 40
 
+/** `unknown`: the member reports nothing, like etcd and releases before 0.11.0. */
+type PeerSpace = 'ample' | 'low' | 'unknown'
+
 /** What a follower's last heartbeat response said. */
 interface Report {
   readonly tick: number
-  readonly isLow: boolean
+  readonly space: PeerSpace
   readonly snapshotBudgetBytes: number
 }
 
@@ -51,13 +54,26 @@ interface SpaceMonitorOptions
  *   followers then use their last space too, for the deletions and compactions that free more.
  * - A leader sends no snapshot that the follower could not store.
  *
- * This travels in two fields that Raft does not use in heartbeats, so etcd and earlier releases
- * send zeros and ignore them:
+ * The members exchange this in heartbeats: see docs/internals/formats/peer-protocol.md.
  *
- * | message | `reject` | `rejectHint` |
+ * States of this member's disk, by the free space that accepted entries leave:
+ *
+ * | state | begins | ends |
  * |---|---|---|
- * | heartbeat | growth is rejected | size of the snapshot that is held back |
- * | response | the follower is low on space | 1 + the space that it has for a snapshot |
+ * | ample | | |
+ * | low (`isLow`) | below `lowBytes` | one headroom above that, with a whole reserve |
+ * | in its headroom (also low) | below `headroomBytes` | at twice that |
+ * | waiting (also low) | a write does not fit | when the write succeeds |
+ *
+ * What follows from them:
+ *
+ * | state | holds while |
+ * |---|---|
+ * | this member is full (`isFull`) | it waits, or follows but has no space for entries |
+ * | the cluster `rejectsGrowth` | a voter is low, and the leader finds no quorum among the others |
+ *
+ * A leader knows each follower as `ample`, `low` or `unknown` (`spaceOf`). One that has not
+ * responded for an election timeout counts toward no quorum.
  */
 export class SpaceMonitor {
   readonly #options: SpaceMonitorOptions
@@ -106,12 +122,18 @@ export class SpaceMonitor {
     const { voters } = current.confState
     if (!leadership.isLeader && voters.length > 1)
       return this.#heartbeat.rejectsGrowth && this.#isRecent(this.#heartbeat.tick)
+    const ownSpace = this.isLow ? 'low' : 'ample'
+    // Voters of unknown space may well form a quorum, and a leader that is low hands over to one.
+    // If it still leads when it reaches its headroom, it needs evidence to accept more.
+    const reliesOnUnknown = this.#fullSinceTick === undefined && !this.#options.space.isWaiting
     let lowCount = 0
     let usableCount = 0
     for (const id of voters) {
-      const report = this.#reports.get(id)
-      if (id === self ? this.isLow : report?.isLow) lowCount++
-      else if (id === self || this.#isRecent(report?.tick ?? this.#leadingSinceTick)) usableCount++
+      const space = id === self ? ownSpace : this.spaceOf(id)
+      const heardTick = this.#reports.get(id)?.tick ?? this.#leadingSinceTick
+      if (space === 'low') lowCount++
+      else if (space === 'unknown' && !reliesOnUnknown) continue
+      else if (id === self || this.#isRecent(heardTick)) usableCount++
     }
     return lowCount > 0 && usableCount <= voters.length / 2
   }
@@ -122,9 +144,9 @@ export class SpaceMonitor {
     return this.rejectsGrowth
   }
 
-  /** Whether this leader has heard from the follower that it is not low on space. */
-  hasSpace(follower: MemberId): boolean {
-    return this.#reports.get(follower)?.isLow === false
+  /** What this leader has last heard from the follower. */
+  spaceOf(follower: MemberId): PeerSpace {
+    return this.#reports.get(follower)?.space ?? 'unknown'
   }
 
   start(): void {
@@ -168,7 +190,8 @@ export class SpaceMonitor {
     const tick = this.#ticks
     if (type === 'MsgHeartbeatResp') {
       const snapshotBudgetBytes = rejectHint === 0 ? BUDGET_BYTES_MAX : rejectHint - 1
-      this.#reports.set(from, { tick, isLow: reject, snapshotBudgetBytes })
+      const space = rejectHint === 0 ? 'unknown' : 'ample'
+      this.#reports.set(from, { tick, space: reject ? 'low' : space, snapshotBudgetBytes })
     } else if (type === 'MsgHeartbeat' && term === this.#options.node.term) {
       if (rejectHint > 0 && this.#heartbeat.heldBytes === 0) {
         this.#options.log.warn('not enough disk space for a snapshot from the leader; waiting', {
@@ -252,7 +275,7 @@ export class SpaceMonitor {
   /** Each state ends one headroom above the level at which it begins, so that it does not flap. */
   #update(): void {
     const { log, space } = this.#options
-    const { freeBytes } = space.measure()
+    const { freeBytes, isOutOfInodes } = space.measure()
     const { headroomBytes, lowBytes } = space
     const availableBytes = freeBytes - this.#owedBytes
     // A merge is no reason to turn writes away: it stops if they need its space.
@@ -269,7 +292,7 @@ export class SpaceMonitor {
       : claimableBytes < lowBytes
     if (isLow === this.#isLow) return
     this.#isLow = isLow
-    const fields = { free: humanSize(freeBytes) }
+    const fields = { free: isOutOfInodes ? 'no inodes' : humanSize(freeBytes) }
     if (isLow) log.warn('the disk is nearly full; free some space', fields)
     else log.info('the disk has enough free space again', fields)
   }

@@ -15,7 +15,6 @@ import {
   readSync,
   renameSync,
   rmSync,
-  statfsSync,
   unlinkSync,
   write,
   writeSync,
@@ -32,10 +31,10 @@ import type {
   DiskError,
   DiskErrorCode,
   DiskFile,
-  DiskUsage,
   LockOutcome,
   OpenOptions,
 } from '../../ports/disk.js'
+import { diskUsage } from './disk-usage.js'
 import { lockDescriptor } from './file-lock.js'
 import { statPath } from './stat-path.js'
 
@@ -62,11 +61,6 @@ class FileError extends Error implements DiskError {
 
 /** The system's error for a full disk. */
 const noSpace = (): Error => noSpaceError('ENOSPC: no space left on device, write')
-
-const UNLIMITED: DiskUsage = {
-  freeBytes: Number.POSITIVE_INFINITY,
-  totalBytes: Number.POSITIVE_INFINITY,
-}
 
 function attempt<Result>(operation: string, path: string, work: () => Result): Result {
   try {
@@ -185,14 +179,7 @@ export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => (
     return { kind: found.isDirectory() ? 'directory' : 'file', bytes: found.size }
   },
 
-  usage(path: string): DiskUsage {
-    try {
-      const { bavail, blocks, bsize } = statfsSync(path)
-      return blocks === 0 ? UNLIMITED : { freeBytes: bavail * bsize, totalBytes: blocks * bsize }
-    } catch {
-      return UNLIMITED
-    }
-  },
+  usage: diskUsage,
 
   list(directory: string): readonly string[] {
     return attempt('readdir', directory, () => readdirSync(directory)).sort()

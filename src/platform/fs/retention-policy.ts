@@ -1,5 +1,5 @@
-import { statfsSync } from 'node:fs'
 import type { CopyDetector } from './copy-detector.js'
+import { diskUsage } from './disk-usage.js'
 
 /** Disk space that the obsolete files under one policy may occupy. */
 export const RETAINED_BYTES_MAX = 512 * 1024 * 1024
@@ -55,11 +55,4 @@ export class RetentionPolicy {
   }
 }
 
-function freeBytesOf(path: string): number {
-  try {
-    const { bavail, bsize } = statfsSync(path)
-    return bavail * bsize
-  } catch {
-    return 0
-  }
-}
+const freeBytesOf = (path: string): number => diskUsage(path).freeBytes

@@ -1,4 +1,4 @@
-import { existsSync, statfsSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
@@ -87,8 +87,7 @@ export class LevelEngines implements KeyValueEngines {
   }
 
   freeBytes(): number {
-    const { bavail, bsize } = statfsSync(this.#parent)
-    return bavail * bsize
+    return nodeDisk.usage(this.#parent).freeBytes
   }
 
   open(name: string, done: CompletionWith<KeyValueEngine | undefined>): void {

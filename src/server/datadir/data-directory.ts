@@ -1,6 +1,7 @@
 import { closeSync, openSync, rmdirSync, rmSync, unlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { failureText } from '../../base/failure-text.js'
+import { isNoSpace } from '../../base/no-space.js'
 import { systemReason } from '../../base/system-error.js'
 import { isSetAside } from '../../join/removed-member-data.js'
 import { makeDurableDirectory } from '../../member/compose/durable-directory.js'
@@ -119,7 +120,8 @@ export function touchDataDirectory(path: string, log: Log): void {
     closeSync(openSync(probe, 'w', 0o600))
     unlinkSync(probe)
   } catch (error) {
-    throw accessError('open', probe, error)
+    // The start waits for free space later.
+    if (!isNoSpace(error)) throw accessError('open', probe, error)
   }
 }
 

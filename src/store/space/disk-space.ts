@@ -5,12 +5,15 @@ import type { Disk, DiskUsage } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import type { SpaceGate } from '../../ports/space-gate.js'
 import { ReserveFile } from './reserve-file.js'
+import { tryAllocation } from './trial-allocation.js'
 
 /** Shares of the headroom that a merge and a backend batch must leave free. */
 const MERGE_MARGIN_SHARE = 1 / 2
 const WRITE_MARGIN_SHARE = 1 / 16
 /** A merge counts as free space for this many ticks after its last write. */
 const BORROWED_TICKS = 10
+/** Ticks between two trial allocations. */
+const TRIAL_TICKS = 20
 
 interface DiskSpaceOptions {
   readonly disk: Disk
@@ -24,6 +27,9 @@ interface DiskSpaceOptions {
  * Shares the last free space of a member's disk. Background work stops first. Writes that the
  * member must make can use the reserve, and then wait until there is space again.
  *
+ * The file system's report is an estimate: it does not show a disk quota, for example. Once a
+ * failed write contradicts it, trial allocations measure the free space, until one confirms it.
+ *
  * Writes wait only between `start` and `stop`, while the owner calls `tick`.
  */
 export class DiskSpace implements SpaceGate {
@@ -34,6 +40,11 @@ export class DiskSpace implements SpaceGate {
   readonly #retries: (() => void)[] = []
   #waitingCount = 0
   #borrowed = { bytes: 0, ticksLeft: 0 }
+  /** What the last trial allocation or failed write has shown. Infinite while the report holds. */
+  #provenBytes = Number.POSITIVE_INFINITY
+  #trialTicksLeft = 0
+  /** Settles when the trial allocation in flight has ended. */
+  #trial: Promise<void> | undefined
   /** The fuller file system at the last `measure`. Read-only outside this class. */
   usage: DiskUsage = { freeBytes: Number.POSITIVE_INFINITY, totalBytes: Number.POSITIVE_INFINITY }
 
@@ -77,9 +88,9 @@ export class DiskSpace implements SpaceGate {
     this.#retry()
   }
 
-  /** Call it after `stop`. Resolves once no write to the reserve is in flight. */
-  close(): Promise<void> {
-    return this.#reserve.idle()
+  /** Call it after `stop`. Resolves once none of its own writes is in flight. */
+  async close(): Promise<void> {
+    await Promise.all([this.#reserve.idle(), this.#trial])
   }
 
   /** Retries the waiting writes, and refills the reserve if that leaves enough space. */
@@ -87,15 +98,49 @@ export class DiskSpace implements SpaceGate {
     if (!this.#isRunning) return
     this.#borrowed.ticksLeft--
     this.#retry()
+    if (this.#provenBytes < Number.POSITIVE_INFINITY) this.#maybeStartTrial()
     const hasSpace = this.usage.freeBytes - this.reserveDeficitBytes >= this.lowBytes
-    if (hasSpace && !this.isWaiting) this.#reserve.grow(this.headroomBytes)
+    if (!hasSpace || this.isWaiting || this.#trial !== undefined) return
+    this.#reserve.grow(this.headroomBytes, () => this.#onNoSpace())
   }
 
-  /** Updates `usage` with two system calls. */
+  /** A trial would take the space of a merge, so it waits for the merge's end. */
+  #maybeStartTrial(): void {
+    if (this.#trial !== undefined || --this.#trialTicksLeft > 0 || this.borrowedBytes > 0) return
+    const { disk, memberDirectory } = this.#options
+    this.#trialTicksLeft = TRIAL_TICKS
+    // Enough to accept all writes again, but not the last space that the file system reports.
+    const reportedBytes = disk.usage(memberDirectory).freeBytes - this.headroomBytes
+    const bytesMax = Math.max(0, Math.min(this.lowBytes + 2 * this.headroomBytes, reportedBytes))
+    let onEnded = (): void => undefined
+    this.#trial = new Promise((resolve) => {
+      onEnded = resolve
+    })
+    tryAllocation(disk, memberDirectory, bytesMax, (bytes) => {
+      this.#provenBytes = bytes < bytesMax ? bytes : Number.POSITIVE_INFINITY
+      this.#trial = undefined
+      onEnded()
+    })
+  }
+
+  /** A write has failed for lack of space. */
+  #onNoSpace(): void {
+    const { log, memberDirectory: path } = this.#options
+    if (this.#provenBytes === Number.POSITIVE_INFINITY) {
+      const { freeBytes } = this.measure()
+      if (freeBytes < this.headroomBytes) return
+      log.warn('a write found no space although the disk reports some; check for a quota', { path })
+    }
+    this.#provenBytes = 0
+  }
+
+  /** Updates `usage`. */
   measure(): DiskUsage {
     const { disk, memberDirectory, walDirectory } = this.#options
     const [data, wal] = [disk.usage(memberDirectory), disk.usage(walDirectory)]
-    this.usage = wal.freeBytes < data.freeBytes ? wal : data
+    const usage = wal.freeBytes < data.freeBytes ? wal : data
+    const freeBytes = this.#provenBytes
+    this.usage = freeBytes < usage.freeBytes ? { ...usage, freeBytes } : usage
     return this.usage
   }
 
@@ -111,6 +156,7 @@ export class DiskSpace implements SpaceGate {
   releaseReserve(): boolean {
     const { bytes } = this.#reserve
     if (!this.#reserve.release()) return false
+    this.#provenBytes += bytes
     mark('space/reserve-released')
     this.#options.log.warn('released the disk reserve', { size: humanSize(bytes) })
     return true
@@ -144,6 +190,8 @@ export class DiskSpace implements SpaceGate {
   }
 
   mustWait(bytes: number): boolean {
+    // A trial allocation takes all free space for a moment.
+    if (this.#trial !== undefined) return this.#isRunning
     return !this.makeAvailable(bytes + this.headroomBytes * WRITE_MARGIN_SHARE) && this.#isRunning
   }
 
@@ -166,6 +214,7 @@ export class DiskSpace implements SpaceGate {
     let end: (() => void) | undefined
     const onResult = (failure: Failure | undefined): void => {
       const isFull = isNoSpace(failure)
+      if (isFull && end === undefined) this.#onNoSpace()
       if (isFull && this.releaseReserve()) attempt(onResult)
       else if (isFull && this.#isRunning) {
         end ??= this.#beginWait()
@@ -192,6 +241,7 @@ export class DiskSpace implements SpaceGate {
   }
 
   #dataFreeBytes(): number {
-    return this.#options.disk.usage(this.#options.memberDirectory).freeBytes
+    const { disk, memberDirectory } = this.#options
+    return Math.min(disk.usage(memberDirectory).freeBytes, this.#provenBytes)
   }
 }

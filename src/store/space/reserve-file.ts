@@ -1,12 +1,13 @@
+import { isNoSpace } from '../../base/no-space.js'
 import type { Disk, DiskFile } from '../../ports/disk.js'
 
 /** Name of the reserve in `member/`. */
 export const RESERVE_FILE = 'reserve'
 /** The file grows by this much at a time, so that a WAL write never waits for much of it. */
-const CHUNK_BYTES = 1024 * 1024
+export const CHUNK_BYTES = 1024 * 1024
 
 /** Bytes that a compressing file system cannot shrink (xorshift32). */
-function noise(length: number, seed: number): Uint8Array {
+export function noise(length: number, seed: number): Uint8Array {
   const words = new Int32Array(Math.ceil(length / 4))
   let word = seed | 1
   for (let at = 0; at < words.length; at++) {
@@ -43,16 +44,17 @@ export class ReserveFile {
   }
 
   /** Appends one chunk in the background, unless the file has `wantedBytes`. */
-  grow(wantedBytes: number): void {
+  grow(wantedBytes: number, onNoSpace: () => void): void {
     if (this.#isWriting || this.bytes >= wantedBytes) return
     ignoreDiskError(() => {
       const file = this.#open()
       const chunk = noise(Math.min(CHUNK_BYTES, wantedBytes), file.bytes)
       this.#isWriting = true
-      file.write(chunk, file.bytes, () => {
+      file.write(chunk, file.bytes, (failure) => {
         this.#isWriting = false
         this.bytes = file.bytes
         ignoreDiskError(() => file.close())
+        if (isNoSpace(failure)) onNoSpace()
         this.#onIdle?.()
       })
     })
@@ -92,7 +94,8 @@ export class ReserveFile {
   }
 }
 
-function ignoreDiskError(work: () => void): void {
+/** Runs a step whose failure does not matter. Only a DiskError is ignored. */
+export function ignoreDiskError(work: () => void): void {
   try {
     work()
   } catch (error) {

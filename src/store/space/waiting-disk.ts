@@ -1,5 +1,5 @@
 import { isNoSpace } from '../../base/no-space.js'
-import type { Disk, DiskFile, OpenOptions } from '../../ports/disk.js'
+import type { Disk, DiskDone, DiskError, DiskFile, OpenOptions } from '../../ports/disk.js'
 import type { DiskSpace } from './disk-space.js'
 
 /**
@@ -19,16 +19,46 @@ export const waitingDisk = (disk: Disk, space: DiskSpace): Disk => ({
   syncDirectoryAsync: (path, done) => disk.syncDirectoryAsync(path, done),
   read: (path) => disk.read(path),
   readInto: (path, offset, target) => disk.readInto(path, offset, target),
-  open: (path, options) => waitingFile(open(disk, space, path, options), space),
+  open: (path, options) => waitingFile(open(disk, path, options), space),
 })
 
-/** Some file systems need free space to create a file. */
-function open(disk: Disk, space: DiskSpace, path: string, options: OpenOptions): DiskFile {
+/** A file that cannot be created for lack of space or inodes is created by its first write. */
+function open(disk: Disk, path: string, options: OpenOptions): DiskFile {
   try {
     return disk.open(path, options)
   } catch (error) {
-    if (!isNoSpace(error) || !space.releaseReserve()) throw error
-    return disk.open(path, options)
+    if (!isNoSpace(error) || !options.create) throw error
+    return lateFile(path, () => disk.open(path, options))
+  }
+}
+
+function lateFile(path: string, create: () => DiskFile): DiskFile {
+  let file: DiskFile | undefined
+  const created = (): DiskFile => {
+    file ??= create()
+    return file
+  }
+  const whenCreated = (done: DiskDone, start: (file: DiskFile) => void): void => {
+    try {
+      created()
+    } catch (error) {
+      done(error as DiskError)
+      return
+    }
+    start(created())
+  }
+  return {
+    path,
+    get bytes() {
+      return file?.bytes ?? 0
+    },
+    write: (bytes, offset, done) => whenCreated(done, (it) => it.write(bytes, offset, done)),
+    writeSync: (bytes, offset) => created().writeSync(bytes, offset),
+    fillZeros: (start, end, done) => whenCreated(done, (it) => it.fillZeros(start, end, done)),
+    truncate: (bytes) => created().truncate(bytes),
+    sync: () => created().sync(),
+    tryLock: () => created().tryLock(),
+    close: () => file?.close(),
   }
 }
 

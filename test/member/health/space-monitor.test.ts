@@ -83,13 +83,26 @@ test('a follower is full from within its headroom until it has twice as much, bu
 test('a leader rejects growth while the voters with space are no quorum', () => {
   const { monitor, tickWith } = start()
   expect(tickWith(399).rejectsGrowth).toBe(false)
-  monitor.onMessage(message('MsgHeartbeatResp', { reject: true }))
-  expect([monitor.rejectsGrowth, monitor.hasSpace(PEER)]).toEqual([true, false])
+  monitor.onMessage(message('MsgHeartbeatResp', { reject: true, rejectHint: logIndex(1) }))
+  expect([monitor.rejectsGrowth, monitor.spaceOf(PEER)]).toEqual([true, 'low'])
   expect(monitor.annotate(message('MsgHeartbeat'))).toMatchObject({ reject: true })
-  monitor.onMessage(message('MsgHeartbeatResp'))
-  expect([monitor.rejectsGrowth, monitor.hasSpace(PEER)]).toEqual([false, true])
+  monitor.onMessage(message('MsgHeartbeatResp', { rejectHint: logIndex(1000) }))
+  expect([monitor.rejectsGrowth, monitor.spaceOf(PEER)]).toEqual([false, 'ample'])
   // Followers that have fallen silent do not count.
   expect(tickWith(399, ELECTION_TICKS + 1).rejectsGrowth).toBe(true)
+})
+
+test('a leader in its headroom does not rely on followers that report nothing', () => {
+  const { monitor, tickWith } = start()
+  const report = (fields: Partial<Message>) => {
+    for (const from of [PEER, OTHER])
+      monitor.onMessage(message('MsgHeartbeatResp', { from, ...fields }))
+  }
+  report({})
+  expect(monitor.spaceOf(PEER)).toBe('unknown')
+  expect([399, 99].map((bytes) => tickWith(bytes).rejectsGrowth)).toEqual([false, true])
+  report({ rejectHint: logIndex(1000) })
+  expect(monitor.rejectsGrowth).toBe(false)
 })
 
 test("a follower rejects growth for one election timeout after the leader's heartbeat", () => {

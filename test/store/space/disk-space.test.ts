@@ -2,21 +2,32 @@
 // limited capacity, on which the test runs the ticks.
 import { expect, test } from 'vitest'
 import { headroomBytesOf } from '../../../src/base/no-space.js'
+import type { Disk } from '../../../src/ports/disk.js'
 import { DiskSpace } from '../../../src/store/space/disk-space.js'
 import { waitingDisk } from '../../../src/store/space/waiting-disk.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
+import { optionsWith } from '../../member/options-with.js'
 import { DISK_BYTES, SimulatedDisk } from '../../simulation/world/disk.js'
 import { Prng } from '../../simulation/world/prng.js'
 
 const RESERVE_BYTES = headroomBytesOf({ totalBytes: DISK_BYTES })
 
-function started() {
+const delegating = (disk: SimulatedDisk) =>
+  optionsWith<Disk>({
+    stat: (path) => disk.stat(path),
+    open: (path, options) => disk.open(path, options),
+    remove: (path) => disk.remove(path),
+  })
+
+function started({ hidesLimit = false } = {}) {
   const tasks: (() => void)[] = []
   const timing = { latencyUs: () => 0, complete: (_: number, task: () => void) => tasks.push(task) }
   const disk = new SimulatedDisk(timing, new Prng(1))
   disk.makeDirectory('/member')
   const directories = { memberDirectory: '/member', walDirectory: '/member' }
-  const space = new DiskSpace({ disk, ...directories, log: new MemoryLog() })
+  const empty = disk.usage()
+  const reporting = hidesLimit ? { ...delegating(disk), usage: () => empty } : disk
+  const space = new DiskSpace({ disk: reporting, ...directories, log: new MemoryLog() })
   const file = waitingDisk(disk, space).open('/member/wal', { create: true, isDurable: true })
   const results: unknown[] = []
   const tick = (): void => {
@@ -47,6 +58,36 @@ test('a write uses the reserve, the next one waits, and the reserve is refilled 
   tick()
   expect([results, space.isWaiting]).toEqual([['written', 'written'], false])
   expect(reserveBytes()).toBe(RESERVE_BYTES)
+})
+
+test('a file that cannot be created is created by its first write, once there is space', () => {
+  const { disk, space, tick, results } = started()
+  disk.isFull = true
+  const file = waitingDisk(disk, space).open('/member/new', { create: true, isDurable: true })
+  file.write(new Uint8Array(3), 0, (error) => results.push(error))
+  tick()
+  expect([results, space.isWaiting]).toEqual([[], true])
+  disk.free()
+  tick()
+  expect([results, disk.stat('/member/new')?.bytes]).toEqual([[undefined], 3])
+})
+
+test('under a quota that the disk does not report, real allocations measure the free space', () => {
+  const { disk, space, tick, append, results, reserveBytes } = started({ hidesLimit: true })
+  const ample = disk.usage()
+  const freeBytesLater = (): number => {
+    for (let count = 0; count < 25; count++) tick()
+    return space.measure().freeBytes
+  }
+  disk.fill(0)
+  append(1)
+  expect(results).toEqual(['written'])
+  // The reserve is not refilled at the expense of the last free space.
+  expect(freeBytesLater()).toBeLessThan(RESERVE_BYTES)
+  expect(reserveBytes()).toBe(0)
+  disk.free()
+  expect(freeBytesLater()).toBe(ample.freeBytes)
+  expect([reserveBytes(), disk.list('/member')]).toEqual([RESERVE_BYTES, ['reserve', 'wal']])
 })
 
 test('a shutdown fails the waiting write', () => {
