@@ -35,6 +35,7 @@ const IMPORT = /^(?:import|export) (?:.* from )?'(\.[^']+\.js)'/gm
 /** Entry points of worker threads. Each becomes one self-contained file. */
 const WORKERS = [
   'backup/age-worker.js',
+  'platform/log/log-worker.js',
   'platform/passwords/password-worker.js',
   'platform/failpoint-worker.js',
   'server/workers/client-thread.js',

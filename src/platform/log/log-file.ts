@@ -81,6 +81,12 @@ export class LogFile {
     return taken
   }
 
+  /** A later write opens the file again. */
+  close(): void {
+    if (this.#descriptor !== undefined) closeSync(this.#descriptor)
+    this.#descriptor = undefined
+  }
+
   /** Resolves when rotated files have been compressed and pruned. */
   tidied(): Promise<void> {
     return this.#tidying

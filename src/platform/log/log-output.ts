@@ -75,11 +75,12 @@ export class LogOutput {
   flush(): void {
     for (let waitedMs = 0; this.#pending.length > 0; waitedMs += FLUSH_STEP_MS) {
       const error = this.#writePending()
-      if (error !== undefined && (!isFull(error) || waitedMs >= FLUSH_MS)) return
+      if (error !== undefined && (!isFull(error) || waitedMs >= FLUSH_MS)) break
       if (error !== undefined) {
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, FLUSH_STEP_MS)
       }
     }
+    this.#sink.flush?.()
   }
 
   #drop(): void {

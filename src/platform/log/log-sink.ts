@@ -6,4 +6,8 @@ export interface LogSink {
    * Throws system errors, including `EAGAIN`, which also means full.
    */
   write(bytes: Uint8Array): number
+  /** Waits briefly until the accepted bytes are written, if `write` does not do that. */
+  flush?(): void
+  /** Releases the file and the thread, if there are any. */
+  close?(): void
 }

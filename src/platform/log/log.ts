@@ -96,7 +96,7 @@ function openOutputs({ outputs: names, format, rotation }: LogOptions): OpenOutp
     extraStderr.write(text)
   }
   const open = (name: string): { readonly output: LogOutput; readonly isStderr: boolean } => {
-    const sink = openLogSink(name, rotation)
+    const sink = openLogSink(name, { rotation })
     const output = new LogOutput(sink, {
       onStalled: (error) =>
         report('failed to write the log; continuing without it', { output: name, error }),

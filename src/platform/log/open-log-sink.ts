@@ -1,27 +1,25 @@
 /** Opens the destinations of the server log. None of them blocks: a full one accepts 0 bytes. */
-import {
-  constants,
-  existsSync,
-  fstatSync,
-  mkdirSync,
-  openSync,
-  type Stats,
-  writeSync,
-} from 'node:fs'
-import { dirname } from 'node:path'
+import { constants, existsSync, fstatSync, openSync, writeSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { failureText } from '../../base/failure-text.js'
 import { isNoSpace } from '../../base/no-space.js'
 import { statPath } from '../fs/stat-path.js'
 import { openError } from '../tls/pem-files.js'
+import { createFileWriter } from './file-writer.js'
 import { JOURNAL_SOCKET, JournalSink } from './journal-sink.js'
-import { LogFile, type RotationRules } from './log-file.js'
+import type { RotationRules } from './log-file.js'
 import type { LogSink } from './log-sink.js'
+import { ThreadedFileSink } from './threaded-file-sink.js'
 
-const { O_APPEND, O_CREAT, O_NOCTTY, O_NONBLOCK, O_RDWR, O_WRONLY } = constants
-const FILE_MODE = 0o666
+const { O_NOCTTY, O_NONBLOCK, O_WRONLY } = constants
 /** The output that is the systemd journal. */
 const JOURNAL_OUTPUT = 'systemd/journal'
+
+interface FileOptions {
+  readonly rotation?: RotationRules | undefined
+  /** See `ThreadedFileOptions`. Default: 0. */
+  readonly lagBytes?: number
+}
 
 const descriptorSink = (descriptor: number, isStderr: boolean): LogSink => ({
   isStderr,
@@ -53,10 +51,12 @@ function streamSink(stream: NodeJS.WriteStream, isStderr: boolean): LogSink {
  * pipe is reopened as non-blocking. Setting the flag on the inherited descriptor would affect every
  * process that shares it.
  */
-function standardSink(descriptor: 1 | 2): LogSink {
+function standardSink(descriptor: 1 | 2, { lagBytes = 0 }: FileOptions): LogSink {
   const isStderr = descriptor === 2
-  const kind = fstatSync(descriptor)
-  if (kind.isFile()) return descriptorSink(descriptor, isStderr)
+  if (fstatSync(descriptor).isFile()) {
+    const target = { descriptor }
+    return new ThreadedFileSink({ target, direct: createFileWriter(target), lagBytes })
+  }
   try {
     const path = `/proc/self/fd/${descriptor}`
     return descriptorSink(openSync(path, O_WRONLY | O_NONBLOCK | O_NOCTTY), isStderr)
@@ -65,27 +65,17 @@ function standardSink(descriptor: 1 | 2): LogSink {
   }
 }
 
-/** A named pipe that is opened read-write never needs a reader. */
-const flagsFor = (found: Stats | undefined): number =>
-  O_APPEND | O_CREAT | O_NOCTTY | O_NONBLOCK | (found?.isFIFO() ? O_RDWR : O_WRONLY)
-
-function openFile(path: string): number {
+function fileSink(path: string, { rotation, lagBytes = 0 }: FileOptions): LogSink {
+  const target = { path, rotation }
+  const direct = createFileWriter(target)
   try {
-    mkdirSync(dirname(path), { recursive: true })
-    return openSync(path, flagsFor(statPath(path)), FILE_MODE)
+    direct.prepare()
   } catch (error) {
-    throw isNoSpace(error) ? error : openError(path, error)
+    if (!isNoSpace(error)) throw openError(path, error)
   }
-}
-
-function fileSink(path: string, rotation: RotationRules | undefined): LogSink {
-  const file = new LogFile(path, rotation, () => openFile(path))
-  try {
-    file.prepare()
-  } catch (error) {
-    if (!isNoSpace(error)) throw error
-  }
-  return { isStderr: false, write: (bytes) => file.write(bytes) }
+  // A device or a pipe does not block.
+  if (statPath(path)?.isFile() !== false) return new ThreadedFileSink({ target, direct, lagBytes })
+  return { isStderr: false, write: (bytes) => direct.write(bytes), close: () => direct.close() }
 }
 
 /** Throws, as etcd does, when the machine has no journal. */
@@ -94,21 +84,20 @@ function journalSink(): LogSink {
   return new JournalSink(JOURNAL_SOCKET)
 }
 
-function openOutput(output: string, rotation: RotationRules | undefined): LogSink {
-  if (output === 'stdout') return standardSink(1)
-  if (output === 'stderr' || output === 'default') return standardSink(2)
+function openOutput(output: string, options: FileOptions): LogSink {
+  if (output === 'stdout') return standardSink(1, options)
+  if (output === 'stderr' || output === 'default') return standardSink(2, options)
   if (output === JOURNAL_OUTPUT) return journalSink()
-  return fileSink(output.startsWith('file:') ? fileURLToPath(output) : output, rotation)
+  return fileSink(output.startsWith('file:') ? fileURLToPath(output) : output, options)
 }
 
 /**
  * Opens `stdout`, `stderr`, `default` (standard error), `systemd/journal`, a path or a `file:` URL.
  * Throws with the output's name and the reason if it cannot be opened, unless the disk is full.
- * `rotation` applies to files.
  */
-export function openLogSink(output: string, rotation?: RotationRules): LogSink {
+export function openLogSink(output: string, options: FileOptions = {}): LogSink {
   try {
-    return openOutput(output, rotation)
+    return openOutput(output, options)
   } catch (error) {
     const reason = failureText(error)
     throw new Error(`couldn't open sink ${JSON.stringify(output)}: ${reason}`, { cause: error })

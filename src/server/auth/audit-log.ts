@@ -8,13 +8,16 @@ import type { Log } from '../../ports/log.js'
 /** Bytes that may be queued for the disk before calls are rejected (`--audit-log-on-failure`). */
 const QUEUED_BYTES_MAX = 64 * 1024
 
+/** Waiting for each line to be written would cost a thread switch per call. */
+const LAG_BYTES = 32 * 1024
+
 /** Terminal and bidirectional control characters that JSON.stringify does not escape. */
 const CONTROL_CHARACTERS = /[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
 
 export interface AuditLog {
   write(entry: AuditEntry): void
   readonly isBlocked: boolean
-  /** Writes the queued lines. Call it at shutdown. */
+  /** Writes the queued lines and closes the file. Call it at shutdown. */
   flush(): void
 }
 
@@ -45,7 +48,8 @@ export function openAuditLog(
   { log, metrics }: { readonly log: Log; readonly metrics: Metrics },
 ): AuditLog | undefined {
   if (name === '' || level === 'none') return undefined
-  const output = new LogOutput(openLogSink(name, rotation), {
+  const sink = openLogSink(name, { rotation, lagBytes: LAG_BYTES })
+  const output = new LogOutput(sink, {
     onStalled: (error) => log.warn('failed to write the audit log', { 'audit-log': name, error }),
     onResumed: (lostLines) =>
       log.warn('audit log writes have resumed', { 'audit-log': name, 'lost-lines': lostLines }),
@@ -56,6 +60,9 @@ export function openAuditLog(
     get isBlocked() {
       return blocksOnFailure && output.waitingBytes > QUEUED_BYTES_MAX
     },
-    flush: () => output.flush(),
+    flush: () => {
+      output.flush()
+      sink.close?.()
+    },
   }
 }
