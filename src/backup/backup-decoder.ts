@@ -23,6 +23,11 @@ export class IdentityError extends Error {
   override readonly name = 'IdentityError'
 }
 
+/** An identity file is unreadable or malformed. */
+export class IdentityFileError extends Error {
+  override readonly name = 'IdentityFileError'
+}
+
 /** Reads a file as `age-keygen` writes it. Errors never quote its content. */
 function readIdentities(path: string): readonly string[] {
   let text: string
@@ -30,12 +35,12 @@ function readIdentities(path: string): readonly string[] {
     text = readFileSync(path, 'utf8')
   } catch (error) {
     const reason = path.includes('AGE-SECRET-KEY-') ? 'give a path, not a key' : failureText(error)
-    throw new IdentityError(`cannot read --identity-file: ${reason}`)
+    throw new IdentityFileError(`cannot read --identity-file: ${reason}`)
   }
   const lines = text.split('\n').map((line) => line.trim())
   const identities = lines.filter((line) => line !== '' && !line.startsWith('#'))
   if (identities.length > 0 && identities.every((line) => IDENTITY.test(line))) return identities
-  throw new IdentityError(
+  throw new IdentityFileError(
     `--identity-file ${path} is not an age identity file: it must have one AGE-SECRET-KEY-1... ` +
       'per line, as age-keygen writes it',
   )
@@ -72,14 +77,14 @@ export class BackupDecoder {
   readonly #identities: readonly string[]
   readonly #age = new AgeThread()
 
-  /** `identityFile` is empty if there is none. Throws an IdentityError if it is invalid. */
-  constructor(identityFile = '') {
-    this.#identities = identityFile === '' ? [] : readIdentities(identityFile)
+  /** Ignores empty paths. Throws an IdentityFileError if a file is invalid. */
+  constructor(identityFiles: readonly string[] = []) {
+    this.#identities = identityFiles.filter((path) => path !== '').flatMap(readIdentities)
   }
 
   /**
    * Yields the content of a file without its SHA-256. Throws a CorruptBackupError, at the latest
-   * after the last chunk, or an IdentityError.
+   * after the last chunk, an IdentityError or an IdentityFileError.
    */
   async *content(stored: Chunks, name: string): AsyncGenerator<Buffer> {
     const packed = decodedIf('age', stored, (input) => this.#decrypted(input, name))
@@ -114,7 +119,7 @@ export class BackupDecoder {
       }
       // The library's message for a mistyped key quotes the key.
       if (/AGE-SECRET-KEY|identity/i.test(error.message))
-        throw new IdentityError('--identity-file contains an invalid key: check it for typos')
+        throw new IdentityFileError('--identity-file contains an invalid key: check it for typos')
       throw new CorruptBackupError(name, `it is truncated or invalid (age: ${error.message})`)
     }
   }

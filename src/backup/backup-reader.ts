@@ -8,7 +8,7 @@ import { statPath } from '../platform/fs/stat-path.js'
 import type { Log } from '../ports/log.js'
 import { decodeSnapshotFile } from '../store/snapshot/snapshot-file.js'
 import type { Snapshot } from '../wire/raftpb.js'
-import { BackupDecoder, IdentityError } from './backup-decoder.js'
+import { BackupDecoder, IdentityError, IdentityFileError } from './backup-decoder.js'
 import type { BackupTarget } from './backup-target.js'
 import { CorruptBackupError } from './checksum.js'
 import {
@@ -17,10 +17,13 @@ import {
   groupBackupFiles,
   type LogName,
   type NamePrefix,
+  type PositionName,
   parseBackupName,
   parseNamePrefix,
+  positionOf,
 } from './file-names.js'
 import { isObjectStore, openTarget } from './open-target.js'
+import { snapshotMismatch } from './snapshot-mismatch.js'
 import type { ChainEnds } from './timelines.js'
 import { decodeLogFile } from './wal-archive-format.js'
 
@@ -47,7 +50,7 @@ export function splitPath(path: string): BackupSelection {
   return isStore ? { location, store: name } : { location, only }
 }
 
-/** The files of a backup location. Remembers those that turn out to be corrupt or unreadable. */
+/** The files of a backup location. Remembers those that turn out to be unusable. */
 export class BackupReader {
   readonly location: string
   readonly files: BackupFiles
@@ -57,6 +60,7 @@ export class BackupReader {
   readonly #decoder: BackupDecoder
   readonly #log: Log
   readonly #unusable = new Map<string, string>()
+  readonly #needsKey = new Map<string, string>()
 
   private constructor(
     location: string,
@@ -74,12 +78,15 @@ export class BackupReader {
   /** Lists the location, and keeps it open while `work` runs. */
   static async use<Result>(
     location: string,
-    { identityFile, log }: { readonly identityFile: string | undefined; readonly log: Log },
+    {
+      identityFiles,
+      log,
+    }: { readonly identityFiles?: readonly string[] | undefined; readonly log: Log },
     work: (reader: BackupReader) => Promise<Result>,
   ): Promise<Result> {
     if (!isObjectStore(location) && !isDirectory(location))
       throw new CommandFailure(`${location} is not a backup directory`)
-    const decoder = new BackupDecoder(identityFile)
+    const decoder = new BackupDecoder(identityFiles)
     const target = await openTarget(location)
     try {
       return await work(new BackupReader(location, await target.sizes(), { target, decoder, log }))
@@ -92,6 +99,11 @@ export class BackupReader {
   /** The problem of each file that could not be read so far, by name. */
   get unusable(): ReadonlyMap<string, string> {
     return this.#unusable
+  }
+
+  /** The part of `unusable` that no given identity decrypts. These files may be intact. */
+  get needsKey(): ReadonlyMap<string, string> {
+    return this.#needsKey
   }
 
   /** The path that names a file of the location, or selects a member or chain. */
@@ -108,8 +120,12 @@ export class BackupReader {
   }
 
   /** The content of a position file. */
-  position(name: string): Promise<Snapshot | undefined> {
-    return this.#parsed(name, decodeSnapshotFile)
+  position({ name, index }: PositionName): Promise<Snapshot | undefined> {
+    return this.#parsed(name, (content) => {
+      const snapshot = decodeSnapshotFile(content)
+      if (snapshot.metadata.index === index) return snapshot
+      throw new CorruptBackupError(name, `it is the position at entry ${snapshot.metadata.index}`)
+    })
   }
 
   /** The content of a WAL archive file: exactly the entries that its name promises. */
@@ -146,6 +162,14 @@ export class BackupReader {
       }
     }
     await writeFile(path, untilUnusable(), { mode: 0o600 })
+    if (this.#unusable.has(name)) return false
+    const position = positionOf(name, this.files)
+    try {
+      const mismatch = position && snapshotMismatch(path, position)
+      if (mismatch !== undefined) throw new Error(`${name} ${mismatch}`)
+    } catch (error) {
+      reject(error)
+    }
     return !this.#unusable.has(name)
   }
 
@@ -162,12 +186,12 @@ export class BackupReader {
     }
   }
 
-  /** A missing key is rethrown: it is no reason to fall back to older files. */
   #reject(name: string, error: unknown): void {
-    if (error instanceof IdentityError) throw error
+    if (error instanceof IdentityFileError) throw error
     const text = failureText(error)
     const problem = text.startsWith(name) ? text : `${name} cannot be read: ${text}`
     this.#unusable.set(name, problem)
-    this.#log.warn('cannot use a backup file', { error: problem })
+    if (error instanceof IdentityError) this.#needsKey.set(name, problem)
+    else this.#log.warn('cannot use a backup file', { error: problem })
   }
 }

@@ -10,22 +10,30 @@ import { promised } from '../store/backend/promised.js'
 import type { StoreSnapshot } from '../store/backend/snapshot-stream.js'
 import { snapshotFileParts } from '../store/snapshot/snapshot-file.js'
 import type { Snapshot } from '../wire/raftpb.js'
-import { BackupDecoder, IdentityError } from './backup-decoder.js'
 import type { BackupEncoder } from './backup-encoder.js'
+import {
+  BackupPruner,
+  DENIED_DELETION_ADVICE,
+  FULL_LOCATION_ADVICE,
+  type Inventory,
+} from './backup-pruner.js'
 import type { BackupTarget, NextChunk } from './backup-target.js'
 import { isSameMember } from './chains.js'
-import { CorruptBackupError } from './checksum.js'
 import { isOutOfSpace } from './disk-reserve.js'
 import {
   type BackupFiles,
   groupBackupFiles,
+  isEncryptedName,
   parseBackupName,
   positionName,
+  positionOf,
   storeName,
 } from './file-names.js'
+import type { LastSnapshot } from './last-snapshot.js'
 import { locationProblem } from './location-check.js'
+import { mergeTimelines, rangesOf } from './restorable-ranges.js'
 import { lastRestoreMs } from './restore-marker.js'
-import { byAge, expiredFiles, firstNeeded } from './retention.js'
+import { findTimelines } from './timelines.js'
 import type { WalArchive } from './wal-archive.js'
 
 /** Interval of the check whether a backup is due, ms. */
@@ -54,6 +62,7 @@ interface Dependencies {
   readonly memberId: string
   readonly target: BackupTarget
   readonly encoder: BackupEncoder
+  readonly lastSnapshot: LastSnapshot
   /** Undefined if the WAL archive is disabled. */
   readonly archive: WalArchive | undefined
   readonly log: Log
@@ -78,6 +87,24 @@ interface SavedBackup {
 }
 
 /**
+ * What a restore would get from the newest snapshot and the WAL archive after it.
+ *
+ * - `complete`: everything that the member has written.
+ * - `gap`: the member could not archive some entries.
+ * - `files-lost`: archive files that it wrote are missing, or cannot be decrypted.
+ * - `replaced`, `other-recipients`: nothing for certain; see `SnapshotState`.
+ * - `none`: there is no snapshot.
+ */
+type Coverage = 'complete' | 'gap' | 'files-lost' | 'replaced' | 'other-recipients' | 'none'
+
+/** The states in which a restore gets less than the member once saved. */
+const PROBLEMS: Partial<Record<Coverage, string>> = {
+  'files-lost': 'WAL archive files after the newest snapshot are missing or for other recipients',
+  replaced: 'the newest snapshot file was changed after it was saved',
+  'other-recipients': 'the newest snapshot is not known to be for the configured recipients',
+}
+
+/**
  * Saves a backend snapshot periodically and deletes old backups. The time of the last backup comes
  * from the file names, so a restart neither skips nor repeats a backup.
  */
@@ -85,7 +112,9 @@ export class BackupScheduler {
   readonly #config: Schedule
   readonly #dependencies: Dependencies
   readonly #shutdown = new AbortController()
+  readonly #pruner: BackupPruner
   #running: Promise<void> | undefined
+  #coverage: Coverage = 'none'
   #newestMs = 0
   #restoredMs = 0
   /** The chain of the WAL archive that was last seen to have a snapshot to be replayed onto. */
@@ -95,10 +124,16 @@ export class BackupScheduler {
   /** A restore has all writes before this time. */
   #recoveryPointMs = 0
   #failedMs = Number.NEGATIVE_INFINITY
+  /** When no space could be made for the WAL archive. */
+  #archiveFullMs = Number.NEGATIVE_INFINITY
+  /** When a snapshot was last saved because backup files had been changed or removed. */
+  #replacementMs = Number.NEGATIVE_INFINITY
 
   constructor(config: Schedule, dependencies: Dependencies) {
     this.#config = config
     this.#dependencies = dependencies
+    const { signal } = this.#shutdown
+    this.#pruner = new BackupPruner({ ...dependencies, retention: config.retention, signal })
     const { metrics } = dependencies
     // Prometheus does not count the first event of a series that did not exist before.
     for (const outcome of ['success', 'failure'])
@@ -123,9 +158,17 @@ export class BackupScheduler {
     return this.#exclusively(async () => {
       const { log, memberId, metrics, target, wallMs } = this.#dependencies
       const { signal } = this.#shutdown
-      const error =
-        (await locationProblem(target, memberId, signal)) ??
-        (await this.#survey(wallMs()).catch(failureWithOwner))
+      const problem = await locationProblem(target, memberId, signal)
+      if (problem?.stopsBackups === false && !signal.aborted) {
+        log.warn('old backups cannot be deleted', {
+          directory: target.displayName,
+          error: problem.error,
+          advice: DENIED_DELETION_ADVICE,
+        })
+      }
+      const error = problem?.stopsBackups
+        ? problem.error
+        : await this.#survey(wallMs()).catch(failureWithOwner)
       if (typeof error !== 'string' || signal.aborted) return
       metrics.add('etcd_server_backups_total', 1, { outcome: 'failure' })
       log.error('the backup location does not work', {
@@ -152,7 +195,7 @@ export class BackupScheduler {
   #lossWindowMs(): number {
     const { archive, member, wallMs } = this.#dependencies
     const nowMs = wallMs()
-    if (this.#newestMs === 0) return nowMs
+    if (!['complete', 'gap', 'files-lost'].includes(this.#coverage)) return nowMs
     let pointMs = Math.max(this.#recoveryPointMs, this.#newestMs)
     if (archive !== undefined && archive.chain === this.#restorableChain)
       pointMs = Math.max(pointMs, nowMs - archive.lagMs)
@@ -176,21 +219,23 @@ export class BackupScheduler {
     const known = Math.max(member.backend.consistentIndex, archive?.last ?? 0)
     if (known > member.appliedIndex) return
     try {
-      while (archive?.isOutOfSpace === true && (await this.#freeSpace())) await archive.flush()
+      await this.#makeSpaceForArchive(nowMs)
       const saved = await this.#saveIfDue(nowMs)
       if (saved === undefined) return
       const { timeMs, ...fields } = saved
-      this.#newestMs = timeMs
-      this.#savedRevision = fields.revision
+      this.#pruner.onWritten()
       metrics.add('etcd_server_backups_total', 1, { outcome: 'success' })
       log.info('saved a backup', fields)
-      await this.#removeExpired(this.#config.retention, timeMs)
+      await this.#pruner.removeExpired(await this.#inventory(timeMs))
     } catch (error) {
       if (this.#shutdown.signal.aborted) return
       this.#failedMs = nowMs
       metrics.add('etcd_server_backups_total', 1, { outcome: 'failure' })
-      const fields = { directory: target.displayName, error: failureWithOwner(error) }
-      log.error('failed to save a backup', fields)
+      log.error('failed to save a backup', {
+        directory: target.displayName,
+        error: failureWithOwner(error),
+        ...(isOutOfSpace(error) && { advice: FULL_LOCATION_ADVICE }),
+      })
     }
   }
 
@@ -199,51 +244,95 @@ export class BackupScheduler {
   }
 
   /** Each retry follows the removal of a snapshot, which bounds the loop. */
+  async #makeSpaceForArchive(nowMs: number): Promise<void> {
+    const { archive } = this.#dependencies
+    if (archive === undefined || Math.abs(nowMs - this.#archiveFullMs) < this.#retryDelayMs) return
+    while (archive.isOutOfSpace) {
+      if (!(await this.#freeSpace(async () => archive.nextFileBytes))) {
+        this.#archiveFullMs = nowMs
+        return
+      }
+      const before = archive.lastWritten
+      await archive.flush()
+      if (archive.lastWritten > before) this.#pruner.onWritten()
+    }
+  }
+
+  /** Each retry follows the removal of a snapshot, which bounds the loop. */
   async #saveIfDue(nowMs: number): Promise<SavedBackup | undefined> {
     for (;;) {
       try {
         await this.#dependencies.archive?.begin()
-        if (!(await this.#isDue(nowMs))) return undefined
-        // The retention may have been lowered to make space.
-        await this.#prune(() => this.#config.retention)
+        await this.#survey(nowMs)
+        if (!this.#isDue(nowMs)) return undefined
         this.#shutdown.signal.throwIfAborted()
         return await this.#save()
       } catch (error) {
-        if (!isOutOfSpace(error) || !(await this.#freeSpace())) throw error
+        if (!isOutOfSpace(error) || !(await this.#freeSpace(() => this.#measure()))) throw error
       }
     }
   }
 
-  async #isDue(nowMs: number): Promise<boolean> {
-    await this.#survey(nowMs)
+  #isDue(nowMs: number): boolean {
+    const { intervalMs } = this.#config
     const ageMs = nowMs - this.#newestMs
-    if (ageMs >= this.#config.intervalMs) return true
-    const { archive } = this.#dependencies
-    if (archive === undefined || ageMs < this.#retryDelayMs) return false
-    // Archived entries are useless without a snapshot to replay them onto.
-    return archive.chain !== this.#restorableChain
+    if (ageMs >= intervalMs || this.#coverage === 'other-recipients') return true
+    if (this.#coverage === 'complete' || ageMs < this.#retryDelayMs) return false
+    // If a program keeps removing files, a snapshot for each would soon expire all older backups.
+    return this.#coverage === 'gap' || Math.abs(nowMs - this.#replacementMs) >= intervalMs
   }
 
-  /** Reads from the file names what this member has saved. */
+  /** Finds out what the backups of this member can restore. */
   async #survey(nowMs: number): Promise<void> {
-    const { archive, memberId } = this.#dependencies
-    const chain = archive?.chain
+    const { archive, lastSnapshot, log, memberId, target } = this.#dependencies
+    // Read before the listing, which may miss the files that are written meanwhile.
+    const written = archive && { chain: archive.chain, index: archive.lastWritten }
     const files = await this.#files()
-    const stores = files.stores.filter(({ member }) => member === memberId)
     // A clock that was set back must neither stop backups nor trigger one at every poll.
-    this.#newestMs = stores.findLast(({ timeMs }) => timeMs <= nowMs)?.timeMs ?? 0
-    const isSaved = new Set(stores.map(({ timeMs }) => timeMs))
-    const saved = files.positions.filter(
-      ({ member, timeMs }) => member === memberId && isSaved.has(timeMs),
-    )
-    const hasBase = chain !== undefined && firstNeeded(chain, saved, files.starts) !== undefined
-    this.#restorableChain = hasBase ? chain : undefined
+    const newest = files.stores.findLast((one) => one.member === memberId && one.timeMs <= nowMs)
+    let coverage: Coverage = 'none'
+    if (newest !== undefined) {
+      const state = await lastSnapshot.stateOf(newest.name, target, this.#shutdown.signal)
+      if (state !== 'usable') coverage = state
+      else coverage = written ? this.#archiveCoverage(files, newest.name, written) : 'complete'
+    }
+    const problem = PROBLEMS[coverage]
+    if (problem !== undefined && coverage !== this.#coverage)
+      log.warn('a new backup is needed', { snapshot: newest?.name, reason: problem })
+    const newestMs = newest?.timeMs ?? 0
+    if (problem !== undefined || newestMs < this.#newestMs) {
+      // The files that the recovery point relied on are gone.
+      this.#recoveryPointMs = 0
+      this.#savedRevision = undefined
+    }
+    this.#coverage = coverage
+    this.#newestMs = newestMs
+    this.#restorableChain = coverage === 'complete' ? written?.chain : undefined
     // Advances the recovery point also if nobody reads the metrics.
     this.#lossWindowMs()
   }
 
+  /** Whether a restore from the snapshot `store` reaches the last entry that was archived. */
+  #archiveCoverage(
+    files: BackupFiles,
+    store: string,
+    { chain, index }: { readonly chain: string; readonly index: number },
+  ): Coverage {
+    const { lastSnapshot, memberId: member } = this.#dependencies
+    const unusable = new Set([
+      ...files.stores.filter(({ name }) => name !== store).map(({ name }) => name),
+      ...files.logs
+        .filter(({ name }) => isEncryptedName(name) && !lastSnapshot.isEncrypted)
+        .map(({ name }) => name),
+    ])
+    const timeline = mergeTimelines(findTimelines(files, new Map(), { member, chain }), '')
+    const [range] = rangesOf(timeline, unusable)
+    if (range !== undefined && range.lastIndex >= index) return 'complete'
+    return positionOf(store, files)?.chain === chain ? 'files-lost' : 'gap'
+  }
+
   async #save(): Promise<SavedBackup> {
-    const { target, encoder, memberId, member, wallMs } = this.#dependencies
+    const { target, encoder, lastSnapshot, memberId, member, wallMs } = this.#dependencies
     const { signal } = this.#shutdown
     let position: LogPosition | undefined
     let revision = 0
@@ -263,15 +352,36 @@ export class BackupScheduler {
       if (position !== undefined)
         positionFile = await this.#savePosition(timeMs, store.index, position)
       const next: NextChunk = () => store.body.next()
-      const { name, bytes } = await encoder.write(target, storeName(memberId, timeMs), next, signal)
+      const file = await encoder.write(target, storeName(memberId, timeMs), next, signal)
+      await lastSnapshot.record(file)
+      if (this.#coverage === 'replaced' || this.#coverage === 'files-lost')
+        this.#replacementMs = timeMs
+      this.#coverage = 'complete'
       this.#restorableChain = position?.chain
-      const path = `${target.displayName.replace(/\/$/, '')}/${name}`
-      return { timeMs, path, revision, 'size-bytes': bytes }
+      this.#newestMs = timeMs
+      this.#savedRevision = revision
+      const path = `${target.displayName.replace(/\/$/, '')}/${file.name}`
+      return { timeMs, path, revision, 'size-bytes': file.bytes }
     } catch (error) {
-      if (positionFile !== undefined && isOutOfSpace(error)) await target.remove(positionFile)
+      if (positionFile !== undefined && isOutOfSpace(error))
+        await target.remove(positionFile).catch(() => undefined)
       throw error
     } finally {
       store.body.close()
+    }
+  }
+
+  /** The space that a backup would take now, bytes. */
+  async #measure(): Promise<number> {
+    const { archive, encoder, member } = this.#dependencies
+    const { body } = await promised<StoreSnapshot>((done) =>
+      member.backend.whole.openSnapshot(done, undefined, 'etcd'),
+    )
+    try {
+      const positionBytes = archive === undefined ? 0 : member.snapshot().data.length
+      return positionBytes + (await encoder.measure(() => body.next(), this.#shutdown.signal))
+    } finally {
+      body.close()
     }
   }
 
@@ -316,59 +426,11 @@ export class BackupScheduler {
     return groupBackupFiles(names.filter(isOfMember))
   }
 
-  /** Removes the oldest backup of a full location. Returns false if none can be spared. */
-  async #freeSpace(): Promise<boolean> {
-    const { log, target } = this.#dependencies
-    const { retention } = this.#config
-    const kept = await this.#prune((count) => Math.min(retention, count - 1))
-    if (kept === undefined) return false
-    log.warn('the backup location is full; removed the oldest backup', {
-      directory: target.displayName,
-      'backups-left': kept,
-      advice: 'add space, lower --backup-retention, or set --backup-compression=gzip',
-    })
-    return true
+  async #inventory(nowMs: number): Promise<Inventory> {
+    return { files: await this.#files(), chain: this.#dependencies.archive?.chain, nowMs }
   }
 
-  /**
-   * Removes old backups before a new one exists. Keeps `wanted(count)` snapshots, or as many as
-   * include an intact one. Returns that number; undefined if nothing was removed.
-   */
-  async #prune(wanted: (count: number) => number): Promise<number | undefined> {
-    const { memberId, wallMs } = this.#dependencies
-    const nowMs = wallMs()
-    const own = (await this.#files()).stores.filter(({ member }) => member === memberId)
-    if (wanted(own.length) >= own.length) return undefined
-    for (const [at, { name }] of byAge(own, nowMs).slice(1).toReversed().entries()) {
-      if (!(await this.#isIntact(name))) continue
-      const kept = Math.max(wanted(own.length), at + 1)
-      await this.#removeExpired(kept, nowMs)
-      return kept
-    }
-    return undefined
-  }
-
-  /** A member cannot check an encrypted file, and relies on having read it back when it was new. */
-  async #isIntact(name: string): Promise<boolean> {
-    const stored = this.#dependencies.target.read(name, this.#shutdown.signal)
-    try {
-      for await (const _ of new BackupDecoder().content(stored, name));
-      return true
-    } catch (error) {
-      if (error instanceof CorruptBackupError) return false
-      if (error instanceof IdentityError) return true
-      throw error
-    }
-  }
-
-  async #removeExpired(retention: number, nowMs: number): Promise<void> {
-    const { archive, memberId: member, target } = this.#dependencies
-    const names = expiredFiles(await this.#files(), {
-      member,
-      retention,
-      chain: archive?.chain,
-      nowMs,
-    })
-    for (const name of names) await target.remove(name)
+  async #freeSpace(measure: () => Promise<number>): Promise<boolean> {
+    return this.#pruner.freeSpace(await this.#inventory(this.#dependencies.wallMs()), measure)
   }
 }

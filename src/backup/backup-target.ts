@@ -13,6 +13,12 @@ export interface BackupTarget {
   write(name: string, blocks: AsyncIterable<Buffer>, signal: AbortSignal): Promise<number>
   /** Reads the file as it is stored. */
   read(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array>
+  /** The last `bytes` of the stored file, or all of a shorter file. */
+  tail(name: string, bytes: number, signal: AbortSignal): Promise<Buffer>
+  /** The space left for backups, bytes. Undefined unless deletions are known to add to it. */
+  freeBytes(): Promise<number | undefined>
+  /** The space that deleting these files is known to return, bytes. */
+  bytesFreedBy(names: readonly string[]): Promise<number>
   /** Removes a file. A missing file is not an error. */
   remove(name: string): Promise<void>
   close(): void

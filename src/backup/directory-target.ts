@@ -1,8 +1,9 @@
 import { createReadStream } from 'node:fs'
-import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
+import { lstat, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import type { BackupTarget } from './backup-target.js'
-import { assertFreeSpace, type DataDisk } from './disk-reserve.js'
+import { assertFreeSpace, type DataDisk, usableBytes } from './disk-reserve.js'
 import { parseBackupName } from './file-names.js'
 import { ReadBack } from './read-back.js'
 
@@ -41,7 +42,9 @@ export class DirectoryTarget implements BackupTarget {
     for (const name of await readdir(this.displayName)) {
       if (!name.endsWith(UNFINISHED)) continue
       const parsed = parseBackupName(name.slice(0, -UNFINISHED.length))
-      if (parsed !== undefined && parsed.member === this.#member) await this.remove(name)
+      if (parsed === undefined || parsed.member !== this.#member) continue
+      // A denied deletion must not stop backups.
+      await this.remove(name).catch(() => undefined)
     }
   }
 
@@ -80,7 +83,7 @@ export class DirectoryTarget implements BackupTarget {
       await rename(unfinished, path)
       await syncDirectory(this.displayName)
     } catch (error) {
-      await rm(unfinished, { force: true })
+      await rm(unfinished, { force: true }).catch(() => undefined)
       throw error
     }
     return written.bytes
@@ -91,6 +94,26 @@ export class DirectoryTarget implements BackupTarget {
       highWaterMark: READ_BYTES,
       ...(signal && { signal }),
     })
+  }
+
+  async tail(name: string, bytes: number, signal: AbortSignal): Promise<Buffer> {
+    const path = join(this.displayName, name)
+    const { size } = await stat(path)
+    return buffer(createReadStream(path, { start: Math.max(0, size - bytes), signal }))
+  }
+
+  freeBytes(): Promise<number | undefined> {
+    return usableBytes(this.displayName, this.#dataDisk)
+  }
+
+  async bytesFreedBy(names: readonly string[]): Promise<number> {
+    let bytes = 0
+    for (const name of names) {
+      const found = await lstat(join(this.displayName, name)).catch(() => undefined)
+      // Another hard link keeps the contents on the disk.
+      if (found?.isFile() === true && found.nlink === 1) bytes += found.size
+    }
+    return bytes
   }
 
   remove(name: string): Promise<void> {

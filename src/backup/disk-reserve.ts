@@ -27,20 +27,41 @@ export function isOutOfSpace(error: unknown): boolean {
 }
 
 /**
- * Throws if `directory` is on the member's data disk and that disk is nearly full. A backup can be
- * retried, but a member exits when its disk is full.
+ * The statfs types of ext4, XFS, F2FS, tmpfs and overlayfs. Other file systems, such as Btrfs, ZFS
+ * and NFS, may keep a deleted file in a snapshot.
  */
-export async function assertFreeSpace(
+const RETURNS_SPACE = new Set([0xef53, 0x58465342, 0xf2f52010, 0x01021994, 0x794c7630])
+
+async function spaceIn(directory: string, dataDisk: DataDisk | undefined) {
+  const { bavail, blocks, bsize, type } = await statfs(directory)
+  const isShared =
+    dataDisk !== undefined && (await stat(dataDisk.path)).dev === (await stat(directory)).dev
+  const reservedBytes = isShared
+    ? (dataDisk.reservedBytes ?? Math.min(RESERVED_BYTES, blocks * bsize * RESERVED_PART))
+    : 0
+  return { freeBytes: bavail * bsize, reservedBytes, type }
+}
+
+/**
+ * The space that backups may still use in `directory`; negative if the member's reserve is in use.
+ * Undefined if a deletion is not known to return space on this file system.
+ */
+export async function usableBytes(
   directory: string,
-  { path, reservedBytes }: DataDisk,
-): Promise<void> {
-  const [own, other] = await Promise.all([stat(path), stat(directory)])
-  if (own.dev !== other.dev) return
-  const { bavail, blocks, bsize } = await statfs(directory)
-  const freeBytes = bavail * bsize
-  const neededBytes = reservedBytes ?? Math.min(RESERVED_BYTES, blocks * bsize * RESERVED_PART)
-  if (freeBytes >= neededBytes) return
-  const [free, reserved] = [freeBytes, neededBytes].map((bytes) => Math.floor(bytes / MEBIBYTE))
+  dataDisk: DataDisk | undefined,
+): Promise<number | undefined> {
+  const { freeBytes, reservedBytes, type } = await spaceIn(directory, dataDisk)
+  return RETURNS_SPACE.has(type) ? freeBytes - reservedBytes : undefined
+}
+
+/**
+ * Throws if `directory` is on the member's data disk and that disk is nearly full. A backup can be
+ * retried, but a member stops accepting writes when its disk is full.
+ */
+export async function assertFreeSpace(directory: string, dataDisk: DataDisk): Promise<void> {
+  const { freeBytes, reservedBytes } = await spaceIn(directory, dataDisk)
+  if (freeBytes >= reservedBytes) return
+  const [free, reserved] = [freeBytes, reservedBytes].map((bytes) => Math.floor(bytes / MEBIBYTE))
   throw new DiskReserveError(
     `only ${free} MiB are free on the disk of the member's data, which needs ${reserved} itself: ` +
       'free some space, or save backups to another disk',

@@ -111,6 +111,9 @@ export const startName = (start: Omit<StartName, 'kind' | 'name'>): string =>
   `etcd-${start.member}-${start.chain}-${start.parent}-${start.last}` +
   `${start.hasGap ? '-gap' : ''}.start`
 
+/** Whether a member encrypted the file that it gave this name. */
+export const isEncryptedName = (name: string): boolean => name.endsWith('.age')
+
 /** Selects the files of one data directory of a member, or of one of its chains. */
 export interface NamePrefix {
   readonly member: string
@@ -161,6 +164,13 @@ export interface BackupFiles {
   /** Ordered by entry index. */
   readonly logs: readonly LogName[]
   readonly starts: readonly StartName[]
+}
+
+/** The position file of a snapshot; undefined if it has none, or the name is not a snapshot's. */
+export function positionOf(store: string, { positions }: BackupFiles): PositionName | undefined {
+  const named = parseBackupName(store)
+  if (named?.kind !== 'store') return undefined
+  return positions.find(({ member, timeMs }) => member === named.member && timeMs === named.timeMs)
 }
 
 /** Parses and groups the backup files among `names`, and ignores all others. */

@@ -16,11 +16,15 @@ const timesIn = (names: readonly string[]): readonly (readonly [name: string, ti
 export const lastRestoreMs = (names: readonly string[]): number =>
   timesIn(names).reduce((last, [, timeMs]) => Math.max(last, timeMs), 0)
 
-/** Records a successful restore and removes the older markers. */
+/** Records a successful restore and removes the older markers, if deletions are allowed. */
 export async function writeRestoreMarker(target: BackupTarget, nowMs: number): Promise<void> {
   const earlier = timesIn(await target.list())
   const content = textFile('a backup in this directory was restored\n')
   const { signal } = new AbortController()
   await target.write(`restored-${timeText(nowMs)}`, content, signal)
-  for (const [name] of earlier) await target.remove(name)
+  try {
+    for (const [name] of earlier) await target.remove(name)
+  } catch {
+    // Only the newest marker counts.
+  }
 }

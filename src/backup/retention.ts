@@ -73,7 +73,7 @@ export function expiredFiles(all: BackupFiles, options: Retention): readonly str
  * The index after which the entries of a chain are needed: that of the oldest given snapshot in the
  * chain, or in an ancestor that it continues without a gap. Undefined if there is none.
  */
-export function firstNeeded(
+function firstNeeded(
   chain: string,
   positions: readonly PositionName[],
   starts: readonly StartName[],

@@ -138,7 +138,7 @@ class S3Target implements BackupTarget {
       await written.verify(this.read(name, signal), this.displayName + name)
     } catch (error) {
       // A shutdown aborts only the verification: the server has checked the MD5 of each part.
-      if (!signal.aborted) await this.remove(name)
+      if (!signal.aborted) await this.remove(name).catch(() => undefined)
       throw error
     }
     return written.bytes
@@ -147,8 +147,9 @@ class S3Target implements BackupTarget {
   async *read(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
     let bytes = 0
     for (let resumes = 0; ; ) {
+      const range = bytes === 0 ? undefined : `bytes=${bytes}-`
       try {
-        for await (const part of await this.#body(name, bytes, signal)) {
+        for await (const part of await this.#body(name, range, signal)) {
           bytes += part.length
           yield part
         }
@@ -168,15 +169,35 @@ class S3Target implements BackupTarget {
     }
   }
 
-  /** The content of a file from byte offset `start`. */
+  async tail(name: string, bytes: number, signal: AbortSignal): Promise<Buffer> {
+    let tail = Buffer.alloc(0)
+    try {
+      for await (const part of await this.#body(name, `bytes=-${bytes}`, signal))
+        tail = Buffer.concat([tail, part]).subarray(-bytes)
+    } catch (error) {
+      // An empty object has no range.
+      if ((error as Error).name !== 'InvalidRange') throw error
+    }
+    return tail
+  }
+
+  /** A bucket may keep deleted objects as versions, and a quota counts them until a later scan. */
+  async freeBytes(): Promise<undefined> {
+    return undefined
+  }
+
+  async bytesFreedBy(): Promise<number> {
+    return 0
+  }
+
+  /** The content of a file, or the part that the HTTP `Range` selects. */
   async #body(
     name: string,
-    start: number,
+    Range: string | undefined,
     signal: AbortSignal | undefined,
   ): Promise<AsyncIterable<Uint8Array>> {
     const { sdk, client } = this.#parts
-    const range = start === 0 ? {} : { Range: `bytes=${start}-` }
-    const command = new sdk.GetObjectCommand({ ...this.#at(name), ...range })
+    const command = new sdk.GetObjectCommand({ ...this.#at(name), ...(Range && { Range }) })
     const { Body } = await client.send(command, { ...(signal && { abortSignal: signal }) })
     if (Body === undefined) throw new Error(`${this.displayName}${name} has no content`)
     return Body

@@ -99,6 +99,17 @@ export class WalArchive {
     return this.#last
   }
 
+  /** The last index before the entries that wait to be written. */
+  get lastWritten(): number {
+    const waiting = this.#queue[0] ?? this.#open
+    return waiting === undefined ? this.#last : waiting.first - 1
+  }
+
+  /** The size of the next file before compression, bytes. */
+  get nextFileBytes(): number {
+    return this.#queue[0]?.bytes ?? 0
+  }
+
   /** Age of the oldest entry that is not archived yet, ms. */
   get lagMs(): number {
     const sinceMs = (this.#queue[0] ?? this.#open)?.sinceMs

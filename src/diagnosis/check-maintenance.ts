@@ -3,6 +3,7 @@ import { positional, shellCommand } from '../base/format/shell-word.js'
 import { quorumOf } from '../core/membership/reconfiguration.js'
 import { type Examination, isUp, isVoter, listed, type Observation } from './examination.js'
 import type { Finding } from './finding.js'
+import { isTotalLoss, restoreLossSeconds } from './restore-loss.js'
 import { etcdctl, howToAddMember, removeMember } from './suggestion.js'
 
 const DAY_MS = 86_400_000
@@ -93,7 +94,19 @@ function checkBackups({ observations, nowMs }: Examination): readonly Finding[] 
       'it takes.',
     ...restoreTest(observations),
   }
-  return [...(days >= BACKUP_DAYS ? [old] : []), ...(newest(LAST_RESTORE) === 0 ? [untried] : [])]
+  const unusable: Finding = {
+    severity: 'danger',
+    about,
+    what: 'The newest backup may be encrypted for other recipients, or its file was changed.',
+    remedy:
+      'keep the previous keys, and check again after the next snapshot; if none is saved within ' +
+      'minutes, search the server log for "a new backup is needed" and "failed to save a backup"',
+  }
+  return [
+    ...(isTotalLoss(restoreLossSeconds(observations) ?? 0) ? [unusable] : []),
+    ...(days >= BACKUP_DAYS ? [old] : []),
+    ...(newest(LAST_RESTORE) === 0 ? [untried] : []),
+  ]
 }
 
 function descriptorsOf({ metrics }: Observation): number {

@@ -1,18 +1,19 @@
 // Goal: a member backs itself up automatically, keeps the newest backups, and reports failures.
 // Method: a member with a short interval, whose files are read as etcdutl reads them; and the
 // scheduler alone with a fake clock.
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { linkSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { Metrics } from '../../src/api/ops/metrics.js'
 import { BackupEncoder } from '../../src/backup/backup-encoder.js'
 import { BackupScheduler, type SavedMember } from '../../src/backup/backup-scheduler.js'
-import { DirectoryTarget } from '../../src/backup/directory-target.js'
 import { parseBackupName } from '../../src/backup/file-names.js'
+import { LastSnapshot } from '../../src/backup/last-snapshot.js'
 import { logIndex, revision } from '../../src/base/ids.js'
 import { verifySnapshotSum } from '../../src/cmd/etcdutl/snapshot/snapshot-file.js'
 import { Etcd } from '../../src/server/etcd.js'
 import { MemoryLog } from '../api/v2/memory-log.js'
+import { FaultyTarget } from './faulty-target.js'
 
 const base = new URL('../../.tmp/', import.meta.url).pathname
 mkdirSync(base, { recursive: true })
@@ -21,11 +22,12 @@ afterAll(() => rmSync(testDirectory, { recursive: true, force: true }))
 
 const HOUR_MS = 3_600_000
 const START_MS = Date.parse('2026-03-01T00:00:00Z')
+const SNAPSHOT_BYTES = 500_000
 
-/** A mock member whose database is one page of text. */
+/** A mock member whose database is text. */
 function setup(name: string, { reservedBytes = 0, retention = 2 } = {}) {
   const directory = join(testDirectory, name)
-  const world = { nowMs: START_MS, fails: false, flushMs: 0, capacity: Infinity, revision: 5 }
+  const world = { nowMs: START_MS, fails: false, flushMs: 0, bytes: SNAPSHOT_BYTES, revision: 5 }
   const log = new MemoryLog()
   const metrics = new Metrics()
   const backend: SavedMember['backend'] = {
@@ -34,11 +36,9 @@ function setup(name: string, { reservedBytes = 0, retention = 2 } = {}) {
       openSnapshot: (done, onCut) => {
         world.nowMs += world.flushMs
         onCut?.()
-        const parts = [Buffer.alloc(4096, 'a')]
+        const parts = [Buffer.alloc(world.bytes, 'a')]
         const next = async () => {
-          if (world.fails) throw new Error('no space left on device')
-          if (readdirSync(directory).length > world.capacity)
-            throw Object.assign(new Error('the disk is full'), { code: 'ENOSPC' })
+          if (world.fails) throw new Error('the backend cannot be read')
           return parts.pop()
         }
         done(undefined, { index: logIndex(9), body: { next, close: () => undefined } })
@@ -55,6 +55,7 @@ function setup(name: string, { reservedBytes = 0, retention = 2 } = {}) {
       throw new Error('no log is kept')
     },
   }
+  const target = new FaultyTarget(directory, 'ab1', { path: base, reservedBytes })
   const backups = new BackupScheduler(
     { intervalMs: HOUR_MS, retention },
     {
@@ -62,7 +63,8 @@ function setup(name: string, { reservedBytes = 0, retention = 2 } = {}) {
       memberId: 'ab1',
       archive: undefined,
       encoder: new BackupEncoder(),
-      target: new DirectoryTarget(directory, 'ab1', { path: base, reservedBytes }),
+      lastSnapshot: new LastSnapshot(join(mkdtempSync(join(testDirectory, 'data-')), 'last'), []),
+      target,
       log,
       metrics,
       wallMs: () => world.nowMs,
@@ -73,7 +75,7 @@ function setup(name: string, { reservedBytes = 0, retention = 2 } = {}) {
     await backups.poll()
     return readdirSync(directory).sort()
   }
-  return { directory, world, log, metrics, backups, lookAt }
+  return { directory, world, target, log, metrics, backups, lookAt }
 }
 
 test('a running member writes backups that restore accepts', async () => {
@@ -166,32 +168,76 @@ test("a backup fails rather than fill the member's disk", async () => {
 const hoursOf = (names: readonly string[]): number[] =>
   names.map((name) => Number(/T(\d\d)/.exec(name)?.[1]))
 
-test('a full location loses its oldest backup, but never the last one', async () => {
-  const { world, log, lookAt } = setup('full', { retention: 7 })
+/** A member with the backups of the hours 0 to 3, in a location with little more space. */
+async function setupFull(name: string) {
+  const full = setup(name, { retention: 7 })
+  for (const hour of [0, 1, 2, 3]) await full.lookAt(hour)
+  full.target.capacityBytes = 4.2 * SNAPSHOT_BYTES
+  return full
+}
+
+test('a full disk gives up as many of its oldest backups as the new one needs', async () => {
+  const { world, log, lookAt } = await setupFull('full')
+  expect(hoursOf(await lookAt(4))).toEqual([1, 2, 3, 4])
+  expect(log.lines.at(-2)).toMatchObject({ fields: { 'backups-left': 3 } })
+  world.bytes *= 2
+  expect(hoursOf(await lookAt(5))).toEqual([3, 4, 5])
+})
+
+type FullLocation = Awaited<ReturnType<typeof setupFull>>
+
+test.each<[string, (full: FullLocation) => unknown]>([
+  ['the new one would not fit anyway', ({ world }) => Object.assign(world, { bytes: 2_000_000 })],
+  ['its free space is unknown', ({ target }) => Object.assign(target, { knowsFreeSpace: false })],
+  ['it denies deletions', ({ target }) => Object.assign(target, { deniesDeletions: true })],
+  [
+    'the oldest has another hard link',
+    ({ directory }) =>
+      linkSync(join(directory, readdirSync(directory).sort()[0] ?? ''), `${directory}.link`),
+  ],
+])('a full location keeps all backups if %s', async (name, change) => {
+  const full = await setupFull(name)
+  change(full)
+  expect(hoursOf(await full.lookAt(4))).toEqual([0, 1, 2, 3])
+  expect(full.log.lines.at(-1)).toMatchObject({
+    message: 'failed to save a backup',
+    fields: { advice: expect.stringContaining('add space') },
+  })
+})
+
+test('after a deletion that has not helped, none follows until its space returns', async () => {
+  const { world, target, lookAt } = await setupFull('kept')
+  target.keepsDeleted = true
+  world.bytes *= 2
+  for (const hour of [4, 5, 6]) expect(hoursOf(await lookAt(hour))).toEqual([1, 2, 3])
+  Object.assign(target, { keepsDeleted: false, capacityBytes: 4.2 * SNAPSHOT_BYTES })
+  expect(hoursOf(await lookAt(7))).toEqual([2, 3, 7])
+})
+
+test('a full location keeps an intact backup if the newer ones are corrupt', async () => {
+  const { directory, world, lookAt } = await setupFull('full-corrupt')
+  for (const name of readdirSync(directory).sort().slice(2))
+    writeFileSync(join(directory, name), Buffer.alloc(SNAPSHOT_BYTES))
+  world.bytes *= 2
+  expect(hoursOf(await lookAt(4))).toEqual([0, 1, 2, 3])
+})
+
+test('a lowered retention makes space in any full location', async () => {
+  await setupFull('lowered')
+  const { target, lookAt } = setup('lowered', { retention: 2 })
+  Object.assign(target, { capacityBytes: 4.2 * SNAPSHOT_BYTES, knowsFreeSpace: false })
+  expect(hoursOf(await lookAt(4))).toEqual([3, 4])
+})
+
+test('a denied deletion is logged, and neither stops nor fails a backup', async () => {
+  const { backups, log, metrics, target, lookAt } = setup('denied')
+  target.deniesDeletions = true
+  await backups.checkLocation()
+  expect(log.lines).toMatchObject([{ message: 'old backups cannot be deleted' }])
   for (const hour of [0, 1, 2, 3]) await lookAt(hour)
-  world.capacity = 3
-  expect(hoursOf(await lookAt(4))).toEqual([2, 3, 4])
-  expect(log.lines.at(-2)).toMatchObject({ fields: { 'backups-left': 2 } })
-  world.capacity = 1
-  expect(hoursOf(await lookAt(5))).toEqual([4])
-  expect(log.lines.at(-1)?.message).toBe('failed to save a backup')
-})
-
-test('a full location keeps an intact backup if the newest one is corrupt', async () => {
-  const { directory, world, lookAt } = setup('full-corrupt', { retention: 7 })
-  await lookAt(0)
-  await lookAt(1)
-  writeFileSync(join(directory, (await lookAt(2)).at(-1) ?? ''), 'corrupt')
-  world.capacity = 1
-  expect(hoursOf(await lookAt(3))).toEqual([1, 2])
-})
-
-test('a lowered retention applies before the next backup is written', async () => {
-  const before = setup('lowered', { retention: 7 })
-  for (const hour of [0, 1, 2, 3]) await before.lookAt(hour)
-  const { world, lookAt } = setup('lowered', { retention: 2 })
-  world.fails = true
-  expect(hoursOf(await lookAt(4))).toEqual([2, 3])
+  expect(hoursOf((await lookAt(4)).slice(0, -1))).toEqual([0, 1, 2, 3, 4])
+  expect(log.lines.at(-1)).toMatchObject({ fields: { 'files-left': 3 } })
+  expect(await metrics.text()).toContain('etcd_server_backups_total{outcome="failure"} 0')
 })
 
 test('the location is checked at startup', async () => {

@@ -1,6 +1,8 @@
 // Goal: compressed and encrypted backups restore, reveal no data, and fail cleanly with a wrong key
 // or a truncated file. Method: one member writes plain backups, and then encoded ones to the same
 // directory.
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import {
   cpSync,
   existsSync,
@@ -13,9 +15,10 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { generateIdentity, identityToRecipient } from 'age-encryption'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { BackupDecoder } from '../../src/backup/backup-decoder.js'
 import { BackupEncoder } from '../../src/backup/backup-encoder.js'
 import { DirectoryTarget } from '../../src/backup/directory-target.js'
@@ -119,7 +122,7 @@ test('no file contains a value in plain text', () => {
 })
 
 test('each recipient can restore the directory or a renamed file', async () => {
-  expect(await restore(backupDir, oldKey.flag)).toBe(3)
+  expect(await restore(backupDir, oldKey.flag, wrongKey.flag)).toBe(3)
   const renamed = join(root, 'renamed')
   cpSync(join(backupDir, newestSnapshot()), renamed)
   expect(await restore(renamed, currentKey.flag)).toBe(3)
@@ -155,6 +158,68 @@ test('a restore avoids a truncated snapshot, and verification reports it', async
   expect(await restore(file, oldKey.flag)).toContain(problem)
   expect(await restore(copy, oldKey.flag)).toBe(3)
   expect(await verify(copy)).toMatchObject({ code: 1, error: expect.stringContaining(problem) })
+})
+
+test('a listing without the key shows what the file names tell', async () => {
+  const { code, out } = await etcdutl('snapshot', 'list', backupDir)
+  expect(code).toBe(0)
+  expect(out).toMatch(/Restorable: +revision \d .* to revision 2 of/)
+  expect(out).toMatch(
+    /Needs a key: revision \d .* to revision 3 of .*\nNot read: .*--identity-file/,
+  )
+  expect((await etcdutl('snapshot', 'list', backupDir, '--verify')).code).toBe(1)
+})
+
+test('--max-age fails the verification of old backups', async () => {
+  const list = (...flags: readonly string[]) =>
+    etcdutl('snapshot', 'list', backupDir, oldKey.flag, ...flags)
+  expect((await list('--verify', '--max-age=24h')).error).toBe('')
+  expect(await list('--verify', '--max-age=1ms')).toMatchObject({
+    code: 1,
+    error: expect.stringContaining('which is older than --max-age 1ms'),
+  })
+  expect((await list('--max-age=24h')).error).toBe('Error: --max-age requires --verify\n')
+})
+
+test('a snapshot under the name of another is neither restored nor verified', async () => {
+  const copy = join(root, 'swapped')
+  cpSync(backupDir, copy, { recursive: true })
+  const file = join(copy, newestSnapshot())
+  cpSync(join(copy, files().stores[0]?.name ?? ''), file)
+  const problem = `${newestSnapshot()} is not the snapshot that its name says`
+  expect(await restore(file)).toContain(problem)
+  expect(await restore(copy, oldKey.flag)).toBe(3)
+  const { error } = await etcdutl('snapshot', 'list', copy, '--verify', oldKey.flag)
+  expect(error).toContain(problem)
+})
+
+test('a restore of one file prints the command that restores the newer writes', async () => {
+  const file = join(backupDir, files().stores[0]?.name ?? '')
+  const flags = ['--data-dir', restored, '--bump-revision', '100', '--mark-compacted', oldKey.flag]
+  const { log } = await etcdutl('snapshot', 'restore', file, ...flags)
+  rmSync(restored, { recursive: true })
+  const [, command = ''] = /has up to \d+ newer writes .*"command": "etcdutl (.*)"/.exec(log) ?? []
+  const again = await etcdutl(...command.split(' '))
+  rmSync(restored, { recursive: true })
+  expect(again.log).toContain('"new-latest-revision": 103')
+  expect(again.log).not.toContain('left out')
+})
+
+test('a signal removes the decrypted data of a restore', async () => {
+  // The restore blocks while it reads the snapshot from this pipe.
+  const copy = join(root, 'interrupted')
+  cpSync(backupDir, copy, { recursive: true })
+  rmSync(join(copy, newestSnapshot()))
+  execFileSync('mkfifo', [join(copy, newestSnapshot())])
+  const words = ['snapshot', 'restore', copy, '--data-dir', restored, oldKey.flag]
+  const child = spawn(process.execPath, [join(base, '../bin/etcdutl'), ...words])
+  onTestFinished(() => void child.kill('SIGKILL'))
+  const pipe = await open(join(copy, newestSnapshot()), 'w')
+  expect(existsSync(restored)).toBe(true)
+  child.kill('SIGINT')
+  expect(await once(child, 'exit')).toEqual([null, 'SIGINT'])
+  await pipe.close()
+  expect(existsSync(restored)).toBe(false)
 })
 
 test('newer files outside the timeline fail a restore unless the loss is accepted', async () => {
@@ -199,7 +264,7 @@ test.each([
   const target = new DirectoryTarget(mkdtempSync(join(root, 'blocks-')), 'ab1')
   const [encoder, decoder] = [
     new BackupEncoder({ isCompressed, recipients }),
-    new BackupDecoder(oldKey.file),
+    new BackupDecoder([oldKey.file]),
   ]
   const { signal } = new AbortController()
   const chunks = [1, 2, 3].map((fill) => Buffer.alloc(700_001, fill))

@@ -1,12 +1,14 @@
 // Goal: a restore gives exactly the requested state or fails, and the listing predicts which.
-// Method: random histories with member deaths, gaps, restored clusters and mixed encodings write to
-// one directory. Files are then deleted or corrupted, and listings and restores are compared with
-// a model. BACKUP_HISTORIES sets the number of histories.
+// Method: random histories with member deaths, gaps, restored clusters, mixed encodings, key
+// rotations and denied deletions write to one directory. Files are then deleted, corrupted or
+// swapped, and listings and restores are compared with a model.
+// BACKUP_HISTORIES sets the number of histories.
 import {
   existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  renameSync,
   rmSync,
   truncateSync,
   writeFileSync,
@@ -14,8 +16,13 @@ import {
 import { join } from 'node:path'
 import { generateIdentity, identityToRecipient } from 'age-encryption'
 import { afterAll, expect, test } from 'vitest'
-import { BackupEncoder } from '../../src/backup/backup-encoder.js'
-import { groupBackupFiles } from '../../src/backup/file-names.js'
+import {
+  groupBackupFiles,
+  type LogName,
+  type PositionName,
+  positionOf,
+  type StoreName,
+} from '../../src/backup/file-names.js'
 import { openDatabase } from '../../src/cmd/etcdutl/backend/open-backend.js'
 import { counterOf } from '../../src/cmd/etcdutl/backend/stored-rows.js'
 import { TOMBSTONE_KEY_BYTES } from '../../src/core/mvcc/row-key.js'
@@ -23,7 +30,14 @@ import { KeyValue } from '../../src/wire/mvccpb.js'
 import { Prng } from '../simulation/world/prng.js'
 import { testSeed } from '../support/test-seed.mjs'
 import { etcdutl, type TimelineJson } from './run-etcdutl.js'
-import { SimulatedCluster, type State, type World } from './simulated-cluster.js'
+import {
+  encodingFor,
+  lossSecondsOf,
+  SimulatedCluster,
+  type SimulatedMember,
+  type State,
+  type World,
+} from './simulated-cluster.js'
 
 const HISTORIES = Number(process.env.BACKUP_HISTORIES ?? 6)
 const STEPS = 40
@@ -32,39 +46,75 @@ const RESTORES = 5
 const base = join(import.meta.dirname, '../../.tmp')
 mkdirSync(base, { recursive: true })
 const root = mkdtempSync(join(base, 'random-histories-'))
-const identity = await generateIdentity()
-const identityFile = join(root, 'identity')
-writeFileSync(identityFile, identity)
-const plain = new BackupEncoder()
-const compressed = new BackupEncoder({ isCompressed: true, recipients: [] })
-const encrypted = new BackupEncoder({
-  isCompressed: true,
-  recipients: [await identityToRecipient(identity)],
-})
+
+async function newKey(name: string) {
+  const identity = await generateIdentity()
+  writeFileSync(join(root, name), identity)
+  const encoding = encodingFor([await identityToRecipient(identity)], true)
+  return { encoding, flag: `--identity-file=${join(root, name)}` }
+}
+const KEYS = [await newKey('first'), await newKey('second')] as const
+const ALL_KEYS = KEYS.map(({ flag }) => flag)
+const [plain, compressed, encrypted] = [encodingFor([]), encodingFor([], true), KEYS[0].encoding]
 afterAll(async () => {
-  await encrypted.close()
+  for (const { encoding } of KEYS) await encoding.encoder.close()
   rmSync(root, { recursive: true, force: true })
 })
 
 const pick = <Item>(random: Prng, items: readonly Item[]): Item =>
   items[random.below(items.length)] as Item
 
-async function runCluster(world: World, cluster: SimulatedCluster, random: Prng): Promise<void> {
+/** Each poll saves a snapshot, whether or not old ones can be deleted. */
+async function poll(world: World, { id, running }: SimulatedMember): Promise<void> {
+  await running?.scheduler.poll()
+  const { stores } = groupBackupFiles(readdirSync(world.backupDir))
+  expect(stores.findLast(({ member }) => member === id)?.timeMs).toBe(world.nowMs)
+}
+
+/** Restarts a member with another key. It may report no loss only once that key restores all. */
+async function rotateKey(world: World, cluster: SimulatedCluster, member: SimulatedMember) {
+  const { encoding, flag } = KEYS[member.encoding === encrypted ? 1 : 0]
+  await member.running?.archive.stop()
+  member.encoding = encoding
+  cluster.restart(member, 2)
+  await cluster.write('rotated', `v${world.serial}`)
+  await member.running?.archive.flush()
+  await member.running?.scheduler.checkLocation()
+  expect(await lossSecondsOf(member)).toBeGreaterThan(0)
+  await poll(world, member)
+  await cluster.write('rotated', undefined)
+  await member.running?.archive.flush()
+  expect(await lossSecondsOf(member)).toBe(0)
+  const prefix = join(world.backupDir, `etcd-${member.id}`)
+  const { dataDir, error } = await restore(world, prefix, [], [flag])
+  expect(error).toBe('')
+  expect(await stateIn(dataDir)).toEqual(cluster.states.at(-1))
+}
+
+/** `faults` decides on key rotations and denied deletions. Without it there are none. */
+async function runCluster(
+  world: World,
+  cluster: SimulatedCluster,
+  random: Prng,
+  faults: Prng | undefined,
+): Promise<void> {
   // Each command with encrypted files starts a thread, so they are the rarest.
   const encoders = [plain, plain, plain, plain, compressed, compressed, compressed, encrypted]
   const add = () => cluster.addMember(pick(random, encoders), random.between(1, 4))
-  await add().running?.scheduler.poll()
+  await poll(world, add())
   for (let step = 0; step < STEPS; step += 1) {
     world.nowMs += 1
     const member = pick(random, cluster.members)
     const choice = random.below(20)
-    if (choice < 9) {
+    if (faults?.below(8) === 0) member.target.deniesDeletions = !member.target.deniesDeletions
+    if (faults?.below(2 * STEPS) === 0) await rotateKey(world, cluster, member)
+    else if (choice < 9) {
       const value = random.below(3) === 0 ? undefined : `v${world.serial}`
       await cluster.write(`k${random.below(4)}`, value)
     } else if (member.running === undefined) {
       if (choice < 13) cluster.restart(member, random.below(2) === 0 ? 2 : cluster.lastIndex)
     } else if (choice < 14) await member.running.archive.flush()
-    else if (choice < 16) await member.running.scheduler.poll()
+    else if (choice < 16) await poll(world, member)
     else if (choice < 18) member.running = undefined
     else if (cluster.members.length < 3) add()
   }
@@ -171,10 +221,10 @@ function atTime({ snapshots, archivedMs, newest }: Model, timeMs: number): Expec
   }
 }
 
-async function restore(world: World, path: string, flags: readonly string[]) {
+async function restore(world: World, path: string, flags: readonly string[], keys = ALL_KEYS) {
   world.serial += 1
   const dataDir = join(world.directory, `restored-${world.serial}`)
-  const words = [path, '--data-dir', dataDir, '--identity-file', identityFile, ...flags]
+  const words = [path, '--data-dir', dataDir, ...keys, ...flags]
   return { dataDir, ...(await etcdutl('snapshot', 'restore', ...words)) }
 }
 
@@ -202,15 +252,7 @@ async function checkRestore(
 }
 
 async function timelinesIn({ backupDir }: World): Promise<readonly TimelineJson[]> {
-  const { out, error } = await etcdutl(
-    'snapshot',
-    'list',
-    backupDir,
-    '-w',
-    'json',
-    '--identity-file',
-    identityFile,
-  )
+  const { out, error } = await etcdutl('snapshot', 'list', backupDir, '-w', 'json', ...ALL_KEYS)
   expect(error).toBe('')
   return (JSON.parse(out) as { readonly timelines: readonly TimelineJson[] }).timelines
 }
@@ -229,12 +271,16 @@ function expectCombined(
 }
 
 /** Runs up to three clusters, each restored from the backups of the one before. */
-async function runClusters(world: World, random: Prng): Promise<readonly SimulatedCluster[]> {
+async function runClusters(
+  world: World,
+  random: Prng,
+  faults: Prng | undefined,
+): Promise<readonly SimulatedCluster[]> {
   const clusters: SimulatedCluster[] = []
   let from: Parameters<typeof SimulatedCluster.start>[1]
   for (let left = pick(random, [1, 1, 2, 3]); ; left -= 1) {
     const cluster = await SimulatedCluster.start(world, from)
-    await runCluster(world, cluster, random)
+    await runCluster(world, cluster, random, faults)
     clusters.push(cluster)
     if (left === 1) return clusters
     const prefix = join(world.backupDir, `etcd-${cluster.members[0]?.id}`)
@@ -262,6 +308,33 @@ function damage({ backupDir }: World, random: Prng): ReadonlySet<string> {
   return corrupt
 }
 
+/** Swaps two snapshots, two positions or two WAL archive files, and returns their names. */
+function swapFiles({ backupDir }: World, random: Prng): ReadonlySet<string> {
+  const files = groupBackupFiles(readdirSync(backupDir))
+  const candidates = pick<readonly (StoreName | PositionName | LogName)[]>(random, [
+    files.stores,
+    files.stores,
+    files.positions,
+    files.logs,
+  ])
+    .flatMap((file) => {
+      const position = file.kind === 'store' ? positionOf(file.name, files) : file
+      if (position === undefined) return []
+      return { ...file, index: position.kind === 'log' ? position.last : position.index }
+    })
+    .sort((a, b) => a.index - b.index || a.member.localeCompare(b.member))
+  // Every restore of the newest state reads the newest file.
+  const one = random.below(2) === 0 ? candidates.at(-1) : pick(random, candidates)
+  const others = candidates.filter(({ index }) => index !== one?.index)
+  if (one === undefined || others.length === 0) return new Set()
+  const other = pick(random, others)
+  const move = (from: string, to: string) => renameSync(join(backupDir, from), join(backupDir, to))
+  move(one.name, 'swap')
+  move(other.name, one.name)
+  move('swap', other.name)
+  return new Set([one.name, other.name])
+}
+
 /** In this history, the last range is a corrupt snapshot without archived entries. */
 const REGRESSION_SEED = 196277718
 const seeds = [REGRESSION_SEED, ...Array.from({ length: HISTORIES }, (_, at) => testSeed() + at)]
@@ -271,8 +344,9 @@ test.each(seeds)('listings and restores agree with the model (seed %i)', async (
   const directory = mkdtempSync(join(root, 'history-'))
   const startMs = Date.parse('2020-03-01T00:00:00Z')
   const world = { directory, backupDir: join(directory, 'backups'), nowMs: startMs, serial: 0 }
-  const clusters = await runClusters(world, random)
-  const corrupt = damage(world, random)
+  const faults = seed === REGRESSION_SEED ? undefined : new Prng(seed + 1)
+  const clusters = await runClusters(world, random, faults)
+  const corrupt = faults?.below(3) === 0 ? swapFiles(world, faults) : damage(world, random)
   const timelines = await timelinesIn(world)
   const current = timelines.filter(({ state }) => state === 'current')
   const checked = current.map(({ path, members, ranges }) => {

@@ -11,7 +11,7 @@ export async function etcdutl(...words: readonly string[]) {
       err += text
     },
   })
-  return { code, out, error: err.replace(/^\d{4}-.*\n/gm, '') }
+  return { code, out, log: err, error: err.replace(/^\d{4}-.*\n/gm, '') }
 }
 
 interface ListedPoint {

@@ -310,9 +310,10 @@ test('the location check names the operation that is denied', async () => {
         .end('<Error><Code>AccessDenied</Code><Message>Denied</Message></Error>')
   })
   const target = await openTarget(`s3://saved/x?endpoint=${mock.endpoint}&region=auto`, 'ab1')
-  expect(await locationProblem(target, 'ab1', signal)).toBe(
-    'cannot write a file and read it back: Denied',
-  )
+  expect(await locationProblem(target, 'ab1', signal)).toEqual({
+    error: 'cannot write a file and read it back: Denied',
+    stopsBackups: true,
+  })
   target.close()
   mock.close()
 })

@@ -2,9 +2,9 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { Metrics } from '../../src/api/ops/metrics.js'
-import type { BackupEncoder } from '../../src/backup/backup-encoder.js'
+import { BackupEncoder } from '../../src/backup/backup-encoder.js'
 import { BackupScheduler } from '../../src/backup/backup-scheduler.js'
-import { DirectoryTarget } from '../../src/backup/directory-target.js'
+import { LastSnapshot } from '../../src/backup/last-snapshot.js'
 import { WalArchive } from '../../src/backup/wal-archive.js'
 import { type ClusterId, logIndex, requestId, term } from '../../src/base/ids.js'
 import { ReplayedStore } from '../../src/cmd/etcdutl/backend/replayed-store.js'
@@ -12,6 +12,7 @@ import { InternalRaftRequest } from '../../src/wire/raft-request.js'
 import { ConfState, Entry, Snapshot } from '../../src/wire/raftpb.js'
 import { DeleteRangeRequest, PutRequest } from '../../src/wire/rpc.js'
 import { MemoryLog } from '../api/v2/memory-log.js'
+import { FaultyTarget } from './faulty-target.js'
 
 /** The model: the keys and the revision after one entry. */
 export interface State {
@@ -28,11 +29,30 @@ export interface World {
   serial: number
 }
 
+export interface Encoding {
+  readonly encoder: BackupEncoder
+  readonly recipients: readonly string[]
+}
+
+export const encodingFor = (recipients: readonly string[], isCompressed = false): Encoding => ({
+  encoder: new BackupEncoder({ isCompressed, recipients }),
+  recipients,
+})
+
+/** The loss window that a running member reports. */
+export async function lossSecondsOf({ running }: SimulatedMember): Promise<number> {
+  const text = (await running?.metrics.text()) ?? ''
+  return Number(/^etcd_server_backup_loss_window_seconds (\S+)$/m.exec(text)?.[1])
+}
+
 export interface SimulatedMember {
   /** As in file names. */
   readonly id: string
-  readonly encoder: BackupEncoder
+  /** A change takes effect at the next restart. */
+  encoding: Encoding
+  readonly target: FaultyTarget
   readonly retention: number
+  readonly intervalMs: number
   /** Undefined while the member is down. */
   running:
     | {
@@ -76,10 +96,19 @@ export class SimulatedCluster {
   }
 
   /** All clusters have the same member ids, as after a restore with the same flags. */
-  addMember(encoder: BackupEncoder, retention: number): SimulatedMember {
+  addMember(encoding: Encoding, retention: number, intervalMs = 1): SimulatedMember {
     this.#world.serial += 1
     const id = `a${this.members.length}.${String(this.#world.serial).padStart(8, '0')}`
-    const member = { id, encoder, retention, running: undefined, appliedMs: new Map() }
+    const target = new FaultyTarget(this.#world.backupDir, id)
+    const member = {
+      id,
+      encoding,
+      target,
+      retention,
+      intervalMs,
+      running: undefined,
+      appliedMs: new Map(),
+    }
     this.members.push(member)
     this.restart(member, 2)
     return member
@@ -87,10 +116,11 @@ export class SimulatedCluster {
 
   /** Starts a member that applies the entries from `first` on. Skipping some leaves a gap. */
   restart(member: SimulatedMember, first: number): void {
-    const { id: memberId, encoder, retention } = member
+    const { id: memberId, encoding, target, retention, intervalMs } = member
+    const { encoder, recipients } = encoding
     const world = this.#world
     const wallMs = (): number => world.nowMs
-    const target = new DirectoryTarget(world.backupDir, memberId)
+    const lastSnapshot = new LastSnapshot(join(world.directory, `${memberId}.last`), recipients)
     const shared = { target, encoder, memberId, log: new MemoryLog(), metrics: new Metrics() }
     const archive = new WalArchive({
       ...shared,
@@ -116,8 +146,8 @@ export class SimulatedCluster {
         }),
     }
     const scheduler = new BackupScheduler(
-      { intervalMs: 1, retention },
-      { ...shared, archive, wallMs, member: saved },
+      { intervalMs, retention },
+      { ...shared, archive, lastSnapshot, wallMs, member: saved },
     )
     member.running = { archive, scheduler, metrics: shared.metrics }
     for (const entry of this.#entries) if (entry.index >= first) this.#archive(member, entry)

@@ -20,7 +20,11 @@ const DEFAULT_PEER_URL = 'http://localhost:2380'
 /** etcd's default. This project does not memory-map the backend, so the flag has no effect. */
 const MEMORY_MAP_BYTES = '10737418240'
 
-const identityFile = text('identity-file', 'File with the age identities that decrypt the backups')
+const identityFile = text(
+  'identity-file',
+  'File with age identities that decrypt the backups; can be repeated',
+  { type: 'stringArray' },
+)
 
 const restoreFlags: readonly Flag[] = [
   text('data-dir', 'Path to the output data directory'),
@@ -115,6 +119,12 @@ const snapshot: Command<Run> = {
           default: 'false',
           help: 'Restore the newest state into TMPDIR and verify it; exit with code 1 on a failure',
         },
+        {
+          name: 'max-age',
+          type: 'duration',
+          default: '0s',
+          help: 'With --verify, fail if the newest restorable state is older than this',
+        },
       ],
       run: async (read, tools) => (await import('./snapshot/run.js')).list(read, tools),
     },
@@ -130,7 +140,7 @@ const snapshot: Command<Run> = {
           tools,
           { revision: values.number('to-revision'), time: values.text('to-time') },
           {
-            identityFile: values.text('identity-file'),
+            identityFiles: values.list('identity-file'),
             acceptsDataLoss: values.isOn('accept-data-loss'),
           },
         )

@@ -1,7 +1,6 @@
 /** Builds a backend from the scheduled backups that this data directory has written. */
 
 import { readPosition } from '../../backup/archive-position.js'
-import { IdentityError } from '../../backup/backup-decoder.js'
 import { readBackupId } from '../../backup/backup-id.js'
 import { BackupReader } from '../../backup/backup-reader.js'
 import { findTimelines, type Timeline } from '../../backup/timelines.js'
@@ -40,7 +39,9 @@ export async function stageFromBackups(
     const [timeline] = findTimelines(reader.files, new Map(), own)
     if (timeline === undefined) return undefined
     for (const base of timeline.positions.toReversed()) {
-      const snapshot = base.index <= archived.last ? await reader.position(base.name) : undefined
+      const snapshot = base.index <= archived.last ? await reader.position(base) : undefined
+      // A member has no secret key, and the archive after an older snapshot is encrypted too.
+      if (reader.needsKey.size > 0) return undefined
       if (snapshot === undefined || !(await reader.fetch(base.store, path))) continue
       const name = stagedName(base.index)
       await promisedVoid((done) => engines.destroy(name, done))
@@ -57,11 +58,7 @@ export async function stageFromBackups(
     return undefined
   }
   try {
-    return await BackupReader.use(location, { identityFile: undefined, log }, stage)
-  } catch (error) {
-    // A member has no private key.
-    if (error instanceof IdentityError) return undefined
-    throw error
+    return await BackupReader.use(location, { log }, stage)
   } finally {
     if (disk.stat(path) !== undefined) disk.remove(path)
   }

@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { BackupEncoder } from '../../backup/backup-encoder.js'
 import { backupIdOf } from '../../backup/backup-id.js'
 import { BackupScheduler, type SavedMember } from '../../backup/backup-scheduler.js'
+import { LastSnapshot } from '../../backup/last-snapshot.js'
 import { missedEntries } from '../../backup/missed-entries.js'
 import { openTarget } from '../../backup/open-target.js'
 import { WalArchive } from '../../backup/wal-archive.js'
@@ -32,9 +33,10 @@ export async function openMemberBackups(
   closers.add('backup target', async () => target.close())
   const encoder = new BackupEncoder(config.backups)
   closers.add('backup encoder', () => encoder.close())
-  await encoder.checkRecipients()
+  await encoder.checkRecipients(log)
+  const lastSnapshot = new LastSnapshot(join(data, 'last-backup'), config.backups.recipients)
   const wallMs = (): number => clock.wallMs()
-  const shared = { target, encoder, memberId, log, metrics }
+  const shared = { target, encoder, lastSnapshot, memberId, log, metrics }
   const archive =
     logIntervalMs === 0
       ? undefined

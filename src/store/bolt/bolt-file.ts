@@ -109,16 +109,33 @@ export class BoltFile {
    * values are views of their page.
    */
   *entries(bucket: string): Generator<BoltEntry> {
+    for (const root of this.#rootsNamed(bucket)) {
+      for (const found of this.#elements(root)) {
+        if (found.page.isBucket(found.at)) continue
+        yield { key: found.page.key(found.at), value: found.page.value(found.at) }
+      }
+    }
+  }
+
+  /** The highest key of a bucket; undefined if it is empty or missing. Reads one path of pages. */
+  lastKey(bucket: string): Uint8Array | undefined {
+    const [root] = this.#rootsNamed(bucket)
+    if (root === undefined) return undefined
+    let page = typeof root === 'number' ? this.page(root) : root
+    for (let depth = 0; !page.isLeaf; depth += 1) {
+      if (!page.isNode || depth === DEPTH_MAX) throw page.corruption('expected a path to a leaf')
+      page = this.page(page.child(page.count - 1))
+    }
+    return page.count === 0 ? undefined : page.key(page.count - 1)
+  }
+
+  *#rootsNamed(bucket: string): Generator<number | BoltPage> {
     const name = new TextEncoder().encode(bucket)
     for (const { page, at } of this.#elements(this.meta.root)) {
       if (!page.isBucket(at)) continue
       const key = page.key(at)
       if (key.length !== name.length || key.some((byte, index) => byte !== name[index])) continue
-      const root = this.bucketRoot(page, at)
-      for (const found of this.#elements(root)) {
-        if (found.page.isBucket(found.at)) continue
-        yield { key: found.page.key(found.at), value: found.page.value(found.at) }
-      }
+      yield this.bucketRoot(page, at)
     }
   }
 

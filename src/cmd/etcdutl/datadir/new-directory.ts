@@ -6,6 +6,7 @@ import { nodeDisk } from '../../../platform/fs/disk.js'
 import { statPath } from '../../../platform/fs/stat-path.js'
 import { UNFINISHED } from '../../../server/datadir/incomplete-restore.js'
 import { reservedPathProblem } from '../../../server/datadir/reserved-paths.js'
+import { removeBusyDirectory, withInterruptCleanup } from '../context/interrupt-cleanup.js'
 
 /** The directories of a member. */
 export interface DataPaths {
@@ -103,8 +104,8 @@ function assertUsable(paths: DataPaths): void {
 /**
  * Creates a data directory atomically. `fill` writes to a temporary directory, which is renamed at
  * the end. Until then, a marker file occupies the name `member`, so that neither this project nor
- * etcd starts there. The data directory may already exist if it holds no member. If `fill` fails,
- * all changes are undone.
+ * etcd starts there. The data directory may already exist if it holds no member. If `fill` fails
+ * or a signal ends the process, all changes are undone: the files may hold decrypted data.
  */
 export async function makeDataDirectory<Result>(
   { dataDir, walDir }: DataPaths,
@@ -125,19 +126,24 @@ export async function makeDataDirectory<Result>(
     throw goFailure('open', marker, error)
   }
   nodeDisk.syncDirectory(dataDir)
+  const undo = (): void => {
+    if (isWalNew) removeBusyDirectory(walDir)
+    else if (!isWalInside) removeAdded(walDir, namesBefore)
+    removeBusyDirectory(unfinished)
+    rmSync(marker, { force: true })
+    if (isNew) removeBusyDirectory(dataDir)
+  }
   let result: Result
   try {
     makeDurableDirectory(nodeDisk, join(unfinished, 'member'))
-    result = await fill({
-      dataDir: unfinished,
-      walDir: isWalInside ? join(unfinished, 'member', relative(marker, walDir)) : walDir,
-    })
+    result = await withInterruptCleanup(undo, () =>
+      fill({
+        dataDir: unfinished,
+        walDir: isWalInside ? join(unfinished, 'member', relative(marker, walDir)) : walDir,
+      }),
+    )
   } catch (error) {
-    if (isWalNew) rmSync(walDir, { recursive: true, force: true })
-    else if (!isWalInside) removeAdded(walDir, namesBefore)
-    rmSync(unfinished, { recursive: true, force: true })
-    rmSync(marker, { force: true })
-    if (isNew) rmSync(dataDir, { recursive: true, force: true })
+    undo()
     throw error
   }
   rmSync(marker)

@@ -21,7 +21,7 @@ export interface BackupFile {
 /** Runs `work` while temporary plain copies of the compressed or encrypted files exist. */
 export function withBackupFiles(
   paths: readonly string[],
-  identityFile: string,
+  identityFiles: readonly string[],
   work: (files: readonly BackupFile[]) => Promise<void>,
 ): Promise<void> {
   if (!paths.some(isEncodedFile)) return work(paths.map((path) => ({ path, decoded: undefined })))
@@ -29,7 +29,7 @@ export function withBackupFiles(
     const files: BackupFile[] = []
     for (const [at, path] of paths.entries()) {
       const decoded = isEncodedFile(path) ? join(directory, `${at}.db`) : undefined
-      if (decoded !== undefined) await decodeSnapshot(path, decoded, identityFile)
+      if (decoded !== undefined) await decodeSnapshot(path, decoded, identityFiles)
       files.push({ path, decoded })
     }
     await work(files)

@@ -141,10 +141,11 @@ function rescueCommandOf(
   const stem = join(newest.dataDir, '..', `${basename(resolve(newest.dataDir))}-rescued`)
   let dataDir = stem
   for (let number = 2; existsSync(dataDir); number += 1) dataDir = `${stem}-${number}`
-  const given = [...CLUSTER_FLAGS, 'identity-file'].filter((name) => values.isGiven(name))
+  const given = CLUSTER_FLAGS.filter((name) => values.isGiven(name))
   return shellCommand([
     ...['etcdutl', 'rescue', '--data-dir', dataDir],
     ...given.flatMap((name) => [`--${name}`, String(values.valueOf(name))]),
+    ...values.list('identity-file').flatMap((path) => ['--identity-file', path]),
     ...positional(...words),
   ])
 }
@@ -173,7 +174,7 @@ export async function rescue(read: ParsedArgs, tools: CommandContext): Promise<v
         unreadable.push({ dataDir: word, why: failureText(error) })
       }
     }
-    await withBackupFiles(read.args.filter(isBackup), read.values.text('identity-file'), (files) =>
+    await withBackupFiles(read.args.filter(isBackup), read.values.list('identity-file'), (files) =>
       rescueFrom(read, newestFirst(survivors), unreadable, files, tools),
     )
   } finally {

@@ -1,12 +1,17 @@
 /** Reads the entries of a timeline from the WAL archives of all its members. */
 
 import type { BackupReader } from '../../../backup/backup-reader.js'
+import {
+  endOf,
+  type MergedTimeline,
+  type Readings,
+  readingsOf,
+} from '../../../backup/restorable-ranges.js'
 import type { Timeline, TimelineLog } from '../../../backup/timelines.js'
 import type { ArchivedEntry } from '../../../backup/wal-archive-format.js'
 import type { ClusterId } from '../../../base/ids.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
 import { progressLine } from '../../../cli/progress-line.js'
-import { endOf, type MergedTimeline, type Readings, readingsOf } from './restorable-ranges.js'
 
 interface TimedEntry extends ArchivedEntry {
   readonly readings: Readings

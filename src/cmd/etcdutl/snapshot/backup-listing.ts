@@ -1,14 +1,24 @@
 /** The result of `etcdutl snapshot list`, and its output formats. */
+
+import { type Point, pointText } from '../../../backup/restorable-ranges.js'
+import { goDuration } from '../../../base/format/go-duration.js'
 import { humanSize } from '../../../base/format/human-size.js'
 import { visibleJson, visibleText } from '../../../base/format/visible-text.js'
 import type { Printable } from '../../../cli/printable.js'
-import { type Point, pointText } from './restorable-ranges.js'
 
 export interface ListedRange {
   readonly from: Point
   readonly to: Point
   /** Why the range ends before the timeline does. */
   readonly gap: string | undefined
+}
+
+/** A range as the file names show it. A restore of all of it needs a key that was not given. */
+export interface EncryptedRange {
+  readonly from: Point
+  readonly lastSnapshot: Point
+  /** Its last entry, whose revision and time are encrypted. */
+  readonly lastIndex: number
 }
 
 /** The outcome of a test restore. */
@@ -27,6 +37,7 @@ export interface ListedTimeline {
   readonly state: 'current' | 'abandoned' | 'no snapshot'
   readonly members: readonly string[]
   readonly ranges: readonly ListedRange[]
+  readonly encryptedRanges: readonly EncryptedRange[]
   readonly snapshots: readonly (ListedFile & { readonly revision: number })[]
   readonly archive: { readonly files: number; readonly bytes: number }
   readonly verification: Verification | undefined
@@ -39,6 +50,8 @@ export interface BackupListing {
     readonly verification: Verification | undefined
   })[]
   readonly unusableFiles: readonly { readonly name: string; readonly error: string }[]
+  /** The error of one file that the given identities cannot decrypt. */
+  readonly keyProblem: string | undefined
 }
 
 /** The errors of all test restores, or else those of the files that they had to avoid. */
@@ -53,6 +66,23 @@ export function problemsOf({
   return failed.length > 0 ? failed : unusableFiles.map(({ error }) => error)
 }
 
+/** An error for each verified backup whose newest state is more than `ageMsMax` old. */
+export function ageProblemsOf(
+  { timelines, otherSnapshots }: BackupListing,
+  { ageMsMax, nowMs }: { readonly ageMsMax: number; readonly nowMs: number },
+): readonly string[] {
+  const states = [
+    ...timelines.map((one) => ({ ...one, name: one.path, timeMs: one.ranges.at(-1)?.to.timeMs })),
+    ...otherSnapshots,
+  ]
+  return states.flatMap(({ name, timeMs, verification }) =>
+    verification === undefined || timeMs === undefined || nowMs - timeMs <= ageMsMax
+      ? []
+      : `the newest state of ${name} is from ${new Date(timeMs).toISOString()}, which is older ` +
+        `than --max-age ${goDuration(ageMsMax)}`,
+  )
+}
+
 const field = (name: string, text: string): string => `  ${`${name}:`.padEnd(13)}${text}`
 
 function verificationLines(verification: Verification | undefined): readonly string[] {
@@ -62,7 +92,8 @@ function verificationLines(verification: Verification | undefined): readonly str
 }
 
 function timelineLines(timeline: ListedTimeline): readonly string[] {
-  const { path, state, members, ranges, snapshots, archive, verification } = timeline
+  const { path, state, members, ranges, encryptedRanges, snapshots, archive, verification } =
+    timeline
   const files = (count: number, bytes: number): string =>
     `${count} ${count === 1 ? 'file' : 'files'}, ${humanSize(bytes)}`
   const snapshotBytes = snapshots.reduce((sum, { bytes }) => sum + bytes, 0)
@@ -75,11 +106,16 @@ function timelineLines(timeline: ListedTimeline): readonly string[] {
       field('Restorable', `${pointText(from)} to ${pointText(to)}`),
       ...(gap === undefined ? [] : [field('Gap', gap)]),
     ]),
+    ...encryptedRanges.map(({ from, lastSnapshot, lastIndex }) => {
+      const count = lastIndex - lastSnapshot.index
+      const more = count === 0 ? '' : `, and ${count} later ${count === 1 ? 'entry' : 'entries'}`
+      return field('Needs a key', `${pointText(from)} to ${pointText(lastSnapshot)}${more}`)
+    }),
     ...verificationLines(verification),
   ]
 }
 
-function textOf({ timelines, otherSnapshots, unusableFiles }: BackupListing): string {
+function textOf({ timelines, otherSnapshots, unusableFiles, keyProblem }: BackupListing): string {
   const lines = [
     ...timelines.flatMap(timelineLines),
     ...otherSnapshots.flatMap(({ name, bytes, verification }) => [
@@ -87,6 +123,7 @@ function textOf({ timelines, otherSnapshots, unusableFiles }: BackupListing): st
       ...verificationLines(verification),
     ]),
     ...unusableFiles.map(({ error }) => `Unusable: ${error}`),
+    ...(keyProblem === undefined ? [] : [`Not read: ${keyProblem}`]),
   ]
   return lines.length === 0
     ? 'No backups.\n'
@@ -106,6 +143,11 @@ const jsonOf = (listing: BackupListing): unknown => ({
       from: withTime(from),
       to: withTime(to),
       gap,
+    })),
+    encryptedRanges: timeline.encryptedRanges.map(({ from, lastSnapshot, lastIndex }) => ({
+      from: withTime(from),
+      lastSnapshot: withTime(lastSnapshot),
+      lastIndex,
     })),
     snapshots: timeline.snapshots.map(withTime),
   })),

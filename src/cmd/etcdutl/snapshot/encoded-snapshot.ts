@@ -8,14 +8,15 @@ import { withProgress } from '../../../cli/progress-line.js'
 import { openDatabase } from '../backend/open-backend.js'
 import { inScratchDirectory } from './point-in-time.js'
 import type { RestoredContent, RestoreOptions } from './restore.js'
+import { assertMatchesName } from './snapshot-file.js'
 
 /** Writes the database of a snapshot to `to`, and verifies the snapshot's checksum. */
 export async function decodeSnapshot(
   path: string,
   to: string,
-  identityFile?: string,
+  identityFiles?: readonly string[],
 ): Promise<void> {
-  const decoder = new BackupDecoder(identityFile)
+  const decoder = new BackupDecoder(identityFiles)
   try {
     const { size } = statSync(path)
     const stored = new DirectoryTarget(dirname(path)).read(basename(path))
@@ -29,7 +30,8 @@ export async function decodeSnapshot(
 export function openEncodedSnapshot(options: RestoreOptions): Promise<RestoredContent> {
   return inScratchDirectory(options, async (directory) => {
     const path = join(directory, 'store.db')
-    await decodeSnapshot(options.path, path, options.identityFile)
+    await decodeSnapshot(options.path, path, options.identityFiles)
+    assertMatchesName(options.path, path)
     return { store: await openDatabase(path), v2State: undefined, toRevision: options.toRevision }
   })
 }

@@ -1,30 +1,36 @@
 /** `etcdutl snapshot list`: what a backup location can restore, and a test of the restore. */
 import { join } from 'node:path'
 import { BackupReader, splitPath } from '../../../backup/backup-reader.js'
-import type { NamePrefix } from '../../../backup/file-names.js'
-import { failureText } from '../../../base/failure-text.js'
-import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
-import type { Log } from '../../../ports/log.js'
-import { walPath } from '../backend/open-backend.js'
-import { withTemporaryDirectory } from '../context/temporary-directory.js'
-import { verifyDirectory } from '../datadir/verify.js'
-import type { BackupListing, ListedRange, ListedTimeline, Verification } from './backup-listing.js'
-import { findMergedTimelines } from './merged-timelines.js'
-import { noTimeline, openStoredSnapshot, openTimeline } from './point-in-time.js'
+import { isEncryptedName, type NamePrefix } from '../../../backup/file-names.js'
 import {
   gapAfter,
   type MergedTimeline,
   type Point,
   type Range,
   rangesOf,
-} from './restorable-ranges.js'
+} from '../../../backup/restorable-ranges.js'
+import { failureText } from '../../../base/failure-text.js'
+import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
+import type { Log } from '../../../ports/log.js'
+import { walPath } from '../backend/open-backend.js'
+import { withTemporaryDirectory } from '../context/temporary-directory.js'
+import { verifyDirectory } from '../datadir/verify.js'
+import type {
+  BackupListing,
+  EncryptedRange,
+  ListedRange,
+  ListedTimeline,
+  Verification,
+} from './backup-listing.js'
+import { findMergedTimelines } from './merged-timelines.js'
+import { noTimeline, openStoredSnapshot, openTimeline } from './point-in-time.js'
 import { type RestoredContent, type RestoreOptions, restoreSnapshot } from './restore.js'
 import { NoUsableSnapshot, replayTimeline } from './timeline-replay.js'
 import { snapshotsWithoutPosition, type UnplacedFiles } from './unplaced-files.js'
 
 export interface ListOptions {
   readonly path: string
-  readonly identityFile: string
+  readonly identityFiles: readonly string[]
   /** Whether to restore and verify the newest state of each current timeline. */
   readonly verifies: boolean
 }
@@ -101,6 +107,22 @@ async function listedRanges(
   return reader.unusable.size > unusableBefore ? listedRanges(reader, timeline, ends, log) : listed
 }
 
+/** The ranges that the file names show, if some files need a key that was not given. */
+function encryptedRanges(
+  { needsKey, unusable }: BackupReader,
+  timeline: MergedTimeline,
+): readonly EncryptedRange[] {
+  const isCorrupt = (name: string): boolean => unusable.has(name) && !needsKey.has(name)
+  return rangesOf(timeline, { has: isCorrupt }).flatMap(({ from, lastIndex, snapshots }) => {
+    const logs = timeline.logs.filter(({ first, last }) => last > from.index && first <= lastIndex)
+    const names = [...snapshots, ...logs].map(({ name }) => name)
+    const last = snapshots.at(-1)
+    if (last === undefined || !names.some((name) => needsKey.has(name))) return []
+    const { index, revision, timeMs } = last
+    return [{ from, lastSnapshot: { index, revision, timeMs }, lastIndex }]
+  })
+}
+
 function sizeOf(reader: BackupReader, names: readonly string[]): number {
   return [...new Set(names)].reduce((sum, name) => sum + (reader.sizes.get(name) ?? 0), 0)
 }
@@ -127,12 +149,16 @@ async function listedTimeline(
   const [restored] = ends.values()
   const verification =
     outcome?.isRestorable && restored ? { ...outcome, revision: restored.revision } : outcome
+  // A position file is small, and has the same recipients as its snapshot.
+  for (const one of snapshots) if (isEncryptedName(one.name)) await reader.position(one)
+  const ranges = await listedRanges(reader, timeline, ends, log)
   const archived = [...new Set(logs.map(({ name }) => name))]
   return {
     path,
     state,
     members: [...new Set(parts.map(({ member }) => member))].sort(),
-    ranges: await listedRanges(reader, timeline, ends, log),
+    ranges,
+    encryptedRanges: encryptedRanges(reader, timeline),
     snapshots: snapshots.map(({ store, name, revision, timeMs }) => {
       return { name: store, revision, timeMs, bytes: sizeOf(reader, [store, name]) }
     }),
@@ -147,8 +173,7 @@ async function listingOf(
   { path, verifies }: ListOptions,
   log: Log,
 ): Promise<BackupListing> {
-  const { current, abandoned, strays, identityError } = await findMergedTimelines(reader, only)
-  if (identityError !== undefined && current.length > 1) throw identityError
+  const { current, abandoned, strays } = await findMergedTimelines(reader, only)
   const unplaced = { snapshots: snapshotsWithoutPosition(reader, only), strays }
   const newest = current.length === 0 ? unplaced.snapshots.at(-1) : undefined
   if (current.length === 0 && newest === undefined && verifies)
@@ -174,18 +199,21 @@ async function listingOf(
       bytes: sizeOf(reader, [one.name]),
       verification: one === newest ? verification : undefined,
     })),
-    unusableFiles: [...reader.unusable].map(([name, error]) => ({ name, error })),
+    unusableFiles: [...reader.unusable]
+      .filter(([name]) => !reader.needsKey.has(name))
+      .map(([name, error]) => ({ name, error })),
+    keyProblem: [...reader.needsKey.values()][0],
   }
 }
 
 export function listBackups(options: ListOptions, log: Log): Promise<BackupListing> {
-  const { path, identityFile } = options
+  const { path, identityFiles } = options
   const { location, store, only } = splitPath(path)
   if (store !== undefined) {
     const reason = `${path} is a snapshot file: give the backup directory or bucket`
     throw new CommandFailure(reason, EXIT.badArguments)
   }
-  return BackupReader.use(location, { identityFile, log }, (reader) =>
+  return BackupReader.use(location, { identityFiles, log }, (reader) =>
     listingOf(reader, only, options, log),
   )
 }

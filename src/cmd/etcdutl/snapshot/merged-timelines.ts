@@ -1,7 +1,12 @@
 /** Combines the timelines of the members of one cluster, and keeps all others apart. */
-import { IdentityError } from '../../../backup/backup-decoder.js'
 import type { BackupReader } from '../../../backup/backup-reader.js'
 import type { NamePrefix } from '../../../backup/file-names.js'
+import {
+  type MergedTimeline,
+  mergeTimelines,
+  pointText,
+  rangesOf,
+} from '../../../backup/restorable-ranges.js'
 import {
   type ChainEnds,
   findTimelines,
@@ -9,7 +14,6 @@ import {
   type TimelineLog,
 } from '../../../backup/timelines.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
-import { type MergedTimeline, mergeTimelines, pointText, rangesOf } from './restorable-ranges.js'
 
 /** Whether two timelines have one history. `unknown` if their archives prove nothing. */
 type Relation = 'same' | 'different' | 'unknown'
@@ -49,6 +53,8 @@ async function relationOf(reader: BackupReader, one: Timeline, other: Timeline):
     if (ours.first <= theirs.last && theirs.first <= ours.last) {
       const relation = await compareFiles(reader, ours, theirs)
       if (relation !== 'unknown') return relation
+      // Another cluster in the same location may use another key.
+      if (reader.needsKey.has(ours.name) || reader.needsKey.has(theirs.name)) return 'unknown'
     }
     if (ours.first >= theirs.first) left.pop()
     else right.pop()
@@ -98,7 +104,7 @@ export interface FoundTimelines {
   /** WAL archives that have no snapshot, and cannot be attributed to a timeline with one. */
   readonly strays: readonly MergedTimeline[]
   /** Set if timelines may be separate only because the key for their files is missing. */
-  readonly identityError: IdentityError | undefined
+  readonly keyProblem: string | undefined
 }
 
 /** Finds the timelines of a location, or those that contain the files with the prefix `only`. */
@@ -114,15 +120,10 @@ export async function findMergedTimelines(
   const isNamed = ({ key }: Timeline): boolean => named.some((one) => one.key === key)
   const isBranchNamed = all.some((one) => one.isAbandoned && isNamed(one))
   const others = isBranchNamed ? [] : all.filter((one) => isLive(one) && !isNamed(one))
-  let identityError: IdentityError | undefined
   const groups = await grouped([...named, ...others], (one, other) =>
-    relationOf(reader, one, other).catch((error: unknown) => {
-      // Another cluster in the same location may use another key.
-      if (!(error instanceof IdentityError)) throw error
-      identityError = error
-      return 'unknown'
-    }),
+    relationOf(reader, one, other),
   )
+  const [keyProblem] = reader.needsKey.values()
   const merge = (group: readonly Timeline[]): MergedTimeline => {
     const [{ member, chain } = { member: '', chain: '' }] = group
     const isAlone = all.every((one) => one.member !== member || group.includes(one))
@@ -136,14 +137,14 @@ export async function findMergedTimelines(
     current: merged.filter(hasSnapshot).sort((a, b) => newestMs(b) - newestMs(a)),
     abandoned: abandoned.map((one) => merge([one])).filter(hasSnapshot),
     strays: merged.filter((one) => !hasSnapshot(one)),
-    identityError,
+    keyProblem,
   }
 }
 
 /** The error for several candidates, of which a restore could pick the wrong one. */
 export function choiceRequired(
   reader: BackupReader,
-  { current, identityError }: FoundTimelines,
+  { current, keyProblem }: FoundTimelines,
 ): Error {
   const isFork = (['root', 'member'] as const).some(
     (field) => new Set(current.map(({ parts }) => parts[0]?.[field])).size === 1,
@@ -158,7 +159,7 @@ export function choiceRequired(
       first && newest && `from ${pointText(first)}; newest snapshot: ${pointText(newest)}`
     return `\n  ${timeline.path}  (${span})`
   })
-  const cause = identityError === undefined ? '' : `${identityError.message}. Without that file, `
+  const cause = keyProblem === undefined ? '' : `${keyProblem}. Without that file, `
   return new CommandFailure(
     `${cause}${reader.location} has ${problem}: specify one of them${choices.join('')}`,
   )

@@ -7,18 +7,24 @@ import {
   type BackupFiles,
   groupBackupFiles,
   type NamePrefix,
-  type PositionName,
   parseBackupName,
   parseNamePrefix,
+  positionOf,
 } from '../../../backup/file-names.js'
 import { isObjectStore } from '../../../backup/open-target.js'
+import {
+  endOf,
+  gapAfter,
+  type Point,
+  pointText,
+  rangesOf,
+} from '../../../backup/restorable-ranges.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
 import type { Log } from '../../../ports/log.js'
 import type { StoreAccess } from '../backend/file-lock.js'
 import { openDatabase, openLevelDbBackend } from '../backend/open-backend.js'
 import { afterClose } from '../backend/stored-rows.js'
 import { choiceRequired, type FoundTimelines, findMergedTimelines } from './merged-timelines.js'
-import { gapAfter, type Point, pointText, rangesOf } from './restorable-ranges.js'
 import type { RestoredContent, RestoreOptions } from './restore.js'
 import { type RestoreTarget, replayTimeline, type TimelineSource } from './timeline-replay.js'
 import {
@@ -35,19 +41,13 @@ export function needsBackupSet(path: string, target: RestoreTarget): boolean {
   return isTargetAfter(basename(path), groupBackupFiles(readdirSync(dirname(path))), target)
 }
 
-function positionOf(store: string, { positions }: BackupFiles): PositionName | undefined {
-  const named = parseBackupName(store)
-  if (named?.kind !== 'store') return undefined
-  return positions.find(({ member, timeMs }) => member === named.member && timeMs === named.timeMs)
-}
-
 /** Whether the target may lie after this backup, so that the WAL archive is needed. */
 const isTargetAfter = (store: string, files: BackupFiles, target: RestoreTarget): boolean =>
   target.toTimeMs !== undefined ||
   (positionOf(store, files)?.revision ?? Number.POSITIVE_INFINITY) < target.toRevision
 
 /** The timelines that contain a snapshot: those of its member, or else its abandoned chain. */
-async function timelinesWith(store: string, reader: BackupReader): Promise<FoundTimelines> {
+export async function timelinesWith(store: string, reader: BackupReader): Promise<FoundTimelines> {
   const position = positionOf(store, reader.files)
   if (position === undefined)
     throw new CommandFailure(`${store} has no recorded WAL position: restore it without a target`)
@@ -149,6 +149,21 @@ function reportLoss(
   { acceptsDataLoss }: RestoreOptions,
   log: Log,
 ): void {
+  const newer = [
+    ...timeline.snapshots
+      .filter(({ index }) => index > reached.index)
+      .flatMap(({ name, store }) => [name, store]),
+    ...timeline.logs.filter((one) => endOf(one) > reached.index).map(({ name }) => name),
+  ]
+  const [, keyProblem] =
+    [...reader.needsKey].find(([name, problem]) => problem === loss || newer.includes(name)) ?? []
+  // A forgotten key must not pass for a loss that the operator has accepted.
+  if (keyProblem !== undefined) {
+    throw new CommandFailure(
+      `${keyProblem}. Without that key the backups end at ${pointText(reached)}: to restore that ` +
+        `state instead, use --to-revision ${reached.revision}`,
+    )
+  }
   const next = rangesOf(timeline, reader.unusable).find(({ from }) => from.index > reached.index)
   const resumes = next === undefined ? '' : `, and resume at ${pointText(next.from)}`
   const text = `${loss}: the backups end at ${pointText(reached)}${resumes}`
@@ -165,9 +180,9 @@ export function openPointInTime(
   options: RestoreOptions,
   { log }: StoreAccess,
 ): Promise<RestoredContent> {
-  const { path, identityFile } = options
+  const { path, identityFiles } = options
   const { location, store, only } = splitPath(path)
-  return BackupReader.use(location, { identityFile, log }, async (reader) => {
+  return BackupReader.use(location, { identityFiles, log }, async (reader) => {
     if (store !== undefined && !isTargetAfter(store, reader.files, options))
       return openStoredSnapshot(reader, store, options)
     const found = await (store === undefined

@@ -34,7 +34,7 @@ import {
 import { makeDataDirectory, removeIncomplete } from '../datadir/new-directory.js'
 import { writeDatabase, writeMemberLog } from '../datadir/write-files.js'
 import { type Changes, changesBackTo } from './past-revision.js'
-import { verifySnapshotSum } from './snapshot-file.js'
+import { assertMatchesName, verifySnapshotSum } from './snapshot-file.js'
 
 export interface RestoreOptions {
   readonly path: string
@@ -52,8 +52,8 @@ export interface RestoreOptions {
   readonly toRevision: number
   /** Drops changes after this time; undefined keeps all. */
   readonly toTimeMs?: number | undefined
-  /** The file with the age identities for encrypted backups. */
-  readonly identityFile?: string
+  /** The files with the age identities for encrypted backups. */
+  readonly identityFiles?: readonly string[]
   /** Whether to restore an earlier state if automatic backups do not reach the target. */
   readonly acceptsDataLoss?: boolean
 }
@@ -225,7 +225,10 @@ async function openSnapshotFile(
   access: StoreAccess,
 ): Promise<RestoredContent> {
   const { path, skipsHashCheck, toRevision } = options
-  if (!skipsHashCheck) await verifySnapshotSum(path)
+  if (!skipsHashCheck) {
+    await verifySnapshotSum(path)
+    assertMatchesName(path, path)
+  }
   return { store: await openDatabase(path, access), v2State: undefined, toRevision }
 }
 

@@ -17,9 +17,10 @@ import { hashOfKeys } from '../backend/offline-store.js'
 import { assertExists, openBackendAt, walPath } from '../backend/open-backend.js'
 import { assertIntact, type Status, statusOf } from '../backend/status.js'
 import type { CommandContext } from '../context/command-context.js'
-import { printableListing, problemsOf } from './backup-listing.js'
+import { ageProblemsOf, printableListing, problemsOf } from './backup-listing.js'
 import { openEncodedSnapshot } from './encoded-snapshot.js'
 import { listBackups } from './list-backups.js'
+import { warnOfNewerBackups } from './newer-backups.js'
 import { needsBackupSet, openPointInTime } from './point-in-time.js'
 import { type RestoreOptions, restoreSnapshot } from './restore.js'
 import { parseTargetTime } from './target-time.js'
@@ -110,7 +111,7 @@ export async function restore(
   read: ParsedArgs,
   tools: CommandContext,
   upTo: RestoreLimit = { revision: 0, time: '' },
-  backupOptions: Pick<RestoreOptions, 'identityFile' | 'acceptsDataLoss'> = {},
+  backupOptions: Pick<RestoreOptions, 'identityFiles' | 'acceptsDataLoss'> = {},
 ): Promise<void> {
   const path = onlyArgument(read, 'snapshot restore')
   const { values } = read
@@ -124,27 +125,51 @@ export async function restore(
   const toTimeMs = timeOf(upTo, tools.log)
   const toRevision = upTo.revision
   const openFile = isEncodedFile(path) ? openEncodedSnapshot : undefined
-  await restoreSnapshot(
-    {
-      path,
-      name,
-      dataDir,
-      walDir: values.text('wal-dir') || walPath(dataDir),
-      peerUrls: values.text('initial-advertise-peer-urls'),
-      initialCluster: values.text('initial-cluster'),
-      token: values.text('initial-cluster-token'),
-      skipsHashCheck: values.isOn('skip-hash-check'),
-      memoryMapBytes: values.number('initial-memory-map-size'),
-      bumpRevision,
-      toRevision,
-      toTimeMs,
-      ...backupOptions,
-    },
-    tools,
-    needsBackupSet(path, { toRevision, toTimeMs }) ? openPointInTime : openFile,
-  )
+  const options: RestoreOptions = {
+    path,
+    name,
+    dataDir,
+    walDir: values.text('wal-dir') || walPath(dataDir),
+    peerUrls: values.text('initial-advertise-peer-urls'),
+    initialCluster: values.text('initial-cluster'),
+    token: values.text('initial-cluster-token'),
+    skipsHashCheck: values.isOn('skip-hash-check'),
+    memoryMapBytes: values.number('initial-memory-map-size'),
+    bumpRevision,
+    toRevision,
+    toTimeMs,
+    ...backupOptions,
+  }
+  const open = needsBackupSet(path, options) ? openPointInTime : openFile
+  await restoreSnapshot(options, tools, open)
   await recordRestore(path, tools.log)
+  if (toRevision === 0 && toTimeMs === undefined)
+    await warnOfNewerBackups(options, repeatedFlags(read, options), tools.log)
 }
+
+/** The flags that describe the new member. */
+const MEMBER_FLAGS = [
+  'data-dir',
+  'wal-dir',
+  'name',
+  'initial-advertise-peer-urls',
+  'initial-cluster',
+  'initial-cluster-token',
+  'bump-revision',
+]
+
+/** The flags with which a restore from another source creates the same member. */
+const repeatedFlags = (
+  { values }: ParsedArgs,
+  { bumpRevision, identityFiles = [] }: RestoreOptions,
+): readonly string[] => [
+  ...MEMBER_FLAGS.filter((name) => values.isGiven(name)).flatMap((name) => [
+    `--${name}`,
+    String(values.valueOf(name)),
+  ]),
+  ...(bumpRevision > 0 ? ['--mark-compacted'] : []),
+  ...identityFiles.flatMap((path) => ['--identity-file', path]),
+]
 
 export async function list(read: ParsedArgs, { terminal, log }: CommandContext): Promise<void> {
   const path = onlyArgument(read, 'snapshot list')
@@ -152,13 +177,22 @@ export async function list(read: ParsedArgs, { terminal, log }: CommandContext):
   const form = outputFormatOf(values)
   if (form !== 'simple' && form !== 'json') throw unsupportedFormat(form)
   const verifies = values.isOn('verify')
+  const ageMsMax = values.number('max-age')
+  if (ageMsMax < 0) throw new CommandFailure('--max-age must not be negative', EXIT.badArguments)
+  if (ageMsMax > 0 && !verifies)
+    throw new CommandFailure('--max-age requires --verify', EXIT.badArguments)
+  // Before the test restore, whose duration must not count as age.
+  const nowMs = Date.now()
   const listing = await listBackups(
-    { path, verifies, identityFile: values.text('identity-file') },
+    { path, verifies, identityFiles: values.list('identity-file') },
     log,
   )
   printResult(terminal, printableListing(listing), form)
   if (!verifies) return
-  const problems = problemsOf(listing)
+  const problems = [
+    ...problemsOf(listing),
+    ...(ageMsMax > 0 ? ageProblemsOf(listing, { ageMsMax, nowMs }) : []),
+  ]
   if (problems.length > 0) throw new CommandFailure(`verification failed: ${problems.join('; ')}`)
   await recordRestore(path, log)
 }

@@ -1,6 +1,9 @@
 import { createHash } from 'node:crypto'
-import { createReadStream, statSync } from 'node:fs'
+import { createReadStream, readdirSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
+import { basename, dirname } from 'node:path'
+import { groupBackupFiles, positionOf } from '../../../backup/file-names.js'
+import { snapshotMismatch } from '../../../backup/snapshot-mismatch.js'
 import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
 import { progressLine } from '../../../cli/progress-line.js'
 
@@ -47,4 +50,25 @@ export async function verifySnapshotSum(path: string): Promise<void> {
   if (found.equals(expected)) return
   const list = (sum: Buffer): string => `[${[...sum].join(' ')}]`
   throw new CommandFailure(`expected sha256 ${list(expected)}, got ${list(found)}`)
+}
+
+/**
+ * Throws if the snapshot at `path` has a position file next to it that describes another snapshot.
+ * `database` is the path of its decoded content.
+ */
+export function assertMatchesName(path: string, database: string): void {
+  let names: readonly string[]
+  try {
+    names = readdirSync(dirname(path))
+  } catch {
+    // Permission to read the file is enough for a restore.
+    return
+  }
+  const position = positionOf(basename(path), groupBackupFiles(names))
+  const mismatch = position && snapshotMismatch(database, position)
+  if (mismatch === undefined) return
+  throw new CommandFailure(
+    `${path} ${mismatch}. Restore from the backup directory, or copy the file to another name to ` +
+      'restore it as it is',
+  )
 }

@@ -2,17 +2,17 @@
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { BackupReader } from '../../../backup/backup-reader.js'
-import { CommandFailure } from '../../../cli/command-failure.js'
-import type { Log } from '../../../ports/log.js'
-import { ReplayedStore } from '../backend/replayed-store.js'
-import { entriesAfter } from './archived-entries.js'
 import {
   type BaseSnapshot,
   type MergedTimeline,
   type Point,
   rangesOf,
   usableSnapshots,
-} from './restorable-ranges.js'
+} from '../../../backup/restorable-ranges.js'
+import { CommandFailure } from '../../../cli/command-failure.js'
+import type { Log } from '../../../ports/log.js'
+import { ReplayedStore } from '../backend/replayed-store.js'
+import { entriesAfter } from './archived-entries.js'
 
 /** Smaller clock steps count as routine corrections. */
 const TOLERATED_MS = 1000
@@ -48,16 +48,23 @@ function chooseBase({ reader, timeline }: TimelineSource, target: RestoreTarget)
   const snapshots = usableSnapshots(timeline, reader.unusable)
   const [oldest] = snapshots
   const from = rangesOf(timeline, reader.unusable)[0]?.from
-  if (oldest === undefined || from === undefined)
-    throw new NoUsableSnapshot([...reader.unusable.values()].join('; '))
-  if (toTimeMs === undefined)
-    return (
-      snapshots.findLast(({ revision }) => toRevision === 0 || revision <= toRevision) ?? oldest
-    )
+  const [keyProblem] = reader.needsKey.values()
+  if (oldest === undefined || from === undefined) {
+    const others = [...reader.unusable].filter(([name]) => !reader.needsKey.has(name))
+    const problems = [keyProblem ?? [], others.map(([, problem]) => problem)].flat()
+    throw new NoUsableSnapshot(problems.join('; '))
+  }
+  if (toTimeMs === undefined) {
+    const found = snapshots.findLast(({ revision }) => toRevision === 0 || revision <= toRevision)
+    // The history in a later snapshot has only the keys of that revision, not its users or leases.
+    if (found === undefined && keyProblem !== undefined) throw new CommandFailure(keyProblem)
+    return found ?? oldest
+  }
   const found = snapshots.findLast(({ certainMs }) => certainMs <= toTimeMs)
   if (found !== undefined || oldest.readings.earliestMs <= toTimeMs) return found ?? oldest
   throw new CommandFailure(
-    `the oldest backup in ${reader.location} is from ${new Date(from.timeMs).toISOString()}, revision ${from.revision}`,
+    keyProblem ??
+      `the oldest backup in ${reader.location} is from ${new Date(from.timeMs).toISOString()}, revision ${from.revision}`,
   )
 }
 
@@ -77,7 +84,7 @@ export async function replayTimeline(
   // Each failed read makes one more snapshot unusable, until `chooseBase` throws.
   for (;;) {
     const base = chooseBase(source, target)
-    const snapshot = await reader.position(base.name)
+    const snapshot = await reader.position(base)
     if (snapshot === undefined || !(await reader.fetch(base.store, path))) continue
     const store = await ReplayedStore.open(member, { path, snapshot }, log)
     try {

@@ -2,9 +2,9 @@
 import { rm } from 'node:fs/promises'
 import type { BackupReader } from '../../../backup/backup-reader.js'
 import { type NamePrefix, type StoreName, storeName } from '../../../backup/file-names.js'
+import type { MergedTimeline, Point } from '../../../backup/restorable-ranges.js'
 import { openDatabase } from '../backend/open-backend.js'
 import { statusOf } from '../backend/status.js'
-import type { MergedTimeline, Point } from './restorable-ranges.js'
 
 export interface UnplacedFiles {
   /** Snapshots without a position file, as written with the WAL archive disabled; oldest first. */

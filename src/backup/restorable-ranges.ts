@@ -1,5 +1,8 @@
-/** What a timeline can restore. Restores, listings and their errors all take it from here. */
-import type { Timeline, TimelineLog, TimelinePosition } from '../../../backup/timelines.js'
+/**
+ * What a timeline can restore. Restores, listings and the scheduler all take it from here, and
+ * `etcdctl doctor` and the console show the scheduler's result.
+ */
+import type { Timeline, TimelineLog, TimelinePosition } from './timelines.js'
 
 /** The range of times for a record: its recorded time, and that time after later clock steps. */
 export interface Readings {
@@ -69,8 +72,9 @@ export function mergeTimelines(parts: readonly Timeline[], path: string): Merged
   return { path, parts, snapshots, logs, lastIndex }
 }
 
-/** The problem of each file that cannot be read, by name. */
+/** The problem of each file that is corrupt, is not what its name says, or cannot be decrypted. */
 type Unusable = ReadonlyMap<string, string>
+type Names = Pick<ReadonlySet<string>, 'has'>
 
 /** A snapshot and the unbroken run of entries after it. Each state in it can be restored. */
 export interface Range {
@@ -82,12 +86,12 @@ export interface Range {
 
 export const usableSnapshots = (
   { snapshots }: Pick<MergedTimeline, 'snapshots'>,
-  unusable: Unusable,
+  unusable: Names,
 ): readonly BaseSnapshot[] =>
   snapshots.filter(({ name, store }) => !unusable.has(name) && !unusable.has(store))
 
 /** The ranges of a timeline, oldest first, if all files except `unusable` are intact. */
-export function rangesOf(timeline: MergedTimeline, unusable: Unusable): readonly Range[] {
+export function rangesOf(timeline: MergedTimeline, unusable: Names): readonly Range[] {
   const snapshots = usableSnapshots(timeline, unusable)
   const logs = timeline.logs.filter(({ name }) => !unusable.has(name))
   const ranges: Range[] = []

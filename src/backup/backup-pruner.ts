@@ -1,0 +1,167 @@
+import { failureWithOwner } from '../platform/fs/owner-hint.js'
+import type { Log } from '../ports/log.js'
+import { BackupDecoder, IdentityError } from './backup-decoder.js'
+import type { BackupTarget } from './backup-target.js'
+import { CorruptBackupError } from './checksum.js'
+import { type BackupFiles, parseBackupName, type StoreName } from './file-names.js'
+import type { LastSnapshot } from './last-snapshot.js'
+import { byAge, expiredFiles } from './retention.js'
+
+/**
+ * Failed deletions of one kind of file after which the newer files of that kind are left for the
+ * next time. A location that denies every deletion collects any number of files.
+ */
+const FAILURES_MAX = 10
+/** Allowance for the file system's overhead, and for the writes since a file was measured. */
+const MARGIN_FACTOR = 1.05
+const MARGIN_BYTES = 16 * 1024
+
+/** What to do about a full location. */
+export const FULL_LOCATION_ADVICE =
+  'add space, lower --backup-retention, or set --backup-compression=gzip'
+
+/** What to do about a location that denies deletions. */
+export const DENIED_DELETION_ADVICE =
+  'backups continue; allow deletions, or expire old files in another way, such as a lifecycle rule'
+
+interface PrunerOptions {
+  readonly retention: number
+  readonly memberId: string
+  readonly target: BackupTarget
+  readonly lastSnapshot: LastSnapshot
+  readonly log: Log
+  readonly signal: AbortSignal
+}
+
+/** A member's files at one time. */
+export interface Inventory {
+  readonly files: BackupFiles
+  /** The chain that is being written. */
+  readonly chain: string | undefined
+  readonly nowMs: number
+}
+
+/** Deletes a member's backups: the expired ones, and others only in exchange for a new one. */
+export class BackupPruner {
+  readonly #options: PrunerOptions
+  /** The free space that shows that the last deletion within the retention has helped, bytes. */
+  #awaitedBytes = Number.NEGATIVE_INFINITY
+
+  constructor(options: PrunerOptions) {
+    this.#options = options
+  }
+
+  /** Deletes the backups beyond the retention. A failed deletion is only logged. */
+  async removeExpired(inventory: Inventory): Promise<void> {
+    await this.#remove(this.#filesBeyond(this.#options.retention, inventory))
+  }
+
+  /** Call this when the write that `freeSpace` was meant for has succeeded. */
+  onWritten(): void {
+    this.#awaitedBytes = Number.NEGATIVE_INFINITY
+  }
+
+  /**
+   * Makes space in a full location for a write whose size `measure` returns. Keeps an intact
+   * snapshot. Resolves to whether it deleted a snapshot, so that a retry is worthwhile.
+   */
+  async freeSpace(inventory: Inventory, measure: () => Promise<number>): Promise<boolean> {
+    const { memberId, retention, target } = this.#options
+    const stores = inventory.files.stores.filter(({ member }) => member === memberId)
+    const own = byAge(stores, inventory.nowMs)
+    const freeBytes = await target.freeBytes()
+    const returnsSpace = freeBytes !== undefined && freeBytes >= this.#awaitedBytes
+    if (own.length <= (returnsSpace ? 1 : retention)) return false
+    const keptMin = await this.#countToIntact(own)
+    if (keptMin === own.length) return false
+    if (own.length > retention) {
+      const removed = await this.#remove(this.#filesBeyond(Math.max(retention, keptMin), inventory))
+      return own.some(({ name }) => removed.has(name))
+    }
+    const neededBytes = (await measure()) * MARGIN_FACTOR + MARGIN_BYTES
+    return this.#giveUpOldest(inventory, own, { keptMin, neededBytes })
+  }
+
+  /** Deletes nothing unless the space will suffice, and stops if a deletion returns no space. */
+  async #giveUpOldest(
+    inventory: Inventory,
+    own: readonly StoreName[],
+    { keptMin, neededBytes }: { readonly keptMin: number; readonly neededBytes: number },
+  ): Promise<boolean> {
+    const { log, target } = this.#options
+    let kept = own.length
+    for (const { name } of own.slice(0, -keptMin)) {
+      const freeBytes = await target.freeBytes()
+      if (freeBytes === undefined || freeBytes >= neededBytes || freeBytes < this.#awaitedBytes)
+        break
+      const freedBytes = await target.bytesFreedBy([name])
+      const spareBytes = await target.bytesFreedBy(this.#filesBeyond(keptMin, inventory))
+      if (freedBytes === 0 || freeBytes + spareBytes < neededBytes) break
+      if (!(await this.#remove(this.#filesBeyond(kept - 1, inventory))).has(name)) break
+      kept -= 1
+      // Other programs write to the disk too, so half of the size counts as proof.
+      this.#awaitedBytes = freeBytes + freedBytes / 2
+      log.warn('the backup location is full; removed the oldest backup', {
+        directory: target.displayName,
+        'backups-left': kept,
+        advice: FULL_LOCATION_ADVICE,
+      })
+    }
+    return kept < own.length
+  }
+
+  /** The number of newest snapshots that includes an intact one; all of them if none is intact. */
+  async #countToIntact(own: readonly StoreName[]): Promise<number> {
+    for (const [at, { name }] of own.slice(1).toReversed().entries())
+      if (await this.#isIntact(name)) return at + 1
+    return own.length
+  }
+
+  /** A member cannot check an encrypted file, and relies on having read it back when it was new. */
+  async #isIntact(name: string): Promise<boolean> {
+    const { lastSnapshot, signal, target } = this.#options
+    if ((await lastSnapshot.stateOf(name, target, signal)) === 'replaced') return false
+    try {
+      for await (const _ of new BackupDecoder().content(target.read(name, signal), name));
+      return true
+    } catch (error) {
+      if (error instanceof CorruptBackupError) return false
+      if (error instanceof IdentityError) return true
+      throw error
+    }
+  }
+
+  #filesBeyond(retention: number, { files, chain, nowMs }: Inventory): readonly string[] {
+    return expiredFiles(files, { member: this.#options.memberId, retention, chain, nowMs })
+  }
+
+  /** Returns the files that are gone. */
+  async #remove(names: readonly string[]): Promise<ReadonlySet<string>> {
+    const { log, signal, target } = this.#options
+    const removed = new Set<string>()
+    const failures = new Map<string | undefined, number>()
+    let first: { readonly file: string; readonly error: string } | undefined
+    for (const name of names) {
+      signal.throwIfAborted()
+      const kind = parseBackupName(name)?.kind
+      const count = failures.get(kind) ?? 0
+      if (count === FAILURES_MAX) continue
+      try {
+        await target.remove(name)
+        removed.add(name)
+      } catch (error) {
+        failures.set(kind, count + 1)
+        first ??= { file: name, error: failureWithOwner(error) }
+      }
+    }
+    if (first !== undefined) {
+      log.warn('failed to delete old backups', {
+        directory: target.displayName,
+        ...first,
+        'files-left': names.length - removed.size,
+        advice: DENIED_DELETION_ADVICE,
+      })
+    }
+    return removed
+  }
+}

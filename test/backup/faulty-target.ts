@@ -1,0 +1,44 @@
+import { readdirSync, statSync } from 'node:fs'
+import { rmdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { DirectoryTarget } from '../../src/backup/directory-target.js'
+
+/** A backup directory of limited size that can deny deletions. Its errors come from the kernel. */
+export class FaultyTarget extends DirectoryTarget {
+  capacityBytes = Number.POSITIVE_INFINITY
+  deniesDeletions = false
+  /** Whether deleted files keep their space, as they do while another process has them open. */
+  keepsDeleted = false
+  /** False for a location such as a bucket. */
+  knowsFreeSpace = true
+  deletionAttempts = 0
+
+  get usedBytes(): number {
+    const sizeOf = (name: string): number =>
+      statSync(join(this.displayName, name), { throwIfNoEntry: false })?.size ?? 0
+    return readdirSync(this.displayName).reduce((sum, name) => sum + sizeOf(name), 0)
+  }
+
+  override write(name: string, blocks: AsyncIterable<Buffer>, signal: AbortSignal) {
+    const fits = (block: Buffer): boolean => this.usedBytes + block.length <= this.capacityBytes
+    async function* limited(): AsyncGenerator<Buffer> {
+      for await (const block of blocks) {
+        if (!fits(block)) await writeFile('/dev/full', block)
+        yield block
+      }
+    }
+    return super.write(name, limited(), signal)
+  }
+
+  override async freeBytes(): Promise<number | undefined> {
+    return this.knowsFreeSpace ? this.capacityBytes - this.usedBytes : undefined
+  }
+
+  override async remove(name: string): Promise<void> {
+    this.deletionAttempts += 1
+    // Fails, because the path is a file.
+    if (this.deniesDeletions) return rmdir(join(this.displayName, name))
+    if (this.keepsDeleted) this.capacityBytes -= await this.bytesFreedBy([name])
+    return super.remove(name)
+  }
+}
