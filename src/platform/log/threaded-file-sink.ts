@@ -33,8 +33,8 @@ export interface ThreadedFileOptions {
 
 /**
  * A regular file, written by a worker thread: a write to a hung disk blocks, whatever the flags of
- * the descriptor. The thread pool would not do, because a hung data disk occupies all of its threads
- * just when the log matters. A program that exits at once never starts the worker.
+ * the descriptor. The thread pool would not do, because a hung data disk occupies all of its
+ * threads just when the log matters. A program that exits at once never starts the worker.
  */
 export class ThreadedFileSink implements LogSink {
   readonly isStderr: boolean
