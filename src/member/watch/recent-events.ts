@@ -1,5 +1,8 @@
+import { ownedBytes } from '../../base/bytes/owned-bytes.js'
+import { SLAB_ITEM_BYTES_MAX, SlabAllocator } from '../../base/bytes/slab.js'
 import { threshold } from '../../base/fault-injection/buggify.js'
-import type { SharedEvent } from './shared-event.js'
+import type { StoreEvent } from '../../core/mvcc/store-event.js'
+import { SharedEvent } from './shared-event.js'
 import { CATCH_UP_BYTES_MAX } from './watch-limits.js'
 
 /** The array is compacted once this many dropped slots have accumulated at its front. */
@@ -7,18 +10,21 @@ const SLACK_MAX = 1_024
 
 interface Transaction {
   readonly revision: number
-  readonly events: readonly SharedEvent[]
+  readonly events: readonly StoreEvent[]
   readonly bytes: number
 }
+
+const DROPPED: Transaction = { revision: 0, events: [], bytes: 0 }
 
 /**
  * The newest transactions, buffered while any watcher is unsynced. A watcher that has read the MVCC
  * store up to this buffer takes the rest from memory in one step; otherwise it would chase a store
  * that advances during each read. Holds at most what fits in one response; older events are
- * dropped.
+ * dropped. It keeps no encoded event, which would share a slab with the responses of a catch-up.
  */
 export class RecentEvents {
   readonly #revisionsMax: number
+  #slabs = new SlabAllocator()
   #transactions: Transaction[] = []
   #first = 0
   #bytes = 0
@@ -44,6 +50,7 @@ export class RecentEvents {
 
   /** Clears the buffer and stops buffering. */
   stop(): void {
+    this.#slabs = new SlabAllocator()
     this.#transactions = []
     this.#first = 0
     this.#bytes = 0
@@ -53,8 +60,12 @@ export class RecentEvents {
   /** Adds the newest transaction, and drops the oldest ones while a limit is exceeded. */
   add(revision: number, events: readonly SharedEvent[]): void {
     let bytes = 0
-    for (const shared of events) bytes += shared.event.kv.length
-    this.#transactions.push({ revision, events, bytes })
+    const kept = events.map(({ event: { type, key, modRevision, sub, isCreate, kv } }) => {
+      bytes += kv.length
+      const owned = kv.length > SLAB_ITEM_BYTES_MAX ? ownedBytes(kv) : this.#slabs.copy(kv)
+      return { type, key, modRevision, sub, isCreate, kv: owned }
+    })
+    this.#transactions.push({ revision, events: kept, bytes })
     this.#bytes += bytes
     while (this.#isOverLimit()) this.#dropOldest()
   }
@@ -65,7 +76,7 @@ export class RecentEvents {
     for (let at = this.#first; at < this.#transactions.length; at++) {
       const transaction = this.#transactions[at] as Transaction
       if (transaction.revision < revision) continue
-      for (const shared of transaction.events) events.push(shared)
+      for (const event of transaction.events) events.push(new SharedEvent(event))
     }
     return events
   }
@@ -77,7 +88,8 @@ export class RecentEvents {
   }
 
   #dropOldest(): void {
-    const oldest = this.#transactions[this.#first++] as Transaction
+    const oldest = this.#transactions[this.#first] as Transaction
+    this.#transactions[this.#first++] = DROPPED
     this.#bytes -= oldest.bytes
     this.#coversFrom = oldest.revision + 1
     if (this.#first < threshold('watch/recent-slack', SLACK_MAX)) return

@@ -120,7 +120,7 @@ export class StoredRows implements RowStore {
         return
       }
       for (const { target } of wanted) {
-        this.#cache.setCopy(mains[target] ?? 0, subs[target] ?? 0, values[target] as Uint8Array)
+        this.#cache.set(mains[target] ?? 0, subs[target] ?? 0, values[target] as Uint8Array)
       }
       runAbortable(() => done(values))
     })

@@ -41,11 +41,6 @@ export class ValueCache {
     if (isCacheable(main, sub, value)) this.#add(main * SUBS + sub, value)
   }
 
-  /** Like `set`, for a view that would keep a much larger array alive. */
-  setCopy(main: number, sub: number, value: Uint8Array): void {
-    if (isCacheable(main, sub, value)) this.#add(main * SUBS + sub, value)
-  }
-
   clear(): void {
     this.#slabs = new SlabAllocator()
     this.#old = new Map()

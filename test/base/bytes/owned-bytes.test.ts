@@ -6,6 +6,8 @@ import { SLAB_BYTES } from '../../../src/base/bytes/slab.js'
 import { logIndex, revision, term } from '../../../src/base/ids.js'
 import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import { MemoryStorage } from '../../../src/core/raft/memory-storage.js'
+import { RecentEvents } from '../../../src/member/watch/recent-events.js'
+import { SharedEvent } from '../../../src/member/watch/shared-event.js'
 import { QueuedOutput } from '../../../src/net/http2/framing/queued-output.js'
 import { RangeCache } from '../../../src/proxy/grpc/kv/range-cache.js'
 import { LeasedKey } from '../../../src/proxy/grpc/leasing/leased-keys.js'
@@ -47,6 +49,14 @@ const HOLDERS: Record<string, (given: readonly Uint8Array[]) => (Uint8Array | un
     const cache = new ValueCache(1024 ** 2)
     for (const [at, value] of given.entries()) cache.set(at, 0, value)
     return given.map((_, at) => cache.get(at, 0))
+  },
+  'the recent watch events': (given) => {
+    const recent = new RecentEvents(100)
+    for (const [at, kv] of given.entries()) {
+      const event = { type: 'PUT', key: 'k', sub: 0, isCreate: true, kv } as const
+      recent.add(at + 1, [new SharedEvent({ ...event, modRevision: revision(at + 1) })])
+    }
+    return recent.since(1).map(({ event }) => event.kv)
   },
   'queued output': (given) => {
     const output = new QueuedOutput(new MemoryBudget())

@@ -11,6 +11,8 @@ import type { StoreEvent } from '../../../src/core/mvcc/store-event.js'
 import type { WatchHistory } from '../../../src/member/watch/watch-history.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
 
+const positionOf = ({ modRevision, sub }: StoreEvent): string => `${modRevision}.${sub}`
+
 export interface Change {
   readonly key: string
   /** undefined = delete. */
@@ -36,7 +38,7 @@ export class ModelStore implements WatchHistory {
   isClosed = false
   readonly all: StoreEvent[] = []
   readonly #live = new Map<string, Version>()
-  readonly #previous = new Map<StoreEvent, Uint8Array>()
+  readonly #previous = new Map<string, Uint8Array>()
   #pending: (() => void)[] = []
 
   /**
@@ -75,12 +77,12 @@ export class ModelStore implements WatchHistory {
   prevKv(event: StoreEvent): Uint8Array | undefined {
     this.blockingReadsLeft--
     if (event.modRevision - 1 < this.compactedRevision) return undefined
-    return this.#previous.get(event)
+    return this.#previous.get(positionOf(event))
   }
 
   /** The event's prev_kv, even if compacted. */
   previousOf(event: StoreEvent): Uint8Array | undefined {
-    return this.#previous.get(event)
+    return this.#previous.get(positionOf(event))
   }
 
   eventsSince(
@@ -148,7 +150,7 @@ export class ModelStore implements WatchHistory {
       isCreate: value !== undefined && before === undefined,
       kv,
     }
-    if (before !== undefined) this.#previous.set(event, before.encoded)
+    if (before !== undefined) this.#previous.set(positionOf(event), before.encoded)
     if (value === undefined) this.#live.delete(key)
     else this.#live.set(key, { createRevision, version, encoded: kv })
     return event

@@ -6,7 +6,7 @@ import type { SharedEvent } from '../../../src/member/watch/shared-event.js'
 import { CATCH_UP_BYTES_MAX } from '../../../src/member/watch/watch-limits.js'
 
 const eventOf = (revision: number, length: number): SharedEvent =>
-  ({ event: { modRevision: revision, kv: { length } } }) as unknown as SharedEvent
+  ({ event: { modRevision: revision, kv: new Uint8Array(length) } }) as unknown as SharedEvent
 const revisions = (events: readonly SharedEvent[]): number[] =>
   events.map(({ event }) => event.modRevision)
 const upTo = (from: number, to: number): number[] =>
