@@ -77,14 +77,7 @@ export interface MemberParts {
 export function assembleMember(options: MemberOptions): MemberParts {
   const { id, clusterId, settings, node, storage, snapshotIndex, unsavedHardState, hub } = options
   const { clock, scheduler, every, log, wal, network, leaderCalls, requestIds, passwords } = options
-  const {
-    installState,
-    stageSnapshot,
-    isShortOfMemory,
-    collectBeforeAllocating,
-    endProcess,
-    onRemoved,
-  } = options
+  const { installState, stageSnapshot, isShortOfMemory, endProcess, onRemoved } = options
   const { observer, authObserver, tracer, onEntryApplied } = options
 
   // Shared state, logging and metrics.
@@ -207,7 +200,6 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const snapshots = new Snapshotter({
     clock,
     log,
-    collectBeforeAllocating,
     node,
     scheduler,
     settings,

@@ -70,8 +70,6 @@ export interface MemberOptions {
   readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
   /** The memory that the member may hold on behalf of its clients. Default: unlimited. */
   readonly memoryBudget?: MemoryBudget | undefined
-  /** Called before this many bytes are allocated for a snapshot, and with 0 once it is saved. */
-  readonly collectBeforeAllocating?: ((bytes: number) => void) | undefined
   /** Hashes the plaintext passwords that etcd 3.4 puts into the Raft log. */
   readonly passwords: Passwords
   readonly authObserver?: AuthObserver | undefined

@@ -405,7 +405,8 @@ export class Member {
 
   /** A Raft snapshot (membership and v2 store) as of the last applied entry. */
   snapshot(): Snapshot {
-    return this.#parts.snapshots.current(this.appliedIndex)
+    const { metadata } = this.#parts.snapshots.capture(this.appliedIndex)
+    return { data: this.state.v2.saveNoCopy(), metadata }
   }
 
   /** Saves a Raft snapshot now instead of after `snapshotCount` entries. */

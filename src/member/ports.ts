@@ -1,7 +1,8 @@
 /** Interfaces to the WAL and to other members, with a real and a simulated implementation. */
 import type { MemberId } from '../base/ids.js'
 import type { SilenceReport } from '../core/membership/dead-members.js'
-import type { Entry, HardState, Snapshot } from '../wire/raftpb.js'
+import type { LargeSnapshot } from '../store/snapshot/snapshot-file.js'
+import type { Entry, HardState } from '../wire/raftpb.js'
 
 /** Completion callback; `failure` is undefined on success. */
 export type Done = (failure: Error | undefined) => void
@@ -28,7 +29,7 @@ export interface MemberWal {
    * Makes a snapshot durable: first its file, then its WAL record. The WAL segments that it covers
    * are released once a commit index at or above it is durable too.
    */
-  saveSnapshot(snapshot: Snapshot, done: Done): void
+  saveSnapshot(snapshot: LargeSnapshot, done: Done): void
   close(done: Done): void
 }
 

@@ -2,6 +2,7 @@
  * Interface to the other members: etcd's peer protocol in production, virtual links in the
  * simulator. Types only.
  */
+import type { LargeBytes } from '../base/bytes/large-bytes.js'
 import type { MemberId } from '../base/ids.js'
 import type { Message } from '../wire/raftpb.js'
 
@@ -28,8 +29,11 @@ export interface PeerNetwork {
   send(messages: readonly Message[]): void
   /** Writes queued messages now, because the caller is about to block the thread. */
   flush(): void
-  /** Sends one MsgSnap with its body; the outcome comes back through `PeerEvents.snapshotSent`. */
-  sendSnapshot(message: Message, body: SnapshotBody): void
+  /**
+   * Sends one MsgSnap with its body; the outcome comes back through `PeerEvents.snapshotSent`.
+   * `data` replaces the data of the message's snapshot.
+   */
+  sendSnapshot(message: Message, body: SnapshotBody, data?: LargeBytes): void
   /** Connects to a member. A second call for the same id updates its URLs. */
   addPeer(id: MemberId, urls: readonly string[]): void
   /**

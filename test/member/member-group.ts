@@ -29,6 +29,7 @@ import { MemoryLog } from '../api/v2/memory-log.js'
 import { QuickPasswords } from '../api/v2/quick-passwords.js'
 import { SimulatedEngines } from '../simulation/world/engine.js'
 import { MemoryDisk } from '../store/wal/memory-disk.js'
+import { withData } from './with-data.js'
 
 export const TICK_MS = 100
 
@@ -284,7 +285,7 @@ export class MemberGroup {
         for (const message of messages) this.#soon(() => reach(message.to)?.events.deliver(message))
       },
       flush: () => undefined,
-      sendSnapshot: (message, body) => void sendSnapshot(message, body),
+      sendSnapshot: (message, body, data) => void sendSnapshot(withData(message, data), body),
       addPeer: (id, urls) => peers.set(id, urls),
       addRemote: () => undefined,
       updatePeer: (id, urls) => peers.set(id, urls),

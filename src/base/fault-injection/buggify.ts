@@ -106,6 +106,7 @@ export type ThresholdName =
   | 'range/sorted-kvs'
   | 'range/visited-keys'
   | 'repair/backlog-bytes'
+  | 'snapshot/chunk-bytes'
   | 'txn/buffer-bytes'
   | 'txn/immediate-bytes'
   | 'txn/immediate-keys'

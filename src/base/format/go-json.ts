@@ -115,12 +115,12 @@ function compareBytes(a: Uint8Array, b: Uint8Array): number {
 
 /**
  * Orders strings as Go does, by their bytes. UTF-16 order differs only where one side has a
- * surrogate: a pair stands for a code point above all others, a lone one for its byte.
+ * surrogate: a pair stands for a code point above all others, a lone one for its byte. The
+ * strings must be equal before `start`.
  */
-export function compareGo(a: string, b: string): number {
-  if (a === b) return 0
+export function compareGo(a: string, b: string, start = 0): number {
   const length = Math.min(a.length, b.length)
-  for (let at = 0; at < length; at++) {
+  for (let at = start; at < length; at++) {
     const left = a.charCodeAt(at)
     const right = b.charCodeAt(at)
     if (left === right) continue
@@ -136,7 +136,7 @@ export function compareGo(a: string, b: string): number {
     if (leftIsSurrogate !== rightIsSurrogate) return leftIsSurrogate ? 1 : -1
     return left < right ? -1 : 1
   }
-  return a.length < b.length ? -1 : 1
+  return Math.sign(a.length - b.length)
 }
 
 /**

@@ -2,15 +2,10 @@
 import { Quoter } from '../../base/format/go-json.js'
 import { createV2Error, V2_CODES, type V2Error } from '../../base/v2/errors.js'
 import { encodeV2Event, type V2Event, writeFileEvent } from './event.js'
-import { isLongValue, type WriteText } from './text-bytes.js'
+import { isLongValue, type WriteText } from './text-chunks.js'
 
 /** Number of events kept. A watcher that asks for an evicted event gets error 401. */
 export const EVENT_HISTORY_MAX = 1000
-
-/**
- * An event's JSON is cached for the next snapshot up to this length. Longer JSON is encoded again.
- */
-const CACHED_CHARACTERS_MAX = 1024
 
 type ScanResult =
   | { readonly kind: 'event'; readonly event: V2Event }
@@ -46,8 +41,6 @@ const hasLongValue = ({ node, prevNode }: V2Event): boolean =>
 
 export class EventHistory {
   #events: (V2Event | undefined)[] = new Array(EVENT_HISTORY_MAX).fill(undefined)
-  /** Cached JSON of events from an earlier snapshot, by position in the ring. */
-  #encoded: (string | undefined)[] = []
   #size = 0
   #front = 0
   #back = 0
@@ -59,7 +52,6 @@ export class EventHistory {
   add(event: V2Event): void {
     const capacity = this.#events.length
     this.#events[this.#back] = event
-    this.#encoded[this.#back] = undefined
     this.#back = (this.#back + 1) % capacity
     if (this.#size === capacity) this.#front = (this.#front + 1) % capacity
     else this.#size++
@@ -117,7 +109,6 @@ export class EventHistory {
   /** Restores a state, whose ring may have a different capacity than ours. */
   restore(state: HistoryState): void {
     this.#events = [...state.events]
-    this.#encoded = []
     this.#size = state.size
     this.#front = state.front
     this.#back = state.back
@@ -125,25 +116,18 @@ export class EventHistory {
     this.#lastIndex = state.lastIndex
   }
 
-  /** Writes the JSON of `EventHistory`, event by event. */
-  write(write: WriteText): void {
+  /** Writes the JSON of `EventHistory`, and yields after each event. */
+  *write(write: WriteText): Generator<void, void, void> {
     write('{"Queue":{"Events":[')
     for (const [at, event] of this.#events.entries()) {
       if (at > 0) write(',')
       if (event === undefined) write('null')
       else if (hasLongValue(event)) writeFileEvent(event, write)
-      else write(this.#encode(event, at))
+      else write(encodeV2Event(event, '', new Quoter('kept')))
+      if (event !== undefined) yield
     }
     const ring = `"Size":${this.#size},"Front":${this.#front},"Back":${this.#back}`
     write(`],${ring},"Capacity":${this.#events.length}},`)
     write(`"StartIndex":${this.#startIndex},"LastIndex":${this.#lastIndex}}`)
-  }
-
-  #encode(event: V2Event, at: number): string {
-    const cached = this.#encoded[at]
-    if (cached !== undefined) return cached
-    const encoded = encodeV2Event(event, '', new Quoter('kept'))
-    if (encoded.length <= CACHED_CHARACTERS_MAX) this.#encoded[at] = encoded
-    return encoded
   }
 }

@@ -4,7 +4,7 @@
  */
 import { isPlainText, Quoter } from '../../base/format/go-json.js'
 import { formatRfc3339Nano } from '../../base/format/rfc3339.js'
-import { type WriteText, writeQuoted } from './text-bytes.js'
+import { type WriteText, writeQuoted } from './text-chunks.js'
 
 /** The action, with etcd's names. */
 export type V2Action =

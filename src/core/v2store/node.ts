@@ -17,7 +17,7 @@ const NANOS_PER_SECOND = 1_000_000_000n
 const millisToNanos = (ms: number): bigint => BigInt(Math.round(ms * 1000)) * 1000n
 
 export class TreeNode {
-  #path: string
+  readonly path: string
   /** Changes only when the file is replaced. */
   createdIndex: number
   modifiedIndex: number
@@ -40,22 +40,12 @@ export class TreeNode {
     readonly isDirectory: boolean
     readonly expiry?: Expiry | undefined
   }) {
-    this.#path = options.path
+    this.path = options.path
     this.createdIndex = options.createdIndex
     this.modifiedIndex = options.modifiedIndex ?? options.createdIndex
     this.#value = options.value ?? ''
     this.children = options.isDirectory ? new Map() : undefined
     this.expiry = options.expiry
-  }
-
-  get path(): string {
-    return this.#path
-  }
-
-  /** Makes the parent's path a slice of this node's path, so that both share their characters. */
-  sharePathWithParent(): void {
-    const { parent } = this
-    if (parent !== undefined) parent.#path = this.#path.slice(0, parent.#path.length)
   }
 
   get value(): string {

@@ -1,19 +1,21 @@
-/**
- * The v2 store as JSON: what snapshots of etcd 2.x to 3.7 carry, key by key.
- */
+/** Reads the JSON of the v2 store that snapshots of etcd 2.x to 3.7 carry. */
 
-import { compareGo, quoteExact } from '../../base/format/go-json.js'
+import { crc32c } from '../../base/bytes/crc32c.js'
+import { chunksOf, type LargeBytes } from '../../base/bytes/large-bytes.js'
 import { formatRfc3339Nano, parseRfc3339 } from '../../base/format/rfc3339.js'
+import { runAtOnce, type SlicedWork } from '../../base/scheduling/sliced-work.js'
+import { CLUSTER_NAMESPACE } from '../../base/v2/paths.js'
 import type { V2Action, V2Event, V2NodeView } from './event.js'
 import { EventHistory } from './event-history.js'
-import { KEY_DEPTH_MAX } from './key-depth.js'
-import { parseLargeJson } from './large-json.js'
+import { JsonReader, type OnLongString } from './json-reader.js'
 import { type Expiry, TreeNode } from './node.js'
-import { childPath } from './node-path.js'
+import { childPath, nameOf } from './node-path.js'
 import { STATISTICS, Statistics } from './store-statistics.js'
-import { bytesOfText, type WriteText, writeQuoted } from './text-bytes.js'
 
-interface StoreContents {
+/** What to keep of a snapshot. `cluster` checks all of it, but takes memory only for `/0`. */
+export type StoreScope = 'all' | 'cluster'
+
+export interface StoreContents {
   readonly root: TreeNode
   readonly history: EventHistory
   readonly index: number
@@ -26,92 +28,12 @@ type ParseResult =
   | { readonly kind: 'unreadable'; readonly reason: string }
 
 /** Go's zero time: a permanent node. */
-const PERMANENT = '0001-01-01T00:00:00Z'
+export const PERMANENT = '0001-01-01T00:00:00Z'
 const PERMANENT_NS = -62_135_596_800_000_000_000n
 /** Maximum capacity of the event ring in a snapshot. etcd's is 1000. */
 const HISTORY_CAPACITY_MAX = 1 << 20
-/**
- * etcd cannot read a tree of this depth: Go's decoder stops at 10,000 levels of JSON, and each node
- * takes two. In such a tree, whose paths would take quadratic space, only the top nodes have one.
- */
-const UNREADABLE_DEPTH = 5000
-/** The namespace is one level more than a key has. */
-const TOP_DEPTH_MAX = KEY_DEPTH_MAX + 1
-
-/** The depth of the deepest directory; 0 for the root. */
-function depthOf(root: TreeNode): number {
-  let depth = -1
-  for (let level = [root]; level.length > 0; depth++) {
-    const below: TreeNode[] = []
-    for (const { children } of level)
-      for (const child of children?.values() ?? []) if (child.isDirectory) below.push(child)
-    level = below
-  }
-  return depth
-}
-
-function encodeExpiry(expiry: Expiry | undefined): string {
-  if (expiry === undefined) return PERMANENT
-  return expiry.text ?? formatRfc3339Nano(expiry.ns)
-}
-
-function writeNodeStart(node: TreeNode, hasPath: boolean, write: WriteText): void {
-  const path = hasPath ? `"Path":${quoteExact(node.path)},` : ''
-  const indexes = `"CreatedIndex":${node.createdIndex},"ModifiedIndex":${node.modifiedIndex}`
-  const time = `"ExpireTime":"${encodeExpiry(node.expiry)}"`
-  write(`{${path}${indexes},${time},"Value":`)
-  writeQuoted(node.value, write)
-  write(',"Children":')
-}
-
-const DIRECTORY_END = '}}'
-
-/**
- * Children are sorted by name, as Go sorts a map. Iterative, because users control the tree's
- * depth.
- */
-function writeTree(root: TreeNode, pathDepthMax: number, write: WriteText): void {
-  let depth = 0
-  const rest: (string | TreeNode)[] = [root]
-  for (let next = rest.pop(); next !== undefined; next = rest.pop()) {
-    if (typeof next === 'string') {
-      if (next === DIRECTORY_END) depth--
-      write(next)
-      continue
-    }
-    writeNodeStart(next, depth <= pathDepthMax, write)
-    if (next.children === undefined) {
-      write('null}')
-      continue
-    }
-    const children = [...next.children].sort((a, b) => compareGo(b[0], a[0]))
-    write('{')
-    depth++
-    rest.push(DIRECTORY_END)
-    for (const [at, [name, child]] of children.entries()) {
-      const isFirst = at === children.length - 1
-      rest.push(child, `${isFirst ? '' : ','}${quoteExact(name)}:`)
-    }
-  }
-}
-
-/**
- * Encodes the whole store. For a large result, `beforeAllocate` is first called with its size.
- * Cost: all nodes and the history, twice if they are many, and no memory beyond the result.
- */
-export function encodeStore(
-  { root, history, index, statistics, version }: StoreContents,
-  beforeAllocate?: (bytes: number) => void,
-): Uint8Array {
-  const pathDepthMax = depthOf(root) < UNREADABLE_DEPTH ? Number.POSITIVE_INFINITY : TOP_DEPTH_MAX
-  return bytesOfText((write) => {
-    write('{"Root":')
-    writeTree(root, pathDepthMax, write)
-    write(',"WatcherHub":{"EventHistory":')
-    history.write(write)
-    write(`},"CurrentIndex":${index},"Stats":${statistics.encode()},"CurrentVersion":${version}}`)
-  }, beforeAllocate)
-}
+/** Adding children to a directory yields after this many. */
+const SLICE_CHILDREN = 16_384
 
 class Unreadable extends Error {}
 
@@ -146,51 +68,120 @@ function parseTime(value: unknown): bigint {
 }
 
 function parseExpiry(value: unknown): Expiry | undefined {
-  if (value === undefined || value === null) return undefined
+  if (value === undefined || value === null || value === PERMANENT) return undefined
   const ns = parseTime(value)
   if (ns === PERMANENT_NS) return undefined
   const text = asText(value, 'ExpireTime')
   return text === formatRfc3339Nano(ns) ? { ns } : { ns, text }
 }
 
-function parseNode(
-  json: JsonObject,
-  path: string,
-): { node: TreeNode; children: JsonObject | undefined } {
-  const children = json.Children ?? undefined
-  const node = new TreeNode({
-    path,
-    createdIndex: asCount(json.CreatedIndex, 'CreatedIndex'),
-    modifiedIndex: asCount(json.ModifiedIndex, 'ModifiedIndex'),
-    value: asText(json.Value, 'Value'),
-    isDirectory: children !== undefined,
-    expiry: parseExpiry(json.ExpireTime),
-  })
-  return { node, children: children === undefined ? undefined : asObject(children, 'Children') }
+/** A node whose JSON has not ended yet. */
+interface OpenNode {
+  readonly name: string
+  /** Derived from the names. A concatenation, which shares the characters of the parent's path. */
+  readonly path: string
+  readonly isKept: boolean
+  createdIndex: number
+  modifiedIndex: number
+  value: string
+  expiry: Expiry | undefined
+  children: TreeNode[] | undefined
 }
 
-function parseTree(value: unknown): TreeNode {
-  const rootJson = asObject(value, 'a node')
-  const root = parseNode(rootJson, asText(rootJson.Path, 'Path'))
-  if (root.node.path !== '/' || root.children === undefined) {
-    throw new Unreadable('Root is not the root directory')
+function openNode(json: JsonReader, name: string, path: string, isKept: boolean): OpenNode {
+  if (!json.enterObject()) throw new Unreadable('a node is not an object')
+  if (name.includes('/')) throw new Unreadable('a node is misplaced')
+  const [expiry, children] = [undefined, undefined]
+  return { name, path, isKept, createdIndex: 0, modifiedIndex: 0, value: '', expiry, children }
+}
+
+/** Reads a field of a node other than `Children`. Returns false for an unknown one. */
+function readField(json: JsonReader, name: string, node: OpenNode, share: OnLongString): boolean {
+  switch (name) {
+    case 'Path': {
+      const path = asText(scalarOf(json), name)
+      if (node.path === '/' && path !== '/') throw new Unreadable(NOT_ROOT)
+      if (path !== '' && nameOf(path) !== node.name) throw new Unreadable('a node is misplaced')
+      return true
+    }
+    case 'CreatedIndex':
+      node.createdIndex = asCount(scalarOf(json), name)
+      return true
+    case 'ModifiedIndex':
+      node.modifiedIndex = asCount(scalarOf(json), name)
+      return true
+    case 'ExpireTime':
+      node.expiry = parseExpiry(scalarOf(json))
+      return true
+    case 'Value':
+      node.value = asText(scalarOf(json, node.isKept ? share : undefined), name)
+      return true
+    default:
+      return false
   }
-  /** The nodes whose paths were omitted or skipped, each after its parent. */
-  const derived: TreeNode[] = []
-  const rest = [root]
-  for (let next = rest.pop(); next !== undefined; next = rest.pop()) {
-    for (const [name, childValue] of Object.entries(next.children ?? {})) {
-      const json = asObject(childValue, 'a node')
-      const path = asText(json.Path, 'Path')
-      if (path !== '' && !path.endsWith(`/${name}`)) throw new Unreadable('a node is misplaced')
-      const child = parseNode(json, path || childPath(next.node.path, name))
-      next.node.adopt(name, child.node)
-      if (path === '') derived.push(child.node)
-      if (child.children !== undefined) rest.push(child)
+}
+
+const NOT_ROOT = 'Root is not the root directory'
+
+/** The next value if it is a scalar; otherwise an object, which the caller rejects. */
+const scalarOf = (json: JsonReader, share?: OnLongString): unknown =>
+  json.isAtScalar ? json.scalar(share) : {}
+
+function closeNode(node: OpenNode): TreeNode {
+  const { path, createdIndex, modifiedIndex, value, expiry, children } = node
+  return new TreeNode({
+    // Slices share the characters of one path. Separate strings would take quadratic memory.
+    path: children?.[0]?.path.slice(0, path.length) ?? path,
+    createdIndex,
+    modifiedIndex,
+    value,
+    isDirectory: children !== undefined,
+    expiry,
+  })
+}
+
+/** Iterative, because users control the depth of the tree. */
+function* parseTree(
+  json: JsonReader,
+  scope: StoreScope,
+  share: OnLongString,
+): SlicedWork<TreeNode> {
+  const parents: OpenNode[] = []
+  let node = openNode(json, '', '/', true)
+  let isInChildren = false
+  for (;;) {
+    if (json.takePause()) yield
+    const name = json.nextName()
+    if (isInChildren) {
+      isInChildren = false
+      if (name === undefined) continue
+      const path = childPath(node.path, name)
+      const isKept =
+        parents.length > 0 ? node.isKept : scope === 'all' || path === CLUSTER_NAMESPACE
+      parents.push(node)
+      node = openNode(json, name, path, isKept)
+    } else if (name === 'Children') {
+      isInChildren = json.enterObject()
+      if (isInChildren) node.children = []
+      else if (scalarOf(json) !== null) throw new Unreadable('Children is not an object')
+    } else if (name !== undefined) {
+      if (!readField(json, name, node, share)) yield* json.value()
+    } else {
+      const parent = parents.pop()
+      if (node.isKept) {
+        const closed = closeNode(node)
+        let count = 0
+        for (const child of node.children ?? []) {
+          closed.adopt(nameOf(child.path), child)
+          if (++count % SLICE_CHILDREN === 0) yield
+        }
+        if (parent === undefined) return closed
+        parent.children?.push(closed)
+      }
+      node = parent as OpenNode
+      isInChildren = true
     }
   }
-  for (const node of derived.reverse()) node.sharePathWithParent()
-  return root.node
 }
 
 const ACTIONS: readonly V2Action[] = [
@@ -270,17 +261,45 @@ function parseStatistics(value: unknown): Statistics {
   return statistics
 }
 
-/** Parses the JSON of a snapshot, ignoring unknown keys. Cost: linear. */
-export function parseStore(state: Uint8Array): ParseResult {
+/** Makes equal long strings share their memory, because events repeat the tree's values. */
+function sharing(): OnLongString {
+  const byChecksum = new Map<number, string>()
+  return (text, literal) => {
+    const checksum = crc32c(literal)
+    const known = byChecksum.get(checksum)
+    if (known === text) return known
+    byChecksum.set(checksum, text)
+    return text
+  }
+}
+
+function* parseContents(json: JsonReader, scope: StoreScope): SlicedWork<StoreContents> {
+  if (!json.enterObject()) throw new Unreadable('the store is not an object')
+  const share = sharing()
+  let root: TreeNode | undefined
+  const others = new Map<string, unknown>()
+  for (let name = json.nextName(); name !== undefined; name = json.nextName()) {
+    if (name === 'Root') root = yield* parseTree(json, scope, share)
+    else others.set(name, yield* json.value(scope === 'all' ? share : () => ''))
+  }
+  json.end()
+  if (root?.isDirectory !== true) throw new Unreadable(NOT_ROOT)
+  return {
+    root,
+    history: parseHistory(others.get('WatcherHub')),
+    index: asCount(others.get('CurrentIndex'), 'CurrentIndex'),
+    statistics: parseStatistics(others.get('Stats')),
+    version: asCount(others.get('CurrentVersion'), 'CurrentVersion'),
+  }
+}
+
+/**
+ * Parses the JSON of a snapshot, ignoring unknown keys. Cost: linear, and little memory beyond the
+ * result. Throws what reading `state` throws.
+ */
+export function* parseStoreInSlices(state: LargeBytes, scope: StoreScope): SlicedWork<ParseResult> {
   try {
-    const json = asObject(parseLargeJson(state, { skippedName: 'Path' }), 'the store')
-    const contents = {
-      root: parseTree(json.Root),
-      history: parseHistory(json.WatcherHub),
-      index: asCount(json.CurrentIndex, 'CurrentIndex'),
-      statistics: parseStatistics(json.Stats),
-      version: asCount(json.CurrentVersion, 'CurrentVersion'),
-    }
+    const contents = yield* parseContents(new JsonReader(chunksOf(state)), scope)
     return { kind: 'parsed', contents }
   } catch (thrown) {
     if (thrown instanceof Unreadable || thrown instanceof SyntaxError) {
@@ -289,3 +308,7 @@ export function parseStore(state: Uint8Array): ParseResult {
     throw thrown
   }
 }
+
+/** Like `parseStoreInSlices`, for the whole store and without yielding. */
+export const parseStore = (state: LargeBytes): ParseResult =>
+  runAtOnce(parseStoreInSlices(state, 'all'))

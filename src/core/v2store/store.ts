@@ -3,10 +3,13 @@
  * same operations produce the same state on every member. Each operation gets the time (`nowMs`,
  * wall clock in Unix milliseconds), which affects only the displayed TTLs.
  */
+import { type LargeBytes, wholeBytes } from '../../base/bytes/large-bytes.js'
 import { invariant } from '../../base/invariant.js'
+import { runAtOnce, type SlicedWork } from '../../base/scheduling/sliced-work.js'
 import { createV2Error, V2_CODES, type V2Error, type V2ErrorCode } from '../../base/v2/errors.js'
 import { AUTH_NAMESPACE, CLUSTER_NAMESPACE, KEYS_NAMESPACE } from '../../base/v2/paths.js'
 import type { V2Action, V2Event, V2NodeView } from './event.js'
+import { FrozenStore } from './frozen-store.js'
 import { type Expiry, TreeNode } from './node.js'
 import { cleanPath, nameOf } from './node-path.js'
 import type {
@@ -22,7 +25,7 @@ import type {
   V2Result,
   V2WatchOptions,
 } from './operations.js'
-import { encodeStore, parseStore } from './store-json.js'
+import { parseStoreInSlices, type StoreScope } from './store-json.js'
 import { type Statistic, Statistics } from './store-statistics.js'
 import { Tree } from './tree.js'
 import { type V2Watcher, WatcherHub, type WatchResult } from './watcher-hub.js'
@@ -306,26 +309,30 @@ export class V2Store {
     return copy
   }
 
-  /**
-   * The snapshot JSON, encoded synchronously from the store itself. For a large result,
-   * `beforeAllocate` is first called with its size.
-   */
-  saveNoCopy(beforeAllocate?: (bytes: number) => void): Uint8Array {
-    const contents = {
+  /** The current contents, for a snapshot. Cost: all nodes, but a small part of encoding them. */
+  freeze(): FrozenStore {
+    return new FrozenStore({
       root: this.#tree.root,
       history: this.#hub.history,
       index: this.#index,
       statistics: this.#statistics,
       version: this.#version,
-    }
-    return encodeStore(contents, beforeAllocate)
+    })
   }
 
-  /**
-   * Restores what `saveNoCopy` or etcd wrote. Watchers are kept. Unreadable input changes nothing.
-   */
-  recover(state: Uint8Array): RecoverResult {
-    const parsed = parseStore(state)
+  /** The snapshot JSON in one array, without yielding. A running member uses `freeze`. */
+  saveNoCopy(): Uint8Array {
+    return wholeBytes(runAtOnce(this.freeze().encode()))
+  }
+
+  /** Restores a snapshot's JSON. Watchers are kept. Unreadable input changes nothing. */
+  recover(state: LargeBytes, scope: StoreScope = 'all'): RecoverResult {
+    return runAtOnce(this.recoverInSlices(state, scope))
+  }
+
+  /** Like `recover`. The store changes only in the last slice. */
+  *recoverInSlices(state: LargeBytes, scope: StoreScope = 'all'): SlicedWork<RecoverResult> {
+    const parsed = yield* parseStoreInSlices(state, scope)
     if (parsed.kind === 'unreadable') return parsed
     this.#tree = new Tree(parsed.contents.root)
     for (const path of this.#namespaces) this.#tree.ensureNamespace(path)

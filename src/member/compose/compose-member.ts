@@ -5,13 +5,14 @@ import { invariant } from '../../base/invariant.js'
 import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { PeerEvents, PeerNetwork } from '../../ports/peer-network.js'
 import { CorruptSegment, UnreadableSegment } from '../../store/segments/corrupt-segment.js'
+import type { LargeSnapshot } from '../../store/snapshot/snapshot-file.js'
 import { tryPurge } from '../../store/try-purge.js'
-import type { Snapshot } from '../../wire/raftpb.js'
 import { FailpointQueue } from '../failpoint-queue.js'
 import { Member } from '../member.js'
 import { DurableLog } from '../raft/durable-log.js'
 import type { ReplicatedState } from '../replicated-state.js'
 import { RequestIds } from '../request-ids.js'
+import { checkReceivedSnapshot } from '../snapshot/check-received.js'
 import { WatchHub } from '../watch/watch-hub.js'
 import { passMs } from '../watch/watch-limits.js'
 import { createNode } from './create-node.js'
@@ -42,7 +43,7 @@ export async function composeMember<Network extends PeerNetwork>(
   let member: Member | undefined
   const restore = (
     engine: KeyValueEngine,
-    snapshot: Snapshot | undefined,
+    snapshot: LargeSnapshot | undefined,
   ): Promise<ReplicatedState> => {
     const onBackendFailure = (failure: Error): void => {
       const message = backendFailureMessage(failure)
@@ -120,6 +121,7 @@ export async function composeMember<Network extends PeerNetwork>(
     every: ports.every,
     stageSnapshot: async (message, body) => {
       const onReceived = current().beginWork('received-snapshot')
+      await checkReceivedSnapshot(message, scheduler)
       let onSynced: (() => void) | undefined
       const watched = endsWith(body, () => {
         onSynced = current().beginWork('received-snapshot-sync')
@@ -143,7 +145,6 @@ export async function composeMember<Network extends PeerNetwork>(
     onEntryApplied: ports.onEntryApplied,
     isShortOfMemory: ports.isShortOfMemory,
     memoryBudget: ports.memoryBudget,
-    collectBeforeAllocating: ports.collectBeforeAllocating,
     passwords: ports.passwords,
     authObserver: ports.authObserver,
     onRemoved: () =>

@@ -1,6 +1,7 @@
 import { humanSize } from '../../base/format/human-size.js'
 import { idToHex } from '../../base/ids.js'
 import type { Log } from '../../ports/log.js'
+import type { LargeSnapshot } from '../../store/snapshot/snapshot-file.js'
 import { Snapshot } from '../../wire/raftpb.js'
 import type { ReplicatedState } from '../replicated-state.js'
 import type { StartPoint } from './start-point.js'
@@ -10,7 +11,7 @@ const NOTHING = new Uint8Array(0)
 /** Logs what a restart recovered from its snapshot, with etcd's messages, which tools wait for. */
 export function logRecovery(
   { log, start }: { readonly log: Log; readonly start: Pick<StartPoint, 'id' | 'clusterId'> },
-  snapshot: Snapshot,
+  snapshot: LargeSnapshot,
   { backend, membership }: ReplicatedState,
 ): void {
   const { data, metadata } = snapshot

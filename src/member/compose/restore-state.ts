@@ -1,5 +1,7 @@
+import type { LargeBytes } from '../../base/bytes/large-bytes.js'
 import { bytesFromLatin1, latin1FromBytes } from '../../base/bytes/latin1.js'
 import { type ClusterId, type MemberId, memberId, parseHexId } from '../../base/ids.js'
+import { runInSlices } from '../../base/scheduling/sliced-work.js'
 import { API_VERSION } from '../../base/version.js'
 import { Alarms } from '../../core/apply/alarms.js'
 import { StateMachine } from '../../core/apply/state-machine.js'
@@ -25,11 +27,12 @@ import { readMembershipTree } from '../../core/membership/membership-tree.js'
 import type { MembershipBucket, MembershipRows } from '../../core/membership/sinks.js'
 import type { HashSeed } from '../../core/mvcc/key-index/slot-table.js'
 import { MvccStore } from '../../core/mvcc/mvcc-store.js'
+import type { RecoverResult } from '../../core/v2store/operations.js'
 import { V2Store } from '../../core/v2store/store.js'
 import type { EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { SpaceGate } from '../../ports/space-gate.js'
 import { Backend } from '../../store/backend/backend.js'
-import { promisedVoid } from '../../store/backend/promised.js'
+import { promised, promisedVoid } from '../../store/backend/promised.js'
 import { readStored } from '../../store/backend/unreadable-store.js'
 import { fitsQuota } from '../admission/quota.js'
 import type { ReplicatedState } from '../replicated-state.js'
@@ -41,7 +44,7 @@ export interface RestoreOptions {
   /**
    * The v2 store from the snapshot that the WAL continues from; undefined if there is no snapshot.
    */
-  readonly v2State: Uint8Array | undefined
+  readonly v2State: LargeBytes | undefined
   readonly settings: Pick<
     CompositionSettings,
     | 'electionTimeoutMs'
@@ -76,10 +79,15 @@ function membershipRowsOf(backend: Backend): MembershipRows {
   }
 }
 
-function restoredV2(state: Uint8Array | undefined): V2Store {
+async function restoredV2(
+  state: LargeBytes | undefined,
+  defer: RestoreOptions['defer'],
+): Promise<V2Store> {
   const v2 = new V2Store()
   if (state === undefined || state.length === 0) return v2
-  const recovered = v2.recover(state)
+  const recovered = await promised<RecoverResult>((done) =>
+    runInSlices(v2.recoverInSlices(state), defer, done),
+  )
   if (recovered.kind === 'unreadable') {
     throw new Error(`the snapshot's v2 store cannot be read: ${recovered.reason}`)
   }
@@ -199,7 +207,7 @@ export async function restoreState(
   const alarmKeys = (await readBucket(backend, 'alarm')).map(({ key }) => key)
   readStored('an alarm', () => alarms.restore(alarmKeys))
   const auth = await restoredAuth(backend)
-  const v2 = restoredV2(v2State)
+  const v2 = await restoredV2(v2State, options.defer)
   const membershipRows = membershipRowsOf(backend)
   const membership = await restoredMembership({ backend, membershipRows }, v2, options)
   const machine = new StateMachine({

@@ -1,8 +1,8 @@
 import type { ClusterId, LogIndex, MemberId } from '../../base/ids.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import type { MemoryStorage } from '../../core/raft/memory-storage.js'
+import type { LargeSnapshot } from '../../store/snapshot/snapshot-file.js'
 import type { Wal } from '../../store/wal/wal.js'
-import type { Snapshot } from '../../wire/raftpb.js'
 
 /** What a member starts from: its identity, its WAL and Raft log, and its last snapshot. */
 export interface StartPoint {
@@ -14,7 +14,7 @@ export interface StartPoint {
    * The snapshot that the WAL continues from. `composeMember` drops its data once the state is
    * restored, because the data can be large and this object lives as long as the member.
    */
-  snapshot: Snapshot | undefined
+  snapshot: LargeSnapshot | undefined
   /**
    * The other members of the cluster that this member bootstraps or joins. They are needed as peers
    * before the Raft entries that add them have been applied.

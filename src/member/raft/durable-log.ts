@@ -1,9 +1,9 @@
 import { type LogIndex, logIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import { payloadsSize } from '../../core/raft/entry-size.js'
+import type { LargeSnapshot } from '../../store/snapshot/snapshot-file.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import type { Wal } from '../../store/wal/wal.js'
-import type { Snapshot } from '../../wire/raftpb.js'
 import type { Done, MemberWal } from '../ports.js'
 
 /** Limits of a small write, whose latency matters more than batching the messages to peers. */
@@ -19,7 +19,7 @@ export class DurableLog implements MemberWal {
   readonly #walFilesMax: number
   readonly #snapshotFilesMax: number
   readonly #beforeSmallWrite: () => void
-  readonly #saves: { readonly snapshot: Snapshot; readonly done: Done }[] = []
+  readonly #saves: { readonly snapshot: LargeSnapshot; readonly done: Done }[] = []
   /** Index of the newest snapshot that a restart would use. Older files may be purged. */
   #releasedIndex: LogIndex
   /** Index of the newest snapshot that is recorded in the WAL. */
@@ -77,7 +77,7 @@ export class DurableLog implements MemberWal {
   }
 
   /** Saves are serialized: a received snapshot can arrive while a local one is being saved. */
-  saveSnapshot(snapshot: Snapshot, done: Done): void {
+  saveSnapshot(snapshot: LargeSnapshot, done: Done): void {
     this.#saves.push({ snapshot, done })
     if (this.#saves.length === 1) this.#saveNext()
   }

@@ -4,7 +4,12 @@ import { failpoint, failpointDefers, failpoints } from '../../base/fault-injecti
 import type { LogIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { MemoryStorage } from '../../core/raft/memory-storage.js'
-import { hardStateOf, LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD } from '../../core/raft/message.js'
+import {
+  hardStateOf,
+  LOCAL_APPEND_THREAD,
+  LOCAL_APPLY_THREAD,
+  NO_BYTES,
+} from '../../core/raft/message.js'
 import type { RaftMessage, RawNode, SoftState } from '../../core/raft/raw-node.js'
 import type { Entry, HardState, Snapshot } from '../../wire/raftpb.js'
 import { FailpointQueue } from '../failpoint-queue.js'
@@ -381,7 +386,8 @@ export class RaftLoop {
     this.#applyState = 'active'
     failpoint('raftBeforeApplySnap')
     invariant(snapshot.metadata.index > this.appliedIndex, 'the applied index never decreases')
-    this.#storage.applySnapshot(snapshot)
+    // The data has been loaded, and may be large.
+    this.#storage.applySnapshot({ ...snapshot, data: NO_BYTES })
     failpoint('raftAfterApplySnap')
     this.appliedIndex = snapshot.metadata.index
     this.#skipApplied()

@@ -1,6 +1,7 @@
 import { failpoint, passFailpoint } from '../../base/fault-injection/failpoints.js'
 import type { MemberId } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
+import { NO_BYTES } from '../../core/raft/message.js'
 import type { RaftMessage } from '../../core/raft/raw-node.js'
 import type { LogFields } from '../../ports/log.js'
 import type { SnapshotBody } from '../../ports/peer-network.js'
@@ -15,7 +16,7 @@ import type { RaftLoop } from '../raft/raft-loop.js'
 import type { DurableWrite, WalWriter } from '../raft/wal-writer.js'
 import type { ReplicatedState } from '../replicated-state.js'
 import type { RunState } from '../run-state.js'
-import type { Snapshotter } from './snapshotter.js'
+import type { CapturedSnapshot, Snapshotter } from './snapshotter.js'
 
 const incoming = ({ metadata }: Snapshot): LogFields => ({
   'incoming-leader-snapshot-index': metadata.index,
@@ -43,7 +44,7 @@ export interface SnapshotExchangeOptions
   readonly logWriter: Pick<WalWriter, 'isClosed' | 'write'>
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
   readonly inbox: Pick<PeerInbox, 'snapshotSent'>
-  readonly snapshots: Pick<Snapshotter, 'catchingUp' | 'current' | 'savedIndex'>
+  readonly snapshots: Pick<Snapshotter, 'capture' | 'catchingUp' | 'savedIndex'>
   readonly onFatal: OnFatal
   /** A received snapshot was installed; `state` must become the current state. */
   readonly onReplaced: (state: ReplicatedState, snapshot: Snapshot) => void
@@ -80,20 +81,23 @@ export class SnapshotExchange {
   send(message: RaftMessage): void {
     const { inbox, log, loop, network, node, snapshots, times } = this.#options
     const { state } = this.#options.current
-    let taken: Snapshot | undefined
+    let taken: CapturedSnapshot | undefined
     let sent = message
     this.#receivers.add(message.to)
     // Only this program reads the native formats; any other or unknown peer gets etcd's format.
     const own = network.acceptsSegments(message.to) ? 'segments' : 'rows'
     const form = network.isOfThisProgram(message.to) ? own : 'etcd'
+    const fail = (failure: Error | undefined, body: SnapshotBody | undefined): void => {
+      body?.close()
+      this.#receivers.delete(message.to)
+      log.warn('failed to open a database snapshot', { error: failure?.message })
+      // Report the failure, or Raft waits forever.
+      inbox.snapshotSent(message.to, 'failure')
+    }
     state.backend.whole.openSnapshot(
       (failure, content) => {
         if (content === undefined || taken === undefined) {
-          content?.body.close()
-          this.#receivers.delete(message.to)
-          log.warn('failed to open a database snapshot', { error: failure?.message })
-          // Report the failure, or Raft waits forever.
-          inbox.snapshotSent(message.to, 'failure')
+          fail(failure, content?.body)
           return
         }
         const isOfOneEntry = content.index === taken.metadata.index
@@ -103,7 +107,13 @@ export class SnapshotExchange {
           this.#receivers.delete(message.to)
           onClosed()
         })
-        network.sendSnapshot({ ...sent, snapshot: taken }, body)
+        taken.encode((problem, snapshot) => {
+          if (snapshot === undefined) fail(problem, body)
+          else {
+            const { data, metadata } = snapshot
+            network.sendSnapshot({ ...sent, snapshot: { data: NO_BYTES, metadata } }, body, data)
+          }
+        })
       },
       () => {
         const applied = loop.appliedIndex
@@ -111,7 +121,7 @@ export class SnapshotExchange {
         if (this.#options.current.state.backend.consistentIndex > applied) return
         const requested = message.snapshot?.metadata.index ?? 0
         invariant(applied >= requested, 'a snapshot is at least as new as the one Raft asked for')
-        taken = snapshots.current(applied)
+        taken = snapshots.capture(applied)
         // The receiver adopts this term, which must not be older than the commitment of `applied`.
         if (isRequestedSnapshot(message)) sent = { ...message, term: node.term }
         node.reportSnapshotIndex(message.to, applied)

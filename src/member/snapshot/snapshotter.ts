@@ -1,7 +1,9 @@
 import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { type LogIndex, logIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
-import type { Snapshot } from '../../wire/raftpb.js'
+import { runInSlices } from '../../base/scheduling/sliced-work.js'
+import type { LargeSnapshot } from '../../store/snapshot/snapshot-file.js'
+import type { SnapshotMetadata } from '../../wire/raftpb.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import type { OnFatal } from '../ports.js'
@@ -20,21 +22,20 @@ export const UNSAVED_BYTES_MAX = 32 * 1024 ** 2
  * A large v2 store makes snapshots large, so the payload may grow to this multiple of their size.
  */
 const LOG_PER_SNAPSHOT = 4
-/** Caps that payload at this multiple of `logBytesMax`, as creating a snapshot needs memory too. */
+/** Caps that payload at this multiple of `logBytesMax`, as a restart holds it in memory. */
 const UNSAVED_SHARE = 1.5
+
+/** The membership and the v2 store as of one entry. Later entries do not change it. */
+export interface CapturedSnapshot {
+  readonly metadata: SnapshotMetadata
+  /** Encodes a small v2 store synchronously, and a large one over many event-loop iterations. */
+  encode(done: (failure: Error | undefined, snapshot: LargeSnapshot | undefined) => void): void
+}
 
 export interface SnapshotterOptions
   extends Pick<
     MemberOptions,
-    | 'clock'
-    | 'log'
-    | 'collectBeforeAllocating'
-    | 'node'
-    | 'scheduler'
-    | 'settings'
-    | 'snapshotIndex'
-    | 'storage'
-    | 'wal'
+    'clock' | 'log' | 'node' | 'scheduler' | 'settings' | 'snapshotIndex' | 'storage' | 'wal'
   > {
   readonly current: Pick<CurrentState, 'confState' | 'state'>
   readonly runState: Pick<RunState, 'isStopped'>
@@ -60,14 +61,6 @@ export class Snapshotter {
   #isSaveDue = false
   /** The loop's `appliedBytes` beyond which the next snapshot is due. */
   #dueAtBytes: number
-  /**
-   * Runs once the saved snapshot is unreferenced, so that its memory causes no write to be
-   * rejected. The next snapshot waits for this, because two may not fit in memory.
-   */
-  readonly #freeSaved = (): void => {
-    this.#isSaving = false
-    this.#options.collectBeforeAllocating?.(0)
-  }
 
   constructor(options: SnapshotterOptions) {
     this.#options = options
@@ -78,16 +71,21 @@ export class Snapshotter {
     if (current.state.membership.downgrade.isEnabled) this.cutThrough(storage.lastIndex())
   }
 
-  /** Creates a snapshot of the current state; `applied` is the applied index. */
-  current(applied: LogIndex): Snapshot {
-    const { collectBeforeAllocating, storage } = this.#options
+  /** Captures the current state; `applied` is the applied index. */
+  capture(applied: LogIndex): CapturedSnapshot {
+    const { scheduler, storage } = this.#options
     const { confState, state } = this.#options.current
     const term = storage.term(applied)
     invariant(typeof term === 'number', 'the applied entry is in the Raft log')
-    return {
-      data: state.v2.saveNoCopy(collectBeforeAllocating),
-      metadata: { confState, index: applied, term },
-    }
+    const metadata = { confState, index: applied, term }
+    const v2 = state.v2.freeze()
+    const encode: CapturedSnapshot['encode'] = (done) =>
+      runInSlices(
+        v2.encode(),
+        (task) => scheduler.soon(task),
+        (failure, data) => done(failure, data && { data, metadata }),
+      )
+    return { metadata, encode }
   }
 
   /** Truncates the in-memory Raft log, and saves a snapshot if one is due or `isForced` is set. */
@@ -168,41 +166,54 @@ export class Snapshotter {
   }
 
   #save(applied: LogIndex): void {
-    const { log, loop, onFatal, storage, wal } = this.#options
+    const { log, loop, runState } = this.#options
     const { state } = this.#options.current
-    const snapshot = this.current(applied)
+    const captured = this.capture(applied)
+    const { appliedBytes } = loop
     this.#isSaving = true
     this.#isSaveDue = false
-    this.#dueAtBytes = loop.appliedBytes + this.#bytesUntilNext(snapshot.data.length)
     log.info('triggering snapshot', {
       'local-member-applied-index': applied,
       'local-member-snapshot-index': this.savedIndex,
       'local-member-snapshot-count': this.#options.settings.snapshotCount,
     })
-    // A shutdown can interrupt the save; that is not a fatal error.
-    const fail = (failure: Error): void => {
-      if (!this.#options.runState.isStopped) onFatal('failed to save snapshot', failure)
-    }
     state.backend.flush(true, (flushFailure) => {
       if (flushFailure !== undefined) {
-        fail(flushFailure)
+        this.#fail(flushFailure)
         return
       }
-      // A restart ignores a snapshot whose index is above the commit index in the WAL.
-      loop.writeDeferred()
-      wal.saveSnapshot(snapshot, (saveFailure) => {
-        if (this.#options.collectBeforeAllocating === undefined) this.#isSaving = false
-        else this.#options.scheduler.soon(this.#freeSaved)
-        if (saveFailure !== undefined) {
-          fail(saveFailure)
-          return
-        }
+      captured.encode((failure, snapshot) => {
+        if (snapshot === undefined) this.#fail(failure)
         // A received snapshot may have overtaken this one.
-        if (applied > this.savedIndex) this.savedIndex = applied
-        log.info('saved snapshot', { 'snapshot-index': applied })
-        const cut = storage.firstIndex() - 1
-        if (cut > 0) log.info('compacted Raft logs', { 'compact-index': cut })
+        else if (runState.isStopped || this.savedIndex >= applied) this.#isSaving = false
+        else {
+          this.#dueAtBytes = appliedBytes + this.#bytesUntilNext(snapshot.data.length)
+          this.#write(snapshot)
+        }
       })
     })
+  }
+
+  #write(snapshot: LargeSnapshot): void {
+    const { log, loop, storage, wal } = this.#options
+    const { index } = snapshot.metadata
+    // A restart ignores a snapshot whose index is above the commit index in the WAL.
+    loop.writeDeferred()
+    wal.saveSnapshot(snapshot, (failure) => {
+      this.#isSaving = false
+      if (failure !== undefined) {
+        this.#fail(failure)
+        return
+      }
+      if (index > this.savedIndex) this.savedIndex = index
+      log.info('saved snapshot', { 'snapshot-index': index })
+      const cut = storage.firstIndex() - 1
+      if (cut > 0) log.info('compacted Raft logs', { 'compact-index': cut })
+    })
+  }
+
+  /** A shutdown can interrupt the save; that is not a fatal error. */
+  #fail(failure: Error | undefined): void {
+    if (!this.#options.runState.isStopped) this.#options.onFatal('failed to save snapshot', failure)
   }
 }

@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { LargeBytes } from '../../base/bytes/large-bytes.js'
 import { idToHex, type MemberId, NO_MEMBER } from '../../base/ids.js'
 import { InvariantViolation, invariant } from '../../base/invariant.js'
 import type { PeerNetwork, SnapshotBody } from '../../ports/peer-network.js'
@@ -127,7 +128,7 @@ export class PeerTransport implements PeerNetwork {
     this.#context.unsent.flush()
   }
 
-  sendSnapshot(message: Message, body: SnapshotBody): void {
+  sendSnapshot(message: Message, body: SnapshotBody, data?: LargeBytes): void {
     const hasSnapshot = message.type === 'MsgSnap' && message.snapshot !== undefined
     invariant(hasSnapshot, 'a snapshot body follows a MsgSnap with its snapshot')
     const peer = this.#peers.get(message.to)
@@ -138,7 +139,7 @@ export class PeerTransport implements PeerNetwork {
       return
     }
     this.#snapshotsInFlight++
-    void peer.sendSnapshot(message, body).finally(() => this.#snapshotsInFlight--)
+    void peer.sendSnapshot(message, body, data).finally(() => this.#snapshotsInFlight--)
   }
 
   addPeer(id: MemberId, urls: readonly string[]): void {

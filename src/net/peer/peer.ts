@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http'
+import type { LargeBytes } from '../../base/bytes/large-bytes.js'
 import { idToHex, type MemberId } from '../../base/ids.js'
 import type { SnapshotBody } from '../../ports/peer-network.js'
 import type { Message } from '../../wire/raftpb.js'
@@ -154,8 +155,8 @@ export class Peer {
     reportDropped(this.#context, this.#status, message, channel)
   }
 
-  sendSnapshot(message: Message, body: SnapshotBody): Promise<void> {
-    return this.#snapshots.send(message, body)
+  sendSnapshot(message: Message, body: SnapshotBody, data?: LargeBytes): Promise<void> {
+    return this.#snapshots.send(message, body, data)
   }
 
   hasUrls(urls: readonly string[]): boolean {

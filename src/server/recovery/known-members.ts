@@ -4,13 +4,13 @@ import { dryRunChanges } from '../../core/membership/dry-run.js'
 import { Membership } from '../../core/membership/membership.js'
 import { readMembershipTree, type StoredMembership } from '../../core/membership/membership-tree.js'
 import { V2Store } from '../../core/v2store/store.js'
-import type { Snapshot } from '../../wire/raftpb.js'
+import type { LargeSnapshot } from '../../store/snapshot/snapshot-file.js'
 import type { Findings } from './findings.js'
 
 /** The membership in a snapshot; undefined if it is unreadable. Cost: parses the v2 store. */
-export function membershipIn(snapshot: Snapshot | undefined): StoredMembership | undefined {
+export function membershipIn(snapshot: LargeSnapshot | undefined): StoredMembership | undefined {
   const tree = new V2Store()
-  if (snapshot !== undefined && snapshot.data.length > 0) tree.recover(snapshot.data)
+  if (snapshot !== undefined && snapshot.data.length > 0) tree.recover(snapshot.data, 'cluster')
   const read = readMembershipTree(tree)
   return read.kind === 'read' ? read.stored : undefined
 }

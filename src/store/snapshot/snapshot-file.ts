@@ -1,9 +1,23 @@
 import { crc32c } from '../../base/bytes/crc32c.js'
+import { crc32cCombine } from '../../base/bytes/crc32c-combine.js'
+import {
+  chunkBytesMax,
+  chunksOf,
+  type LargeBytes,
+  wholeBytes,
+} from '../../base/bytes/large-bytes.js'
+import { invariant } from '../../base/invariant.js'
 import { SnapshotFile } from '../../wire/disk-messages.js'
-import { Snapshot } from '../../wire/raftpb.js'
-import { WireError } from '../../wire/reader.js'
+import { Snapshot, type SnapshotMetadata } from '../../wire/raftpb.js'
+import { Reader, WireError } from '../../wire/reader.js'
 import { Writer } from '../../wire/writer.js'
 import { SnapshotError } from './snapshot-error.js'
+
+/** A Raft snapshot whose data, the v2 store, need not be in memory. */
+export interface LargeSnapshot {
+  readonly data: LargeBytes
+  readonly metadata: SnapshotMetadata
+}
 
 /** Encodes a snapshot file: the checksum, then the encoded snapshot. */
 export function encodeSnapshotFile(snapshot: Snapshot): Uint8Array {
@@ -11,35 +25,97 @@ export function encodeSnapshotFile(snapshot: Snapshot): Uint8Array {
   return SnapshotFile.encode({ crc: crc32c(data), data })
 }
 
-/** Data of at least this size is written without a copy. Each part costs a sync, a copy memory. */
-const ZERO_COPY_BYTES_MIN = 1024 ** 2
-/** Tags of `Snapshot.data`, and of the file's checksum and data. */
-const [STATE_TAG, CRC_TAG, DATA_TAG] = [0x0a, 0x08, 0x12]
+/** Tags of the file's checksum and content, and of `Snapshot.data` in that content. */
+const [CRC_TAG, CONTENT_TAG, DATA_TAG] = [0x08, 0x12, 0x0a]
+/** Three tags, each with a varint. */
+export const HEADER_BYTES_MAX = 33
+/** The longest input that `crc32cCombine` can skip at once. */
+const COMBINED_BYTES_MAX = 2 ** 32 - 1
 
-/** The bytes of `encodeSnapshotFile` in consecutive parts. Large data is one part, not a copy. */
-export function snapshotFileParts(snapshot: Snapshot): readonly Uint8Array[] {
-  const { data, metadata } = snapshot
-  if (data.length < ZERO_COPY_BYTES_MIN) return [encodeSnapshotFile(snapshot)]
+/** The checksum of a file's content: the data, with the bytes before and after it. */
+export function fileCrc(before: Uint8Array, data: LargeBytes, after: Uint8Array): number {
+  let crc = crc32c(before)
+  for (let rest = data.length; rest > 0; rest -= COMBINED_BYTES_MAX)
+    crc = crc32cCombine(crc, 0, Math.min(rest, COMBINED_BYTES_MAX))
+  crc ^= 'crc' in data ? data.crc : crc32c(data)
+  return crc32c(after, 0, after.length, crc)
+}
+
+/**
+ * The bytes of `encodeSnapshotFile` in consecutive parts, each valid only until the next is
+ * requested. A small file is one part, because each part costs a sync.
+ */
+export function* snapshotFileParts({
+  data,
+  metadata,
+}: LargeSnapshot): Generator<Uint8Array, void, void> {
+  if (data.length <= chunkBytesMax()) {
+    yield encodeSnapshotFile({ data: wholeBytes(data), metadata })
+    return
+  }
   const out = new Writer()
-  out.byte(STATE_TAG)
+  out.byte(DATA_TAG)
   out.counter(data.length)
   const before = out.take()
   const after = Snapshot.encode({ metadata })
-  const parts = [before, data, after]
   out.byte(CRC_TAG)
-  out.uint32(parts.reduce((crc, part) => crc32c(part, 0, part.length, crc), 0))
-  out.byte(DATA_TAG)
+  out.uint32(fileCrc(before, data, after))
+  out.byte(CONTENT_TAG)
   out.counter(before.length + data.length + after.length)
   out.raw(before)
-  return [out.take(), data, after]
+  yield out.take()
+  let length = 0
+  let crc = 0
+  for (const chunk of chunksOf(data)) {
+    length += chunk.length
+    crc = crc32c(chunk, 0, chunk.length, crc)
+    yield chunk
+  }
+  const isSame = length === data.length && (!('crc' in data) || crc === data.crc)
+  invariant(isSame, 'the data of a snapshot file matches its header')
+  yield after
 }
+
+/** Where the data is in a snapshot file. */
+interface SnapshotHeader {
+  readonly crc: number
+  /** The content before the data. */
+  readonly before: Uint8Array
+  readonly dataStart: number
+  readonly dataBytes: number
+  /** The size of the file. */
+  readonly end: number
+}
+
+/** Decodes the first bytes of a file, whose fields are in order. Throws SnapshotError. */
+export function decodeSnapshotHeader(bytes: Uint8Array): SnapshotHeader {
+  const reader = new Reader(bytes)
+  const expect = (tag: number): Reader => {
+    if (reader.tag() !== tag) throw new WireError('unexpected field')
+    return reader
+  }
+  return decoded(() => {
+    const crc = expect(CRC_TAG).uint32()
+    const contentBytes = expect(CONTENT_TAG).counter()
+    const contentStart = reader.position
+    // Empty data is omitted, and the metadata follows.
+    const dataBytes = bytes[contentStart] === DATA_TAG ? expect(DATA_TAG).counter() : 0
+    const dataStart = reader.position
+    const before = bytes.subarray(contentStart, dataStart)
+    return { crc, before, dataStart, dataBytes, end: contentStart + contentBytes }
+  })
+}
+
+/** Decodes the content after the data. Throws SnapshotError. */
+export const decodeMetadata = (after: Uint8Array): SnapshotMetadata =>
+  decoded(() => Snapshot.decode(after)).metadata
 
 /** Decodes a file written by `encodeSnapshotFile` or by etcd. Throws SnapshotError. */
 export function decodeSnapshotFile(bytes: Uint8Array): Snapshot {
   if (bytes.length === 0) throw new SnapshotError('EMPTY')
   const { crc, data } = decoded(() => SnapshotFile.decode(bytes))
-  if (data === undefined || data.length === 0 || crc === 0) throw new SnapshotError('EMPTY')
-  if (crc32c(data) !== crc) throw new SnapshotError('CRC_MISMATCH')
+  if (data === undefined || data.length === 0) throw new SnapshotError('EMPTY')
+  if (crc32c(data) !== crc) throw new SnapshotError(crc === 0 ? 'EMPTY' : 'CRC_MISMATCH')
   return decoded(() => Snapshot.decode(data))
 }
 

@@ -4,7 +4,7 @@ import type { Clock } from '../../ports/clock.js'
 import type { Disk, DiskDone, DiskError, DiskFile } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import type { Snapshot } from '../../wire/raftpb.js'
-import { decodeSnapshotFile, snapshotFileParts } from './snapshot-file.js'
+import { decodeSnapshotFile, type LargeSnapshot, snapshotFileParts } from './snapshot-file.js'
 import { parseDatabaseName, parseSnapshotName, snapshotName } from './snapshot-name.js'
 import type { SpareSnapshot } from './spare-snapshot.js'
 
@@ -62,7 +62,7 @@ export class SnapshotFiles {
    * Writes a snapshot file, which is durable at `done`. It is written under a temporary name and
    * then renamed, so a file with a snapshot's name is always complete. The index must be above 0.
    */
-  save(snapshot: Snapshot, done: (error: DiskError | undefined) => void): void {
+  save(snapshot: LargeSnapshot, done: (error: DiskError | undefined) => void): void {
     invariant(!this.#isSaving, 'one snapshot is saved at a time')
     invariant(snapshot.metadata.index > 0, 'an empty snapshot is not saved')
     const name = snapshotName(snapshot.metadata)
@@ -78,6 +78,7 @@ export class SnapshotFiles {
     const nowMs = (): number => this.#observer?.clock.monotonicMs() ?? 0
     const startedMs = nowMs()
     const parts = snapshotFileParts(snapshot)
+    const first = parts.next()
     const encodedMs = nowMs()
     const finish: DiskDone = (failure) => {
       this.#isSaving = false
@@ -88,7 +89,7 @@ export class SnapshotFiles {
       done(failure)
       if (!this.#isSaving) this.#onIdle?.()
     }
-    writeParts(file, parts, 0, (writeError) => {
+    writeParts(file, parts, first, 0, (writeError) => {
       let failure = writeError
       try {
         file.close()
@@ -130,7 +131,7 @@ export class SnapshotFiles {
   }
 
   /** Updates the spare copy, once the WAL has the snapshot's record. A failure is only logged. */
-  writeSpare(snapshot: Snapshot): void {
+  writeSpare(snapshot: LargeSnapshot): void {
     try {
       this.#spare?.write(snapshot)
     } catch (error) {
@@ -179,17 +180,24 @@ export class SnapshotFiles {
   }
 }
 
-/** Writes the parts consecutively from `offset`, and stops at the first failure. */
+/**
+ * Writes the parts consecutively from `offset`, and stops at the first failure. Each is produced
+ * when the one before it is written.
+ */
 function writeParts(
   file: DiskFile,
-  [part, ...rest]: readonly Uint8Array[],
+  parts: Iterator<Uint8Array, void>,
+  { value: part }: IteratorResult<Uint8Array, void>,
   offset: number,
   done: DiskDone,
 ): void {
-  invariant(part !== undefined, 'there is a part to write')
+  if (part === undefined) {
+    done(undefined)
+    return
+  }
   file.write(part, offset, (failure) => {
-    if (failure !== undefined || rest.length === 0) done(failure)
-    else writeParts(file, rest, offset + part.length, done)
+    if (failure !== undefined) done(failure)
+    else writeParts(file, parts, parts.next(), offset + part.length, done)
   })
 }
 

@@ -1,6 +1,6 @@
+import { wholeBytes } from '../../base/bytes/large-bytes.js'
 import type { Disk } from '../../ports/disk.js'
-import type { Snapshot } from '../../wire/raftpb.js'
-import { encodeSnapshotFile } from './snapshot-file.js'
+import { encodeSnapshotFile, type LargeSnapshot } from './snapshot-file.js'
 
 /** Name of the spare in `member/`. */
 export const SPARE_SNAPSHOT = 'snapshot.spare'
@@ -22,14 +22,14 @@ export class SpareSnapshot {
   }
 
   /** A snapshot that is too large to be written twice leaves no spare. Throws DiskError. */
-  write(snapshot: Snapshot): void {
-    if (snapshot.data.length > SPARE_BYTES_MAX) {
+  write({ data, metadata }: LargeSnapshot): void {
+    if (data.length > SPARE_BYTES_MAX) {
       this.remove()
       return
     }
     const file = this.#disk.open(this.#path, { create: true, isDurable: false })
     try {
-      file.writeSync(encodeSnapshotFile(snapshot), 0)
+      file.writeSync(encodeSnapshotFile({ data: wholeBytes(data), metadata }), 0)
     } finally {
       file.close()
     }

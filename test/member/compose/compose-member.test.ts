@@ -1,8 +1,10 @@
 // Goal: a member's parts work together for saving, sending and installing snapshots, purging files,
 // and watches. Method: in-memory members with a fake clock.
 import { expect, test, vi } from 'vitest'
+import { V2Store } from '../../../src/core/v2store/store.js'
 import type { MembershipOutcome } from '../../../src/member/cluster/membership-service.js'
 import type { StartPoint } from '../../../src/member/compose/start-point.js'
+import { Message, Snapshot } from '../../../src/wire/raftpb.js'
 import { diskError } from '../../store/wal/memory-disk.js'
 import { type SystemErrorName, systemError } from '../../support/system-errors.js'
 import { linesOf, MemberGroup, observedOf, restart } from '../member-group.js'
@@ -159,7 +161,7 @@ test('a start frees memory before it loads the v2 snapshot, and does not retain 
   const group = await MemberGroup.start(1, {
     ports: { collectBeforeAllocating: (bytes) => rooms.push(bytes) },
   })
-  const { data } = group.host(0).member.snapshot()
+  const data = group.host(0).member.state.v2.saveNoCopy()
   group.host(0).member.snapshotNow()
   await group.settle()
   let start: StartPoint | undefined
@@ -167,5 +169,18 @@ test('a start frees memory before it loads the v2 snapshot, and does not retain 
     start = restart(place)
     return start
   })
-  expect([rooms, start?.snapshot?.data.length]).toEqual([[0, data.length], 0])
+  expect([rooms, start?.snapshot?.data.length]).toEqual([[data.length], 0])
+})
+
+const EMPTY_V2 = Buffer.from(new V2Store().saveNoCopy()).toString()
+
+test.each([
+  ['{"Root":{', 'unexpected end of JSON'],
+  [EMPTY_V2.replace('"Value":""', '"Value":1'), 'Value is not a string'],
+])('a received snapshot that could not be loaded is rejected: %#', async (json, reason) => {
+  const group = await MemberGroup.start(1)
+  const snapshot = Snapshot.create({ data: Buffer.from(json) })
+  const body = { [Symbol.asyncIterator]: () => expect.fail('the body is stored') }
+  const message = Message.create({ type: 'MsgSnap', snapshot })
+  await expect(group.host(0).events.receiveSnapshot(message, body)).rejects.toThrow(reason)
 })

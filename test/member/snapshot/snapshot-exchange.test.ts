@@ -7,6 +7,7 @@ import {
   SnapshotExchange,
   type SnapshotExchangeOptions,
 } from '../../../src/member/snapshot/snapshot-exchange.js'
+import type { CapturedSnapshot } from '../../../src/member/snapshot/snapshotter.js'
 import { Snapshot } from '../../../src/wire/raftpb.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { optionsWith } from '../options-with.js'
@@ -18,9 +19,14 @@ function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?:
   const log = new MemoryLog()
   const error = (at: Failing): Error | undefined => (fails === at ? new Error('EIO') : undefined)
   const body = { next: () => undefined, close: () => story.push('let go') }
+  const snapshotAt = (index: number) =>
+    Snapshot.create({ metadata: { index: logIndex(index) } as never })
   const snapshots = {
     savedIndex: logIndex(0),
-    current: (index: number) => Snapshot.create({ metadata: { index: logIndex(index) } as never }),
+    capture: (index: number): CapturedSnapshot => ({
+      metadata: snapshotAt(index).metadata,
+      encode: (done) => done(undefined, snapshotAt(index)),
+    }),
     catchingUp: { add: (id: bigint, index: number) => story.push(`${id} needs from ${index}`) },
   }
   const state = {
@@ -70,8 +76,7 @@ function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?:
   const exchange = new SnapshotExchange(options)
   const send = (to: bigint): void =>
     exchange.send(createMessage({ type: 'MsgSnap', to: memberId(to) }))
-  const install = (): void =>
-    exchange.install(snapshots.current(9), {} as never, () => story.push('done'))
+  const install = (): void => exchange.install(snapshotAt(9), {} as never, () => story.push('done'))
   return { exchange, install, log, logWriter, send, snapshots, story }
 }
 

@@ -23,6 +23,10 @@ function setup(options: Options, v2Bytes = 2, ports: object = {}) {
   const flushes: ((failure?: Error) => void)[] = []
   const saves: ((failure?: Error) => void)[] = []
   const loop = { appliedBytes: 0, writeDeferred: () => story.push('write commit') }
+  function* encode() {
+    if ('scheduler' in ports) yield
+    return new Uint8Array(v2Bytes)
+  }
   const member = optionsWith<SnapshotterOptions>({
     ...ports,
     settings: options,
@@ -41,7 +45,7 @@ function setup(options: Options, v2Bytes = 2, ports: object = {}) {
       confState: ConfState.create(),
       state: {
         membership: { downgrade: { isEnabled: false } },
-        v2: { saveNoCopy: () => new Uint8Array(v2Bytes) },
+        v2: { freeze: () => ({ encode }) },
         backend: {
           flush: (sync, done) => {
             story.push(sync ? 'flush and sync' : 'flush')
@@ -203,21 +207,22 @@ describe('Snapshotter', () => {
     expect(flushes).toHaveLength(2)
   })
 
-  test('under a memory limit, creates no snapshot until the previous one is freed', () => {
+  test.each([
+    ['is saved', 0, ['write commit', 'save 3']],
+    ['is dropped if a received one has overtaken it', 5, []],
+  ])('a snapshot that is encoded over several iterations %s', (_, receivedIndex, expected) => {
     const tasks: (() => void)[] = []
     const scheduler = { soon: (task: () => void) => tasks.push(task) }
-    const ports = { collectBeforeAllocating: () => undefined, scheduler }
-    const { keeper, flushes, saves, grow } = setup(
-      { snapshotCount: 1, catchUpEntries: 5 },
-      2,
-      ports,
-    )
+    const options = { snapshotCount: 1, catchUpEntries: 5 }
+    const { keeper, story, flushes, saves, grow } = setup(options, 2, { scheduler })
     keeper.maybeSave(grow(3), false)
     flushes[0]?.()
-    saves[0]?.()
     keeper.maybeSave(grow(6), false)
-    expect(flushes).toHaveLength(1)
+    expect(story).toEqual(['flush and sync'])
+    keeper.savedIndex = logIndex(receivedIndex)
     tasks[0]?.()
+    expect(story.slice(1)).toEqual(expected)
+    saves[0]?.()
     keeper.maybeSave(grow(7), false)
     expect(flushes).toHaveLength(2)
   })

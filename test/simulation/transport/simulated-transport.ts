@@ -1,5 +1,6 @@
 import { createServer } from 'node:http'
 import type { Socket } from 'node:net'
+import type { LargeBytes } from '../../../src/base/bytes/large-bytes.js'
 import type { ClusterId, MemberId } from '../../../src/base/ids.js'
 import { HTTP_IDLE_MS } from '../../../src/net/http1/serial-server.js'
 import type { PeerTimers } from '../../../src/net/peer/http/peer-timers.js'
@@ -44,8 +45,8 @@ class ObservedTransport extends PeerTransport {
     super.send(messages)
   }
 
-  override sendSnapshot(message: Message, body: SnapshotBody): void {
-    super.sendSnapshot(message, this.observeBody(message, body))
+  override sendSnapshot(message: Message, body: SnapshotBody, data?: LargeBytes): void {
+    super.sendSnapshot(message, this.observeBody(message, body), data)
   }
 }
 

@@ -1,7 +1,9 @@
+import type { LargeBytes } from '../../../src/base/bytes/large-bytes.js'
 import { SlabAllocator } from '../../../src/base/bytes/slab.js'
 import type { MemberId } from '../../../src/base/ids.js'
 import type { PeerEvents, PeerNetwork, SnapshotBody } from '../../../src/ports/peer-network.js'
 import { Message } from '../../../src/wire/raftpb.js'
+import { withData } from '../../member/with-data.js'
 import type { NetworkOptions } from '../options.js'
 import type { EventQueue } from './event-queue.js'
 import type { Mark } from './marks.js'
@@ -365,7 +367,8 @@ class Attachment implements PeerNetwork {
     for (const message of messages) this.#network.transmit(this.#host, message)
   }
 
-  sendSnapshot(message: Message, body: SnapshotBody): void {
+  sendSnapshot(given: Message, body: SnapshotBody, data?: LargeBytes): void {
+    const message = withData(given, data)
     this.#network.onSnapshotSent(this.#host, message)
     if (!this.#peers.has(message.to) || this.#snapshotsInFlight >= SNAPSHOTS_MAX) {
       body.close()

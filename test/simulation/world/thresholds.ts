@@ -42,6 +42,7 @@ const CHOICES: Readonly<Record<ThresholdName, readonly number[]>> = {
   'range/sorted-kvs': KEYS,
   'range/visited-keys': KEYS,
   'repair/backlog-bytes': [300, 4000],
+  'snapshot/chunk-bytes': [1000, 4000],
   'txn/buffer-bytes': BYTES,
   'txn/immediate-bytes': BYTES,
   'txn/immediate-keys': KEYS,

@@ -1,10 +1,15 @@
 /** Goal: a snapshot file has its final name only when it is complete. Method: an in-memory disk. */
 import { beforeEach, describe, expect, test, vi } from 'vitest'
+import { chunksOf, measureChunks, wholeBytes } from '../../../src/base/bytes/large-bytes.js'
 import { logIndex, memberId, term } from '../../../src/base/ids.js'
+import { runAtOnce } from '../../../src/base/scheduling/sliced-work.js'
 import type { Log } from '../../../src/ports/log.js'
+import { readSnapshotFile } from '../../../src/store/snapshot/read-snapshot-file.js'
 import {
   decodeSnapshotFile,
+  decodeSnapshotHeader,
   encodeSnapshotFile,
+  type LargeSnapshot,
   snapshotFileParts,
 } from '../../../src/store/snapshot/snapshot-file.js'
 import { SnapshotFiles } from '../../../src/store/snapshot/snapshot-files.js'
@@ -43,7 +48,7 @@ beforeEach(() => {
   files.prepare()
 })
 
-const save = (snapshot: Snapshot): Promise<Error | undefined> =>
+const save = (snapshot: LargeSnapshot): Promise<Error | undefined> =>
   new Promise((resolve) => files.save(snapshot, resolve))
 const put = (name: string, bytes = new Uint8Array(0)): void => {
   disk.files.set(`${DIRECTORY}/${name}`, { bytes, isLocked: false })
@@ -55,20 +60,50 @@ describe('a snapshot file', () => {
   })
 
   test.each([
-    2 ** 20 - 1,
+    2 ** 20 - 20,
     2 ** 20,
+    2 ** 20 + 1,
     2 ** 21 - 8,
     2 ** 21,
-  ])('has the same bytes when %d bytes of data are written without a copy', async (bytes) => {
-    const snapshot = { ...snapshotOf(7), data: new Uint8Array(bytes).fill(7) }
-    expect(snapshotFileParts(snapshot).includes(snapshot.data)).toBe(bytes >= 2 ** 20)
-    expect(await save(snapshot)).toBeUndefined()
-    const written = disk.read(`${DIRECTORY}/${nameOf(7)}`)
-    expect(Buffer.compare(written, encodeSnapshotFile(snapshot))).toBe(0)
+  ])('has the same bytes when %d bytes of data are written and read in chunks', async (bytes) => {
+    const snapshot = { ...snapshotOf(7), data: new Uint8Array(bytes).map((_, at) => at % 251) }
+    const data = runAtOnce(measureChunks(() => chunksOf(snapshot.data)))
+    expect(await save({ ...snapshot, data })).toBeUndefined()
+    const path = `${DIRECTORY}/${nameOf(7)}`
+    expect(Buffer.compare(disk.read(path), encodeSnapshotFile(snapshot))).toBe(0)
+    const read = readSnapshotFile(disk, path)
+    expect(read.metadata).toEqual(snapshot.metadata)
+    expect(Buffer.compare(wholeBytes(read.data), snapshot.data)).toBe(0)
+  })
+
+  test('that is large is verified when it is opened, and whenever its data is read', () => {
+    const bytes = encodeSnapshotFile({ ...snapshotOf(7), data: new Uint8Array(1_100_000) })
+    const read = (length = bytes.length) => {
+      const readInto = (_: string, offset: number, target: Uint8Array): number => {
+        target.set(bytes.subarray(offset, offset + target.length))
+        return target.length
+      }
+      const stat = () => ({ kind: 'file', bytes: length }) as const
+      return readSnapshotFile({ stat, readInto, read: () => expect.fail('read whole') }, 'file')
+    }
+    const { data } = read()
+    expect(() => read(bytes.length - 1)).toThrow('cannot be decoded')
+    for (const at of [...Array(16).keys(), 1_050_000, bytes.length - 1]) {
+      bytes[at] = (bytes[at] as number) ^ 1
+      expect(() => read(), `byte ${at}`).toThrow(/^snap: /)
+      if (at === 1_050_000) expect(() => wholeBytes(data)).toThrow('crc mismatch')
+      bytes[at] = (bytes[at] as number) ^ 1
+    }
+  })
+
+  test('has a header that can describe more than 4 GiB', () => {
+    const data = { length: 2 ** 33 + 5, crc: 1, chunks: () => [] }
+    const [header = new Uint8Array(0)] = snapshotFileParts({ ...snapshotOf(7), data })
+    expect(decodeSnapshotHeader(header)).toMatchObject({ dataBytes: data.length })
   })
 
   test('is not created when a later part cannot be written', async () => {
-    const saved = save({ ...snapshotOf(7), data: new Uint8Array(2 ** 20) })
+    const saved = save({ ...snapshotOf(7), data: new Uint8Array(2 ** 21) })
     disk.failure = diskError('NO_SPACE', DIRECTORY)
     expect([await saved, disk.list(DIRECTORY)]).toEqual([disk.failure, []])
   })

@@ -2,6 +2,8 @@
 
 /** Largest frame that a stream reader accepts, and largest body of a pipelined message. */
 export const FRAME_BYTES_MAX = 512 * 1024 * 1024
+/** Largest MsgSnap, which holds the v2 store: the largest array of Node.js 20. */
+export const SNAPSHOT_MESSAGE_BYTES_MAX = 2 ** 32 - 1
 /**
  * Messages written to one stream and not yet accepted by the kernel. More are dropped and reported.
  */

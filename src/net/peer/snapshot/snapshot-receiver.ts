@@ -8,7 +8,7 @@ import type { Message } from '../../../wire/raftpb.js'
 import { sendPeerMessage, sendPeerText } from '../../http1/response/peer-response.js'
 import { sendEmptyResponse } from '../../http1/response/send.js'
 import type { PeerContext } from '../context/peer-context.js'
-import { FRAME_BYTES_MAX } from '../context/peer-limits.js'
+import { SNAPSHOT_MESSAGE_BYTES_MAX } from '../context/peer-limits.js'
 import { readU64, StreamFormatError } from '../frames/frame-decoder.js'
 import { decodeMessage } from '../frames/message-frames.js'
 import { admit } from '../protocol/message-gate.js'
@@ -95,26 +95,27 @@ export class SnapshotReceiver {
     request: IncomingMessage,
   ): Promise<{ message: Message; rest: Uint8Array }> {
     try {
-      let bytes = Buffer.alloc(0)
-      const gathered: Uint8Array[] = []
-      let gatheredBytes = 0
-      const gather = async (count: number): Promise<void> => {
-        while (gatheredBytes < count) {
+      let rest: Uint8Array = new Uint8Array(0)
+      const read = async (count: number): Promise<Uint8Array> => {
+        // One allocation, whose pages take memory only as the bytes arrive.
+        const bytes = new Uint8Array(count)
+        for (let at = 0; ; ) {
+          const part = rest.subarray(0, count - at)
+          bytes.set(part, at)
+          at += part.length
+          rest = rest.subarray(part.length)
+          if (at === count) return bytes
           const next = await chunks.next()
           if (next.done === true) throw new StreamFormatError('unexpected EOF')
-          gathered.push(next.value)
-          gatheredBytes += next.value.length
+          rest = next.value
         }
-        bytes = Buffer.concat(gathered)
-        gathered.splice(0, gathered.length, bytes)
       }
-      await gather(LENGTH_BYTES)
-      const length = readU64(bytes, 0)
-      if (length > FRAME_BYTES_MAX) throw new StreamFormatError('rafthttp: error limit exceeded')
-      await gather(LENGTH_BYTES + length)
-      const message = decodeMessage(bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + length))
+      const length = readU64(await read(LENGTH_BYTES), 0)
+      if (length > SNAPSHOT_MESSAGE_BYTES_MAX)
+        throw new StreamFormatError('rafthttp: error limit exceeded')
+      const message = decodeMessage(await read(length))
       this.#context.observer?.received(message.from, length)
-      return { message, rest: bytes.subarray(LENGTH_BYTES + length) }
+      return { message, rest }
     } catch (error) {
       this.#context.observer?.receiveFailed(unmapIpv4(request.socket.remoteAddress ?? ''))
       const text = failureText(error)

@@ -1,26 +1,24 @@
 import type { ClientRequest, IncomingMessage } from 'node:http'
+import type { LargeBytes } from '../../../base/bytes/large-bytes.js'
 import { humanSize } from '../../../base/format/human-size.js'
 import { idToHex, type MemberId } from '../../../base/ids.js'
 import { InvariantViolation } from '../../../base/invariant.js'
 import type { SnapshotBody } from '../../../ports/peer-network.js'
 import type { Message } from '../../../wire/raftpb.js'
-import { Writer } from '../../../wire/writer.js'
 import { readWhole } from '../../http1/request/read-body.js'
 import type { PeerContext } from '../context/peer-context.js'
 import { ERROR_BODY_BYTES_MAX } from '../context/peer-limits.js'
 import type { PeerStatus } from '../context/peer-status.js'
 import type { UrlPicker } from '../context/url-picker.js'
-import { MessageFrameEncoder } from '../frames/message-frames.js'
 import { networkErrorText } from '../http/dial.js'
 import type { DialUrl } from '../http/dial-url.js'
 import { openPeerRequest } from '../http/peer-request.js'
 import { peerHeaders } from '../protocol/peer-headers.js'
 import { postFailure } from '../protocol/post-response.js'
+import { snapshotFrame } from './snapshot-frame.js'
 
 /** Timeout for the response body after the headers have arrived. */
 const RESPONSE_BODY_TIMEOUT_MS = 5000
-/** Buffer capacity for all fields of a message except the snapshot data. */
-const MESSAGE_OVERHEAD_BYTES = 4096
 
 interface SnapshotSenderOptions {
   readonly context: PeerContext
@@ -45,7 +43,7 @@ export class SnapshotSender {
   }
 
   /** Sends one snapshot and settles after reporting the outcome. Always closes the body. */
-  async send(message: Message, body: SnapshotBody): Promise<void> {
+  async send(message: Message, body: SnapshotBody, data?: LargeBytes): Promise<void> {
     const { context, peerId, picker } = this.#options
     const startMs = context.clock.monotonicMs()
     const url = picker.pick()
@@ -67,7 +65,7 @@ export class SnapshotSender {
       this.#running.add(request)
       try {
         const result = this.#readResponse(request, url)
-        bytes = await this.#upload(request, message, body, result)
+        bytes = await this.#upload(request, snapshotFrame(message, data), body, result)
         failure = await result
       } finally {
         this.#running.delete(request)
@@ -86,15 +84,12 @@ export class SnapshotSender {
   /** Writes the message and the body. Stops without an error if the peer responds early. */
   async #upload(
     request: ClientRequest,
-    message: Message,
+    frame: Iterable<Uint8Array>,
     body: SnapshotBody,
     result: Promise<unknown>,
   ): Promise<number> {
-    const { timings } = this.#options.context
-    // Sized in advance: growing the buffer after the v2 keys would allocate twice their size again.
-    const prefix = new Writer((message.snapshot?.data.length ?? 0) + MESSAGE_OVERHEAD_BYTES)
-    new MessageFrameEncoder().message(message, prefix)
-    let bytes = prefix.position
+    const { timers, timings } = this.#options.context
+    let bytes = 0
     let hasResponded = false
     const responded = result.then(
       () => {
@@ -105,7 +100,18 @@ export class SnapshotSender {
       },
     )
     request.setTimeout(timings.snapshotIdleMs, () => request.destroy(new Error('i/o timeout')))
-    let canWrite = request.write(prefix.view())
+    let canWrite = true
+    for (const chunk of frame) {
+      if (bytes > 0) {
+        // A fast receiver never makes a write wait, and each chunk takes time to encode.
+        const nextIteration = new Promise<void>((resolve) => timers.later(0, resolve))
+        if (!canWrite) await Promise.race([drained(request), responded])
+        await nextIteration
+        if (hasResponded) break
+      }
+      bytes += chunk.length
+      canWrite = request.write(chunk)
+    }
     while (!hasResponded) {
       if (!canWrite) await Promise.race([drained(request), responded])
       const chunk = hasResponded ? undefined : await body.next()

@@ -3,7 +3,10 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, describe, expect, test } from 'vitest'
 import { SNAPSHOTS_MAX } from '../../../../src/net/peer/context/peer-limits.js'
+import { snapshotFrame } from '../../../../src/net/peer/snapshot/snapshot-frame.js'
 import type { SnapshotBody } from '../../../../src/ports/peer-network.js'
+import { Message } from '../../../../src/wire/raftpb.js'
+import { withData } from '../../../member/with-data.js'
 import { SILENT, startCluster, startMember, type TestMember, until } from '../cluster.js'
 import { id, said, snapshotMessage } from '../messages.js'
 
@@ -110,6 +113,23 @@ describe('a snapshot', () => {
     release()
     await until(() => one.events.snapshots.length === 1)
     expect(one.events.snapshots).toEqual([['finish', 2n]])
+  })
+
+  test('with a v2 store of several chunks arrives whole', async () => {
+    const [one, two] = await pair()
+    two.events.onSnapshot = async (_, body) => {
+      for await (const _chunk of body);
+    }
+    const data = new Uint8Array(2_500_000).map((_, at) => at % 251)
+    one.transport.sendSnapshot(toTwo, new CountedBody(2), data)
+    await until(() => two.events.delivered.length === 1)
+    const sent = Message.encode(withData(toTwo, data))
+    expect(Buffer.compare(Message.encode(two.events.delivered[0] as Message), sent)).toBe(0)
+    expect(
+      Buffer.concat([...snapshotFrame(toTwo, data)])
+        .subarray(8)
+        .equals(sent),
+    ).toBe(true)
   })
 
   test('that the receiver rejects fails with the reason, and the sender stops reading', async () => {

@@ -1,8 +1,10 @@
 // Goal: the incremental JSON parser accepts, rejects and returns the same as JSON.parse. Method:
-// random documents with long, repeated and unusual strings, intact and with one byte changed.
+// random documents with long, repeated and unusual strings, intact and with one byte changed,
+// in chunks of several sizes that share one buffer.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { parseLargeJson } from '../../../src/core/v2store/large-json.js'
+import { runAtOnce } from '../../../src/base/scheduling/sliced-work.js'
+import { JsonReader } from '../../../src/core/v2store/json-reader.js'
 
 const encoder = new TextEncoder()
 
@@ -16,7 +18,7 @@ const { value: json } = fc.letrec((tie) => ({
   value: fc.oneof(
     { maxDepth: 3 },
     text,
-    fc.constantFrom(null, 7, true),
+    fc.constantFrom(null, 7, -1.5e-9, true),
     fc.array(tie('value'), { maxLength: 4 }),
     fc.array(fc.tuple(text, tie('value')), { maxLength: 4 }).map(Object.fromEntries),
   ),
@@ -30,9 +32,25 @@ function outcomeOf(parse: () => unknown): string {
   }
 }
 
+function* inChunks(bytes: Uint8Array, size: number): Generator<Uint8Array> {
+  const buffer = new Uint8Array(size)
+  for (let at = 0; at < bytes.length; at += size) {
+    const chunk = bytes.subarray(at, at + size)
+    buffer.set(chunk)
+    yield buffer.subarray(0, chunk.length)
+  }
+}
+
+function parse(bytes: Uint8Array, chunkBytes: number): unknown {
+  const reader = new JsonReader(inChunks(bytes, chunkBytes))
+  const value = runAtOnce(reader.value())
+  reader.end()
+  return value
+}
+
 function expectSame(bytes: Uint8Array): void {
   const whole = outcomeOf(() => JSON.parse(new TextDecoder().decode(bytes)))
-  expect(outcomeOf(() => parseLargeJson(bytes, { largeBytesMin: 0 }))).toBe(whole)
+  for (const size of [1, 7, 4096]) expect(outcomeOf(() => parse(bytes, size))).toBe(whole)
 }
 
 test('any document is read as JSON.parse reads it', () => {
@@ -45,7 +63,7 @@ test('any document is read as JSON.parse reads it', () => {
 })
 
 test('a truncated or corrupt document gives the same result as with JSON.parse', () => {
-  const byte = fc.constantFrom(0, 0x22, 0x3a, 0x5c, 0xc3, 0xff)
+  const byte = fc.constantFrom(0, 0x22, 0x2c, 0x7d, 0x3a, 0x5c, 0xc3, 0xff)
   fc.assert(
     fc.property(json, fc.nat(), byte, (value, place, other) => {
       const bytes = encoder.encode(JSON.stringify(value))
@@ -63,11 +81,6 @@ test('long values that contain or end with escapes are read as JSON.parse reads 
     expectSame(encoder.encode(JSON.stringify([long + end, `"${long}`, '\u00000', long])))
 })
 
-test('only long values of the skipped property are dropped', () => {
-  const long = 'x'.repeat(2000)
-  const bytes = encoder.encode(JSON.stringify([{ Path: long, Value: long }, { Path: '/a' }]))
-  expect(parseLargeJson(bytes, { largeBytesMin: 0, skippedName: 'Path' })).toEqual([
-    { Path: '', Value: long },
-    { Path: '/a' },
-  ])
+test('deep nesting is rejected before it overflows the stack', () => {
+  expect(() => parse(encoder.encode('['.repeat(100_000)), 4096)).toThrow('nested too deeply')
 })

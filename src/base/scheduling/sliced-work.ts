@@ -1,0 +1,31 @@
+import { runSteps, type Steps } from './steps.js'
+
+/** A long computation, written as a generator that yields every few milliseconds of CPU time. */
+export type SlicedWork<Result> = Generator<void, Result, void>
+
+/** Runs the computation to its end, without yielding to the event loop. */
+export function runAtOnce<Result>(work: SlicedWork<Result>): Result {
+  for (;;) {
+    const next = work.next()
+    if (next.done === true) return next.value
+  }
+}
+
+/**
+ * Runs one slice now, and each further one in a task passed to `defer`. `done` is called
+ * synchronously if there is only one.
+ */
+export function runInSlices<Result>(
+  work: SlicedWork<Result>,
+  defer: (task: () => void) => void,
+  done: (failure: Error | undefined, result: Result | undefined) => void,
+): void {
+  function* slices(): Steps<Result> {
+    for (;;) {
+      const next = work.next()
+      if (next.done === true) return next.value
+      yield (resume) => defer(() => resume(undefined, undefined))
+    }
+  }
+  runSteps(slices(), done)
+}
