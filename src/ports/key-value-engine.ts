@@ -71,10 +71,16 @@ export interface KeyValueEngine {
   get(key: Uint8Array): Uint8Array | undefined
   batch(): EngineBatch
   iterator(range: EngineRange, options?: { readonly snapshot?: EngineSnapshot }): EngineIterator
+  /** Its first read verifies the files, as `verify` does. */
   snapshot(): EngineSnapshot
+  /**
+   * Checks the checksums of the engine's own files, which `get` and plain iterators do not. Fails
+   * with UnreadableStore if one is wrong, and so does every write from then on.
+   */
+  verify(done: Completion): void
   /** Bytes that the range takes on disk, excluding the memtable. Cheap. */
   approximateSize(range: EngineRange, done: CompletionWith<number>): void
-  /** Rewrites the range without its dead entries, in the background. Reads and writes continue. */
+  /** Verifies the files, then rewrites the range without dead entries. Other work continues. */
   compactRange(range: EngineRange, done: Completion): void
   /**
    * Waits for operations in flight, then releases all resources. Later calls fail through their

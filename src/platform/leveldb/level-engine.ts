@@ -15,6 +15,7 @@ import { type Database, LevelIterator } from './binding/level-iterator.js'
 import type { FilesOfLevel } from './binding/table-list.js'
 import { ObsoleteFiles, type ObsoleteFilesOptions } from './live-copy/obsolete-files.js'
 import { syncOlderLogs } from './older-logs.js'
+import { TableVerifier } from './verify/table-verifier.js'
 
 /** Methods that only `level`'s Node.js class has. Its typings also cover browsers. */
 interface NativeDatabase extends FilesOfLevel {
@@ -43,6 +44,7 @@ export class LevelEngine implements KeyValueEngine {
   readonly #native: NativeDatabase
   readonly #hooks: EngineHooks
   readonly #obsolete: ObsoleteFiles | undefined
+  readonly #verifier: TableVerifier
 
   constructor(database: Database, hooks: EngineHooks) {
     this.segmentFiles = hooks.segmentFiles
@@ -50,6 +52,7 @@ export class LevelEngine implements KeyValueEngine {
     this.#database = database
     this.#native = database as unknown as NativeDatabase
     this.#hooks = hooks
+    this.#verifier = new TableVerifier(this.#native)
     // LevelDB deletes obsolete files after each flush, and flushes before any manual compaction.
     this.#obsolete =
       hooks.retention &&
@@ -62,7 +65,7 @@ export class LevelEngine implements KeyValueEngine {
   }
 
   batch(): EngineBatch {
-    return new LevelBatch(this.#database, this.#hooks, this.#obsolete)
+    return new LevelBatch(this.#database, this.#hooks, this.#verifier, this.#obsolete)
   }
 
   iterator(range: EngineRange, { snapshot }: { snapshot?: EngineSnapshot } = {}): EngineIterator {
@@ -71,7 +74,12 @@ export class LevelEngine implements KeyValueEngine {
   }
 
   snapshot(): EngineSnapshot {
-    return new FrozenLevel(this.#database)
+    const tables = this.#verifier.tables()
+    return new FrozenLevel(this.#database, () => this.#verifier.verify(tables))
+  }
+
+  verify(done: Completion): void {
+    completeVoid(this.#verifier.verify(), done)
   }
 
   approximateSize(range: EngineRange, done: CompletionWith<number>): void {
@@ -96,8 +104,10 @@ export class LevelEngine implements KeyValueEngine {
     )
   }
 
-  #compact({ start, end }: EngineRange): Promise<void> {
-    return this.#native.compactRange(start, end)
+  async #compact(range: EngineRange): Promise<void> {
+    if (range !== UNUSED_RANGE) await this.#verifier.verify()
+    else if (this.#verifier.corruption !== undefined) throw this.#verifier.corruption
+    await this.#native.compactRange(range.start, range.end)
   }
 
   close(done: Completion): void {
@@ -121,10 +131,18 @@ class LevelBatch implements EngineBatch {
   readonly #raw: RawBatch
   readonly #hooks: EngineHooks
   readonly #obsolete: ObsoleteFiles | undefined
+  readonly #verifier: TableVerifier
+  #bytes = 0
   /** Changes so far. */
   count = 0
 
-  constructor(database: Database, hooks: EngineHooks, obsolete?: ObsoleteFiles) {
+  constructor(
+    database: Database,
+    hooks: EngineHooks,
+    verifier: TableVerifier,
+    obsolete?: ObsoleteFiles,
+  ) {
+    this.#verifier = verifier
     this.#obsolete = obsolete
     this.#batch = database.batch()
     this.#raw = this.#batch as unknown as RawBatch
@@ -132,17 +150,26 @@ class LevelBatch implements EngineBatch {
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
+    this.#bytes += key.length + value.length
     // The first change goes through the public API, so that the batch knows it is not empty.
     if (this.count++ === 0) this.#batch.put(key, value)
     else this.#raw._put(key, value)
   }
 
   delete(key: Uint8Array): void {
+    this.#bytes += key.length
     if (this.count++ === 0) this.#batch.del(key)
     else this.#raw._del(key)
   }
 
   write(options: { readonly sync: boolean }, done: Completion): void {
+    const { corruption } = this.#verifier
+    if (corruption !== undefined) {
+      this.discard()
+      completeVoid(Promise.reject(corruption), done)
+      return
+    }
+    this.#verifier.onWritten(this.#bytes)
     const { sync } = options
     const { directory, onWritten } = this.#hooks
     const startedMs = performance.now()

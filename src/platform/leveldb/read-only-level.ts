@@ -141,6 +141,11 @@ export class ReadOnlyLevel implements KeyValueEngine {
     queueMicrotask(() => done(undefined, bytes))
   }
 
+  /** The inspection that creates this engine has verified its files. */
+  verify(done: Completion): void {
+    queueMicrotask(() => done(undefined))
+  }
+
   batch(): never {
     invariant(false, 'a read-only engine is not written')
   }

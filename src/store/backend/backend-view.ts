@@ -14,6 +14,7 @@ import { valueOffset } from '../segments/segment-format.js'
 import { SegmentView } from '../segments/segment-view.js'
 import { type Bucket, bucketRange } from './buckets.js'
 import { settled } from './promised.js'
+import { UnreadableStore } from './unreadable-store.js'
 
 /** Entries read at once; few enough not to stall other work. */
 const ENTRIES_PER_READ = 200
@@ -77,7 +78,17 @@ export class BackendView {
   /** The entries of a range of the engine, with the engine's keys. */
   engineEntries(range: EngineRange): AsyncGenerator<readonly EngineEntry[], undefined> {
     this.#assertOpen()
-    return engineEntries(this.#engine, range, this.#snapshot)
+    return this.#reportingCorruption(engineEntries(this.#engine, range, this.#snapshot))
+  }
+
+  async *#reportingCorruption<Item>(items: AsyncIterable<Item>): AsyncGenerator<Item, undefined> {
+    try {
+      yield* items
+    } catch (failure) {
+      if (failure instanceof UnreadableStore) this.#onCorruption?.(failure)
+      throw failure
+    }
+    return undefined
   }
 
   /** The keys and value sizes of the rows in the segments, without reading a file. */

@@ -87,7 +87,7 @@ export class Backend {
     this.#reads = reads
     this.#segments = segments
     this.#writer = writer
-    this.#maintenance = new SegmentMaintenance({ segments, writer, reads, defer, space })
+    this.#maintenance = new SegmentMaintenance({ engine, segments, writer, reads, defer, space })
     this.rows = new StoredRows({ segments, defer, writer, small, reads, cacheBytesMax })
     this.whole = new BackendSnapshots({ engine, segments, writer, defer, reads })
   }
@@ -232,7 +232,7 @@ export class Backend {
   }
 
   /**
-   * Verifies the next chunk of the segments in the background. Returns true at the end of a pass.
+   * Verifies the next chunk of the backend in the background. Returns true at the end of a pass.
    */
   scrubSome(): boolean {
     return this.#maintenance.scrubSome()
@@ -272,6 +272,7 @@ export class Backend {
     const range = { start: SEGMENT_LIST_RANGE.start, end: WHOLE_RANGE.end }
     this.#engine.compactRange(range, (failure) => {
       end()
+      if (failure instanceof UnreadableStore) this.#writer.fail(failure)
       done(failure)
     })
   }

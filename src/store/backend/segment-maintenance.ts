@@ -1,7 +1,7 @@
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { InvariantViolation } from '../../base/invariant.js'
 import { runSteps, type Steps, wait } from '../../base/scheduling/steps.js'
-import type { Completion } from '../../ports/key-value-engine.js'
+import type { Completion, KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { SpaceGate } from '../../ports/space-gate.js'
 import { CorruptSegment } from '../segments/corrupt-segment.js'
 import { isMostlyGarbage, isWorthSealing, mergedBytes, planMerge } from '../segments/merge-plan.js'
@@ -11,11 +11,13 @@ import { scrubChunks } from '../segments/segment-scrub.js'
 import type { SegmentSet } from '../segments/segment-set.js'
 import type { BatchWriter } from './batch-writer.js'
 import type { ReadGate } from './read-gate.js'
+import { UnreadableStore } from './unreadable-store.js'
 
 /** Which segments are rewritten: those that are mostly garbage, or all that have any. */
 type ReclaimScope = 'mostly-garbage' | 'any-garbage'
 
 interface SegmentMaintenanceOptions {
+  readonly engine: Pick<KeyValueEngine, 'verify'>
   readonly segments: SegmentSet
   readonly writer: BatchWriter
   /** Keeps the files open. Its closing abandons a merge. */
@@ -126,14 +128,14 @@ export class SegmentMaintenance {
   }
 
   /**
-   * Verifies the next chunk of the segment files, unless the previous one is still being read.
-   * Returns true at the end of a pass; the next call starts another. A corrupt live row fails the
-   * backend.
+   * Verifies the next chunk of the segment files, or at last the engine's files, unless the
+   * previous call is still reading. Returns true at the end of a pass; the next call starts
+   * another. A corrupt live row or table fails the backend.
    */
   scrubSome(): boolean {
-    const { reads, segments, writer } = this.#options
+    const { reads, writer } = this.#options
     if (this.#isScrubReading || reads.isClosed) return false
-    this.#scrub ??= scrubChunks(segments)
+    this.#scrub ??= this.#scrubPass()
     const chunk = this.#scrub.next()
     if (chunk.done === true) {
       this.#scrub = undefined
@@ -147,5 +149,19 @@ export class SegmentMaintenance {
       if (failure !== undefined) writer.fail(failure)
     })
     return false
+  }
+
+  *#scrubPass(): Generator<Steps<unknown>> {
+    yield* scrubChunks(this.#options.segments)
+    yield this.#verifyEngine()
+  }
+
+  *#verifyEngine(): Steps {
+    try {
+      yield* wait((done) => this.#options.engine.verify(done))
+    } catch (failure) {
+      // Any other failure, such as a lack of descriptors, says nothing about the data.
+      if (failure instanceof UnreadableStore) throw failure
+    }
   }
 }

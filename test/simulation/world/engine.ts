@@ -421,6 +421,10 @@ class SimulatedEngine implements KeyValueEngine {
     this.#defer(() => done(undefined, bytes))
   }
 
+  verify(done: Completion): void {
+    this.#defer(() => done(undefined))
+  }
+
   compactRange(_range: EngineRange, done: Completion): void {
     this.#defer(() => done(undefined))
   }

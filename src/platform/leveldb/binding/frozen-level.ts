@@ -21,13 +21,17 @@ interface Position {
  */
 export class FrozenLevel implements EngineSnapshot {
   readonly #iterator: OpenIterator
+  readonly #verify: () => Promise<void>
+  #verified: Promise<void> | undefined
   /** The reader that the iterator is positioned for. */
   #position: Position | undefined
   /** Settles when the last queued read has finished. */
   #read: Promise<unknown> = Promise.resolve()
 
-  constructor(database: Database) {
+  /** `verify` runs before the first read, and fails every read if it rejects. */
+  constructor(database: Database, verify: () => Promise<void>) {
     this.#iterator = openIterator(database)
+    this.#verify = verify
   }
 
   iterator({ start, end }: EngineRange): EngineIterator {
@@ -48,6 +52,8 @@ export class FrozenLevel implements EngineSnapshot {
 
   async #next(position: Position, entriesMax: number): Promise<readonly EngineEntry[]> {
     if (position.isAtEnd) return []
+    this.#verified ??= this.#verify()
+    await this.#verified
     if (this.#position !== position) this.#iterator.seek(position.from)
     this.#position = position
     const read = entriesOf(await this.#iterator.nextv(entriesMax))

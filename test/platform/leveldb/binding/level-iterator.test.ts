@@ -127,7 +127,7 @@ test('a row that was deleted while our iterators were open stays deleted', async
   const seen: string[] = []
   await deleteBeside(() => {
     const range = new LevelIterator(database, WHOLE)
-    const frozen = new FrozenLevel(database)
+    const frozen = new FrozenLevel(database, async () => undefined)
     return async () => {
       seen.push(await keysOf(range), await keysOf(frozen.iterator(WHOLE)))
       frozen.close()
