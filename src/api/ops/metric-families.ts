@@ -139,7 +139,7 @@ export const FAMILIES = {
     '1 while writes that add data are rejected, because no quorum has free disk space.',
   ),
   etcd_server_redirected_calls_total: counter(
-    'Calls and streams that this member sent to other endpoints while it was unhealthy.',
+    'Connections that this member drained, and streams that it moved, while it was unhealthy.',
   ),
   etcd_server_dead_members: gauge(
     'Members that this member has not heard from for --replace-dead-members-after.',

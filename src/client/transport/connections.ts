@@ -4,13 +4,6 @@ import { ClientError } from '../client-error.js'
 import { CANCELLED, CLOSED, type Deadline, onDeadline } from '../deadline.js'
 import type { Connection } from './endpoint-connection.js'
 
-/** After a server has refused a call, the other servers are preferred for this long, ms. */
-const AVOID_MS = 1000
-/** How long a call waits for a connection that is opening before it uses an avoided one, ms. */
-const OPENING_WAIT_MS = 250
-
-const isOpening = ({ isReady, failure }: Connection): boolean => !isReady && failure === undefined
-
 /** The end of a connection error, without the address: `connection refused`. */
 const causeOf = (failure: Connection['failure']): string | undefined =>
   failure?.message.split(': ').at(-1)
@@ -23,8 +16,6 @@ export class Connections {
   #nextIndex = 0
   #isClosed = false
   readonly #waiting = new Set<() => void>()
-  /** The connections that have refused a call, and until when they are avoided. */
-  readonly #avoidedUntilMs = new WeakMap<Connection, number>()
 
   /** Replaces the connections. A removed one finishes its calls and gets no new ones. */
   set(connections: readonly Connection[]): void {
@@ -44,19 +35,9 @@ export class Connections {
     for (const wake of [...this.#waiting]) wake()
   }
 
-  /** The server of this connection has refused a call. */
-  avoid(connection: Connection): void {
-    this.#avoidedUntilMs.set(connection, monotonicMs() + AVOID_MS)
-  }
-
-  /** Whether a refused call could go elsewhere. An avoided connection is the last resort. */
+  /** Whether another server than that of `connection` can take calls. */
   hasAlternativeTo(connection: Connection): boolean {
-    return this.#connections.length > 1 && !this.#isAvoided(connection)
-  }
-
-  #isAvoided(connection: Connection): boolean {
-    const untilMs = this.#avoidedUntilMs.get(connection)
-    return untilMs !== undefined && monotonicMs() < untilMs
+    return this.#connections.some((one) => one !== connection && one.isReady && !one.isOnProbation)
   }
 
   close(): void {
@@ -70,30 +51,22 @@ export class Connections {
    * connection error.
    */
   async next(deadline: Deadline): Promise<Connection> {
-    let fallbackMs: number | undefined
     for (;;) {
       if (this.#isClosed) throw new ClientError(CLOSED)
-      const ready = this.#ready(false)
+      const ready = this.#ready(false) ?? this.#ready(true)
       if (ready !== undefined) return ready
-      const avoided = this.#ready(true)
-      let { untilMs } = deadline
-      if (avoided !== undefined) {
-        fallbackMs ??= monotonicMs() + OPENING_WAIT_MS
-        if (monotonicMs() >= fallbackMs || !this.#connections.some(isOpening)) return avoided
-        untilMs = Math.min(untilMs, fallbackMs)
-      }
       if (deadline.signal?.aborted === true) throw new ClientError({ ...CANCELLED, isUnsent: true })
       if (monotonicMs() >= deadline.untilMs) throw this.#failure()
-      await this.#change({ ...deadline, untilMs })
+      await this.#change(deadline)
     }
   }
 
-  #ready(mayBeAvoided: boolean): Connection | undefined {
+  #ready(mayBeOnProbation: boolean): Connection | undefined {
     const all = this.#connections
     for (const one of all) one.open()
     for (let step = 0; step < all.length; step += 1) {
       const one = all[(this.#nextIndex + step) % all.length]
-      if (one?.isReady !== true || (!mayBeAvoided && this.#isAvoided(one))) continue
+      if (one?.isReady !== true || (!mayBeOnProbation && one.isOnProbation)) continue
       this.#nextIndex = (this.#nextIndex + step + 1) % all.length
       return one
     }

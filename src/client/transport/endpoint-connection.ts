@@ -19,6 +19,10 @@ const BACKOFF_FACTOR = 1.6
 const JITTER = 0.2
 /** A connection that closes sooner, without any response, counts as a failed attempt. */
 const STABLE_MS = 1000
+/** An attempt that takes this long may have been held by an unhealthy member. */
+const HELD_MS_MIN = 200
+/** For this long after such an attempt, other connections are preferred. */
+const PROBATION_MS = 250
 /** The GOAWAY reason for a client that pings too often. */
 const TOO_MANY_PINGS = 'too_many_pings'
 
@@ -53,6 +57,7 @@ export class Connection {
   /** All open sessions with their keepalive timers, including those that are draining. */
   readonly #sessions = new Map<ClientSession, NodeJS.Timeout | undefined>()
   #readyAtMs = 0
+  #wasHeld = false
   #pingIntervalMs: number
   #failure: DialError | undefined
   #failedAttempts = 0
@@ -90,6 +95,11 @@ export class Connection {
     return this.#session?.isReady === true
   }
 
+  /** Whether the server may be unhealthy, and about to drain this connection. */
+  get isOnProbation(): boolean {
+    return this.#wasHeld && monotonicMs() - this.#readyAtMs < PROBATION_MS
+  }
+
   /** Starts a stream with the header block of its request. */
   request(block: Uint8Array, consumer: ResponseConsumer): ClientStream {
     invariant(this.#session !== undefined, 'a stream starts on a ready connection')
@@ -123,7 +133,8 @@ export class Connection {
     const { signal } = this.#closing
     const attempt = { timeoutMs: attemptTimeoutMs, failures: this.#failedAttempts }
     const socket = await dial(this.endpoint, { tls, signal, ...attempt })
-    const session = await this.#handshake(socket, untilMs - monotonicMs())
+    const dialedMs = monotonicMs()
+    const session = await this.#handshake(socket, untilMs - dialedMs)
     if (this.#state === 'closed') {
       session.destroy()
       return
@@ -133,6 +144,7 @@ export class Connection {
     this.#failure = undefined
     this.#state = 'ready'
     this.#readyAtMs = monotonicMs()
+    this.#wasHeld = this.#readyAtMs - dialedMs >= HELD_MS_MIN
     this.#keepAlive(session)
     this.#onChange()
   }
@@ -186,7 +198,8 @@ export class Connection {
     if (this.#session !== session) return
     this.#session = undefined
     // nginx closes a connection after 1,000 calls, which a busy client makes in under a second.
-    if (!session.hasResponded && monotonicMs() - this.#readyAtMs < STABLE_MS) {
+    // A server that holds connections sets the pace itself, and expects the client back at once.
+    if (!session.hasResponded && !this.#wasHeld && monotonicMs() - this.#readyAtMs < STABLE_MS) {
       this.#fail(new DialError('the server hung up'))
       return
     }

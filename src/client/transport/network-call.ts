@@ -77,8 +77,6 @@ export class NetworkCall implements ResponseConsumer {
   #unbind: (() => void) | undefined
   /** The endpoint that the call was sent to. */
   endpoint = ''
-  /** Called if the server resets the stream with REFUSED_STREAM. */
-  onRefused: (() => void) | undefined
 
   /** `begin` starts the stream that delivers its response to this call. */
   constructor(begin: (call: ResponseConsumer) => ClientStream, responseBytesMax: number) {
@@ -166,7 +164,6 @@ export class NetworkCall implements ResponseConsumer {
   }
 
   onClosed(ending: StreamEnding): void {
-    if (ending === ERROR.REFUSED_STREAM) this.onRefused?.()
     if (this.#ending === undefined) this.#end(this.#readEnding(ending))
   }
 

@@ -1,4 +1,4 @@
-import { CLIENT_USER_AGENT, MAY_REFUSE_HEADER } from '../../base/redirect-headers.js'
+import { HAS_ALTERNATIVE_HEADER } from '../../base/redirect-headers.js'
 import type {
   CalledMethod,
   ClientCallOptions,
@@ -31,6 +31,7 @@ const compress = (message: Uint8Array): Promise<Uint8Array> =>
     gzip(message, (error, result) => (error === null ? resolve(result) : reject(error)))
   })
 
+const USER_AGENT = 'etcd-client-node'
 /** Maximum attempts of a call that certainly reached no server. */
 const UNSENT_MAX = 5
 /** The largest `grpc-timeout` in milliseconds: it has eight digits. */
@@ -131,6 +132,7 @@ export class NetworkChannel implements ClientChannel {
     // The connection may have closed before this function resumed.
     while (!connection.isReady) connection = await this.#connections.next(deadline)
     const hasDeadline = deadline.untilMs !== Number.POSITIVE_INFINITY
+    const hasAlternative = this.#connections.hasAlternativeTo(connection)
     const block = requestBlock(
       {
         ':method': 'POST',
@@ -140,10 +142,9 @@ export class NetworkChannel implements ClientChannel {
       },
       {
         'content-type': 'application/grpc',
-        'user-agent': CLIENT_USER_AGENT,
-        // Not first, because a member takes that as the sign of a proxy.
+        'user-agent': USER_AGENT,
         te: 'trailers',
-        ...(this.#connections.hasAlternativeTo(connection) ? { [MAY_REFUSE_HEADER]: 'true' } : {}),
+        ...(hasAlternative ? { [HAS_ALTERNATIVE_HEADER]: 'true' } : {}),
         ...(hasDeadline ? { 'grpc-timeout': timeoutText(deadline.untilMs - monotonicMs()) } : {}),
         ...metadata,
       },
@@ -151,7 +152,6 @@ export class NetworkChannel implements ClientChannel {
     const { responseBytesMax } = this.#options
     const call = new NetworkCall((caller) => connection.request(block, caller), responseBytesMax)
     call.endpoint = connection.endpoint.text
-    call.onRefused = () => this.#connections.avoid(connection)
     call.setDeadline(deadline)
     return call
   }

@@ -76,10 +76,6 @@ export class MemberHealth {
     const { voters } = this.#options.current.confState
     if (voters.length <= 2 && voters.includes(this.#options.id)) return false
     if (state !== 'no_leader') return true
-    // A second refusal fails a call, so in a minority only the member with the lowest id redirects.
-    for (const [id, heardTick] of this.#heardTicks) {
-      if (id < this.#options.id && heardTick > this.#contactTick + VOTING_TICKS) return false
-    }
     return this.#ticks - this.#quorumHeardTick() > this.#silenceTicksMax
   }
 

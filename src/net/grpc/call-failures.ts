@@ -70,9 +70,3 @@ export function failureOfHandler(error: unknown, onError: (error: unknown) => vo
   } else if (!(error instanceof AbortedByFailure)) onError(error)
   return { status: STATUS.INTERNAL, message: 'internal error' }
 }
-
-/**
- * Resets the stream with REFUSED_STREAM instead of sending a status. This promises the client that
- * the call had no effect (RFC 9113, 8.7), so use it only before the handler has run.
- */
-export const REFUSED: RpcFailure = { status: STATUS.UNAVAILABLE, message: 'stream refused' }

@@ -2,6 +2,7 @@ import type { Duplex } from 'node:stream'
 import type { MemoryAccount } from '../../base/scheduling/memory-account.js'
 import type { PeerCertificate, RpcObserver } from '../../ports/rpc.js'
 import type { CallMemory } from './call-memory.js'
+import type { ConnectionDrainer } from './connection-drainer.js'
 import type { DeadlineWheel } from './deadline-wheel.js'
 import type { GrpcLimits } from './limits.js'
 import type { UploadWindow } from './upload-window.js'
@@ -26,4 +27,5 @@ export interface CallConnection {
   readonly uploads: UploadWindow
   readonly peerCertificate: PeerCertificate | undefined
   readonly socket: Duplex
+  readonly drainer: ConnectionDrainer | undefined
 }

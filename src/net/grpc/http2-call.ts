@@ -4,7 +4,6 @@ import type { Http2Stream, StreamConsumer } from '../http2/stream.js'
 import {
   CANCELLED,
   messageTooLarge,
-  REFUSED,
   RESPONSE_DROPPED,
   UNFINISHED_REQUEST,
 } from './call-failures.js'
@@ -72,10 +71,6 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     return metadataOf(this.headers.fields, key)
   }
 
-  override get headerFields(): readonly string[] {
-    return this.headers.fields
-  }
-
   get remoteAddress(): string {
     return this.#stream.host.remoteAddress
   }
@@ -106,6 +101,11 @@ export class Http2Call extends ServerCall implements StreamConsumer {
       at = to
       this.#onMessage(flag, bytes, from, to)
     }
+  }
+
+  override onRequest(bytes: Uint8Array, start: number, end: number): void {
+    this.connection.drainer?.onRequest(this.headers, bytes, start, end)
+    super.onRequest(bytes, start, end)
   }
 
   onEnd(): void {
@@ -180,8 +180,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     const stream = this.#stream
     // The stream was reset.
     if (stream.isLocalClosed) return
-    if (failure === REFUSED) stream.reset(ERROR.REFUSED_STREAM)
-    else if (failure === undefined) {
+    if (failure === undefined) {
       stream.sendTrailers(this.#hasSentHeaders ? OK_TRAILERS : OK_TRAILERS_ONLY)
     } else {
       const trailers = this.#hasSentHeaders ? failureTrailers : failureTrailersOnly

@@ -79,11 +79,6 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   abstract readonly peerCertificate: PeerCertificate | undefined
   abstract readonly queuedBytes: number
 
-  /** The request headers in order, flat: name, value... Undefined without an HTTP/2 stream. */
-  get headerFields(): readonly string[] | undefined {
-    return undefined
-  }
-
   get isFinished(): boolean {
     return this.#isFinished
   }

@@ -21,6 +21,7 @@ import {
   STREAMS_ALLOWANCE_BYTES,
   UNARY_CALL_BYTES,
 } from './call-memory.js'
+import { ConnectionDrainer, type DrainOptions } from './connection-drainer.js'
 import { DeadlineWheel } from './deadline-wheel.js'
 import { Http2Call } from './http2-call.js'
 import { DEFAULT_GRPC_LIMITS, type GrpcLimits } from './limits.js'
@@ -42,6 +43,8 @@ export interface GrpcServerOptions {
   readonly http2Limits?: Partial<Http2Limits>
   /** Default: no memory budget. */
   readonly memory?: CallMemory | undefined
+  /** Default: connections are drained only at shutdown. */
+  readonly draining?: DrainOptions | undefined
   /**
    * A handler threw and its call failed with INTERNAL, or the engine threw and closed the
    * connection.
@@ -86,7 +89,8 @@ export class GrpcServer implements CallHost {
   readonly #http2Limits: Http2Limits
   readonly #onError: (error: unknown) => void
   readonly #onLimit: (end: LimitViolation) => void
-  readonly #connections = new Set<Http2Connection<RequestHeaders>>()
+  readonly #draining: DrainOptions | undefined
+  readonly #connections = new Map<Http2Connection<RequestHeaders>, ConnectionDrainer | undefined>()
   readonly #onConnectionClosed = (connection: Http2Connection<RequestHeaders>): void => {
     this.#connections.delete(connection)
     if (this.#connections.size > 0) return
@@ -106,6 +110,7 @@ export class GrpcServer implements CallHost {
     this.nowMs = options.nowMs ?? performance.now.bind(performance)
     this.deadlines = new DeadlineWheel(this.nowMs)
     this.flushQueue = options.flushQueue ?? new FlushQueue()
+    this.#draining = options.draining
     this.#methods = new MethodTable(options.methods)
     this.#http2Limits = { ...DEFAULT_HTTP2_LIMITS, ...options.http2Limits }
     this.#onError = options.onError ?? (() => {})
@@ -126,8 +131,10 @@ export class GrpcServer implements CallHost {
     initialBytes?: Uint8Array,
     onHttpRequest?: HttpRequestHandler,
   ): void {
-    const application = new GrpcConnection(this, this.#methods, socket, onHttpRequest)
-    const connection = new Http2Connection<RequestHeaders>({
+    const draining = this.#isDraining ? undefined : this.#draining
+    const drainer = draining && new ConnectionDrainer(draining, socket, () => connection.drain())
+    const application = new GrpcConnection(this, this.#methods, socket, drainer, onHttpRequest)
+    const connection: Http2Connection<RequestHeaders> = new Http2Connection<RequestHeaders>({
       socket,
       application,
       output: this.#output,
@@ -135,13 +142,14 @@ export class GrpcServer implements CallHost {
       flushQueue: this.flushQueue,
       nowMs: this.nowMs,
       onClosed: () => {
+        drainer?.stop()
         application.requests.close()
         this.#onConnectionClosed(connection)
       },
       onError: this.#onError,
       onLimit: this.#onLimit,
     })
-    this.#connections.add(connection)
+    this.#connections.set(connection, drainer)
     this.#ticker ??= setInterval(() => this.#tick(), TICK_MS)
     connection.start(initialBytes)
     if (this.#isDraining) connection.drain()
@@ -156,10 +164,18 @@ export class GrpcServer implements CallHost {
     this.flushQueue.flush()
   }
 
+  /** Call this when `isActive` of the drain state has changed. */
+  onDrainStateChange(): void {
+    for (const drainer of this.#connections.values()) drainer?.update()
+  }
+
   /** Sends GOAWAY, so that clients make new calls elsewhere. Calls in flight continue. */
   stopAccepting(): void {
     this.#isDraining = true
-    for (const connection of this.#connections) connection.drain()
+    for (const [connection, drainer] of this.#connections) {
+      drainer?.stop()
+      connection.drain()
+    }
     this.flush()
   }
 
@@ -184,7 +200,7 @@ export class GrpcServer implements CallHost {
   /** Closes all connections immediately. */
   close(): void {
     this.#isDraining = true
-    for (const connection of this.#connections) {
+    for (const connection of this.#connections.keys()) {
       connection.close()
       connection.destroy()
     }
@@ -194,7 +210,10 @@ export class GrpcServer implements CallHost {
 
   #tick(): void {
     const nowMs = this.nowMs()
-    for (const connection of this.#connections) connection.onTick(nowMs)
+    for (const [connection, drainer] of this.#connections) {
+      connection.onTick(nowMs)
+      drainer?.onTick()
+    }
     this.uploads.onTick()
   }
 
@@ -210,6 +229,7 @@ class GrpcConnection implements Http2Application<RequestHeaders>, CallConnection
   readonly requests: MemoryAccount
   readonly #streams: MemoryAccount
   readonly socket: Duplex
+  readonly drainer: ConnectionDrainer | undefined
   readonly #server: GrpcServer
   readonly #methods: MethodTable
   readonly #onHttpRequest: HttpRequestHandler | undefined
@@ -220,6 +240,7 @@ class GrpcConnection implements Http2Application<RequestHeaders>, CallConnection
     server: GrpcServer,
     methods: MethodTable,
     socket: Duplex,
+    drainer: ConnectionDrainer | undefined,
     onHttpRequest: HttpRequestHandler | undefined,
   ) {
     const budget = server.memory?.budget ?? UNLIMITED
@@ -229,12 +250,17 @@ class GrpcConnection implements Http2Application<RequestHeaders>, CallConnection
     this.#server = server
     this.#methods = methods
     this.socket = socket
+    this.drainer = drainer
     this.#onHttpRequest = onHttpRequest
   }
 
   get peerCertificate(): PeerCertificate | undefined {
     if (this.#certificate === null) this.#certificate = certificateOf(this.socket)
     return this.#certificate
+  }
+
+  onSettingsAcknowledged(): void {
+    this.drainer?.onSettingsAcknowledged()
   }
 
   parseHeaders(request: RequestFields): RequestHeaders {
@@ -249,6 +275,7 @@ class GrpcConnection implements Http2Application<RequestHeaders>, CallConnection
   }
 
   onRequest(stream: Http2Stream, headers: RequestHeaders, endsNow: boolean): StreamConsumer {
+    this.drainer?.onStream()
     const { method } = headers
     if (method === undefined) {
       if (headers.http !== undefined && this.#onHttpRequest !== undefined) {

@@ -48,6 +48,7 @@ import { verifiedNames } from '../workers/client-certificate-names.js'
 import type { ClientThreads } from '../workers/client-threads.js'
 import { PROTOCOL } from '../workers/frame-kinds.js'
 import { callMemoryOf } from './call-memory-of.js'
+import { type ClientRedirection, redirectClients } from './client-redirection.js'
 import { type ClientHttp, createClientHttp } from './http-routes.js'
 import { tenantMetricsAccess } from './tenant-metrics-access.js'
 import { createClientThreads, threadService } from './thread-setup.js'
@@ -249,7 +250,13 @@ export class ClientPort {
   #createGrpc(service: ClientService) {
     const { config, log, metrics } = this.#options
     const { member } = service
-    const methods = this.#methods(service)
+    const redirection = config.redirectClients
+      ? redirectClients(member, metrics, () => {
+          this.#grpc?.onDrainStateChange()
+          this.#threads?.onDrainStateChange()
+        })
+      : undefined
+    const methods = this.#methods(service, redirection)
     const slow = {
       aboveMs: config.warningUnaryRequestDurationMs,
       onSlow: (path: string, tookMs: number, remote: string) =>
@@ -295,6 +302,7 @@ export class ClientPort {
       http2Limits,
       onError,
       onLimit: warnOfLimits(log),
+      draining: redirection?.draining,
     })
     const atThreads = {
       log,
@@ -305,13 +313,14 @@ export class ClientPort {
       limit: this.#limits?.clients,
       connections: this.#connections,
       memory,
+      drainMemory: redirection?.draining.state.memory,
       slowMs: slow.aboveMs,
       onSlow: slow.onSlow,
     }
     return { grpc, channel, counts, atThreads }
   }
 
-  #methods(service: ClientService): RpcMethod[] {
+  #methods(service: ClientService, redirection: ClientRedirection | undefined): RpcMethod[] {
     const { health } = this.#options
     const api = v3Methods({
       ...this.#options,
@@ -319,6 +328,7 @@ export class ClientPort {
       passwords: this.#passwords,
       clientRequests: this.#clientRequests,
       answers: this.#responseBudget,
+      movableStreams: redirection?.movableStreams,
       onError: this.#onCallError,
     })
     const plain = [...api, ...health.methods]

@@ -37,6 +37,7 @@ interface ThreadServiceOptions {
   readonly memory: CallMemory
   readonly receiveBytesMax: number
   readonly http2Limits: Partial<Http2Limits>
+  readonly drainMemory: SharedArrayBuffer | undefined
   readonly slowMs: number
   readonly onSlow: (path: string, tookMs: number, remoteAddress: string) => void
   readonly onError: (error: unknown) => void
@@ -105,6 +106,7 @@ export function threadService(port: ThreadServiceOptions): ThreadService {
       methods: methods.map(({ path, kind }) => ({ path, kind })),
       receiveBytesMax,
       http2Limits: port.http2Limits,
+      drainMemory: port.drainMemory,
       slowMs,
       tls: 'certFile' in tls ? tls : undefined,
       hasPages: pages !== undefined,

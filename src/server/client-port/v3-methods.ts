@@ -1,4 +1,4 @@
-/** Assembles the v3 API methods, with access control, capture, auditing and redirection. */
+/** Assembles the v3 API methods, with access control, capture and auditing. */
 import type { Metrics } from '../../api/ops/metrics.js'
 import { auditedMethods } from '../../api/v3/audit/audited-methods.js'
 import { accessByIdentity } from '../../api/v3/auth/identity.js'
@@ -10,7 +10,7 @@ import type { ResponseMemoryBudget } from '../../api/v3/kv/response-memory-budge
 import type { LeaderGuard } from '../../api/v3/leader-guard.js'
 import type { ServiceContext } from '../../api/v3/method.js'
 import { type OverviewSource, overviewMethods } from '../../api/v3/overview/overview-service.js'
-import { ClientRedirector } from '../../api/v3/redirect/client-redirector.js'
+import type { MovableStreams } from '../../api/v3/redirect/movable-streams.js'
 import { serviceMethods } from '../../api/v3/services.js'
 import type { TokenProvider } from '../../api/v3/tokens/token-provider.js'
 import { checkWatchPermission } from '../../api/v3/watch/watch-permissions.js'
@@ -41,6 +41,7 @@ interface V3Parts {
   readonly clock: Clock
   /** Undefined if auditing is disabled. */
   readonly audit: AuditLog | undefined
+  readonly movableStreams: MovableStreams | undefined
   readonly onError: (error: unknown) => void
 }
 
@@ -74,6 +75,7 @@ export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
     memoryBudget: parts.memoryBudget,
     requestBytesMax: config.requestBytesMax,
     txnOpsMax: config.transactionOperationsMax,
+    movableStreams: parts.movableStreams,
     onError: parts.onError,
     ...(config.stopGrpcOnDefragmentation ? { onDefragment } : {}),
   }
@@ -83,20 +85,7 @@ export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
     ...overviewMethods(context, parts.overview),
     captureMethod(context, tap, parts.memoryBudget),
   ]
-  return maybeRedirected(tap.wrap(maybeAudited(methods, context, { ...parts, nowMs })), parts)
-}
-
-function maybeRedirected(
-  methods: readonly RpcMethod[],
-  { config, member, metrics }: V3Parts,
-): readonly RpcMethod[] {
-  if (!config.redirectClients) return methods
-  const redirector = new ClientRedirector(member)
-  member.health.onTick(() => redirector.tick())
-  metrics.onScrape(() =>
-    metrics.set('etcd_server_redirected_calls_total', redirector.redirectedCount),
-  )
-  return methods.map((method) => redirector.wrap(method))
+  return tap.wrap(maybeAudited(methods, context, { ...parts, nowMs }))
 }
 
 function maybeAudited(

@@ -1,7 +1,6 @@
 import type { Duplex } from 'node:stream'
 import { errors } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
-import { REFUSED } from '../../net/grpc/call-failures.js'
 import type { Http2Call } from '../../net/grpc/http2-call.js'
 import type { GrpcStatus, RequestListener, RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
@@ -112,9 +111,6 @@ export class CallRelay {
         else chunks.end(failure)
         return true
       }
-      case TO_WORKER.REFUSE:
-        this.#release(header.id).call.fail(REFUSED)
-        return true
       case TO_WORKER.SYNC:
         this.#sync(header.id)
         return true

@@ -179,6 +179,10 @@ export class ClientThreadHandle {
     this.#service?.limit?.add()
   }
 
+  onDrainStateChange(): void {
+    if (this.#state !== 'ended') this.#link?.send(TO_WORKER.DRAIN_STATE, 0)
+  }
+
   stopAccepting(): void {
     this.#post({ kind: 'refuse-new' })
   }

@@ -83,6 +83,11 @@ export class ClientThreads {
     else thread.take(connection)
   }
 
+  /** Call this when `isActive` of the drain state has changed. */
+  onDrainStateChange(): void {
+    for (const thread of this.running) thread.onDrainStateChange()
+  }
+
   /** Tells clients to make new calls elsewhere. */
   stopAccepting(): void {
     this.#isStopping = true

@@ -47,8 +47,8 @@ export const TO_WORKER = {
   CHUNK: 7,
   /** Socket `id` is on the socket line. `tag` is its protocol, the payload its first bytes. */
   CONNECTION: 8,
-  /** Like `FAIL`, but resets the stream with REFUSED_STREAM. */
-  REFUSE: 9,
+  /** `isActive` of the shared `DrainState` has changed. */
+  DRAIN_STATE: 9,
 } as const
 
 /** Tunnel frames, in both directions. */

@@ -30,6 +30,8 @@ export interface ThreadSettings {
   readonly hasPages: boolean
   /** Undefined if the thread has no memory budget. */
   readonly budget?: SharedMemoryBudget | undefined
+  /** The memory of the `DrainState`; undefined if clients are not redirected. */
+  readonly drainMemory?: SharedArrayBuffer | undefined
   readonly counts: SharedCallMetricsOptions
   /** Unary calls that take longer are reported. */
   readonly slowMs: number

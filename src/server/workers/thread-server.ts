@@ -1,8 +1,10 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Server } from 'node:tls'
+import { needOf } from '../../api/v3/redirect/quorum-calls.js'
 import { failureText } from '../../base/failure-text.js'
 import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
+import { DrainState } from '../../net/grpc/drain-state.js'
 import { GrpcServer } from '../../net/grpc/server.js'
 import type { SocketOrigin } from '../../net/http2/memory-socket.js'
 import { Http1Bridge } from '../../net/http2/server/http1-bridge.js'
@@ -53,7 +55,7 @@ export class ThreadServer {
     const waitingBytesMax = Math.min(WAITING_BYTES_MAX, budget.bytesMax * WAITING_SHARE)
     this.#relay = new CallRelay(link, settings.methods, waitingBytesMax)
     this.#tunnels = new Tunnels(link)
-    const { counts, slowMs, receiveBytesMax, http2Limits } = settings
+    const { counts, drainMemory, slowMs, receiveBytesMax, http2Limits } = settings
     this.#grpc = new GrpcServer({
       methods: this.#relay.methods,
       observer: new SharedCallMetrics(counts, ({ kind, path }, tookMs, { remoteAddress }) => {
@@ -65,6 +67,7 @@ export class ThreadServer {
       // The main thread decodes and keeps the requests.
       memory: { budget, elementsMax: ELEMENTS_UNLIMITED, reservesRequest: () => true },
       http2Limits,
+      draining: drainMemory && { state: new DrainState(drainMemory), needOf },
       onError: (error) => this.#log.error('a call failed', { error: failureText(error) }),
       onLimit: (end) => report({ kind: 'limit', end }),
     })
@@ -77,7 +80,8 @@ export class ThreadServer {
     if (header.kind === TO_WORKER.CONNECTION) {
       const { id, tag: protocol } = header
       this.#handoffs.onMetadata({ id, protocol, initialBytes: bytes.subarray(start, end) })
-    } else this.#tunnels.onFrame(header, bytes, start, end)
+    } else if (header.kind === TO_WORKER.DRAIN_STATE) this.#grpc.onDrainStateChange()
+    else this.#tunnels.onFrame(header, bytes, start, end)
   }
 
   /** `socket` is undefined if the descriptor of this connection was lost. */

@@ -1,4 +1,3 @@
-import { REFUSED } from '../../net/grpc/call-failures.js'
 import type { CallHost } from '../../net/grpc/call-host.js'
 import { ServerCall } from '../../net/grpc/server-call.js'
 import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
@@ -49,10 +48,6 @@ export class WorkerCall extends ServerCall {
 
   metadata(key: string): string | undefined {
     return this.#caller.metadata(key)
-  }
-
-  override get headerFields(): readonly string[] {
-    return this.#caller.fields
   }
 
   get remoteAddress(): string {
@@ -112,8 +107,7 @@ export class WorkerCall extends ServerCall {
 
   protected writeStatus(failure: RpcFailure | undefined): void {
     const { link } = this.host
-    if (failure === REFUSED) link.send(TO_WORKER.REFUSE, this.#slot)
-    else if (failure !== undefined) {
+    if (failure !== undefined) {
       link.send(TO_WORKER.FAIL, this.#slot, utf8.encode(failure.message), 0, failure.status)
     } else if (!this.#hasReplied) link.send(TO_WORKER.END, this.#slot)
     this.host.release(this.#slot)

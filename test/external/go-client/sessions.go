@@ -4,9 +4,13 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
+
+// sessionClients has one client for each list of URLs.
+var sessionClients sync.Map
 
 // sessions runs the sessions of test/interop/clients/redirection.test.ts. Each input line has a name and client URLs.
 func sessions(ctx context.Context, _ *clientv3.Client) (string, error) {
@@ -19,21 +23,37 @@ func sessions(ctx context.Context, _ *clientv3.Client) (string, error) {
 	}
 }
 
-func session(ctx context.Context, name, urls string) any {
+func sessionClient(ctx context.Context, urls string) (*clientv3.Client, error) {
+	if known, ok := sessionClients.Load(urls); ok {
+		return known.(*clientv3.Client), nil
+	}
 	client, err := clientv3.New(clientv3.Config{Endpoints: strings.Split(urls, ",")})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer client.Close()
+	sessionClients.Store(urls, client)
 	// Wait until the client is connected to every endpoint.
 	for seen := map[uint64]bool{}; len(seen) < len(client.Endpoints()); {
-		got, err := client.Get(ctx, name, clientv3.WithSerializable())
+		got, err := client.Get(ctx, "key")
 		if err != nil {
-			return err
+			return nil, err
 		}
 		seen[got.Header.MemberId] = true
 	}
-	watch := client.Watch(ctx, name+"0")
+	return client, nil
+}
+
+func session(ctx context.Context, name, urls string) any {
+	client, err := sessionClient(ctx, urls)
+	if err != nil {
+		return err
+	}
+	if strings.HasPrefix(name, "serializable") {
+		if _, err := client.Get(ctx, name, clientv3.WithSerializable()); err != nil {
+			return err
+		}
+		return "ok"
+	}
 	for round := range 6 {
 		key := fmt.Sprint(name, round)
 		if _, err := client.Put(ctx, key, ""); err != nil {
@@ -46,9 +66,6 @@ func session(ctx context.Context, name, urls string) any {
 		if got.Kvs[0].Version != 1 {
 			return "a put was applied twice"
 		}
-	}
-	if response := <-watch; len(response.Events) == 0 {
-		return response.Err()
 	}
 	return "ok"
 }

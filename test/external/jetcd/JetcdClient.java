@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Scanner;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -238,28 +239,32 @@ public class JetcdClient {
 
   /** One session of test/interop/clients/redirection.test.ts: a name, then client URLs. */
   private static void session(String name, String urls) {
-    try (Client client = Client.builder().endpoints(urls.split(",")).loadBalancerPolicy("round_robin").build()) {
-      // Wait until the client is connected to every endpoint.
-      var local = GetOption.builder().withSerializable(true).build();
-      for (var seen = new HashSet<Long>(); seen.size() < urls.split(",").length; ) {
-        seen.add(get(client.getKVClient().get(bytes(name), local)).getHeader().getMemberId());
+    try {
+      Client client = SESSION_CLIENTS.get(urls);
+      if (client == null) {
+        client = Client.builder().endpoints(urls.split(",")).loadBalancerPolicy("round_robin").build();
+        SESSION_CLIENTS.put(urls, client);
+        // Wait until the client is connected to every endpoint.
+        for (var seen = new HashSet<Long>(); seen.size() < urls.split(",").length; ) {
+          seen.add(get(client.getKVClient().get(bytes(name))).getHeader().getMemberId());
+        }
       }
-      var created = new CompletableFuture<Boolean>();
-      var changed = new CompletableFuture<Boolean>();
-      client.getWatchClient().watch(bytes(name + 0), WatchOption.builder().withCreateNotify(true).build(),
-          response -> (response.getEvents().isEmpty() ? created : changed).complete(true),
-          (Throwable failure) -> changed.completeExceptionally(failure));
-      get(created);
-      for (int round = 0; round < 6; round++) {
-        get(client.getKVClient().put(bytes(name + round), bytes("")));
-        same(1L, get(client.getKVClient().get(bytes(name + round))).getKvs().get(0).getVersion());
+      if (name.startsWith("serializable")) {
+        get(client.getKVClient().get(bytes(name), GetOption.builder().withSerializable(true).build()));
+      } else {
+        for (int round = 0; round < 6; round++) {
+          get(client.getKVClient().put(bytes(name + round), bytes("")));
+          same(1L, get(client.getKVClient().get(bytes(name + round))).getKvs().get(0).getVersion());
+        }
       }
-      get(changed);
       System.out.println(name + " ok");
     } catch (Throwable failure) {
       System.out.println(name + " " + failure);
     }
   }
+
+  /** One client for each list of URLs. */
+  private static final ConcurrentHashMap<String, Client> SESSION_CLIENTS = new ConcurrentHashMap<>();
 
   public static void main(String[] args) throws Exception {
     if (args[0].equals("sessions")) {

@@ -1,5 +1,6 @@
 // Goal: real clients leave an isolated member if they know another one, and otherwise wait for it. Method: three members whose
-// peer connections pass through relays. A session is a new client that opens a watch, and writes and reads six keys.
+// peer connections pass through relays. A session writes and reads six keys, or makes one serializable read. Each library
+// keeps one client for each list of endpoints.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
@@ -80,24 +81,32 @@ function external(program: string, ...args: string[]): Session {
   }
 }
 
-async function writeAndRead(
-  name: string,
-  urls: readonly string[],
-  client: Pick<EtcdClient, 'call' | 'watch'>,
-): Promise<string> {
-  // Wait until the client is connected to every endpoint.
-  const local = { key: Buffer.from(name), serializable: true }
-  for (const seen = new Set(); seen.size < urls.length; )
-    seen.add((await client.call(METHODS.range, local)).header?.memberId)
-  const watch = client.watch({ key: Buffer.from(`${name}0`) })
-  await watch.created()
-  for (let round = 0; round < 6; round++) {
-    const key = Buffer.from(`${name}${round}`)
-    await client.call(METHODS.put, { key })
-    expect((await client.call(METHODS.range, { key })).kvs[0]?.version).toBe(1)
+/** The sessions of clients in this process. */
+function internal(create: (urls: readonly string[]) => EtcdClient): Session {
+  const clients = new Map<string, EtcdClient>()
+  const session: Session = async (name, urls) => {
+    let client = clients.get(`${urls}`)
+    if (client === undefined) {
+      const created = create(urls)
+      cleanups.push(() => created.close())
+      clients.set(`${urls}`, created)
+      client = created
+      // Wait until the client is connected to every endpoint.
+      for (const seen = new Set(); seen.size < urls.length; )
+        seen.add((await client.call(METHODS.range, { key: Buffer.from(name) })).header?.memberId)
+    }
+    if (name.startsWith('serializable')) {
+      await client.call(METHODS.range, { key: Buffer.from(name), serializable: true })
+      return 'ok'
+    }
+    for (let round = 0; round < 6; round++) {
+      const key = Buffer.from(`${name}${round}`)
+      await client.call(METHODS.put, { key })
+      expect((await client.call(METHODS.range, { key })).kvs[0]?.version).toBe(1)
+    }
+    return 'ok'
   }
-  for await (const { events } of watch) if (events.length > 0) return 'ok'
-  return 'the watch ended'
+  return (name, urls) => session(name, urls).catch(String)
 }
 
 function clientOf(endpoints: readonly string[]): EtcdClient {
@@ -106,15 +115,14 @@ function clientOf(endpoints: readonly string[]): EtcdClient {
   return client
 }
 
-const own: Session = (name, urls) => writeAndRead(name, urls, clientOf(urls)).catch(String)
-
-const grpcJs: Session = (name, urls) => {
+function grpcJsClient(urls: readonly string[]): EtcdClient {
   const client = new Client(`ipv4:${urls.map(hostOf).join(',')}`, credentials.createInsecure(), {
     'grpc.service_config': JSON.stringify({ loadBalancingConfig: [{ round_robin: {} }] }),
     'grpc.enable_http_proxy': 0,
+    'grpc.use_local_subchannel_pool': 1,
   })
-  onTestFinished(() => client.close())
-  return writeAndRead(name, urls, new EtcdClient({ transport: overGrpcJs(client) })).catch(String)
+  cleanups.push(() => client.close())
+  return new EtcdClient({ transport: overGrpcJs(client) })
 }
 
 const page = async ({ clientUrl }: MemberProcess, path: string) =>
@@ -135,8 +143,8 @@ describeWith(
         adapt: withRelay,
       })
       sessions = {
-        own,
-        grpcJs,
+        own: internal((endpoints) => new EtcdClient({ endpoints })),
+        grpcJs: internal(grpcJsClient),
         go: external('go-client', '-for=10m', cluster.endpoints[0] ?? '', 'sessions'),
         java: external('jetcd-client', 'sessions'),
         python: external(
@@ -158,12 +166,13 @@ describeWith(
     /** Runs a session of each library on each list of endpoints, and returns the failures. */
     async function run(
       libraries: readonly string[],
-      ...lists: (readonly string[])[]
+      lists: readonly (readonly string[])[],
+      kind: 'writes' | 'serializable' = 'writes',
     ): Promise<string[]> {
       const results = libraries.flatMap((library) =>
         lists.map(
           async (urls, at) =>
-            `${library} ${at}: ${await sessions[library]?.(`${sessionCount++}/`, urls)}`,
+            `${library} ${at}: ${await sessions[library]?.(`${kind}${sessionCount++}/`, urls)}`,
         ),
       )
       return (await Promise.all(results)).filter((result) => !result.endsWith(': ok'))
@@ -198,7 +207,7 @@ describeWith(
       })
       onTestFinished(async () => void (await proxy.stop('SIGKILL')))
       proxy.start()
-      await clientOf([`127.0.0.1:${port}`]).call(METHODS.status, {})
+      await clientOf([`127.0.0.1:${port}`]).call(METHODS.memberList, {})
       return `http://127.0.0.1:${port}`
     }
 
@@ -223,7 +232,8 @@ describeWith(
           'http2',
         )
         onTestFinished(() => void nginx.process.kill())
-        expect(await run(all, only)).toEqual([])
+        const lists = [only, [proxyOfOne], [gateway], [nginx.url]]
+        expect(await run(all, [cluster.endpoints, [proxyOfAll], ...lists])).toEqual([])
 
         // This client opens its watch on the member, and learns of the others afterwards.
         const key = Buffer.from(`watched-${name}`)
@@ -242,19 +252,23 @@ describeWith(
           'no leader',
         )
 
-        // python-etcd3 uses one endpoint at a time.
-        for (const library of all.filter((one) => one !== 'python')) {
-          const before = await metric(member, 'redirected_calls_total')
-          do expect(await run([library], cluster.endpoints)).toEqual([])
-          while ((await metric(member, 'redirected_calls_total')) === before)
-        }
-        expect(await run(all, [proxyOfAll])).toEqual([])
+        // Without redirection, round robin would fail every session. With it, a call can still meet
+        // the moment in which the member lets a client send its queued calls.
+        const fromAll = [cluster.endpoints, [proxyOfAll]]
+        await Promise.all(
+          all.map((library) =>
+            until(library, async () => (await run([library], fromAll)).length === 0, 60_000),
+          ),
+        )
+        expect(await metric(member, 'redirected_calls_total')).toBeGreaterThanOrEqual(all.length)
+        // These clients have only written so far, and were drained.
+        expect(await run(all, [[gateway], [nginx.url]], 'serializable')).toEqual([])
+        await cluster.ctl(['endpoint', 'status'], { at: member })
         await client.call(METHODS.put, { key })
         for (const watch of watches)
           for await (const { events } of watch) if (events.length > 0) break
 
-        const lists = [only, [proxyOfOne], [gateway], [nginx.url]]
-        const held = run(all, ...lists)
+        const held = run(all, lists)
         // On a slow machine, the outage must still end before the first write times out.
         const latestMs = Date.now() + 3000
         const areHeld = async () =>
@@ -270,10 +284,11 @@ describeWith(
       },
     )
 
-    test('refuses nothing with --redirect-clients=false', async () => {
+    test('drains nothing with --redirect-clients=false', async () => {
       const member = cluster.member('ours3')
+      expect(await run(['go'], [[member.clientUrl]])).toEqual([])
       await isolate(member)
-      const held = run(['go'], [member.clientUrl])
+      const held = run(['go'], [[member.clientUrl]])
       await until('the write is held', async () => (await metric(member, 'proposals_pending')) > 0)
       isolated = undefined
       expect(await held).toEqual([])

@@ -74,16 +74,11 @@ test('members that reach a quorum do not redirect during a long election', async
   expect(redirects()).toEqual([true, false, false])
 })
 
-test.each([
-  0, 3,
-])('of two connected members of five, from position %i, only one redirects', async (first) => {
+test('both members of a minority redirect', async () => {
   group = await MemberGroup.start(5)
-  for (const [at, host] of group.hosts.entries()) host.isCutOff = at !== first && at !== first + 1
-  for (let tick = 0; tick < 70; tick++) {
-    await group.advance(TICK_MS)
-    expect(redirects().slice(first, first + 2)).toContain(false)
-  }
-  expect(redirects().slice(first, first + 2)).toContain(true)
+  for (const [at, host] of group.hosts.entries()) host.isCutOff = at < 3
+  await group.advance(7000)
+  expect(redirects().slice(3)).toEqual([true, true])
 })
 
 test('a member that every quorum needs never redirects', async () => {

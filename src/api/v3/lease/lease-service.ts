@@ -52,7 +52,10 @@ export function leaseMethods(context: ServiceContext): RpcMethod[] {
       context,
       '/etcdserverpb.Lease/LeaseKeepAlive',
       { request: rpc.LeaseKeepAliveRequest, response: rpc.LeaseKeepAliveResponse },
-      (call) => new KeepAliveStream(context, call),
+      (call) => {
+        const stream = new KeepAliveStream(context, call)
+        return context.movableStreams?.addKeepAlive(call, stream) ?? stream
+      },
     ),
     unary(
       context,

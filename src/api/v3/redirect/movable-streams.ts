@@ -1,21 +1,30 @@
 import { MAY_MOVE_HEADER } from '../../../base/redirect-headers.js'
-import type { ServerCall } from '../../../net/grpc/server-call.js'
-import type { RequestListener } from '../../../ports/rpc.js'
-import { failureOf } from '../method.js'
+import { MemoryCall } from '../../../net/grpc/memory-call.js'
+import { ServerCall } from '../../../net/grpc/server-call.js'
+import type { CallContext, RequestListener, RpcFailure } from '../../../ports/rpc.js'
 
 /** Election timeouts for which a stream must be stuck on a redirecting member to be moved. */
 const KEEP_ALIVE_TIMEOUTS = 0.5
 const WATCH_TIMEOUTS = 1.5
+/** The same for a watch stream that was opened meanwhile. Its client may have no other endpoint. */
+const RETURNED_WATCH_TIMEOUTS = 10
 /** Finished streams are dropped when the list has doubled, and at this interval. */
 const SWEEP_TICKS = 50
 
 interface Stream {
   readonly call: ServerCall
-  readonly stuckTicksMax: number
   /** Called once per tick while the member redirects. */
   readonly isStuck: (hasLeader: boolean) => boolean
+  readonly beforeMove: (() => void) | undefined
+  readonly stuckTicksMax: number
+  /** Added to `stuckTicksMax` until the member has recovered. */
+  extraTicks: number
   stuckTicks: number
 }
+
+/** An in-process call, such as one of the JSON gateway, has no other endpoint. */
+const isRemote = (call: unknown): call is ServerCall =>
+  call instanceof ServerCall && !(call instanceof MemoryCall)
 
 /**
  * Ends the keep-alive and watch streams that an unhealthy member cannot serve. The status is
@@ -23,60 +32,87 @@ interface Stream {
  */
 export class MovableStreams {
   readonly #electionTicks: number
+  readonly #failure: RpcFailure
   #streams: Stream[] = []
   #sweptCount = 0
   #ticks = 0
-  #wasRedirecting = false
+  #isRedirecting = false
+  /** Streams that were ended so far. */
+  movedCount = 0
 
-  constructor(electionTicks: number) {
+  constructor(electionTicks: number, failure: RpcFailure) {
     this.#electionTicks = electionTicks
+    this.#failure = failure
   }
 
-  /** The stream moves only when its renewals get no response. Returns the listener to use. */
-  addKeepAlive(call: ServerCall, listener: RequestListener<unknown>): RequestListener<unknown> {
+  /**
+   * The stream moves only when its renewals get no response. A stream for a single renewal stays,
+   * because its client would fail instead of reopening it. Returns the listener to use.
+   */
+  addKeepAlive<Request>(
+    call: CallContext,
+    listener: RequestListener<Request>,
+  ): RequestListener<Request> {
+    if (!isRemote(call)) return listener
     let requestCount = 0
     let sentCount = 0
-    this.#add(call, KEEP_ALIVE_TIMEOUTS, () => {
+    let isHalfClosed = false
+    const isStuck = (): boolean => {
       const hasProgressed = call.sentCount > sentCount
       sentCount = call.sentCount
-      return requestCount > sentCount && !hasProgressed
-    })
+      return requestCount > Math.max(sentCount, 1) && !hasProgressed && !isHalfClosed
+    }
+    const stuckTicksMax = KEEP_ALIVE_TIMEOUTS * this.#electionTicks
+    this.#add({ call, isStuck, beforeMove: undefined, stuckTicksMax, extraTicks: 0, stuckTicks: 0 })
     return {
       onRequest: (request) => {
         requestCount++
         listener.onRequest(request)
       },
-      onRequestsEnd: () => listener.onRequestsEnd(),
+      onRequestsEnd: () => {
+        isHalfClosed = true
+        listener.onRequestsEnd()
+      },
     }
   }
 
-  /** The stream moves only if its client has asked for that. */
-  addWatch(call: ServerCall): void {
-    // Without a leader, LeaderGuard ends the stream with etcd's error.
-    if (call.metadata('hasleader') === 'true')
-      this.#add(call, WATCH_TIMEOUTS, (hasLeader) => hasLeader)
-    else if (call.metadata(MAY_MOVE_HEADER) === 'true') this.#add(call, WATCH_TIMEOUTS, () => true)
+  /**
+   * The stream moves only if its client has asked for that. `sendProgress` runs first, or a quiet
+   * watch would resume from its last event, which may have been compacted.
+   */
+  addWatch(call: CallContext, sendProgress: () => void): void {
+    const needsLeader = call.metadata('hasleader') === 'true'
+    if (!isRemote(call) || (!needsLeader && call.metadata(MAY_MOVE_HEADER) !== 'true')) return
+    const extraTimeouts = this.#isRedirecting ? RETURNED_WATCH_TIMEOUTS - WATCH_TIMEOUTS : 0
+    this.#add({
+      call,
+      // Without a leader, LeaderGuard ends the stream with etcd's error.
+      isStuck: (hasLeader) => hasLeader || !needsLeader,
+      beforeMove: sendProgress,
+      stuckTicksMax: WATCH_TIMEOUTS * this.#electionTicks,
+      extraTicks: extraTimeouts * this.#electionTicks,
+      stuckTicks: 0,
+    })
   }
 
-  /** Returns the number of streams that it ended. */
-  tick(isRedirecting: boolean, hasLeader: boolean): number {
+  /** Called each `tickMs`. */
+  tick(isRedirecting: boolean, hasLeader: boolean): void {
     if (++this.#ticks % SWEEP_TICKS === 0) this.#sweep()
-    if (!isRedirecting && !this.#wasRedirecting) return 0
-    this.#wasRedirecting = isRedirecting
-    let movedCount = 0
+    if (!isRedirecting && !this.#isRedirecting) return
+    this.#isRedirecting = isRedirecting
     for (const stream of this.#streams) {
+      if (!isRedirecting) stream.extraTicks = 0
       const isStuck = isRedirecting && !stream.call.isFinished && stream.isStuck(hasLeader)
       stream.stuckTicks = isStuck ? stream.stuckTicks + 1 : 0
-      if (stream.stuckTicks < stream.stuckTicksMax) continue
-      stream.call.abort(failureOf('TIMEOUT'))
-      movedCount++
+      if (stream.stuckTicks < stream.stuckTicksMax + stream.extraTicks) continue
+      stream.beforeMove?.()
+      stream.call.abort(this.#failure)
+      this.movedCount++
     }
-    return movedCount
   }
 
-  #add(call: ServerCall, timeouts: number, isStuck: Stream['isStuck']): void {
-    const stuckTicksMax = timeouts * this.#electionTicks
-    this.#streams.push({ call, stuckTicksMax, isStuck, stuckTicks: 0 })
+  #add(stream: Stream): void {
+    this.#streams.push(stream)
     if (this.#streams.length > 2 * this.#sweptCount) this.#sweep()
   }
 

@@ -18,6 +18,10 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
           stream.close()
           call.fail(failureOf('NO_LEADER'))
         })
+        context.movableStreams?.addWatch(call, () => {
+          for (const watcher of stream.watchers())
+            if (watcher.isSyncedAt(context.member.currentRevision)) stream.sendProgress(watcher.id)
+        })
         call.onCancel(() => {
           release()
           stream.close()

@@ -6,6 +6,8 @@ import type { Http2Stream, StreamConsumer } from '../stream.js'
 export interface Http2Application<Parsed> {
   /** Is charged for header blocks that have not arrived completely. Default: none. */
   readonly requests?: MemoryAccount
+  /** The client has acknowledged settings. The first time, it has seen the server's preface. */
+  onSettingsAcknowledged?(): void
   /** Parses request headers. The result is cached and reused for identical header blocks. */
   parseHeaders(request: RequestFields): Parsed
   /**

@@ -137,6 +137,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
       flood,
       probe: this.#probe,
       onGoAway: () => this.drain(),
+      onSettingsAcknowledged: () => application.onSettingsAcknowledged?.(),
       onDrainSeen: () => {
         if (this.#state === 'draining') this.#finishDrain()
       },

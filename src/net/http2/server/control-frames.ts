@@ -36,6 +36,7 @@ interface ControlFramesOptions {
   readonly onGoAway: () => void
   /** The client has acknowledged DRAIN_PING. */
   readonly onDrainSeen: () => void
+  readonly onSettingsAcknowledged: () => void
 }
 
 /** Handles the control frames: PRIORITY, RST_STREAM, SETTINGS, PING, GOAWAY and WINDOW_UPDATE. */
@@ -103,6 +104,7 @@ export class ControlFrames {
     if (id !== 0) throw protocolError('SETTINGS belongs to the connection')
     if ((flags & FLAG.ACK) !== 0) {
       if (length !== 0) throw sizeError('a SETTINGS acknowledgement is empty')
+      this.#options.onSettingsAcknowledged()
       return
     }
     this.#flood.count('settings')

@@ -1,0 +1,39 @@
+import type { Metrics } from '../../api/ops/metrics.js'
+import { failureOf } from '../../api/v3/method.js'
+import { MovableStreams } from '../../api/v3/redirect/movable-streams.js'
+import { needOf } from '../../api/v3/redirect/quorum-calls.js'
+import { NO_MEMBER } from '../../base/ids.js'
+import type { Member } from '../../member/member.js'
+import type { DrainOptions } from '../../net/grpc/connection-drainer.js'
+import { DrainState } from '../../net/grpc/drain-state.js'
+
+/** The parts of `--redirect-clients` for the gRPC servers and for the API. */
+export interface ClientRedirection {
+  readonly draining: DrainOptions
+  readonly movableStreams: MovableStreams
+}
+
+/** Sends the clients of an unhealthy member elsewhere. Calls `onChange` when that starts or stops. */
+export function redirectClients(
+  member: Member,
+  metrics: Metrics,
+  onChange: () => void,
+): ClientRedirection {
+  const state = new DrainState()
+  const movableStreams = new MovableStreams(member.settings.electionTicks, failureOf('TIMEOUT'))
+  member.health.onTick(() => {
+    const { shouldRedirect } = member.health
+    if (shouldRedirect !== state.isActive) {
+      state.isActive = shouldRedirect
+      onChange()
+    }
+    movableStreams.tick(shouldRedirect, member.leaderId !== NO_MEMBER)
+  })
+  metrics.onScrape(() =>
+    metrics.set(
+      'etcd_server_redirected_calls_total',
+      state.drainedCount + movableStreams.movedCount,
+    ),
+  )
+  return { draining: { state, needOf }, movableStreams }
+}
