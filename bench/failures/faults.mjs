@@ -1,4 +1,8 @@
-/** The rows of the failure benchmark. `inject` receives the leader's machine, then the followers'. */
+/**
+ * The rows of the failure benchmark. `inject` receives the leader's machine, then the followers'.
+ * The broken member is the leader, or with `breaksFollower` the first follower. `seconds` and
+ * `timeoutSeconds` replace the duration of the fault and the timeout of the calls.
+ */
 
 function isolate(machine, ...others) {
   machine.dropFrom(others)
@@ -20,14 +24,34 @@ export const FAULTS = {
   'leader-disk-full': { title: "Leader's disk is full", inject: (leader) => leader.fillDisk() },
   'follower-isolated': {
     title: 'Follower cut off from its peers',
+    breaksFollower: true,
     inject: (leader, follower, other) => isolate(follower, leader, other),
   },
   'follower-loses-leader': {
     title: 'Follower cut off from the leader',
+    breaksFollower: true,
     inject: (leader, follower) => isolate(follower, leader),
   },
   'follower-disk-hangs': {
     title: "Follower's disk hangs",
+    breaksFollower: true,
     inject: (_leader, follower) => follower.freezeDisk(),
+  },
+  'all-disks-stall': {
+    title: 'All disks stall for 12 s',
+    seconds: 12,
+    timeoutSeconds: 10,
+    inject: (...machines) => {
+      for (const machine of machines) machine.freezeDisk()
+    },
+  },
+  'peer-network-down': {
+    title: 'Peer network down for 5 s',
+    seconds: 5,
+    timeoutSeconds: 10,
+    inject: (leader, follower, other) => {
+      isolate(leader, follower, other)
+      isolate(follower, other)
+    },
   },
 }

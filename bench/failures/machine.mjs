@@ -6,7 +6,7 @@ import { join } from 'node:path'
 /** Reserved for documentation (RFC 5737). */
 const SUBNET = '192.0.2'
 const DISK_SIZE = '400M'
-/** `fillDisk` writes only this much and allocates the rest, so that it does not load the real disk. */
+/** `fillDisk` writes only this much and allocates the rest, so that it takes little memory. */
 const WRITTEN_BYTES = 1024 ** 2
 
 const run = (program, ...words) => execFileSync(program, words)
@@ -40,7 +40,8 @@ export class Machine {
       this.#nft(`add chain ip faults ${hook} { type filter hook ${hook} priority 0; }`)
 
     this.#mountPoint = join(directory, name)
-    const image = `${this.#mountPoint}.image`
+    // In memory, so that the members do not share the delays of one real disk.
+    const image = `/run/netns/${name}.image`
     mkdirSync(this.#mountPoint)
     run('mkfs.ext4', '-q', '-m', '0', image, DISK_SIZE)
     run('mount', '-o', 'loop', image, this.#mountPoint)
@@ -88,6 +89,13 @@ export class Machine {
 
   freezeDisk() {
     run('fsfreeze', '--freeze', this.#mountPoint)
+  }
+
+  /** Ends a network fault, a pause and a hanging disk. */
+  heal() {
+    this.#nft('flush table ip faults')
+    spawnSync('fsfreeze', ['--unfreeze', this.#mountPoint])
+    this.signal('SIGCONT')
   }
 
   fillDisk() {

@@ -2,23 +2,20 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { parseCommandLine } from '../../tools/lib/command-line.mjs'
 import { buildGoProgram } from '../lib/go-program.mjs'
 import { OURS, PEER, scratchFile } from '../lib/servers.mjs'
+import { CLIENTS, PYTHON } from './clients.mjs'
 import { FAULTS } from './faults.mjs'
 
 const TOOLS = ['unshare', 'nsenter', 'fsfreeze', 'fallocate', 'ip', 'nft', 'mkfs.ext4']
-const COLUMNS = [
-  { title: 'Affected requests (s)', field: 'affectedSeconds', digits: 1 },
-  { title: 'Write gap (s)', field: 'putGapSeconds', digits: 1 },
-  { title: 'Watch gap (s)', field: 'watchGapSeconds', digits: 1 },
-  { title: 'Lost leases', field: 'lostLeases', digits: 0 },
-]
+/** By this time after a fault, a member with the default timeouts has detected it. */
+const DETECTION_SECONDS = 3
 
 const options = parseCommandLine({
   description:
-    'Measures what a client sees when one of three members fails. Needs root, Go and a build.',
+    'Measures what a client sees when members of a cluster fail. Needs root, Go and a build.',
   usage: '[faults..]',
   positionals: {
     faults: {
@@ -30,7 +27,14 @@ const options = parseCommandLine({
     },
   },
   options: {
-    seconds: { type: 'number', default: 20, describe: 'duration of each fault' },
+    clients: {
+      type: 'string',
+      default: Object.keys(CLIENTS).join(','),
+      describe: 'the clients, which run at the same time, separated by commas',
+    },
+    rate: { type: 'number', default: 1000, describe: 'most calls per second of the 200 workers' },
+    seconds: { type: 'number', default: 20, describe: 'duration of a fault of one member' },
+    baseline: { type: 'string', describe: 'also measure this program, such as an earlier release' },
     parallel: { type: 'number', default: 1, describe: 'clusters at a time, up to one per core' },
     etcd: { type: 'boolean', default: true, describe: 'also measure etcd; --no-etcd skips it' },
   },
@@ -48,7 +52,9 @@ function startTrial({ fault, kind, number }, clientProgram) {
   const directory = scratchFile(`failures/${number}-${fault}-${kind.name}`)
   mkdirSync(directory, { recursive: true })
   const [program] = kind.command
-  const settings = { fault, program, clientProgram, directory, seconds: options.seconds }
+  const { seconds, rate } = options
+  const load = { clients, clientProgram, rate, seconds, detectionSeconds: DETECTION_SECONDS }
+  const settings = { fault, program, directory, ...load }
   const script = join(import.meta.dirname, 'trial.mjs')
   const words = ['--net', '--mount', process.execPath, script, JSON.stringify(settings)]
   const child = spawn('unshare', words, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
@@ -74,7 +80,16 @@ async function measure(batch, clientProgram) {
   return results
 }
 
-if (options.parallel < 1 || options.seconds < 1) fail('--parallel and --seconds must be at least 1')
+const clients = options.clients.split(',')
+const unknown = clients.find((name) => !Object.hasOwn(CLIENTS, name))
+if (unknown !== undefined)
+  fail(`unknown client "${unknown}": choose from ${Object.keys(CLIENTS).join(', ')}`)
+if (options.parallel < 1 || options.rate < 1) fail('--parallel and --rate must be at least 1')
+if (options.seconds <= DETECTION_SECONDS) fail(`--seconds must be more than ${DETECTION_SECONDS}`)
+if (options.baseline !== undefined && !existsSync(options.baseline))
+  fail(`--baseline ${options.baseline} does not exist`)
+if (clients.includes('python') && spawnSync(PYTHON, ['-c', 'import grpc']).status !== 0)
+  fail(`${PYTHON} cannot import grpc: install python3-grpcio, set PYTHON, or use --clients`)
 if (process.getuid() !== 0) fail('network namespaces and loop devices need root')
 const missing = TOOLS.filter((tool) => spawnSync(tool, ['-V']).error !== undefined)
 if (missing.length > 0)
@@ -84,19 +99,31 @@ if (options.etcd && !existsSync(PEER.command[0]))
 const clientProgram = buildGoProgram('failures/client')
 rmSync(scratchFile('failures'), { recursive: true, force: true })
 
-const kinds = options.etcd ? [PEER, OURS] : [OURS]
+const kinds = [
+  ...(options.etcd ? [{ ...PEER, title: `etcd ${PEER.version}` }] : []),
+  ...(options.baseline === undefined
+    ? []
+    : [{ name: 'baseline', title: basename(options.baseline), command: [options.baseline] }]),
+  { ...OURS, title: 'etcd-server' },
+]
 const queue = options.faults.flatMap((fault, at) =>
   kinds.map((kind) => ({ fault, kind, number: at + 1 })),
 )
-if (options.etcd) print(`Each cell shows etcd ${PEER.version} / etcd-server. Lower is better.\n`)
-printRow(['Fault', ...COLUMNS.map(({ title }) => title)])
-print(`|---|${'--:|'.repeat(COLUMNS.length)}`)
 const results = []
-for (const fault of options.faults) {
-  while (results.length < kinds.length)
-    results.push(...(await measure(queue.splice(0, options.parallel), clientProgram)))
-  const row = results.splice(0, kinds.length)
-  const cell = ({ field, digits }) =>
-    row.map((result) => result?.[field].toFixed(digits) ?? 'failed').join(' / ')
-  printRow([FAULTS[fault].title, ...COLUMNS.map(cell)])
+for (let at = 0; at < queue.length; at += options.parallel) {
+  process.stderr.write(`bench: trial ${at + 1} of ${queue.length}\n`)
+  results.push(...(await measure(queue.slice(at, at + options.parallel), clientProgram)))
+}
+
+print(`Each cell shows ${kinds.map(({ title }) => title).join(' / ')}.`)
+for (const client of clients) {
+  const { title, columns } = CLIENTS[client]
+  print(`\n${title}:\n`)
+  printRow(['Fault', ...Object.keys(columns)])
+  print(`|---|${'--:|'.repeat(Object.keys(columns).length)}`)
+  for (const [at, fault] of options.faults.entries()) {
+    const row = results.slice(at * kinds.length, (at + 1) * kinds.length)
+    const cell = (format) => row.map((result) => (result ? format(result[client]) : 'failed'))
+    printRow([FAULTS[fault].title, ...Object.values(columns).map((one) => cell(one).join(' / '))])
+  }
 }

@@ -6,14 +6,18 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { CLIENTS } from './clients.mjs'
 import { FAULTS } from './faults.mjs'
 import { createNetwork, Machine } from './machine.mjs'
 
 const LEADER_TIMEOUT_MS = 60_000
-const LOAD_BEFORE_FAULT_MS = 1000
+const LOAD_BEFORE_FAULT_MS = 2000
 
 if (process.send === undefined) throw new Error('run bench/failures/run.mjs instead of this file')
-const { fault, program, clientProgram, directory, seconds } = JSON.parse(process.argv[2])
+const settings = JSON.parse(process.argv[2])
+const { program, directory, detectionSeconds } = settings
+const fault = FAULTS[settings.fault]
+const { seconds = settings.seconds, timeoutSeconds = 3 } = fault
 
 createNetwork()
 const machines = [1, 2, 3].map((number) => new Machine(number, directory))
@@ -33,23 +37,41 @@ async function findLeader() {
   throw new Error('the members did not elect a leader')
 }
 
+function startClient(name, broken) {
+  const { command, hasOneEndpoint } = CLIENTS[name]
+  const endpoints = (hasOneEndpoint ? [broken] : machines).map(({ clientUrl }) => clientUrl)
+  const [file, ...words] = command({ ...settings, timeoutSeconds })
+  // Without an environment, the client ignores any proxy settings.
+  const stdio = ['pipe', 'pipe', 'inherit']
+  const child = spawn(file, [...words, ...endpoints], { stdio, env: {} })
+  process.on('exit', () => child.kill())
+  child.on('exit', (code) => code === 0 || process.exit(1))
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
+  return { name, input: child.stdin, nextLine: async () => (await lines.next()).value }
+}
+
 for (const machine of machines) machine.start(program, machines)
-await findLeader()
-const endpoints = machines.map(({ clientUrl }) => clientUrl)
-// Without an environment, the client ignores any proxy settings.
-const client = spawn(clientProgram, endpoints, { stdio: ['pipe', 'pipe', 'inherit'], env: {} })
-process.on('exit', () => client.kill())
-client.on('exit', (code) => code === 0 || process.exit(1))
-const lines = createInterface(client.stdout)
-await once(lines, 'line')
+const leader = await findLeader()
+const followers = machines.filter((machine) => machine !== leader)
+const broken = fault.breaksFollower ? followers[0] : leader
+const clients = settings.clients.map((name) => startClient(name, broken))
+const startNextPhase = () => {
+  for (const { input } of clients) input.write('\n')
+}
+for (const { nextLine } of clients) await nextLine()
 process.send('ready')
 await once(process, 'message')
 
-client.stdin.write('\n')
+startNextPhase()
 await sleep(LOAD_BEFORE_FAULT_MS)
-const leader = await findLeader()
-FAULTS[fault].inject(leader, ...machines.filter((machine) => machine !== leader))
-await sleep(seconds * 1000)
-client.stdin.end()
-const [result] = await once(lines, 'line')
-process.send(JSON.parse(result))
+if ((await findLeader()) !== leader) throw new Error('the leader changed before the fault')
+startNextPhase()
+fault.inject(leader, ...followers)
+await sleep(detectionSeconds * 1000)
+startNextPhase()
+await sleep((seconds - detectionSeconds) * 1000)
+for (const { input } of clients) input.end()
+for (const machine of machines) machine.heal()
+const results = {}
+for (const { name, nextLine } of clients) results[name] = JSON.parse(await nextLine())
+process.send(results)

@@ -1,13 +1,13 @@
-// The client of the failure benchmark (../run.mjs). Its arguments are the endpoints. It prints a
-// line when it is ready, sends requests from the first byte of its standard input until the end of
-// that input, and prints the result as JSON.
+// The Go clients of the failure benchmark. ../clients.mjs describes their input and output.
 package main
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
-	"io"
+	"math/rand/v2"
 	"os"
 	"strings"
 	"sync"
@@ -19,18 +19,21 @@ import (
 )
 
 const (
-	requestInterval = 10 * time.Millisecond
-	latencyMax      = 500 * time.Millisecond
-	requestTimeout  = 3 * time.Second
-	rewatchDelay    = 50 * time.Millisecond
-	leaseSeconds    = 10
-	warmUpPuts      = 300
-	key             = "key"
+	latencyMax   = 500 * time.Millisecond
+	rewatchDelay = 50 * time.Millisecond
+	leaseSeconds = 10
+	warmUpPuts   = 30
 )
 
 var (
-	ctx   = context.Background()
-	value = strings.Repeat("v", 1000)
+	workers      = flag.Int("workers", 0, "callers that wait for their responses; 0 = calls do not wait for each other")
+	rate         = flag.Int("rate", 100, "most calls per second")
+	timeout      = flag.Duration("timeout", 3*time.Second, "timeout of a call")
+	serializable = flag.Bool("serializable", false, "the gets are serializable")
+	streams      = flag.Bool("streams", false, "keep a watch and a lease on each member")
+	key          = fmt.Sprint("key-", os.Getpid())
+	ctx          = context.Background()
+	value        = strings.Repeat("v", 1000)
 )
 
 func must[T any](result T, err error) T {
@@ -100,39 +103,77 @@ func watch(client *v3.Client) *gapMeter {
 	return &meter
 }
 
-// load alternates puts and linearizable gets at a fixed rate, without waiting for responses.
+// phase counts the calls that started in one phase of the trial.
+type phase struct {
+	Calls  int `json:"calls"`
+	Failed int `json:"failed"`
+	// Calls that failed or were slow.
+	Affected int `json:"affected"`
+}
+
+// load alternates puts and gets.
 type load struct {
 	client   *v3.Client
 	puts     gapMeter
-	affected atomic.Int64
 	inFlight sync.WaitGroup
+	stopped  atomic.Bool
+	current  atomic.Int32
+	mutex    sync.Mutex
+	phases   [3]phase
 }
 
-func (l *load) runUntil(stopped *atomic.Bool) {
-	for due, isPut := time.Now(), true; !stopped.Load(); due, isPut = due.Add(requestInterval), !isPut {
-		time.Sleep(time.Until(due))
-		l.inFlight.Go(func() {
-			if l.send(isPut) != nil || time.Since(due) > latencyMax {
-				l.affected.Add(1)
-			}
-		})
+// runOpenLoop starts calls at a fixed rate, without waiting for responses.
+func (l *load) runOpenLoop(interval time.Duration) {
+	for due, isPut := time.Now(), true; !l.stopped.Load(); due, isPut = due.Add(interval), !isPut {
+		l.inFlight.Go(func() { l.call(isPut, due) })
+		time.Sleep(time.Until(due.Add(interval)))
+	}
+}
+
+// runWorker makes one call at a time, and on average at most one per interval.
+func (l *load) runWorker(interval time.Duration) {
+	time.Sleep(rand.N(interval))
+	for isPut := rand.N(2) == 0; !l.stopped.Load(); isPut = !isPut {
+		started := time.Now()
+		l.call(isPut, started)
+		time.Sleep(rand.N(2*interval) - time.Since(started))
+	}
+}
+
+func (l *load) call(isPut bool, due time.Time) {
+	counts := &l.phases[l.current.Load()]
+	err := l.send(isPut)
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	counts.Calls++
+	if err != nil {
+		counts.Failed++
+	}
+	if err != nil || time.Since(due) > latencyMax {
+		counts.Affected++
 	}
 }
 
 func (l *load) send(isPut bool) (err error) {
-	limited, cancel := context.WithTimeout(ctx, requestTimeout)
+	limited, cancel := context.WithTimeout(ctx, *timeout)
 	defer cancel()
-	if !isPut {
+	switch {
+	case isPut:
+		if _, err = l.client.Put(limited, key, value); err == nil {
+			l.puts.tick()
+		}
+	case *serializable:
+		_, err = l.client.Get(limited, key, v3.WithSerializable())
+	default:
 		_, err = l.client.Get(limited, key)
-	} else if _, err = l.client.Put(limited, key, value); err == nil {
-		l.puts.tick()
 	}
 	return err
 }
 
 func main() {
+	flag.Parse()
 	client := must(v3.New(v3.Config{
-		Endpoints:            os.Args[1:],
+		Endpoints:            flag.Args(),
 		DialTimeout:          10 * time.Second,
 		DialKeepAliveTime:    10 * time.Second,
 		DialKeepAliveTimeout: 2 * time.Second,
@@ -141,10 +182,13 @@ func main() {
 	for range warmUpPuts {
 		must(client.Put(ctx, "warm-up", ""))
 	}
-	lostLeases := keepLeases(client)
+	lostLeases := new(atomic.Int64)
 	var watches []*gapMeter
-	for range client.Endpoints() {
-		watches = append(watches, watch(client))
+	if *streams {
+		lostLeases = keepLeases(client)
+		for range client.Endpoints() {
+			watches = append(watches, watch(client))
+		}
 	}
 	watchGap := func() (longest float64) {
 		for _, meter := range watches {
@@ -154,20 +198,29 @@ func main() {
 	}
 
 	fmt.Println("ready")
-	must(os.Stdin.Read(make([]byte, 1)))
-	var stopped atomic.Bool
-	go func() {
-		must(io.Copy(io.Discard, os.Stdin))
-		stopped.Store(true)
-	}()
+	input := bufio.NewScanner(os.Stdin)
+	input.Scan()
 	requests := load{client: client}
 	requests.puts.tick()
 	watchGap()
-	requests.runUntil(&stopped)
+	interval := time.Second / time.Duration(*rate)
+	if *workers == 0 {
+		requests.inFlight.Go(func() { requests.runOpenLoop(interval) })
+	}
+	for range *workers {
+		requests.inFlight.Go(func() { requests.runWorker(interval * time.Duration(*workers)) })
+	}
+	for input.Scan() {
+		requests.current.Add(1)
+	}
+	requests.stopped.Store(true)
 
-	result := map[string]any{"putGapSeconds": requests.puts.tick(), "watchGapSeconds": watchGap()}
+	result := map[string]any{
+		"putGapSeconds":   requests.puts.tick(),
+		"watchGapSeconds": watchGap(),
+		"lostLeases":      lostLeases.Load(),
+	}
 	requests.inFlight.Wait()
-	result["affectedSeconds"] = float64(requests.affected.Load()) * requestInterval.Seconds()
-	result["lostLeases"] = lostLeases.Load()
+	result["phases"] = requests.phases
 	fmt.Println(string(must(json.Marshal(result))))
 }
