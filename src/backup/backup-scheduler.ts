@@ -1,15 +1,16 @@
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import type { Metrics } from '../api/ops/metrics.js'
 import type { LogIndex, Revision } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
 import type { BackupConfig } from '../config/server-config.js'
+import type { CapturedSnapshot } from '../member/snapshot/snapshotter.js'
 import { failureWithOwner } from '../platform/fs/owner-hint.js'
 import type { Log } from '../ports/log.js'
 import type { Backend } from '../store/backend/backend.js'
 import type { BackendSnapshots } from '../store/backend/backend-snapshots.js'
 import { promised } from '../store/backend/promised.js'
 import type { StoreSnapshot } from '../store/backend/snapshot-stream.js'
-import { snapshotFileParts } from '../store/snapshot/snapshot-file.js'
-import type { Snapshot } from '../wire/raftpb.js'
+import { type LargeSnapshot, snapshotFileParts } from '../store/snapshot/snapshot-file.js'
 import type { BackupEncoder } from './backup-encoder.js'
 import {
   BackupPruner,
@@ -51,7 +52,7 @@ export interface SavedMember {
     readonly whole: Pick<BackendSnapshots, 'openSnapshot'>
   }
   /** Membership and v2 keys as of the last applied entry. */
-  snapshot(): Snapshot
+  snapshot(): CapturedSnapshot
 }
 
 type Schedule = Pick<BackupConfig, 'intervalMs' | 'retention'>
@@ -75,7 +76,7 @@ interface LogPosition {
   readonly chain: string
   readonly revision: number
   readonly setMs: number
-  readonly snapshot: Snapshot
+  readonly snapshot: CapturedSnapshot
 }
 
 /** The time of a new backup, and the fields of its log line. */
@@ -378,7 +379,8 @@ export class BackupScheduler {
       member.backend.whole.openSnapshot(done, undefined, 'etcd'),
     )
     try {
-      const positionBytes = archive === undefined ? 0 : member.snapshot().data.length
+      const position = archive && (await promised<LargeSnapshot>(member.snapshot().encode))
+      const positionBytes = position?.data.length ?? 0
       return positionBytes + (await encoder.measure(() => body.next(), this.#shutdown.signal))
     } finally {
       body.close()
@@ -403,11 +405,16 @@ export class BackupScheduler {
     const { archive, encoder, memberId: member, target } = this.#dependencies
     await archive?.begin()
     const name = positionName({ member, timeMs, chain, index, revision, setMs })
-    const parts = [...snapshotFileParts(snapshot)]
+    const parts = snapshotFileParts(await promised<LargeSnapshot>(snapshot.encode))
     const written = await encoder.write(
       target,
       name,
-      async () => parts.shift(),
+      async () => {
+        // Each part takes time to encode, and the next one overwrites it.
+        await nextIteration()
+        const part = parts.next()
+        return part.done === true ? undefined : part.value.slice()
+      },
       this.#shutdown.signal,
     )
     await archive?.recordSnapshot({ chain, index })

@@ -23,7 +23,6 @@ import type { PeerEvents } from '../ports/peer-network.js'
 import type { CallOrigin } from '../ports/rpc.js'
 import type { Backend } from '../store/backend/backend.js'
 import type { Operation } from '../wire/raft-envelope.js'
-import type { Snapshot } from '../wire/raftpb.js'
 import type { PutRequest, ResponseHeader, TxnRequest } from '../wire/rpc.js'
 import { type V2Operation, V2Request } from '../wire/v2-request.js'
 import type { AdmissionMetrics, ProposalDone } from './admission/proposal-admission.js'
@@ -45,6 +44,7 @@ import type { KeepAliveResult } from './ports.js'
 import type { LeadershipDone } from './raft/leadership.js'
 import type { ProposalOutcome } from './raft/pending-proposals.js'
 import type { ReplicatedState } from './replicated-state.js'
+import type { CapturedSnapshot } from './snapshot/snapshotter.js'
 import type { TenantMetrics } from './tenants/tenants.js'
 import type { WatchHub } from './watch/watch-hub.js'
 
@@ -404,9 +404,8 @@ export class Member {
   }
 
   /** A Raft snapshot (membership and v2 store) as of the last applied entry. */
-  snapshot(): Snapshot {
-    const { metadata } = this.#parts.snapshots.capture(this.appliedIndex)
-    return { data: this.state.v2.saveNoCopy(), metadata }
+  snapshot(): CapturedSnapshot {
+    return this.#parts.snapshots.capture(this.appliedIndex)
   }
 
   /** Saves a Raft snapshot now instead of after `snapshotCount` entries. */

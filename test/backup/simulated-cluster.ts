@@ -8,6 +8,7 @@ import { LastSnapshot } from '../../src/backup/last-snapshot.js'
 import { WalArchive } from '../../src/backup/wal-archive.js'
 import { type ClusterId, logIndex, requestId, term } from '../../src/base/ids.js'
 import { ReplayedStore } from '../../src/cmd/etcdutl/backend/replayed-store.js'
+import type { CapturedSnapshot } from '../../src/member/snapshot/snapshotter.js'
 import { InternalRaftRequest } from '../../src/wire/raft-request.js'
 import { ConfState, Entry, Snapshot } from '../../src/wire/raftpb.js'
 import { DeleteRangeRequest, PutRequest } from '../../src/wire/rpc.js'
@@ -139,11 +140,11 @@ export class SimulatedCluster {
         return store.revision
       },
       backend: store.state.backend,
-      snapshot: () =>
-        Snapshot.create({
-          data: store.v2State,
-          metadata: { confState: ConfState.create({}), index: index(), term: term(1) },
-        }),
+      snapshot: (): CapturedSnapshot => {
+        const metadata = { confState: ConfState.create({}), index: index(), term: term(1) }
+        const snapshot = Snapshot.create({ data: store.v2State, metadata })
+        return { metadata, encode: (done) => done(undefined, snapshot) }
+      },
     }
     const scheduler = new BackupScheduler(
       { intervalMs, retention },

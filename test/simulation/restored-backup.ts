@@ -1,7 +1,9 @@
+import { wholeBytes } from '../../src/base/bytes/large-bytes.js'
 import type { ClusterId } from '../../src/base/ids.js'
 import { EntryReplay } from '../../src/member/apply/entry-replay.js'
 import { openLive, stageSnapshot } from '../../src/member/compose/engine-lifecycle.js'
 import { restoreState } from '../../src/member/compose/restore-state.js'
+import type { CapturedSnapshot } from '../../src/member/snapshot/snapshotter.js'
 import type { Log } from '../../src/ports/log.js'
 import type { SnapshotBody } from '../../src/ports/peer-network.js'
 import { promisedVoid } from '../../src/store/backend/promised.js'
@@ -47,12 +49,17 @@ export class BackupRestore {
     const { incarnation, member } = node
     if (!node.isUp || member?.isServing !== true) return false
     node.run(incarnation, () => {
-      let place: Snapshot | undefined
+      let place: CapturedSnapshot | undefined
       member.backend.whole.openSnapshot(
         (_failure, store) => {
           if (store === undefined) return
           if (place === undefined) store.body.close()
-          else void this.#copy(store.body, place)
+          else {
+            place.encode((failure, snapshot) => {
+              if (snapshot === undefined) throw failure
+              void this.#copy(store.body, { ...snapshot, data: wholeBytes(snapshot.data) })
+            })
+          }
         },
         () => {
           // After a restart the backend may be ahead of the replayed entries.

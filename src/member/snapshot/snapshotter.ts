@@ -29,7 +29,7 @@ const UNSAVED_SHARE = 1.5
 export interface CapturedSnapshot {
   readonly metadata: SnapshotMetadata
   /** Encodes a small v2 store synchronously, and a large one over many event-loop iterations. */
-  encode(done: (failure: Error | undefined, snapshot: LargeSnapshot | undefined) => void): void
+  readonly encode: (done: (failure: Error | undefined, snapshot?: LargeSnapshot) => void) => void
 }
 
 export interface SnapshotterOptions
