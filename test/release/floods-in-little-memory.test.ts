@@ -42,7 +42,13 @@ const LEASE_KEYS = 2000
 const LEASES = 1100
 const KV = '/etcdserverpb.KV/'
 
-/** A member with a memory limit, which the kernel enforces where it can. */
+function describeLimited(title: string, body: () => void): void {
+  const why = whyNoMemoryGroup()
+  if (why === undefined) describeWith(['daemon'], title, body)
+  else describe.skip(`${title} (${why})`, body)
+}
+
+/** A member with a memory limit, which the kernel enforces. */
 class CappedMember {
   url = ''
   #cluster: Cluster | undefined
@@ -50,9 +56,9 @@ class CappedMember {
 
   async start(mebibytes: number, threads: number): Promise<void> {
     const bytes = mebibytes * MEBIBYTE
-    if (whyNoMemoryGroup() === undefined) this.#group = new MemoryGroup('floods', bytes)
+    this.#group = new MemoryGroup('floods', bytes)
     const heap = `NODE_OPTIONS=--max-old-space-size=${mebibytes / 2}`
-    const within = [...(this.#group?.within ?? []), 'env', 'MALLOC_MMAP_THRESHOLD_=131072', heap]
+    const within = [...this.#group.within, 'env', 'MALLOC_MMAP_THRESHOLD_=131072', heap]
     const flags = [`--memory-limit=${bytes}`, `--client-threads=${threads}`, '--bcrypt-cost=4']
     flags.push('--enable-v2=true', '--enable-pprof')
     const adapt = async (plan: MemberOptions) => ({ ...plan, within })
@@ -70,7 +76,7 @@ class CappedMember {
 
   expectAlive(): void {
     const member = this.#cluster?.members[0]
-    expect([member?.isRunning, this.#group?.killedCount ?? 0], member?.log(2000)).toEqual([true, 0])
+    expect([member?.isRunning, this.#group?.killedCount], member?.log(2000)).toEqual([true, 0])
   }
 
   /** The values of a metric of the budget, by use. */
@@ -173,7 +179,7 @@ function floodRows(member: CappedMember, hasThreads: boolean): () => FloodClient
   return () => client
 }
 
-describeWith(['daemon'], 'floods in 128 MiB', () => {
+describeLimited('floods in 128 MiB', () => {
   const member = new CappedMember()
   beforeAll(() => member.start(128, 0))
   afterAll(() => member.stop())
@@ -251,12 +257,9 @@ describeWith(['daemon'], 'floods in 128 MiB', () => {
   })
 })
 
-/** A client thread uses more memory than it reserves: see the known gaps in docs/reference/limits.md. */
-const THREAD_MEBIBYTES = IS_LONG ? 256 : 192
-
-describeWith(['daemon'], `floods in ${THREAD_MEBIBYTES} MiB with a client thread`, () => {
+describeLimited('floods in 192 MiB with a client thread', () => {
   const member = new CappedMember()
-  beforeAll(() => member.start(THREAD_MEBIBYTES, 1))
+  beforeAll(() => member.start(192, 1))
   afterAll(() => member.stop())
   floodRows(member, true)
 })

@@ -125,16 +125,17 @@ describeWith(['daemon', 'etcdctl', `etcd-${RELEASE}`], 'the migration to data fo
     expect([format(), existsSync(pathOf(LIVE, 'segments'))]).toEqual(['1', false])
   })
 
-  test('works within a memory limit of 128 MiB', async () => {
-    const isLimited = whyNoMemoryGroup() === undefined
-    const group = isLimited ? new MemoryGroup('migration', 128 * 1024 ** 2) : undefined
+  test('works within a memory limit of 128 MiB', async ({ skip }) => {
+    const why = whyNoMemoryGroup()
+    skip(why !== undefined, why)
+    const group = new MemoryGroup('migration', 128 * 1024 ** 2)
     const environment = { ETCD_MEMORY_LIMIT: '134217728', MALLOC_MMAP_THRESHOLD_: '131072' }
-    const member = start({ within: group?.within ?? [], environment })
+    const member = start({ within: group.within, environment })
     try {
       await expectMigrated()
     } finally {
       await member.kill()
-      group?.remove()
+      group.remove()
     }
   })
 })

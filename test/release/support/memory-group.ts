@@ -1,41 +1,84 @@
-import { accessSync, constants, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
+import {
+  accessSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmdirSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 
-const CONTROLLER = '/sys/fs/cgroup/memory'
+const MOUNT = '/sys/fs/cgroup'
 
-/** Why a process's memory cannot be limited here; undefined if it can. */
-export function whyNoMemoryGroup(): string | undefined {
+/** Where each version of cgroups has the limit, the use of swap, and the count of killed processes. */
+const V1 = {
+  root: join(MOUNT, 'memory'),
+  limit: 'memory.limit_in_bytes',
+  swap: 'memory.swappiness',
+  events: 'memory.oom_control',
+}
+const V2 = { root: MOUNT, limit: 'memory.max', swap: 'memory.swap.max', events: 'memory.events' }
+const FILES = existsSync(join(V1.root, V1.limit)) ? V1 : V2
+
+function problem(): string | undefined {
   try {
-    accessSync(join(CONTROLLER, 'memory.limit_in_bytes'), constants.W_OK)
+    if (FILES === V2) {
+      const enabled = readFileSync(join(MOUNT, 'cgroup.subtree_control'), 'utf8').split(/\s/)
+      if (!enabled.includes('memory')) return `no memory controller for groups in ${MOUNT}`
+    }
+    accessSync(FILES.root, constants.W_OK)
+    accessSync(join(FILES.root, 'cgroup.procs'), constants.W_OK)
     return undefined
   } catch {
-    return `no writable ${CONTROLLER}`
+    return `no writable memory cgroup in ${FILES.root}`
   }
+}
+
+/**
+ * Why a process's memory cannot be limited here; undefined if it can. A test that is about the limit
+ * must then be skipped. With MEMORY_CGROUP=required, this throws instead.
+ */
+export function whyNoMemoryGroup(): string | undefined {
+  const why = problem()
+  if (why !== undefined && process.env.MEMORY_CGROUP === 'required') throw new Error(why)
+  return why
 }
 
 /** A cgroup with a memory limit, as in a container. The kernel kills a process that exceeds it. */
 export class MemoryGroup {
   readonly #directory: string
 
+  /** Throws if the kernel does not accept the limit, which must be a multiple of the page size. */
   constructor(name: string, limitBytes: number) {
-    this.#directory = join(CONTROLLER, `${name}-${process.pid}`)
+    this.#directory = join(FILES.root, `${name}-${process.pid}`)
     mkdirSync(this.#directory)
-    writeFileSync(join(this.#directory, 'memory.limit_in_bytes'), String(limitBytes))
+    // Without `r+`, a missing control file would be created wherever that is possible.
+    writeFileSync(this.#path(FILES.limit), String(limitBytes), { flag: 'r+' })
+    // With swap, a process could exceed the limit. A kernel without swap has no such file.
+    if (existsSync(this.#path(FILES.swap))) writeFileSync(this.#path(FILES.swap), '0')
+    const setBytes = Number(readFileSync(this.#path(FILES.limit), 'utf8'))
+    if (setBytes !== limitBytes) throw new Error(`the limit is ${setBytes}, not ${limitBytes}`)
   }
 
-  /** The command prefix that runs a program in the group. */
+  /** The command prefix that runs a program in the group, or not at all. */
   get within(): readonly string[] {
-    return ['sh', '-c', `echo $$ >${join(this.#directory, 'cgroup.procs')} && exec "$@"`, 'sh']
+    return ['sh', '-c', `echo $$ >${this.#path('cgroup.procs')} && exec "$@"`, 'sh']
   }
 
   /** How many processes the kernel's OOM killer has killed. */
   get killedCount(): number {
-    const text = readFileSync(join(this.#directory, 'memory.oom_control'), 'utf8')
-    return Number(/^oom_kill (\d+)$/m.exec(text)?.[1] ?? 0)
+    const count = /^oom_kill (\d+)$/m.exec(readFileSync(this.#path(FILES.events), 'utf8'))?.[1]
+    if (count === undefined) throw new Error(`${FILES.events} does not count killed processes`)
+    return Number(count)
   }
 
   /** Its processes must have ended. */
   remove(): void {
     rmdirSync(this.#directory)
+  }
+
+  #path(file: string): string {
+    return join(this.#directory, file)
   }
 }

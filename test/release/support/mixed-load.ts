@@ -12,8 +12,6 @@ const WORKERS = 24
 /** What one transaction puts, and one request reads, at most. */
 const TOGETHER_KEYS = 100
 const TOGETHER_BYTES = 500_000
-/** The memory limit does not cover snapshots of the v2 store, so the store must stay small. */
-const V2_VALUE_BYTES_MAX = 2000
 const LEASE_SECONDS = 86_400
 const REFUSED = /too many requests|database space exceeded/
 
@@ -103,7 +101,7 @@ export class MixedLoad {
   }
 
   async #putV2(key: string): Promise<void> {
-    const body = new URLSearchParams({ value: this.#valueOf(key).slice(0, V2_VALUE_BYTES_MAX) })
+    const body = new URLSearchParams({ value: this.#valueOf(key) })
     const answer = await fetch(`${this.#url}/v2/keys/${key}`, { method: 'PUT', body })
     const text = await answer.text()
     if (!answer.ok) throw new Error(text)
