@@ -9,6 +9,7 @@ export const { METHODS } = await load('client/methods.js')
 const STABLE_KEYS = 2000
 /** Keys that are created under a new name and deleted later, as Kubernetes does with pods. */
 const TRANSIENT_KEYS = 500
+const V2_KEYS = 100
 const OPTIONS = { timeoutMs: 10_000 }
 const noise = randomBytes(1024 ** 2)
 
@@ -61,15 +62,24 @@ export async function prepareLoad({ client, url, urls }) {
     if (randomInt(2) === 0) await call(METHODS.leaseRevoke, { ID })
   }
 
-  async function overHttp(path, body) {
+  async function overHttp(path, body, method = 'POST') {
     const signal = AbortSignal.timeout(OPTIONS.timeoutMs)
-    const response = await fetch(url + path, { signal, ...(body && { method: 'POST', body }) })
+    const response = await fetch(url + path, { signal, ...(body && { method, body }) })
     await response.arrayBuffer()
     if (!response.ok) throw new Error(`${path}: status ${response.status}`)
   }
 
   const large = () => ({ key: Buffer.from(`large/${randomInt(4)}`), value: randomValue(500_000) })
   const gateway = () => JSON.stringify({ key: stableKey().toString('base64') })
+  const v2Path = () => `/v2/keys/stable/${randomInt(V2_KEYS)}`
+  const v2Form = () => new URLSearchParams({ value: randomValue(200).toString('base64') })
+  const gatewayList = JSON.stringify({
+    key: btoa('stable/10'),
+    range_end: btoa('stable/11'),
+    limit: 6,
+  })
+  const gatewayPut = () => JSON.stringify({ key: btoa('gateway'), value: btoa(`${created}`) })
+  for (let at = 0; at < V2_KEYS; at++) await overHttp(`/v2/keys/stable/${at}`, v2Form(), 'PUT')
   return {
     put: [40, () => call(METHODS.put, { key: stableKey(), value: randomValue(2000) })],
     get: [40, () => call(METHODS.range, { key: stableKey() })],
@@ -79,6 +89,11 @@ export async function prepareLoad({ client, url, urls }) {
     lease: [2, useLease],
     watch: [1, watchOnce],
     gateway: [3, () => overHttp('/v3/kv/range', gateway())],
+    gatewayList: [20, () => overHttp('/v3/kv/range', gatewayList)],
+    gatewayPut: [2, () => overHttp('/v3/kv/put', gatewayPut())],
+    v2Put: [2, () => overHttp(v2Path(), v2Form(), 'PUT')],
+    v2Get: [2, () => overHttp(v2Path())],
+    v2List: [0.5, () => overHttp('/v2/keys/stable')],
     metrics: [0.1, () => overHttp('/metrics')],
   }
 }

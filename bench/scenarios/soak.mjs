@@ -1,13 +1,14 @@
 /**
  * Runs three members under a constant mixed load with compactions, backups and restarts, and fails if
- * memory, descriptors, disk use or latency grow. The first member is never restarted, so that its
- * leaks can accumulate.
+ * memory, descriptors, disk use or latency grow, or if buffers retain more than a member counts. The
+ * first member is never restarted, so that its leaks can accumulate.
  */
 import { fork, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { appendFileSync, openSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
+import { measuredEnvironment, retainedBufferBytes } from '../../test/support/retained-buffers.mjs'
 import { parseCommandLine } from '../../tools/lib/command-line.mjs'
 import { median } from '../lib/medians.mjs'
 import {
@@ -37,10 +38,17 @@ const SAMPLE_MS = periodMs(720, 1000)
 const COMPACTION_MS = periodMs(240, 5000)
 const BACKUP_MS = periodMs(48, 10_000)
 const RESTART_MS = periodMs(24, 30_000)
+const COLLECTION_MS = periodMs(120, 5000)
 /** If the machine is too slow for the rate, further requests are skipped. */
 const IN_FLIGHT_MAX = 200
 const FAILED_SHARE_MAX = 0.02
 const RECOVERY_MS_MAX = 180_000
+
+/**
+ * What the buffers of m0 may retain after a collection: 22 MiB of this load in the Raft log, 32 MiB
+ * in the value cache, and the pools of the WAL and the connections.
+ */
+const RETAINED_MIB_MAX = 80
 
 /** How much the late median may exceed the early one. Disk use moves in steps of whole files. */
 const LIMITS = {
@@ -59,12 +67,14 @@ const serverLog = scratchFile('soak.log')
 const samplesFile = scratchFile('soak.jsonl')
 writeFileSync(samplesFile, '')
 writeFileSync(serverLog, '')
+const reports = scratchFile('retained-buffers')
+Object.assign(process.env, measuredEnvironment(reports))
 const stderr = openSync(serverLog, 'a')
 const cluster = await startCluster(OURS, 3, {
   stderr,
   flags: [
     ...['--max-wals=2', '--max-snapshots=2', `--backup-dir=${backups}`, '--backup-retention=2'],
-    ...[`--backup-interval=${BACKUP_MS}ms`, '--backup-log-interval=10s'],
+    ...[`--backup-interval=${BACKUP_MS}ms`, '--backup-log-interval=10s', '--enable-v2=true'],
   ],
 })
 const { members } = cluster
@@ -219,6 +229,11 @@ function sample() {
   appendFileSync(samplesFile, `${JSON.stringify(samples.at(-1))}\n`)
 }
 
+const retainedMib = []
+async function measureBuffers() {
+  retainedMib.push((await retainedBufferBytes(members[0].child.pid, reports)) / MIB)
+}
+
 async function compareHashes() {
   for (const at of members.keys()) await untilServing(at)
   const revision = await currentRevision(client)
@@ -238,6 +253,10 @@ function report() {
   for (const [name, ...cells] of [['', 'early', 'late', 'limit', ''], ...rows]) {
     console.log(name.padEnd(30) + cells.map((cell) => cell.padStart(8)).join(''))
   }
+  // The median ignores a backup or a snapshot transfer in flight.
+  const retained = median(retainedMib.slice(retainedMib.length / 2))
+  console.log(`buffers retained by m0: ${retained?.toFixed(1)} MiB, limit ${RETAINED_MIB_MAX} MiB`)
+  if (!(retained <= RETAINED_MIB_MAX)) problems.push('buffers retain more than is counted')
   const totals = Object.entries({ ...counts, backups: backupFiles.size })
   console.log(totals.map(([name, count]) => `${name}: ${count}`).join(', '))
   for (const [message, count] of [...failures].slice(0, 10)) console.log(`${count} x ${message}`)
@@ -254,6 +273,7 @@ await Promise.all([
   every(COMPACTION_MS, () => send('compact', compact)),
   every(RESTART_MS, restart),
   every(SAMPLE_MS, sample),
+  every(COLLECTION_MS, () => measureBuffers().catch(({ message }) => problems.push(message))),
 ])
 await Promise.all(inFlight)
 if (problems.length === 0) await compareHashes()
