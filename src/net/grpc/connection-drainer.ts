@@ -15,7 +15,7 @@ export const QUEUED_CALLS_MS = 2
 /** For this many calls of `onTick`, a local request keeps its connection from being drained. */
 export const PINNED_TICKS = 60
 
-/** `quorum`: an unhealthy server cannot serve the request. `local`: its client needs this server. */
+/** `quorum`: an unhealthy server cannot serve it. `local`: its client needs this very server. */
 export type RequestNeed = 'quorum' | 'local' | undefined
 
 export interface DrainOptions {

@@ -13,7 +13,7 @@ export interface ClientRedirection {
   readonly movableStreams: MovableStreams
 }
 
-/** Sends the clients of an unhealthy member elsewhere. Calls `onChange` when that starts or stops. */
+/** Sends the clients of an unhealthy member elsewhere. `onChange` reports the start and the end. */
 export function redirectClients(
   member: Member,
   metrics: Metrics,
