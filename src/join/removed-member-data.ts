@@ -1,5 +1,5 @@
 /** Moves the data of a removed member aside, so that it is kept but a new member can start. */
-import { dirname } from 'node:path'
+import { join, resolve, sep } from 'node:path'
 import type { Disk } from '../ports/disk.js'
 import type { Log } from '../ports/log.js'
 
@@ -9,36 +9,62 @@ export const SET_ASIDE_MAX = 10
 /** Whether `setAside` created this name in a data directory. */
 export const isSetAside = (name: string): boolean => /^member-removed-\d+$/.test(name)
 
-/** Renames a directory to an unused sibling name, and returns the new path. */
-function moveAway(disk: Disk, path: string): string {
+type Directories = Readonly<{ dataDir: string; walDir: string }>
+
+/** Whether the WAL directory is outside `member/`, and so may be on another disk. */
+export const isWalApart = ({ dataDir, walDir }: Directories): boolean =>
+  !resolve(walDir).startsWith(resolve(dataDir, 'member') + sep)
+
+/** The first of `<prefix>-1`, `<prefix>-2` and so on that does not exist. */
+function unusedPath(disk: Disk, prefix: string): string {
   for (let number = 1; number <= SET_ASIDE_MAX; number += 1) {
-    const target = `${path}-removed-${number}`
-    if (disk.stat(target) !== undefined) continue
-    disk.rename(path, target)
-    disk.syncDirectory(dirname(path))
-    return target
+    if (disk.stat(`${prefix}-${number}`) === undefined) return `${prefix}-${number}`
   }
   throw new Error(
-    `the data of ${SET_ASIDE_MAX} removed members are kept already (${path}-removed-1 and so ` +
+    `the data of ${SET_ASIDE_MAX} removed members are kept already (${prefix}-1 and so ` +
       'on): delete the ones that are no longer needed',
   )
 }
 
-/** Moves the data of a removed member, and its WAL directory if separate. Nothing is deleted. */
+/**
+ * Moves the WAL files into a subdirectory, which it returns. The directory itself stays: it may be
+ * a mount point or a symbolic link, and its parent may be read-only.
+ */
+function moveWalFiles(disk: Disk, walDir: string): string | undefined {
+  const all = disk.stat(walDir)?.kind === 'directory' ? disk.list(walDir) : []
+  const names = all.filter((name) => /\.wal(\.|$)/.test(name))
+  if (names.length === 0) return undefined
+  const target = unusedPath(disk, join(walDir, 'removed'))
+  disk.makeDirectory(target)
+  disk.syncDirectory(walDir)
+  // Oldest first: after a crash, a WAL without its newest file would have forgotten a vote.
+  for (const name of names) {
+    disk.rename(join(walDir, name), join(target, name))
+    disk.syncDirectory(target)
+    disk.syncDirectory(walDir)
+  }
+  return target
+}
+
+/** Moves the data of a removed member, and its WAL if that is separate. Nothing is deleted. */
 export function setAside(
   disk: Disk,
-  { dataDir, walDir }: { readonly dataDir: string; readonly walDir: string },
+  directories: Directories,
   log: Log,
   reason = 'this member was removed from the cluster',
 ): void {
-  const member = `${dataDir}/member`
-  const isWalApart = !walDir.startsWith(`${member}/`) && disk.stat(walDir) !== undefined
+  const { dataDir, walDir } = directories
+  const member = join(dataDir, 'member')
+  const keptMember = disk.stat(member) && unusedPath(disk, `${member}-removed`)
   // The WAL goes first: with a WAL alone, the member would resume under its old id.
-  const paths = isWalApart ? [walDir, member] : [member]
-  const kept = paths.filter((path) => disk.stat(path)).map((path) => moveAway(disk, path))
+  const keptWal = isWalApart(directories) ? moveWalFiles(disk, walDir) : undefined
+  if (keptMember !== undefined) {
+    disk.rename(member, keptMember)
+    disk.syncDirectory(dataDir)
+  }
   log.warn(`${reason}; its data were set aside`, {
     'data-dir': dataDir,
-    kept,
+    kept: [keptWal, keptMember].filter((path) => path !== undefined),
     advice: 'delete these directories when they are no longer needed',
   })
 }

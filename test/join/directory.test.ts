@@ -37,18 +37,24 @@ test('the join marker round-trips, and a truncated one is ignored', () => {
 test('data and a separate WAL directory are set aside under a free name, up to a limit', () => {
   const place = dataDirectory('aside')
   const walDir = join(directory, 'own-log')
-  mkdirSync(walDir)
+  // The directory may be a mount point, so it stays, with the files that are not the member's.
+  mkdirSync(join(walDir, 'lost+found'), { recursive: true })
+  const walFiles = ['0.wal', '1.wal', '1.wal.broken']
+  for (const name of walFiles) writeFileSync(join(walDir, name), '')
   setAside(nodeDisk, { ...place, walDir }, new KeptLog())
   expect(existsSync(join(place.dataDir, 'member-removed-1/wal/0.wal'))).toBe(true)
-  expect(existsSync(`${walDir}-removed-1`)).toBe(true)
+  expect(readdirSync(walDir)).toEqual(['lost+found', 'removed-1'])
+  expect(readdirSync(join(walDir, 'removed-1'))).toEqual(walFiles)
   for (let number = 2; number <= SET_ASIDE_MAX; number++)
     setAside(nodeDisk, dataDirectory('aside'), new KeptLog())
   expect(readdirSync(place.dataDir).every(isSetAside)).toBe(true)
   const full = dataDirectory('aside')
-  expect(() => setAside(nodeDisk, full, new KeptLog())).toThrow(
+  writeFileSync(join(walDir, '0.wal'), '')
+  expect(() => setAside(nodeDisk, { ...full, walDir }, new KeptLog())).toThrow(
     'delete the ones that are no longer',
   )
   expect(existsSync(join(place.dataDir, 'member/wal/0.wal'))).toBe(true)
+  expect(existsSync(join(walDir, '0.wal'))).toBe(true)
 })
 
 test('a member that was removed while it was down sets its data aside and restarts', async () => {
