@@ -7,16 +7,25 @@ const PAUSE_MS = 1000
 /** Attempts between two warnings. */
 const WARNING_INTERVAL = 10
 
+export interface ReplacementWait {
+  /** How long to wait even if the cluster could replace the member at once. */
+  readonly delayMs: number
+  /** Polled about once a second. False ends the wait. */
+  readonly isNeeded: () => boolean
+}
+
 /**
  * Waits until a member may give up its data: its own cluster has a quorum without it, and would let
- * it join. Resolves to undefined then, or to the reason why waiting cannot help. `knownIds` are the
- * members according to its data.
+ * it join. Resolves to undefined then or when the wait is no longer needed, or to the reason why
+ * waiting cannot help. `knownIds` are the members according to its data.
  */
 export async function awaitReplaceable(
   { cluster, joiner, log, sleep }: Pick<JoinOptions, 'cluster' | 'joiner' | 'log' | 'sleep'>,
   knownIds: readonly MemberId[],
+  { delayMs, isNeeded }: ReplacementWait,
 ): Promise<string | undefined> {
-  for (let attempt = 1; ; attempt++) {
+  for (let leftMs = delayMs; leftMs > 0 && isNeeded(); leftMs -= PAUSE_MS) await sleep(PAUSE_MS)
+  for (let attempt = 1; isNeeded(); attempt++) {
     try {
       const view = await cluster.view()
       if (knownIds.length > 0 && !view.members.some(({ id }) => knownIds.includes(id)))
@@ -39,4 +48,5 @@ export async function awaitReplaceable(
       await sleep(PAUSE_MS)
     }
   }
+  return undefined
 }

@@ -9,7 +9,7 @@ import type { Membership } from '../core/membership/membership.js'
 import { parseDialUrl } from '../net/peer/http/dial-url.js'
 import type { Disk } from '../ports/disk.js'
 import type { Log } from '../ports/log.js'
-import { awaitReplaceable } from './await-replaceable.js'
+import { awaitReplaceable, type ReplacementWait } from './await-replaceable.js'
 import { awaitBootstrapAgreement, type JoinProbe } from './bootstrap-agreement.js'
 import {
   encodeBootstrapStatus,
@@ -50,7 +50,10 @@ export interface Joining {
   /** Adds this member to the running cluster. Nothing is written under its id yet. */
   readonly join: () => Promise<MemberSlot>
   /** See `awaitReplaceable`. `known` are the members according to the data directory. */
-  readonly awaitReplaceable: (known: Membership) => Promise<string | undefined>
+  readonly awaitReplaceable: (
+    known: Membership,
+    wait: ReplacementWait,
+  ) => Promise<string | undefined>
   /** The members of this cluster; empty if the URLs of `--join` do not lead to it now. */
   readonly findMembers: (clusterId: ClusterId) => Promise<readonly ClusterMember[]>
 }
@@ -65,17 +68,22 @@ export function createJoining(start: JoiningStart, ports: JoinPorts): Joining {
   return {
     decideBootstrap: (initial, own) => decideBootstrap(context, initial, own),
     join: () => startByJoining(context),
-    awaitReplaceable: (known) => whenReplaceable(context, known),
+    awaitReplaceable: (known, wait) => whenReplaceable(context, known, wait),
     findMembers: (clusterId) => findMembers(context, clusterId),
   }
 }
 
-async function whenReplaceable(start: JoinContext, known: Membership): Promise<string | undefined> {
+async function whenReplaceable(
+  start: JoinContext,
+  known: Membership,
+  wait: ReplacementWait,
+): Promise<string | undefined> {
   const { config, log, ports } = start
   const joiner = { name: config.name, peerUrls: urlTexts(config.initialAdvertisePeerUrls) }
   const cluster = clusterOf(start)
   try {
-    return await awaitReplaceable({ joiner, cluster, log, sleep: ports.sleep }, known.memberIds())
+    const options = { joiner, cluster, log, sleep: ports.sleep }
+    return await awaitReplaceable(options, known.memberIds(), wait)
   } finally {
     await cluster.close()
   }

@@ -99,6 +99,8 @@ export interface NodeAdapter {
 /** How long an unused token stays valid. It is short, so that tokens expire during a run. */
 const TOKEN_TTL_MS = 20_000
 
+const REPORTED_SEGMENT = '1.seg'
+
 export interface NodeContext {
   readonly world: World
   readonly network: SimulatedNetwork
@@ -483,13 +485,18 @@ export class SimulatedNode implements Host {
     this.isStoreDamaged = true
     this.run(this.incarnation, () => {
       member?.life.abdicate()
-      member?.life.fail('the backend is corrupt', new CorruptSegment('1.seg', 0, 'wrong checksum'))
+      member?.life.fail(
+        'the backend is corrupt',
+        new CorruptSegment(REPORTED_SEGMENT, 0, 'wrong checksum'),
+      )
     })
   }
 
   #restartToRepair(damage: LateDamage): void {
+    // `findCorruption` changes no file. Two in three of its reports stand for damage that cannot be checked again.
+    const isLasting = damage.segment === REPORTED_SEGMENT && this.incarnation % 3 !== 0
     this.kill('crash')
-    this.#lateDamage = damage
+    this.#lateDamage = isLasting ? { ...damage, segment: undefined } : damage
     this.#context.onEnded(this, 'repairs', damage.problem)
   }
 

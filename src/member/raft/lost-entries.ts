@@ -1,9 +1,20 @@
+import type { LogIndex } from '../../base/ids.js'
 import type { RawNode } from '../../core/raft/raw-node.js'
 import type { Message } from '../../wire/raftpb.js'
 
 /** The WAL lacks entries that this member has acknowledged. */
 export class LostEntries extends Error {
   override readonly name = 'LostEntries'
+  /** The last entry that the member is known to have acknowledged. */
+  readonly index: LogIndex
+
+  constructor(index: LogIndex, lastIndex: LogIndex) {
+    super(
+      `tocommit(${index}) is out of range [lastIndex(${lastIndex})]. ` +
+        'Was the raft log corrupted, truncated, or lost?',
+    )
+    this.index = index
+  }
 }
 
 /**
@@ -15,8 +26,5 @@ export function lostEntries(
   { type, term, commit }: Message,
 ): LostEntries | undefined {
   if (type !== 'MsgHeartbeat' || commit <= node.lastIndex || term < node.term) return undefined
-  return new LostEntries(
-    `tocommit(${commit}) is out of range [lastIndex(${node.lastIndex})]. ` +
-      'Was the raft log corrupted, truncated, or lost?',
-  )
+  return new LostEntries(commit, node.lastIndex)
 }

@@ -18,6 +18,8 @@ export interface FetchGoal {
   readonly index: LogIndex
   /** The oldest backend that the WAL may continue from. Requested if no peer has a newer one. */
   readonly indexMin: LogIndex
+  /** Polled between transfers. False ends the fetch. */
+  readonly isNeeded: () => boolean
   readonly adviceWithoutSource: string
   readonly adviceWithoutSpace: string
 }
@@ -55,6 +57,11 @@ export class BackendFetch {
   get isUnsupported(): boolean {
     const { goal, network } = this.#options
     return !this.#isReceiving && goal.peerIds.every((id) => network.ignoresBackendRequests(id))
+  }
+
+  /** Whether the fault has ended or changed. A transfer in progress is completed regardless. */
+  isCancelled(): boolean {
+    return !this.#isReceiving && !this.#options.goal.isNeeded()
   }
 
   tick(): void {

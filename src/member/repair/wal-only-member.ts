@@ -28,6 +28,8 @@ export type FetchOutcome =
   | Readonly<{ kind: 'staged'; snapshot: Snapshot; term: Term; from: MemberId }>
   /** All peers run etcd or an earlier release. */
   | Readonly<{ kind: 'unsupported' }>
+  /** The goal is no longer needed. */
+  | Readonly<{ kind: 'cancelled' }>
 
 interface WalOnlyOptions<Network extends PeerNetwork> {
   readonly start: StartPoint
@@ -195,6 +197,7 @@ export class WalOnlyMember<Network extends PeerNetwork> implements PeerEvents {
       this.#scheduleTick()
       this.#node.tick()
       if (this.#fetch.isUnsupported) this.#finish({ kind: 'unsupported' })
+      else if (this.#fetch.isCancelled()) this.#finish({ kind: 'cancelled' })
       else this.#fetch.tick()
     })
   }

@@ -8,7 +8,7 @@ import { urlTexts } from '../../config/urls/server-url.js'
 import { asConfChangeV2, decodeConfChange } from '../../core/raft/confchange/conf-change.js'
 import { confStateOf } from '../../member/compose/backend-position.js'
 import { type DataPaths, memberPath } from './data-location.js'
-import type { Findings } from './findings.js'
+import { type Findings, reachedIndex } from './findings.js'
 import type { IntactWal } from './inspect-wal.js'
 import type { Advice } from './recovery-error.js'
 
@@ -82,13 +82,13 @@ export function adviceFor(findings: Findings, config: RescueConfig): Advice {
 }
 
 /** What can be done without another member. */
-export function localAdvice({ wal, backend, rebuild }: Findings, config: RescueConfig): Advice {
-  const newestIndex = backend.kind === 'engine' ? backend.newestIndex : 0
-  if (rebuild !== undefined && wal.kind === 'intact' && newestIndex <= wal.lastIndex) {
+export function localAdvice(findings: Findings, config: RescueConfig): Advice {
+  const { wal, backend, rebuild } = findings
+  if (rebuild !== undefined && wal.kind === 'intact' && reachedIndex(findings) <= wal.lastIndex) {
     const source =
       rebuild.database === undefined
         ? 'the WAL, which has every entry'
-        : `${rebuild.database} and the WAL`
+        : `${rebuild.database} and the WAL, unless --auto-repair=false is set`
     return moveAway(rebuild.paths, `the backend is rebuilt from ${source}`)
   }
   const advice = rescue(config)

@@ -6,30 +6,42 @@ import { mark } from '../../base/fault-injection/buggify.js'
 import { idToHex, logIndex } from '../../base/ids.js'
 import { exhaustive, InvariantViolation, invariant } from '../../base/invariant.js'
 import type { Membership } from '../../core/membership/membership.js'
-import { setAside } from '../../join/removed-member-data.js'
+import type { ReplacementWait } from '../../join/await-replaceable.js'
+import { isWalApart, setAside } from '../../join/removed-member-data.js'
 import type { BackendPosition } from '../../member/compose/backend-position.js'
 import { makeDurableDirectory } from '../../member/compose/durable-directory.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { FetchGoal } from '../../member/repair/backend-fetch.js'
+import { FaultWatch } from '../../member/repair/fault-watch.js'
 import type { FetchOutcome } from '../../member/repair/wal-only-member.js'
-import { INSTALLING, LIVE, stagedName } from '../../store/backend/engine-names.js'
+import {
+  IMPORTED_DATABASE,
+  INSTALLING,
+  LIVE,
+  stagedName,
+} from '../../store/backend/engine-names.js'
 import { promisedVoid } from '../../store/backend/promised.js'
 import { listSegments } from '../../store/wal/replay.js'
 import { asidePath } from '../../store/wal/set-aside.js'
 import { localAdvice } from './advice.js'
-import { type RecoveryPorts, recordSnapshot } from './apply.js'
+import { applyRepairs, type RecoveryPorts, recordSnapshot } from './apply.js'
 import { memberPath } from './data-location.js'
 import { repairFiles } from './file-repairs.js'
-import type { Findings } from './findings.js'
+import { type Findings, hasOnlyImportedDatabase } from './findings.js'
+import { type InspectOptions, inspectDirectory } from './inspect.js'
 import { inspectEngine } from './inspect-backend.js'
 import { findCatchUp } from './inspect-history.js'
 import { type IntactWal, inspectWal } from './inspect-wal.js'
 import type { DirectoryLock } from './lock-directory.js'
 import { openStartPoint } from './open-start-point.js'
+import { laterSnapshotRepairs, planRecovery } from './plan.js'
 import type { SelfRepair } from './plan-self-repair.js'
 import { RecoveryError } from './recovery-error.js'
 import { writeRepairs } from './repair-history.js'
 import type { Failure, PlanSettings } from './repairs.js'
+
+/** How long a member waits for the disk of a missing `--wal-dir` before it replaces itself. */
+const WAL_MOUNT_WAIT_MS = 60_000
 
 /** The steps of a self-repair that need the other members. */
 export interface ClusterPorts {
@@ -39,8 +51,11 @@ export interface ClusterPorts {
     membership: Membership,
     goal: FetchGoal,
   ) => Promise<FetchOutcome>
-  /** Resolves once the cluster can replace this member, or to the reason why it never will. */
-  readonly awaitReplaceable: (membership: Membership) => Promise<string | undefined>
+  /** Resolves once the wait is over, or to the reason why this member can never be replaced. */
+  readonly awaitReplaceable: (
+    membership: Membership,
+    wait: ReplacementWait,
+  ) => Promise<string | undefined>
 }
 
 export interface SelfRepairContext extends RecoveryPorts {
@@ -52,16 +67,31 @@ export interface SelfRepairContext extends RecoveryPorts {
   readonly failure: Failure
   /** Whether the previous attempt fetched a backend that could not be used. */
   readonly isRetry: boolean
+  /** Inspects the directory again, and tells whether it needs the same kind of repair. */
+  readonly isStillNeeded: (known?: InspectOptions['known']) => Promise<boolean>
 }
 
-/**
- * Resolves to false if the repair must be tried again. Rejects with a RecoveryError if the other
- * members cannot help.
- */
+/** `cancelled`: the fault has ended or changed, and nothing was set aside. */
+type Outcome = 'repaired' | 'failed' | 'cancelled'
+
+/** Rejects with a RecoveryError if the other members cannot help. */
 export async function applySelfRepair(
   context: SelfRepairContext,
   repair: SelfRepair,
-): Promise<boolean> {
+): Promise<Outcome> {
+  // One inspection may have met a passing fault.
+  const outcome = (await context.isStillNeeded()) ? await run(context, repair) : 'cancelled'
+  if (outcome === 'cancelled') {
+    const { code, problem } = context.failure
+    context.log.warn('the fault has ended or changed; cancelled the repair', {
+      code,
+      error: problem,
+    })
+  }
+  return outcome
+}
+
+function run(context: SelfRepairContext, repair: SelfRepair): Promise<Outcome> {
   const { code, problem } = context.failure
   context.log.warn('repairing this member; check its disk', {
     repair: repair.kind,
@@ -91,10 +121,28 @@ function countRepair(context: SelfRepairContext, repair: SelfRepair['kind']): vo
 const impossible = ({ failure }: SelfRepairContext, reason: string): RecoveryError =>
   new RecoveryError({ ...failure, problem: `${failure.problem}; ${reason}` })
 
-async function rebuild(context: SelfRepairContext, paths: readonly string[]): Promise<true> {
-  const { backends, disk, engines, log } = context
+/** Counts the repair at its end, so that a start which completes an interrupted one counts once. */
+async function rebuild(context: SelfRepairContext, paths: readonly string[]): Promise<Outcome> {
   context.lock.releaseBackend()
+  if (paths.length > 0) await setAsideForRebuild(context, paths)
+  if (context.findings.names.includes(IMPORTED_DATABASE)) await importAgain(context)
   countRepair(context, 'rebuild')
+  return 'repaired'
+}
+
+/** Left to the next plan, this import would be a second repair. */
+async function importAgain(context: SelfRepairContext): Promise<void> {
+  const findings = await inspectDirectory(context, context.backends)
+  const plan = planRecovery(findings, context.settings)
+  if (plan.kind === 'repair' && hasOnlyImportedDatabase(findings))
+    await applyRepairs(context, plan.repairs, findings.wal)
+}
+
+async function setAsideForRebuild(
+  context: SelfRepairContext,
+  paths: readonly string[],
+): Promise<void> {
+  const { backends, disk, engines, log } = context
   const aside = asidePath(disk, memberPath(context, 'data'))
   makeDurableDirectory(disk, aside)
   for (const path of paths) {
@@ -105,27 +153,43 @@ async function rebuild(context: SelfRepairContext, paths: readonly string[]): Pr
   }
   disk.syncDirectory(aside)
   log.warn('set files aside to rebuild them', { paths, 'kept-in': aside })
-  return true
 }
 
-async function replaceMember(context: SelfRepairContext, membership: Membership): Promise<true> {
-  const reason = await context.cluster.awaitReplaceable(membership)
+async function replaceMember(context: SelfRepairContext, membership: Membership): Promise<Outcome> {
+  const { cluster, findings, isStillNeeded, log, walDir } = context
+  // A new WAL would be written below the mount point, and be hidden once the disk is mounted.
+  const delayMs = findings.wal.kind === 'missing' && isWalApart(context) ? WAL_MOUNT_WAIT_MS : 0
+  if (delayMs > 0) {
+    const fields = { 'wal-dir': walDir, timeout: `${delayMs / 1000}s` }
+    log.warn('waiting for the WAL, whose disk may not be mounted yet', fields)
+  }
+  const watch = new FaultWatch(context.replay.clock, isStillNeeded)
+  const reason = await cluster
+    .awaitReplaceable(membership, { delayMs, isNeeded: watch.persists })
+    .finally(() => watch.close())
+  if (!watch.hasPersisted || !(await isStillNeeded())) return 'cancelled'
   if (reason !== undefined) throw impossible(context, `--join cannot replace it: ${reason}`)
   context.lock.release()
-  setAside(context.disk, context, context.log, 'this member will be replaced')
+  setAside(context.disk, context, log, 'this member will be replaced')
   countRepair(context, 'replace-member')
-  return true
+  return 'repaired'
 }
 
 /** The corrupt backend stays until the next plan installs the new one. */
-async function fetchBackend(context: SelfRepairContext, membership: Membership): Promise<boolean> {
+async function fetchBackend(context: SelfRepairContext, membership: Membership): Promise<Outcome> {
   const { engines, findings, log } = context
   invariant(findings.wal.kind === 'intact', 'a backend is fetched only for an intact WAL')
+  await applyRepairs(context, laterSnapshotRepairs(findings), findings.wal)
   await context.waitForSpace?.()
   context.lock.release()
-  const goal = goalOf(context, findings.wal, membership)
+  const known = findings.wal.isSnapshotLost ? undefined : findings
+  const watch = new FaultWatch(context.replay.clock, () => context.isStillNeeded(known))
+  const goal = { ...goalOf(context, findings.wal, membership), isNeeded: watch.persists }
   const start = openStartPoint(context.walOptions, findings.wal)
-  const outcome = await context.cluster.fetchBackend(start, membership, goal)
+  const outcome = await context.cluster
+    .fetchBackend(start, membership, goal)
+    .finally(() => watch.close())
+  if (outcome.kind === 'cancelled') return 'cancelled'
   if (outcome.kind === 'unsupported')
     throw impossible(context, 'the other members run etcd or a release that sends no backend')
   const { index } = outcome.snapshot.metadata
@@ -140,16 +204,16 @@ async function fetchBackend(context: SelfRepairContext, membership: Membership):
   if (!isContinued) {
     log.warn('discarding a fetched backend that is corrupt or too old', fields)
     await promisedVoid((done) => engines.destroy(name, done))
-    return false
+    return 'failed'
   }
   if (index >= wal.record.index) await recordSnapshot(context, wal, outcome.snapshot, outcome.term)
   else await installWithoutSnapshot(context, wal, name)
   mark('recovery/backend-fetched')
   log.info('fetched and verified a backend', fields)
-  return true
+  return 'repaired'
 }
 
-async function restoreBackend(context: SelfRepairContext, location: string): Promise<true> {
+async function restoreBackend(context: SelfRepairContext, location: string): Promise<Outcome> {
   const { engines, findings, log } = context
   const { wal } = findings
   invariant(wal.kind === 'intact', 'a backend is restored only for an intact WAL')
@@ -171,7 +235,7 @@ async function restoreBackend(context: SelfRepairContext, location: string): Pro
   countRepair(context, 'restore-backend')
   await installWithoutSnapshot(context, wal, name)
   log.info('restored and verified a backend', { 'backend-index': staged.position.index })
-  return true
+  return 'repaired'
 }
 
 /** Whether the WAL has every entry between a backend and the WAL's snapshot. */
@@ -190,7 +254,11 @@ async function installWithoutSnapshot(
   await promisedVoid((done) => engines.rename(name, INSTALLING, done))
 }
 
-function goalOf(context: SelfRepairContext, wal: IntactWal, membership: Membership): FetchGoal {
+function goalOf(
+  context: SelfRepairContext,
+  wal: IntactWal,
+  membership: Membership,
+): Omit<FetchGoal, 'isNeeded'> {
   const { disk, findings, settings, walDir } = context
   const index = logIndex(Math.max(1, wal.record.index))
   const oldest = listSegments(disk, walDir)[0]?.index ?? index

@@ -21,3 +21,11 @@ export const namesIn = (disk: Disk, directory: string): readonly string[] =>
 
 export const isDiskError = (error: unknown): error is DiskError =>
   error instanceof Error && error.name === 'DiskError'
+
+/** Whether an error, or one of its causes, reports a failed system call. */
+export const isSystemError = (error: unknown): boolean =>
+  error instanceof Error &&
+  ('syscall' in error ||
+    ('code' in error && error.code === 'LEVEL_IO_ERROR') ||
+    isDiskError(error) ||
+    isSystemError(error.cause))

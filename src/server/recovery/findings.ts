@@ -1,9 +1,10 @@
 /** What the inspection of a data directory hands to the plan. */
 
+import { IMPORTED_DATABASE } from '../../store/backend/engine-names.js'
 import type { WalPosition } from '../../store/wal/replay.js'
 import type { Entry } from '../../wire/raftpb.js'
 import type { FormatProblem } from '../datadir/format-version.js'
-import type { DataPaths } from './data-location.js'
+import { type DataPaths, memberPath } from './data-location.js'
 import type { BackendFindings } from './inspect-backend.js'
 import type { Expendable } from './inspect-space.js'
 import type { WalFindings } from './inspect-wal.js'
@@ -21,6 +22,14 @@ export interface Rebuild {
 export interface LateDamage {
   readonly part: 'backend' | 'wal'
   readonly problem: string
+  /** The segment file whose read failed. The damage counts only if reading it fails again. */
+  readonly segment?: string | undefined
+}
+
+/** An entry that the member had applied, and the file or directory that shows it. */
+export interface Progress {
+  readonly index: number
+  readonly path: string
 }
 
 export interface Findings extends DataPaths {
@@ -35,6 +44,12 @@ export interface Findings extends DataPaths {
   readonly names: readonly string[]
   /** The position in the name of the newest snapshot file. */
   readonly newestSnapshot: WalPosition | undefined
+  /** The paths of the snapshot files that are newer than the end of an intact WAL. */
+  readonly laterSnapshots: readonly string[]
+  /** What files other than the WAL and an intact backend prove. */
+  readonly progress: Progress | undefined
+  /** The entry that a leader has found missing; see `rollback-marker.ts`. */
+  readonly rollbackIndex: number | undefined
   /** Received backends that no snapshot record refers to yet, and that are corrupt. */
   readonly corruptStaged: readonly string[]
   /** What to delete first; undefined unless the disk is low on space. */
@@ -49,3 +64,17 @@ export interface Findings extends DataPaths {
    */
   readonly stalePaths: readonly string[] | undefined
 }
+
+type BackendOf = Pick<Findings, 'backend' | 'dataDir'>
+
+/** Whether the backend is gone, and the database file that it once was imported from remains. */
+export const hasOnlyImportedDatabase = ({ backend, dataDir }: BackendOf): boolean =>
+  backend.kind === 'database' && backend.path === memberPath({ dataDir }, IMPORTED_DATABASE)
+
+/** Whether this is the first start on a directory of etcd, or on a restored one. */
+export const importsNewDatabase = (findings: BackendOf): boolean =>
+  findings.backend.kind === 'database' && !hasOnlyImportedDatabase(findings)
+
+/** The last entry that the member is known to have applied. A WAL that ends earlier is damaged. */
+export const reachedIndex = ({ backend, progress }: Findings): number =>
+  Math.max(backend.kind === 'engine' ? backend.newestIndex : 0, progress?.index ?? 0)

@@ -20,7 +20,7 @@ import { withDatabase } from '../datadir/etcd-database-file.js'
 import { type DataLocation, memberPath, namesIn } from './data-location.js'
 import { type FileRepair, setAside } from './file-repairs.js'
 import { type BackendFiles, CONSISTENT_INDEX, inspectLevelDb } from './inspect-leveldb.js'
-import { areChecksumsIntact } from './segment-checksums.js'
+import { areChecksumsIntact, verifySegment } from './segment-checksums.js'
 
 /** The engine directories of a member. The simulator keeps them apart from its other files. */
 export interface BackendDirectories {
@@ -78,10 +78,14 @@ export function corruptionIn(error: unknown): string | undefined {
   return isCorruption ? error.problem : undefined
 }
 
-/** Verifies all that a start reads: LevelDB's files, the key indexes and the open segment. */
+/**
+ * Verifies all that a start reads: LevelDB's files, the key indexes and the open segment. Also
+ * verifies the rows of the segment file `suspect`.
+ */
 export async function inspectEngine(
   backends: BackendDirectories,
   name: string,
+  suspect?: string,
 ): Promise<EngineFindings | CorruptBackend> {
   const files = backends.open(name)
   try {
@@ -90,6 +94,7 @@ export async function inspectEngine(
     const isIntact = damage === undefined && (await settled(areChecksumsIntact(engine)))
     // Loading the segments rejects unless the corrupt data is redundant.
     const unused = isIntact ? [] : await unusedSegmentData(engine)
+    if (suspect !== undefined) await settled(verifySegment(engine, suspect))
     return {
       kind: 'engine',
       name,

@@ -1,13 +1,21 @@
-import { bytesFromLatin1 } from '../../base/bytes/latin1.js'
+import { join } from 'node:path'
+import { bytesFromLatin1, latin1FromBytes } from '../../base/bytes/latin1.js'
 import { compareBytes } from '../../core/mvcc/compare-bytes.js'
-import type { LogChange } from '../../platform/leveldb/format/level-format.js'
+import { metaCounter } from '../../member/compose/backend-position.js'
+import {
+  checkTable,
+  type LogChange,
+  logChanges,
+  salvageLog,
+} from '../../platform/leveldb/format/level-format.js'
+import { tableEntries } from '../../platform/leveldb/format/table-reader.js'
 import { LOG_OR_TABLE } from '../../platform/leveldb/live-copy/obsolete-files.js'
 import { type LevelTable, ReadOnlyLevel } from '../../platform/leveldb/read-only-level.js'
 import type { Disk } from '../../ports/disk.js'
 import type { SegmentFiles } from '../../ports/segment-files.js'
 import { engineKey } from '../../store/backend/buckets.js'
 import { listedId, listedSegment, SEGMENT_LIST_RANGE } from '../../store/segments/segment-list.js'
-import { namesIn } from './data-location.js'
+import { isDiskError, namesIn } from './data-location.js'
 import type { FileRepair } from './file-repairs.js'
 import { cutLogs, findLogs, type LoggedBatch, readLogs } from './leveldb-logs.js'
 import { inspectTables, setAsideOtherTables } from './leveldb-tables.js'
@@ -77,6 +85,32 @@ export function inspectLevelDb({ disk, directory, segmentFiles }: BackendFiles):
       ...(end === undefined ? [] : cutLogs(logs, end)),
     ],
   }
+}
+
+/** The highest consistent index in any intact table or log record of a corrupt backend, or 0. */
+export function salvageAppliedIndex({ disk, directory }: BackendFiles): number {
+  const key = latin1FromBytes(CONSISTENT_INDEX)
+  const valuesIn = (path: string): readonly (Uint8Array | undefined)[] => {
+    const bytes = disk.read(path)
+    if (path.endsWith('.log')) {
+      const changes = salvageLog(bytes).batches.flatMap(logChanges)
+      return changes.filter((one) => latin1FromBytes(one.key) === key).map(({ value }) => value)
+    }
+    if (checkTable(bytes) !== undefined) return []
+    const [first] = tableEntries(disk, { path, bytes: bytes.length }, key)
+    return first?.key === key ? [first.value] : []
+  }
+  let index = 0
+  for (const name of namesIn(disk, directory).filter((one) => LOG_OR_TABLE.test(one))) {
+    const path = join(directory, name)
+    if (disk.stat(path)?.kind !== 'file') continue
+    try {
+      for (const value of valuesIn(path)) index = Math.max(index, metaCounter(value))
+    } catch (error) {
+      if (!isDiskError(error)) throw error
+    }
+  }
+  return index
 }
 
 /**

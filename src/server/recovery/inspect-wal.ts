@@ -108,7 +108,7 @@ export function* intactSnapshots(
 ): Generator<Candidate> {
   const read = (path: string, skipped: CorruptFile[]): Snapshot | undefined => {
     try {
-      return location.disk.stat(path) && decodeSnapshotFile(location.disk.read(path))
+      return location.disk.stat(path) && decodeSnapshotFile(readOrRetry(location.disk, path))
     } catch (error) {
       if (!(error instanceof SnapshotError || (isDiskError(error) && error.code === 'IO')))
         throw error
@@ -129,6 +129,15 @@ export function* intactSnapshots(
     if (snapshot !== undefined) yield { snapshot }
     else if (spare !== undefined && name === spareName)
       yield { snapshot: spare, snapshotSource: 'spare' }
+  }
+}
+
+/** A read error is not corruption until it repeats. */
+function readOrRetry(disk: DataLocation['disk'], path: string): Uint8Array {
+  try {
+    return disk.read(path)
+  } catch {
+    return disk.read(path)
   }
 }
 

@@ -11,7 +11,8 @@ import {
   receivedDatabase,
 } from '../datadir/etcd-database-file.js'
 import { formatProblem } from '../datadir/format-version.js'
-import { type DataLocation, isDiskError, memberPath, namesIn } from './data-location.js'
+import { readRollback } from '../datadir/rollback-marker.js'
+import { type DataLocation, isSystemError, memberPath, namesIn } from './data-location.js'
 import type { Findings, LateDamage } from './findings.js'
 import {
   type BackendDirectories,
@@ -21,11 +22,18 @@ import {
   inspectEngine,
 } from './inspect-backend.js'
 import { findCatchUp, findRebuild } from './inspect-history.js'
+import { findProgress, snapshotsAfter } from './inspect-progress.js'
 import { findStalePaths } from './inspect-restore.js'
 import { findExpendable } from './inspect-space.js'
 import { inspectWal, snapshotNames } from './inspect-wal.js'
 import { RecoveryError } from './recovery-error.js'
 import { readRepairs } from './repair-history.js'
+
+export interface InspectOptions {
+  readonly damage?: LateDamage | undefined
+  /** Earlier findings about a WAL that is open for appending, and need not be read again. */
+  readonly known?: Pick<Findings, 'wal' | 'rebuild'> | undefined
+}
 
 /**
  * Corrupt and missing files are findings. Rejects with RecoveryError READ_FAILED if the operating
@@ -34,10 +42,10 @@ import { readRepairs } from './repair-history.js'
 export async function inspectDirectory(
   location: DataLocation,
   backends: BackendDirectories = backendDirectories(location),
-  damage?: LateDamage,
+  options: InspectOptions = {},
 ): Promise<Findings> {
   try {
-    return await inspect(location, backends, damage)
+    return await inspect(location, backends, options)
   } catch (cause) {
     if (!isSystemError(cause)) throw cause
     const text = 'check the disk and the permissions of that file, then try again'
@@ -46,25 +54,27 @@ export async function inspectDirectory(
   }
 }
 
-const isSystemError = (error: unknown): boolean =>
-  error instanceof Error && ('syscall' in error || isSystemError(error.cause) || isDiskError(error))
-
 async function inspect(
   location: DataLocation,
   backends: BackendDirectories,
-  damage: LateDamage | undefined,
+  { damage, known }: InspectOptions,
 ): Promise<Findings> {
   const { disk, dataDir, walDir } = location
   const engines = backends.names()
   const names = [...new Set([...engines, ...namesIn(disk, memberPath(location))])].sort()
   // An operator who moves the backend and the snapshots away wants the whole WAL replayed.
   const usesSpare = engines.length > 0 || disk.stat(importSource(location)) !== undefined
-  const wal = inspectWal(location, { usesSpare })
+  const wal = known?.wal ?? inspectWal(location, { usesSpare })
   const snapshotIndex = wal.kind === 'intact' ? wal.record.index : ZERO_INDEX
+  // A received backend takes the place of the live one once the WAL has its snapshot record.
+  const engine = [stagedName(snapshotIndex), INSTALLING, LIVE].find((one) => engines.includes(one))
+  // Other damage cannot be checked again. LevelDB may have given a corrupt table a new checksum.
   const backend: BackendFindings =
-    damage?.part === 'backend'
+    damage?.part === 'backend' && damage.segment === undefined
       ? { kind: 'corrupt', problem: damage.problem }
-      : await inspectBackend(location, backends, snapshotIndex)
+      : await (engine === undefined
+          ? inspectImportSource(location, snapshotIndex)
+          : inspectEngine(backends, engine, damage?.segment))
   const position = 'position' in backend ? backend.position : undefined
   const isBehind = backend.kind === 'corrupt' || (position?.index ?? 0) < snapshotIndex
   const needsHistory = wal.kind === 'intact' && isBehind
@@ -72,6 +82,8 @@ async function inspect(
   const database = etcdDatabasePath(dataDir)
   const index = disk.stat(database)?.kind === 'file' ? databaseIndex(database) : undefined
   const found = { wal, backend, names, databaseIndex: index }
+  const later = wal.kind === 'intact' ? snapshotsAfter(location, wal.lastIndex) : []
+  const needsRebuild = needsHistory && !catchUp && known === undefined
   return {
     ...found,
     dataDir,
@@ -81,21 +93,19 @@ async function inspect(
     corruptStaged: await findCorruptStaged(backends, snapshotIndex),
     expendable: await findExpendable(location, backends, backend),
     newestSnapshot: parseSnapshotName(snapshotNames(location)[0] ?? ''),
+    laterSnapshots: later.map(({ path }) => path),
+    progress: await findProgress(location, backends, { ...found, engine }),
+    rollbackIndex: readRollback(location),
     catchUp,
-    rebuild: needsHistory && !catchUp ? await findRebuild(location, wal, names) : undefined,
+    rebuild: needsRebuild ? await findRebuild(location, wal, names) : known?.rebuild,
     stalePaths: findStalePaths(location, found),
   }
 }
 
-/** A received backend takes the place of the live one once the WAL has its snapshot record. */
-async function inspectBackend(
+async function inspectImportSource(
   location: DataLocation,
-  backends: BackendDirectories,
   snapshotIndex: LogIndex,
 ): Promise<BackendFindings> {
-  const engines = backends.names()
-  const name = [stagedName(snapshotIndex), INSTALLING, LIVE].find((one) => engines.includes(one))
-  if (name !== undefined) return inspectEngine(backends, name)
   const path = receivedDatabase(location, snapshotIndex) ?? importSource(location)
   return location.disk.stat(path) === undefined ? { kind: 'missing' } : inspectDatabase(path)
 }

@@ -2,7 +2,9 @@ import type { MemberId } from '../../base/ids.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import { LostEntries } from '../../member/raft/lost-entries.js'
 import { BoltFileError } from '../../store/bolt/bolt-page.js'
+import { CorruptSegment } from '../../store/segments/corrupt-segment.js'
 import { type RescueConfig, replaceOr, rescue } from './advice.js'
+import { isSystemError } from './data-location.js'
 import type { LateDamage } from './findings.js'
 import { corruptionIn } from './inspect-backend.js'
 import { RecoveryError } from './recovery-error.js'
@@ -10,6 +12,10 @@ import { RecoveryError } from './recovery-error.js'
 /** The damage that an error reports; undefined for any other error. */
 export function lateDamageIn(cause: unknown): LateDamage | undefined {
   if (cause instanceof LostEntries) return { part: 'wal', problem: cause.message }
+  if (cause instanceof CorruptSegment)
+    return { part: 'backend', problem: cause.problem, segment: cause.path }
+  // Such a failure says nothing about the contents. The next start reads the file again.
+  if (isSystemError(cause)) return undefined
   const problem = cause instanceof BoltFileError ? cause.message : corruptionIn(cause)
   return problem === undefined ? undefined : { part: 'backend', problem }
 }

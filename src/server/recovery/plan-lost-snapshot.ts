@@ -6,7 +6,8 @@ import { type BackendPosition, confStateOf } from '../../member/compose/backend-
 import type { WalSnapshot } from '../../wire/disk-messages.js'
 import { adviceFor } from './advice.js'
 import { memberPath } from './data-location.js'
-import type { Comparison } from './plan-mismatch.js'
+import { reachedIndex } from './findings.js'
+import { type Comparison, shortWalFailure } from './plan-mismatch.js'
 import { fail, type Plan, repair, warn } from './repairs.js'
 
 /**
@@ -21,6 +22,8 @@ export function planLostSnapshot(compared: Comparison): Plan {
   const advice = adviceFor(findings, settings)
   const at = confirmedPosition(compared)
   if (typeof at === 'string') return fail('SNAPSHOT_MISSING', `${missing}, and ${at}`, advice)
+  if (reachedIndex(findings) > Math.max(wal.lastIndex, position.index))
+    return shortWalFailure(compared)
   // Since version 3.6, etcd has no v2 store.
   const mayHaveV2 =
     findings.databaseIndex !== position.index ||

@@ -9,10 +9,10 @@ import type { BackendPosition } from '../../member/compose/backend-position.js'
 import { LIVE } from '../../store/backend/engine-names.js'
 import { adviceFor, votersOf } from './advice.js'
 import { memberPath } from './data-location.js'
-import type { Findings } from './findings.js'
+import { type Findings, hasOnlyImportedDatabase, reachedIndex } from './findings.js'
 import type { IntactWal } from './inspect-wal.js'
 import { membershipIn } from './known-members.js'
-import { fail, type Plan, type PlanSettings, repair, warn } from './repairs.js'
+import { type Failure, fail, type Plan, type PlanSettings, repair, warn } from './repairs.js'
 
 /** A readable WAL, and the position that the backend has after its own repairs. */
 export interface Comparison {
@@ -24,28 +24,43 @@ export interface Comparison {
 
 /** No repairs if the two match. */
 export function planMismatch(compared: Comparison): Plan {
-  const { findings, settings, wal, position } = compared
-  const applied = findings.backend.kind === 'engine' ? findings.backend.newestIndex : position.index
+  const { findings, wal, position } = compared
+  const applied = Math.max(reachedIndex(findings), position.index)
   const plan = position.index < wal.record.index ? planBackendBehind(compared) : repair()
   if (applied <= wal.lastIndex || plan.kind === 'fail') return plan
   const lastTerm = (wal.entries.at(-1) ?? wal.record).term
   const isAhead = position.index > wal.lastIndex
   // A later entry with an earlier term belongs to a different history.
-  if (!isOnlyMember(compared) || (isAhead && position.term !== 0 && position.term < lastTerm)) {
-    const problem =
-      `wal: the log ends at entry ${wal.lastIndex}, but the store has applied entry ${applied}: ` +
-      'WAL files are missing or corrupt, or this directory was copied while the member was running'
-    return fail('WAL_BEHIND', problem, adviceFor(findings, settings))
-  }
+  const isOtherHistory = isAhead && position.term !== 0 && position.term < lastTerm
+  if (!isOnlyMember(compared) || isOtherHistory || hasOnlyImportedDatabase(findings))
+    return shortWalFailure(compared)
   const warning = warn(
     'the WAL ends before the backend, as in a copy of a running member; resuming from the ' +
       'backend. Writes after backend-index, and v2 writes after last-wal-index, are not in this ' +
       'data directory. If it is no copy, WAL files were lost: check the disk',
-    { 'last-wal-index': wal.lastIndex, 'backend-index': Math.max(position.index, wal.lastIndex) },
+    {
+      'last-wal-index': wal.lastIndex,
+      'backend-index': Math.max(position.index, wal.lastIndex),
+      'last-applied-index': applied,
+    },
   )
   if (!isAhead) return repair(warning, ...plan.repairs)
   const at = { ...position, term: term(position.term || Math.max(wal.hardState.term, lastTerm)) }
   return repair(warning, { kind: 'snapshot-backend', at, keepsV2: true })
+}
+
+/** The error for a WAL that ends before an entry that the member has applied. */
+export function shortWalFailure({ findings, settings, wal, position }: Comparison): Failure {
+  const { progress } = findings
+  const applied = Math.max(reachedIndex(findings), position.index)
+  const proof =
+    applied > position.index && applied === progress?.index
+      ? `${progress.path} shows that entry ${applied} was applied`
+      : `the store has applied entry ${applied}`
+  const problem =
+    `wal: the log ends at entry ${wal.lastIndex}, but ${proof}: ` +
+    'WAL files are missing or corrupt, or this directory was copied while the member was running'
+  return fail('WAL_BEHIND', problem, adviceFor(findings, settings))
 }
 
 /**

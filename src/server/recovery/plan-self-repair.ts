@@ -1,14 +1,14 @@
 /** Decides whether a member can repair by itself what keeps it from starting. Pure. */
 
 import { shellWord } from '../../base/format/shell-word.js'
-import { exhaustive } from '../../base/invariant.js'
+import { exhaustive, invariant } from '../../base/invariant.js'
 import { urlTexts } from '../../config/urls/server-url.js'
 import type { Membership } from '../../core/membership/membership.js'
 import { IMPORTED_DATABASE, LIVE } from '../../store/backend/engine-names.js'
 import { STORE_FORMAT_NAME } from '../datadir/format-version.js'
 import { localAdvice, votersOf } from './advice.js'
 import { memberPath } from './data-location.js'
-import type { Findings } from './findings.js'
+import { type Findings, hasOnlyImportedDatabase, reachedIndex } from './findings.js'
 import { knownMembership } from './known-members.js'
 import { countRecentRepairs, REPAIRS_FILE, REPAIRS_PER_DAY_MAX } from './repair-history.js'
 import { type Failure, fail, type PlanSettings, type SelfRepairSettings } from './repairs.js'
@@ -24,6 +24,16 @@ export type SelfRepair =
   /** Sets the whole member aside once the cluster can replace it, and joins under a new id. */
   | Readonly<{ kind: 'replace-member'; membership: Membership }>
 
+/** A plan that imports `imported.db` again replaces a lost backend, which is a self-repair. */
+export function lostBackendFailure(findings: Findings): Failure | undefined {
+  if (!hasOnlyImportedDatabase(findings)) return undefined
+  const text =
+    'start once with --auto-repair=true; the backend is rebuilt from ' +
+    `${memberPath(findings, IMPORTED_DATABASE)} and the WAL`
+  const advice = { action: 'enable-repair', paths: [], text } as const
+  return fail('BACKEND_MISSING', `${memberPath(findings, LIVE)} is missing`, advice)
+}
+
 /** Returns a failure, with better advice if there is any, if the member cannot repair itself. */
 export function planSelfRepair(
   failure: Failure,
@@ -31,9 +41,17 @@ export function planSelfRepair(
   settings: PlanSettings,
 ): SelfRepair | Failure {
   const { selfRepair } = settings
-  if (selfRepair === undefined || settings.forceNewCluster) return failure
-  const repair = repairOf(failure, findings, selfRepair)
+  const isImport = failure.advice.action === 'enable-repair'
+  if (selfRepair === undefined || (settings.forceNewCluster && !isImport)) return failure
+  const repair: SelfRepair | undefined = isImport
+    ? { kind: 'rebuild', paths: [] }
+    : repairOf(failure, findings, selfRepair)
   if (repair === undefined) return failure
+  if (repair.kind !== 'replace-member' && failure.code !== 'FORMAT_CORRUPT') {
+    const { wal } = findings
+    const isComplete = wal.kind === 'intact' && reachedIndex(findings) <= wal.lastIndex
+    invariant(isComplete, 'a member keeps its id only with a WAL that has every applied entry')
+  }
   if (repair.kind === 'replace-member' && !selfRepair.joins)
     return withJoinAdvice(failure, repair.membership, settings)
   const count = countRecentRepairs(findings.repairs, selfRepair.nowMs)
@@ -80,9 +98,9 @@ function repairOf(
 }
 
 /** Without a backend to compare it with, a hole in the WAL may hide acknowledged entries. */
-function isWalTrusted({ backend, wal }: Findings): boolean {
-  const applied = backend.kind === 'engine' ? backend.newestIndex : 0
-  return wal.kind === 'intact' && wal.hole === undefined && applied <= wal.lastIndex
+function isWalTrusted(findings: Findings): boolean {
+  const { wal } = findings
+  return wal.kind === 'intact' && wal.hole === undefined && reachedIndex(findings) <= wal.lastIndex
 }
 
 function backendRepair(

@@ -10,10 +10,11 @@ import { SPARE_SNAPSHOT } from '../../store/snapshot/spare-snapshot.js'
 import { walErrorTexts } from '../../store/wal/wal-error.js'
 import { ConfChange } from '../../wire/raftpb.js'
 import { etcdDatabasePath } from '../datadir/etcd-database-file.js'
+import { ROLLBACK_MARKER } from '../datadir/rollback-marker.js'
 import { adviceFor, moveAway, rescue, votersOf } from './advice.js'
 import { memberPath } from './data-location.js'
 import { type FileRepair, remove, setAside } from './file-repairs.js'
-import type { Findings } from './findings.js'
+import { type Findings, importsNewDatabase } from './findings.js'
 import type { EngineFindings } from './inspect-backend.js'
 import { HISTORY_FILE, ownDataPaths } from './inspect-restore.js'
 import type { IntactWal } from './inspect-wal.js'
@@ -22,6 +23,7 @@ import { CORRUPTION_MARKER } from './leveldb-tables.js'
 import { planLostSnapshot } from './plan-lost-snapshot.js'
 import { type Comparison, planMismatch } from './plan-mismatch.js'
 import {
+  assertPlanRules,
   type Failure,
   fail,
   type Plan,
@@ -41,6 +43,12 @@ const EMPTY_BACKEND: BackendPosition = {
 
 /** A plan has repairs only if the member can start after all of them. */
 export function planRecovery(findings: Findings, settings: PlanSettings): Plan {
+  const plan = choosePlan(findings, settings)
+  if (plan.kind === 'repair') assertPlanRules(plan.repairs, findings, settings)
+  return plan
+}
+
+function choosePlan(findings: Findings, settings: PlanSettings): Plan {
   const { wal, backend } = findings
   const failure =
     formatFailure(findings) ?? staleFailure(findings) ?? staleWalFailure(findings, settings)
@@ -51,11 +59,12 @@ export function planRecovery(findings: Findings, settings: PlanSettings): Plan {
       ? repair(...leftoverRepairs(findings))
       : missingWal(findings, settings)
   }
-  if (backend.kind === 'corrupt')
-    return fail('BACKEND_CORRUPT', backend.problem, adviceFor(findings, settings))
+  const rollback = rollbackFailure(findings, settings, wal)
+  if (rollback !== undefined) return rollback
+  if (backend.kind === 'corrupt') return corruptBackend(findings, settings, wal, backend.problem)
   // A backend that was never live has no earlier state: its first batches are only a part of it.
   if (backend.kind === 'engine' && backend.name !== LIVE && backend.damage !== undefined) {
-    return fail('BACKEND_CORRUPT', backend.damage, adviceFor(findings, settings))
+    return corruptBackend(findings, settings, wal, backend.damage)
   }
   let position = backend.kind === 'missing' ? EMPTY_BACKEND : backend.position
   // `etcdctl backup --with-v3` drops and renumbers entries, but keeps the database's index.
@@ -71,9 +80,10 @@ export function planRecovery(findings: Findings, settings: PlanSettings): Plan {
   return (
     voterFailure(compared) ??
     repair(
+      ...laterSnapshotRepairs(findings),
       ...spaceRepairs(findings),
       ...backendRepairs(compared),
-      ...snapshotRepairs(wal),
+      ...snapshotRepairs(compared),
       ...plan.repairs,
     )
   )
@@ -88,6 +98,39 @@ export function formatFailure({ format }: Pick<Findings, 'format'>): Failure | u
     'start the version that wrote it, or a later one. ' +
     `If none ever ran here, the file is corrupt: ${recreate.text}`
   return fail('VERSION_TOO_NEW', format.problem, { ...recreate, action: 'upgrade', text })
+}
+
+/** A member that has forgotten an acknowledgement could elect a leader that lacks the entry. */
+function rollbackFailure(
+  findings: Findings,
+  settings: PlanSettings,
+  { lastIndex }: IntactWal,
+): Failure | undefined {
+  // A restore and --force-new-cluster begin a new cluster, to which nothing was acknowledged.
+  if (settings.forceNewCluster || importsNewDatabase(findings)) return undefined
+  if ((findings.rollbackIndex ?? 0) <= lastIndex) return undefined
+  const marker = memberPath(findings, ROLLBACK_MARKER)
+  const problem =
+    `wal: the log ends at entry ${lastIndex}, but a leader has reported that this member ` +
+    'acknowledged later entries: the directory was rolled back, or WAL files were lost'
+  const advice = adviceFor(findings, settings)
+  const text = `${advice.text}. Only if you rolled back all members on purpose, delete ${marker}`
+  return fail('WAL_BEHIND', problem, { ...advice, text })
+}
+
+function corruptBackend(
+  findings: Findings,
+  settings: PlanSettings,
+  { lastIndex }: IntactWal,
+  problem: string,
+): Failure {
+  const { progress } = findings
+  const shortWal =
+    progress !== undefined && progress.index > lastIndex
+      ? `; the WAL is damaged too: it ends at entry ${lastIndex}, but ${progress.path} shows ` +
+        `that entry ${progress.index} was applied`
+      : ''
+  return fail('BACKEND_CORRUPT', problem + shortWal, adviceFor(findings, settings))
 }
 
 function versionFailure({ membership }: BackendPosition): Failure | undefined {
@@ -208,7 +251,14 @@ function voterFailure({ settings, wal, position }: Comparison): Failure | undefi
 const onFiles = (files: readonly FileRepair[], engine?: string): readonly Repair[] =>
   files.length === 0 ? [] : [{ kind: 'repair-files', files, ...(engine && { engine }) }]
 
-/** These come first, because the other repairs and LevelDB need free space. */
+/**
+ * Snapshot files that the WAL does not reach. Once the received backend that explains such a file
+ * is gone, the file would be taken as proof that the WAL has lost entries.
+ */
+export const laterSnapshotRepairs = ({ laterSnapshots }: Findings): readonly Repair[] =>
+  onFiles(laterSnapshots.map(setAside))
+
+/** These precede every repair that writes data, because it needs free space, as LevelDB does. */
 function spaceRepairs({ expendable }: Findings): readonly Repair[] {
   const { paths = [], backends = [] } = expendable ?? {}
   if (paths.length + backends.length === 0) return []
@@ -219,10 +269,10 @@ function spaceRepairs({ expendable }: Findings): readonly Repair[] {
   ]
 }
 
-/** Files that describe a backend which is gone, and that would be taken to describe the next. */
+/** Files that describe a backend or a WAL which is gone, and would be applied to the next one. */
 function leftoverRepairs(findings: Findings): readonly Repair[] {
   const { backend, dataDir, names } = findings
-  const leftovers = [CORRUPTION_MARKER]
+  const leftovers = [CORRUPTION_MARKER, ROLLBACK_MARKER]
   if (backend.kind === 'missing') leftovers.push(SPARE_SNAPSHOT)
   if (backend.kind === 'database' && backend.path === etcdDatabasePath(dataDir))
     leftovers.push(IMPORTED_DATABASE, HISTORY_FILE)
@@ -236,6 +286,9 @@ function leftoverRepairs(findings: Findings): readonly Repair[] {
 function backendRepairs({ findings, settings, wal }: Comparison): readonly Repair[] {
   const { backend } = findings
   const repairs = [...leftoverRepairs(findings)]
+  // This is no self-repair: etcd does the same, and the advice `move-away` relies on it.
+  if (backend.kind === 'missing' && wal.entries.some(({ type }) => type === 'EntryNormal'))
+    repairs.push(warn('there is no backend; building it from the WAL'))
   if (backend.kind === 'database') {
     const indexMax = settings.forceNewCluster ? wal.lastIndex : undefined
     repairs.push(
@@ -265,14 +318,11 @@ function engineRepairs({
   return [warn(message, { error: damage, 'backend-index': position.index }), ...repairs]
 }
 
-function snapshotRepairs({
-  corruptSnapshots,
-  snapshot,
-  snapshotSource,
-}: IntactWal): readonly Repair[] {
+function snapshotRepairs({ findings, wal }: Comparison): readonly Repair[] {
+  const { corruptSnapshots, snapshot, snapshotSource } = wal
   const repairs = corruptSnapshots.flatMap(({ path, error }) => [
     warn('failed to read a snap file', { path, error }),
-    ...onFiles([setAside(path)]),
+    ...onFiles(findings.laterSnapshots.includes(path) ? [] : [setAside(path)]),
   ])
   if (snapshot === undefined || snapshotSource === undefined) return repairs
   const message =

@@ -8,13 +8,13 @@ import { adviceFor } from './advice.js'
 import { applyRepairs, type RecoveryPorts } from './apply.js'
 import { applySelfRepair, type ClusterPorts, type SelfRepairContext } from './apply-self-repair.js'
 import type { Findings, LateDamage } from './findings.js'
-import { inspectDirectory } from './inspect.js'
+import { type InspectOptions, inspectDirectory } from './inspect.js'
 import { type DirectoryLock, lockDirectory } from './lock-directory.js'
 import { openStartPoint } from './open-start-point.js'
 import { planRecovery } from './plan.js'
-import { planSelfRepair } from './plan-self-repair.js'
+import { lostBackendFailure, planSelfRepair } from './plan-self-repair.js'
 import { RecoveryError } from './recovery-error.js'
-import { fail, type PlanSettings, type Repair } from './repairs.js'
+import { fail, type Plan, type PlanSettings, type Repair } from './repairs.js'
 
 /** A caller's own check of a directory that can start. If it throws, nothing is changed. */
 export type BeforeApply = (findings: Findings, repairs: readonly Repair[]) => void | Promise<void>
@@ -42,34 +42,45 @@ export async function recover(
   settings: PlanSettings,
   { beforeApply, damage: found }: RecoveryOptions = {},
 ): Promise<StartPoint | undefined> {
-  // Each self-repair is counted, and the plan limits their number.
+  // A self-repair is counted, and the plan limits their number. Otherwise the files have changed.
   for (let damage = found, isRetry = false; ; ) {
     const lock = lockDirectory(ports)
     try {
-      const findings = await inspectDirectory(ports, ports.backends, damage)
-      const plan =
-        damage?.part === 'wal'
-          ? fail('WAL_BEHIND', damage.problem, adviceFor(findings, settings))
-          : planRecovery(findings, settings)
-      if (plan.kind === 'repair')
+      const { findings, plan } = await inspectAndPlan(ports, settings, { damage })
+      if (plan.kind === 'repair') {
+        if (damage !== undefined)
+          ports.log.warn('a failed read did not repeat; check the disk', { error: damage.problem })
         return await applyAndOpen({ ...ports, lock }, findings, plan, beforeApply)
+      }
       const repair = planSelfRepair(plan, findings, settings)
       if (repair.kind === 'fail') throw new RecoveryError(repair)
       await beforeApply?.(findings, [])
-      const context: SelfRepairContext = {
-        ...ports,
-        lock,
-        findings,
-        settings,
-        failure: plan,
-        isRetry,
+      const isStillNeeded: SelfRepairContext['isStillNeeded'] = async (known) => {
+        const now = await inspectAndPlan(ports, settings, { damage, known })
+        if (now.plan.kind === 'repair') return false
+        return planSelfRepair(now.plan, now.findings, settings).kind === repair.kind
       }
-      isRetry = !(await applySelfRepair(context, repair))
-      if (!isRetry) damage = undefined
+      const context = { ...ports, lock, findings, settings, failure: plan, isRetry, isStillNeeded }
+      const outcome = await applySelfRepair(context, repair)
+      isRetry = outcome === 'failed'
+      if (outcome === 'repaired') damage = undefined
     } finally {
       lock.release()
     }
   }
+}
+
+async function inspectAndPlan(
+  ports: RecoveryPorts,
+  settings: PlanSettings,
+  options: InspectOptions,
+): Promise<Readonly<{ findings: Findings; plan: Plan }>> {
+  const findings = await inspectDirectory(ports, ports.backends, options)
+  const { damage } = options
+  if (damage?.part === 'wal')
+    return { findings, plan: fail('WAL_BEHIND', damage.problem, adviceFor(findings, settings)) }
+  const plan = planRecovery(findings, settings)
+  return { findings, plan: plan.kind === 'fail' ? plan : (lostBackendFailure(findings) ?? plan) }
 }
 
 async function applyAndOpen(

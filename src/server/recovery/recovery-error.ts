@@ -21,6 +21,7 @@ type RecoveryCode = (typeof RECOVERY_CODES)[number]
 /** What the operator can be told to do. The same page says what each action promises. */
 export const ADVICE_ACTIONS = [
   'move-away',
+  'enable-repair',
   'disable-v2',
   'replace-member',
   'rescue',

@@ -1,6 +1,8 @@
+import { basename } from 'node:path'
 import { getWord } from '../../base/bytes/words.js'
 import type { Steps } from '../../base/scheduling/steps.js'
 import type { ReadOnlyLevel } from '../../platform/leveldb/read-only-level.js'
+import { loadSegments } from '../../store/segments/load-segments.js'
 import { BLOCK_BYTES, Segment } from '../../store/segments/segment.js'
 import {
   claimedRecordBytes,
@@ -9,6 +11,7 @@ import {
   SEGMENT_HEADER_BYTES,
 } from '../../store/segments/segment-format.js'
 import { listedSegment, SEGMENT_LIST_RANGE, validBytes } from '../../store/segments/segment-list.js'
+import { SegmentView } from '../../store/segments/segment-view.js'
 
 /**
  * Whether all that `loadSegments` reads has the right checksum. Decodes no row, so that a start on
@@ -27,6 +30,18 @@ export function* areChecksumsIntact(engine: ReadOnlyLevel): Steps<boolean> {
     if (segment.damage !== undefined) return false
   }
   return true
+}
+
+/**
+ * Reads every live row of a segment, if it is still in use. Throws CorruptSegment. Requests read
+ * the page cache and the scrub reads the device, so both must be intact.
+ */
+export function* verifySegment(engine: ReadOnlyLevel, path: string): Steps {
+  const { segments } = yield* loadSegments(engine, () => undefined)
+  const segment = segments.find(({ files, id }) => basename(files.pathOf(id)) === basename(path))
+  if (segment === undefined) return
+  for (const isUncached of [false, true])
+    for (const chunk of new SegmentView(segment, { isUncached }).fileChunks()) yield* chunk
 }
 
 function* areRecordsIntact(segment: Segment, end: number): Steps<boolean> {

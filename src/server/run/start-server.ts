@@ -23,6 +23,7 @@ import { nameToPublish, warnOfPlainUrls } from '../bootstrap/member-identity.js'
 import { publishMember } from '../bootstrap/publish-member.js'
 import { createCopyProtection } from '../datadir/copy-protection.js'
 import { retireDatabase } from '../datadir/etcd-database-file.js'
+import { rememberRollback } from '../datadir/rollback-marker.js'
 import { withBoundPorts } from '../listeners/bound-urls.js'
 import { allocateDescriptors } from '../listeners/descriptor-budget.js'
 import { CorruptionChecker } from '../maintenance/corruption-checker.js'
@@ -112,7 +113,10 @@ export async function startServer(server: ServerParts): Promise<void> {
       server.clientPort.preparePasswords()
       maybeWarnOfV2(server)
     }),
-    onEnd: server.onEnd,
+    onEnd: (reason, message, cause) => {
+      rememberRollback({ disk: nodeDisk, dataDir: config.dataDir }, cause, server.log)
+      server.onEnd(reason, message, cause)
+    },
     publishBootstrapStatus: (status) => server.peerPort.publishBootstrapStatus(status),
     peerCallers: () => server.peerPort.callers.all,
     serveRaftOnly: (transport) => server.peerPort.serveRaftOnly(transport),

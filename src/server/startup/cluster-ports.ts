@@ -46,11 +46,11 @@ export function clusterPorts(context: StartupContext, engines: LevelEngines): Cl
         member?.network.stop()
       }
     },
-    awaitReplaceable: async (membership) => {
+    awaitReplaceable: async (membership, wait) => {
       invariant(config.join !== undefined, 'only a member with --join replaces itself')
       metrics.set('etcd_server_repair_in_progress', 1)
       const joining = await beginJoining(context, { ...context, join: config.join, disk: nodeDisk })
-      return startup.run(() => joining.awaitReplaceable(membership))
+      return startup.run(() => joining.awaitReplaceable(membership, wait))
     },
   }
 }

@@ -8,7 +8,7 @@ import { MemoryLog } from '../../api/v2/memory-log.js'
 
 async function* emptyBody() {}
 
-function start({ down = [] as bigint[], old = [] as bigint[], leader = 2n } = {}) {
+function start({ down = [] as bigint[], old = [] as bigint[], leader = 2n, isNeeded = true } = {}) {
   let nowMs = 0
   const requests: string[] = []
   const [log, stage] = [new MemoryLog(), vi.fn(async () => {})]
@@ -18,6 +18,7 @@ function start({ down = [] as bigint[], old = [] as bigint[], leader = 2n } = {}
       peerIds: [2n, 3n, 4n].map(memberId),
       index: logIndex(20),
       indexMin: logIndex(10),
+      isNeeded: () => isNeeded,
       adviceWithoutSource: 'start a peer',
       adviceWithoutSpace: 'free space',
     },
@@ -43,6 +44,14 @@ function start({ down = [] as bigint[], old = [] as bigint[], leader = 2n } = {}
 
 test('followers are asked before the leader, and the second round accepts an older backend', () => {
   expect(start().advance(5000)).toBe('3@20 4@20 2@20 3@10 4@10')
+})
+
+test('a fetch that is no longer needed is cancelled, but not during a transfer', async () => {
+  const { fetch, receive } = start({ isNeeded: false })
+  const received = receive(20)
+  expect(fetch.isCancelled()).toBe(false)
+  await received
+  expect([fetch.isCancelled(), start().fetch.isCancelled()]).toEqual([true, false])
 })
 
 test('peers that are down or cannot send a backend are skipped', () => {

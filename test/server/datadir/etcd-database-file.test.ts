@@ -37,7 +37,7 @@ test('the moved file and the WAL replace a lost backend, for a start and for a r
   rmSync(data.path('leveldb'), { recursive: true })
   const rescued = join(data.root, 'rescued')
   expect((await run('rescue', data.dataDir, '--data-dir', rescued)).code).toBe(0)
-  expect(await data.run(valuesOf('a', 'b'))).toEqual(['v', '12'])
+  expect(await data.run(valuesOf('a', 'b'), { autoRepair: true })).toEqual(['v', '12'])
   data.dataDir = rescued
   expect(await data.run(valuesOf('a', 'b'))).toEqual(['v', '12'])
 })

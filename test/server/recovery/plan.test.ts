@@ -15,7 +15,11 @@ import type { IntactWal } from '../../../src/server/recovery/inspect-wal.js'
 import { planRecovery } from '../../../src/server/recovery/plan.js'
 import { planSelfRepair } from '../../../src/server/recovery/plan-self-repair.js'
 import { ADVICE_ACTIONS, RECOVERY_CODES } from '../../../src/server/recovery/recovery-error.js'
-import type { PlanSettings } from '../../../src/server/recovery/repairs.js'
+import {
+  assertPlanRules,
+  type PlanSettings,
+  type Repair,
+} from '../../../src/server/recovery/repairs.js'
 import { stagedName } from '../../../src/store/backend/engine-names.js'
 import { ConfChange, Entry } from '../../../src/wire/raftpb.js'
 
@@ -98,6 +102,11 @@ const REMOVAL = Entry.create({
 const IMPORT = 'import-database install-backend'
 const hole = (laterCommit: number) => ({ location: 'file', laterCommit })
 const rebuild = { database: undefined, paths: ['d/member/leveldb'] }
+const catchUpFrom = (index: number) =>
+  Array.from({ length: 10 - index }, (_, n) => Entry.create({ index: logIndex(index + 1 + n) }))
+const progress = { index: 21, path: 'proof' }
+const IMPORTED = { ...database(15), path: 'd/member/imported.db' }
+const MARKED = { names: ['rolled-back'], rollbackIndex: 21 }
 const format = { path: 'd/member/format', problem: 'bad', isNewer: false }
 
 const DEFAULTS: Findings & PlanSettings = {
@@ -110,6 +119,9 @@ const DEFAULTS: Findings & PlanSettings = {
   names: [],
   repairs: [],
   newestSnapshot: undefined,
+  laterSnapshots: [],
+  progress: undefined,
+  rollbackIndex: undefined,
   corruptStaged: [],
   catchUp: undefined,
   rebuild: undefined,
@@ -184,11 +196,15 @@ test.each<[string, Partial<typeof DEFAULTS>, string]>([
     'BACKEND_BEHIND rescue',
   ],
   ['an old backend', { backend: engine(at(9)) }, 'BACKEND_BEHIND rescue'],
-  ['an old backend that the WAL reaches', { backend: engine(at(9)), catchUp: [] }, 'roll-forward'],
+  [
+    'an old backend that the WAL reaches',
+    { backend: engine(at(9)), catchUp: catchUpFrom(9) },
+    'roll-forward',
+  ],
   ['a rollback after the snapshot', { backend: rolledBack(at(12)) }, 'segment log'],
   [
     'a rollback within the WAL',
-    { backend: rolledBack(at(5)), catchUp: [] },
+    { backend: rolledBack(at(5)), catchUp: catchUpFrom(5) },
     'segment log roll-forward',
   ],
   ['a rollback beyond the WAL', { backend: rolledBack(at(5)) }, 'BACKEND_CORRUPT rescue'],
@@ -201,6 +217,28 @@ test.each<[string, Partial<typeof DEFAULTS>, string]>([
     'a rebuild from a short WAL',
     { backend: rolledBack(at(5), 21), rebuild },
     'BACKEND_CORRUPT rescue',
+  ],
+  [
+    'a corrupt backend, short WAL',
+    { backend: CORRUPT, rebuild, progress },
+    'BACKEND_CORRUPT rescue',
+  ],
+  ['imported.db and a short WAL', { backend: IMPORTED, progress }, 'WAL_BEHIND rescue'],
+  [
+    'an old backend and a short WAL, 3 voters',
+    { wal: OF_THREE, backend: engine(at(15, 3)), progress },
+    'WAL_BEHIND replace-member',
+  ],
+  ['no snapshot and a short WAL', { wal: LOST, enableV2: false, progress }, 'WAL_BEHIND rescue'],
+  ['a snapshot file without a record', { laterSnapshots: ['later'] }, 'later'],
+  ['a known rollback', { ...MARKED, wal: OF_THREE }, 'WAL_BEHIND replace-member'],
+  ['a known rollback to a single member', MARKED, 'WAL_BEHIND rescue'],
+  ['a rollback that was undone', { ...MARKED, rollbackIndex: 20 }, 'd/member/rolled-back'],
+  ['a new cluster after a rollback', { ...MARKED, forceNewCluster: true }, 'd/member/rolled-back'],
+  [
+    'a restore after a rollback',
+    { ...MARKED, backend: database(15) },
+    `d/member/rolled-back ${IMPORT}`,
   ],
   ['a received backend', { backend: engine(at(10), { name: stagedName(10) }) }, 'install-backend'],
   [
@@ -239,6 +277,27 @@ test.each<[string, Partial<typeof DEFAULTS>, string]>([
           one.kind === 'repair-files' ? one.files.map(({ path }) => path) : one.kind,
         )
   expect(words.filter((word) => word !== 'warn').join(' ')).toBe(expected)
+})
+
+const CUT = rolledBack(at(12))
+const SEGMENTS: Repair = { kind: 'repair-files', files: CUT.segmentRepairs }
+const LOGS: Repair = { kind: 'repair-files', files: CUT.levelRepairs, engine: 'leveldb' }
+const INSTALL: Repair = { kind: 'install-backend' }
+
+test.each<[string, readonly Repair[], Partial<Findings>?]>([
+  ['comes last', [{ kind: 'snapshot-backend', at: at(21), keepsV2: true }, INSTALL]],
+  ['is installed', [{ kind: 'import-database', path: 'db', indexMax: undefined }]],
+  ['is never deleted', [{ kind: 'discard-backend', name: 'leveldb' }]],
+  ['without a gap', [{ kind: 'roll-forward', from: at(15), entries: wal().entries }]],
+  ['forward to the snapshot', [{ kind: 'roll-forward', from: at(15), entries: [] }]],
+  ['before it opens them', [INSTALL, LOGS]],
+  ['before the logs are cut', [LOGS, SEGMENTS], { backend: CUT }],
+  ['only redundant files', [{ kind: 'repair-files', files: [{ kind: 'remove', path: 'wal' }] }]],
+  ['without its WAL', [], { wal: MISSING }],
+  ['a lost snapshot is replaced', [], { wal: LOST }],
+  ['the WAL reaches the backend', [], { backend: engine(at(21)) }],
+])('a plan that breaks the rule "%s" is never applied', (rule, repairs, changes = {}) => {
+  expect(() => assertPlanRules(repairs, { ...DEFAULTS, ...changes }, DEFAULTS)).toThrow(rule)
 })
 
 const HOUR_MS = 3_600_000
@@ -291,6 +350,9 @@ test.each<[string, Partial<typeof DEFAULTS>, string]>([
     { wal: OF_THREE, backend: rolledBack(at(5, 3), 25) },
     'BACKEND_CORRUPT --join',
   ],
+  ['a corrupt backend and a short WAL', { ...IN_THREE, progress }, 'BACKEND_CORRUPT --join'],
+  ['a corrupt backend and a known rollback', { ...IN_THREE, ...MARKED }, 'WAL_BEHIND --join'],
+  ['a single member with a short WAL', { ...BROKEN, rebuild, progress }, 'BACKEND_CORRUPT'],
   ['a third repair in a day', { ...IN_THREE, repairs: repairedAt(25, 23, 1) }, 'fetch-backend'],
   ['a fourth repair in a day', { ...IN_THREE, repairs: repairedAt(23, 2, 1) }, 'TOO_MANY_REPAIRS'],
   ['--auto-repair=false', { ...IN_THREE, selfRepair: undefined }, 'BACKEND_CORRUPT'],

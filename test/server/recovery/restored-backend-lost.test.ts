@@ -6,16 +6,26 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { connect, type SimpleClient } from '../../../src/client/index.js'
+import { nodeDisk } from '../../../src/platform/fs/disk.js'
 import { Etcd } from '../../../src/server/etcd.js'
+import { readRepairs } from '../../../src/server/recovery/repair-history.js'
 import { run, savedDatabase } from '../../cmd/etcdutl/offline.js'
 
 const URLS = ['http://127.0.0.1:0']
 let directory: string
 const inMember = (...names: string[]): string => join(directory, 'data', 'member', ...names)
 
-async function withMember(use: (client: SimpleClient) => Promise<unknown>): Promise<unknown> {
+async function withMember(
+  use: (client: SimpleClient) => Promise<unknown>,
+  autoRepair = true,
+): Promise<unknown> {
   const dataDir = join(directory, 'data')
-  const etcd = await Etcd.start({ dataDir, listenClientUrls: URLS, listenPeerUrls: URLS })
+  const etcd = await Etcd.start({
+    dataDir,
+    listenClientUrls: URLS,
+    listenPeerUrls: URLS,
+    autoRepair,
+  })
   const client = connect({ endpoints: [etcd.clientUrl] })
   try {
     return await use(client)
@@ -24,6 +34,8 @@ async function withMember(use: (client: SimpleClient) => Promise<unknown>): Prom
     await etcd.stop()
   }
 }
+
+const repairs = () => readRepairs({ disk: nodeDisk, dataDir: join(directory, 'data') })
 
 const values = async (client: SimpleClient) =>
   (await Promise.all([client.get('a'), client.get('b')])).map((entry) => entry?.value)
@@ -50,6 +62,17 @@ test('without the restored file, startup fails and asks for a backup', async () 
 test('with the restored file it rebuilds its backend with every key', async () => {
   writeFileSync(inMember('leveldb', 'CURRENT'), 'garbage')
   expect(await withMember(values)).toEqual(['v', 'later'])
+  expect(repairs()).toMatchObject([{ repair: 'rebuild', code: 'BACKEND_CORRUPT' }])
+})
+
+test('rebuilding a missing backend from the restored file is a self-repair', async () => {
+  rmSync(inMember('leveldb'), { recursive: true })
+  await expect(withMember(values, false)).rejects.toMatchObject({
+    code: 'BACKEND_MISSING',
+    advice: { action: 'enable-repair' },
+  })
+  expect(await withMember(values)).toEqual(['v', 'later'])
+  expect(repairs()).toMatchObject([{ repair: 'rebuild', code: 'BACKEND_MISSING' }])
 })
 
 test('a lost snapshot file of the restore is rebuilt, so new members get the backend', async () => {

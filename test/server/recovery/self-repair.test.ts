@@ -9,6 +9,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  truncateSync,
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -160,18 +161,49 @@ describe('a member of a cluster', () => {
       await expectContents(member, contents)
   })
 
-  test('keeps its backend and waits if all members are corrupt', async () => {
-    const { a, b, c } = await startFilled()
-    const segments = () =>
-      NAMES.map((name) => readFileSync(pathOf(name, 'leveldb/segments/00000001.seg')))
+  test('keeps its backend and waits while all members are corrupt', async () => {
+    const { a, b, c, contents } = await startFilled()
+    const paths = NAMES.map((name) => pathOf(name, 'leveldb/segments/00000001.seg'))
+    const segments = () => paths.map((path) => readFileSync(path))
+    const intact = segments()
     NAMES.forEach(corruptRow)
     const before = segments()
     await Promise.all([a, b, c].map(findCorruption))
     await hasLogged('waiting for a healthy member')
     await expect(a.client({ timeoutMs: 200 }).get('key')).rejects.toThrow()
-    await members.stopAll()
     expect(segments()).toEqual(before)
     expect(NAMES.filter((name) => existsSync(pathOf(name, 'repairs')))).toEqual([])
+    for (const [at, path] of paths.entries()) writeFileSync(path, intact[at] ?? '', { flag: 'r+' })
+    for (const member of [a, b, c]) await expectContents(member, contents)
+  })
+
+  test('waits for a missing --wal-dir although the others could replace it', async () => {
+    const { a, contents } = await startFilled()
+    const id = await idOf(a)
+    await a.stop()
+    const [walDir, unmounted] = [join(root, 'wal'), join(root, 'unmounted')]
+    renameSync(pathOf('a', 'wal'), unmounted)
+    const waiting = start('a', { walDir, join: [members.peerUrl('b')] })
+    await hasLogged('may not be mounted yet')
+    renameSync(unmounted, walDir)
+    const resumed = await waiting
+    await expectContents(resumed, contents)
+    expect([await idOf(resumed), await recentRepairs(resumed)]).toEqual([id, ['0']])
+  })
+
+  test('does not start again after the leader has found it rolled back', async () => {
+    const { a, b, c, contents } = await startFilled()
+    const copy = join(root, 'copy')
+    await a.stop()
+    cpSync(members.dataDir('a'), copy, RECURSIVE)
+    const current = await start('a')
+    await expectContents(current, contents)
+    await current.stop()
+    rmSync(members.dataDir('a'), RECURSIVE)
+    renameSync(copy, members.dataDir('a'))
+    await expect(start('a', { autoRepair: false })).rejects.toThrow(/tocommit.*\[WAL_BEHIND\]/)
+    await Promise.all([b.stop(), c.stop()])
+    await expect(start('a')).rejects.toThrow(/was rolled back.*--join=.*\[WAL_BEHIND\]/)
   })
 
   test('with a corrupt WAL replaces itself when it gets the advised --join', async () => {
@@ -245,6 +277,29 @@ describe('the only member', () => {
     expect(readdirSync(pathOf('a'))).toEqual(names)
     hide(root, backupDir)
     expect(await contentsOf(await startAlone(backups))).toEqual(contents)
+  })
+
+  const remove = (...names: string[]) => {
+    for (const name of names) rmSync(pathOf('a', name), RECURSIVE)
+  }
+
+  test.each<[string, () => void]>([
+    ['a backend without its manifest', () => remove('leveldb/CURRENT', 'snap', 'archived')],
+    ['the snapshot files', () => remove('leveldb', 'archived')],
+    ['its WAL archive', () => remove('leveldb', 'snap')],
+  ])('is not rebuilt from a WAL that ends before %s', async (_, damage) => {
+    const member = await startAlone({
+      backupDir: join(root, 'backups'),
+      backupInterval: '1s',
+      backupLogInterval: '1s',
+    })
+    await eventually(() => expect(existsSync(pathOf('a', 'archived'))).toBe(true))
+    await fill(member)
+    await member.stop()
+    const wal = pathOf('a', 'wal', readdirSync(pathOf('a', 'wal'))[0] ?? '')
+    truncateSync(wal, readFileSync(wal).indexOf(VALUE))
+    damage()
+    await expect(startAlone()).rejects.toThrow(/shows that entry \d+ was applied.*etcdutl rescue/)
   })
 
   test('stops if its WAL lacks the start of the history', async () => {

@@ -156,10 +156,10 @@ export class Machine implements Listener {
     }
     const peerCallers = () => this.#callers.all
     const flags = steps.planSettingsOf(config, node.clock.wallMs())
-    const known = await node.recover(place, flags, async (membership) => {
+    const known = await node.recover(place, flags, async (membership, wait) => {
       if (config.join === undefined) throw new Error('every machine has --join')
       const start = { ...place, config, join: config.join, publishBootstrapStatus, peerCallers }
-      const reason = await steps.createJoining(start, ports).awaitReplaceable(membership)
+      const reason = await steps.createJoining(start, ports).awaitReplaceable(membership, wait)
       if (reason === undefined) this.#onSetAside('corrupt-member-replaced')
       return reason
     })

@@ -10,7 +10,7 @@ import {
   logChanges,
   masked,
   readHandle,
-  scanLog,
+  salvageLog,
   sequencesOf,
 } from '../../../platform/leveldb/format/level-format.js'
 import {
@@ -24,9 +24,6 @@ import { readDamagedFile } from './read-file.js'
 
 /** After a table block: its compression type and its checksum. */
 const TRAILER_BYTES = 5
-/** Before a log record: its checksum, its length and its type. */
-const RECORD_HEADER_BYTES = 7
-const RECORD_FULL = 1
 
 export interface SalvagedLevelDb {
   /** The newest intact version of each key, in key order. */
@@ -74,21 +71,6 @@ function readTable(table: Uint8Array, take: (entry: TableEntry) => void): boolea
   }
 }
 
-/** The batches of a log. After a corrupt record, only those that are not fragmented. */
-function readLog(log: Uint8Array): { batches: readonly Uint8Array[]; isWhole: boolean } {
-  const { records, goodEnd, damage } = scanLog(log)
-  const batches = [...records]
-  for (let at = goodEnd; at + RECORD_HEADER_BYTES < log.length; at++) {
-    const start = at + RECORD_HEADER_BYTES
-    const end = start + (getWord(log, at + 4) & 0xffff)
-    if (log[start - 1] !== RECORD_FULL || end > log.length) continue
-    if (masked(crc32c(log, start - 1, end)) !== getWord(log, at)) continue
-    batches.push(log.subarray(start, end))
-    at = end - 1
-  }
-  return { batches, isWhole: damage === undefined }
-}
-
 /** Keeps the whole database in memory. */
 export function salvageLevelDb(directory: string): SalvagedLevelDb {
   const newest = new Map<string, TableEntry>()
@@ -103,7 +85,7 @@ export function salvageLevelDb(directory: string): SalvagedLevelDb {
       .filter((name) => pattern.test(name) && nodeDisk.stat(join(directory, name))?.kind === 'file')
       .map((name) => readDamagedFile(join(directory, name), () => undefined))
   for (const table of read(/^\d+\.ldb$/)) isWhole = readTable(table, take) && isWhole
-  for (const log of read(/^\d+\.log$/).map(readLog)) {
+  for (const log of read(/^\d+\.log$/).map(salvageLog)) {
     isWhole &&= log.isWhole
     for (const batch of log.batches) {
       let sequence = sequencesOf([batch])?.first ?? 0

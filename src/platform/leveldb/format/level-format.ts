@@ -89,6 +89,22 @@ export function scanLog(bytes: Uint8Array): LogScan {
   return stop()
 }
 
+/** The intact batches of a log. After a corrupt record, only those that are not fragmented. */
+export function salvageLog(log: Uint8Array): { batches: readonly Uint8Array[]; isWhole: boolean } {
+  const view = viewOf(log)
+  const { records, goodEnd, damage } = scanLog(log)
+  const batches = [...records]
+  for (let at = goodEnd; at + RECORD_HEADER_BYTES < log.length; at++) {
+    const start = at + RECORD_HEADER_BYTES
+    const end = start + view.getUint16(at + 4, true)
+    if (log[start - 1] !== RECORD_FULL || end > log.length) continue
+    if (masked(crc32c(log, start - 1, end)) !== view.getUint32(at, true)) continue
+    batches.push(log.subarray(start, end))
+    at = end - 1
+  }
+  return { batches, isWhole: damage === undefined }
+}
+
 function isZeroFrom(bytes: Uint8Array, start: number): boolean {
   for (let at = start; at < bytes.length; at++) if (bytes[at] !== 0) return false
   return true
