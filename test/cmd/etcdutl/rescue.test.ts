@@ -4,24 +4,28 @@
 import { createHash } from 'node:crypto'
 import {
   cpSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
   statSync,
+  writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type ClusterId, logIndex, memberId, term } from '../../../src/base/ids.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { SimpleClient } from '../../../src/client/simple-client.js'
+import { conflictingIndex } from '../../../src/cmd/etcdutl/rescue/one-history.js'
 import {
   coverageOf,
   missingIn,
   newestFirst,
   type Survivor,
 } from '../../../src/cmd/etcdutl/rescue/survivor.js'
+import { UNKNOWN_HISTORY } from '../../../src/net/peer/context/history-id.js'
 import type { Entry } from '../../../src/wire/raftpb.js'
 import { startMember } from '../../client/test-member.js'
 import { parseInShell } from '../etcdctl/pasted-command.js'
@@ -110,6 +114,26 @@ test('the new cluster has the whole Raft log of the newest directory', async () 
   expect((await run('rescue', at('new'), '--data-dir', made)).err).toContain('not empty')
 })
 
+test('directories that were continued separately are not combined, also without a WAL', async () => {
+  cpSync(at('old'), at('fork'), { recursive: true })
+  const member = await startMember({ dataDir: at('fork') })
+  const client = new SimpleClient({ endpoints: [member.url] })
+  await client.put('b', 'of the fork')
+  await client.close()
+  await member.stop()
+  const rejects = async (reason: string): Promise<void> => {
+    const { code, err } = await run('rescue', at('new'), at('fork'), '--data-dir', at('mixed'))
+    expect([code, existsSync(at('mixed'))]).toEqual([1, false])
+    expect(err).toContain(`have different histories: ${reason}`)
+  }
+  await rejects('their Raft logs disagree at entry ')
+  expect((await run('rescue', at('old'), at('fork'))).code).toBe(0)
+  rmSync(at('fork/member/wal'), { recursive: true })
+  await rejects('their backends disagree')
+  writeFileSync(at('fork/member/history'), '1/0000000000000001\n'.repeat(2))
+  await rejects('their history ids differ')
+})
+
 test("accepts an etcd directory, and rejects another cluster's or a missing one", async () => {
   const etcd = at('etcd')
   await run('snapshot', 'restore', await savedDatabase(directory), '--data-dir', etcd)
@@ -142,6 +166,7 @@ function survivor(id: number, terms: readonly number[], commit: number): Survivo
     dataDir: `m${id}`,
     id: memberId(BigInt(id)),
     clusterId: 1n as ClusterId,
+    historyId: UNKNOWN_HISTORY,
     members,
     entries,
     snapshot: undefined,
@@ -167,6 +192,14 @@ test('a later term outranks a longer Raft log, and missing entries are counted a
   expect(coverageOf(late, [late, long])).toEqual({ here: 2, voters: 3, isQuorum: true })
 })
 
+test.each([
+  ['uncommitted entries that a later leader replaced', [1, 2, 3], [1, 2, 2, 2], 2, undefined],
+  ['a committed entry of another term', [1, 2, 3], [1, 2, 2], 3, 3],
+  ['committed entries after the end of a later term', [1, 3], [1, 2, 2, 2], 4, 2],
+])('Raft logs with %s', (_, newer, older, commit, index) => {
+  expect(conflictingIndex(survivor(1, newer, 1), survivor(2, older, commit))).toBe(index)
+})
+
 test('without a quorum, the suggested command creates the new cluster', async () => {
   const dataDir = at("m0's data")
   const peers = ['m0=http://127.0.0.1:1', 'm1=http://127.0.0.1:2', 'm2=http://127.0.0.1:3']
@@ -182,6 +215,7 @@ test('without a quorum, the suggested command creates the new cluster', async ()
     ],
     ...['--initial-cluster', peers.join(), '--initial-advertise-peer-urls', 'http://127.0.0.1:1'],
   )
+  expect((await run('rescue', dataDir)).out).toContain(' --bump-revision 1000000000 ')
   const { out } = await run('rescue', dataDir, '--bump-revision', '1000')
   expect(out).not.toContain('Restart')
   const [program, ...words] = parseInShell(out.trimEnd().split('\n').at(-1) ?? '').words

@@ -7,9 +7,9 @@ import type { StoreAccess } from '../backend/file-lock.js'
 import { withTemporaryDirectory } from '../context/temporary-directory.js'
 import { decodeSnapshot } from '../snapshot/encoded-snapshot.js'
 import { verifySnapshotSum } from '../snapshot/snapshot-file.js'
-import { type BackendCopy, forEachLiveRow, surveyBackend } from './backend-copy.js'
+import { type BackendCopy, surveyBackend } from './backend-copy.js'
 import { boltSource } from './backend-sources.js'
-import { checksumOf, revisionText } from './segment-rows.js'
+import { backendOf, isBehind, rowsDiffer } from './one-history.js'
 import type { Survivor } from './survivor.js'
 
 /** A snapshot file as it was given, and its plain copy if it is compressed or encrypted. */
@@ -71,16 +71,6 @@ async function contradicts(backup: BackendCopy, survivor: Survivor): Promise<boo
   const entry = survivor.entries.find((one) => one.index === index && index <= survivor.commit)
   // The backend of etcd 3.4 does not store the term.
   if (entry !== undefined && term !== 0 && entry.term !== term) return true
-  const own = survivor.backends[0] ?? (await surveyBackend(survivor.fragments()))
-  const revision = Math.max(backup.revision, backup.compaction.scheduled)
-  if (own.kind !== 'fragments' && index >= own.position.index && revision < own.revision)
-    return true
-  const checksums = new Map<string, number>()
-  await forEachLiveRow(backup, (row) => checksums.set(revisionText(row), checksumOf(row)))
-  let differs = false
-  await forEachLiveRow(own, (row) => {
-    const saved = checksums.get(revisionText(row))
-    differs ||= saved !== undefined && saved !== (row.lostChecksum ?? checksumOf(row))
-  })
-  return differs
+  const own = await backendOf(survivor)
+  return isBehind(backup, own) || rowsDiffer(backup, own)
 }

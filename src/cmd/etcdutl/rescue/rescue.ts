@@ -9,6 +9,7 @@ import { failureText } from '../../../base/failure-text.js'
 import { positional, shellCommand, shellWord } from '../../../base/format/shell-word.js'
 import { visibleText } from '../../../base/format/visible-text.js'
 import { idToHex } from '../../../base/ids.js'
+import { ADVISED_REVISION_BUMP } from '../../../base/revision-bump.js'
 import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
 import { outputFormatOf } from '../../../cli/output-format.js'
 import type { ParsedArgs } from '../../../cli/parse-args.js'
@@ -22,6 +23,7 @@ import { walPath } from '../backend/open-backend.js'
 import type { CommandContext } from '../context/command-context.js'
 import { restoreSnapshot } from '../snapshot/restore.js'
 import { Loss } from './loss.js'
+import { assertOneHistory } from './one-history.js'
 import { type BackupFile, readBackup, withBackupFiles } from './read-backup.js'
 import { readSurvivor } from './read-survivor.js'
 import { reportOf, type Unreadable } from './report.js'
@@ -33,32 +35,6 @@ function parseDirectories(word: string): DataPaths {
   const at = existsSync(word) ? -1 : word.lastIndexOf(':')
   if (at <= 0) return { dataDir: word, walDir: walPath(word) }
   return { dataDir: word.slice(0, at), walDir: word.slice(at + 1) }
-}
-
-function assertOneCluster(survivors: readonly Survivor[]): void {
-  const known = survivors.flatMap(({ clusterId, dataDir }) =>
-    clusterId === undefined ? [] : { clusterId, dataDir },
-  )
-  const [first] = known
-  const stranger = known.find(({ clusterId }) => clusterId !== first?.clusterId)
-  if (first === undefined || stranger === undefined) return
-  const [one, other] = [first, stranger].map(
-    ({ clusterId, dataDir }) => `${shellWord(dataDir)} of ${idToHex(clusterId)}`,
-  )
-  throw new CommandFailure(`the directories belong to different clusters: ${one}, ${other}`)
-}
-
-/** A directory without a WAL has no cluster id, so only its members can tell. */
-function assertRelated(survivors: readonly Survivor[]): void {
-  const listing = survivors.filter(({ members }) => members.length > 0)
-  for (const one of listing.filter(({ clusterId }) => clusterId === undefined)) {
-    const ids = new Set(one.members.map(({ id }) => id))
-    const other = listing.find(({ members }) => !members.some(({ id }) => ids.has(id)))
-    if (other === undefined) continue
-    throw new CommandFailure(
-      `the directories have no member in common: ${shellWord(one.dataDir)}, ${shellWord(other.dataDir)}`,
-    )
-  }
 }
 
 /** The new cluster from the flags. By default, only this member with its old name and URLs. */
@@ -132,7 +108,7 @@ const CLUSTER_FLAGS = [
   ...['wal-dir', 'bump-revision'],
 ]
 
-/** The same command with an unused `--data-dir` alongside the newest directory. */
+/** The same command with a revision bump, and an unused `--data-dir` next to the newest one. */
 function rescueCommandOf(
   { values }: ParsedArgs,
   newest: Survivor,
@@ -145,6 +121,7 @@ function rescueCommandOf(
   return shellCommand([
     ...['etcdutl', 'rescue', '--data-dir', dataDir],
     ...given.flatMap((name) => [`--${name}`, String(values.valueOf(name))]),
+    ...(values.isGiven('bump-revision') ? [] : ['--bump-revision', ADVISED_REVISION_BUMP]),
     ...values.list('identity-file').flatMap((path) => ['--identity-file', path]),
     ...positional(...words),
   ])
@@ -192,8 +169,7 @@ async function rescueFrom(
   const { args, values } = read
   const { terminal } = tools
   const form = outputFormatOf(values)
-  assertOneCluster(survivors)
-  assertRelated(survivors)
+  await assertOneHistory(survivors)
   const [newest] = survivors
   if (newest === undefined) {
     const why = unreadable.map(({ dataDir, why: reason }) => `${dataDir}: ${reason}`).join('; ')

@@ -2,6 +2,7 @@
 import type { ClusterId, MemberId } from '../../../base/ids.js'
 import type { ClusterMember } from '../../../core/membership/cluster-member.js'
 import { quorumOf } from '../../../core/membership/reconfiguration.js'
+import type { HistoryId } from '../../../net/peer/context/history-id.js'
 import type { Entry, Snapshot } from '../../../wire/raftpb.js'
 import type { BackendCopy, BackendSource } from './backend-copy.js'
 import type { SalvagedWal } from './salvage-wal.js'
@@ -13,6 +14,7 @@ export interface Survivor
   /** Only the WAL has the ids. Without it, this is NO_MEMBER unless the cluster has one member. */
   readonly id: MemberId
   readonly clusterId: ClusterId | undefined
+  readonly historyId: HistoryId
   /** The membership as this member knew it, including itself. */
   readonly members: readonly ClusterMember[]
   /** The newest intact snapshot file. */
