@@ -13,6 +13,7 @@ import type { StartPoint } from '../compose/start-point.js'
 import { WAL_QUEUE_BYTES_MAX } from '../member-settings.js'
 import { lostEntries } from '../raft/lost-entries.js'
 import { RaftLoop } from '../raft/raft-loop.js'
+import { checkReceivedSnapshot } from '../snapshot/check-received.js'
 import { BackendFetch, type FetchGoal } from './backend-fetch.js'
 
 /** The messages of a follower that only votes and appends. */
@@ -150,6 +151,7 @@ export class WalOnlyMember<Network extends PeerNetwork> implements PeerEvents {
   async receiveSnapshot(message: Message, body: AsyncIterable<Uint8Array>): Promise<void> {
     const { from, snapshot, term } = message
     if (this.#isStopped || snapshot === undefined) throw new Error('raft: stopped')
+    await checkReceivedSnapshot(message, this.#options.ports.scheduler)
     await this.#fetch.receive(from, snapshot.metadata.index, body)
     if (!this.#isStopped) this.#finish({ kind: 'staged', snapshot, term, from })
   }

@@ -14,15 +14,16 @@ import {
   ZERO_INDEX,
   ZERO_TERM,
 } from '../../base/ids.js'
+import { type ReadableDisk, readSnapshotFile } from '../../store/snapshot/read-snapshot-file.js'
 import { SnapshotError } from '../../store/snapshot/snapshot-error.js'
-import { decodeSnapshotFile } from '../../store/snapshot/snapshot-file.js'
+import { decodeSnapshotFile, type LargeSnapshot } from '../../store/snapshot/snapshot-file.js'
 import { parseSnapshotName, snapshotName } from '../../store/snapshot/snapshot-name.js'
 import { SPARE_SNAPSHOT } from '../../store/snapshot/spare-snapshot.js'
 import { type Replay, replayWal, type WalPosition } from '../../store/wal/replay.js'
 import { hasSnapshotRecord, validSnapshots } from '../../store/wal/valid-snapshots.js'
 import { WalError, type WalErrorCode } from '../../store/wal/wal-error.js'
 import { WalMetadata, type WalSnapshot } from '../../wire/disk-messages.js'
-import type { Entry, HardState, Snapshot } from '../../wire/raftpb.js'
+import type { Entry, HardState } from '../../wire/raftpb.js'
 import { type DataLocation, isDiskError, memberPath, namesIn } from './data-location.js'
 import { RESTORE_TERM, restoreSnapshotOf } from './restore-snapshot.js'
 import { findHole, type WalHole } from './wal-hole.js'
@@ -51,7 +52,7 @@ export interface IntactWal {
   /** The snapshot record that `entries` follow; index 0 for the beginning of the WAL. */
   readonly record: WalSnapshot
   /** The snapshot of `record`; undefined at index 0, and if it is lost. */
-  readonly snapshot: Snapshot | undefined
+  readonly snapshot: LargeSnapshot | undefined
   readonly isSnapshotLost: boolean
   /** Where `snapshot` came from, if not from its file. */
   readonly snapshotSource?: 'spare' | 'wal' | undefined
@@ -95,7 +96,7 @@ export function inspectWal(location: DataLocation, { usesSpare = true } = {}): W
   }
 }
 
-type Candidate = Pick<IntactWal, 'snapshotSource'> & { readonly snapshot: Snapshot }
+type Candidate = Pick<IntactWal, 'snapshotSource'> & { readonly snapshot: LargeSnapshot }
 type ReadWal = Omit<IntactWal, 'corruptSnapshots'>
 
 /**
@@ -106,9 +107,15 @@ export function* intactSnapshots(
   usesSpare: boolean,
   corrupt: CorruptFile[],
 ): Generator<Candidate> {
-  const read = (path: string, skipped: CorruptFile[]): Snapshot | undefined => {
+  const disk = retrying(location.disk)
+  // The spare is small, and is overwritten in place.
+  const sparePath = memberPath(location, SPARE_SNAPSHOT)
+  const readWhole = (path: string): LargeSnapshot => decodeSnapshotFile(disk.read(path))
+  const read = (path: string, skipped: CorruptFile[]): LargeSnapshot | undefined => {
     try {
-      return location.disk.stat(path) && decodeSnapshotFile(readOrRetry(location.disk, path))
+      return (
+        disk.stat(path) && (path === sparePath ? readWhole(path) : readSnapshotFile(disk, path))
+      )
     } catch (error) {
       if (!(error instanceof SnapshotError || (isDiskError(error) && error.code === 'IO')))
         throw error
@@ -117,7 +124,7 @@ export function* intactSnapshots(
       return undefined
     }
   }
-  const spare = usesSpare ? read(memberPath(location, SPARE_SNAPSHOT), []) : undefined
+  const spare = usesSpare ? read(sparePath, []) : undefined
   const spareName = spare && snapshotName(spare.metadata)
   for (const name of new Set(
     snapshotNames(location)
@@ -133,13 +140,19 @@ export function* intactSnapshots(
 }
 
 /** A read error is not corruption until it repeats. */
-function readOrRetry(disk: DataLocation['disk'], path: string): Uint8Array {
+function retried<Result>(read: () => Result): Result {
   try {
-    return disk.read(path)
+    return read()
   } catch {
-    return disk.read(path)
+    return read()
   }
 }
+
+const retrying = (disk: DataLocation['disk']): ReadableDisk => ({
+  stat: (path) => disk.stat(path),
+  read: (path) => retried(() => disk.read(path)),
+  readInto: (path, offset, target) => retried(() => disk.readInto(path, offset, target)),
+})
 
 function readFromNewest(location: DataLocation, candidates: Iterable<Candidate>): ReadWal {
   const files = { disk: location.disk, directory: location.walDir }

@@ -6,6 +6,7 @@ import { Membership } from '../../core/membership/membership.js'
 import type { BackendPosition } from '../../member/compose/backend-position.js'
 import { unsupportedVersion } from '../../member/compose/restore-state.js'
 import { IMPORTED_DATABASE, LIVE } from '../../store/backend/engine-names.js'
+import { wholeSnapshot } from '../../store/snapshot/snapshot-file.js'
 import { SPARE_SNAPSHOT } from '../../store/snapshot/spare-snapshot.js'
 import { walErrorTexts } from '../../store/wal/wal-error.js'
 import { ConfChange } from '../../wire/raftpb.js'
@@ -332,7 +333,7 @@ function snapshotRepairs({ findings, wal }: Comparison): readonly Repair[] {
         'v2 keys and v2 users that came with the restore are lost'
   return [
     ...repairs,
-    { kind: 'write-snapshot-file', snapshot },
+    { kind: 'write-snapshot-file', snapshot: wholeSnapshot(snapshot) },
     warn(message, { 'snapshot-index': snapshot.metadata.index }),
   ]
 }

@@ -11,7 +11,7 @@ import {
   type LargeSnapshot,
 } from './snapshot-file.js'
 
-type ReadableDisk = Pick<Disk, 'read' | 'readInto' | 'stat'>
+export type ReadableDisk = Pick<Disk, 'read' | 'readInto' | 'stat'>
 
 /** The metadata has at most the ids of all members. */
 const METADATA_BYTES_MAX = 1024 ** 2

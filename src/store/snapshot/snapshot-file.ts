@@ -19,6 +19,12 @@ export interface LargeSnapshot {
   readonly metadata: SnapshotMetadata
 }
 
+/** The snapshot with its data in memory, so that it no longer depends on a file. */
+export const wholeSnapshot = ({ data, metadata }: LargeSnapshot): Snapshot => ({
+  data: wholeBytes(data),
+  metadata,
+})
+
 /** Encodes a snapshot file: the checksum, then the encoded snapshot. */
 export function encodeSnapshotFile(snapshot: Snapshot): Uint8Array {
   const data = Snapshot.encode(snapshot)
@@ -50,7 +56,7 @@ export function* snapshotFileParts({
   metadata,
 }: LargeSnapshot): Generator<Uint8Array, void, void> {
   if (data.length <= chunkBytesMax()) {
-    yield encodeSnapshotFile({ data: wholeBytes(data), metadata })
+    yield encodeSnapshotFile(wholeSnapshot({ data, metadata }))
     return
   }
   const out = new Writer()

@@ -6,6 +6,7 @@ import type { Log } from '../../../ports/log.js'
 import { replaceOr, rescue } from '../../../server/recovery/advice.js'
 import { inspectWal } from '../../../server/recovery/inspect-wal.js'
 import { RecoveryError } from '../../../server/recovery/recovery-error.js'
+import { wholeSnapshot } from '../../../store/snapshot/snapshot-file.js'
 import { notFound } from '../../../store/wal/replay.js'
 import { WalMetadata } from '../../../wire/disk-messages.js'
 import type { Entry, HardState, Snapshot } from '../../../wire/raftpb.js'
@@ -49,7 +50,7 @@ export function readMemberLog(paths: {
     metadata: WalMetadata.encode({ NodeID: wal.id, ClusterID: wal.clusterId }),
     hardState,
     entries,
-    snapshot,
+    snapshot: snapshot && wholeSnapshot(snapshot),
   }
 }
 

@@ -23,6 +23,7 @@ import { inspectWal, intactSnapshots } from '../../../server/recovery/inspect-wa
 import { RESTORE_TERM } from '../../../server/recovery/restore-snapshot.js'
 import { INSTALLING, LIVE, stagedName } from '../../../store/backend/engine-names.js'
 import { BoltFileError } from '../../../store/bolt/bolt-page.js'
+import { wholeSnapshot } from '../../../store/snapshot/snapshot-file.js'
 import { ConfChange, type Entry, type Snapshot } from '../../../wire/raftpb.js'
 import { WireError } from '../../../wire/reader.js'
 import type { StoreAccess } from '../backend/file-lock.js'
@@ -120,7 +121,8 @@ export async function readSurvivor(paths: DataPaths, access: StoreAccess): Promi
   const wal = new SalvagedWal(walDir, onDamage)
   const problem = damage.size === 0 ? walProblem(location) : undefined
   if (problem !== undefined) onDamage(problem)
-  const [{ snapshot } = { snapshot: undefined }] = intactSnapshots(location, true, [])
+  const [newest] = intactSnapshots(location, true, [])
+  const snapshot = newest && wholeSnapshot(newest.snapshot)
   const saved = snapshot?.metadata ?? { index: 0, term: 0 }
   const backends = await readBackends(location, saved.index, access, onDamage)
   const [backend] = backends
