@@ -1,4 +1,3 @@
-import { setImmediate as nextIteration } from 'node:timers/promises'
 import type { Metrics } from '../api/ops/metrics.js'
 import type { LogIndex, Revision } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
@@ -411,7 +410,7 @@ export class BackupScheduler {
       name,
       async () => {
         // Each part takes time to encode, and the next one overwrites it.
-        await nextIteration()
+        await new Promise((resolve) => setImmediate(resolve))
         const part = parts.next()
         return part.done === true ? undefined : part.value.slice()
       },
