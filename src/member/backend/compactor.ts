@@ -55,7 +55,8 @@ export class Compactor {
 
   /** Calls `done` once all rows below the revision are deleted (a `physical` compaction). */
   whenFinished(revision: Revision, done: () => void): void {
-    if (this.#options.current.state.store.finishedCompactRevision >= revision) done()
+    // A compaction at revision 0 has nothing to delete, and never runs.
+    if (revision <= Math.max(0, this.#options.current.state.store.finishedCompactRevision)) done()
     else this.#waiters.push({ revision, done })
   }
 

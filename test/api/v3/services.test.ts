@@ -93,6 +93,7 @@ test("KV: invalid requests are rejected with etcd's status and message", async (
   const { header } = await put('kv/c', '1')
   await put('kv/c', '2')
   const first = revision(header?.revision ?? 0)
+  await channel.unary(COMPACT, { revision: revision(0), physical: true })
   await channel.unary(COMPACT, { revision: revision(first + 1), physical: true })
   await expect(channel.unary(RANGE, { key: bytes('kv/c'), revision: first })).rejects.toMatchObject(
     {
