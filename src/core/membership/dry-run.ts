@@ -16,8 +16,17 @@ interface DryRunInput {
 interface DryRunResult {
   /** The membership after the last entry. */
   readonly membership: Membership
-  /** The first entry that removes the last voter, which Raft cannot apply; undefined = none. */
+  /** The first entry by which `--force-new-cluster` removes the last voter; undefined = none. */
   readonly lastVoterRemovedAt: LogIndex | undefined
+}
+
+/**
+ * Whether a client's request, which a member of etcd may propose, would leave no voter. Such an
+ * entry is skipped. Those of `--force-new-cluster` have no request id, and startup checks them.
+ */
+export function removesLastVoter(change: ConfChange, voters: readonly MemberId[]): boolean {
+  const isRequestedRemoval = change.type === 'ConfChangeRemoveNode' && change.id !== 0n
+  return isRequestedRemoval && voters.length === 1 && voters[0] === change.nodeId
 }
 
 /** Validates and applies each change to a copy, as a member would. Cost: O(entries). */
@@ -30,6 +39,7 @@ export function dryRunChanges(input: DryRunInput): DryRunResult {
     const change = ConfChange.decode(data)
     const verdict = membership.validate(change, { isReplayed: index <= input.appliedIndex })
     if (verdict.kind !== 'valid') continue
+    if (removesLastVoter(change, [...voters])) continue
     membership.apply(verdict.change, {})
     if (change.type === 'ConfChangeAddNode') voters.add(change.nodeId)
     if (change.type !== 'ConfChangeRemoveNode') continue

@@ -46,6 +46,10 @@ export const membershipErrors = {
     text: 'membership: can only promote a learner member',
     code: 'MEMBER_NOT_LEARNER',
   },
+  LAST_VOTER: {
+    text: 'membership: cannot remove the last voter',
+    code: 'NOT_ENOUGH_STARTED_MEMBERS',
+  },
   TOO_MANY_LEARNERS: {
     text: 'membership: too many learner members in cluster',
     code: 'TOO_MANY_LEARNERS',

@@ -8,6 +8,7 @@ import {
   shortVersion,
   type Version,
 } from '../../core/membership/cluster-version.js'
+import { removesLastVoter } from '../../core/membership/dry-run.js'
 import { membershipErrors } from '../../core/membership/membership.js'
 import type { RawNode } from '../../core/raft/raw-node.js'
 import { applyV2Request } from '../../core/v2store/apply-request.js'
@@ -33,9 +34,11 @@ import { encodeConfState } from './conf-state-row.js'
 import type { PlaintextPasswords } from './plaintext-passwords.js'
 import { changesNothing, unknownEntryText } from './unknown-entries.js'
 
+const LAST_VOTER = { kind: 'refused', error: 'LAST_VOTER' } as const
+
 export interface EntryApplierOptions
   extends Pick<MemberOptions, 'clock' | 'clusterId' | 'id' | 'log' | 'removedAtStart' | 'tracer'> {
-  readonly current: Pick<CurrentState, 'setConfState' | 'state'>
+  readonly current: Pick<CurrentState, 'confState' | 'setConfState' | 'state'>
   readonly proposals: Pick<PendingProposals, 'has' | 'ofPayload' | 'settle'>
   readonly plainPasswords: Pick<PlaintextPasswords, 'hashed' | 'isReady'>
   readonly authEvents: Pick<AuthEvents, 'applied'>
@@ -248,7 +251,11 @@ export class EntryApplier {
     const { state } = this.#options.current
     const { membership, membershipRows, store, v2 } = state
     const id = requestId(change.id)
-    const verdict = membership.validate(change, { isReplayed: !isNew })
+    // An offline replay does not follow the Raft configuration, so the membership must agree.
+    const voterLists = [this.#options.current.confState.voters, membership.votingMemberIds()]
+    const verdict = voterLists.every((voters) => removesLastVoter(change, voters))
+      ? LAST_VOTER
+      : membership.validate(change, { isReplayed: !isNew })
     if (verdict.kind !== 'valid') {
       // Raft waits for every change to be applied, so a rejected one is applied without a member
       // id.

@@ -124,8 +124,7 @@ export class MembershipService {
 
   #refusalToRemove(id: MemberId): ErrorCode | undefined {
     const membership = this.#options.current.state.membership
-    // Raft cannot remove the last voter: every member would crash on that entry, and on every
-    // restart.
+    // Members of etcd and of earlier releases would crash on that entry, and on every restart.
     const voters = membership.votingMemberIds()
     if (voters.length === 1 && voters[0] === id) return 'NOT_ENOUGH_STARTED_MEMBERS'
     const isChecked =

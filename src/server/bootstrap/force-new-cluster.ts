@@ -14,7 +14,7 @@ import {
   encodePromoteContext,
   parseConfChangeContext,
 } from '../../core/membership/cluster-member.js'
-import { dryRunChanges } from '../../core/membership/dry-run.js'
+import { dryRunChanges, removesLastVoter } from '../../core/membership/dry-run.js'
 import { Membership } from '../../core/membership/membership.js'
 import { MemoryStorage } from '../../core/raft/memory-storage.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
@@ -46,7 +46,10 @@ function membersAfter(start: LogStart, entries: readonly Entry[]): Map<MemberId,
   for (const id of confState?.learners ?? []) members.set(id, 'learner')
   for (const entry of entries) {
     if (entry.type !== 'EntryConfChange') continue
-    const { type, nodeId } = ConfChange.decode(entry.data)
+    const change = ConfChange.decode(entry.data)
+    const { type, nodeId } = change
+    const voters = [...members.keys()].filter((id) => members.get(id) === 'voter')
+    if (removesLastVoter(change, voters)) continue
     if (type === 'ConfChangeAddNode') members.set(nodeId, 'voter')
     if (type === 'ConfChangeAddLearnerNode' && !members.has(nodeId)) members.set(nodeId, 'learner')
     if (type === 'ConfChangeRemoveNode') members.delete(nodeId)

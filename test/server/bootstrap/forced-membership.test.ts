@@ -87,6 +87,16 @@ test('a WAL that removes the last voter fails the start with a command that work
   expect(server.member.membership.votingMemberIds()).toEqual([server.member.id])
 })
 
+test.each([
+  [[]],
+  [[FORCE]],
+])('a requested removal of the last voter is skipped, with flags %j', async (flags) => {
+  const requested = ConfChange.encode({ id: 7n, type: 'ConfChangeRemoveNode', nodeId: OWN })
+  const { dataDir } = await directoryWith([add(OWN), requested])
+  const { server } = await startWith(flags, dataDir)
+  expect(server.member.membership.votingMemberIds()).toEqual([OWN])
+})
+
 test('a member that is not in its WAL takes over a peer URL that another member had', async () => {
   // The rejected update gives OWN this URL in place of the default, http://localhost:2380.
   const url = 'http://127.0.0.2:0'
