@@ -1,8 +1,10 @@
 /** Runs `--join` on the real network and clock. Loaded only by a member that has no data. */
+
 import { randomBytes } from 'node:crypto'
 import { clusterId } from '../base/ids.js'
 import { EtcdClient } from '../client/client.js'
 import { type CallOptions, fetchMembers } from '../net/peer/calls/cluster-discovery.js'
+import { parseDialUrl } from '../net/peer/http/dial-url.js'
 import { callPeer } from '../net/peer/http/peer-request.js'
 import { monotonicMs, sleep } from '../platform/timers.js'
 import { BOOTSTRAP_STATUS_PATH } from './bootstrap-status.js'
@@ -18,7 +20,7 @@ async function fetchStatus(
 ): Promise<string | undefined> {
   try {
     const { status, body } = await callPeer({
-      url: new URL(url),
+      url: parseDialUrl(url),
       method: 'GET',
       path: BOOTSTRAP_STATUS_PATH,
       agent: calls,

@@ -1,4 +1,5 @@
 import { DaemonError, type ErrorCode, errors } from '../../base/errors.js'
+import { STATUS } from '../../net/grpc/status.js'
 import type {
   ClientStreamMethod,
   GrpcStatus,
@@ -10,6 +11,7 @@ import type {
   UnaryMethod,
 } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
+import { invalidStringCheck } from '../../wire/invalid-strings.js'
 import type { Caller } from './access.js'
 import {
   type CheckedMethod,
@@ -62,6 +64,16 @@ const continueOrFail =
     else proceed(caller)
   }
 
+/**
+ * etcd 3.7 cannot decode such a request, so its members would panic on a Raft entry that holds one.
+ */
+const INVALID_STRING: RpcFailure = {
+  status: STATUS.INTERNAL,
+  message: 'grpc: error unmarshalling request: string field contains invalid UTF-8',
+}
+/** Not proposed as it is. Users whose password was set in another encoding can still log in. */
+const LOGIN_PATH = '/etcdserverpb.Auth/Authenticate'
+
 /** Defines a unary method: the common checks run first, then `handle`. */
 export function unary<Request, Response>(
   context: ServiceContext,
@@ -76,6 +88,7 @@ export function unary<Request, Response>(
   learnerRule: LearnerRule = 'refused-on-learner',
 ): RpcMethod {
   const checked: CheckedMethod = { path, type: 'unary', learnerRule }
+  const hasInvalidString = path === LOGIN_PATH ? undefined : invalidStringCheck(codecs.request)
   const retryWhenCaughtUp = (call: UnaryCall<Response>, encoded: Uint8Array): void => {
     const request = codecs.request.decode(encoded)
     const proceed = (caller: Caller): void => handle(request, call, encoded, caller)
@@ -89,6 +102,10 @@ export function unary<Request, Response>(
     inParts: codecs.inParts,
     inChunks: codecs.inChunks,
     handle: (request: Request, call: UnaryCall<Response>, bytes: Uint8Array): void => {
+      if (hasInvalidString?.(bytes)) {
+        call.fail(INVALID_STRING)
+        return
+      }
       const caller = checkCall(context, checked, call, request)
       if (typeof caller !== 'string') handle(request, call, bytes, caller)
       else if (mayBeNewToken(context, call, caller)) retryWhenCaughtUp(call, bytes.slice())

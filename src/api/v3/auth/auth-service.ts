@@ -24,7 +24,13 @@ function writeMethod<Request, Response extends object>(
 ): RpcMethod {
   return unary(context, pathOf(name), { request, response }, (message, call, encoded, caller) => {
     const requested = authRequestOf(operation, message)
-    proposeAllowed(context, call, { requested, encoded, caller }, replyWithOutcome(context, call))
+    // etcd members would store the permission, and their auth revision would then differ from ours.
+    const hasUnknownType =
+      requested.operation === 'authRoleGrantPermission' &&
+      requested.request.perm?.permType === 'UNKNOWN'
+    if (hasUnknownType) call.fail(failureOf('INVALID_AUTH_MANAGEMENT'))
+    else
+      proposeAllowed(context, call, { requested, encoded, caller }, replyWithOutcome(context, call))
   })
 }
 

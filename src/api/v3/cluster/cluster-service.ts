@@ -1,4 +1,5 @@
 import type { MemberId } from '../../../base/ids.js'
+import { trimSpace } from '../../../base/net/go-url.js'
 import { parseServerUrls, urlTexts } from '../../../base/net/server-url.js'
 import type { ClusterMember } from '../../../core/membership/cluster-member.js'
 import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
@@ -77,14 +78,14 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
       '/etcdserverpb.Cluster/MemberUpdate',
       { request: rpc.MemberUpdateRequest, response: rpc.MemberUpdateResponse },
       (request, call) => {
-        // etcd omits this check, and its members then panic when they apply the entry.
+        // etcd neither checks nor trims these URLs, and its members then panic on the entry.
         if (parseServerUrls(request.peerURLs).kind === 'refused') {
           call.fail(failureOf('BAD_MEMBER_URLS'))
           return
         }
         member.members.update(
           request.ID as MemberId,
-          request.peerURLs,
+          request.peerURLs.map(trimSpace),
           replyWith<Encodable<typeof rpc.MemberUpdateResponse>>(call, () => memberList(member)),
           call,
         )

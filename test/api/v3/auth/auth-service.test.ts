@@ -49,6 +49,22 @@ async function protect(): Promise<void> {
 }
 
 describe('without authentication', () => {
+  test.each([
+    ['Auth/RoleAdd', { name: 'a\udcff' }, 'string field contains invalid UTF-8'],
+    [
+      'Auth/RoleGrantPermission',
+      { name: 'r', perm: { permType: 'UNKNOWN', key: bytes('a') } },
+      'invalid auth management',
+    ],
+    ['Cluster/MemberUpdate', { ID: 1n, peerURLs: [] }, 'given member URLs are invalid'],
+    ['Cluster/MemberUpdate', { ID: 1n, peerURLs: ['a:1'] }, 'given member URLs are invalid'],
+  ])('a %s that would harm members of etcd is not proposed', async (name, request, error) => {
+    await ask('Auth/RoleAdd', { name: 'r' })
+    const { lastIndex } = local.member
+    expect(await ask(name, request)).toContain(error)
+    expect(local.member.lastIndex).toBe(lastIndex)
+  })
+
   test('anyone manages users and roles', async () => {
     expect(await ask('Auth/AuthEnable')).toBe('etcdserver: root user does not exist')
     expect(await ask('Auth/UserAdd')).toBe('etcdserver: user name is empty')
