@@ -24,6 +24,8 @@ export const HTTP_IDLE_MS = 5 * 60 * 1000
 const READ_AHEAD_BYTES = 16 * 1024
 /** Ends a header section, and a chunked body. */
 const EMPTY_LINE = Buffer.from('\n\r\n')
+const LINE_END = Buffer.from('\r\n')
+const [CR, LF] = [0x0d, 0x0a]
 const NO_BYTES: Buffer = Buffer.alloc(0)
 
 interface SerialServerOptions extends ServerOptions {
@@ -58,6 +60,8 @@ class SerialConnection {
   #response: ServerResponse | undefined
   /** Whether the parser may have seen the start of an empty line. */
   #isInsideLine = false
+  /** The last byte that the parser has seen. */
+  #lastByte: number | undefined
   #isPaused = false
 
   constructor(socket: Duplex, { budget, allowsHalfClose }: SerialServerOptions) {
@@ -108,8 +112,8 @@ class SerialConnection {
   readonly #advance = (): void => {
     const socket = this.#socket
     while (this.#unparsed.length > 0 && this.#wantsInput && socket.writable) {
-      const bytes = this.#unparsed.subarray(0, this.#nextLength())
-      this.#unparsed = this.#unparsed.subarray(bytes.length)
+      const bytes = this.#takeLineWithoutCr() ?? this.#take(this.#nextLength())
+      this.#lastByte = bytes.at(-1)
       this.#bodyBytes -= bytes.length
       this.#parse(bytes)
       if (this.#request === undefined) this.meter?.chargeHeader(bytes.length)
@@ -122,6 +126,30 @@ class SerialConnection {
     this.#isPaused = this.#unparsed.length > READ_AHEAD_BYTES
     if (this.#isPaused) socket.pause()
     else if (wasPaused) socket.resume()
+  }
+
+  #take(length: number): Buffer {
+    const bytes = this.#unparsed.subarray(0, length)
+    this.#unparsed = this.#unparsed.subarray(length)
+    return bytes
+  }
+
+  /**
+   * Go accepts header lines that end in LF alone, as shell scripts send them. Node's parser does
+   * not. Takes the header up to the end of such a line, and completes the line end.
+   */
+  #takeLineWithoutCr(): Buffer | undefined {
+    if (this.#request !== undefined) return undefined
+    const bytes = this.#unparsed
+    for (let at = bytes.indexOf(LF); at >= 0; at = bytes.indexOf(LF, at + 1)) {
+      if ((bytes[at - 1] ?? this.#lastByte) !== CR) {
+        this.#isInsideLine = true
+        return Buffer.concat([this.#take(at + 1).subarray(0, at), LINE_END])
+      }
+      // The header may end here.
+      if (at < LINE_END.length || bytes[at - LINE_END.length] === LF) break
+    }
+    return undefined
   }
 
   /** The number of bytes up to the next position at which a header or a request can end. */

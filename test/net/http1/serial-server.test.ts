@@ -22,6 +22,9 @@ test('requests never overlap, wherever the input is split', async () => {
     post('Content-Length: 0'),
     post('Transfer-Encoding: chunked', '3\r\nc\r\n\r\n0\r\n\r\n'),
     post('Transfer-Encoding: chunked', '1\r\nt\r\n0\r\nTrailer-Field: a\r\n\r\n'),
+    'POST / HTTP/1.1\nHost: a\nContent-Length: 3\n\nf\n\n',
+    'POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\n\ng',
+    'POST / HTTP/1.1\nHost: a\nContent-Length: 1\n\r\nh',
     post('Expect: unknown'),
     post('Connection: upgrade\r\nUpgrade: h2c\r\nContent-Length: 1', 'd\r\n'),
     post('Content-Length: 1', 'e'),
@@ -40,16 +43,19 @@ test('requests never overlap, wherever the input is split', async () => {
       await nextIteration()
     }
     const statuses = (await text(client.end())).match(/(?<=HTTP\/1.1 )\d+/g)
-    expect(statuses?.join(), `chunks of ${size}`).toBe('200,200,200,200,417,200,200')
+    expect(statuses?.join(), `chunks of ${size}`).toBe('200,200,200,200,200,200,200,417,200,200')
     expect(events).toEqual(
-      ['a\r\n\r\nb', '', 'c\r\n', 't', 'd', 'e'].flatMap((body) => ['start', body]),
+      ['a\r\n\r\nb', '', 'c\r\n', 't', 'f\n\n', '\ng', 'h', 'd', 'e'].flatMap((body) => [
+        'start',
+        body,
+      ]),
     )
   }
 })
 
 test.each([
   ['a malformed request', `${post('A: b')}\x01`, ['200', '400']],
-  ['bare line feeds', `${post('A: b')}GET / HTTP/1.1\nHost: a\n\n`, ['200', '400']],
+  ['a bare carriage return', `${post('A: b')}${post('A: b\rC: d')}`, ['200', '400']],
   ['Connection: close', post('Connection: close'), ['200']],
 ])('no request runs after %s', async (_name, start, statuses) => {
   let count = 0
