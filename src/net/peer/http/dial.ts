@@ -1,7 +1,7 @@
 /** Dials peers over TCP, TLS or a Unix socket, with a dial timeout. */
 
 import { Agent, type AgentOptions, type ClientRequestArgs } from 'node:http'
-import { connect, isIP, type LookupFunction, type OnReadOpts, Socket } from 'node:net'
+import { connect, type LookupFunction, type OnReadOpts, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
 import { invariant } from '../../../base/invariant.js'
@@ -9,6 +9,7 @@ import { enableKeepAlive } from '../../../runtime/tcp-keep-alive.js'
 import { DIAL_ERROR_MESSAGES } from './dial-errors.js'
 import type { DialUrl } from './dial-url.js'
 import { NODE_TIMERS, type PeerTimers } from './peer-timers.js'
+import { serverNameOption } from './server-name.js'
 
 /**
  * Read buffer shared by all connections; its content is consumed before the next read. It bypasses
@@ -98,7 +99,7 @@ function dialTls(
     ...target,
     ...sharedReads(onBytes),
     ALPNProtocols: ['http/1.1'],
-    ...(isIP(name) === 0 && !isUnix(url) ? { servername: name } : {}),
+    ...(isUnix(url) ? {} : serverNameOption(name)),
     // Spread last, because these options may override the server name.
     ...options.tlsClientOptions?.(),
   })

@@ -1,9 +1,12 @@
 // Goal: a connection to a peer leaves from the address that the member was configured with
-// (--experimental-set-member-localaddr). Method: two addresses of loopback.
+// (--experimental-set-member-localaddr), and names its server as Go does. Method: two addresses of loopback.
+
 import { once } from 'node:events'
-import { createServer, type Socket } from 'node:net'
-import { expect, test } from 'vitest'
+import { createServer, Socket } from 'node:net'
+import { type ConnectionOptions, TLSSocket } from 'node:tls'
+import { expect, test, vi } from 'vitest'
 import { dial } from '../../../../src/net/peer/http/dial.js'
+import { parseDialUrl } from '../../../../src/net/peer/http/dial-url.js'
 
 test.skipIf(process.platform !== 'linux')(
   'a peer connection uses the configured local address',
@@ -14,7 +17,7 @@ test.skipIf(process.platform !== 'linux')(
     const port = typeof address === 'object' ? address?.port : undefined
     const accepted = once(server, 'connection') as Promise<[Socket]>
     const options = { dialTimeoutMs: 30_000, localAddress: '127.0.0.2' }
-    const socket = dial(new URL(`http://127.0.0.1:${port}`), options)
+    const socket = dial(parseDialUrl(`http://127.0.0.1:${port}`), options)
     const [other] = await accepted
     expect(other.remoteAddress).toBe('127.0.0.2')
     socket.destroy()
@@ -22,3 +25,14 @@ test.skipIf(process.platform !== 'linux')(
     server.close()
   },
 )
+
+test.each([
+  ['a.example.', 'a.example'],
+  ['etcd.1', 'etcd.1'],
+  ['127.0.0.1', undefined],
+  ['[fe80::1%25lo]', undefined],
+])('the TLS server name of %s is %s', (host, servername) => {
+  const connectTls = vi.fn((_options: ConnectionOptions) => new TLSSocket(new Socket()))
+  dial(parseDialUrl(`https://${host}:1`), { dialTimeoutMs: 30_000, connectTls }).destroy()
+  expect(connectTls.mock.calls.map(([options]) => options.servername)).toEqual([servername])
+})
