@@ -1,30 +1,28 @@
 /**
  * Mutation testing: activates one mutant at a time in a directory of src/ and runs the unit tests
- * that cover it. Surviving mutants are listed in .tmp/mutants/. Exits with 1 if a directory's score
- * is below its goal.
+ * that cover it. Surviving mutants are listed in .tmp/mutants/. The scores are information, not
+ * goals: write a test for a survivor only if a user would notice the fault.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import yargs from 'yargs'
+import { testSeed } from '../../../test/support/test-seed.mjs'
 import { describe, draw, writeChanged } from './sources.mjs'
 import { Trial } from './trial.mjs'
 
-/** The percentage of mutants that the tests of each directory must kill. */
-const GOALS = {
-  base: 90,
-  // About one mutant in eight only disables a fast path, and changes no result.
-  wire: 85,
-  'core/apply': 90,
-  'core/auth': 90,
-  'core/lease': 90,
-  'core/membership': 90,
-  'core/mvcc': 90,
-  'core/raft': 90,
-  'core/v2store': 90,
-  'store/wal': 80,
-  member: 80,
-}
-const FOLDERS = Object.keys(GOALS)
+const FOLDERS = [
+  'base',
+  'wire',
+  'core/apply',
+  'core/auth',
+  'core/lease',
+  'core/membership',
+  'core/mvcc',
+  'core/raft',
+  'core/v2store',
+  'store/wal',
+  'member',
+]
 const REPORTS = '.tmp/mutants'
 
 const words = await yargs(process.argv.slice(2))
@@ -34,12 +32,12 @@ const words = await yargs(process.argv.slice(2))
   )
   .positional('FOLDER', { type: 'string', describe: `of ${FOLDERS.join(', ')}; all by default` })
   .option('sample', { type: 'number', describe: 'try only this many mutants per directory' })
-  .option('seed', { type: 'number', default: 1, describe: 'seed of the sample' })
+  .option('seed', { type: 'number', default: testSeed(), describe: 'seed of the sample' })
   .strictOptions()
   .check(({ _, sample }) => {
     const unknown = _.filter((folder) => !FOLDERS.includes(folder))
     if (unknown.length > 0)
-      throw new Error(`no goal for ${unknown.join(', ')}: one of ${FOLDERS.join(', ')}`)
+      throw new Error(`cannot mutate ${unknown.join(', ')}: choose from ${FOLDERS.join(', ')}`)
     if (sample !== undefined && !(sample >= 1)) throw new Error('--sample must be at least 1')
     return true
   })
@@ -72,16 +70,15 @@ async function measure(folder) {
 }
 
 mkdirSync(REPORTS, { recursive: true })
+if (words.sample !== undefined) console.log(`Sampling with --seed ${words.seed}`)
 const rows = []
 for (const folder of words._.length > 0 ? words._ : FOLDERS) {
   const { all, drawn, noticed, ways, list } = await measure(folder)
   const percent = (100 * noticed) / drawn
-  const verdict = percent < GOALS[folder] ? `below ${GOALS[folder]} %` : 'enough'
-  console.log(`${folder}: ${noticed} of ${drawn} noticed, ${verdict}; the rest: ${list}`)
+  console.log(`${folder}: ${noticed} of ${drawn} noticed; the rest: ${list}`)
   console.log(`  ${ways}`)
   rows.push(
     `| \`${folder}\` | ${all} | ${drawn === all ? 'all' : drawn} | ${Math.floor(percent)} % |`,
   )
-  if (percent < GOALS[folder]) process.exitCode = 1
 }
 console.log(['', '| folder | changes | tried | noticed |', '|---|---|---|---|', ...rows].join('\n'))
