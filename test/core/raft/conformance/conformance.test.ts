@@ -9,7 +9,14 @@ import { type Command, playTranscript } from './datadriven.js'
 import { InteractionEnvironment } from './environment.js'
 import { runQuorumCommand } from './quorum-driver.js'
 
-const directory = fileURLToPath(new URL('../../../../../shared/raft-conformance', import.meta.url))
+/** A checkout of etcd-io/raft, or its Go module. docs/internals/testing.md says how to get it. */
+const { RAFT_TRANSCRIPTS } = process.env
+const copies = fileURLToPath(new URL('../../../../../shared/raft-conformance', import.meta.url))
+
+function directoryOf(name: string): string {
+  if (!RAFT_TRANSCRIPTS) return join(copies, name)
+  return join(RAFT_TRANSCRIPTS, name === 'interaction' ? '' : name, 'testdata')
+}
 
 const drivers: Readonly<Record<string, () => (command: Command) => string>> = {
   interaction: () => {
@@ -21,10 +28,10 @@ const drivers: Readonly<Record<string, () => (command: Command) => string>> = {
 }
 
 for (const [name, createDriver] of Object.entries(drivers)) {
-  const path = join(directory, name)
+  const path = directoryOf(name)
   describe(`conformance: ${name}`, () => {
-    if (!existsSync(path)) {
-      test.skip(`transcripts not found: ${path}`, () => undefined)
+    if (!RAFT_TRANSCRIPTS && !existsSync(path)) {
+      test.skip('needs the transcripts of etcd-io/raft; set RAFT_TRANSCRIPTS', () => undefined)
       return
     }
     for (const file of readdirSync(path).filter((entry) => entry.endsWith('.txt'))) {
