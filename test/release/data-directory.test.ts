@@ -11,6 +11,7 @@ import { Cluster } from '../interop/support/cluster.js'
 import { logsOnFailure } from '../interop/support/logs-on-failure.js'
 import { MemberProcess } from '../interop/support/member-process.js'
 import { describeWith } from '../interop/support/requirements.js'
+import { sampled } from '../support/sampled.js'
 import { CONTENT_FLAGS, StoredContent } from './support/stored-content.js'
 import {
   apiVersionOf,
@@ -55,7 +56,10 @@ async function expectRejectedBy(version: string, stopped: MemberProcess): Promis
   expect(existsSync(to)).toBe(false)
 }
 
-for (const { version } of RELEASES) {
+const recent = RELEASES.filter(({ surface }) => surface).map(({ version }) => version)
+const old = RELEASES.filter(({ surface }) => !surface).map(({ version }) => version)
+
+for (const version of [...sampled(old, 0), ...recent]) {
   const released = `released-${version}` as const
 
   describeWith(['daemon', 'etcdctl', `etcd-${released}`], `a data directory of ${version}`, () => {

@@ -52,10 +52,13 @@ async function replaceAll(
 }
 
 const versions = RELEASES.map(({ version }) => version)
-/** The releases that implement etcd 3.5, and those that implement 3.7. At most three fit into a cluster. */
-const groups = [false, true].map((isLater) =>
-  versions.filter((version) => isAtLeast(version, '0.4.0') === isLater).slice(-3),
-)
+const since37 = versions.filter((version) => isAtLeast(version, '0.4.0'))
+/** The releases that implement etcd 3.5, the older ones that implement 3.7, and the last three. */
+const groups = [
+  versions.filter((version) => !since37.includes(version)),
+  since37.slice(0, -3).slice(-3),
+  since37.slice(-3),
+]
 
 // A sample has only the latest releases. The others take three times as long.
 for (const group of [...sampled(groups.slice(0, -1), 0), ...groups.slice(-1)]) {
