@@ -21,7 +21,7 @@ function report(status: string, ...tests: readonly string[]): string {
   return JSON.stringify({ testResults: [{ ...file, assertionResults }] })
 }
 
-function summarize(...steps: readonly Step[]): readonly [string | undefined, number | null] {
+function runSummary(steps: readonly Step[]): { lines: string[]; status: number | null } {
   mkdirSync(join(root, '.tmp'), { recursive: true })
   const directory = mkdtempSync(join(root, '.tmp/ci-summary-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
@@ -31,7 +31,12 @@ function summarize(...steps: readonly Step[]): readonly [string | undefined, num
     if (json !== undefined) writeFileSync(join(directory, `${name}.json`), json)
   const tool = join(root, 'tools/ci/summary.mjs')
   const { stdout, status } = spawnSync(process.execPath, [tool, directory], { encoding: 'utf8' })
-  return [stdout.trimEnd().split('\n').at(-1), status]
+  return { lines: stdout.trimEnd().split('\n'), status }
+}
+
+function summarize(...steps: readonly Step[]): readonly [string | undefined, number | null] {
+  const { lines, status } = runSummary(steps)
+  return [lines.at(-1), status]
 }
 
 const UNIT: Step = ['unit', 'passed', report('passed', 'passed')]
@@ -56,9 +61,15 @@ test.each<readonly [string, Step, string]>([
   expect(summarize(UNIT, step)).toEqual([`${counts} skipped`, 1])
 })
 
-test('a test that is reserved for a full run counts as skipped in every suite', () => {
-  const crash = report('passed', 'skipped').replace('"t"', '"(full run only) t"')
-  expect(summarize(UNIT, ['crash', 'passed', crash])).toEqual(['1 passed, 0 failed, 1 skipped', 0])
+test('what is omitted to save time is reported apart from the skipped tests', () => {
+  const crash = report('passed', 'skipped', 'passed').replace('"t"', '"(full run only) t"')
+  const { lines, status } = runSummary([
+    ['crash', 'passed', crash],
+    ['soak', 'omitted: too long'],
+  ])
+  expect([lines.at(-1), status]).toEqual(['1 passed, 0 failed, 0 skipped', 0])
+  expect(lines).toContain('[crash] a.test.ts: a sample of 1 of 2 tests')
+  expect(lines).toContain('soak omitted: too long')
 })
 
 test('a run without any test fails', () => {

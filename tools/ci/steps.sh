@@ -30,7 +30,7 @@ kill_group() {
 trap 'kill_group; kill $(jobs -pr) 2>/dev/null; wait' EXIT
 trap 'exit 130' INT TERM
 
-# record NAME OUTCOME: adds a step to the summary. OUTCOME is `passed`, `skipped: REASON` or `failed: REASON`.
+# record NAME OUTCOME: adds a step to the summary. OUTCOME is `passed`, `skipped: REASON`, `omitted: REASON` or `failed: REASON`.
 record() {
   [ "$2" = passed ] || echo "=== $1 $2"
   printf '%s\t%s\n' "$1" "$2" >>"$REPORTS/steps.tsv"
@@ -41,8 +41,11 @@ record_exit() {
   if [ "$2" -eq 0 ]; then record "$1" passed; else record "$1" "failed: exit code $2"; fi
 }
 
-# skip NAME REASON
+# skip NAME REASON: a check that cannot run here.
 skip() { record "$1" "skipped: $2"; }
+
+# omit NAME REASON: a check that is left out to save time.
+omit() { record "$1" "omitted: $2"; }
 
 # setup NAME COMMAND...: runs a command in this session, where sudo can ask for a password.
 setup() {

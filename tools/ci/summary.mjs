@@ -3,8 +3,9 @@
  * Usage: node tools/ci/summary.mjs DIRECTORY
  *
  * DIRECTORY holds `steps.tsv`, with one line `NAME<tab>OUTCOME` per step, and the JSON report `NAME.json` of each vitest step.
- * OUTCOME is `passed`, `skipped: REASON` or `failed: REASON`.
- * The names of all skipped tests are written to `skipped.txt` in DIRECTORY.
+ * OUTCOME is `passed`, `skipped: REASON`, `omitted: REASON` or `failed: REASON`.
+ * A test is skipped if it could not run, and omitted if CI leaves it out to save time. The summary counts the two separately,
+ * and writes their names to `skipped.txt` and `omitted.txt` in DIRECTORY.
  * It uses no packages, because it must also work when `npm ci` has failed.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -12,16 +13,18 @@ import { join, relative } from 'node:path'
 
 /** CI installs everything that these suites need, so a skipped test in them is a failure. */
 const SUITES_WITHOUT_SKIPS = /^(interop|client-threads|crash|places)/
-/** Marks the tests that are skipped on purpose (test/support/omitted.ts). */
+/** Marks the tests that are omitted (test/support/omitted.ts). */
 const FULL_RUN_ONLY = '(full run only)'
 const LISTED_MAX = 30
 const SLOWEST_FILES = 40
 const MESSAGE_LINES = 12
 
-const results = { passed: [], skipped: [], retried: [], failed: [] }
+const results = { passed: [], skipped: [], omitted: [], retried: [], failed: [] }
 const durations = []
 /** The titles of the skipped tests, by suite and file. */
 const skippedByFile = new Map()
+/** One line for each file with omitted tests, and for each omitted step. */
+const samples = []
 
 const withMessage = (title, message) =>
   [title, ...message.split('\n').slice(0, MESSAGE_LINES)].join('\n    ')
@@ -35,6 +38,7 @@ function countSkipped(file, title) {
 function countFile(suite, { name, status, message, assertionResults, startTime, endTime }) {
   const file = `[${suite}] ${relative('.', name)}`
   durations.push({ file, seconds: Math.round((endTime - startTime) / 1000) })
+  const omittedBefore = results.omitted.length
   for (const test of assertionResults) {
     const title = `${file} > ${test.fullName}`
     const retriedAfter = test.meta?.retriedAfter
@@ -42,14 +46,14 @@ function countFile(suite, { name, status, message, assertionResults, startTime, 
     if (test.status === 'passed') results.passed.push(title)
     else if (test.status === 'failed')
       results.failed.push(withMessage(title, test.failureMessages.join('\n')))
-    else if (
-      status !== 'failed' &&
-      SUITES_WITHOUT_SKIPS.test(suite) &&
-      !title.includes(FULL_RUN_ONLY)
-    )
+    else if (title.includes(FULL_RUN_ONLY)) results.omitted.push(title)
+    else if (status !== 'failed' && SUITES_WITHOUT_SKIPS.test(suite))
       results.failed.push(withMessage(title, 'skipped, but CI must run this test'))
     else countSkipped(file, test.fullName)
   }
+  const omitted = results.omitted.length - omittedBefore
+  const { length } = assertionResults
+  if (omitted > 0) samples.push(`${file}: a sample of ${length - omitted} of ${length} tests`)
   if (status === 'failed' && assertionResults.every((test) => test.status !== 'failed'))
     results.failed.push(withMessage(file, message || 'a beforeAll or afterAll hook failed'))
 }
@@ -69,6 +73,7 @@ function countStep(directory, line) {
   const report = join(directory, `${name}.json`)
   if (existsSync(report)) countReport(name, report)
   if (outcome.startsWith('skipped')) countSkipped('steps', `${name} ${outcome}`)
+  else if (outcome.startsWith('omitted')) samples.push(`${name} ${outcome}`)
   else if (outcome !== 'passed' && results.failed.length === failedBefore)
     results.failed.push(`step ${name} ${outcome}`)
 }
@@ -80,7 +85,11 @@ if (results.passed.length === 0 && results.failed.length === 0) results.failed.p
 
 const skippedFile = join(directory, 'skipped.txt')
 writeFileSync(skippedFile, results.skipped.map((line) => `${line}\n`).join(''))
-console.log('=== skipped')
+const omittedFile = join(directory, 'omitted.txt')
+writeFileSync(omittedFile, results.omitted.map((line) => `${line}\n`).join(''))
+console.log('=== omitted to save time')
+for (const line of samples) console.log(line)
+console.log('=== skipped, because they could not run')
 for (const [file, titles] of skippedByFile) {
   console.log(`${file}: ${titles.length} skipped`)
   for (const title of titles.slice(0, LISTED_MAX)) console.log(`    ${title}`)
@@ -96,7 +105,8 @@ for (const kind of ['retried', 'failed']) {
   if (results[kind].length > LISTED_MAX)
     console.log(`and ${results[kind].length - LISTED_MAX} more ${kind}`)
 }
-const { passed, failed, skipped, retried } = results
+const { passed, failed, skipped, omitted, retried } = results
+console.log(`${omitted.length} tests outside the samples were omitted, listed in ${omittedFile}`)
 console.log(`${retried.length} retried after a timeout`)
 console.log(`To reproduce the random inputs: TEST_SEED=${process.env.TEST_SEED} EXAMPLES=all`)
 console.log(`${passed.length} passed, ${failed.length} failed, ${skipped.length} skipped`)
