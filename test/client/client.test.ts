@@ -4,6 +4,7 @@ import { EtcdClient } from '../../src/client/client.js'
 import type { ClientError } from '../../src/client/client-error.js'
 import { METHODS } from '../../src/client/methods.js'
 import { WatchCreateRequest } from '../../src/wire/rpc.js'
+import { withEnoughTime } from '../support/with-enough-time.js'
 import { startMember, type TestMember } from './test-member.js'
 
 const utf8 = (text: string): Uint8Array => Buffer.from(text, 'utf8')
@@ -59,15 +60,17 @@ describe('a call', () => {
   })
 
   test('fails when no server can be reached in time, and says why', async () => {
-    const lonely = new EtcdClient({ endpoints: ['127.0.0.1:1'] })
-    const error = await lonely
-      .call(METHODS.range, { key: utf8('a') }, { timeoutMs: 60 })
-      .catch((thrown: ClientError) => thrown)
-    expect(error).toMatchObject({ status: 4, goText: 'context deadline exceeded' })
-    expect((error as ClientError).message).toContain(
-      'dial tcp 127.0.0.1:1: connect: connection refused',
-    )
-    await lonely.close()
+    await withEnoughTime(async (scale) => {
+      const lonely = new EtcdClient({ endpoints: ['127.0.0.1:1'] })
+      const error = await lonely
+        .call(METHODS.range, { key: utf8('a') }, { timeoutMs: 60 * scale })
+        .catch((thrown: ClientError) => thrown)
+      await lonely.close()
+      expect(error).toMatchObject({ status: 4, goText: 'context deadline exceeded' })
+      expect((error as ClientError).message).toContain(
+        'dial tcp 127.0.0.1:1: connect: connection refused',
+      )
+    })
   })
 })
 

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { overGrpcJs } from '../../src/client/grpc-js.js'
 import { METHODS } from '../../src/client/methods.js'
 import { connect, type SimpleClient } from '../../src/client/simple-client.js'
-import { startMember, type TestMember } from './test-member.js'
+import { CALL_TIMEOUT_MS, startMember, type TestMember } from './test-member.js'
 
 let member: TestMember
 let channel: Client
@@ -13,7 +13,7 @@ let etcd: SimpleClient
 beforeAll(async () => {
   member = await startMember()
   channel = new Client(new URL(member.url).host, credentials.createInsecure())
-  etcd = connect({ transport: overGrpcJs(channel) })
+  etcd = connect({ transport: overGrpcJs(channel), timeoutMs: CALL_TIMEOUT_MS })
 })
 afterAll(async () => {
   await etcd.close()

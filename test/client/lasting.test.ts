@@ -4,6 +4,7 @@ import { revision } from '../../src/base/ids.js'
 import { EtcdClient } from '../../src/client/client.js'
 import { METHODS } from '../../src/client/methods.js'
 import { sleep } from '../../src/platform/timers.js'
+import { withEnoughTime } from '../support/with-enough-time.js'
 import { startTcpRelay, type TcpRelay } from './tcp-relay.js'
 import { startMember, type TestMember } from './test-member.js'
 
@@ -102,37 +103,41 @@ test('a watch ends normally when cancelled, and throws when its signal is aborte
 /** Both tests wait for a lease TTL, so they run concurrently with a relay each. */
 describe.concurrent('a lease is kept alive', () => {
   test('across a disconnect, until it is revoked', async () => {
-    const { ID: lease } = await direct.call(METHODS.leaseGrant, { TTL: 2 })
-    const alive = client.keepAlive(lease)
-    await sleep(1000)
-    relay.cut()
-    await sleep(2500)
-    const { TTL } = await direct.call(METHODS.leaseTimeToLive, { ID: lease })
-    expect(TTL).toBeGreaterThanOrEqual(0)
-    await direct.call(METHODS.leaseRevoke, { ID: lease })
-    let renewals = 0
-    for await (const response of alive) {
-      expect(response).toMatchObject({ ID: lease, TTL: 2 })
-      renewals += 1
-    }
-    expect(renewals).toBeGreaterThanOrEqual(4)
+    await withEnoughTime(async (scale) => {
+      const { ID: lease } = await direct.call(METHODS.leaseGrant, { TTL: 2 * scale })
+      const alive = client.keepAlive(lease)
+      await sleep(1000 * scale)
+      relay.cut()
+      await sleep(2500 * scale)
+      const { TTL } = await direct.call(METHODS.leaseTimeToLive, { ID: lease })
+      expect(TTL).toBeGreaterThanOrEqual(0)
+      await direct.call(METHODS.leaseRevoke, { ID: lease })
+      let renewals = 0
+      for await (const response of alive) {
+        expect(response).toMatchObject({ ID: lease, TTL: 2 * scale })
+        renewals += 1
+      }
+      expect(renewals).toBeGreaterThanOrEqual(4)
+    })
   })
 
   test('by a retry after the server hung', async () => {
-    const hanging = await startTcpRelay(member.url)
-    const other = new EtcdClient({ endpoints: [hanging.url] })
-    const { ID: lease } = await direct.call(METHODS.leaseGrant, { TTL: 4 })
-    let renewals = 0
-    for await (const _ of other.keepAlive(lease)) {
-      renewals += 1
-      if (renewals === 2) break
-      hanging.setHung(true)
-      // The next renewal is sent after a third of the TTL, and times out after another third.
-      await sleep(2900)
-      hanging.setHung(false)
-    }
-    expect(renewals).toBe(2)
-    await other.close()
-    await hanging.stop()
+    await withEnoughTime(async (scale) => {
+      const hanging = await startTcpRelay(member.url)
+      const other = new EtcdClient({ endpoints: [hanging.url] })
+      const { ID: lease } = await direct.call(METHODS.leaseGrant, { TTL: 4 * scale })
+      let renewals = 0
+      for await (const _ of other.keepAlive(lease)) {
+        renewals += 1
+        if (renewals === 2) break
+        hanging.setHung(true)
+        // The next renewal is sent after a third of the TTL, and times out after another third.
+        await sleep(2900 * scale)
+        hanging.setHung(false)
+      }
+      await other.close()
+      await hanging.stop()
+      expect(renewals).toBe(2)
+    })
   })
 })

@@ -3,8 +3,10 @@
 import { once } from 'node:events'
 import { createServer, type ServerHttp2Stream } from 'node:http2'
 import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { connect, type SimpleClient } from '../../src/client/simple-client.js'
+import { withEnoughTime } from '../support/with-enough-time.js'
+import { CALL_TIMEOUT_MS } from './test-member.js'
 
 async function clientOf(server: Server, timeoutMs: number): Promise<SimpleClient> {
   server.listen(0, '127.0.0.1')
@@ -18,8 +20,8 @@ async function clientOf(server: Server, timeoutMs: number): Promise<SimpleClient
   return client
 }
 
-async function failureAt(server: Server): Promise<unknown> {
-  const client = await clientOf(server, 300)
+async function failureAt(server: Server, timeoutMs = CALL_TIMEOUT_MS): Promise<unknown> {
+  const client = await clientOf(server, timeoutMs)
   return client.put('a', 'b').catch((error: unknown) => error)
 }
 
@@ -60,11 +62,15 @@ test.each([
   ['HTTP/1.1 400 Bad Request\r\n\r\n', 'frame too large, note that the frame header looked like'],
   ['SSH-2.0-OpenSSH_9.2\r\n', 'error reading server preface: http2: frame too large'],
 ])('a server that begins with %j is reported as using another protocol', async (greeting, text) => {
-  const server = createTcpServer((socket) => {
-    socket.on('error', () => undefined)
-    socket.end(greeting)
+  await withEnoughTime(async (scale) => {
+    const server = createTcpServer((socket) => {
+      socket.on('error', () => undefined)
+      socket.end(greeting)
+    })
+    expect(await failureAt(server, 300 * scale)).toMatchObject({
+      message: expect.stringContaining(text),
+    })
   })
-  expect(await failureAt(server)).toMatchObject({ message: expect.stringContaining(text) })
 })
 
 test('the client reconnects without backoff to a proxy that closes after each call', async () => {
@@ -75,8 +81,11 @@ test('the client reconnects without backoff to a proxy that closes after each ca
     stream.on('close', () => session?.close())
     stream.end(Buffer.alloc(5))
   })
-  const client = await clientOf(server as unknown as Server, 2000)
-  const beganMs = performance.now()
-  for (let at = 0; at < 8; at += 1) await client.put('a', 'b')
-  expect(performance.now() - beganMs).toBeLessThan(2000)
+  const client = await clientOf(server as unknown as Server, CALL_TIMEOUT_MS)
+  // With the clock stopped, a backoff would never end.
+  vi.useFakeTimers({ toFake: ['setTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  let sessions = 0
+  server.on('session', () => sessions++)
+  while (sessions < 8) await expect(client.put('a', 'b')).resolves.toBeDefined()
 })

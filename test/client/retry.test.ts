@@ -219,8 +219,8 @@ test('a watch backs off while all its tokens are rejected', async () => {
   const { calls, client } = watcherOf(() => true)
   client.watch({ key })
   await sleep(300)
-  expect(calls.length).toBeGreaterThan(4)
   expect(calls.length).toBeLessThan(20)
+  await expect.poll(() => calls.length).toBeGreaterThan(4)
   await client.close()
 })
 

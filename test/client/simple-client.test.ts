@@ -1,17 +1,18 @@
 /** The client for Node.js programs, against a member in this process. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { revision } from '../../src/base/ids.js'
 import { METHODS } from '../../src/client/methods.js'
 import { connect, type SimpleClient } from '../../src/client/simple-client.js'
 import { sleep } from '../../src/platform/timers.js'
-import { startMember, type TestMember } from './test-member.js'
+import { withEnoughTime } from '../support/with-enough-time.js'
+import { CALL_TIMEOUT_MS, startMember, type TestMember } from './test-member.js'
 
 let member: TestMember
 let client: SimpleClient
 
 beforeAll(async () => {
   member = await startMember()
-  client = connect({ endpoints: [member.url] })
+  client = connect({ endpoints: [member.url], timeoutMs: CALL_TIMEOUT_MS })
 })
 afterAll(async () => {
   await client.close()
@@ -103,7 +104,7 @@ test("a watch from a compacted revision fails with etcd's message", async () => 
 })
 
 test('revoking a lease deletes its keys, and does not report it as lost', async () => {
-  const lease = await client.lease(2)
+  const lease = await client.lease(60)
   await client.put('l', 'here', { lease })
   expect((await client.get('l'))?.lease).toBe(lease.id)
   expect(lease.lost.aborted).toBe(false)
@@ -122,14 +123,17 @@ test('a lock has one holder at a time', async () => {
 })
 
 test('a released lock is not reported as lost, even if the server is unreachable', async () => {
-  const other = await startMember()
-  const away = connect({ endpoints: [other.url], timeoutMs: 300 })
-  const [first, second] = [await away.lock('a'), await away.lock('b')]
-  await first.release()
-  await other.stop()
-  await expect(second.release()).rejects.toMatchObject({ status: 4 })
-  expect([first.lost.aborted, second.lost.aborted]).toEqual([false, false])
-  await away.close()
+  await withEnoughTime(async (scale) => {
+    const other = await startMember()
+    onTestFinished(other.stop)
+    const away = connect({ endpoints: [other.url], timeoutMs: 300 * scale })
+    onTestFinished(() => away.close())
+    const [first, second] = [await away.lock('a'), await away.lock('b')]
+    await first.release()
+    await other.etcd().stop()
+    await expect(second.release()).rejects.toMatchObject({ status: 4 })
+    expect([first.lost.aborted, second.lost.aborted]).toEqual([false, false])
+  })
 })
 
 test('an in-process client works without a network', async () => {

@@ -4,6 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Etcd, type EtcdOptions } from '../../src/server/etcd.js'
 
+/** For calls that must succeed. The default of five seconds is too short on a busy machine. */
+export const CALL_TIMEOUT_MS = 60_000
+
 export interface TestMember {
   readonly url: string
   readonly etcd: () => Etcd

@@ -3,7 +3,7 @@
 import { beforeEach, expect, test, vi } from 'vitest'
 import { connect } from '../../src/client/simple-client.js'
 import type { ClientSessionOptions } from '../../src/net/http2/client/session.js'
-import { startMember } from './test-member.js'
+import { CALL_TIMEOUT_MS, startMember } from './test-member.js'
 
 const LAST_ID = 2 ** 31 - 1
 const sessions: unknown[] = []
@@ -24,7 +24,7 @@ vi.mock('../../src/net/http2/client/session.js', async (importOriginal) => {
 
 test('a client reconnects when its stream ids are exhausted', async () => {
   const member = await startMember()
-  const client = connect({ endpoints: [member.url] })
+  const client = connect({ endpoints: [member.url], timeoutMs: CALL_TIMEOUT_MS })
   for (let at = 0; at < 6; at += 1) await client.put('a', String(at))
   expect((await client.get('a'))?.version).toBe(6)
   expect(sessions).toHaveLength(2)
@@ -34,7 +34,7 @@ test('a client reconnects when its stream ids are exhausted', async () => {
 
 test('concurrent calls succeed while the stream ids run out', async () => {
   const member = await startMember()
-  const client = connect({ endpoints: [member.url] })
+  const client = connect({ endpoints: [member.url], timeoutMs: CALL_TIMEOUT_MS })
   await client.get('a')
   const puts = Array.from({ length: 6 }, (_, at) => client.put(`a${at}`, ''))
   await Promise.all(puts)

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { METHODS } from '../../../src/client/methods.js'
 import { connect, type SimpleClient } from '../../../src/client/simple-client.js'
-import { startMember, type TestMember } from '../test-member.js'
+import { CALL_TIMEOUT_MS, startMember, type TestMember } from '../test-member.js'
 
 const utf8 = (text: string): Uint8Array => Buffer.from(text, 'utf8')
 
@@ -11,7 +11,7 @@ let client: SimpleClient
 
 beforeAll(async () => {
   member = await startMember()
-  client = connect({ endpoints: [member.url] })
+  client = connect({ endpoints: [member.url], timeoutMs: CALL_TIMEOUT_MS })
 })
 afterAll(async () => {
   await client.close()
@@ -65,7 +65,7 @@ test('a cancelled campaign leaves no key', async () => {
 
 test("locks interoperate with the server's Lock service, which Go clients use", async () => {
   const lock = await client.lock('shared')
-  const { id } = await client.lease(10)
+  const { id } = await client.lease(60)
   const request = { name: utf8('shared'), lease: id as never }
   const waiting = client.rpc.call(METHODS.lock, request)
   await expect.poll(() => client.count({ prefix: 'shared/' })).toBe(2)
@@ -80,10 +80,10 @@ test("locks interoperate with the server's Lock service, which Go clients use", 
 })
 
 test('locks can share a lease, and are released independently', async () => {
-  const lease = await client.lease(10)
+  const lease = await client.lease(60)
   const [one, two] = await Promise.all([
     client.lock('a', { lease }),
-    client.lock('b', { lease, timeoutMs: 5000 }),
+    client.lock('b', { lease, timeoutMs: CALL_TIMEOUT_MS }),
   ])
   await one.release()
   expect([await client.count({ prefix: 'a/' }), await client.count({ prefix: 'b/' })]).toEqual([
@@ -99,7 +99,7 @@ test('locks can share a lease, and are released independently', async () => {
 
 test('a lock waiter fails when its own lease is revoked', async () => {
   const held = await client.lock('gone')
-  const lease = await client.lease(1)
+  const lease = await client.lease(6)
   const waiting = client.lock('gone', { lease })
   await expect.poll(() => client.count({ prefix: 'gone/' })).toBe(2)
   await client.rpc.call(METHODS.leaseRevoke, { ID: lease.id as never })

@@ -3,14 +3,14 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { revision } from '../../../src/base/ids.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { connect, type SimpleClient } from '../../../src/client/simple-client.js'
-import { startMember, type TestMember } from '../test-member.js'
+import { CALL_TIMEOUT_MS, startMember, type TestMember } from '../test-member.js'
 
 let member: TestMember
 let client: SimpleClient
 
 beforeAll(async () => {
   member = await startMember()
-  client = connect({ endpoints: [member.url] })
+  client = connect({ endpoints: [member.url], timeoutMs: CALL_TIMEOUT_MS })
 })
 afterAll(async () => {
   await client.close()

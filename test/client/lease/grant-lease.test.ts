@@ -4,11 +4,11 @@ import { METHODS } from '../../../src/client/methods.js'
 import { connect } from '../../../src/client/simple-client.js'
 import { LeaseGrantRequest } from '../../../src/wire/rpc.js'
 import { relayLosingResponse } from '../lost-response.js'
-import { startMember } from '../test-member.js'
+import { CALL_TIMEOUT_MS, startMember } from '../test-member.js'
 
 test('a retried grant finds the lease of its first attempt', async () => {
   const member = await startMember()
-  const direct = connect({ endpoints: [member.url] })
+  const direct = connect({ endpoints: [member.url], timeoutMs: CALL_TIMEOUT_MS })
   const leases = async () => (await direct.rpc.call(METHODS.leaseLeases, {})).leases
   const marker = LeaseGrantRequest.encode({ TTL: 987_654 })
   const url = await relayLosingResponse(member.url, marker, async () => (await leases()).length > 0)

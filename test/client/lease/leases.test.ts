@@ -7,7 +7,7 @@ import { METHODS } from '../../../src/client/methods.js'
 import { connect, type SimpleClient } from '../../../src/client/simple-client.js'
 import type { ClientChannel } from '../../../src/net/grpc/client-channel.js'
 import { startTcpRelay, type TcpRelay } from '../tcp-relay.js'
-import { startMember, type TestMember } from '../test-member.js'
+import { CALL_TIMEOUT_MS, startMember, type TestMember } from '../test-member.js'
 
 let member: TestMember
 let relay: TcpRelay
@@ -16,7 +16,7 @@ let direct: SimpleClient
 beforeAll(async () => {
   member = await startMember()
   relay = await startTcpRelay(member.url)
-  direct = connect({ endpoints: [member.url] })
+  direct = connect({ endpoints: [member.url], timeoutMs: CALL_TIMEOUT_MS })
 })
 afterAll(async () => {
   await direct.close()
@@ -41,7 +41,7 @@ test('a lock is lost with its lease, and another client acquires it', async () =
   const client = connect({ endpoints: [relay.url] })
   const one = await client.lock('cut off', { ttlSeconds: 2 })
   relay.setHung(true)
-  const two = await direct.lock('cut off', { ttlSeconds: 2 })
+  const two = await direct.lock('cut off')
   expect(one.lost.aborted).toBe(true)
   expect(two.lost.aborted).toBe(false)
   relay.setHung(false)
@@ -61,8 +61,8 @@ test('all leases of a client are renewed over one stream', async () => {
       return rpc.stream(method, options)
     },
   }
-  const counted = connect({ transport: counting })
-  const leases = await Promise.all(Array.from({ length: 150 }, () => counted.lease(3)))
+  const counted = connect({ transport: counting, timeoutMs: CALL_TIMEOUT_MS })
+  const leases = await Promise.all(Array.from({ length: 150 }, () => counted.lease(60)))
   const renewed = leases.map(async ({ id }) => {
     for await (const { ID } of counted.rpc.keepAlive(id)) return ID
     return undefined
@@ -87,7 +87,7 @@ test('concurrent keepAliveOnce calls for one lease share one request', async () 
       return { ...stream, send }
     },
   }
-  const counted = connect({ transport: counting })
+  const counted = connect({ transport: counting, timeoutMs: CALL_TIMEOUT_MS })
   const answers = Array.from({ length: 20 }, () => counted.rpc.keepAliveOnce(id))
   for (const { ID, TTL } of await Promise.all(answers)) expect([ID, TTL]).toEqual([id, 60])
   expect(questions).toBe(1)

@@ -7,7 +7,8 @@ import { SERVER_VERSION } from '../../../src/base/version.js'
 import { type ClientOptions, EtcdClient } from '../../../src/client/client.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { selfSignedCertificate } from '../../../src/platform/tls/self-signed.js'
-import { startMember, type TestMember } from '../test-member.js'
+import { withEnoughTime } from '../../support/with-enough-time.js'
+import { CALL_TIMEOUT_MS, startMember, type TestMember } from '../test-member.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'etcd-client-tls-'))
 let member: TestMember
@@ -23,10 +24,14 @@ afterAll(async () => {
   rmSync(directory, { recursive: true })
 })
 
-async function statusOf(tls: ClientOptions['tls'], endpoint = member.url) {
+async function statusOf(
+  tls: ClientOptions['tls'],
+  endpoint = member.url,
+  timeoutMs = CALL_TIMEOUT_MS,
+) {
   const client = new EtcdClient({ endpoints: [endpoint], tls })
   try {
-    return (await client.call(METHODS.status, {}, { timeoutMs: 2000 })).version
+    return (await client.call(METHODS.status, {}, { timeoutMs })).version
   } catch (error) {
     return (error as Error).message
   } finally {
@@ -34,8 +39,17 @@ async function statusOf(tls: ClientOptions['tls'], endpoint = member.url) {
   }
 }
 
+/** The client keeps connecting, so it reports the failure only when the call times out. */
+function expectFailure(tls: ClientOptions['tls'], endpoint: string, text: string): Promise<void> {
+  return withEnoughTime(async (scale) => {
+    expect(await statusOf(tls, endpoint, 1000 * scale)).toContain(text)
+  })
+}
+
 test('a server with an unknown CA is rejected, unless verification is disabled', async () => {
-  expect(await statusOf(undefined)).toContain(
+  await expectFailure(
+    undefined,
+    member.url,
     'authentication handshake failed: tls: failed to verify certificate: x509: ' +
       'certificate signed by unknown authority',
   )
@@ -45,7 +59,7 @@ test('a server with an unknown CA is rejected, unless verification is disabled',
 test('an endpoint without a scheme uses TLS if TLS options are given', async () => {
   const { host } = new URL(member.url)
   expect(await statusOf({ skipVerify: true }, host)).toBe(SERVER_VERSION)
-  expect(await statusOf(undefined, host)).toContain('this port is served over TLS')
+  await expectFailure(undefined, host, 'this port is served over TLS')
 })
 
 test('a "certificate required" alert after the handshake is reported', async () => {
@@ -63,7 +77,9 @@ test('a "certificate required" alert after the handshake is reported', async () 
     listenClientUrls: ['https://127.0.0.1:0'],
   })
   try {
-    expect(await statusOf({ caFile: certFile }, strict.url)).toContain(
+    await expectFailure(
+      { caFile: certFile },
+      strict.url,
       'connection error: desc = "error reading server preface: ' +
         'remote error: tls: certificate required"',
     )

@@ -8,7 +8,7 @@ import { Watch } from '../../../src/client/watch/watch.js'
 import { WatchGroup } from '../../../src/client/watch/watch-group.js'
 import type { ClientChannel } from '../../../src/net/grpc/client-channel.js'
 import type { WatchRequest, WatchResponse } from '../../../src/wire/rpc.js'
-import { startMember, type TestMember } from '../test-member.js'
+import { CALL_TIMEOUT_MS, startMember, type TestMember } from '../test-member.js'
 
 const utf8 = (text: string): Uint8Array => Buffer.from(text, 'utf8')
 const textOf = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString()
@@ -18,7 +18,7 @@ let client: SimpleClient
 
 beforeAll(async () => {
   member = await startMember({ maxConcurrentStreams: 10 })
-  client = connect({ endpoints: [member.url] })
+  client = connect({ endpoints: [member.url], timeoutMs: CALL_TIMEOUT_MS })
 })
 afterAll(async () => {
   await client.close()
@@ -71,7 +71,7 @@ test("watches beyond the server's stream limit do not block other calls", async 
 
 test('each watch gets its own events if a proxy assigns the watch ids', async () => {
   const { channel, streams } = throughProxy()
-  const behind = connect({ transport: channel })
+  const behind = connect({ transport: channel, timeoutMs: CALL_TIMEOUT_MS })
   const names = Array.from({ length: 30 }, (_, at) => `numbered/${at}`)
   const watches = names.map((name) => behind.rpc.watch({ key: utf8(name) }))
   // Cancelling a watch before its creation response must not shift the ids of the others.
