@@ -25,6 +25,7 @@ import { RequestIds } from '../../src/member/request-ids.js'
 import { systemEntropy } from '../../src/platform/system.js'
 import type { Entropy } from '../../src/ports/clock.js'
 import { LeaseCheckpointRequest, LeaseRevokeRequest } from '../../src/wire/rpc.js'
+import { settingsWith } from '../config/every-flag/from-flags.js'
 import { ManualScheduler } from './loop-group.js'
 import { optionsWith } from './options-with.js'
 
@@ -466,9 +467,9 @@ describe('LeaseKeeper', () => {
     expect(answers).toEqual(['60 s', '60 s', 'LEASE_NOT_FOUND'])
   })
 
-  // --experimental-enable-lease-checkpoint
   test('checkpoints the remaining TTL, and clears the checkpoint on renewal', () => {
-    const { lessor, keeper, proposed, answers, clock, renew } = setup({ checkpoints: true })
+    const checkpoints = settingsWith('--experimental-enable-lease-checkpoint').leaseCheckpoints
+    const { lessor, keeper, proposed, answers, clock, renew } = setup({ checkpoints })
     lessor.promote(0, 0)
     lessor.grant(id, 1000, 0)
     clock.nowMs = 300_000

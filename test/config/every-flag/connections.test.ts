@@ -1,8 +1,11 @@
 // Goal: the flags for client connections take effect on the wire. Method: Node's HTTP/2 client or a
 // silent socket, and a member with short intervals.
+
+import { once } from 'node:events'
 import { type ClientHttp2Session, connect } from 'node:http2'
-import { connect as dial } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
+import { dial as dialPeer } from '../../../src/net/peer/http/dial.js'
+import { configWith } from './from-flags.js'
 import { startWith } from './running.js'
 
 async function session(url: string): Promise<ClientHttp2Session> {
@@ -16,26 +19,6 @@ async function session(url: string): Promise<ClientHttp2Session> {
 test('--max-concurrent-streams is announced in SETTINGS', async () => {
   const { url } = await startWith(['--max-concurrent-streams=7'])
   expect((await session(url)).remoteSettings.maxConcurrentStreams).toBe(7)
-})
-
-test('--grpc-keepalive-interval and --grpc-keepalive-timeout ping and close a silent connection', async () => {
-  const { server } = await startWith([
-    ...['--grpc-keepalive-interval=1s', '--grpc-keepalive-timeout=200ms'],
-  ])
-  const [host, port] = (server.clientAddresses[0] ?? '').split(':')
-  const socket = dial(Number(port), host)
-  onTestFinished(() => void socket.destroy())
-  const startedMs = performance.now()
-  const frames: Buffer[] = []
-  socket.on('data', (bytes) => frames.push(bytes))
-  // Send the preface and empty settings, and then ignore all pings.
-  socket.write(Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0', 'latin1'))
-  await new Promise((done) => socket.once('close', done))
-  const tookMs = performance.now() - startedMs
-  expect(tookMs).toBeGreaterThan(1100)
-  expect(tookMs).toBeLessThan(10_000)
-  const ping = Buffer.from([0, 0, 8, 6, 0, 0, 0, 0, 0])
-  expect(Buffer.concat(frames).includes(ping)).toBe(true)
 })
 
 test.each([
@@ -71,4 +54,17 @@ test.runIf(canReusePort)('--socket-reuse-port lets two members share a port', as
   const first = await startWith(['--socket-reuse-port'])
   const second = await startWith(['--socket-reuse-port', `--listen-client-urls=${first.url}`])
   expect(second.url).toBe(first.url)
+})
+
+test('--experimental-set-member-localaddr connects to peers from the advertised address', async () => {
+  const { url } = await startWith([])
+  // The flag ignores loopback addresses. This one is reserved for documentation, so binding to it fails.
+  const advertised = '--initial-advertise-peer-urls=http://192.0.2.1:2380'
+  const connectWith = async (flag: string): Promise<void> => {
+    const localAddress = configWith(advertised, flag).peerLocalAddress
+    const socket = dialPeer(new URL(url), { dialTimeoutMs: 60_000, localAddress })
+    await once(socket, 'connect').finally(() => socket.destroy())
+  }
+  await connectWith('--experimental-set-member-localaddr=false')
+  await expect(connectWith('--experimental-set-member-localaddr')).rejects.toThrow('192.0.2.1')
 })

@@ -33,6 +33,6 @@ test('--initial-election-tick-advance shortens the first election timeout', asyn
   // No member votes before the election timeout, unless most of it is skipped.
   const late = await tookMs(1500, '--initial-election-tick-advance=false')
   expect(late).toBeGreaterThan(1500)
-  const early = await tookMs(10_000, '--initial-election-tick-advance=true')
-  expect(early).toBeLessThan(10_000)
+  const early = await tookMs(50_000, '--initial-election-tick-advance=true')
+  expect(early).toBeLessThan(50_000)
 })

@@ -1,12 +1,14 @@
 // Goal: no flag is silently ignored. Method: each flag in the table either has a test of its
 // effect, or is warned about, rejected or ignored as in etcd. A new flag fails here until it is
 // listed.
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { limitationOf } from '../../../src/config/flags/availability.js'
 import { findFlag, flagTable, type NamedFlag } from '../../../src/config/flags/flag-table.js'
 import { settingName } from '../../../src/config/settings-argv.js'
+import { configOf, given } from '../given.js'
+import { codeOf } from './code-of.js'
 
 /** Flags by the test file that shows their effect, below `test/`. */
 const SHOWN_IN: Readonly<Record<string, string>> = {
@@ -25,10 +27,11 @@ const SHOWN_IN: Readonly<Record<string, string>> = {
     cors audit-log audit-log-level audit-log-on-failure enable-grpc-gateway enable-console
     warning-apply-duration warning-unary-request-duration watch-progress-notify-interval`,
   'config/every-flag/connections': `
-    listen-client-urls max-concurrent-streams grpc-keepalive-min-time grpc-keepalive-interval
-    grpc-keepalive-timeout socket-reuse-port socket-reuse-address`,
+    listen-client-urls max-concurrent-streams grpc-keepalive-min-time socket-reuse-port socket-reuse-address
+    experimental-set-member-localaddr`,
   'config/every-flag/elections': `
     heartbeat-interval election-timeout initial-election-tick-advance pre-vote`,
+  'config/every-flag/keepalive.alone': 'grpc-keepalive-interval grpc-keepalive-timeout',
   'config/every-flag/limits': `
     quota-backend-bytes max-txn-ops max-request-bytes strict-reconfig-check max-learners`,
   'config/every-flag/output': `
@@ -45,7 +48,7 @@ const SHOWN_IN: Readonly<Record<string, string>> = {
     peer-skip-client-san-verification self-signed-cert-validity cipher-suites tls-min-version
     tls-max-version listen-peer-urls initial-cluster`,
   'proxy/v2/v2-proxy': 'proxy-dial-timeout proxy-write-timeout proxy-read-timeout',
-  'core/apply/state-machine': 'experimental-enable-lease-checkpoint-persist',
+  'member/compose/restore-state': 'experimental-enable-lease-checkpoint-persist',
   'interop/auth/clients': 'auth-token auth-token-ttl bcrypt-cost',
   'interop/storage/backup-crash': 'backup-dir backup-interval backup-log-interval',
   'interop/cluster/dead-members': 'replace-dead-members-after',
@@ -85,14 +88,13 @@ const SHOWN_IN: Readonly<Record<string, string>> = {
   'member/cluster/downgrade-service': 'downgrade-check-time',
   'member/request-completion': 'experimental-enable-lease-checkpoint',
   'member/cluster/learner-promoter': 'auto-promote-learners permanent-learners',
-  'net/peer/http/dial': 'experimental-set-member-localaddr',
   'net/peer/peer-transport': 'raft-read-timeout raft-write-timeout',
   'platform/tls/secure-server': 'certificate-recheck-interval',
   'platform/tls/tls': 'client-cert-file client-key-file',
   'server/maintenance/nospace-disarmer': 'auto-disarm-nospace',
   'server/recovery/self-repair': 'auto-repair',
-  'store/snapshot/snapshot-files': 'max-snapshots',
-  'store/wal/wal': 'max-wals unsafe-no-fsync',
+  'member/raft/durable-log': 'max-snapshots max-wals',
+  'store/wal/wal': 'unsafe-no-fsync',
 }
 
 const shownIn = new Map(
@@ -117,8 +119,26 @@ test('every flag is tested or known to be unsupported', () => {
   expect([...shownIn.keys()].filter((name) => findFlag(name) === undefined)).toEqual([])
 })
 
-test.each([...shownIn])('--%s is named in %s', (name, file) => {
-  const text = readFileSync(join(import.meta.dirname, '../..', `${file}.test.ts`), 'utf8')
-  const isNamed = new RegExp(`-${name}(?![\\w-])|\\b${settingName(name)}\\b`).test(text)
-  expect(isNamed).toBe(true)
+const root = join(import.meta.dirname, '../../..')
+
+test.each([...shownIn])('--%s is used in %s', (name, file) => {
+  const code = codeOf(join(root, 'test', `${file}.test.ts`))
+  expect(new RegExp(`-${name}(?![\\w-])|\\b${settingName(name)}\\b`).test(code)).toBe(true)
+})
+
+test('a comment or a title does not count as a use', () => {
+  const source = `// é --a
+    describeWith([], '--b', () => test.each(['--used'])('--c', () => start('--given' /* --d */)))`
+  expect(codeOf('a.ts', source).match(/--\w+/g)).toEqual(['--used', '--given'])
+})
+
+test('the server reads every field of its configuration, and not only to log it', () => {
+  const words = new Set(
+    readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
+      .filter((path) => path.endsWith('.ts') && !/^config\/|\/log-fields\.ts$/.test(path))
+      .map((path) => readFileSync(join(root, 'src', path), 'utf8'))
+      .filter((source) => /\bconfig\b/.test(source))
+      .flatMap((source) => source.replaceAll(/^\s*(\/[/*]|\*).*$/gm, '').match(/\w+/g) ?? []),
+  )
+  expect(Object.keys(configOf(given([]))).filter((field) => !words.has(field))).toEqual([])
 })

@@ -251,7 +251,6 @@ describe('leases', () => {
     expect(told(parts.apply('leaseRevoke', { ID: leaseId(7n) }))).toEqual([])
   })
 
-  // --experimental-enable-lease-checkpoint-persist
   test('store the remaining TTL of a checkpoint, and ignore checkpoints of unknown leases', () => {
     grant(7n, 1000)
     const checkpoints = [

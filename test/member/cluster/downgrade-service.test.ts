@@ -9,6 +9,7 @@ import {
   type DowngradeServiceOptions,
 } from '../../../src/member/cluster/downgrade-service.js'
 import { DowngradeInfoSetRequest } from '../../../src/wire/raft-request.js'
+import { settingsWith } from '../../config/every-flag/from-flags.js'
 import { optionsWith } from '../options-with.js'
 
 interface Given {
@@ -43,7 +44,7 @@ function serviceWith({ cluster, target, others, checkMs = 1000 }: Given): {
     id: memberId(1n),
     log: { info: ignore, warn: ignore },
     leaderCalls: { versions: (_members, done) => done(others) },
-    settings: { downgradeCheckMs: checkMs },
+    settings: settingsWith(`--downgrade-check-time=${checkMs}ms`),
     admission: {
       propose: (_operation, encoded) => {
         const { enabled, ver } = DowngradeInfoSetRequest.decode(encoded)

@@ -14,6 +14,7 @@ import { LIVE } from '../../../src/store/backend/engine-names.js'
 import { type Operation, openEntry, sealEncoded } from '../../../src/wire/raft-envelope.js'
 import { RequestHeader } from '../../../src/wire/raft-request.js'
 import { LeaseCheckpointRequest, LeaseGrantRequest } from '../../../src/wire/rpc.js'
+import { settingsWith } from '../../config/every-flag/from-flags.js'
 import { completed, openNamed } from '../../contract/key-value-engine.contract.js'
 import { SimulatedEngines } from '../../simulation/world/engine.js'
 import { bytes, closed, defer, openFixture, put } from '../../store/backend/store-fixture.js'
@@ -22,19 +23,15 @@ import { bytes, closed, defer, openFixture, put } from '../../store/backend/stor
 const CUT_OFF = Uint8Array.of(10, 200)
 const SUB_TOO_LARGE = 2 ** 40
 
-const restored = async (engines: SimulatedEngines): Promise<ReplicatedState> =>
+const restored = async (
+  engines: SimulatedEngines,
+  flags: readonly string[] = [],
+): Promise<ReplicatedState> =>
   restoreState({
     engine: await openLive(engines, ZERO_INDEX),
     clusterId: clusterId(1n),
     v2State: undefined,
-    settings: {
-      electionTimeoutMs: 1000,
-      learnersMax: 1,
-      quotaBytes: Number.POSITIVE_INFINITY,
-      leaseCheckpoints: false,
-      leaseCheckpointsPersist: false,
-      backendBatchChangesMax: 100,
-    },
+    settings: settingsWith(...flags),
     hashSeed: { low: 1, high: 2 },
     defer,
     onBackendFailure: (failure) => {
@@ -104,11 +101,16 @@ test.each([
 
 // As in etcd; up to 3.5 this requires a flag.
 test.each([
-  ['3.5.0', 0],
-  ['3.6.0', 700],
-])('in a cluster of %s a checkpoint leaves %d s in the store', async (cluster, expected) => {
+  ['3.5.0', [], 0],
+  [
+    '3.5.0',
+    ['--experimental-enable-lease-checkpoint', '--experimental-enable-lease-checkpoint-persist'],
+    700,
+  ],
+  ['3.6.0', [], 700],
+])('in a cluster of %s with %j a checkpoint leaves %d s in the store', async (cluster, flags, expected) => {
   const engines = await storeWith('cluster', bytes('clusterVersion'), bytes('3.4.0'))
-  const { backend, lessor, machine, membership } = await restored(engines)
+  const { backend, lessor, machine, membership } = await restored(engines, flags)
   const version = parseVersion(cluster)
   if (version !== undefined) membership.setVersion(version, {})
   const ID = leaseId(7n)

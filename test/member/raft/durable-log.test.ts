@@ -6,6 +6,7 @@ import { DurableLog } from '../../../src/member/raft/durable-log.js'
 import { SnapshotFiles } from '../../../src/store/snapshot/snapshot-files.js'
 import { snapshotName } from '../../../src/store/snapshot/snapshot-name.js'
 import { Snapshot } from '../../../src/wire/raftpb.js'
+import { settingsWith } from '../../config/every-flag/from-flags.js'
 import { createWal, DIRECTORY, entryAt, saved, stateOf } from '../../store/wal/wal-under-test.js'
 
 test('a snapshot file is kept until the WAL has a record of the next one', async () => {
@@ -19,7 +20,7 @@ test('a snapshot file is kept until the WAL has a record of the next one', async
     snapshotIndex: ZERO_INDEX,
     commit: logIndex(8),
     walFilesMax: 1,
-    snapshotFilesMax: 1,
+    snapshotFilesMax: settingsWith('--max-snapshots=1').snapshotFilesMax,
     beforeSmallWrite: () => undefined,
   })
   const position = (index: number) => ({ index: logIndex(index), term: term(1) })
@@ -53,7 +54,7 @@ test('a snapshot purges the WAL segments that it releases', async () => {
     snapshots,
     snapshotIndex: ZERO_INDEX,
     commit: logIndex(8),
-    walFilesMax: 3,
+    walFilesMax: settingsWith('--max-wals=3').walFilesMax,
     snapshotFilesMax: 1,
     beforeSmallWrite: () => undefined,
   })

@@ -11,6 +11,7 @@ import {
   STREAM_MESSAGES_MAX,
 } from '../../../src/net/peer/context/peer-limits.js'
 import { MESSAGE_TYPES } from '../../../src/wire/raftpb.js'
+import { configWith } from '../../config/every-flag/from-flags.js'
 import { freePort } from '../../interop/support/ports.js'
 import {
   attachedStreams,
@@ -25,6 +26,9 @@ import {
   until,
 } from './cluster.js'
 import { append, type Entry, entries, id, said, utf8 } from './messages.js'
+
+/** The flags of the stream timeouts have a minimum of five seconds. */
+const SPEEDUP = 20
 
 let members: TestMember[] = []
 afterEach(async () => {
@@ -166,8 +170,9 @@ describe('streams', () => {
   })
 
   test('bound the queue for a peer that does not read, and close at --raft-write-timeout', async () => {
+    const streamStuckMs = configWith('--raft-write-timeout=8s').raftWriteTimeoutMs / SPEEDUP
     const one = await startMember(1, {
-      timings: { ...QUICK, streamIdleMs: 400, streamStuckMs: 400 },
+      timings: { ...QUICK, streamIdleMs: 400, streamStuckMs },
     })
     members = [one]
     one.transport.addPeer(id(2), ['http://127.0.0.1:1'])
@@ -199,8 +204,9 @@ describe('streams', () => {
   })
 
   test('that fall silent (--raft-read-timeout) are closed and dialled again', async () => {
+    const streamIdleMs = configWith('--raft-read-timeout=6s').raftReadTimeoutMs / SPEEDUP
     const one = await startMember(1, {
-      timings: { ...QUICK, streamIdleMs: 200, streamStuckMs: 200 },
+      timings: { ...QUICK, streamIdleMs, streamStuckMs: 200 },
     })
     const silent = createServer((socket) => {
       socket.on('error', () => undefined)

@@ -9,6 +9,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vite
 import { createSecureServer, type Rejection } from '../../../src/platform/tls/secure-server.js'
 import { TlsIdentity, type TlsOptions } from '../../../src/platform/tls/tls.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
+import { configWith } from '../../config/every-flag/from-flags.js'
 import { type Issued, issue, type Wish } from './issuer.js'
 
 const ANY_USAGE = '2.5.29.37.0'
@@ -369,7 +370,9 @@ describe('a server that is dialled', () => {
 })
 
 test('a connection is closed when its certificate expires (--certificate-recheck-interval)', async () => {
-  const port = await listen({ recheckIntervalMs: 20 }, (socket) => {
+  const config = configWith('--certificate-recheck-interval=20ms')
+  const recheckIntervalMs = config.certificateRecheckIntervalMs
+  const port = await listen({ recheckIntervalMs }, (socket) => {
     // Two days later, the certificate has expired.
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 2 * 24 * 3_600_000 })
     socket.write('hello')

@@ -12,6 +12,7 @@ import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest'
 import type { Log, LogFields } from '../../../src/ports/log.js'
 import { V2Proxy, type V2ProxyOptions } from '../../../src/proxy/v2/v2-proxy.js'
+import { configWith } from '../../config/every-flag/from-flags.js'
 import { freePort } from '../../interop/support/ports.js'
 
 type Play = (request: IncomingMessage, response: ServerResponse, body: string) => void
@@ -276,12 +277,14 @@ describe('members that fail', () => {
 
   test('time out at --proxy-dial-timeout', async () => {
     const address = await silent()
-    const proxy = await proxyTo([`https://${address}`], { dial: { dialTimeoutMs: 50 } })
+    const { dialTimeoutMs } = configWith('--proxy-dial-timeout=50').v2Proxy
+    const proxy = await proxyTo([`https://${address}`], { dial: { dialTimeoutMs } })
     expect((await ask(proxy, '/v2/keys/a')).status).toBe(502)
   })
 
   test('time out at --proxy-write-timeout', async () => {
-    const proxy = await proxyTo([`http://${await silent()}`], { writeTimeoutMs: 50 })
+    const { writeTimeoutMs } = configWith('--proxy-write-timeout=50').v2Proxy
+    const proxy = await proxyTo([`http://${await silent()}`], { writeTimeoutMs })
     const body = 'x'.repeat(9 * 1024 * 1024)
     expect((await ask(proxy, '/v2/keys/a', { method: 'PUT', body })).status).toBe(502)
     expect(lines[1]).toMatchObject(['failed to direct request', { error: 'i/o timeout' }])
@@ -289,7 +292,8 @@ describe('members that fail', () => {
 
   test('time out at --proxy-read-timeout', async () => {
     const url = await member(() => undefined)
-    const proxy = await proxyTo([url], { readTimeoutMs: 50 })
+    const { readTimeoutMs } = configWith('--proxy-read-timeout=50').v2Proxy
+    const proxy = await proxyTo([url], { readTimeoutMs })
     expect((await ask(proxy, '/v2/keys/a')).status).toBe(502)
     expect(lines[1]).toMatchObject(['failed to direct request', { error: 'i/o timeout' }])
   })

@@ -2,6 +2,7 @@
 // with a fake clock.
 import { expect, test } from 'vitest'
 import { LoginThrottle, TRACKED_MAX } from '../../../../src/api/v3/auth/login-throttle.js'
+import { configWith } from '../../../config/every-flag/from-flags.js'
 
 const GUESS = { password: 'guess', passwordHash: '$2a$' }
 
@@ -52,7 +53,7 @@ test('concurrent attempts are serialized, and excess attempts are rejected', () 
 })
 
 test('tracks nothing with --auth-failure-delay=0s, and otherwise a bounded number of clients', () => {
-  const { logins } = start(0)
+  const { logins } = start(configWith('--auth-failure-delay=0s').authFailureDelayMs)
   for (let at = 0; at < 9; at++) logins.failed('ann', '10.0.0.1:1', GUESS)
   expect([logins.waitMs('ann', '10.0.0.1:1'), logins.trackedCount]).toEqual([0, 0])
   const many = start().logins
