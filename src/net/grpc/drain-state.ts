@@ -1,7 +1,8 @@
-/** Connections that all threads together may drain per `RECONNECT_MS`. Each costs a handshake. */
+/** Connections that all threads together may drain per period. Each costs a TLS handshake. */
 export const DRAINS_MAX = 512
-/** How long the reconnection of a drained client is expected, ms. */
-export const RECONNECT_MS = 2000
+export const DRAINS_PERIOD_MS = 2000
+/** How long a reconnection is expected, ms. An idle Python client reads its sockets every 5 s. */
+export const RECONNECT_MS = 10_000
 
 // The words of the shared memory: two fields, and then a ring of the latest drains.
 const IS_ACTIVE = 0
@@ -58,7 +59,7 @@ export class DrainState {
     for (;;) {
       const count = this.drainedCount
       const at = RING + (count % DRAINS_MAX) * DRAIN_WORDS
-      if (count >= DRAINS_MAX && this.#isRecent(at, this.#nowMs())) return false
+      if (count >= DRAINS_MAX && this.#ageMs(at) < DRAINS_PERIOD_MS) return false
       if (Atomics.compareExchange(words, DRAINED_COUNT, count, count + 1) >>> 0 !== count) continue
       Atomics.store(words, at + HOLD_MS, holdMs)
       Atomics.store(words, at + DRAINED_MS, this.#nowMs())
@@ -68,22 +69,22 @@ export class DrainState {
   }
 
   /**
-   * Matches a new connection from `host` with the oldest recent drain of that host, and returns its
-   * `holdMs`; undefined if there is none. Linear in DRAINS_MAX.
+   * Matches a new connection from `host` with the newest drain of that host, so that those of
+   * clients that never return expire. Returns its `holdMs`, if any. Linear in DRAINS_MAX.
    */
   take(host: string): number | undefined {
     const words = this.#words
-    const [hash, count, nowMs] = [hashOf(host), this.drainedCount, this.#nowMs()]
-    for (let step = 0; step < DRAINS_MAX; step++) {
+    const [hash, count] = [hashOf(host), this.drainedCount]
+    for (let step = DRAINS_MAX - 1; step >= 0; step--) {
       const at = RING + ((count + step) % DRAINS_MAX) * DRAIN_WORDS
       if (Atomics.compareExchange(words, at + HOST, hash, 0) !== hash) continue
-      if (this.#isRecent(at, nowMs)) return Atomics.load(words, at + HOLD_MS)
+      if (this.#ageMs(at) < RECONNECT_MS) return Atomics.load(words, at + HOLD_MS)
     }
     return undefined
   }
 
-  #isRecent(at: number, nowMs: number): boolean {
-    return (nowMs - Atomics.load(this.#words, at + DRAINED_MS)) >>> 0 < RECONNECT_MS
+  #ageMs(at: number): number {
+    return (this.#nowMs() - Atomics.load(this.#words, at + DRAINED_MS)) >>> 0
   }
 }
 

@@ -232,6 +232,7 @@ describeWith(
           'http2',
         )
         onTestFinished(() => void nginx.process.kill())
+        await clientOf([nginx.url]).call(METHODS.memberList, {})
         const lists = [only, [proxyOfOne], [gateway], [nginx.url]]
         expect(await run(all, [cluster.endpoints, [proxyOfAll], ...lists])).toEqual([])
 

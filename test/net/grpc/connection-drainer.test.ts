@@ -11,7 +11,12 @@ import {
   QUEUED_CALLS_MS,
   type RequestNeed,
 } from '../../../src/net/grpc/connection-drainer.js'
-import { DRAINS_MAX, DrainState, RECONNECT_MS } from '../../../src/net/grpc/drain-state.js'
+import {
+  DRAINS_MAX,
+  DRAINS_PERIOD_MS,
+  DrainState,
+  RECONNECT_MS,
+} from '../../../src/net/grpc/drain-state.js'
 import type { RequestHeaders } from '../../../src/net/grpc/request-headers.js'
 import { block, FLAG, FRAME, frame, headers, pseudo, RawClient } from '../http2/raw-client.js'
 import { startEchoServer } from './echo-service.js'
@@ -127,9 +132,17 @@ describe('a connection', () => {
     const client = connect()
     client.open('quorum')
     expect([client.isDrained(), state.take('192.0.2.2')]).toEqual([false, 1])
-    vi.advanceTimersByTime(RECONNECT_MS)
+    vi.advanceTimersByTime(DRAINS_PERIOD_MS)
     client.drainer.onTick()
-    expect([client.isDrained(), state.take('192.0.2.2')]).toEqual([true, undefined])
+    expect(client.isDrained()).toBe(true)
+  })
+
+  test('is matched with the newest drain of its host, until that expires', () => {
+    for (const holdMs of [1, 2]) state.tryAdd('192.0.2.1', holdMs)
+    vi.advanceTimersByTime(RECONNECT_MS - 1)
+    expect([state.take('192.0.2.2'), state.take('192.0.2.1')]).toEqual([undefined, 2])
+    vi.advanceTimersByTime(1)
+    expect(state.take('192.0.2.1')).toBeUndefined()
   })
 })
 
