@@ -28,6 +28,11 @@ export const CLIENTS = {
     command: (settings) => go('-workers=200', `-rate=${settings.rate}`)(settings),
     columns: FAILURES,
   },
+  sequential: {
+    title: 'One Go worker, all endpoints',
+    command: go('-workers=1', '-rate=50'),
+    columns: FAILURES,
+  },
   streams: {
     title: 'Go with watches and leases, all endpoints',
     command: go('-streams', `-rate=${STREAMS_RATE}`),

@@ -11,7 +11,8 @@ import { FAULTS } from './faults.mjs'
 import { createNetwork, Machine } from './machine.mjs'
 
 const LEADER_TIMEOUT_MS = 60_000
-const LOAD_BEFORE_FAULT_MS = 2000
+/** Long enough for a new process to reach its usual speed. */
+const LOAD_BEFORE_FAULT_MS = 5000
 
 if (process.send === undefined) throw new Error('run bench/failures/run.mjs instead of this file')
 const settings = JSON.parse(process.argv[2])

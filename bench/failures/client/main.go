@@ -159,7 +159,7 @@ func (l *load) send(isPut bool) (err error) {
 	defer cancel()
 	switch {
 	case isPut:
-		if _, err = l.client.Put(limited, key, value); err == nil {
+		if _, err = l.client.Put(limited, key, fmt.Sprint(value, rand.Int())); err == nil {
 			l.puts.tick()
 		}
 	case *serializable:
