@@ -354,7 +354,7 @@ export interface EtcdSettings {
    */
   readonly maxLearners?: number | undefined
   /**
-   * While this member is unhealthy, make gRPC clients retry on their other endpoints.
+   * While this member is unhealthy, move gRPC clients to their other endpoints.
    * Default `true`.
    */
   readonly redirectClients?: boolean | undefined

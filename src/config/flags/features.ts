@@ -76,7 +76,7 @@ export const featuresFlags = [
     kind: 'boolean',
     own: '0.11.0',
     default: 'true',
-    help: 'While this member is unhealthy, make gRPC clients retry on their other endpoints.',
+    help: 'While this member is unhealthy, move gRPC clients to their other endpoints.',
   },
   {
     name: 'auto-promote-learners',
