@@ -1,5 +1,6 @@
 import { stat, statfs } from 'node:fs/promises'
 import { isNoSpace } from '../base/no-space.js'
+import { diskUsage } from '../platform/fs/disk-usage.js'
 
 /** Space that backups leave free on the member's data disk: enough for two WAL segments. */
 const RESERVED_BYTES = 128 * 1024 * 1024
@@ -32,15 +33,14 @@ export function isOutOfSpace(error: unknown): boolean {
  */
 const RETURNS_SPACE = new Set([0xef53, 0x58465342, 0xf2f52010, 0x01021994, 0x794c7630])
 
-async function spaceIn(directory: string, dataDisk: DataDisk | undefined) {
-  const { bavail, blocks, bsize, type } = await statfs(directory)
-  const isShared =
-    dataDisk !== undefined && (await stat(dataDisk.path)).dev === (await stat(directory)).dev
-  const reservedBytes = isShared
-    ? (dataDisk.reservedBytes ?? Math.min(RESERVED_BYTES, blocks * bsize * RESERVED_PART))
-    : 0
-  return { freeBytes: bavail * bsize, reservedBytes, type }
+/** Whether the member's data is on the disk of `directory`. */
+async function isShared(directory: string, dataDisk: DataDisk): Promise<boolean> {
+  const [own, other] = await Promise.all([stat(dataDisk.path), stat(directory)])
+  return own.dev === other.dev
 }
+
+const reserveOf = ({ reservedBytes }: DataDisk, totalBytes: number): number =>
+  reservedBytes ?? Math.min(RESERVED_BYTES, totalBytes * RESERVED_PART)
 
 /**
  * The space that backups may still use in `directory`; negative if the member's reserve is in use.
@@ -50,8 +50,11 @@ export async function usableBytes(
   directory: string,
   dataDisk: DataDisk | undefined,
 ): Promise<number | undefined> {
-  const { freeBytes, reservedBytes, type } = await spaceIn(directory, dataDisk)
-  return RETURNS_SPACE.has(type) ? freeBytes - reservedBytes : undefined
+  // `diskUsage` is synchronous, so it must not be called for a network file system.
+  if (!RETURNS_SPACE.has((await statfs(directory)).type)) return undefined
+  const { freeBytes, totalBytes } = diskUsage(directory)
+  const hasReserve = dataDisk !== undefined && (await isShared(directory, dataDisk))
+  return freeBytes - (hasReserve ? reserveOf(dataDisk, totalBytes) : 0)
 }
 
 /**
@@ -59,7 +62,9 @@ export async function usableBytes(
  * retried, but a member stops accepting writes when its disk is full.
  */
 export async function assertFreeSpace(directory: string, dataDisk: DataDisk): Promise<void> {
-  const { freeBytes, reservedBytes } = await spaceIn(directory, dataDisk)
+  if (!(await isShared(directory, dataDisk))) return
+  const { freeBytes, totalBytes } = diskUsage(directory)
+  const reservedBytes = reserveOf(dataDisk, totalBytes)
   if (freeBytes >= reservedBytes) return
   const [free, reserved] = [freeBytes, reservedBytes].map((bytes) => Math.floor(bytes / MEBIBYTE))
   throw new DiskReserveError(

@@ -89,6 +89,12 @@ export const SUITES = [
       BOLT_STORES=10000 ${vitest('interop', 'test/interop/storage/bolt-stores.test.ts')}`,
   },
   {
+    name: 'minio',
+    minutes: 5,
+    needs: ['minio', 'mc'],
+    command: `INTEROP_MINIO=true ${vitest('interop', 'test/interop/storage/minio.test.ts')}`,
+  },
+  {
     name: 'browsers',
     minutes: 10,
     needs: ['etcdctl', 'chromium', 'firefox-esr', 'WebKitWebDriver', 'Xvfb'],
