@@ -13,14 +13,22 @@ steps:
     retry: true
     run: etcdctl put /app/price 10 && ls /var/backups/etcd/*.db
 
-  # A bad write, and a restore to the second before it.
+  # A bad write, and a restore to the second before it. m2 is like a rebuilt host, and only m3 keeps its data directory.
   - before: systemctl stop etcd
     hosts: m1
-    run: sleep 1; date -u +%Y-%m-%dT%H:%M:%SZ > good; etcdctl put /app/price 0
-  - after: '> target'
-    hosts: m1
     run: |
-      echo --to-time=$(cat good) > target; scp target m2:; scp target m3:
+      sleep 1; echo TARGET=--to-time=$(date -u +%Y-%m-%dT%H:%M:%SZ) > target.sh
+      etcdctl put /app/price 0
+      scp target.sh admin:/etc/profile.d/
+  - after: systemctl stop etcd
+    hosts: m1 and m2
+    run: rm -r /var/lib/etcd/default
+  - after: systemctl stop etcd
+    hosts: m2
+    run: rm -f /var/backups/etcd/*
+  - after: systemctl stop etcd
+    hosts: admin
+    run: ln -s /usr/local/checkout/bin/etcdutl /usr/local/bin/
   - after: endpoint health
     hosts: m1
     retry: true
