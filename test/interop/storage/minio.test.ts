@@ -101,26 +101,30 @@ describeFullRun(process.env.INTEROP_MINIO === 'true', () => {
   test.each([
     ['plain', []],
     ['versioned', ['--with-versioning']],
-  ])('a %s bucket over its quota keeps its backups, and resumes', async (bucket, flags) => {
-    mc('mb', ...flags, `local/${bucket}`)
-    const { member, count, logs, snapshots, verify } = await backUpTo(bucket)
-    await logs('saved a backup', RETENTION + 1)
-    // Each file is smaller, so the quota applies only to their sum.
-    mc('quota', 'set', `local/${bucket}`, '--size', '64KiB')
-    await logs('failed to save a backup')
-    await logs('failed to archive the WAL')
-    const kept = snapshots()
-    await logs('failed to save a backup', 5)
-    expect(member.log()).toMatch(/quota exceeded.*"advice":"add space/)
-    expect([snapshots(), kept.length]).toEqual([kept, RETENTION])
-    mc('quota', 'clear', `local/${bucket}`)
-    await logs('saved a backup')
-    await member.stop()
-    expect([verify(), count('a new backup is needed')]).toEqual([
-      expect.stringContaining('Verified'),
-      0,
-    ])
-  }, 600_000)
+  ])(
+    'a %s bucket over its quota keeps its backups, and resumes',
+    async (bucket, flags) => {
+      mc('mb', ...flags, `local/${bucket}`)
+      const { member, count, logs, snapshots, verify } = await backUpTo(bucket)
+      await logs('saved a backup', RETENTION + 1)
+      // Each file is smaller, so the quota applies only to their sum.
+      mc('quota', 'set', `local/${bucket}`, '--size', '64KiB')
+      await logs('failed to save a backup')
+      await logs('failed to archive the WAL')
+      const kept = snapshots()
+      await logs('failed to save a backup', 5)
+      expect(member.log()).toMatch(/quota exceeded.*"advice":"add space/)
+      expect([snapshots(), kept.length]).toEqual([kept, RETENTION])
+      mc('quota', 'clear', `local/${bucket}`)
+      await logs('saved a backup')
+      await member.stop()
+      expect([verify(), count('a new backup is needed')]).toEqual([
+        expect.stringContaining('Verified'),
+        0,
+      ])
+    },
+    600_000,
+  )
 
   test('a policy without deletions is reported, and backups continue', async () => {
     mc('mb', 'local/append')
