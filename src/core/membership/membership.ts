@@ -4,7 +4,7 @@
  */
 import type { ErrorCode } from '../../base/errors.js'
 import { compareGo } from '../../base/format/go-json.js'
-import { type ClusterId, idToHex, type MemberId } from '../../base/ids.js'
+import { type ClusterId, idToHex, type MemberId, NO_MEMBER } from '../../base/ids.js'
 import { exhaustive, invariant } from '../../base/invariant.js'
 import type { ConfChange } from '../../wire/raftpb.js'
 import {
@@ -35,6 +35,9 @@ import type { MembershipRows, MembershipSinks, MembershipTree } from './sinks.js
 
 /** Default of `--max-learners`: how many learners a cluster may have. */
 export const LEARNERS_MAX = 1
+
+/** Raft reserves the two highest ids for its storage threads. */
+const MEMBER_ID_MAX = 2n ** 64n - 3n
 
 /** Why a membership change is rejected: etcd's message, and the code for gRPC clients. */
 export const membershipErrors = {
@@ -269,6 +272,7 @@ export class Membership {
     if (context === undefined) return unreadable('failed to unmarshal confChangeContext')
     const { member } = context
     if (member.id !== id) return unreadable('got different member ID')
+    if (id === NO_MEMBER || id > MEMBER_ID_MAX) return unreadable('reserved member ID')
     const known = this.#members.get(id)
     if (context.isPromote) {
       if (known === undefined) return refused('ID_NOT_FOUND')

@@ -74,9 +74,12 @@ export async function sendV2(member: IsolatedMember, request: HttpRequest): Prom
   return `${status} ${masked}`
 }
 
+export const ALL_KEYS = { method: 'GET', path: '/v2/keys/compared?recursive=true&sorted=true' }
+
+/** The compared keys, the users and the roles. */
 export const v2StateOf = (member: IsolatedMember): Promise<readonly string[]> =>
   Promise.all(
-    ['keys/compared?recursive=true&sorted=true&quorum=true', 'auth/users', 'auth/roles'].map(
-      (path) => sendV2(member, { method: 'GET', path: `/v2/${path}` }),
+    [ALL_KEYS.path, '/v2/auth/users', '/v2/auth/roles'].map((path) =>
+      sendV2(member, { method: 'GET', path }),
     ),
   )

@@ -1,6 +1,5 @@
 import { latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { type LeaseId, NO_LEASE } from '../../../base/ids.js'
-import { invariant } from '../../../base/invariant.js'
 import { KeyValue } from '../../../wire/mvccpb.js'
 import type {
   DeleteRangeRequest,
@@ -211,7 +210,8 @@ function runStep(
   if (requestPut !== undefined) {
     return { ...NO_RESPONSE, responsePut: put(transaction, requestPut, reads) }
   }
-  invariant(requestDeleteRange !== undefined, 'an operation has a kind')
+  // The API rejects an empty operation. In a Raft entry it does nothing, as in etcd.
+  if (requestDeleteRange === undefined) return NO_RESPONSE
   const responseDeleteRange = deleteRange(transaction, requestDeleteRange, reads)
   return { ...NO_RESPONSE, responseDeleteRange }
 }
