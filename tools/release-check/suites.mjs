@@ -63,6 +63,12 @@ export const SUITES = [
     command: `DIFFERENTIAL_SCRIPTS=100 DIFFERENTIAL_SHRINK_SECONDS=900 ${vitest('interop', 'test/interop/differential')}`,
   },
   {
+    name: 'odd-input',
+    minutes: 20,
+    needs: ['etcd-3.7'],
+    command: `ODD_SCRIPTS=100 ${vitest('interop', 'test/interop/odd-input')}`,
+  },
+  {
     name: 'memory',
     minutes: 20,
     needs: MEMORY_CGROUP,
