@@ -2,8 +2,9 @@
  * Interface to the file system: node:fs in production, and in tests a simulated disk that can lose
  * power. Types only; the contract is test/contract/disk.contract.ts.
  *
- * Metadata operations are synchronous and throw DiskError. A running member avoids the slow ones
- * with `discard` and `syncDirectoryAsync`. Callbacks are called once and never synchronously.
+ * Metadata operations are synchronous and throw DiskError. They block on a hung disk, so a
+ * running member uses `discard`, `isLazy` and the `Async` variants. Callbacks are called once and
+ * never synchronously.
  *
  * Durability: a completed write to a file opened with `isDurable` survives a power loss, including
  * the file's length. Creating, renaming or removing a file is durable only after `syncDirectory` on
@@ -53,6 +54,11 @@ export interface OpenOptions {
    * system.
    */
   readonly isDurable: boolean
+  /**
+   * With `create`: the file may be created only by its first `write`, off the main thread. Until a
+   * write has succeeded, only one `write` at a time and `close` may be called.
+   */
+  readonly isLazy?: boolean
 }
 
 /** An open file. Writes and fills in flight must not overlap. */
@@ -72,6 +78,8 @@ export interface DiskFile {
   fillZeros(start: number, end: number, done: DiskDone): void
   /** Truncates the file, or extends it with zeros. Durable after the next `sync`. */
   truncate(bytes: number): void
+  /** The same, off the main thread. */
+  truncateAsync(bytes: number, done: DiskDone): void
   /** Makes everything in the file durable. */
   sync(): void
   /** Takes an exclusive lock without waiting. `close` or process exit releases it. */
@@ -91,6 +99,8 @@ export interface Disk {
   makeDirectory(path: string): void
   /** Replaces `to` when it exists and is a file or an empty directory. */
   rename(from: string, to: string): void
+  /** The same, off the main thread. */
+  renameAsync(from: string, to: string, done: DiskDone): void
   /** Removes a file. */
   remove(path: string): void
   /**

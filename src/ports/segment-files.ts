@@ -29,8 +29,8 @@ export interface SegmentFiles {
   pathOf(id: number): string
   /** The length of each file, by id. */
   list(): ReadonlyMap<number, number>
-  /** Creates an empty file. Throws if it cannot. */
-  create(id: number): void
+  /** Creates an empty file, off the main thread. */
+  create(id: number, done: Done): void
   /** Cuts off the end of a file. Throws if it cannot. */
   truncate(id: number, bytes: number): void
   /** Reads on the calling thread. Throws if it cannot. */

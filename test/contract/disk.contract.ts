@@ -128,6 +128,24 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
     )
 
     test(
+      'a file is created, truncated and renamed off the main thread',
+      onDisk(async ({ disk, root }) => {
+        const rename = () => new Promise((done) => disk.renameAsync(`${root}/a`, `${root}/b`, done))
+        disk.open(`${root}/unused`, { ...DURABLE, isLazy: true }).close()
+        const file = disk.open(`${root}/a`, { ...DURABLE, isLazy: true })
+        expect(
+          await new Promise((done) => file.write(Uint8Array.of(1, 2), 0, done)),
+        ).toBeUndefined()
+        expect(await new Promise((done) => file.truncateAsync(1, done))).toBeUndefined()
+        expect(file.bytes).toBe(1)
+        file.close()
+        expect(await rename()).toBeUndefined()
+        expect([...disk.read(`${root}/b`)]).toEqual([1])
+        expect(await rename()).toMatchObject({ code: 'NOT_FOUND' })
+      }),
+    )
+
+    test(
       'directories are listed in order, created with their parents and removed recursively',
       onDisk(({ disk, root }) => {
         disk.makeDirectory(`${root}/d/e`)

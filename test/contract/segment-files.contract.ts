@@ -18,6 +18,9 @@ function write(files: SegmentFiles, id: number, offset: number, ...parts: string
   return promisedVoid((done) => files.write(id, chunks, offset, done))
 }
 
+const createFile = (files: SegmentFiles, id: number): Promise<unknown> =>
+  promisedVoid((done) => files.create(id, done))
+
 const read = (files: SegmentFiles, id: number, offset = 0, length = 100): Promise<string> =>
   promised<Uint8Array>((done) => files.read({ id, offset, length }, done)).then(text)
 
@@ -28,7 +31,7 @@ export function segmentFilesContract(name: string, create: () => SegmentFilesUnd
     const engine = await subject.open()
     const files = engine.segmentFiles
     expect(files.list().size).toBe(0)
-    for (const id of [1, 2]) files.create(id)
+    for (const id of [1, 2]) await createFile(files, id)
     await write(files, 1, 0, 'ab', '', 'cd')
     await write(files, 1, 4, 'ef')
     await write(files, 2, 0, 'xyz')
@@ -79,7 +82,7 @@ export function segmentFilesContract(name: string, create: () => SegmentFilesUnd
     test('many files can be in use at once', async () => {
       const { files } = await filled()
       const ids = Array.from({ length: 50 }, (_, at) => 10 + at)
-      for (const id of ids) files.create(id)
+      await Promise.all(ids.map((id) => createFile(files, id)))
       await Promise.all(ids.map((id) => write(files, id, 0, `${id}`)))
       expect(await Promise.all(ids.map((id) => read(files, id)))).toEqual(ids.map(String))
     })
@@ -90,7 +93,7 @@ export function segmentFilesContract(name: string, create: () => SegmentFilesUnd
       await close()
       await expect(write(files, 1, 0, 'late')).rejects.toThrow('closed')
       await expect(read(files, 1)).rejects.toThrow('closed')
-      expect(() => files.create(1)).toThrow('closed')
+      await expect(createFile(files, 1)).rejects.toThrow('closed')
       expect(() => files.truncate(1, 0)).toThrow('closed')
       files.remove(1)
       powerLoss?.()

@@ -38,7 +38,7 @@ async function rowsIn(engine: KeyValueEngine): Promise<string> {
 async function engineOf(contents: ReadonlyMap<number, Buffer>, entries: readonly EngineEntry[]) {
   const engine = await newEngine()
   for (const [id, bytes] of contents) {
-    engine.segmentFiles.create(id)
+    await promisedVoid((done) => engine.segmentFiles.create(id, done))
     await promisedVoid((done) => engine.segmentFiles.write(id, [bytes], 0, done))
   }
   const batch = engine.batch()

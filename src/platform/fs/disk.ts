@@ -6,6 +6,7 @@ import {
   fstatSync,
   fsync,
   fsyncSync,
+  ftruncate,
   ftruncateSync,
   mkdirSync,
   open,
@@ -13,6 +14,7 @@ import {
   readdirSync,
   readFileSync,
   readSync,
+  rename,
   renameSync,
   rmSync,
   unlinkSync,
@@ -22,6 +24,7 @@ import {
 import { dirname } from 'node:path'
 import { failureText } from '../../base/failure-text.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
+import { invariant } from '../../base/invariant.js'
 import { noSpaceError } from '../../base/no-space.js'
 import { failureKind } from '../../base/system-error.js'
 import type {
@@ -78,7 +81,9 @@ type SyncDescriptor = (
 
 interface OpenFile {
   readonly path: string
-  readonly descriptor: number
+  /** Undefined if the first write opens the file, with `flags`. */
+  readonly descriptor: number | undefined
+  readonly flags: number
   readonly bytes: number
   /** Runs after each write; undefined where the write itself is durable, or need not be. */
   readonly syncWrite: SyncDescriptor | undefined
@@ -86,13 +91,15 @@ interface OpenFile {
 
 class NodeDiskFile implements DiskFile {
   readonly path: string
-  readonly #descriptor: number
+  readonly #flags: number
+  #opened: number | undefined
   readonly #syncWrite: SyncDescriptor | undefined
   #bytes: number
 
-  constructor({ path, descriptor, bytes, syncWrite }: OpenFile) {
+  constructor({ path, descriptor, flags, bytes, syncWrite }: OpenFile) {
     this.path = path
-    this.#descriptor = descriptor
+    this.#flags = flags
+    this.#opened = descriptor
     this.#syncWrite = syncWrite
     this.#bytes = bytes
   }
@@ -101,7 +108,22 @@ class NodeDiskFile implements DiskFile {
     return this.#bytes
   }
 
+  get #descriptor(): number {
+    invariant(this.#opened !== undefined, 'a lazy file is written before it is used otherwise')
+    return this.#opened
+  }
+
   write(bytes: Uint8Array, offset: number, done: DiskDone): void {
+    if (this.#opened === undefined) {
+      open(this.path, this.#flags, FILE_MODE, (error, descriptor) => {
+        if (error !== null) done(new FileError('open', this.path, error))
+        else {
+          this.#opened = descriptor
+          this.write(bytes, offset, done)
+        }
+      })
+      return
+    }
     if (failpoint('diskNoSpace')) {
       setImmediate(() => done(new FileError('write', this.path, noSpace())))
       return
@@ -155,6 +177,13 @@ class NodeDiskFile implements DiskFile {
     this.#bytes = bytes
   }
 
+  truncateAsync(bytes: number, done: DiskDone): void {
+    ftruncate(this.#descriptor, bytes, (error) => {
+      if (error === null) this.#bytes = bytes
+      done(error === null ? undefined : new FileError('truncate', this.path, error))
+    })
+  }
+
   sync(): void {
     attempt('fdatasync', this.path, () => fdatasyncSync(this.#descriptor))
   }
@@ -164,7 +193,7 @@ class NodeDiskFile implements DiskFile {
   }
 
   close(): void {
-    attempt('close', this.path, () => closeSync(this.#descriptor))
+    if (this.#opened !== undefined) attempt('close', this.path, () => closeSync(this.#descriptor))
   }
 }
 
@@ -196,6 +225,12 @@ export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => (
 
   rename(from: string, to: string): void {
     attempt('rename', from, () => renameSync(from, to))
+  },
+
+  renameAsync(from: string, to: string, done: DiskDone): void {
+    rename(from, to, (error) =>
+      done(error === null ? undefined : new FileError('rename', from, error)),
+    )
   },
 
   remove(path: string): void {
@@ -256,14 +291,16 @@ export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => (
     })
   },
 
-  open(path: string, { create, isDurable }: OpenOptions): DiskFile {
+  open(path: string, { create, isDurable, isLazy = false }: OpenOptions): DiskFile {
     const { O_RDWR, O_CREAT, O_TRUNC, O_DSYNC } = constants
     const flags = O_RDWR | (create ? O_CREAT | O_TRUNC : 0) | (isDurable ? O_DSYNC : 0)
-    const descriptor = attempt('open', path, () => openSync(path, flags, FILE_MODE))
+    const descriptor =
+      create && isLazy ? undefined : attempt('open', path, () => openSync(path, flags, FILE_MODE))
     return new NodeDiskFile({
       path,
       descriptor,
-      bytes: fstatSync(descriptor).size,
+      flags,
+      bytes: descriptor === undefined ? 0 : fstatSync(descriptor).size,
       syncWrite: isDurable ? syncWrite : undefined,
     })
   },

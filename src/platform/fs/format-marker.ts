@@ -1,4 +1,5 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 
 /** The marker's path within an engine's directory. Earlier releases print it in their error. */
@@ -13,9 +14,9 @@ const TEXT =
  * `member/format`, and would report or export a backend without keys. But like their server, it
  * verifies every file in `unchecked` as a LevelDB table, which this file is not.
  */
-export function writeFormatMarker(engineDirectory: string): void {
+export async function writeFormatMarker(engineDirectory: string): Promise<void> {
   const path = join(engineDirectory, FORMAT_MARKER)
   if (existsSync(path)) return
-  mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
-  writeFileSync(path, TEXT, { mode: 0o600 })
+  await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+  await writeFile(path, TEXT, { mode: 0o600 })
 }

@@ -58,16 +58,31 @@ export class RetainingDisk implements Disk {
   }
 
   rename(from: string, to: string): void {
-    const isKept = TEMPORARY.test(basename(from)) && this.#policy.shouldRetain(this.#bytes())
     this.#disk.rename(from, to)
     this.#retained.delete(to)
-    if (!isKept) return
-    try {
-      this.#disk.open(from, { create: true, isDurable: false }).close()
-      this.#retained.set(from, FILE_BYTES_MIN)
-    } catch {
-      // The rename has succeeded, and only a copy depends on the empty file.
-    }
+  }
+
+  renameAsync(from: string, to: string, done: DiskDone): void {
+    const isKept = TEMPORARY.test(basename(from)) && this.#policy.shouldRetain(this.#bytes())
+    this.#retained.delete(to)
+    this.#disk.renameAsync(from, to, (failure) => {
+      if (failure === undefined && isKept) this.#leaveEmptyFile(from, () => done(undefined))
+      else done(failure)
+    })
+  }
+
+  /** Ignores errors: the rename has succeeded, and only a copy depends on the empty file. */
+  #leaveEmptyFile(path: string, done: () => void): void {
+    const file = this.#disk.open(path, { create: true, isDurable: false, isLazy: true })
+    file.write(new Uint8Array(0), 0, (failure) => {
+      try {
+        file.close()
+      } catch {
+        // Nothing was written.
+      }
+      if (failure === undefined) this.#retained.set(path, FILE_BYTES_MIN)
+      done()
+    })
   }
 
   remove(path: string): void {

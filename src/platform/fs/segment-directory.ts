@@ -1,9 +1,7 @@
 import {
-  closeSync,
   constants,
   fdatasync,
   ftruncateSync,
-  mkdirSync,
   openSync,
   read,
   readdirSync,
@@ -11,7 +9,7 @@ import {
   statSync,
   writev,
 } from 'node:fs'
-import { open, rm } from 'node:fs/promises'
+import { mkdir, open, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { SlabAllocator } from '../../base/bytes/slab.js'
 import { failureText } from '../../base/failure-text.js'
@@ -101,13 +99,25 @@ export class SegmentDirectory implements SegmentFiles {
     return sizes
   }
 
-  create(id: number): void {
-    this.#attempt('create', id, () => {
-      writeFormatMarker(dirname(this.#directory))
-      mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
-      closeSync(openSync(this.pathOf(id), 'w', 0o600))
-      this.#unnamed.add(id)
-    })
+  create(id: number, done: Done): void {
+    const end: Done = (error) => {
+      this.#endOperation()
+      done(error && this.#failure('create', id, error))
+    }
+    this.#inFlightCount++
+    // Not in the promise's job, where an exception of the caller would be a rejection.
+    this.#create(id).then(
+      () => setImmediate(end, undefined),
+      (error: Error) => setImmediate(end, error),
+    )
+  }
+
+  async #create(id: number): Promise<void> {
+    this.#assertOpen()
+    await writeFormatMarker(dirname(this.#directory))
+    await mkdir(this.#directory, { recursive: true, mode: 0o700 })
+    await (await open(this.pathOf(id), 'w', 0o600)).close()
+    this.#unnamed.add(id)
   }
 
   truncate(id: number, bytes: number): void {

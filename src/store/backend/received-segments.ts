@@ -29,7 +29,7 @@ export class ReceivedSegments {
     if (id !== this.#currentId || this.#unsyncedBytes >= SYNC_BYTES) await this.finish()
     if (id !== this.#currentId) {
       if (this.#lengths.has(id)) throw invalidSnapshot(`segment ${id} was sent twice`)
-      this.#files.create(id)
+      await promisedVoid((done) => this.#files.create(id, done))
       this.#currentId = id
     }
     const offset = this.#lengths.get(id) ?? 0

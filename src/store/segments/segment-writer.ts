@@ -2,7 +2,6 @@ import { crc32c } from '../../base/bytes/crc32c.js'
 import { putWord } from '../../base/bytes/words.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { invariant } from '../../base/invariant.js'
-import { isNoSpace } from '../../base/no-space.js'
 import { type Operation, type Steps, wait } from '../../base/scheduling/steps.js'
 import type { Row } from '../../core/mvcc/rows.js'
 import type { SpaceGate } from '../../ports/space-gate.js'
@@ -44,13 +43,10 @@ export class SegmentWriter {
   #syncedBytes: number
   /** Size of the key index after the records; 0 until the segment is sealed. */
   #sealedIndexBytes = 0
-  #hasFile = true
 
-  /** Creates the file of a new segment. Throws if it cannot, except that a full disk defers it. */
+  /** Begins a new segment. The first write creates its file. */
   static create(segment: Segment): SegmentWriter {
     const writer = new SegmentWriter(segment, new SegmentIndexWriter(), 0)
-    const failure = writer.#createFile()
-    if (failure !== undefined && !isNoSpace(failure)) throw failure
     writer.#chunks.push(segmentHeader())
     return writer
   }
@@ -154,25 +150,14 @@ export class SegmentWriter {
     if (chunks.length === 0) return
     this.#chunks = []
     const { files, id } = this.segment
-    const write: Operation<void> = (done) => {
-      const failure = this.#hasFile ? undefined : this.#createFile()
-      if (failure === undefined) files.write(id, chunks, this.#writtenBytes, done)
-      else done(failure)
-    }
-    const { space } = this
-    yield* wait(space === undefined ? write : (done) => space.write(write, done))
+    if (this.#writtenBytes === 0) yield* this.#whenSpace((done) => files.create(id, done))
+    yield* this.#whenSpace((done) => files.write(id, chunks, this.#writtenBytes, done))
     for (const chunk of chunks) this.#writtenBytes += chunk.length
   }
 
-  #createFile(): Error | undefined {
-    this.#hasFile = false
-    try {
-      this.segment.files.create(this.segment.id)
-    } catch (error) {
-      return error as Error
-    }
-    this.#hasFile = true
-    return undefined
+  *#whenSpace(operation: Operation<void>): Steps {
+    const { space } = this
+    yield* wait(space === undefined ? operation : (done) => space.write(operation, done))
   }
 
   /** Returns the offset of `bytes` free bytes in the buffer. */

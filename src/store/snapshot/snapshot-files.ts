@@ -69,7 +69,7 @@ export class SnapshotFiles {
     const unfinished = this.#path(`tmp.${name}`)
     let file: DiskFile
     try {
-      file = this.#disk.open(unfinished, { create: true, isDurable: true })
+      file = this.#disk.open(unfinished, { create: true, isDurable: true, isLazy: true })
     } catch (error) {
       done(asDiskError(error))
       return
@@ -89,19 +89,22 @@ export class SnapshotFiles {
       done(failure)
       if (!this.#isSaving) this.#onIdle?.()
     }
-    writeParts(file, parts, first, 0, (writeError) => {
-      let failure = writeError
-      try {
-        file.close()
-        if (failure === undefined) this.#disk.rename(unfinished, this.#path(name))
-      } catch (error) {
-        failure ??= asDiskError(error)
-      }
+    const onRenamed: DiskDone = (failure) => {
       if (failure === undefined) this.#disk.syncDirectoryAsync(this.#directory, finish)
       else {
         this.#removeUnfinished(unfinished)
         finish(failure)
       }
+    }
+    writeParts(file, parts, first, 0, (writeError) => {
+      let failure = writeError
+      try {
+        file.close()
+      } catch (error) {
+        failure ??= asDiskError(error)
+      }
+      if (failure !== undefined) onRenamed(failure)
+      else this.#disk.renameAsync(unfinished, this.#path(name), onRenamed)
     })
   }
 
@@ -166,7 +169,7 @@ export class SnapshotFiles {
 
   #removeUnfinished(path: string): void {
     try {
-      this.#disk.remove(path)
+      if (this.#disk.stat(path) !== undefined) this.#disk.remove(path)
     } catch (error) {
       this.#log?.warn('failed to remove an unfinished snap file', {
         path,

@@ -5,7 +5,7 @@ import { goDuration } from '../../base/format/go-duration.js'
 import type { LogIndex } from '../../base/ids.js'
 import { InvariantViolation, invariant } from '../../base/invariant.js'
 import { lowBytesOf } from '../../base/no-space.js'
-import type { Disk, DiskFile } from '../../ports/disk.js'
+import type { Disk, DiskDone, DiskFile } from '../../ports/disk.js'
 import type { WalSnapshot } from '../../wire/disk-messages.js'
 import type { Batch } from './batch.js'
 import { InflightWrites, type Write } from './inflight-writes.js'
@@ -274,16 +274,22 @@ export class Wal {
     })
   }
 
-  /** The first write of a segment stays in flight until the segment's final name is durable. */
+  /**
+   * The first write of a segment stays in flight until the segment's final name is durable, and the
+   * previous segment has released its preallocated space.
+   */
   #nameSegment(write: Write, name: string): void {
     const { directory } = this.#options
-    try {
-      this.#disk.rename(write.file.path, `${directory}/${name}`)
-    } catch (error) {
-      this.#onWritten(write, error)
-      return
+    const finish: DiskDone = (error) => this.#onWritten(write, error)
+    const truncate: DiskDone = (error) => {
+      invariant(!this.#preallocator.isFilling, 'a WAL segment is not filled while it is truncated')
+      if (error !== undefined) finish(error)
+      else this.#segments.tail.file.truncateAsync(this.#fullSegmentBytes, finish)
     }
-    this.#disk.syncDirectoryAsync(directory, (error) => this.#onWritten(write, error))
+    this.#disk.renameAsync(write.file.path, `${directory}/${name}`, (error) => {
+      if (error !== undefined) finish(error)
+      else this.#disk.syncDirectoryAsync(directory, truncate)
+    })
   }
 
   /**
@@ -296,7 +302,11 @@ export class Wal {
     this.#offset = 0
     const { directory } = this.#options
     const path = `${directory}/${batch.startsSegment.sequence % 2}.tmp`
-    return this.#disk.open(path, { create: true, isDurable: !this.#options.unsafeNoFsync })
+    return this.#disk.open(path, {
+      create: true,
+      isDurable: !this.#options.unsafeNoFsync,
+      isLazy: true,
+    })
   }
 
   #onWritten(write: Write, error: unknown): void {
@@ -358,11 +368,7 @@ export class Wal {
   #adoptSegment(batch: Batch, file: DiskFile): void {
     const { startsSegment } = batch
     invariant(startsSegment !== undefined, 'the batch starts a segment')
-    const isQuiet = this.#inflight.isEmpty && !this.#preallocator.isFilling
-    invariant(isQuiet, 'nothing is written to a WAL segment while it is truncated')
     const { directory } = this.#options
-    const previous = this.#segments.tail
-    previous.file.truncate(this.#fullSegmentBytes)
     this.#segments.add(startsSegment, file)
     this.#preallocator = this.#createPreallocator(file)
     this.#options.log?.info('created a new WAL segment', {

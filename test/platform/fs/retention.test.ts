@@ -74,13 +74,13 @@ test('a removed file is hidden at once and unlinked later', () => {
   expect(existsSync(path)).toBe(false)
 })
 
-test('a temporary name stays, and a file that takes a retained name survives', () => {
+test('a temporary name stays, and a file that takes a retained name survives', async () => {
   const disk = new RetainingDisk(nodeDisk, { shouldRetain: () => true })
   const [temporary, final] = [join(directory, '0.tmp'), join(directory, 'new.wal')]
   writeFileSync(temporary, 'entries')
   writeFileSync(final, 'removed')
   disk.remove(final)
-  disk.rename(temporary, final)
+  await new Promise((done) => disk.renameAsync(temporary, final, done))
   expect(readFileSync(temporary, 'utf8')).toBe('')
   disk.open(temporary, { create: true, isDurable: false }).close()
   disk.release()

@@ -9,7 +9,7 @@ test('slow reads spend the budget of one iteration, and further reads share two 
   const path = mkdtempSync('.tmp/slow-reads-')
   onTestFinished(() => rmSync(path, { recursive: true }))
   const files = new SegmentDirectory(path)
-  files.create(1)
+  await new Promise((done) => files.create(1, done))
   writeFileSync(files.pathOf(1), 'abcdefg')
   const spanAt = (offset: number) => ({ id: 1, offset, length: 2 })
   let nowMs = 0

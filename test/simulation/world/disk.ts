@@ -252,12 +252,25 @@ export class SimulatedDisk implements Disk {
   }
 
   syncDirectoryAsync(path: string, done: DiskDone): void {
+    this.#later(() => this.syncDirectory(path), done)
+  }
+
+  renameAsync(from: string, to: string, done: DiskDone): void {
+    this.#later(() => this.rename(from, to), done)
+  }
+
+  /** Does the work after the disk's latency, unless the process has crashed by then. */
+  #later(work: () => void, done: DiskDone): void {
     const crashCount = this.#crashCount
     this.#timing.complete(this.#timing.latencyUs(0), () => {
       if (crashCount !== this.#crashCount) return
-      const exists = this.stat(path) !== undefined
-      if (exists) this.syncDirectory(path)
-      done(exists ? undefined : diskError('NOT_FOUND', path))
+      let failure: DiskError | undefined
+      try {
+        work()
+      } catch (error) {
+        failure = error as DiskError
+      }
+      done(failure)
     })
   }
 
@@ -273,7 +286,39 @@ export class SimulatedDisk implements Disk {
     return part.length
   }
 
-  open(path: string, { create, isDurable }: OpenOptions): DiskFile {
+  #lazyFile(path: string, isDurable: boolean): DiskFile {
+    let file: DiskFile | undefined
+    const opened = (): DiskFile => {
+      if (file === undefined) throw new Error(`${path} is used before its first write`)
+      return file
+    }
+    const create = (): void => {
+      file = this.open(path, { create: true, isDurable })
+    }
+    return {
+      path,
+      get bytes() {
+        return file?.bytes ?? 0
+      },
+      write: (bytes, offset, done) => {
+        if (file !== undefined) file.write(bytes, offset, done)
+        else
+          this.#later(create, (failure) =>
+            failure === undefined ? opened().write(bytes, offset, done) : done(failure),
+          )
+      },
+      writeSync: (bytes, offset) => opened().writeSync(bytes, offset),
+      fillZeros: (from, to, done) => opened().fillZeros(from, to, done),
+      truncate: (bytes) => opened().truncate(bytes),
+      truncateAsync: (bytes, done) => opened().truncateAsync(bytes, done),
+      sync: () => opened().sync(),
+      tryLock: () => opened().tryLock(),
+      close: () => file?.close(),
+    }
+  }
+
+  open(path: string, { create, isDurable, isLazy }: OpenOptions): DiskFile {
+    if (create && isLazy === true) return this.#lazyFile(path, isDurable)
     if (create) {
       const [directory, name] = this.#place(path)
       if (this.isFull) throw diskError('NO_SPACE', path)
@@ -391,6 +436,11 @@ export class SimulatedDisk implements Disk {
         done(failure)
       })
     }
+    const truncate = (bytes: number): void => {
+      const change: Change = { kind: 'truncate', bytes }
+      file.cached.apply(change)
+      file.pending.push(change)
+    }
     return {
       path,
       get bytes() {
@@ -403,11 +453,8 @@ export class SimulatedDisk implements Disk {
         write({ kind: 'write', offset, bytes: slabs.copy(bytes) })
       },
       fillZeros: (from, to, done) => start(new Uint8Array(to - from), from, done),
-      truncate: (bytes) => {
-        const change: Change = { kind: 'truncate', bytes }
-        file.cached.apply(change)
-        file.pending.push(change)
-      },
+      truncate,
+      truncateAsync: (bytes, done) => this.#later(() => truncate(bytes), done),
       sync: () => file.flush(),
       tryLock: (): LockOutcome => {
         if (file.isLocked) return 'held'

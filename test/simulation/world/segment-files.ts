@@ -51,9 +51,12 @@ export class SimulatedSegmentFiles implements SegmentFiles {
     return new Map(ids.map((id) => [id, this.#disk.stat(this.pathOf(id))?.bytes ?? 0]))
   }
 
-  create(id: number): void {
-    this.#open(id, true)
-    this.#unnamed.add(id)
+  create(id: number, done: Done): void {
+    const create = (): void => {
+      this.#open(id, true)
+      this.#unnamed.add(id)
+    }
+    this.#later(create, done)
   }
 
   truncate(id: number, bytes: number): void {

@@ -108,10 +108,11 @@ test('a merge on a full disk leaves no file, and succeeds later', async () => {
   await reclaimed(backend)
   const before = engine.segmentFiles.list()
   const create = engine.segmentFiles.create.bind(engine.segmentFiles)
-  engine.segmentFiles.create = (id) => {
-    create(id)
-    engines.disk.isFull = true
-  }
+  engine.segmentFiles.create = (id, done) =>
+    create(id, (failure) => {
+      engines.disk.isFull = true
+      done(failure)
+    })
   await expect(completed((done) => backend.defragment(done))).rejects.toThrow('NO_SPACE')
   expect([...engine.segmentFiles.list().keys()]).toEqual([...before.keys()])
   engine.segmentFiles.create = create

@@ -63,7 +63,11 @@ test('a write uses the reserve, the next one waits, and the reserve is refilled 
 test('a file that cannot be created is created by its first write, once there is space', () => {
   const { disk, space, tick, results } = started()
   disk.isFull = true
-  const file = waitingDisk(disk, space).open('/member/new', { create: true, isDurable: true })
+  const file = waitingDisk(disk, space).open('/member/new', {
+    create: true,
+    isDurable: true,
+    isLazy: true,
+  })
   file.write(new Uint8Array(3), 0, (error) => results.push(error))
   tick()
   expect([results, space.isWaiting]).toEqual([[], true])

@@ -100,10 +100,23 @@ export class MemoryDisk implements Disk {
 
   syncDirectory(_path?: string): void {}
 
-  /** While writes are held, it completes at once, so that one `release` completes a save. */
   syncDirectoryAsync(path: string, done: DiskDone): void {
     this.syncDirectory(path)
-    const failure = this.directories.has(path) ? undefined : diskError('NOT_FOUND', path)
+    this.complete(done, this.directories.has(path) ? undefined : diskError('NOT_FOUND', path))
+  }
+
+  renameAsync(from: string, to: string, done: DiskDone): void {
+    let failure: DiskError | undefined
+    try {
+      this.rename(from, to)
+    } catch (error) {
+      failure = error as DiskError
+    }
+    this.complete(done, failure)
+  }
+
+  /** While writes are held, other operations complete at once, so one `release` completes a save. */
+  complete(done: DiskDone, failure?: DiskError): void {
     if (this.isHolding) done(failure)
     else queueMicrotask(() => done(failure))
   }
@@ -167,6 +180,11 @@ class MemoryFile implements DiskFile {
     const resized = new Uint8Array(bytes)
     resized.set(this.#content.bytes.subarray(0, bytes))
     this.#content.bytes = resized
+  }
+
+  truncateAsync(bytes: number, done: DiskDone): void {
+    this.truncate(bytes)
+    this.#disk.complete(done)
   }
 
   sync(): void {}

@@ -29,6 +29,7 @@ export function stepsOn(disk: Disk): string[] {
       writeSync: note(file.writeSync.bind(file), ({ length }, at) => `write ${length} at ${at}`),
       fillZeros: note(file.fillZeros.bind(file), (start, end) => `zeros ${start} to ${end}`),
       truncate: note(file.truncate.bind(file), (bytes) => `truncate ${bytes}`),
+      truncateAsync: note(file.truncateAsync.bind(file), (bytes) => `truncate ${bytes}`),
       sync: note(file.sync.bind(file), () => 'sync'),
       tryLock: () => file.tryLock(),
       close: note(file.close.bind(file), () => 'close'),

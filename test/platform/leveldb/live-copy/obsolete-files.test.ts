@@ -92,18 +92,18 @@ test('the files that a crash leaves open with everything, and are cleaned up', a
 
 test('a removed segment stays until the copy ends, or until a defragmentation', async () => {
   const { segmentFiles } = engine
-  const removeWhileCopying = (id: number): void => {
+  const removeWhileCopying = async (id: number): Promise<void> => {
     isCopying = true
-    segmentFiles.create(id)
+    await new Promise((done) => segmentFiles.create(id, done))
     segmentFiles.remove(id)
   }
-  removeWhileCopying(1)
+  await removeWhileCopying(1)
   await put(6)
   expect([...segmentFiles.list().keys()]).toEqual([1])
   isCopying = false
   await put(7)
   await vi.waitFor(() => expect(readdirSync(live('segments'))).toEqual([]), PATIENT)
-  removeWhileCopying(2)
+  await removeWhileCopying(2)
   await promisedVoid((done) => engine.compactRange(WHOLE_RANGE, done))
   await vi.waitFor(() => expect(readdirSync(live('segments'))).toEqual([]), PATIENT)
 })
