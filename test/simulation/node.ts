@@ -10,6 +10,7 @@ import { composeMember } from '../../src/member/compose/compose-member.js'
 import { makeDurableDirectory } from '../../src/member/compose/durable-directory.js'
 import type { StageDatabase } from '../../src/member/compose/engine-lifecycle.js'
 import type { CompositionSettings } from '../../src/member/compose/member-composition.js'
+import { startMember } from '../../src/member/compose/start-member.js'
 import type { StartPoint } from '../../src/member/compose/start-point.js'
 import type { Member } from '../../src/member/member.js'
 import type { MemberWal } from '../../src/member/ports.js'
@@ -376,12 +377,13 @@ export class SimulatedNode implements Host {
     for (const adapter of this.#context.adapters) adapter.member?.(this, member)
     this.#context.world.trace.event(this.place, 'up', incarnation, member.appliedIndex)
     this.run(incarnation, () => {
-      this.#every(member.settings.tickMs, () => member.life.tick())
-      member.life.start()
+      startMember(member, {
+        every: (intervalMs, work) => this.#every(intervalMs, work),
+        later: this.#processParts().scheduler.later,
+      })
       if (incarnation % 3 === 0) {
         this.#every(SCRUB_INTERVAL_MS, () => member.isServing && member.backend.scrubSome())
       }
-      if (start.isAlone) this.defer(TURN_US, () => member.life.campaignWhenAlone())
       this.#publish(member)
     })
   }

@@ -1,4 +1,5 @@
 import { LeaderGuard } from '../../api/v3/leader-guard.js'
+import { startMember } from '../../member/compose/start-member.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Member } from '../../member/member.js'
 import { fetchBackendUsage } from '../../net/peer/calls/backend-usage.js'
@@ -33,12 +34,10 @@ export function runMember(
     await server.clientPort.stopAcceptingCalls()
     await new Promise<void>((resolve) => member.life.stop(resolve))
   })
-  server.timers.every(settings.tickMs, () => member.life.tick())
   const guard = new LeaderGuard(member, settings.electionTicks)
   member.health.onTick(() => guard.check())
   server.log.info('starting etcd server', memberFields(member))
-  member.life.start()
-  server.timers.later(0, () => member.life.campaignWhenAlone())
+  startMember(member, server.timers)
   if (!start.isAlone && initialElectionTickAdvance) advanceWhenConnected(server, member, transport)
   if (autoCompaction.kind !== 'off') {
     const compactor = new AutoCompactor(member, autoCompaction, server.log)
