@@ -1,5 +1,10 @@
 /** Checks membership: reachability, quorum, fault tolerance, replication lag and versions. */
-import { describeUnhealthy, type UnhealthyReason } from '../base/health-state.js'
+import {
+  describeUnhealthy,
+  type StartupState,
+  startupStateText,
+  type UnhealthyReason,
+} from '../base/health-state.js'
 import { idToHex } from '../base/ids.js'
 import { quorumOf } from '../core/membership/reconfiguration.js'
 import { historyMismatchMs } from './check-split-brain.js'
@@ -26,6 +31,14 @@ export const QUORUM_REMEDY =
   'start the members that are down, or repair the network between the members. Only if their ' +
   'data is lost, stop the survivors and run "etcdutl rescue" on the surviving data directories'
 
+/** What to do about a member that is running, but serves no clients yet. */
+export const STARTUP_REMEDIES: Readonly<Record<StartupState, string>> = {
+  starting: 'wait, and check again; its server log shows what it waits for',
+  repairing:
+    'leave it running, and start any member that is down; its server log shows the progress',
+  waiting_for_quorum: 'start the members that are down, or repair the network between the members',
+}
+
 const isReachedByPeers = ({ member }: Observation, { observations }: Examination): boolean =>
   observations.some((peer) => isConnected(peer, member.ID))
 
@@ -50,10 +63,15 @@ function votersOf(examination: Examination) {
 }
 
 function absenceOf(observation: Observation, examination: Examination): Finding {
-  const { endpoint, failure, member, name: about } = observation
+  const { endpoint, failure, member, name: about, startupState } = observation
   const { up, quorum } = votersOf(examination)
   // A membership change needs a quorum.
   const removal = up.length < quorum ? undefined : [removeMember(examination, observation)]
+  if (startupState !== undefined) {
+    const what = `It is ${startupStateText(startupState)}, and serves no clients yet.`
+    const severity = startupState === 'waiting_for_quorum' ? 'broken' : 'danger'
+    return { severity, about, what, remedy: STARTUP_REMEDIES[startupState] }
+  }
   if (member.name === '') {
     const counts = member.isLearner ? '' : ' It still counts toward the quorum.'
     const what = `It was added at ${member.peerURLs.join(',')} and has never started.${counts}`
@@ -120,6 +138,10 @@ const UNHEALTHY_REMEDIES: readonly (readonly [UnhealthyReason, string])[] = [
   ['no_leader', 'check the network between it and the other members'],
   ['disk_full', 'free some space on its disk, or enlarge the disk; it then resumes by itself'],
   ['disk_stalled', 'check the disk of its WAL, and the kernel log'],
+  [
+    'awaiting_snapshot',
+    'wait, and check again; if this lasts, its server log says why the transfer fails',
+  ],
   ['apply_lag', 'check its CPU and the disk of its data directory'],
 ]
 
@@ -168,7 +190,10 @@ function checkQuorum(examination: Examination): readonly Finding[] {
   if (up.length > quorum) return []
   if (up.length < voters.length) {
     const what = `${count} respond: if one more fails, writes stop.`
-    const remedy = 'repair or replace the members that are down first'
+    const isAnyDown = voters.some((one) => !up.includes(one) && one.startupState === undefined)
+    const remedy = isAnyDown
+      ? 'repair or replace the members that are down first'
+      : 'stop no member until all of them serve clients'
     return [{ severity: 'danger', about, what, remedy }]
   }
   const what = `${voters.length} voters tolerate no failure: if one fails, writes stop.`

@@ -1,4 +1,5 @@
 import { goDuration } from '../base/format/go-duration.js'
+import type { StartupState } from '../base/health-state.js'
 import type { MemberId } from '../base/ids.js'
 import type { AlarmMember, Member, StatusResponse } from '../wire/rpc.js'
 import type { MemberMetrics } from './member-metrics.js'
@@ -22,6 +23,8 @@ export interface Observation {
   readonly laterAppliedIndex?: number | undefined
   /** The error of the status call; empty on success. */
   readonly failure: string
+  /** Set if the member is running, but serves no clients yet. */
+  readonly startupState?: StartupState | undefined
   /** Undefined if the endpoint serves no metrics. */
   readonly metrics: MemberMetrics | undefined
   readonly flags: ShownFlags

@@ -1,6 +1,8 @@
 import { Metrics } from '../api/ops/metrics.js'
+import type { OpsSource } from '../api/ops/ops-routes.js'
 import { failureText } from '../base/failure-text.js'
 import type { InactiveReason } from '../base/health-state.js'
+import { NO_MEMBER } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
 import { urlTexts } from '../config/urls/server-url.js'
 import type { Member } from '../member/member.js'
@@ -31,6 +33,7 @@ interface Run extends ServerRun {
 export class EtcdServer {
   #options: ServerOptions
   readonly #resetMetrics: () => void
+  readonly #opsSource: OpsSource
   readonly #metricsPort: MetricsPort
   readonly #lifecycle: ServerLifecycle<Run, LateDamage>
 
@@ -38,8 +41,12 @@ export class EtcdServer {
     const { config, log } = options
     this.#options = { ...options, metrics }
     this.#resetMetrics = metrics.checkpoint()
-    const source = createEarlyOpsSource(() => this.#probedMember(), metrics, log)
-    this.#metricsPort = new MetricsPort({ config, log, source })
+    const probed = {
+      currentMember: () => this.#runningMember(),
+      inactiveReason: () => this.#inactiveReason(),
+    }
+    this.#opsSource = createEarlyOpsSource(probed, metrics, log)
+    this.#metricsPort = new MetricsPort({ config, log, source: this.#opsSource })
     this.#lifecycle = new ServerLifecycle({
       createRun: (abort, damage) => this.#createRun(abort, damage),
       repairableDamageIn: (error) =>
@@ -103,12 +110,17 @@ export class EtcdServer {
     return [...this.#parts.clientPort.boundAddresses, ...this.#metricsPort.boundAddresses]
   }
 
-  /** The member that health checks read from, or why there is none. */
-  #probedMember(): Member | InactiveReason {
+  /** Health checks must not read from a member that is being closed. */
+  #runningMember(): Member | undefined {
+    return this.#parts.abort.isAborted ? undefined : this.#parts.member
+  }
+
+  #inactiveReason(): InactiveReason | undefined {
     const { state } = this.#lifecycle
+    if (state === 'serving') return undefined
     if (state === 'stopping' || state === 'stopped') return 'stopping'
-    if (state === 'restarting') return 'repairing'
-    return this.#parts.member ?? (state === 'repairing' ? 'repairing' : 'starting')
+    if (this.#runningMember()?.leaderId === NO_MEMBER) return 'waiting_for_quorum'
+    return state === 'starting' ? 'starting' : 'repairing'
   }
 
   #createRun(abort: StartupAbort, damage: LateDamage | undefined): Run {
@@ -116,6 +128,8 @@ export class EtcdServer {
       abort,
       damage,
       metricsPort: this.#metricsPort,
+      opsSource: this.#opsSource,
+      onSelfRepair: () => this.#lifecycle.onSelfRepair(),
       onEnd: (...end) => this.#onMemberEnded(run, ...end),
     })
     const run: Run = {

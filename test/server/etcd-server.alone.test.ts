@@ -254,6 +254,7 @@ test('a member that waits for a repair is live, and can be stopped', async () =>
     return (await fetch(url, { headers: { connection: 'close' } })).text()
   }
   await other.stop()
+  writeFileSync(join(directory, 'm0', 'member', LIVE, 'CURRENT'), 'MANIFEST-999999\n')
   server.member.life.fail(
     'the backend is corrupt',
     new CorruptSegment('1.seg', 0, 'wrong checksum'),
@@ -262,6 +263,8 @@ test('a member that waits for a repair is live, and can be stopped', async () =>
   do expect(await probe('livez')).toBe('ok\n')
   while (!(await probe('metrics')).includes('etcd_server_repair_in_progress 1'))
   expect(await probe('readyz')).toContain('repairing: ')
+  const onClientPort = await fetch(`http://${server.clientAddresses[0]}/readyz`)
+  expect(await onClientPort.text()).toContain('repairing: ')
   await server.stop()
   await expectNothingOpen(before)
 }, 60_000)

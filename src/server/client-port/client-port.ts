@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream'
 import type { FastifyInstance } from 'fastify'
 import { Gateway } from '../../api/gateway/json-gateway.js'
 import type { Metrics } from '../../api/ops/metrics.js'
+import type { OpsSource } from '../../api/ops/ops-routes.js'
 import { V2Handler } from '../../api/v2/handler.js'
 import { ClientVersionCounts } from '../../api/v3/client-version-counts.js'
 import { ResponseMemoryBudget } from '../../api/v3/kv/response-memory-budget.js'
@@ -50,6 +51,7 @@ import { PROTOCOL } from '../workers/frame-kinds.js'
 import { callMemoryOf } from './call-memory-of.js'
 import { type ClientRedirection, redirectClients } from './client-redirection.js'
 import { type ClientHttp, createClientHttp } from './http-routes.js'
+import { startupProbeHandler } from './startup-probes.js'
 import { tenantMetricsAccess } from './tenant-metrics-access.js'
 import { createClientThreads, threadService } from './thread-setup.js'
 import { createMemberSource } from './v2-source.js'
@@ -186,6 +188,13 @@ export class ClientPort {
   /** Call this when clients may authenticate soon: see `PasswordThreads.prepare`. */
   preparePasswords(): void {
     this.#passwords.prepare()
+  }
+
+  /** Until `serve`, responds to `/livez` and `/readyz` on the ports that will serve HTTP. */
+  serveProbes(source: OpsSource, identity: Identities['client']): void {
+    const { config, log } = this.#options
+    const listeners = config.listenClientHttpUrls.length > 0 ? this.#httpOnly : this.#main
+    listeners.serveProbes({ respond: startupProbeHandler(source, config, log), identity })
   }
 
   async serve(service: ClientService): Promise<void> {

@@ -18,7 +18,7 @@ import { StartupAbort } from './startup-abort.js'
 export type ServerState<Damage> =
   /** The first run opens its data and waits for its cluster. */
   | { readonly kind: 'starting' }
-  /** The same for a later run, which first repairs the damage that its predecessor found. */
+  /** The same for a run that first repairs damage, which it or its predecessor found. */
   | { readonly kind: 'repairing' }
   | { readonly kind: 'serving' }
   /** The run has found `damage` and is being closed. */
@@ -106,6 +106,11 @@ export class ServerLifecycle<Run extends ServerRun, Damage> {
       this.#state = { kind: 'restarting', damage }
       this.#abort.abort(error)
     }
+  }
+
+  /** The first run has found damage that it repairs itself, so `starting` becomes `repairing`. */
+  onSelfRepair(): void {
+    if (this.#state.kind === 'starting') this.#state = { kind: 'repairing' }
   }
 
   #beginStopping(reason: Error, onFatal?: () => void): void {

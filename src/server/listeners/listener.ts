@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import type { Server, TLSSocket } from 'node:tls'
 import { invariant } from '../../base/invariant.js'
-import { AcceptedSockets, closeAfter } from '../../platform/sockets/accepted-sockets.js'
+import { AcceptedSockets } from '../../platform/sockets/accepted-sockets.js'
 import {
   type ConnectionTargets,
   FIRST_BYTES_TIMEOUT_MS,
@@ -19,9 +19,11 @@ import { AcceptingSocket } from './accepting-socket.js'
 import type { ListenAddress } from './bind.js'
 import type { ConnectionLimit } from './connection-limit.js'
 import type { ConnectionMemory } from './connection-memory.js'
+import { EarlyConnections, type ProbeService } from './early-connections.js'
 import { isPlainHttp, rejectPlainHttp } from './plaintext-on-tls-port.js'
 
 const TLS_ON_PLAINTEXT_PORT = 'the client used TLS on a plaintext port: use http://'
+const HTTP1_ONLY = ['http/1.1']
 
 /** What is served over TLS. */
 export interface SecureService {
@@ -41,6 +43,10 @@ export interface Services {
   readonly secure?: SecureService | undefined
 }
 
+export interface Probes extends Pick<ProbeService, 'respond' | 'isPlainAllowed'> {
+  readonly identity: TlsIdentity | undefined
+}
+
 export interface ListenerOptions extends FirstBytesTimeouts {
   readonly address: ListenAddress
   readonly log: Log
@@ -56,30 +62,29 @@ export interface ListenerOptions extends FirstBytesTimeouts {
 
 /**
  * One listening socket for both gRPC and HTTP/1, told apart by ALPN or the first bytes. States:
- * bound → serving → closed. While it is only bound, connections are accepted and wait, as in etcd
- * before the member has joined.
+ * bound → serving → closed. While it is only bound, connections are accepted and wait: see
+ * `EarlyConnections`.
  */
 export class Listener {
   readonly #options: ListenerOptions
   readonly #socket: AcceptingSocket
   readonly #firstBytes: FirstBytes
   readonly #open = new AcceptedSockets()
-  /** Connections that arrived before `serve`, each with a function that cancels its deadline. */
-  readonly #waiting = new Map<Socket, () => void>()
+  readonly #early: EarlyConnections
+  readonly #rejections: RejectionLog
   #handle: ((socket: Socket) => void) | undefined
 
   constructor(options: ListenerOptions) {
     this.#options = options
     this.#firstBytes = new FirstBytes(options)
-    const { address, log, limit, reusePort } = options
+    const { address, log, limit, reusePort, firstBytesTimeoutMs = FIRST_BYTES_TIMEOUT_MS } = options
+    this.#early = new EarlyConnections(this.#firstBytes, firstBytesTimeoutMs)
+    this.#rejections = new RejectionLog(log, options.side)
     const onConnection = (socket: Socket): void => {
       this.#open.add(socket)
       options.memory?.admit(socket)
-      if (this.#handle === undefined) {
-        const { firstBytesTimeoutMs = FIRST_BYTES_TIMEOUT_MS } = options
-        this.#waiting.set(socket, closeAfter(socket, firstBytesTimeoutMs))
-        socket.once('close', () => this.#waiting.delete(socket))
-      } else this.#handle(socket)
+      if (this.#handle === undefined) this.#early.add(socket)
+      else this.#handle(socket)
     }
     this.#socket = new AcceptingSocket({ address, log, limit, reusePort, onConnection })
   }
@@ -89,19 +94,31 @@ export class Listener {
     return this.#socket.listen()
   }
 
+  /** Until `serve`, passes probes to `respond`: over TLS if there is an identity. */
+  serveProbes({ respond, isPlainAllowed, identity }: Probes): void {
+    const onSecure = (socket: TLSSocket): void => this.#early.add(socket, true)
+    const tls = identity && this.#tlsServer({ identity }, HTTP1_ONLY, onSecure)
+    const decrypt = tls && ((socket: Socket): void => void tls.emit('connection', socket))
+    this.#early.serveProbes({ respond, isPlainAllowed, decrypt })
+  }
+
   /** Starts serving the waiting connections and all new ones. Call it once. */
   serve({ plain, secure }: Services): void {
     invariant(this.#handle === undefined, 'a listener starts serving once')
-    const rejections = new RejectionLog(this.#options.log, this.#options.side)
     const reject = (socket: Socket, reason: string): void => {
       const { remoteAddress: address = '', remotePort: port = 0 } = socket
-      rejections.add({ address, port, reason })
+      this.#rejections.add({ address, port, reason })
     }
     if (secure === undefined) {
       const onTls = (socket: Socket): void => reject(socket, TLS_ON_PLAINTEXT_PORT)
       this.#handle = (socket) => this.#firstBytes.sniff(socket, plain ?? {}, onTls)
     } else {
-      const tls = this.#tlsServer(secure, rejections)
+      const { targets } = secure
+      const protocols = targets.http2 === undefined ? HTTP1_ONLY : ['h2', ...HTTP1_ONLY]
+      const tls = this.#tlsServer(secure, protocols, (socket) => {
+        if (socket.alpnProtocol === 'h2') this.#firstBytes.give(socket, targets, new Uint8Array(0))
+        else this.#firstBytes.sniff(socket, targets)
+      })
       const begin = (socket: Socket, head: Buffer): void => {
         if (plain === undefined && isPlainHttp(head)) {
           reject(socket, NO_TLS)
@@ -122,10 +139,10 @@ export class Listener {
         this.#firstBytes.readHead(socket, isAny, (head) => begin(socket, head), reject)
       }
     }
-    for (const [socket, cancelDeadline] of this.#waiting) {
-      cancelDeadline()
-      if (!socket.destroyed) this.#handle(socket)
-    }
+    const handle = this.#handle
+    this.#early.release((socket, isDecrypted) =>
+      isDecrypted ? this.#firstBytes.sniff(socket, secure?.targets ?? {}) : handle(socket),
+    )
   }
 
   /** The bound `host:port` (with the actual port in place of 0), or the socket's path. */
@@ -148,19 +165,20 @@ export class Listener {
     this.#open.destroyAll()
   }
 
-  #tlsServer({ identity, targets, admit }: SecureService, rejections: RejectionLog): Server {
+  #tlsServer(
+    { identity, admit }: Pick<SecureService, 'identity' | 'admit'>,
+    alpnProtocols: readonly string[],
+    onSecure: (socket: TLSSocket) => void,
+  ): Server {
     const { handshakeTimeoutMs } = this.#options
     return createSecureServer({
       identity,
-      alpnProtocols: targets.http2 === undefined ? ['http/1.1'] : ['h2', 'http/1.1'],
+      alpnProtocols,
       handshakeTimeoutMs: handshakeTimeoutMs ?? HANDSHAKE_TIMEOUT_MS,
       admit,
       onOpen: (socket) => this.#open.add(socket),
-      onSecure: (socket) => {
-        if (socket.alpnProtocol === 'h2') this.#firstBytes.give(socket, targets, new Uint8Array(0))
-        else this.#firstBytes.sniff(socket, targets)
-      },
-      onRejected: (rejection) => rejections.add(rejectedCaller(rejection)),
+      onSecure,
+      onRejected: (rejection) => this.#rejections.add(rejectedCaller(rejection)),
     })
   }
 }

@@ -1,7 +1,7 @@
 import { isSecure, type ServerUrl } from '../../config/urls/server-url.js'
 import { withPortOf } from './bound-urls.js'
 import { listenAddressOf } from './listen-address.js'
-import { Listener, type ListenerOptions, type Services } from './listener.js'
+import { Listener, type ListenerOptions, type Probes, type Services } from './listener.js'
 
 interface Binding {
   readonly listener: Listener
@@ -46,6 +46,17 @@ export class UrlListeners {
   /** The bound `host:port` of each listener. */
   get boundAddresses(): readonly string[] {
     return [...this.#bindings.values()].map(({ listener }) => listener.boundAddress)
+  }
+
+  /** Responds to probes until `serve`, with the schemes that each address will serve. */
+  serveProbes({ respond, identity }: Omit<Probes, 'isPlainAllowed'>): void {
+    for (const { listener, schemes } of this.#bindings.values()) {
+      listener.serveProbes({
+        respond,
+        isPlainAllowed: schemes.has('plain'),
+        identity: schemes.has('secure') ? identity : undefined,
+      })
+    }
   }
 
   /** Serves plaintext, TLS or both on each address, according to its URLs. */

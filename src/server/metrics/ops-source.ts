@@ -10,7 +10,14 @@ import { debugVars } from './debug-vars.js'
 
 /** Adapts a member to the operational HTTP endpoints: health, version and metrics. */
 export const createOpsSource = (member: Member, metrics: Metrics, log: Log): OpsSource =>
-  createEarlyOpsSource(() => member, metrics, log, [])
+  createEarlyOpsSource({ currentMember: () => member }, metrics, log, [])
+
+interface ProbedServer {
+  /** Undefined while no member runs. */
+  readonly currentMember: () => Member | undefined
+  /** Undefined while clients are served. */
+  readonly inactiveReason?: () => InactiveReason | undefined
+}
 
 const READ_CHECK = 'linearizable_read'
 /** The readiness checks that fail during every normal start or join. */
@@ -22,16 +29,12 @@ const STARTUP_CHECKS = [READ_CHECK, 'non_learner']
  * once.
  */
 export function createEarlyOpsSource(
-  memberOrReason: () => Member | InactiveReason,
+  { currentMember, inactiveReason = () => undefined }: ProbedServer,
   metrics: Metrics,
   log: Log,
   startupChecks: readonly string[] = STARTUP_CHECKS,
 ): OpsSource {
   const neverPassed = new Set(startupChecks)
-  const currentMember = (): Member | undefined => {
-    const member = memberOrReason()
-    return typeof member === 'string' ? undefined : member
-  }
   return {
     serverVersion: SERVER_VERSION,
     clusterVersion: () => {
@@ -62,10 +65,7 @@ export function createEarlyOpsSource(
     activeAlarms: () =>
       (currentMember()?.alarms.list(0n as never, 'NONE') ?? []).map(({ kind }) => kind),
     hasLeader: () => (currentMember()?.leaderId ?? 0n) !== 0n,
-    healthState: () => {
-      const member = memberOrReason()
-      return typeof member === 'string' ? member : member.health.state
-    },
+    healthState: () => inactiveReason() ?? currentMember()?.health.state ?? 'starting',
     isLearner: () => currentMember()?.isLearner === true,
     probeRead: (kind) =>
       new Promise((resolve, reject) => {

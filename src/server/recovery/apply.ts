@@ -37,6 +37,8 @@ export interface RecoveryPorts extends DataLocation {
   readonly log: Log
   /** Resolves once the WAL and the backend can be opened for writing. Absent = at once. */
   readonly waitForSpace?: () => Promise<void>
+  /** Runs a wait that changes no data, and rejects early if the server stops. */
+  readonly untilStop?: <Result>(wait: () => Promise<Result>) => Promise<Result>
   /** For applying entries without a member. */
   readonly replay: Pick<RestoreOptions, 'settings' | 'hashSeed'> &
     Readonly<{ clock: Clock; scheduler: Scheduler; passwords: Passwords }>

@@ -31,6 +31,8 @@ interface RecoveryOptions {
   readonly beforeApply?: BeforeApply | undefined
   /** Why the member has just stopped, if that was damage. */
   readonly damage?: LateDamage | undefined
+  /** Called before each attempt at a self-repair. */
+  readonly onSelfRepair?: () => void
 }
 
 /**
@@ -40,7 +42,7 @@ interface RecoveryOptions {
 export async function recover(
   ports: RecoveryPorts & { readonly cluster: ClusterPorts },
   settings: PlanSettings,
-  { beforeApply, damage: found }: RecoveryOptions = {},
+  { beforeApply, damage: found, onSelfRepair }: RecoveryOptions = {},
 ): Promise<StartPoint | undefined> {
   // A self-repair is counted, and the plan limits their number. Otherwise the files have changed.
   for (let damage = found, isRetry = false; ; ) {
@@ -55,6 +57,7 @@ export async function recover(
       const repair = planSelfRepair(plan, findings, settings)
       if (repair.kind === 'fail') throw new RecoveryError(repair)
       await beforeApply?.(findings, [])
+      onSelfRepair?.()
       const isStillNeeded: SelfRepairContext['isStillNeeded'] = async (known) => {
         const now = await inspectAndPlan(ports, settings, { damage, known })
         if (now.plan.kind === 'repair') return false

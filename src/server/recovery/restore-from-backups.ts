@@ -29,7 +29,7 @@ export async function stageFromBackups(
   location: string,
   { id, clusterId }: IntactWal,
 ): Promise<string | undefined> {
-  const { disk, engines, log } = ports
+  const { disk, engines, log, untilStop = (wait) => wait() } = ports
   const archived = readPosition(memberPath(ports, 'archived'))
   const backupId = readBackupId(memberPath(ports, 'backup-id'))
   if (archived === undefined || backupId === undefined) return undefined
@@ -39,16 +39,22 @@ export async function stageFromBackups(
     const [timeline] = findTimelines(reader.files, new Map(), own)
     if (timeline === undefined) return undefined
     for (const base of timeline.positions.toReversed()) {
-      const snapshot = base.index <= archived.last ? await reader.position(base) : undefined
+      const snapshot =
+        base.index <= archived.last ? await untilStop(() => reader.position(base)) : undefined
       // A member has no secret key, and the archive after an older snapshot is encrypted too.
       if (reader.needsKey.size > 0) return undefined
-      if (snapshot === undefined || !(await reader.fetch(base.store, path))) continue
+      if (snapshot === undefined || !(await untilStop(() => reader.fetch(base.store, path))))
+        continue
       const name = stagedName(base.index)
       await promisedVoid((done) => engines.destroy(name, done))
       await copyDatabase(path, { engines, to: name, indexOf: (found) => found })
       const engine = await promised<KeyValueEngine>((done) => engines.open(name, done))
       const range = { after: base.index, last: archived.last, clusterId }
-      const entries = archivedEntries(reader, timeline, range)
+      const entries = archivedEntries(
+        { archived: (...file) => untilStop(() => reader.archived(...file)) },
+        timeline,
+        range,
+      )
       const state = await replayEntries(ports, engine, { clusterId, snapshot, entries })
       const members = state.membership.members()
       state.backend.rows.putMeta('confState', encodeConfState(confStateOf({ members })))
@@ -66,7 +72,7 @@ export async function stageFromBackups(
 
 /** Ends early at a gap or at an unusable file. */
 async function* archivedEntries(
-  reader: BackupReader,
+  reader: Pick<BackupReader, 'archived'>,
   { logs }: Timeline,
   range: Readonly<{ after: number; last: number; clusterId: ClusterId }>,
 ): AsyncGenerator<Entry> {

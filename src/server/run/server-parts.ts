@@ -1,4 +1,5 @@
 import { Metrics } from '../../api/ops/metrics.js'
+import type { OpsSource } from '../../api/ops/ops-routes.js'
 import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import type { Member } from '../../member/member.js'
@@ -47,6 +48,10 @@ interface RunContext {
   /** What the previous run found, and this one repairs. */
   readonly damage: LateDamage | undefined
   readonly metricsPort: MetricsPort
+  /** Reports the server's state to probes, also while it serves no clients. */
+  readonly opsSource: OpsSource
+  /** Recovery has found damage, and begins to repair it. */
+  readonly onSelfRepair: () => void
 }
 
 /** The parts of a run that exist before it starts, and those that startup fills in. */

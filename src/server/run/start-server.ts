@@ -97,6 +97,7 @@ export async function startServer(server: ServerParts): Promise<void> {
   server.closers.add('snapshot files', () => snapshots.close())
   const identities = await createIdentities(config, server.log)
   server.peerPort.open(identities.peer)
+  server.clientPort.serveProbes(server.opsSource, identities.client)
   await server.metricsPort.serve(identities.client)
   const context: StartupContext = {
     ...shared,
@@ -122,6 +123,7 @@ export async function startServer(server: ServerParts): Promise<void> {
     serveRaftOnly: (transport) => server.peerPort.serveRaftOnly(transport),
     startup,
     damage: server.damage,
+    onSelfRepair: server.onSelfRepair,
     memoryBudget: server.memoryBudget,
     ...watchMemory(server),
   }

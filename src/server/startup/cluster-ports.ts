@@ -13,7 +13,7 @@ import { beginJoining, closeWal, createTransport, type StartupContext } from './
 
 /** A shutdown or a failure of the server rejects the steps. */
 export function clusterPorts(context: StartupContext, engines: LevelEngines): ClusterPorts {
-  const { clock, config, log, metrics, startup } = context
+  const { clock, config, log, startup } = context
   const { dataDir } = config
   return {
     fetchBackend: async (start, membership, goal) => {
@@ -37,7 +37,6 @@ export function clusterPorts(context: StartupContext, engines: LevelEngines): Cl
         context.serveRaftOnly(member.network)
       }
       try {
-        metrics.set('etcd_server_repair_in_progress', 1)
         return await startup.run(() => new Promise(run))
       } finally {
         member?.stop()
@@ -48,7 +47,6 @@ export function clusterPorts(context: StartupContext, engines: LevelEngines): Cl
     },
     awaitReplaceable: async (membership, wait) => {
       invariant(config.join !== undefined, 'only a member with --join replaces itself')
-      metrics.set('etcd_server_repair_in_progress', 1)
       const joining = await beginJoining(context, { ...context, join: config.join, disk: nodeDisk })
       return startup.run(() => joining.awaitReplaceable(membership, wait))
     },

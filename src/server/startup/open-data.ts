@@ -53,6 +53,7 @@ export async function openData(context: StartupContext): Promise<OpenedData> {
     walOptions: walOptionsOf(context),
     log,
     waitForSpace: () => context.startup.run(() => waitForSpace(location, context)),
+    untilStop: (wait) => context.startup.run(wait),
     replay: {
       clock,
       passwords,
@@ -79,6 +80,10 @@ export async function openData(context: StartupContext): Promise<OpenedData> {
     const known = await recover({ ...ports, cluster }, planSettingsOf(config, clock.wallMs()), {
       beforeApply: checkFlags,
       damage: context.damage,
+      onSelfRepair: () => {
+        context.metrics.set('etcd_server_repair_in_progress', 1)
+        context.onSelfRepair()
+      },
     })
     exportRepairs(context.metrics, location, clock)
     if (known !== undefined) closers.add('WAL', () => closeWal(known.wal))

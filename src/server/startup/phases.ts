@@ -90,6 +90,8 @@ export interface StartupContext {
   readonly startup: Pick<StartupAbort, 'run'>
   /** Why the member has just stopped, if it is started again to repair that. */
   readonly damage: LateDamage | undefined
+  /** Recovery has found damage, and begins to repair it. */
+  readonly onSelfRepair: () => void
 }
 
 /** Callbacks that the member gets in addition to the startup context. */

@@ -51,6 +51,20 @@ describe('without a quorum', TEST, () => {
       .poll(() => ctl('put a b --command-timeout 300ms', cluster.endpoints), POLL)
       .toContain(`\n${alive} accepted the connection`)
   })
+
+  test('after a restart, doctor and top show that the survivor waits for a quorum', async () => {
+    await cluster.stopMember(0)
+    // Completes when the cluster is stopped, which starts the other members.
+    cluster.startMember(0).catch(() => undefined)
+    await expect
+      .poll(() => ctl('doctor --command-timeout 500ms', [alive]), POLL)
+      .toMatch(
+        /: it is waiting for a quorum\nTo recover, start the members that are down.*exit 6$/s,
+      )
+    await expect
+      .poll(() => ctl(`${TOP} --command-timeout 500ms`, [alive]), POLL)
+      .toMatch(/\n- +waiting for a quorum .*no endpoint reports its status/s)
+  })
 })
 
 test('with authentication, a learner and a stopped member hide nothing', TEST, async () => {

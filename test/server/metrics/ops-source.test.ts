@@ -11,7 +11,7 @@ test('a failed readiness check is a warning unless every start fails it', () => 
     info: () => levels.push('info'),
     warn: () => levels.push('warn'),
   })
-  const source = createEarlyOpsSource(() => 'starting', new Metrics(), log)
+  const source = createEarlyOpsSource({ currentMember: () => undefined }, new Metrics(), log)
   source.onChecked('readyz', 'data_corruption', false)
   // A join: no member yet, a learner that has caught up, a voter, and later a lost quorum.
   for (const [canRead, isVoter] of [

@@ -2,6 +2,7 @@
 
 import { goDuration } from '../../../../base/format/go-duration.js'
 import { visibleJson, visibleText } from '../../../../base/format/visible-text.js'
+import { startupStateText } from '../../../../base/health-state.js'
 import { idToHex } from '../../../../base/ids.js'
 import { CommandFailure, EXIT } from '../../../../cli/command-failure.js'
 import type { Printable } from '../../../../cli/printable.js'
@@ -34,11 +35,12 @@ function paragraph({ severity, about, what, remedy, commands = [] }: Finding): s
 const remedyLine = ({ remedy, commands = [] }: Finding): string =>
   commands.length === 0 ? remedy : `${remedy}: ${commands.join(' && ')}`
 
-const memberText = ({ member, name, status, metrics }: Observation): string => {
+const memberText = ({ member, name, status, metrics, startupState }: Observation): string => {
+  const absence = metrics === undefined ? 'unreachable' : 'no status'
   const marks = [
     ...(status?.leader === member.ID ? ['leader'] : []),
     ...(member.isLearner ? ['learner'] : []),
-    ...(status === undefined ? [metrics === undefined ? 'unreachable' : 'no status'] : []),
+    ...(status === undefined ? [startupState ? startupStateText(startupState) : absence] : []),
   ]
   return visibleText(marks.length === 0 ? name : `${name} (${marks.join(', ')})`)
 }

@@ -1,13 +1,18 @@
 /** Collects the status, metrics and flags of every reachable member. */
 import { errors } from '../../../../base/errors.js'
 import { visibleText } from '../../../../base/format/visible-text.js'
+import { type StartupState, startupStateText } from '../../../../base/health-state.js'
 import { idToHex, memberId } from '../../../../base/ids.js'
 import { CommandFailure, EXIT } from '../../../../cli/command-failure.js'
 import { splitFlag } from '../../../../cli/flag-parser.js'
 import type { ClientOptions, EtcdClient } from '../../../../client/client.js'
 import { ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
-import { LAG_ENTRIES, QUORUM_REMEDY } from '../../../../diagnosis/check-members.js'
+import {
+  LAG_ENTRIES,
+  QUORUM_REMEDY,
+  STARTUP_REMEDIES,
+} from '../../../../diagnosis/check-members.js'
 import { isSpaceShort } from '../../../../diagnosis/check-space.js'
 import {
   clockAheadOf,
@@ -18,6 +23,7 @@ import {
 import { MemberMetrics } from '../../../../diagnosis/member-metrics.js'
 import type { AlarmMember, Member } from '../../../../wire/rpc.js'
 import { fetchFromMember, fetchMetrics } from '../../metrics/fetch.js'
+import { startupStateOf } from '../../metrics/startup-state.js'
 import { connectionOf } from '../../session/connection-flags.js'
 import { addressOf } from '../../session/context.js'
 import { reasonOf } from '../../session/each-endpoint.js'
@@ -36,6 +42,7 @@ interface StatusResult {
   readonly view: ClusterView | undefined
   /** Why the status call or the member list failed; otherwise empty. */
   readonly failure: string
+  readonly startupState?: StartupState | undefined
 }
 
 const idOf = (view: ClusterView | undefined): bigint | undefined => view?.status.header?.memberId
@@ -49,6 +56,19 @@ const noLeaderAt = (endpoint: string, others: readonly string[]): string =>
     ...others.map(visibleText),
     `To recover, ${QUORUM_REMEDY}.`,
   ].join('\n')
+
+function notServingYet(results: readonly StatusResult[]): string {
+  const states = new Set(results.flatMap(({ startupState }) => startupState ?? []))
+  const remedyFor = (state: StartupState): string =>
+    state === 'waiting_for_quorum'
+      ? `To recover, ${QUORUM_REMEDY}.`
+      : `If a member is ${state}, ${STARTUP_REMEDIES[state]}.`
+  return [
+    'no endpoint serves clients yet.',
+    ...results.map(({ endpoint, failure }) => visibleText(`${endpoint}: ${failure}`)),
+    ...[...states].map(remedyFor),
+  ].join('\n')
+}
 
 class Examiner {
   readonly #session: Session
@@ -109,7 +129,13 @@ class Examiner {
   async #status(endpoint: string): Promise<StatusResult> {
     const given = { ...(await this.#session.settings()), endpoints: [endpoint] }
     const { user, password: _password, ...settings } = given
-    const anonymous = await this.#statusWith(endpoint, settings)
+    const calling = this.#statusWith(endpoint, settings)
+    const failure = calling.then((result) => result.failure)
+    const options = { tls: settings.tls, timeoutMs: this.#timeoutMs }
+    const startupState = await startupStateOf(endpoint, failure, options)
+    const anonymous = await calling
+    if (startupState !== undefined && anonymous.view === undefined)
+      return { ...anonymous, startupState, failure: `it is ${startupStateText(startupState)}` }
     if (anonymous.failure !== reasonFor('USER_EMPTY')) return anonymous
     this.#needLogin.add(endpoint)
     if (user === undefined) return anonymous
@@ -163,6 +189,8 @@ class Examiner {
     const reference = views.find(({ status }) => status.leader !== 0n) ?? views[0]
     if (reference !== undefined) return reference
     const failures = results.map(({ endpoint, failure }) => `${endpoint}: ${failure}`)
+    if (results.some(({ startupState }) => startupState !== undefined))
+      throw new CommandFailure(notServingYet(results), EXIT.findings)
     const leaderless = await this.#leaderless()
     if (leaderless !== undefined) {
       const others = failures.filter((_, at) => results[at]?.endpoint !== leaderless)
@@ -199,6 +227,7 @@ class Examiner {
       view !== undefined && idOf(view) === member.ID && !areSeparate(reference, view)
     let view = given.map((result) => result.view).find(isOfMember)
     const failures: string[] = []
+    let startupState: StartupState | undefined
     for (const url of view === undefined ? member.clientURLs : []) {
       const result = given.find(({ endpoint }) => endpoint === url) ?? (await this.#status(url))
       if (result.view !== undefined) this.#views.set(url, result.view)
@@ -206,6 +235,7 @@ class Examiner {
         view = result.view
         break
       }
+      startupState ??= result.startupState
       const stranger = 'a different member or cluster responds at that URL'
       failures.push(result.view === undefined ? result.failure : stranger)
     }
@@ -213,7 +243,8 @@ class Examiner {
     const running = view?.endpoint ?? member.clientURLs.find((url) => this.#needLogin.has(url))
     const endpoint = running ?? (member.clientURLs.join(',') || 'no URL')
     const failure = view === undefined ? failures.join('; ') || 'it has no client URL yet' : ''
-    return { ...NO_DETAILS, member, name, endpoint, status: view?.status, failure }
+    const absence = view === undefined && { startupState }
+    return { ...NO_DETAILS, ...absence, member, name, endpoint, status: view?.status, failure }
   }
 
   async #withDetails(observation: Observation, newestIndex: number): Promise<Observation> {

@@ -1,5 +1,6 @@
 /** Converts samples to the table cells of `top`. */
 import { humanSize } from '../../../../base/format/human-size.js'
+import { startupStateText } from '../../../../base/health-state.js'
 import { idToHex } from '../../../../base/ids.js'
 import { type Histogram, quantileBetween } from '../../../../diagnosis/histogram.js'
 import type { MemberMetrics } from '../../../../diagnosis/member-metrics.js'
@@ -48,7 +49,8 @@ export function nameOf({ status, metrics, endpoint }: Sample, members: readonly 
 }
 
 /** Falls back on the metrics, which need neither a login nor a quorum. */
-export function roleOf({ status, metrics, failure }: Sample): string {
+export function roleOf({ status, metrics, failure, startupState }: Sample): string {
+  if (startupState !== undefined) return startupStateText(startupState)
   if (status !== undefined) {
     if (status.leader === 0n) return 'no leader'
     if (status.isLearner) return 'learner'

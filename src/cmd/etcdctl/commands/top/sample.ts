@@ -1,8 +1,10 @@
 /** The status and metrics of one endpoint at one moment. */
+import type { StartupState } from '../../../../base/health-state.js'
 import { METHODS } from '../../../../client/methods.js'
 import { MemberMetrics } from '../../../../diagnosis/member-metrics.js'
 import type { StatusResponse } from '../../../../wire/rpc.js'
 import { fetchMetrics } from '../../metrics/fetch.js'
+import { startupStateOf } from '../../metrics/startup-state.js'
 import { callerOf, reasonOf } from '../../session/each-endpoint.js'
 import type { Session } from '../../session/session.js'
 
@@ -15,6 +17,8 @@ export interface Sample {
   readonly tookMs: number
   /** The error of the status call; empty on success. */
   readonly failure: string
+  /** Set if the member is running, but serves no clients yet. */
+  readonly startupState?: StartupState | undefined
   /** Undefined if the metrics could not be fetched. */
   readonly metrics: MemberMetrics | undefined
 }
@@ -30,12 +34,16 @@ export async function samplerOf(session: Session, endpoint: string): Promise<Sam
     const scrape = fetchMetrics(endpoint, { tls, timeoutMs })
       .catch(() => '')
       .then((text) => ({ atMs: performance.now(), metrics: new MemberMetrics(text) }))
-    const result = await call(METHODS.status, {}, timeoutMs).then(
+    const calling = call(METHODS.status, {}, timeoutMs).then(
       (status) => ({ status, failure: '' }),
       (error: unknown) => ({ status: undefined, failure: reasonOf(error) }),
     )
+    const failure = calling.then((result) => result.failure)
+    const probe = startupStateOf(endpoint, failure, { tls, timeoutMs })
+    const result = await calling
     const tookMs = performance.now() - startedMs
     const { atMs, metrics } = await scrape
-    return { ...result, endpoint, tookMs, atMs, metrics: metrics.isEmpty ? undefined : metrics }
+    const sample = { ...result, endpoint, tookMs, atMs, startupState: await probe }
+    return { ...sample, metrics: metrics.isEmpty ? undefined : metrics }
   }
 }

@@ -69,8 +69,10 @@ async function printOnce(session: Session, all: AsyncIterable<Poll>): Promise<vo
       table: () => ({ header: TOP_COLUMNS, rows: rowsOf(second, first) }),
     })
     if (second.samples.every(({ status }) => status === undefined)) {
-      const hasMetrics = second.samples.some(({ metrics }) => metrics !== undefined)
-      const message = hasMetrics ? 'no endpoint reports its status' : 'no endpoint responds'
+      const isRunning = second.samples.some(
+        (one) => (one.metrics ?? one.startupState) !== undefined,
+      )
+      const message = isRunning ? 'no endpoint reports its status' : 'no endpoint responds'
       throw new CommandFailure(message, EXIT.badConnection)
     }
     return
