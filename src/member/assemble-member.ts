@@ -180,7 +180,10 @@ export function assembleMember(options: MemberOptions): MemberParts {
     onRemoved,
     removedAtStart: options.removedAtStart,
     settings,
-    stageSnapshot,
+    stageSnapshot: (message, body) => {
+      if (message.snapshot !== undefined) health.onSnapshotOffered(message.snapshot.metadata.index)
+      return stageSnapshot(message, body)
+    },
     wal,
     current,
     runState,

@@ -127,7 +127,8 @@ export const FAMILIES = {
   etcd_server_heartbeat_interval_seconds: gauge('Time between two heartbeats of a leader.'),
   etcd_server_election_timeout_seconds: gauge('Time without a leader before an election.'),
   etcd_server_unhealthy: gauge(
-    '1 for the reason why this member cannot serve: no_leader, disk_full, disk_stalled or apply_lag.',
+    '1 for the reason why this member cannot serve: no_leader, disk_full, disk_stalled, ' +
+      'awaiting_snapshot or apply_lag.',
     ['reason'],
   ),
   etcd_disk_free_bytes: gauge(

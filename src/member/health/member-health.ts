@@ -1,5 +1,5 @@
 import { type HealthState, UNHEALTHY_REASONS } from '../../base/health-state.js'
-import type { MemberId } from '../../base/ids.js'
+import type { LogIndex, MemberId } from '../../base/ids.js'
 import type { Message } from '../../wire/raftpb.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
@@ -30,6 +30,8 @@ interface MemberHealthOptions
  *   enough if a quorum has had the entries on disk for that long, which only a minority can find.
  * - `no_leader`: a leader has not heard from a quorum for one election timeout, or another member
  *   has not heard from a leader for longer than an election takes.
+ * - `awaiting_snapshot`: the leader has begun to send a snapshot, and its index is not applied yet.
+ *   This lasts between the attempts of a transfer that fails.
  * - `apply_lag`: an entry has been committed for the request timeout and is still not applied.
  *
  * Time is counted in ticks, so a busy event loop is not mistaken for a silent peer or a slow disk.
@@ -49,6 +51,8 @@ export class MemberHealth {
   #silenceTicksMax: number
   /** Above the local commit index while this member is catching up. */
   #leaderCommit = 0
+  /** The index of the last snapshot that began to arrive. */
+  #snapshotIndex = 0
   #stateAtTick: HealthState = 'healthy'
 
   constructor(options: MemberHealthOptions) {
@@ -95,6 +99,11 @@ export class MemberHealth {
     if (commit > this.#leaderCommit) this.#leaderCommit = commit
   }
 
+  /** A snapshot begins to arrive. Until then, a member that far behind learns no commit index. */
+  onSnapshotOffered(index: LogIndex): void {
+    this.#snapshotIndex = index
+  }
+
   /** Called each `tickMs`. */
   tick(): void {
     const { log, logWriter, node } = this.#options
@@ -123,6 +132,7 @@ export class MemberHealth {
     if (this.#options.space?.isFull) return 'disk_full'
     if (this.isDiskBehindQuorum || this.isDiskHung) return 'disk_stalled'
     if (this.#ticks - this.#contactTick > this.#silenceTicksMax) return 'no_leader'
+    if (loop.appliedIndex < this.#snapshotIndex) return 'awaiting_snapshot'
     return loop.appliedIndex < this.#commits.ago(this.#requestTicks) ? 'apply_lag' : 'healthy'
   }
 

@@ -171,6 +171,35 @@ test('a leader whose backend accepts no more changes reports its apply lag and h
   expect(leader()).toBeGreaterThan(0)
 })
 
+test('a member is unhealthy from the start of a snapshot transfer until it has caught up', async () => {
+  group = await MemberGroup.start(3, {
+    settings: { snapshotCount: 5, catchUpEntries: 1, cutSlackEntries: 0 },
+  })
+  const { events } = group.host(1)
+  const receive = events.receiveSnapshot.bind(events)
+  let arrive = (): void => undefined
+  const transfer = vi.spyOn(events, 'receiveSnapshot').mockImplementation((message, body) => {
+    async function* slowly(): AsyncGenerator<Uint8Array> {
+      await new Promise<void>((resolve) => {
+        arrive = resolve
+      })
+      yield* body
+    }
+    return receive(message, slowly())
+  })
+  group.host(1).isCutOff = true
+  for (let count = 0; count < 20; count++) await group.put(0, 'key')
+  await group.advance(3000)
+  group.host(1).isCutOff = false
+  await group.advance(5 * TICK_MS)
+  expect(transfer).toHaveBeenCalledOnce()
+  expect(states()).toEqual(['healthy', 'awaiting_snapshot', 'healthy'])
+  expect(redirects()).toEqual([false, true, false])
+  arrive()
+  await group.advance(5 * TICK_MS)
+  expect(states()).toEqual(HEALTHY)
+})
+
 test('a failed handover is retried after three election timeouts, with the other follower', async () => {
   for (const at of [1, 2]) {
     const { events } = group.host(at)
