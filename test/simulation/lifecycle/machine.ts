@@ -8,6 +8,7 @@ import { setAside } from '../../../src/join/removed-member-data.js'
 import { makeDurableDirectory } from '../../../src/member/compose/durable-directory.js'
 import type { StartPoint } from '../../../src/member/compose/start-point.js'
 import type { Member } from '../../../src/member/member.js'
+import type { Log } from '../../../src/ports/log.js'
 import type { WalLocation } from '../../../src/server/bootstrap/find-start.js'
 import { persistForcedCluster } from '../../../src/server/bootstrap/force-new-cluster.js'
 import { BootstrapError } from '../../../src/server/lifecycle/bootstrap-error.js'
@@ -156,12 +157,16 @@ export class Machine implements Listener {
     }
     const peerCallers = () => this.#callers.all
     const flags = steps.planSettingsOf(config, node.clock.wallMs())
-    const known = await node.recover(place, flags, async (membership, wait) => {
+    // Recovery inspects the files once more after the wait, and only then sets them aside.
+    const warn: Log['warn'] = (message, fields) => {
+      place.log.warn(message, fields)
+      if (message.endsWith('its data were set aside')) this.#onSetAside('corrupt-member-replaced')
+    }
+    const watched = { ...place, log: { ...place.log, warn } }
+    const known = await node.recover(watched, flags, async (membership, wait) => {
       if (config.join === undefined) throw new Error('every machine has --join')
       const start = { ...place, config, join: config.join, publishBootstrapStatus, peerCallers }
-      const reason = await steps.createJoining(start, ports).awaitReplaceable(membership, wait)
-      if (reason === undefined) this.#onSetAside('corrupt-member-replaced')
-      return reason
+      return steps.createJoining(start, ports).awaitReplaceable(membership, wait)
     })
     makeDurableDirectory(node.disk, `${DATA_DIRECTORY}/snap`)
     return steps.findStart(
