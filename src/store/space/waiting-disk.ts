@@ -3,8 +3,8 @@ import type { DiskSpace } from './disk-space.js'
 
 /**
  * The disk of the WAL and the snapshot files. An asynchronous write that finds the disk full stays
- * in flight until there is space, so the member treats a full disk like a stalled one. That includes
- * the write that creates a lazy file.
+ * in flight until there is space, so the member treats a full disk like a stalled one. That
+ * includes the write that creates a lazy file.
  */
 export const waitingDisk = (disk: Disk, space: DiskSpace): Disk => ({
   stat: (path) => disk.stat(path),
