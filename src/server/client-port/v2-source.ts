@@ -58,6 +58,16 @@ function membershipOutcome(
   }
 }
 
+const ETCD_WITHOUT_V2 =
+  'v2 writes and quorum reads are rejected while the cluster has members of etcd 3.6 or later, ' +
+  'which cannot apply them; use the v3 API, or replace those members'
+
+/** Whether a v2 entry would make a member panic, at once and at every start. */
+function hasEtcdWithoutV2(member: Member): boolean {
+  const { version } = member.membership
+  return version?.major === 3 && version.minor >= 6 && !member.hasNoEtcdMembers
+}
+
 /** Binds the v2 API to `member`. */
 export function createMemberSource(options: MemberSourceOptions): V2Source {
   const { member, clock } = options
@@ -74,8 +84,10 @@ export function createMemberSource(options: MemberSourceOptions): V2Source {
     term: () => member.term,
     isVersionDecided: () => member.membership.version !== undefined,
     hasNoEtcdMembers: () => member.hasNoEtcdMembers,
-    propose: (operation, done, client) =>
-      member.proposeV2(operation, (outcome) => done(v2Outcome(outcome)), client),
+    propose: (operation, done, client) => {
+      if (hasEtcdWithoutV2(member)) done({ kind: 'failed', reason: ETCD_WITHOUT_V2 })
+      else member.proposeV2(operation, (outcome) => done(v2Outcome(outcome)), client)
+    },
     isV3AuthEnabled: () => member.auth.isEnabled,
     members: () => member.membership.members(),
     leaderId: () => member.leaderId,

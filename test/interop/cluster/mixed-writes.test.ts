@@ -9,6 +9,7 @@ import { Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { IS_LONG, onlyLong } from '../support/long-run.js'
 import { describeWith } from '../support/requirements.js'
+import { until } from '../support/until.js'
 
 const KINDS = ['etcd', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7'] as const
 const ROUNDS = IS_LONG ? Number(process.env.MIXED_ROUNDS ?? 12) : 2
@@ -84,5 +85,20 @@ for (const [kind, kinds, title] of KINDS.flatMap((kind) => [
         await cluster.ctl(['compaction', String(compacted)])
         expect([...(await cluster.hashes())]).toHaveLength(1)
       }
+    })
+
+    test('accept a v2 write only if every member can apply it', async () => {
+      const url = `${cluster.members[0]?.clientUrl}/v2/keys/a`
+      await until('the cluster has its version', async () => {
+        const response = await fetch(`${cluster.members[0]?.clientUrl}/version`)
+        return (await response.text()).includes(
+          `"etcdcluster":"${kind.slice('etcd-'.length) || '3.4'}`,
+        )
+      })
+      const response = await fetch(url, { method: 'PUT' })
+      const isRejected = (await response.text()).includes('members of etcd 3.6 or later')
+      expect([response.status, isRejected]).toEqual(
+        /3\.[67]/.test(kind) ? [500, true] : [201, false],
+      )
     })
   })
