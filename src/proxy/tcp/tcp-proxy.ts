@@ -2,6 +2,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net'
 import { failureText } from '../../base/failure-text.js'
 import { joinHostPort } from '../../base/net/host-port.js'
 import { networkErrorText } from '../../net/peer/http/dial.js'
+import { lookupAllFamilies } from '../../net/peer/http/host-lookup.js'
 import { setInterval } from '../../platform/timers.js'
 import type { Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
@@ -43,7 +44,8 @@ interface Remote extends TcpRemote {
 
 function dial({ host, port }: TcpRemote): Promise<Socket> {
   return new Promise((resolve, reject) => {
-    const socket = connect({ host, port, allowHalfOpen: true, noDelay: true })
+    const lookup = lookupAllFamilies()
+    const socket = connect({ host, port, lookup, allowHalfOpen: true, noDelay: true })
     socket.setTimeout(DIAL_TIMEOUT_MS, () => socket.destroy(new Error('i/o timeout')))
     socket.on('error', reject)
     socket.once('connect', () => {

@@ -8,6 +8,7 @@ import { invariant } from '../../../base/invariant.js'
 import { enableKeepAlive } from '../../../runtime/tcp-keep-alive.js'
 import { DIAL_ERROR_MESSAGES } from './dial-errors.js'
 import type { DialUrl } from './dial-url.js'
+import { lookupAllFamilies } from './host-lookup.js'
 import { NODE_TIMERS, type PeerTimers } from './peer-timers.js'
 import { serverNameOption } from './server-name.js'
 
@@ -38,13 +39,17 @@ const isUnix = (url: DialUrl): boolean => url.protocol === 'unix:' || url.protoc
 /** A Unix socket or a TCP address. */
 type DialTarget =
   | { path: string }
-  | { host: string; port: number; localAddress?: string; lookup?: LookupFunction }
+  | { host: string; port: number; localAddress?: string; lookup: LookupFunction }
 
 /** The address to connect to. `unix://host:port` names a socket file `host:port`, as in etcd. */
 function targetOf(url: DialUrl, { localAddress, lookup }: DialOptions): DialTarget {
   if (isUnix(url)) return { path: url.host + url.pathname.replace(/\/$/, '') }
   const port = url.port === '' ? (isTls(url) ? 443 : 80) : Number(url.port)
-  const target = { host: url.hostname.replace(/^\[|\]$/g, ''), port, ...(lookup && { lookup }) }
+  const target = {
+    host: url.hostname.replace(/^\[|\]$/g, ''),
+    port,
+    lookup: lookupAllFamilies(lookup),
+  }
   return localAddress === undefined ? target : { ...target, localAddress }
 }
 

@@ -2,7 +2,7 @@
 // (--experimental-set-member-localaddr), and names its server as Go does. Method: two addresses of loopback.
 
 import { once } from 'node:events'
-import { createServer, Socket } from 'node:net'
+import { createServer, type LookupFunction, Socket } from 'node:net'
 import { type ConnectionOptions, TLSSocket } from 'node:tls'
 import { expect, test, vi } from 'vitest'
 import { dial } from '../../../../src/net/peer/http/dial.js'
@@ -35,4 +35,11 @@ test.each([
   const connectTls = vi.fn((_options: ConnectionOptions) => new TLSSocket(new Socket()))
   dial(parseDialUrl(`https://${host}:1`), { dialTimeoutMs: 30_000, connectTls }).destroy()
   expect(connectTls.mock.calls.map(([options]) => options.servername)).toEqual([servername])
+})
+
+test('a name is resolved in every address family, whatever the interfaces have', async () => {
+  const lookup = vi.fn<LookupFunction>((_host, _options, done) => done(new Error('none'), []))
+  const socket = dial(parseDialUrl('http://a.invalid:1'), { dialTimeoutMs: 30_000, lookup })
+  await once(socket, 'error')
+  expect(lookup.mock.calls.map(([, { hints }]) => hints)).toEqual([0])
 })
