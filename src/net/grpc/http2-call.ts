@@ -28,15 +28,13 @@ import {
   OK_TRAILERS_ONLY,
   RESPONSE_HEADERS,
 } from './response-headers.js'
-import { ServerCall } from './server-call.js'
+import { CONGESTED_REQUESTS_MAX, ServerCall } from './server-call.js'
 import { UPLOAD_BYTES_MIN } from './upload-window.js'
 
 // Limits that apply only while queued output has exhausted the memory budget.
 /** The largest unary response, and the largest on a connection that has queued data already. */
 const EXHAUSTED_REPLY_BYTES_MAX = 64 * 1024
 const BACKLOGGED_REPLY_BYTES_MAX = 512
-/** Requests that a client may send on a stream whose responses it does not read. */
-const CONGESTED_REQUESTS_MAX = 256
 
 /** A call on an HTTP/2 stream: message framing, compression, size limits, headers and trailers. */
 export class Http2Call extends ServerCall implements StreamConsumer {

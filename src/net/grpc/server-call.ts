@@ -24,6 +24,12 @@ import { ChunkSender } from './chunk-sender.js'
 import type { DeadlineEntry } from './deadline-wheel.js'
 import { STATUS } from './status.js'
 
+/**
+ * Requests that a client may send on a stream whose responses it does not read, while queued output
+ * has exhausted the memory budget.
+ */
+export const CONGESTED_REQUESTS_MAX = 256
+
 const reader = new Reader(new Uint8Array(0))
 
 /**

@@ -1,5 +1,6 @@
+import { outOfMemory } from '../../net/grpc/call-failures.js'
 import type { CallHost } from '../../net/grpc/call-host.js'
-import { ServerCall } from '../../net/grpc/server-call.js'
+import { CONGESTED_REQUESTS_MAX, ServerCall } from '../../net/grpc/server-call.js'
 import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import { TO_WORKER } from './frame-kinds.js'
 import type { FrameLink } from './frame-link.js'
@@ -31,6 +32,8 @@ export class WorkerCall extends ServerCall {
   #unacknowledgedBytes = 0
   /** How many of those bytes the `SYNC` in flight covers; 0 if there is none. */
   #syncingBytes = 0
+  /** Requests received while the call was congested, since the last `SYNCED`. */
+  #congestedRequests = 0
   /** A `REPLY` frame was sent, which implies status OK. */
   #hasReplied = false
 
@@ -67,7 +70,17 @@ export class WorkerCall extends ServerCall {
   onSynced(): void {
     this.#unacknowledgedBytes -= this.#syncingBytes
     this.#syncingBytes = 0
+    this.#congestedRequests = 0
     this.onWritable()
+  }
+
+  /** The worker may have passed on thousands of requests before it saw their responses pile up. */
+  override onRequest(bytes: Uint8Array, start: number, end: number): void {
+    super.onRequest(bytes, start, end)
+    if (!this.isCongested) return
+    if (++this.#congestedRequests <= CONGESTED_REQUESTS_MAX || !this.isOutputExhausted) return
+    this.host.memory?.budget.recordRejection('output')
+    this.abort(outOfMemory('output'))
   }
 
   protected override writeReply(response: unknown): void {
