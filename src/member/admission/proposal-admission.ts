@@ -100,6 +100,7 @@ export interface ProposalAdmissionOptions
   readonly leadership: Pick<Leadership, 'electedMs' | 'isLeader' | 'leaderId'>
   readonly loop: Pick<RaftLoop, 'appliedIndex' | 'noteInput' | 'poke'>
   readonly proposals: PendingProposals
+  readonly snapshots?: { readonly isBehind: boolean }
   readonly space?: { checkRejectsGrowth(): boolean } | undefined
 }
 
@@ -110,7 +111,8 @@ export interface ProposalAdmissionOptions
  *
  * - Raft does not accept it (no leader, or a leadership transfer);
  * - the leader is suspected to be gone, and would lose it;
- * - the in-flight window is full.
+ * - the in-flight window is full;
+ * - too much has been applied since the last snapshot, and the next is still being saved.
  *
  * A proposal whose caller has left is never submitted.
  */
@@ -311,8 +313,10 @@ export class ProposalAdmission {
   }
 
   #submitSome(): void {
-    const { clock, leadership, node } = this.#options
+    const { clock, leadership, node, snapshots, space } = this.#options
     if (leadership.leaderId === NO_MEMBER) return
+    // On a full disk, the snapshot may wait for the space that a deletion frees.
+    if (snapshots?.isBehind === true && space?.checkRejectsGrowth() !== true) return
     if (this.#suspicion.isSuspected) {
       mark('member/leader-in-doubt')
       return

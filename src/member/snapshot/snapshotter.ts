@@ -24,6 +24,8 @@ export const UNSAVED_BYTES_MAX = 32 * 1024 ** 2
 const LOG_PER_SNAPSHOT = 4
 /** Caps that payload at this multiple of `logBytesMax`, as a restart holds it in memory. */
 const UNSAVED_SHARE = 1.5
+/** A large snapshot takes seconds to save. Meanwhile the payload may grow to this multiple. */
+const UNSAVED_SHARE_MAX = 2 * UNSAVED_SHARE
 
 /** The membership and the v2 store as of one entry. Later entries do not change it. */
 export interface CapturedSnapshot {
@@ -39,7 +41,7 @@ export interface SnapshotterOptions
   > {
   readonly current: Pick<CurrentState, 'confState' | 'state'>
   readonly runState: Pick<RunState, 'isStopped'>
-  readonly loop: Pick<RaftLoop, 'appliedBytes' | 'writeDeferred'>
+  readonly loop: Pick<RaftLoop, 'appliedBytes' | 'poke' | 'writeDeferred'>
   readonly onFatal: OnFatal
 }
 
@@ -56,6 +58,10 @@ export class Snapshotter {
   /** Index of the newest snapshot on disk. */
   savedIndex: LogIndex
   #isSaving = false
+  /** The snapshot that is being saved takes more than one event-loop iteration to encode. */
+  #isLarge = false
+  /** The loop's `appliedBytes` at the newest snapshot that this member has saved. */
+  #savedAtBytes = 0
   #cutThrough: LogIndex | undefined
   /** `cutThrough` requires a snapshot on disk too. */
   #isSaveDue = false
@@ -69,6 +75,13 @@ export class Snapshotter {
     this.savedIndex = options.snapshotIndex
     this.#dueAtBytes = this.#bytesUntilNext(0)
     if (current.state.membership.downgrade.isEnabled) this.cutThrough(storage.lastIndex())
+  }
+
+  /** Whether new writes must wait for the snapshot, or a restart might not fit in memory. */
+  get isBehind(): boolean {
+    if (!this.#isLarge) return false
+    const { logBytesMax = Number.POSITIVE_INFINITY } = this.#options.settings
+    return this.#options.loop.appliedBytes - this.#savedAtBytes > UNSAVED_SHARE_MAX * logBytesMax
   }
 
   /** Captures the current state; `applied` is the applied index. */
@@ -182,25 +195,27 @@ export class Snapshotter {
         this.#fail(flushFailure)
         return
       }
+      this.#isLarge = true
       captured.encode((failure, snapshot) => {
         if (snapshot === undefined) this.#fail(failure)
         // A received snapshot may have overtaken this one.
-        else if (runState.isStopped || this.savedIndex >= applied) this.#isSaving = false
+        else if (runState.isStopped || this.savedIndex >= applied) this.#endSave(appliedBytes)
         else {
           this.#dueAtBytes = appliedBytes + this.#bytesUntilNext(snapshot.data.length)
-          this.#write(snapshot)
+          this.#isLarge = 'chunks' in snapshot.data
+          this.#write(snapshot, appliedBytes)
         }
       })
     })
   }
 
-  #write(snapshot: LargeSnapshot): void {
+  #write(snapshot: LargeSnapshot, appliedBytes: number): void {
     const { log, loop, storage, wal } = this.#options
     const { index } = snapshot.metadata
     // A restart ignores a snapshot whose index is above the commit index in the WAL.
     loop.writeDeferred()
     wal.saveSnapshot(snapshot, (failure) => {
-      this.#isSaving = false
+      this.#endSave(appliedBytes)
       if (failure !== undefined) {
         this.#fail(failure)
         return
@@ -210,6 +225,13 @@ export class Snapshotter {
       const cut = storage.firstIndex() - 1
       if (cut > 0) log.info('compacted Raft logs', { 'compact-index': cut })
     })
+  }
+
+  #endSave(appliedBytes: number): void {
+    if (this.isBehind) this.#options.loop.poke()
+    this.#isSaving = false
+    this.#isLarge = false
+    this.#savedAtBytes = appliedBytes
   }
 
   /** A shutdown can interrupt the save; that is not a fatal error. */
