@@ -5,6 +5,7 @@
  * `needs` lists `root`, programs on the PATH, and paths. A `background` suite mostly waits, and runs alongside the others.
  * An `exclusive` suite rebuilds dist/, and starts only when no other suite is running.
  */
+import { existsSync } from 'node:fs'
 
 /** The default reporter prints nothing until a file ends, which can take an hour. */
 const vitest = (project, files = '') =>
@@ -14,7 +15,8 @@ const smallMemory = vitest('release', 'test/release/small-memory.test.ts')
 
 const GO_SUITE = ['root', 'go', 'unshare', 'ip', 'curl']
 const ETCD = ['etcd', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7']
-const MEMORY_CGROUP = ['root', '/sys/fs/cgroup/memory/memory.limit_in_bytes']
+const CGROUP_V2 = '/sys/fs/cgroup/cgroup.subtree_control'
+const MEMORY_CGROUP = ['root', existsSync(CGROUP_V2) ? CGROUP_V2 : '/sys/fs/cgroup/memory']
 const CONTAINERS = ['root', 'podman', 'runc', 'iptables', 'mmdebstrap']
 const CLUSTER_SCRIPT = process.env.KUBE_CLUSTER_SCRIPT ?? '../shared/cases/kubernetes/cluster.sh'
 
@@ -73,14 +75,15 @@ export const SUITES = [
     minutes: 20,
     needs: MEMORY_CGROUP,
     // The manual asks for 256 MiB if values have hundreds of kilobytes. Long rounds of such values would fill the quota.
-    command: `export SMALL_MEMORY_ROUNDS=10
+    command: `export MEMORY_CGROUP=required SMALL_MEMORY_ROUNDS=10
       SMALL_MEMORY_MEBIBYTES=128,256 SMALL_MEMORY_LOAD_MS=20000 ${smallMemory} &&
       SMALL_MEMORY_MEBIBYTES=256 SMALL_MEMORY_VALUE_BYTES=300000 ${smallMemory}`,
   },
   {
     name: 'floods',
     minutes: 10,
-    command: `FLOOD_FACTOR=10 ${vitest('release', 'test/release/floods-in-little-memory.test.ts')}`,
+    needs: MEMORY_CGROUP,
+    command: `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('release', 'test/release/floods-in-little-memory.test.ts')}`,
   },
   {
     name: 'fuzz',
