@@ -269,6 +269,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     leadership,
     loop,
     proposals,
+    snapshots,
     space,
   })
   const reads = new LinearizableReads({
