@@ -1,4 +1,4 @@
-/** Checks when certificates and the CAs that signed them expire. */
+/** Checks when certificates and the CAs that signed them expire, and the size of their keys. */
 import { type Examination, listed, type Observation } from './examination.js'
 import type { Finding, Severity } from './finding.js'
 import { hasExtensions } from './suggestion.js'
@@ -10,6 +10,8 @@ const DANGER_DAYS = 7
 
 const CERTIFICATE_END = 'etcd_server_certificate_end_timestamp_seconds'
 const CA_END = 'etcd_server_ca_end_timestamp_seconds'
+const RSA_BITS = 'etcd_server_certificate_rsa_key_bits'
+const RSA_BITS_ADVISED = 2048
 
 /** The severity of an expiry time and its wording; undefined if it is far away. */
 function expiry(endMs: number | undefined, nowMs: number) {
@@ -73,6 +75,22 @@ function checkCas({ observations, nowMs }: Examination): readonly Finding[] {
   })
 }
 
+function checkKeySizes({ observations }: Examination): readonly Finding[] {
+  return ['client', 'peer'].flatMap((side): readonly Finding[] => {
+    const affected = observations.filter(({ metrics }) =>
+      metrics
+        ?.samples(RSA_BITS)
+        .some(({ labels, value }) => labels.side === side && value > 0 && value < RSA_BITS_ADVISED),
+    )
+    if (affected.length === 0) return []
+    const what =
+      `A certificate or trusted CA for ${side} connections has an RSA key of fewer than ` +
+      `${RSA_BITS_ADVISED} bits. Such a key can be broken, and many TLS libraries reject it.`
+    const remedy = 'rotate it; the server log names the file after "weak RSA key"'
+    return [{ severity: 'advice', about: listed(affected.map(({ name }) => name)), what, remedy }]
+  })
+}
+
 function checkClientCertificate(examination: Examination): readonly Finding[] {
   const found = expiry(examination.clientCertificateEndMs, examination.nowMs)
   if (found === undefined) return []
@@ -82,4 +100,6 @@ function checkClientCertificate(examination: Examination): readonly Finding[] {
 }
 
 export const checkCertificates = (examination: Examination): readonly Finding[] =>
-  [checkCas, checkMemberCertificates, checkClientCertificate].flatMap((check) => check(examination))
+  [checkCas, checkMemberCertificates, checkKeySizes, checkClientCertificate].flatMap((check) =>
+    check(examination),
+  )

@@ -10,13 +10,6 @@ export function underlyingSocket(socket: TLSSocket): Socket | undefined {
   return parent instanceof Socket ? parent : undefined
 }
 
-/** OpenSSL's message about the peer's certificate. `authorizationError` has only the code. */
-export function verifyError(socket: TLSSocket): Error | undefined {
-  if (!isRuntimeTuningEnabled()) return undefined
-  const handle = Reflect.get(socket, '_handle') as { verifyError?: () => Error | null } | null
-  return handle?.verifyError?.() ?? undefined
-}
-
 /**
  * Makes a server use `context` for its next connections. There is no fallback: a server accepts no
  * ready-made context, and ignores `allowPartialTrustChain` when it builds its own.

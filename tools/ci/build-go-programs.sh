@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the Go programs that the tests run: etcd 2.3 and 3.5 to 3.7, h2spec, grpcurl, go-client, etcd's clientv3 tests,
-# go-reads and pprof. They are compiled without inlining, so do not use them for benchmarks.
+# go-reads, go-verifies and pprof. They are compiled without inlining, so do not use them for benchmarks.
 # Usage: tools/ci/build-go-programs.sh DIRECTORY
 set -uo pipefail
 directory=$(mkdir -p "$1" && cd "$1" && pwd) || exit
@@ -17,6 +17,7 @@ code=0
 ./go-client.sh "$directory" || code=$?
 ./clientv3-tests.sh "$directory" || code=$?
 go build -C go-reads -o "$directory/go-reads" . || code=$?
+go build -C go-verifies -o "$directory/go-verifies" . || code=$?
 # `go tool pprof` would compile the standard library again, without the flags above.
 go build -o "$directory/pprof" cmd/pprof || code=$?
 ../../tools/ci/install-go-tools.sh "$directory" || code=$?

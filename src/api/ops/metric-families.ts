@@ -103,6 +103,10 @@ export const FAMILIES = {
     "Earliest expiry of this member's client or peer certificates, in Unix seconds.",
     ['side'],
   ),
+  etcd_server_certificate_rsa_key_bits: gauge(
+    "Size of the smallest RSA key among the member's certificates and trusted CAs; 0 without any.",
+    ['side'],
+  ),
   etcd_server_ca_end_timestamp_seconds: gauge(
     'Expiry of the trusted CA for client or peer connections, in Unix seconds.',
     ['side'],

@@ -10,15 +10,6 @@ import { ProxyError, tunnelTo } from './http-tunnel.js'
 import { type Environment, proxyTo } from './proxy-settings.js'
 import type { TlsDialer } from './tls.js'
 
-const CERTIFICATE_PROBLEMS: Readonly<Record<string, string>> = {
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'x509: certificate signed by unknown authority',
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: 'x509: certificate signed by unknown authority',
-  SELF_SIGNED_CERT_IN_CHAIN: 'x509: certificate signed by unknown authority',
-  DEPTH_ZERO_SELF_SIGNED_CERT: 'x509: certificate signed by unknown authority',
-  CERT_HAS_EXPIRED: 'x509: certificate has expired or is not yet valid',
-  CERT_NOT_YET_VALID: 'x509: certificate has expired or is not yet valid',
-}
-
 type SystemError = NodeJS.ErrnoException & {
   readonly address?: string
   readonly port?: number
@@ -35,16 +26,6 @@ function dialText({ name, address }: Endpoint, error: Error): string {
   if ('path' in address) return `dial unix ${name}: ${why}`
   const where = ip === undefined ? name : ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`
   return `dial tcp ${where}: ${why}`
-}
-
-/** Describes a failed TLS handshake in Go's wording. */
-function handshakeText(error: Error): string {
-  const { code = '' } = error as NodeJS.ErrnoException
-  const known = CERTIFICATE_PROBLEMS[code]
-  if (known !== undefined) return `tls: failed to verify certificate: ${known}`
-  if (error.message.startsWith('x509: '))
-    return `tls: failed to verify certificate: ${error.message}`
-  return handshakeErrorText(error)
 }
 
 /** A failed connection attempt, with the message of gRPC for Go. */
@@ -122,7 +103,7 @@ async function secured(
     return await established(socket, 'secureConnect', signal)
   } catch (error) {
     plain.destroy()
-    const why = handshakeText(error as Error)
+    const why = handshakeErrorText(error as Error)
     throw new DialError(`transport: authentication handshake failed: ${why}`, error)
   }
 }

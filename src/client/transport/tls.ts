@@ -1,8 +1,6 @@
-import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
-import { certificatesIn } from '../../platform/tls/certificate-path.js'
+import type { ConnectionOptions, TLSSocket } from 'node:tls'
 import { connectTls } from '../../platform/tls/connect-tls.js'
-import { outgoingContext, outgoingTls } from '../../platform/tls/outgoing-tls.js'
-import { serverNameProblem } from './server-name.js'
+import { outgoingPem, outgoingTls } from '../../platform/tls/outgoing-tls.js'
 
 /** The client's certificate and trusted CAs, as paths of PEM files or as PEM data. */
 export interface ClientTls {
@@ -29,21 +27,17 @@ export type TlsDialer = (options: ConnectionOptions) => TLSSocket
  * changed are reloaded for the next connection.
  */
 export function tlsDialer(tls: ClientTls): TlsDialer {
-  const { skipVerify = false, serverName = '' } = tls
+  const { serverName = '' } = tls
   const current = [tls.ca, tls.cert, tls.key].some((pem) => pem !== undefined)
     ? fromPem(tls)
     : fromFiles(tls)
   const named = serverName === '' ? {} : { servername: serverName }
-  return (options) => {
-    const all = { ...options, ...current(), ...named, checkServerIdentity: serverNameProblem }
-    return skipVerify ? connect(all) : connectTls(all, () => certificatesIn(String(all.ca ?? '')))
-  }
+  return (options) => connectTls({ ...options, ...current(), ...named })
 }
 
 function fromPem({ ca, cert, key, skipVerify = false }: ClientTls): () => ConnectionOptions {
-  const secureContext = outgoingContext({ ca, cert, key })
-  const common = { secureContext, rejectUnauthorized: !skipVerify }
-  return () => (ca === undefined ? common : { ...common, ca })
+  const options = { ...outgoingPem({ ca, cert, key }), rejectUnauthorized: !skipVerify }
+  return () => options
 }
 
 function fromFiles(tls: ClientTls): () => ConnectionOptions {

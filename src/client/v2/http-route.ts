@@ -15,7 +15,7 @@ export type Route = (url: DialUrl) => RequestOptions
 
 export const DIAL_TIMEOUT_MS = 30_000
 
-const TLS_CODES = /^(?:CERT_|UNABLE_TO_|SELF_SIGNED_|DEPTH_ZERO_|ERR_TLS_|ERR_SSL_|EPROTO)/
+const TLS_CODES = /^(?:ERR_TLS_|ERR_SSL_|EPROTO)/
 
 /** Whether the TLS handshake failed. A retry would fail in the same way. */
 export const isTlsFailure = (error: NodeJS.ErrnoException): boolean =>

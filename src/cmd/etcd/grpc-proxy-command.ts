@@ -15,6 +15,7 @@ import { parseDialUrl } from '../../net/peer/http/dial-url.js'
 import { createLog, type ProcessLog } from '../../platform/log/log.js'
 import type { ConnectionTargets } from '../../platform/sockets/protocol-detection.js'
 import { systemEntropy } from '../../platform/system.js'
+import { connectTls } from '../../platform/tls/connect-tls.js'
 import { outgoingTls } from '../../platform/tls/outgoing-tls.js'
 import { readPem } from '../../platform/tls/pem-files.js'
 import { selfSignedCertificate } from '../../platform/tls/self-signed.js'
@@ -92,7 +93,7 @@ function httpDial(values: FlagValues): DialOptions {
     maxVersion: undefined,
     cipherSuites: [],
   })
-  return { dialTimeoutMs: DIAL_TIMEOUT_MS, tlsClientOptions: options }
+  return { dialTimeoutMs: DIAL_TIMEOUT_MS, tlsClientOptions: options, connectTls }
 }
 
 const tlsVersion = (text: string): TlsVersion | undefined =>

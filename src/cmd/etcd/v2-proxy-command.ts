@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
-import type { ConnectionOptions } from 'node:tls'
 import type { ServerConfig, TlsConfig } from '../../config/server-config.js'
 import { urlTexts } from '../../config/urls/server-url.js'
 import { parseMembers } from '../../core/membership/cluster-member.js'
@@ -11,6 +10,7 @@ import type { DialOptions } from '../../net/peer/http/dial.js'
 import { lookupPeer } from '../../platform/dns/resolve-host.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { systemEntropy } from '../../platform/system.js'
+import { connectTls } from '../../platform/tls/connect-tls.js'
 import { outgoingTls } from '../../platform/tls/outgoing-tls.js'
 import type { Log } from '../../ports/log.js'
 import { ClusterFile } from '../../proxy/v2/cluster-file.js'
@@ -65,7 +65,8 @@ function dialOptions(config: ServerConfig, tls: TlsConfig, isAuto: boolean): Dia
   return {
     lookup: lookupPeer,
     dialTimeoutMs: config.v2Proxy.dialTimeoutMs || NO_LIMIT_MS,
-    tlsClientOptions: (): ConnectionOptions => options(),
+    tlsClientOptions: options,
+    connectTls,
   }
 }
 

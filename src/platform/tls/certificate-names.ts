@@ -38,7 +38,7 @@ export function namesOf(certificate: PeerCertificate): CertificateNames | undefi
   const alternatives = (certificate.subjectaltname ?? '').split(', ')
   const among = (prefix: string): string[] =>
     alternatives.filter((one) => one.startsWith(prefix)).map((one) => one.slice(prefix.length))
-  const { CN } = certificate.subject as { CN?: string | string[] }
+  const { CN } = (certificate.subject ?? {}) as { CN?: string | string[] }
   return {
     commonName: (Array.isArray(CN) ? CN.at(-1) : CN) ?? '',
     dnsNames: among('DNS:'),
@@ -46,9 +46,15 @@ export function namesOf(certificate: PeerCertificate): CertificateNames | undefi
   }
 }
 
-/** `*.example.com` covers one label. */
+const LABELS = '\\w[\\w-]*(?:\\.\\w[\\w-]*)*'
+const HOST_NAME = new RegExp(`^${LABELS}\\.?$`)
+const HOST_PATTERN = new RegExp(`^(?:\\*\\.)?${LABELS}$`)
+
+/** `*.example.com` covers one label, and so does `*.etcd`. Malformed names must be equal. */
 function matchesName(pattern: string, host: string): boolean {
-  const [wanted, given] = [pattern.toLowerCase(), host.toLowerCase().replace(/\.$/, '')]
+  const [wanted, written] = [pattern.toLowerCase(), host.toLowerCase()]
+  if (!HOST_PATTERN.test(pattern) || !HOST_NAME.test(host)) return host !== '' && wanted === written
+  const given = written.replace(/\.$/, '')
   if (!wanted.startsWith('*.')) return wanted === given
   const dot = given.indexOf('.')
   return dot > 0 && given.slice(dot + 1) === wanted.slice(2)

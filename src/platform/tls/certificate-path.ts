@@ -1,111 +1,135 @@
+/**
+ * Finds a path from a certificate to a trusted CA by the rules of Go's `crypto/x509`. OpenSSL tries
+ * only one issuer of each certificate, which it picks by key identifiers and serial numbers, so it
+ * rejects certificates under a renewed or cross-signed CA. It also accepts some that Go rejects.
+ */
 import { X509Certificate } from 'node:crypto'
-import { DER, type DerElement, derChildren, derElement, derNext } from './der.js'
+import { failureText } from '../../base/failure-text.js'
+import { type Certificate, parseCertificate } from './certificate.js'
+import { hasValidPolicies } from './certificate-policies.js'
+import { hasSupportedKey, isSignedBy } from './certificate-signature.js'
+import { nameConstraintProblem } from './name-constraints.js'
 
-/** OIDs of extended key usages (RFC 5280 4.2.1.12). */
-export const USAGE = {
-  any: '2.5.29.37.0',
-  server: '1.3.6.1.5.5.7.3.1',
-  client: '1.3.6.1.5.5.7.3.2',
-} as const
-
-/** Extensions that may be marked critical, by the last component of their OID under 2.5.29. */
-const KNOWN_CRITICAL: ReadonlySet<string> = new Set(
-  // Key usage, alternative names, basic and name constraints, policies, extended usage.
-  [15, 17, 19, 30, 32, 37].map((last) => Buffer.from([0x55, 0x1d, last]).toString('hex')),
-)
-const BASIC_CONSTRAINTS = '551d13'
-/** The tag of the extensions in a certificate (RFC 5280 4.1). */
-const EXTENSIONS = 0xa3
-const PATH_LENGTH_MAX = 10
+/** OIDs of extended key usages in hex (RFC 5280 4.2.1.12). */
+const USAGES = { any: '551d2500', server: '2b06010505070301', client: '2b06010505070302' } as const
 /** Limit of signature checks per certificate, because the chain is untrusted input. */
-const SIGNATURE_CHECKS_MAX = 30
+const SIGNATURE_CHECKS_MAX = 100
 
-interface Constraints {
-  readonly hasUnknownCritical: boolean
-  /** How many intermediate CAs may lie between this CA and the leaf certificate. */
-  readonly intermediatesMax: number
-}
-
-function constraintsOf(raw: Uint8Array): Constraints {
-  const certificate = derElement(raw, 0, raw.length)
-  const toBeSigned = derNext(derChildren(raw, certificate), DER.sequence)
-  let hasUnknownCritical = false
-  let intermediatesMax = Number.POSITIVE_INFINITY
-  for (const field of derChildren(raw, toBeSigned)) {
-    if (field.tag !== EXTENSIONS) continue
-    for (const extension of derChildren(raw, derNext(derChildren(raw, field), DER.sequence))) {
-      const parts = derChildren(raw, extension)
-      const id = derNext(parts, DER.oid)
-      const name = Buffer.from(raw.subarray(id.start, id.end)).toString('hex')
-      const [next, last] = [...parts]
-      const isCritical = next?.tag === DER.boolean && raw[next.start] !== 0
-      if (isCritical && !KNOWN_CRITICAL.has(name)) hasUnknownCritical = true
-      if (name === BASIC_CONSTRAINTS) intermediatesMax = pathLength(raw, last ?? next)
-    }
-  }
-  return { hasUnknownCritical, intermediatesMax }
-}
-
-function pathLength(raw: Uint8Array, value: DerElement | undefined): number {
-  if (value?.tag !== DER.octetString) return 0
-  const constraints = derElement(raw, value.start, value.end)
-  const length = [...derChildren(raw, constraints)].find(({ tag }) => tag === DER.integer)
-  if (length === undefined) return Number.POSITIVE_INFINITY
-  return raw.subarray(length.start, length.end).reduce((sum, byte) => sum * 256 + byte, 0)
-}
-
-/** Parses every certificate in a PEM string. */
+/** Parses every certificate in a PEM string with OpenSSL. Throws if one is malformed. */
 export function certificatesIn(pem: string): readonly X509Certificate[] {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? []
   return blocks.map((block) => new X509Certificate(block))
 }
 
-interface PathOptions {
-  /** The leaf certificate. The rest of the presented chain is linked by `issuerCertificate`. */
-  readonly certificate: X509Certificate
-  readonly anchors: readonly X509Certificate[]
-  /** The required extended key usage, one of USAGE. */
-  readonly usage: string
+export interface PathOptions {
+  readonly anchors: readonly Certificate[]
+  /** What the leaf is used for. */
+  readonly usage: 'server' | 'client'
   readonly nowMs: number
 }
 
-type PathProblem = 'usage' | 'extension' | 'authority'
+/** Why a certificate is rejected. `reason` is Go's message, and `kind` selects the TLS alert. */
+export interface PathProblem {
+  readonly kind: 'unknown-authority' | 'expired' | 'invalid'
+  readonly reason: string
+}
+/** The verified chain from the leaf to a trusted CA, or why there is none. */
+export type PathOutcome = Readonly<{ kind: 'valid'; chain: readonly Certificate[] }> | PathProblem
 
-/**
- * Why a certificate has no valid path to a trust anchor, by Go's rules: the extended usage `any`
- * matches every usage, and the plain key usage is ignored. OpenSSL rejects both cases, and that
- * error hides any that it found earlier. So everything is verified again here, except for names and
- * weak keys, which OpenSSL checks last.
- */
-export function pathProblem(options: PathOptions): PathProblem | undefined {
-  const { certificate, anchors, usage, nowMs } = options
-  const sent: X509Certificate[] = []
-  for (let one = certificate.issuerCertificate; one !== undefined; one = one.issuerCertificate) {
-    if (sent.length === PATH_LENGTH_MAX) return 'authority'
-    sent.push(one)
+const problem = (text: string, kind: PathProblem['kind'] = 'invalid'): PathProblem => ({
+  kind,
+  reason: `tls: failed to verify certificate: x509: ${text}`,
+})
+export const UNKNOWN_AUTHORITY = problem(
+  'certificate signed by unknown authority',
+  'unknown-authority',
+)
+
+/** Verifies the DER certificates that a peer has presented, leaf first. Never throws. */
+export function verifyPath(presented: readonly Buffer[], options: PathOptions): PathOutcome {
+  let certificates: readonly Certificate[]
+  try {
+    certificates = presented.map(parseCertificate)
+    if (certificates[0] !== undefined && !hasSupportedKey(certificates[0]))
+      throw new Error('unsupported type or size of public key')
+  } catch (error) {
+    return { kind: 'invalid', reason: `tls: failed to parse certificate: ${failureText(error)}` }
   }
-  let checks = 0
-  const allowsUsage = (one: X509Certificate): boolean => {
-    // Node.js calls the extended key usages `keyUsage`.
-    const usages = one.keyUsage as readonly string[] | undefined
-    return usages === undefined || usages.includes(usage) || usages.includes(USAGE.any)
+  const [leaf, ...intermediates] = certificates
+  if (leaf === undefined) return UNKNOWN_AUTHORITY
+  const invalid = ownProblem(leaf, 0, options.nowMs)
+  if (invalid !== undefined) return invalid
+  if (options.anchors.some(({ raw }) => raw.equals(leaf.raw))) return checkChain([leaf], options)
+
+  let checksLeft = SIGNATURE_CHECKS_MAX
+  /** A complete chain that was rejected explains more than an issuer that was. */
+  let chainProblem: PathProblem | undefined
+  let issuerProblem: PathProblem | undefined
+  const extend = (chain: readonly Certificate[], last: Certificate): PathOutcome | undefined => {
+    for (const [candidates, isAnchor] of [
+      [options.anchors, true],
+      [intermediates, false],
+    ] as const) {
+      for (const issuer of candidates) {
+        if (issuer.subject !== last.issuer || !mayIssue(issuer, isAnchor)) continue
+        if (chain.some((one) => isSame(one, issuer))) continue
+        if (checksLeft-- <= 0 || !isSignedBy(last, issuer)) continue
+        const unusable = ownProblem(issuer, chain.length - 1, options.nowMs)
+        issuerProblem = unusable ?? issuerProblem
+        if (unusable !== undefined) continue
+        const longer = [...chain, issuer]
+        const outcome = isAnchor ? checkChain(longer, options) : extend(longer, issuer)
+        if (outcome?.kind === 'valid') return outcome
+        chainProblem ??= outcome
+      }
+    }
+    return undefined
   }
-  const isCurrent = (one: X509Certificate): boolean =>
-    Date.parse(one.validFrom) <= nowMs && nowMs <= Date.parse(one.validTo)
-  const isAnchor = (one: X509Certificate): boolean =>
-    anchors.some((anchor) => anchor.fingerprint256 === one.fingerprint256)
-  const hasPath = (from: X509Certificate, intermediates: number): boolean => {
-    if (isAnchor(from)) return true
-    if (intermediates >= PATH_LENGTH_MAX) return false
-    return [...anchors, ...sent].some((issuer) => {
-      if (!from.checkIssued(issuer) || !issuer.ca || checks++ >= SIGNATURE_CHECKS_MAX) return false
-      const { hasUnknownCritical, intermediatesMax } = constraintsOf(issuer.raw)
-      if (hasUnknownCritical || intermediatesMax < intermediates) return false
-      if (!allowsUsage(issuer) || !isCurrent(issuer)) return false
-      return from.verify(issuer.publicKey) && hasPath(issuer, intermediates + 1)
-    })
-  }
-  if (!allowsUsage(certificate)) return 'usage'
-  if (constraintsOf(certificate.raw).hasUnknownCritical) return 'extension'
-  return isCurrent(certificate) && hasPath(certificate, 0) ? undefined : 'authority'
+  return extend([leaf], leaf) ?? chainProblem ?? issuerProblem ?? UNKNOWN_AUTHORITY
+}
+
+/** A cross-signed CA is the same as its original, so that no path loops. */
+const isSame = (a: Certificate, b: Certificate): boolean =>
+  a.subject === b.subject && a.publicKey.equals(b.publicKey) && a.namesId === b.namesId
+
+/** Certificates before version 3 have no extensions, and are CAs only if they are trusted. */
+const mayIssue = ({ isCa, maySign, version }: Certificate, isAnchor: boolean): boolean =>
+  maySign && (isCa ?? (isAnchor && version < 3))
+
+const goTime = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+Z$/, 'Z')
+
+/** The problem if a certificate has expired or is not yet valid. */
+export function timeProblem(
+  { notBeforeMs, notAfterMs }: Pick<Certificate, 'notBeforeMs' | 'notAfterMs'>,
+  nowMs: number,
+): PathProblem | undefined {
+  if (notBeforeMs <= nowMs && nowMs <= notAfterMs) return undefined
+  const bound =
+    nowMs < notBeforeMs ? `before ${goTime(notBeforeMs)}` : `after ${goTime(notAfterMs)}`
+  const text = `certificate has expired or is not yet valid: current time ${goTime(nowMs)}`
+  return problem(`${text} is ${bound}`, 'expired')
+}
+
+function ownProblem(
+  certificate: Certificate,
+  intermediatesBelow: number,
+  nowMs: number,
+): PathProblem | undefined {
+  if (certificate.hasUnhandledCritical) return problem('unhandled critical extension')
+  if (intermediatesBelow > certificate.intermediatesMax)
+    return problem('too many intermediates for path length constraint')
+  return timeProblem(certificate, nowMs)
+}
+
+/** Applies the rules that concern a whole chain. The plain key usage of the leaf is ignored. */
+function checkChain(chain: readonly Certificate[], { usage }: PathOptions): PathOutcome {
+  if (!hasValidPolicies(chain)) return problem('no valid chains built: invalid policies')
+  const allowsUsage = ({ usages }: Certificate): boolean =>
+    usages.length === 0 || usages.includes(USAGES[usage]) || usages.includes(USAGES.any)
+  if (!chain.every(allowsUsage)) return problem('certificate specifies an incompatible key usage')
+  const badName = nameConstraintProblem(chain)
+  if (badName === undefined) return { kind: 'valid', chain }
+  return problem(
+    `a root or intermediate certificate is not authorized to sign for this name: ${badName}`,
+  )
 }

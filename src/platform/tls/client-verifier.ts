@@ -1,9 +1,9 @@
-import type { X509Certificate } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
-import { verifyError } from '../../runtime/tls-internals.js'
+import type { Certificate } from './certificate.js'
 import { type AllowedNames, nameProblem, namesOf } from './certificate-names.js'
-import { pathProblem, USAGE } from './certificate-path.js'
+import { type PathOutcome, timeProblem, verifyPath } from './certificate-path.js'
 import { ALERT, type Alert } from './handshake-alert.js'
+import { presentedChain } from './peer-chain.js'
 import type { RevocationList } from './revocation-list.js'
 import type { Trust } from './trusted-cas.js'
 
@@ -13,38 +13,22 @@ export interface VerificationFailure {
   readonly alert: Alert
 }
 
-const goTime = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+Z$/, 'Z')
-const INVALID = 'tls: failed to verify certificate: x509: '
+const ALERTS = {
+  'unknown-authority': ALERT.unknownCa,
+  expired: ALERT.certificateExpired,
+  invalid: ALERT.badCertificate,
+} as const
 
-/** OpenSSL's codes for a chain that reaches no trusted CA, or has an issuer that is not a CA. */
-const UNKNOWN_AUTHORITY: ReadonlySet<string> = new Set([
-  'CERT_CHAIN_TOO_LONG',
-  'CERT_SIGNATURE_FAILURE',
-  'DEPTH_ZERO_SELF_SIGNED_CERT',
-  'INVALID_CA',
-  'SELF_SIGNED_CERT_IN_CHAIN',
-  'UNABLE_TO_GET_ISSUER_CERT',
-  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
-  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
-])
-const VALIDITY_CODES: ReadonlySet<string> = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID'])
-const UNKNOWN = 'certificate is not valid'
-const OUT_OF_DATE = 'certificate has expired or is not yet valid'
-const BAD_USAGE = 'certificate specifies an incompatible key usage'
-const BAD_EXTENSION = 'unhandled critical extension'
-const TOO_LONG = 'too many intermediates for path length constraint'
-const NO_AUTHORITY = 'certificate signed by unknown authority'
-
-/** Describes the first certificate of a chain that has expired or is not yet valid. */
-function timeProblem(certificate: X509Certificate, nowMs: number): string {
-  const now = `${OUT_OF_DATE}: current time ${goTime(nowMs)}`
-  for (let one: X509Certificate | undefined = certificate; one; one = one.issuerCertificate) {
-    const [from, to] = [Date.parse(one.validFrom), Date.parse(one.validTo)]
-    if (nowMs > to) return `${now} is after ${goTime(to)}`
-    if (nowMs < from) return `${now} is before ${goTime(from)}`
-  }
-  return OUT_OF_DATE
+/** What an open connection needs to know of its verified chain. */
+interface VerifiedClient {
+  readonly commonNames: readonly string[]
+  readonly firstToExpire: Pick<Certificate, 'notBeforeMs' | 'notAfterMs'>
 }
+const verifiedClients = new WeakMap<TLSSocket, VerifiedClient>()
+
+/** The common names in a client's verified chain, leaf first; empty if it has none. */
+export const verifiedCommonNames = (socket: TLSSocket): readonly string[] =>
+  verifiedClients.get(socket)?.commonNames ?? []
 
 interface ClientRules extends AllowedNames {
   /** The trusted CAs for the next handshake. */
@@ -65,19 +49,17 @@ export class ClientVerifier {
    * `requestCert` and without `rejectUnauthorized`.
    */
   verify(socket: TLSSocket): VerificationFailure | undefined {
-    const certificate = socket.getPeerX509Certificate()
-    if (certificate === undefined) {
+    const names = namesOf(socket.getPeerCertificate())
+    if (names === undefined) {
       const isTls13 = socket.getProtocol() === 'TLSv1.3'
       const alert = isTls13 ? ALERT.certificateRequired : ALERT.handshakeFailure
       return { reason: "tls: client didn't provide a certificate", alert }
     }
-    if (!socket.authorized) {
-      const rejection = this.#chainProblem(socket, certificate)
-      if (rejection !== undefined) return rejection
-    }
-    const badName = nameProblem(namesOf(socket.getPeerCertificate()), this.#rules)
+    const outcome = this.#verifyChain(socket)
+    if (outcome.kind !== 'valid') return { reason: outcome.reason, alert: ALERTS[outcome.kind] }
+    const badName = nameProblem(names, this.#rules)
     if (badName !== undefined) return { reason: badName, alert: ALERT.badCertificate }
-    const reason = this.#rules.revocationList?.problem(certificate)
+    const reason = this.#rules.revocationList?.problem(presentedChain(socket))
     return reason === undefined ? undefined : { reason, alert: ALERT.certificateRevoked }
   }
 
@@ -86,42 +68,32 @@ export class ClientVerifier {
    * since expired or been revoked, or its CA is no longer trusted.
    */
   reverify(socket: TLSSocket, sinceMs: number): string | undefined {
-    const certificate = socket.getPeerX509Certificate()
-    const nowMs = Date.now()
-    for (let one = certificate; one !== undefined; one = one.issuerCertificate) {
-      const endMs = Date.parse(one.validTo)
-      if (sinceMs <= endMs && endMs < nowMs) return INVALID + timeProblem(one, nowMs)
+    const verified = verifiedClients.get(socket)
+    if (verified === undefined) return undefined
+    const hasExpired = timeProblem(verified.firstToExpire, Date.now()) !== undefined
+    if (hasExpired || this.#rules.trust().sinceMs > sinceMs) {
+      const outcome = this.#verifyChain(socket)
+      if (outcome.kind !== 'valid') return outcome.reason
     }
-    if (certificate === undefined) return undefined
-    const trust = this.#rules.trust()
-    if (trust.sinceMs > sinceMs) {
-      const path = { certificate, anchors: trust.anchors, usage: USAGE.client, nowMs }
-      if (pathProblem(path) !== undefined) return INVALID + NO_AUTHORITY
-    }
-    return this.#rules.revocationList?.problem(certificate)
+    return this.#rules.revocationList?.problem(presentedChain(socket))
   }
 
-  #chainProblem(socket: TLSSocket, certificate: X509Certificate): VerificationFailure | undefined {
-    // Node.js types this as an Error, but the value is the error code.
-    const code = String(socket.authorizationError)
-    const nowMs = Date.now()
-    const reject = (text: string, alert: Alert): VerificationFailure => ({
-      reason: INVALID + text,
-      alert,
+  #verifyChain(socket: TLSSocket): PathOutcome {
+    const anchors = this.#rules.trust().parsed
+    const outcome = verifyPath(presentedChain(socket), {
+      anchors,
+      usage: 'client',
+      nowMs: Date.now(),
     })
-    const unknown = reject(NO_AUTHORITY, ALERT.unknownCa)
-    if (code === 'INVALID_PURPOSE') {
-      const { anchors } = this.#rules.trust()
-      const problem = pathProblem({ certificate, anchors, usage: USAGE.client, nowMs })
-      if (problem === undefined) return undefined
-      if (problem === 'authority') return unknown
-      return reject(problem === 'usage' ? BAD_USAGE : BAD_EXTENSION, ALERT.badCertificate)
-    }
-    if (VALIDITY_CODES.has(code))
-      return reject(timeProblem(certificate, nowMs), ALERT.certificateExpired)
-    if (UNKNOWN_AUTHORITY.has(code)) return unknown
-    const text =
-      code === 'PATH_LENGTH_EXCEEDED' ? TOO_LONG : (verifyError(socket)?.message ?? UNKNOWN)
-    return reject(text, ALERT.badCertificate)
+    // This replaces OpenSSL's verdict for everything that serves the connection.
+    socket.authorized = outcome.kind === 'valid'
+    if (outcome.kind !== 'valid') return outcome
+    const { chain } = outcome
+    const { notBeforeMs, notAfterMs } = chain.reduce((a, b) =>
+      b.notAfterMs < a.notAfterMs ? b : a,
+    )
+    const commonNames = chain.map(({ commonName }) => commonName)
+    verifiedClients.set(socket, { commonNames, firstToExpire: { notBeforeMs, notAfterMs } })
+    return outcome
   }
 }

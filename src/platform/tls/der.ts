@@ -9,6 +9,7 @@ export const DER = {
   utcTime: 0x17,
   generalizedTime: 0x18,
   sequence: 0x30,
+  set: 0x31,
 } as const
 
 /** An element's tag and the byte range of its content; `end` is exclusive. */
@@ -59,4 +60,50 @@ export function derNext(elements: Iterator<DerElement>, tag: number): DerElement
   const { value, done } = elements.next()
   if (done === true || value.tag !== tag) throw new Error('asn1: structure error')
   return value
+}
+
+/** An element together with its bytes, for small nested structures. */
+export class DerValue {
+  readonly tag: number
+  /** The element with its tag and length, and without them. */
+  readonly raw: Buffer
+  readonly content: Buffer
+
+  /** The element at the start of `bytes`. Throws if it is truncated. */
+  static of(bytes: Buffer): DerValue {
+    return new DerValue(bytes, 0)
+  }
+
+  private constructor(bytes: Buffer, at: number) {
+    const { tag, start, end } = derElement(bytes, at, bytes.length)
+    this.tag = tag
+    this.raw = bytes.subarray(at, end)
+    this.content = bytes.subarray(start, end)
+  }
+
+  /** The elements within this one. Throws if it does not have this tag. */
+  children(tag: number): DerValue[] {
+    if (this.tag !== tag) throw new Error('asn1: structure error')
+    const children: DerValue[] = []
+    for (let at = 0; at < this.content.length; ) {
+      const child = new DerValue(this.content, at)
+      children.push(child)
+      at += child.raw.length
+    }
+    return children
+  }
+
+  get hex(): string {
+    return this.content.toString('hex')
+  }
+
+  /** The content as a latin1 string. */
+  get text(): string {
+    return this.content.toString('latin1')
+  }
+
+  /** The content as an unsigned integer. */
+  get number(): number {
+    return this.content.reduce((sum, byte) => sum * 256 + byte, 0)
+  }
 }

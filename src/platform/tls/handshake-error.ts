@@ -44,12 +44,16 @@ const TEXTS: Readonly<Record<string, string>> = {
   ERR_TLS_HANDSHAKE_TIMEOUT: TIMED_OUT,
 }
 
+/** The code of the error for a server whose certificate is rejected. */
+export const UNVERIFIED_CODE = 'ERR_TLS_UNVERIFIED_CERTIFICATE'
+
 /** The client closed the connection during the handshake, which is normal for a port probe. */
 export const HUNG_UP = 'EOF'
 
 /** Why a handshake failed, as etcd logs it. */
 export function handshakeErrorText(error: Error): string {
   const { code = '', message, syscall } = error as NodeJS.ErrnoException
+  if (code === UNVERIFIED_CODE) return message
   const alert = /SSL alert number (\d+)/.exec(message)?.[1]
   if (alert !== undefined)
     return `remote error: tls: ${ALERT_TEXTS[Number(alert)] ?? `alert(${alert})`}`

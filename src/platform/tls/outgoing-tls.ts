@@ -1,8 +1,10 @@
 import { type ConnectionOptions, createSecureContext, type SecureContext } from 'node:tls'
 import { decodePem } from '../fs/text-file.js'
+import { withoutCas } from './connect-tls.js'
+import { opensslCiphers } from './openssl-ciphers.js'
 import { type CertificatePair, ReloadedPair } from './reloaded-pair.js'
 import { systemCas } from './system-cas.js'
-import { opensslCiphers, secureVersion, type TlsVersion } from './tls.js'
+import { secureVersion, type TlsVersion } from './tls.js'
 import { type Trust, trustIn } from './trusted-cas.js'
 
 /** TLS options of a pure client, which has no listener. Files are paths; '' = not given. */
@@ -21,29 +23,28 @@ interface OutgoingTlsOptions {
   readonly cipherSuites: readonly string[]
 }
 
-/** JavaScript callers may pass other forms that Node.js accepts, such as an array of CAs. */
+/** JavaScript callers may pass other forms that Node.js accepts, such as an array. */
 const normalized = (pem: string | Buffer): string =>
   typeof pem === 'string' || pem instanceof Uint8Array ? decodePem(pem) : pem
 
-/** A gRPC client's TLS context from PEM data. Without `ca`, the system's CAs are trusted. */
-export function outgoingContext(pem: {
+/** The options for `connectTls` from PEM data. Without `ca`, the system's CAs are trusted. */
+export function outgoingPem(pem: {
   readonly ca: string | Buffer | undefined
   readonly cert: string | Buffer | undefined
   readonly key: string | Buffer | undefined
-}): SecureContext {
-  const ca = (pem.ca && normalized(pem.ca)) ?? systemCas()
-  return createSecureContext({
+}): ConnectionOptions {
+  const ca = pem.ca || systemCas()
+  const options = {
     ciphers: opensslCiphers([]),
-    // As in Go, every certificate in the file is a trust anchor, even an intermediate CA.
-    allowPartialTrustChain: true,
-    ...(ca === undefined ? {} : { ca }),
+    ca,
     ...(pem.cert === undefined ? {} : { cert: normalized(pem.cert) }),
     ...(pem.key === undefined ? {} : { key: normalized(pem.key) }),
-  })
+  }
+  return { ca, secureContext: createSecureContext(withoutCas(options)) }
 }
 
 /**
- * Returns a function that gives the options for one connection. Certificate, key and CAs are
+ * Returns a function that gives the options for `connectTls`. Certificate, key and CAs are
  * reloaded when their files change. Throws if a file cannot be read initially, or if certificate
  * and key do not match.
  */
@@ -56,7 +57,6 @@ export function outgoingTls(options: OutgoingTlsOptions): () => ConnectionOption
     rejectUnauthorized: !options.skipVerification,
     minVersion: secureVersion(options.minVersion),
     ciphers: opensslCiphers(options.cipherSuites),
-    allowPartialTrustChain: true,
     ...(maxVersion === undefined ? {} : { maxVersion: secureVersion(maxVersion) }),
   }
   let cached:
@@ -75,7 +75,7 @@ export function outgoingTls(options: OutgoingTlsOptions): () => ConnectionOption
       ...(trust.pem === undefined ? {} : { ca: trust.pem }),
     }
     if (cached === undefined || cached.presented !== presented || cached.trust !== trust)
-      cached = { presented, trust, context: createSecureContext(dialled) }
+      cached = { presented, trust, context: createSecureContext(withoutCas(dialled)) }
     return { ...dialled, secureContext: cached.context }
   }
 }

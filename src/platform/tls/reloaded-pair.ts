@@ -1,6 +1,7 @@
 import { createSecureContext } from 'node:tls'
 import { failureText } from '../../base/failure-text.js'
 import type { Log } from '../../ports/log.js'
+import { opensslCiphers } from './openssl-ciphers.js'
 import { assertCompletePem, assertPair, fileStamp, readPem } from './pem-files.js'
 
 /** A certificate chain and its key, both in PEM. */
@@ -82,7 +83,7 @@ export class ReloadedPair {
       assertCompletePem(this.#key.path, pair.key)
     }
     // `assertPair` parses only the first certificate. OpenSSL parses the rest of the chain too.
-    createSecureContext(pair)
+    createSecureContext({ ...pair, ciphers: opensslCiphers([]) })
     return pair
   }
 

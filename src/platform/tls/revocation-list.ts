@@ -1,30 +1,20 @@
-import type { X509Certificate } from 'node:crypto'
 import { failureText } from '../../base/failure-text.js'
 import type { Log } from '../../ports/log.js'
 import { decodePem } from '../fs/text-file.js'
+import { parseCertificate } from './certificate.js'
 import { DER, type DerElement, derChildren, derElement, derNext } from './der.js'
 import { fileStamp, readPath } from './pem-files.js'
 
-/** Maximum number of certificates checked per chain. */
-const CHAIN_LENGTH_MAX = 10
 const PEM_START = '-----BEGIN X509 CRL-----'
 const PEM_END = '-----END X509 CRL-----'
 
-/** Formats a serial number as Go prints its bytes: lower case, without leading zero bytes. */
-function serialText(hex: string): string {
-  const digits = hex.toLowerCase().replace(/^(?:00)+/, '')
-  return digits.length % 2 === 0 ? digits : `0${digits}`
-}
-
-/** The serial numbers of a certificate and the rest of its presented chain. */
-function sentSerials(own: X509Certificate): readonly string[] {
-  const serials: string[] = []
-  let certificate: X509Certificate | undefined = own
-  while (certificate !== undefined && serials.length < CHAIN_LENGTH_MAX) {
-    serials.push(serialText(certificate.serialNumber))
-    certificate = certificate.issuerCertificate
+/** A certificate's serial number in hex, without leading zero bytes. None if it is malformed. */
+function serialsOf(der: Buffer): string[] {
+  try {
+    return [parseCertificate(der).serial]
+  } catch {
+    return []
   }
-  return serials
 }
 
 /**
@@ -48,11 +38,11 @@ export class RevocationList {
    * the last good list stays in force. Without one, every certificate is rejected, as in etcd.
    * Cost: constant, unless the file has changed and must be parsed.
    */
-  problem(certificate: X509Certificate): string | undefined {
+  problem(presented: readonly Buffer[]): string | undefined {
     const unreadable = this.#refresh()
     const revoked = this.#revoked
     if (revoked === undefined) return unreadable
-    const serial = sentSerials(certificate).find((one) => revoked.has(one))
+    const serial = presented.flatMap(serialsOf).find((one) => revoked.has(one))
     return serial === undefined ? undefined : `transport: certificate serial ${serial} revoked`
   }
 

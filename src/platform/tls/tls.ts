@@ -1,8 +1,6 @@
 import { constants } from 'node:crypto'
 import {
   type ConnectionOptions,
-  checkServerIdentity,
-  connect,
   createSecureContext,
   type SecureContext,
   type SecureContextOptions,
@@ -10,16 +8,19 @@ import {
   type TLSSocket,
 } from 'node:tls'
 
-import { opensslCipherName } from '../../base/net/cipher-suites.js'
 import type { Log } from '../../ports/log.js'
 import { caExpiryOf, endOf } from './ca-expiry.js'
+import { parseCertificates } from './certificate.js'
 import { expiryOf } from './certificate-expiry.js'
 import { nameProblem, namesOf } from './certificate-names.js'
 import { certificatesIn } from './certificate-path.js'
+import { rsaBitsOf } from './certificate-signature.js'
 import { ClientVerifier, type VerificationFailure } from './client-verifier.js'
-import { connectTls } from './connect-tls.js'
+import { withoutCas } from './connect-tls.js'
+import { opensslCiphers } from './openssl-ciphers.js'
 import { type CertificatePair, ReloadedPair } from './reloaded-pair.js'
 import { RevocationList } from './revocation-list.js'
+import { serverNameProblem } from './server-name.js'
 import { systemCas } from './system-cas.js'
 import { type Trust, trustIn } from './trusted-cas.js'
 
@@ -59,28 +60,8 @@ export interface TlsOptions {
   readonly log?: Log | undefined
 }
 
-/** TLS 1.3 chooses among its own suites; etcd's flag is about the older ones. */
-const isBefore13 = (name: string): boolean => !name.startsWith('TLS_')
-const TLS13_SUITES = 'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256'
-
 export const secureVersion = (version: TlsVersion): SecureVersion =>
   version.replace('TLS', 'TLSv') as SecureVersion
-
-/** Go's default suites, without the CBC ones. */
-const DEFAULT_SUITES = [
-  'ECDHE-ECDSA-AES128-GCM-SHA256',
-  'ECDHE-RSA-AES128-GCM-SHA256',
-  'ECDHE-ECDSA-AES256-GCM-SHA384',
-  'ECDHE-RSA-AES256-GCM-SHA384',
-  'ECDHE-ECDSA-CHACHA20-POLY1305',
-  'ECDHE-RSA-CHACHA20-POLY1305',
-]
-
-/** OpenSSL's cipher list for Go's suite names; none = the default list. */
-export function opensslCiphers(goNames: readonly string[]): string {
-  const known = goNames.flatMap((name) => opensslCipherName(name) ?? []).filter(isBefore13)
-  return [TLS13_SUITES, ...(goNames.length === 0 ? DEFAULT_SUITES : known)].join(':')
-}
 
 /**
  * As in Go. A client could present another certificate in a renegotiation, and it would not be
@@ -175,29 +156,36 @@ export class TlsIdentity {
     return this.#verifier.reverify(socket, sinceMs)
   }
 
-  /** Options for one connection that we dial, with the newest good pair of files. */
+  /** The options of `connectTls` for one connection, with the newest good pair of files. */
   clientOptions(): ConnectionOptions {
     const { skipServerVerification } = this.options
     const pair = this.#clientPair.current()
+    const trust = this.#trust()
     const options = {
       ...pair,
       ...this.#common(),
+      ...(trust.pem === undefined ? {} : { ca: trust.pem }),
       rejectUnauthorized: !skipServerVerification,
       checkServerIdentity: this.#checkServer,
     }
-    const trust = this.#trust()
     if (this.#client?.pair !== pair || this.#client.trust !== trust) {
-      const ca = trust.pem
-      const context = createSecureContext({ ...options, ...(ca === undefined ? {} : { ca }) })
-      this.#client = { pair, trust, context }
+      this.#client = { pair, trust, context: createSecureContext(withoutCas(options)) }
     }
     return { ...options, secureContext: this.#client.context }
   }
 
-  /** Connects with `clientOptions`. Also accepts servers with the extended key usage `any`. */
-  readonly connect = (options: ConnectionOptions): TLSSocket => {
-    if (this.options.skipServerVerification) return connect(options)
-    return connectTls(options, () => this.#trust().anchors)
+  /** The smallest RSA key among our own certificates and the CA file; undefined without any. */
+  smallestRsaKey(): { readonly file: string; readonly bits: number } | undefined {
+    const { certFile, clientCertFile, trustedCaFile } = this.options
+    const files = [
+      [certFile, parseCertificates(this.#pair.current().cert)],
+      [clientCertFile || certFile, parseCertificates(this.#clientPair.current().cert)],
+      [trustedCaFile, trustedCaFile === '' ? [] : this.#trust().parsed],
+    ] as const
+    const keys = files.flatMap(([file, certificates]) =>
+      certificates.flatMap((one) => rsaBitsOf(one) ?? []).map((bits) => ({ file, bits })),
+    )
+    return keys.sort((a, b) => a.bits - b.bits)[0]
   }
 
   /** The earliest expiry among our own certificates, ms since 1970, and its file. */
@@ -227,7 +215,7 @@ export class TlsIdentity {
     certificate,
   ) => {
     const { allowedCommonNames = [], allowedHostnames = [] } = this.options
-    const wrongHost = checkServerIdentity(host, certificate)
+    const wrongHost = serverNameProblem(host, certificate)
     const names = namesOf(certificate)
     if (wrongHost !== undefined || names === undefined) return wrongHost
     const problem = nameProblem(names, { allowedCommonNames, allowedHostnames })

@@ -1,7 +1,8 @@
 import type { X509Certificate } from 'node:crypto'
-import { createSecureContext } from 'node:tls'
+import { createSecureContext, rootCertificates } from 'node:tls'
 import { failureText } from '../../base/failure-text.js'
 import type { Log } from '../../ports/log.js'
+import { type Certificate, parseCertificates } from './certificate.js'
 import { certificatesIn } from './certificate-path.js'
 import { assertCompletePem, fileStamp, readPem } from './pem-files.js'
 
@@ -12,6 +13,7 @@ export class Trust {
   /** When the set took effect, ms since 1970. */
   readonly sinceMs: number
   #anchors: readonly X509Certificate[] | undefined
+  #parsed: readonly Certificate[] | undefined
 
   constructor(pem: string | undefined, sinceMs: number) {
     this.pem = pem
@@ -22,6 +24,12 @@ export class Trust {
   get anchors(): readonly X509Certificate[] {
     this.#anchors ??= certificatesIn(this.pem ?? '')
     return this.#anchors
+  }
+
+  /** The same CAs, for verifying chains. */
+  get parsed(): readonly Certificate[] {
+    this.#parsed ??= parseCertificates(this.pem ?? rootCertificates.join('\n'))
+    return this.#parsed
   }
 }
 

@@ -1,12 +1,13 @@
 import { connect } from 'node:net'
-import { checkServerIdentity, connect as connectTls } from 'node:tls'
 import {
   clientEndpoints,
   type SrvEndpoint,
   type SrvLookup,
 } from '../../discovery/client-endpoints.js'
 import { networkErrorText } from '../../net/peer/http/dial.js'
+import { connectTls } from '../../platform/tls/connect-tls.js'
 import { readPem } from '../../platform/tls/pem-files.js'
+import { serverNameProblem } from '../../platform/tls/server-name.js'
 import type { Log } from '../../ports/log.js'
 
 /** How long a discovered endpoint may take to accept a connection, ms. */
@@ -36,10 +37,9 @@ function problemOf(
             port,
             ca,
             servername: domain,
-            allowPartialTrustChain: true,
             // The certificate may be for the host or for the whole domain.
             checkServerIdentity: (_, certificate) =>
-              checkServerIdentity(domain, certificate) && checkServerIdentity(host, certificate),
+              serverNameProblem(domain, certificate) && serverNameProblem(host, certificate),
           })
     const fail = (error: Error): void => {
       socket.destroy()
@@ -48,6 +48,7 @@ function problemOf(
     socket.setTimeout(DIAL_TIMEOUT_MS, () => fail(new Error('i/o timeout')))
     socket.on('error', fail)
     socket.once(ca === undefined ? 'connect' : 'secureConnect', () => {
+      if (socket.destroyed) return
       socket.destroy()
       resolve(undefined)
     })

@@ -22,6 +22,7 @@ import { nodeDisk } from '../../platform/fs/disk.js'
 import { LevelEngines } from '../../platform/leveldb/level-engines.js'
 import { PasswordThreads } from '../../platform/passwords/password-threads.js'
 import { sleep } from '../../platform/timers.js'
+import { connectTls } from '../../platform/tls/connect-tls.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
 import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
@@ -114,7 +115,7 @@ export function callOptions(
     lookup: lookupPeer,
     localAddress: config.peerLocalAddress,
     ...(dialling && { tlsClientOptions: () => ({ ...dialling(), ...named }) }),
-    ...(peer && { connectTls: peer.connect }),
+    connectTls,
   }
 }
 

@@ -6,6 +6,8 @@ import type { Identities } from './identities.js'
 const HOUR_MS = 3_600_000
 /** How long before a certificate expires the warning is logged. */
 const WARNING_MS = 24 * HOUR_MS
+/** Shorter RSA keys work, as in etcd, but are within reach of an attacker. */
+const RSA_BITS_ADVISED = 2048
 
 interface Dependencies {
   readonly metrics: Metrics
@@ -16,7 +18,7 @@ interface Dependencies {
 
 /**
  * Exports the expiry time of this member's certificates as a metric, and warns once about each that
- * expires within a day. Renewed files are reloaded automatically.
+ * expires within a day or has a weak key. Renewed files are reloaded automatically.
  */
 export function watchCertificateExpiry(
   identities: Identities,
@@ -24,9 +26,18 @@ export function watchCertificateExpiry(
 ): void {
   const sides = Object.entries(identities) as [keyof Identities, TlsIdentity | undefined][]
   const warnedOf = new Map<string, number>()
+  const warnedOfKeys = new Set<string>()
+  const checkKey = (side: string, identity: TlsIdentity): void => {
+    const key = identity.smallestRsaKey()
+    if (key === undefined || key.bits >= RSA_BITS_ADVISED || warnedOfKeys.has(key.file)) return
+    warnedOfKeys.add(key.file)
+    const message = 'certificate has a weak RSA key; replace it with one of at least 2048 bits'
+    log.warn(message, { side, ...key })
+  }
   const check = (): void => {
     for (const [side, identity] of sides) {
       if (identity === undefined) continue
+      checkKey(side, identity)
       const { file, endMs } = identity.earliestExpiry()
       const leftMs = endMs - wallMs()
       if (leftMs > WARNING_MS || warnedOf.get(side) === endMs) continue
@@ -43,6 +54,8 @@ export function watchCertificateExpiry(
       if (identity === undefined) continue
       const seconds = identity.earliestExpiry().endMs / 1000
       metrics.set('etcd_server_certificate_end_timestamp_seconds', seconds, { side })
+      const bits = identity.smallestRsaKey()?.bits ?? 0
+      metrics.set('etcd_server_certificate_rsa_key_bits', bits, { side })
       const caEndMs = identity.caExpiryMs()
       if (caEndMs !== undefined)
         metrics.set('etcd_server_ca_end_timestamp_seconds', caEndMs / 1000, { side })

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { dialAddress } from '../../../src/client/transport/dial-address.js'
 import { dial } from '../../../src/client/transport/dial-endpoint.js'
 import { parseEndpoint } from '../../../src/client/transport/endpoint.js'
-import { serverNameProblem } from '../../../src/client/transport/server-name.js'
+import { serverNameProblem } from '../../../src/platform/tls/server-name.js'
 
 let echo: Server
 let port: number
@@ -122,6 +122,12 @@ test.each([
   ['localhost', 'DNS:localhost, IP Address:127.0.0.1', undefined],
   ['127.0.0.1', 'DNS:localhost, IP Address:127.0.0.1', undefined],
   ['a.db.example', 'DNS:*.db.example', undefined],
+  ['etcd-0.etcd', 'DNS:*.etcd', undefined],
+  [
+    'ab.db.example',
+    'DNS:a*.db.example',
+    'certificate is valid for a*.db.example, not ab.db.example',
+  ],
   ['localhost', '', 'certificate relies on legacy Common Name field, use SANs instead'],
   [
     'localhost',
@@ -138,6 +144,7 @@ test.each([
 ])('a certificate with common name localhost, checked for %s with names "%s", gives %s', (host, names, problem) => {
   const subject = { CN: 'localhost' }
   const certificate = { subject, subjectaltname: names || undefined } as unknown as PeerCertificate
-  const expected = problem === undefined ? undefined : `x509: ${problem}`
+  const expected =
+    problem === undefined ? undefined : `tls: failed to verify certificate: x509: ${problem}`
   expect(serverNameProblem(host, certificate)?.message).toBe(expected)
 })

@@ -340,6 +340,11 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
     ['danger m1, m2 and m3: The CA certificate for peer connections expires in 2 days'],
   ],
   [
+    'a CA with a weak key',
+    third(metrics({ 'etcd_server_certificate_rsa_key_bits{side="client"}': 1024 })),
+    ['advice m3: A certificate or trusted CA for client connections has an RSA key of fewer than'],
+  ],
+  [
     'few file descriptors',
     third(metrics({ os_fd_used: 1000 })),
     ['danger m3: It uses 98% of its file descriptors'],

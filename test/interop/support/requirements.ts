@@ -51,6 +51,7 @@ const places = {
   haproxy: '/usr/sbin/haproxy',
   'python3-grpcio': '/usr/lib/python3/dist-packages/grpc/__init__.py',
   'go-reads': GO_READS,
+  'go-verifies': onPath('go-verifies'),
   'python3-etcd3': '/usr/lib/python3/dist-packages/etcd3/__init__.py',
   'python3-etcd3gw': '/usr/lib/python3/dist-packages/etcd3gw/__init__.py',
   'python3-etcd': '/usr/lib/python3/dist-packages/etcd/__init__.py',

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { readLines, readPasswordFile } from '../../../src/platform/fs/text-file.js'
-import { outgoingContext } from '../../../src/platform/tls/outgoing-tls.js'
+import { outgoingPem } from '../../../src/platform/tls/outgoing-tls.js'
 import { assertCompletePem } from '../../../src/platform/tls/pem-files.js'
 import { ReloadedPair } from '../../../src/platform/tls/reloaded-pair.js'
 import { revokedSerials } from '../../../src/platform/tls/revocation-list.js'
@@ -47,7 +47,7 @@ describe.each(Object.entries(FORMS))('with %s', (name, form) => {
     const read = new ReloadedPair(saved('c', cert), saved('k', key)).current()
     expect([read.cert.trim(), read.key.trim()]).toEqual([pair.cert.trim(), pair.key.trim()])
     expect(() => assertCompletePem('c', read.cert)).not.toThrow()
-    expect(() => outgoingContext({ ca: cert, cert, key })).not.toThrow()
+    expect(() => outgoingPem({ ca: cert, cert, key })).not.toThrow()
     const bundle = new TrustedCaFile(saved('ca', Buffer.concat([cert, cert]))).current()
     expect(bundle.anchors).toHaveLength(2)
     expect(bundle.pem).not.toContain('\ufeff')

@@ -73,7 +73,7 @@ test('the last valid CRL stays in force, and without one every client is rejecte
   const list = new RevocationList(file, log)
   const one = new X509Certificate((await issue('one', { serial: '0a01' })).cert)
   const two = new X509Certificate((await issue('two', { serial: '0a02' })).cert)
-  const who = () => [list.problem(one), list.problem(two)]
+  const who = () => [list.problem([one.raw]), list.problem([two.raw])]
   const missing = `open ${file}: no such file or directory`
   expect(who()).toEqual([missing, missing])
   expect(log.lines).toHaveLength(1)

@@ -1,11 +1,14 @@
 // Goal: the TLS server accepts the same clients as Go, and sends Go's alerts to the others. Method:
 // a root and an intermediate CA, many kinds of certificates, and real handshakes in both TLS
 // versions; check the logged reason and the alert.
+import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { type ConnectionOptions, connect, type Server, type TLSSocket } from 'node:tls'
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
+import { verifiedCommonNames } from '../../../src/platform/tls/client-verifier.js'
+import { connectTls } from '../../../src/platform/tls/connect-tls.js'
 import { createSecureServer, type Rejection } from '../../../src/platform/tls/secure-server.js'
 import { TlsIdentity, type TlsOptions } from '../../../src/platform/tls/tls.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
@@ -206,7 +209,7 @@ async function issueRows(): Promise<readonly Row[]> {
     [
       'a name out of bounds',
       '42',
-      'x509: permitted subtree violation',
+      'DNS name "localhost" is not permitted by any constraint',
       shown(await issue('a', local, bound), bound),
     ],
     [
@@ -253,7 +256,8 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('with %s', (version) => {
     const dials = identityWith({
       trustedCaFile: join(directory, 'intermediate.pem'),
     }).clientOptions()
-    expect(await greeted(port, { ...dials, ...by, ...shown(under) })).toBe('hello')
+    await once(connectTls({ ...dials, ...by, host: '127.0.0.1', port }).resume(), 'close')
+    expect(rejections).toHaveLength(1)
   })
 
   test('a common name that is not allowed is rejected', async () => {
@@ -338,7 +342,7 @@ describe('a server that is dialled', () => {
         host: '127.0.0.1',
         ...(host === '127.0.0.1' ? {} : { servername: host }),
       }
-      const socket = client.connect({ ...where, ...client.clientOptions() })
+      const socket = connectTls({ ...where, ...client.clientOptions() })
       socket.write('secret')
       socket.once('data', (data) => resolve(data.toString()))
       socket.once('error', ({ message }) => resolve(message))
@@ -360,12 +364,12 @@ describe('a server that is dialled', () => {
       expect(answer).toContain(text)
       expect(hasArrived).toBe(false)
     }
-    await refused({ usages: [CLIENT_USAGE] }, root, 'unsuitable certificate purpose')
-    await refused({ ...any, names }, root, "does not match certificate's altnames")
-    await refused({ names }, root, "does not match certificate's altnames")
+    await refused({ usages: [CLIENT_USAGE] }, root, 'incompatible key usage')
+    await refused({ ...any, names }, root, "doesn't contain any IP SANs")
+    await refused({ names }, root, "doesn't contain any IP SANs")
     await refused({ ...any, days: [-3, -2] }, root, 'certificate has expired')
     await refused(any, undefined, 'certificate')
-    await refused({}, undefined, 'self-signed certificate')
+    await refused({}, undefined, 'unknown authority')
   })
 })
 
@@ -384,6 +388,18 @@ test('a connection is closed when its certificate expires (--certificate-recheck
   }
   const reasons = rejections.map(({ reason }) => reason)
   expect(reasons.join()).toContain('x509: certificate has expired')
+})
+
+test('only the verified chain names a client, whatever else it sends', async () => {
+  const names: (readonly string[])[] = []
+  const port = await listen({}, (socket) => {
+    names.push(verifiedCommonNames(socket))
+    socket.end('hello')
+  })
+  const admin = await issue('admin', { authority: true })
+  const forged = await issue('root', { authority: true }, admin)
+  expect(await greeted(port, shown(await issue('app', {}, root), forged, admin))).toBe('hello')
+  expect(names).toEqual([['app', 'root']])
 })
 
 test('any client is accepted if no certificate is required', async () => {

@@ -14,8 +14,9 @@ import { join } from 'node:path'
 import { getCiphers } from 'node:tls'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { opensslCipherName } from '../../../src/base/net/cipher-suites.js'
+import { opensslCiphers } from '../../../src/platform/tls/openssl-ciphers.js'
 import { selfSignedCertificate } from '../../../src/platform/tls/self-signed.js'
-import { opensslCiphers, TlsIdentity, type TlsOptions } from '../../../src/platform/tls/tls.js'
+import { TlsIdentity, type TlsOptions } from '../../../src/platform/tls/tls.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 
 const directory = join(import.meta.dirname, '../../../.tmp/platform-tls')
@@ -184,7 +185,7 @@ describe('cipher suites', () => {
     expect(opensslCiphers([])).not.toMatch(/CBC|CCM|-SHA:|:AES|:DHE|PSK/)
     expect(opensslCiphers(['TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384'])).toBe(
       'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256:' +
-        'ECDHE-RSA-AES256-GCM-SHA384',
+        'ECDHE-RSA-AES256-GCM-SHA384:@SECLEVEL=1',
     )
   })
 
@@ -214,7 +215,7 @@ describe('cipher suites', () => {
     expect(getCiphers()).toContain(opensslCipherName(name)?.toLowerCase())
   })
 
-  test('of TLS 1.3 are always offered, so naming one changes nothing', () => {
-    expect(opensslCiphers(['TLS_AES_128_GCM_SHA256'])?.split(':')).toHaveLength(3)
+  test('of TLS 1.3 are always offered, and naming only them leaves none for TLS 1.2', () => {
+    expect(opensslCiphers(['TLS_AES_128_GCM_SHA256'])).toMatch(/^(TLS_\w+:){3}PSK-[\w-]+:@\S+$/)
   })
 })

@@ -3,8 +3,9 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { connect, createServer } from 'node:tls'
+import { createServer } from 'node:tls'
 import { expect, test } from 'vitest'
+import { connectTls } from '../../../src/platform/tls/connect-tls.js'
 import { selfSignedCertificate } from '../../../src/platform/tls/self-signed.js'
 import type { Log } from '../../../src/ports/log.js'
 import { createIdentities, peerDialOptions } from '../../../src/server/tls/identities.js'
@@ -41,8 +42,9 @@ test('a member without a certificate trusts the peer CA for TLS peers', async ()
     const dialling = peerDialOptions(config, undefined, log)
     if (dialling === undefined) return undefined
     return new Promise((resolve) => {
-      const socket = connect({ ...dialling(), host: '127.0.0.1', port }, () => {
-        resolve(socket.authorized ? 'trusted' : 'not trusted')
+      const socket = connectTls({ ...dialling(), host: '127.0.0.1', port })
+      socket.on('secureConnect', () => {
+        if (!socket.destroyed) resolve('trusted')
         socket.destroy()
       })
       socket.on('error', (error) => resolve(error.message))

@@ -1,9 +1,12 @@
 import { X509Certificate } from 'node:crypto'
-import type { IncomingMessage } from 'node:http'
-import { type DetailedPeerCertificate, TLSSocket } from 'node:tls'
+import type { Agent, IncomingMessage } from 'node:http'
+import { type ConnectionOptions, TLSSocket } from 'node:tls'
 import type { ClientOptions } from '../../../client/client.js'
 import { targetOf } from '../../../client/transport/proxy-settings.js'
 import { parseDialUrl } from '../../../net/peer/http/dial-url.js'
+import { connectTls } from '../../../platform/tls/connect-tls.js'
+import { opensslCiphers } from '../../../platform/tls/openssl-ciphers.js'
+import { linkedChain } from '../../../platform/tls/peer-chain.js'
 import { readPem } from '../../../platform/tls/pem-files.js'
 
 /** Maximum response length in characters. A typical metrics response has a few hundred thousand. */
@@ -12,7 +15,6 @@ const TEXT_MAX = 32 * 1024 * 1024
 interface FetchOptions {
   readonly tls: ClientOptions['tls']
   readonly timeoutMs: number
-  /** Uses a new connection and a full handshake: a resumed TLS session has no certificates. */
   readonly readsCertificates?: boolean
   /** An auth token, which only the series of tenants need. */
   readonly token?: string | undefined
@@ -29,11 +31,19 @@ interface MemberHttpResponse {
 }
 
 function chainOf({ socket }: IncomingMessage): readonly X509Certificate[] {
-  const chain = new Set<DetailedPeerCertificate>()
-  let next = socket instanceof TLSSocket ? socket.getPeerCertificate(true) : undefined
-  // A root is its own issuer.
-  for (; next?.raw !== undefined && !chain.has(next); next = next.issuerCertificate) chain.add(next)
-  return Array.from(chain, ({ raw }) => new X509Certificate(raw))
+  const chain = socket instanceof TLSSocket ? linkedChain(socket) : []
+  return chain.map((der) => new X509Certificate(der))
+}
+
+let sharedAgent: Agent | undefined
+
+/** Keeps connections open, and verifies servers as the gRPC client does. */
+function secureAgent(): Agent {
+  const { Agent: HttpsAgent } = process.getBuiltinModule('node:https')
+  sharedAgent ??= Object.assign(new HttpsAgent({ keepAlive: true, ciphers: opensslCiphers([]) }), {
+    createConnection: (options: ConnectionOptions) => connectTls(options),
+  })
+  return sharedAgent
 }
 
 /** Fetches an HTTP path from the member at `endpoint`. */
@@ -53,22 +63,20 @@ export function fetchFromMember(
     url.protocol === 'https:'
       ? process.getBuiltinModule('node:https')
       : process.getBuiltinModule('node:http')
+  const agent = url.protocol === 'https:' ? secureAgent() : undefined
   return new Promise((resolve, reject) => {
-    const request = send(
-      { ...targetOf(url), path, ...options, ...(readsCertificates && { agent: false }) },
-      (response) => {
-        let text = ''
-        const status = response.statusCode ?? 0
-        const dateMs = Date.parse(response.headers.date ?? '')
-        const certificates = readsCertificates ? chainOf(response) : []
-        response.setEncoding('utf8').on('data', (chunk: string) => {
-          text += chunk
-          if (text.length > TEXT_MAX) request.destroy(new Error('the response is too large'))
-        })
-        response.on('end', () => resolve({ text, status, dateMs, certificates }))
-        response.on('error', reject)
-      },
-    )
+    const request = send({ ...targetOf(url), path, ...options, agent }, (response) => {
+      let text = ''
+      const status = response.statusCode ?? 0
+      const dateMs = Date.parse(response.headers.date ?? '')
+      const certificates = readsCertificates ? chainOf(response) : []
+      response.setEncoding('utf8').on('data', (chunk: string) => {
+        text += chunk
+        if (text.length > TEXT_MAX) request.destroy(new Error('the response is too large'))
+      })
+      response.on('end', () => resolve({ text, status, dateMs, certificates }))
+      response.on('error', reject)
+    })
     if (token !== undefined) request.setHeader('Authorization', token)
     request.on('timeout', () => request.destroy(new Error('timeout')))
     request.on('error', reject).end()

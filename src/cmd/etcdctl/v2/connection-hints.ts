@@ -6,7 +6,7 @@ const HINTS: readonly (readonly [part: RegExp, hint: string])[] = [
   ],
   [/first record does not look like a TLS/, 'The endpoint does not use TLS: use http://.'],
   [
-    /self-signed certificate|unable to (?:get|verify)/,
+    /unknown authority/,
     "The server's certificate is signed by an unknown CA: pass --ca-file=FILE.",
   ],
   [

@@ -1,0 +1,146 @@
+// Goal: a certificate is accepted exactly if Go accepts it, for clients and for servers. Method:
+// generated hierarchies, verified by crypto/x509, by our path builder, and in real handshakes.
+import { execFileSync } from 'node:child_process'
+import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import { rmSync, writeFileSync } from 'node:fs'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { connect, createSecureContext, createServer, type Server } from 'node:tls'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { parseCertificates } from '../../../src/platform/tls/certificate.js'
+import { verifyPath } from '../../../src/platform/tls/certificate-path.js'
+import { connectTls } from '../../../src/platform/tls/connect-tls.js'
+import { opensslCiphers } from '../../../src/platform/tls/openssl-ciphers.js'
+import { createSecureServer } from '../../../src/platform/tls/secure-server.js'
+import { serverNameProblem } from '../../../src/platform/tls/server-name.js'
+import { TlsIdentity } from '../../../src/platform/tls/tls.js'
+import { createRandom } from '../../crash/random.js'
+import { issue } from '../../platform/tls/issuer.js'
+import { testSeed } from '../../support/test-seed.mjs'
+import { temporaryDirectory } from '../support/cluster.js'
+import { describeWith, placeOf } from '../support/requirements.js'
+import {
+  generateHierarchy,
+  type Hierarchy,
+  pemOf,
+} from '../support/scenarios/certificate-hierarchies.js'
+
+const CASES = Number(process.env.CERTIFICATE_CASES ?? 1000)
+const HANDSHAKES = CASES / 10
+/** The side that presents a hierarchy allows whatever OpenSSL can do. */
+const ciphers = 'DEFAULT:@SECLEVEL=0'
+
+describeWith(['go-verifies'], 'certificate chains', () => {
+  const directory = temporaryDirectory('certificate-chains')
+  const [certFile = '', keyFile = '', trustedCaFile = ''] = ['cert', 'key', 'ca'].map((name) =>
+    join(directory, name),
+  )
+  let cases: (Hierarchy & { readonly goProblem: string })[]
+
+  beforeAll(async () => {
+    const random = createRandom(testSeed())
+    const hierarchies = Array.from({ length: CASES }, () => generateHierarchy(random))
+    const input = hierarchies.map(({ anchors, presented, host }) => ({
+      anchors: pemOf(anchors),
+      presented: presented.map((der) => der.toString('base64')),
+      host,
+    }))
+    const options = { input: JSON.stringify(input), maxBuffer: 1 << 28 }
+    const problems = JSON.parse(execFileSync(placeOf('go-verifies'), options).toString())
+    cases = hierarchies
+      .map((hierarchy, at) => ({ ...hierarchy, goProblem: problems[at] }))
+      // Go has given up on these, which says nothing about their validity.
+      .filter(({ goProblem }) => !goProblem.includes('attempts limit reached'))
+    const { cert, key } = await issue('server', {})
+    writeFileSync(certFile, cert)
+    writeFileSync(keyFile, key)
+  })
+  afterAll(() => rmSync(directory, { recursive: true, force: true }))
+
+  function problemOf({ anchors, presented, host }: Hierarchy): string {
+    const usage = host === '' ? 'client' : 'server'
+    const options = {
+      anchors: parseCertificates(pemOf(anchors)),
+      usage,
+      nowMs: Date.now(),
+    } as const
+    const outcome = verifyPath(presented, options)
+    if (outcome.kind !== 'valid') return outcome.reason
+    const leaf = new X509Certificate(presented[0] as Buffer).toLegacyObject()
+    return host === '' ? '' : (serverNameProblem(host, leaf)?.message ?? '')
+  }
+
+  async function listening(server: Server): Promise<number> {
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    return (server.address() as AddressInfo).port
+  }
+
+  /** Whether the handshake succeeds and the server's greeting arrives. */
+  async function isServed({ anchors, presented, key, host }: Hierarchy): Promise<boolean> {
+    const own = { cert: pemOf(presented), key, ciphers }
+    writeFileSync(trustedCaFile, pemOf(anchors))
+    const identity = new TlsIdentity({
+      ...{ certFile, keyFile, clientCertFile: '', clientKeyFile: '', trustedCaFile },
+      ...{ clientCertAuth: true, skipServerVerification: false, cipherSuites: [] },
+      ...{ minVersion: 'TLS1.2', maxVersion: undefined },
+    })
+    const server =
+      host === ''
+        ? createSecureServer({
+            identity,
+            alpnProtocols: ['h2'],
+            handshakeTimeoutMs: 60_000,
+            admit: undefined,
+            onOpen: (socket) => socket.on('error', () => {}),
+            onSecure: (socket) => socket.end(socket.authorized ? 'hello' : ''),
+            onRejected: () => {},
+          })
+        : createServer(own, (socket) => socket.on('error', () => {}).end('hello'))
+    const target = { host: '127.0.0.1', port: await listening(server) }
+    const socket =
+      host === ''
+        ? connect({ ...target, ...own, rejectUnauthorized: false })
+        : connectTls({
+            ...target,
+            ca: pemOf(anchors),
+            ciphers: opensslCiphers([]),
+            checkServerIdentity: (_, leaf) => serverNameProblem(host, leaf),
+          })
+    let greeting = ''
+    socket.on('data', (data) => (greeting += data)).on('error', () => {})
+    await new Promise((closed) => socket.on('close', closed))
+    server.close()
+    return greeting === 'hello'
+  }
+
+  function canPresent({ presented, key }: Hierarchy): boolean {
+    try {
+      createSecureContext({ cert: pemOf(presented), key, ciphers })
+      return true
+    } catch {
+      return false
+    }
+  }
+
+  test('the path builder agrees with Go', () => {
+    const differences = cases
+      .map((one, at) => ({ at, go: one.goProblem, ours: problemOf(one) }))
+      .filter(({ go, ours }) => (go === '') !== (ours === ''))
+    expect(differences.slice(0, 20)).toEqual([])
+    const acceptedShare = cases.filter(({ goProblem }) => goProblem === '').length / CASES
+    expect(acceptedShare).toBeGreaterThan(0.15)
+    expect(acceptedShare).toBeLessThan(0.85)
+  })
+
+  test('handshakes agree with Go', async () => {
+    const differences: object[] = []
+    for (const [at, one] of cases.slice(0, HANDSHAKES).entries()) {
+      // A malformed certificate that a server sends in addition to a valid chain is ignored.
+      if (one.host !== '' && problemOf(one).includes('failed to parse')) continue
+      if (!canPresent(one) || (await isServed(one)) === (one.goProblem === '')) continue
+      differences.push({ at, host: one.host, go: one.goProblem, ours: problemOf(one) })
+    }
+    expect(differences.slice(0, 20)).toEqual([])
+  })
+})
