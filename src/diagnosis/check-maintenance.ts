@@ -4,7 +4,7 @@ import { quorumOf } from '../core/membership/reconfiguration.js'
 import { type Examination, isUp, isVoter, listed, type Observation } from './examination.js'
 import type { Finding } from './finding.js'
 import { isTotalLoss, restoreLossSeconds } from './restore-loss.js'
-import { etcdctl, howToAddMember, removeMember } from './suggestion.js'
+import { etcdctl, hasExtensions, howToAddMember, removeMember } from './suggestion.js'
 
 const DAY_MS = 86_400_000
 /** Maximum age of the newest backup. */
@@ -21,20 +21,28 @@ function checkCorruption(examination: Examination): readonly Finding[] {
   const about = listed(corrupt.map(({ name }) => name)) || 'cluster'
   const what = 'Members have different data (alarm CORRUPT). Writes are rejected.'
   const finding = { severity: 'broken', about, what } as const
+  const compareHashes = etcdctl(examination, ['endpoint', 'hashkv', '--cluster'], { isSlow: true })
   const isUndecided =
     corrupt.length > 0 && sound.length < quorumOf(observations.filter(isVoter).length)
   if (ids.some((id) => id === 0n) || isUndecided) {
     const remedy =
-      'no majority is known to be intact: compare the members with this command, then restore a ' +
-      'backup, or create a new cluster from the member that you trust'
-    const commands = [etcdctl(examination, ['endpoint', 'hashkv', '--cluster'], { isSlow: true })]
-    return [{ ...finding, remedy, commands }]
+      'no majority is known to be intact: compare the members with this command, then create a ' +
+      'new cluster from the member that you trust with "etcdutl rescue", or restore a backup'
+    return [{ ...finding, remedy, commands: [compareHashes] }]
   }
   if (corrupt.length === 0) {
     const remedy = 'the corrupt member has been removed, so disarm the alarm'
     return [{ ...finding, remedy, commands: [etcdctl(examination, ['alarm', 'disarm'])] }]
   }
   const rest = { ...examination, observations: sound }
+  // The procedure of docs/operate/disaster-recovery.md. etcd neither fetches nor sends a backend.
+  if (corrupt.every(hasExtensions) && sound.some(hasExtensions)) {
+    const remedy =
+      'stop the member, move member/leveldb and any member/imported.db out of its data ' +
+      'directory, and start it; it then rebuilds or fetches its backend. Run "etcdctl alarm ' +
+      'disarm" once this command shows equal hashes'
+    return [{ ...finding, remedy, commands: [compareHashes] }]
+  }
   const remedy = `remove the corrupt member and disarm the alarm; then ${howToAddMember(rest)}`
   const commands = [
     ...corrupt.map((one) => removeMember(rest, one)),

@@ -21,7 +21,7 @@ import {
   TIMEOUT_REASON,
 } from './examination.js'
 import type { Finding } from './finding.js'
-import { etcdctl, howToAddMember, removeMember } from './suggestion.js'
+import { etcdctl, howToAddMember, joinFlag, removeMember } from './suggestion.js'
 
 /** A member that is this many entries behind counts as lagging. */
 export const LAG_ENTRIES = 5000
@@ -113,6 +113,14 @@ function absenceOf(observation: Observation, examination: Examination): Finding 
     ? 'restart it'
     : 'check its host and the network, and restart it if it has stopped or hangs'
   if (removal === undefined) return { severity: 'broken', about, what, remedy: restart }
+  const join = joinFlag(examination)
+  if (join !== undefined) {
+    // The procedure of docs/operate/membership.md.
+    const remedy =
+      `${restart}. Only if its data is lost, start it with an empty data directory and ` +
+      `--initial-cluster-state=existing ${join}; it then replaces the old member`
+    return { severity: 'broken', about, what, remedy }
+  }
   const remedy =
     `${restart}. Only if its data is lost, remove it with this command; then ` +
     howToAddMember(examination)

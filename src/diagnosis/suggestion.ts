@@ -59,11 +59,18 @@ export const removeMember = (examination: Examination, observation: Observation)
 /** Whether the member is known to run this project's server. */
 export const hasExtensions = ({ metrics }: Observation): boolean => metrics?.hasExtensions === true
 
-/** How to add a member to this cluster, as a clause. Only the user knows the new member's URLs. */
-export function howToAddMember(examination: Examination, except?: Observation): string {
+/** The `--join` flag for a new member; undefined unless all members that are up support it. */
+export function joinFlag(examination: Examination, except?: Observation): string | undefined {
   const up = examination.observations.filter(isUp)
   const urls = up.filter((one) => one !== except).flatMap(({ member }) => member.clientURLs)
-  return urls.length > 0 && up.every(hasExtensions)
-    ? `start it with an empty data directory and --join ${shellWord(urls.join(','))}`
-    : 'register it with "etcdctl member add" and start it with an empty data directory'
+  if (urls.length === 0 || !up.every(hasExtensions)) return undefined
+  return `--join ${shellWord(urls.join(','))}`
+}
+
+/** How to add a member to this cluster, as a clause. Only the user knows the new member's URLs. */
+export function howToAddMember(examination: Examination, except?: Observation): string {
+  const join = joinFlag(examination, except)
+  return join === undefined
+    ? 'register it with "etcdctl member add" and start it with an empty data directory'
+    : `start it with an empty data directory and ${join}`
 }

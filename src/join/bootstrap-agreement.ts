@@ -205,5 +205,5 @@ class Agreement {
 
 const existingClusterText = ({ clusterId, peerUrls }: PeerCaller): string =>
   `the member at ${peerUrls} has data of cluster ${idToHex(clusterId)} and has connected to this ` +
-  'peer URL. Add that member to --join; if its cluster has lost quorum, restart it once with ' +
-  '--force-new-cluster. To discard that cluster instead, stop its members and restart this one'
+  'peer URL. Add that member to --join; if its cluster has lost quorum, recover it with ' +
+  '"etcdutl rescue". To discard that cluster instead, stop its members and restart this one'

@@ -50,8 +50,8 @@ export function findUnusedSlot(
 }
 
 const WITHOUT_QUORUM =
-  'bring back the members that are down; if they are lost for good, start one that has its data ' +
-  'with --force-new-cluster, then this one again'
+  'bring back the members that are down; if they are lost for good, create a new cluster from ' +
+  'the surviving data directories with "etcdutl rescue", then start this one again'
 
 /**
  * Plans the next step. `alive` holds the conflicting members that respond, which are never

@@ -169,7 +169,7 @@ test.each([
   const results = await Promise.allSettled([1, 2, 3].map((number) => founders.start(number)))
   expect(founders.ids).toEqual([])
   expect(results[to - 1]).toMatchObject({
-    reason: { message: expect.stringMatching(/http:\/\/m4:2380 has data.*--force-new-cluster/) },
+    reason: { message: expect.stringMatching(/http:\/\/m4:2380 has data.*etcdutl rescue/) },
   })
 })
 

@@ -383,7 +383,7 @@ const asEtcd = (observation: Observation): Observation => ({
 test('commands go to the given endpoints that can serve them, with the given flags', () => {
   const connection = { endpoints: ['http://m3', 'http://m2'], flags: ['--cacert', 'my ca.pem'] }
   const commandsWith = (changes: Partial<Examination>) =>
-    findingsOf(examinationOf([look(1), look(2), down(3)], changes))[0]?.commands
+    findingsOf(examinationOf([asEtcd(look(1)), look(2), down(3)], changes))[0]?.commands
   expect(commandsWith({ connection })).toEqual([
     "etcdctl --endpoints http://m2 --cacert 'my ca.pem' member remove 3",
   ])
@@ -392,6 +392,36 @@ test('commands go to the given endpoints that can serve them, with the given fla
     "ETCDCTL_ENDPOINTS=http://m2 etcdctl --cacert 'my ca.pem' member remove 3",
   ])
   expect(commandsWith({})).toEqual(['etcdctl --endpoints http://m1,http://m2 member remove 3'])
+})
+
+test('a lost disk and a CORRUPT alarm need a removal only with etcd members', () => {
+  const alarms = [{ memberID: memberId(3n), alarm: 'CORRUPT' as const }]
+  const adviceFor = (third: Observation, changes: Partial<Examination> = {}) =>
+    [
+      [look(1), look(2)],
+      [asEtcd(look(1)), asEtcd(look(2))],
+    ].map((others) => {
+      const [finding] = findingsOf(examinationOf([...others, third], changes))
+      return `${finding?.remedy}: ${finding?.commands ?? ''}`
+    })
+  const removal = expect.stringContaining('member remove 3')
+  expect(adviceFor(down(3))).toEqual([expect.stringMatching(/ --join .*: $/), removal])
+  expect(adviceFor(look(3), { alarms })).toEqual([
+    expect.stringMatching(/move member\/leveldb.* endpoint hashkv --cluster$/),
+    removal,
+  ])
+})
+
+test('backups that no configured key is known to decrypt are a danger', () => {
+  const changes = metrics({
+    etcd_server_backup_last_success_timestamp_seconds: NOW_MS / 1000,
+    etcd_server_backup_loss_window_seconds: NOW_MS / 1000,
+  })
+  const observations = [1, 2, 3].map((number) => look(number, changes))
+  expect(findingsOf(examinationOf(observations))[0]).toMatchObject({
+    severity: 'danger',
+    what: expect.stringContaining('other recipients'),
+  })
 })
 
 test('no membership change is suggested without a quorum', () => {

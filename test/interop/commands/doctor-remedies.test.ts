@@ -83,14 +83,13 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.6', 'etcd-3.7'], 'remedies of
   })
 
   describeFullRun(IS_LONG, () => {
-    test('a lost member is removed and joins again', async () => {
+    test('a member that has lost its data replaces itself', async () => {
       const [, , lost] = await start(THREE)
       await lost.kill()
       lost.wipe()
       await found(/if one more fails/)
-      const { remedy } = await fix(/It is unreachable/)
-      await found(/2 voters tolerate no failure/)
-      lost.start(['--join', /--join ([^\s:]+:[^\s]+?):? /.exec(remedy)?.[1] ?? ''])
+      const { remedy } = await found(/It is unreachable/)
+      lost.start(/--initial-cluster-state=existing --join [^\s;]+/.exec(remedy)?.[0].split(' '))
       await gone(/voters|learner|never started|unreachable/)
     })
 
@@ -119,14 +118,24 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.6', 'etcd-3.7'], 'remedies of
       await fix(/can be promoted/)
     })
 
-    test('a corrupt member is removed', async () => {
+    test('a corrupt member gets a new backend', async () => {
       const [first, corrupt] = await start(THREE, ['--experimental-corrupt-check-time', '1s'])
       await cluster.ctl(['put', 'k', 'the-sound-value'])
       await cluster.moveLeader(first)
       await corrupt.stop()
       await damageStore(corrupt, { from: 'the-sound-value', to: 'the-other-value' })
       corrupt.start()
-      expect((await fix(/CORRUPT/)).about).toBe(corrupt.name)
+      const { about, remedy, commands: [compare = ''] = [] } = await found(/CORRUPT/)
+      expect([about, remedy]).toEqual([corrupt.name, expect.stringContaining('member/leveldb')])
+      await corrupt.stop()
+      renameSync(join(corrupt.dataDir, 'member/leveldb'), join(cluster.directory, 'inconsistent'))
+      corrupt.start()
+      await until('equal hashes', async () => {
+        const lines = (await operator.paste(compare)).trim().split('\n')
+        return new Set(lines.map((line) => line.split(', ')[1])).size === 1
+      })
+      await operator.ctl('alarm', 'disarm')
+      await gone(/CORRUPT/)
       await until('a write', async () => (await operator.ctl('put', 'k', 'v')).code === 0)
     })
 
