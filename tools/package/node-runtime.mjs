@@ -1,6 +1,5 @@
 /** The Node.js runtime of the release archive and the container image. */
 import { execFileSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
 import {
   copyFileSync,
   existsSync,
@@ -13,6 +12,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { downloadPackage } from './download-package.mjs'
 
 /** The newest LTS release. The package `node-linux-ARCH` on npm contains the official build. */
 export const NODE_VERSION = '26.15.1'
@@ -36,23 +36,44 @@ const SYSTEM_LIBRARY = /^(ld-linux.*|lib(c|dl|m|pthread|rt|gcc_s|stdc\+\+))\.so/
 /** Node.js 25 and later need this library, which minimal installations lack. */
 const LIBATOMIC = 'libatomic.so.1'
 const LIBATOMIC_LICENCE = join(import.meta.dirname, 'archive/libatomic-licence.txt')
+const ELF_MACHINE_OFFSET = 18
+/** For a build on another architecture: the ELF machine type, and Debian's cross package of libatomic. */
+const CROSS = {
+  x64: {
+    machine: 62,
+    libatomic: `/usr/x86_64-linux-gnu/lib/${LIBATOMIC}`,
+    debianPackage: 'libatomic1-amd64-cross',
+  },
+  arm64: {
+    machine: 183,
+    libatomic: `/usr/aarch64-linux-gnu/lib/${LIBATOMIC}`,
+    debianPackage: 'libatomic1-arm64-cross',
+  },
+}
 
 /** Downloads and unpacks a pinned release in `directory`, and returns the path of its root. */
-export function downloadNode(version, directory) {
-  const expected = INTEGRITY[version][process.arch]
-  if (expected === undefined)
-    throw new Error(`no Node.js build is pinned for ${process.arch}; pass one with --node`)
-  const name = `node-linux-${process.arch}`
-  execFileSync('npm', ['pack', '--loglevel=error', '--prefer-offline', `${name}@${version}`], {
-    cwd: directory,
-    stdio: ['ignore', 'ignore', 'inherit'],
-  })
-  const tarball = join(directory, `${name}-${version}.tgz`)
-  const actual = `sha512-${createHash('sha512').update(readFileSync(tarball)).digest('base64')}`
-  if (actual !== expected)
-    throw new Error(`${name}@${version} has the checksum ${actual} instead of ${expected}`)
-  execFileSync('tar', ['-xzf', tarball, 'package/bin/node', 'package/LICENSE'], { cwd: directory })
-  return join(directory, 'package')
+export function downloadNode(version, directory, arch = process.arch) {
+  const integrity = INTEGRITY[version][arch]
+  if (integrity === undefined)
+    throw new Error(`no Node.js build is pinned for ${arch}; pass one with --node`)
+  const name = `node-linux-${arch}`
+  return downloadPackage({ name, version, integrity }, directory, ['bin/node', 'LICENSE'])
+}
+
+function copyLibatomic(path, debianPackage, directory) {
+  if (!existsSync(path))
+    throw new Error(`Node.js needs ${LIBATOMIC}; install the package ${debianPackage}`)
+  copyFileSync(realpathSync(path), join(directory, LIBATOMIC))
+  copyFileSync(LIBATOMIC_LICENCE, join(directory, 'LICENSE'))
+}
+
+/** `ldd` cannot read a program of another architecture, so this searches it for the library's name. */
+function copyForeignLibraries(node, directory, arch) {
+  const { machine, libatomic, debianPackage } = CROSS[arch]
+  const program = readFileSync(node)
+  if (program.readUInt16LE(ELF_MACHINE_OFFSET) !== machine)
+    throw new Error(`${node} is not a program for ${arch}`)
+  if (program.includes(LIBATOMIC)) copyLibatomic(libatomic, debianPackage, directory)
 }
 
 /** Copies libatomic if `node` needs it. Throws if it needs any other uncommon library. */
@@ -62,10 +83,7 @@ function copyLibraries(node, directory) {
     if (SYSTEM_LIBRARY.test(name)) continue
     if (name !== LIBATOMIC)
       throw new Error(`${node} needs ${name}; pass an official Node.js build to --node`)
-    if (!existsSync(path))
-      throw new Error(`Node.js needs ${name}; install the package libatomic1 or libatomic`)
-    copyFileSync(realpathSync(path), join(directory, name))
-    copyFileSync(LIBATOMIC_LICENCE, join(directory, 'LICENSE'))
+    copyLibatomic(path, 'libatomic1 or libatomic', directory)
   }
 }
 
@@ -73,10 +91,10 @@ function copyLibraries(node, directory) {
  * Installs Node.js in `target`, from `release` (an unpacked download from nodejs.org) or, without
  * it, from the npm registry.
  */
-export function installNodeRuntime(target, release) {
+export function installNodeRuntime(target, release, arch) {
   const work = mkdtempSync(join(tmpdir(), 'etcd-node-'))
   try {
-    const source = release ?? downloadNode(NODE_VERSION, work)
+    const source = release ?? downloadNode(NODE_VERSION, work, arch)
     for (const directory of ['bin', 'lib']) mkdirSync(join(target, directory), { recursive: true })
     for (const file of ['bin/node', 'LICENSE']) {
       if (!existsSync(join(source, file)))
@@ -85,7 +103,9 @@ export function installNodeRuntime(target, release) {
         )
       copyFileSync(join(source, file), join(target, file))
     }
-    copyLibraries(join(source, 'bin/node'), join(target, 'lib'))
+    const [node, libraries] = [join(source, 'bin/node'), join(target, 'lib')]
+    if (arch === process.arch) copyLibraries(node, libraries)
+    else copyForeignLibraries(node, libraries, arch)
     // The server is started through this link, because pidof looks for the name etcd.
     symlinkSync('node', join(target, 'bin/etcd'))
   } finally {

@@ -1,6 +1,8 @@
 /** The packages that the bundled programs load at run time. Users of the library need more. */
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { basename, extname, join, resolve } from 'node:path'
+import { downloadPackage } from './download-package.mjs'
 
 /** The backend, CRC-32C, configuration files, self-signed certificates and WebSockets. */
 const LOADED = [
@@ -17,8 +19,29 @@ const LEFT_OUT_TYPES = new Set(['.map', '.md', '.ts', '.mts', '.cts'])
 
 const installed = resolve(import.meta.dirname, '../../node_modules')
 
-/** Copies these packages and `more`, with their dependencies, into a node_modules directory. */
-export function copyProgramPackages(directory, more) {
+/** Replaces this machine's binary of the CRC-32C addon with the one that the lockfile pins for `arch`. */
+function replaceCrcAddon(directory, arch) {
+  for (const name of readdirSync(join(directory, '@node-rs'))) {
+    if (name.startsWith('crc32-')) rmSync(join(directory, '@node-rs', name), { recursive: true })
+  }
+  const name = `@node-rs/crc32-linux-${arch}-gnu`
+  const { packages } = JSON.parse(readFileSync(join(installed, '../package-lock.json'), 'utf8'))
+  const { version, integrity } = packages[`node_modules/${name}`]
+  const work = mkdtempSync(join(tmpdir(), 'etcd-addon-'))
+  try {
+    cpSync(downloadPackage({ name, version, integrity }, work), join(directory, name), {
+      recursive: true,
+    })
+  } finally {
+    rmSync(work, { recursive: true, force: true })
+  }
+}
+
+/**
+ * Copies these packages and `more`, with their dependencies and the addons for `arch`, into a
+ * node_modules directory.
+ */
+export function copyProgramPackages(directory, more, arch = process.arch) {
   const missing = [...LOADED, ...more].find((name) => !existsSync(join(installed, name)))
   if (missing !== undefined) throw new Error(`the package ${missing} is not in ${installed}`)
   const needed = new Set([...LOADED, ...more])
@@ -38,9 +61,9 @@ export function copyProgramPackages(directory, more) {
     cpSync(path, join(directory, name), { recursive: true, filter: isWanted })
   }
 
+  if (arch !== process.arch) replaceCrcAddon(directory, arch)
   const builds = join(directory, 'classic-level', 'prebuilds')
   for (const system of readdirSync(builds)) {
-    if (system !== `${process.platform}-${process.arch}`)
-      rmSync(join(builds, system), { recursive: true })
+    if (system !== `${process.platform}-${arch}`) rmSync(join(builds, system), { recursive: true })
   }
 }

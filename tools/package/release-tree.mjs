@@ -44,11 +44,12 @@ function generateCodeCaches(tree) {
 
 /**
  * Fills the new directory `tree` from the built checkout. `node` is an unpacked Node.js release to
- * use instead of the pinned one, and `packages` are optional packages to include.
+ * use instead of the pinned one, and `packages` are optional packages to include. `arch` is
+ * the target's architecture, as Node.js names it.
  */
-export function writeReleaseTree(tree, { node, packages }) {
-  copyProgramPackages(join(tree, 'node_modules'), packages)
-  installNodeRuntime(join(tree, 'node'), node)
+export function writeReleaseTree(tree, { node, packages, arch }) {
+  copyProgramPackages(join(tree, 'node_modules'), packages, arch)
+  installNodeRuntime(join(tree, 'node'), node, arch)
   const filter = (path) => basename(path) !== 'compiled'
   for (const path of COPIED) cpSync(join(root, path), join(tree, path), { recursive: true, filter })
   writeFileSync(join(tree, 'bin/bundled-node.sh'), template('bundled-node.sh'))
@@ -58,7 +59,8 @@ export function writeReleaseTree(tree, { node, packages }) {
     const launcher = template('launcher.sh').replace('@PROGRAM@', program)
     writeFileSync(join(tree, program), launcher, { mode: 0o755 })
   }
-  generateCodeCaches(tree)
+  // Another architecture's programs cannot run here. Without a code cache they only start more slowly.
+  if (arch === process.arch) generateCodeCaches(tree)
   // Every user must be able to run the programs, whatever the builder's umask.
   execFileSync('chmod', ['-R', 'a+rX,go-w', tree])
 }
