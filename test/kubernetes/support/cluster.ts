@@ -1,13 +1,12 @@
-// A kubeadm cluster with real kubelets, whose nodes are namespaces of this machine. KUBE_CLUSTER_SCRIPT names the script that
-// runs it. KUBE_KEEP=true leaves the cluster running after a scenario, and lets the next run use it.
-import { existsSync } from 'node:fs'
+// A kubeadm cluster with real kubelets, whose nodes are namespaces of this machine. test/kubernetes/cluster/cluster.sh runs it,
+// unless KUBE_CLUSTER_SCRIPT names another script with the same commands. KUBE_KEEP=true leaves the cluster running after a scenario, and lets the next run use it.
 import { resolve } from 'node:path'
 import { ROOT, type RunOptions, run } from './command.js'
 import { buildKubeadmImage, type Image } from './images.js'
 
 const SCRIPT = resolve(
   ROOT,
-  process.env.KUBE_CLUSTER_SCRIPT ?? '../shared/cases/kubernetes/cluster.sh',
+  process.env.KUBE_CLUSTER_SCRIPT ?? 'test/kubernetes/cluster/cluster.sh',
 )
 const KEEP = process.env.KUBE_KEEP === 'true'
 
@@ -26,8 +25,7 @@ export interface ClusterOptions {
 }
 
 function script(args: readonly string[], options: RunOptions = {}): Promise<string> {
-  // The script would otherwise patch kubeadm's etcd pod.
-  return run('bash', [SCRIPT, ...args], { ...options, env: { ...options.env, ETCD_AS_ROOT: '0' } })
+  return run('bash', [SCRIPT, ...args], options)
 }
 
 /** Runs a command on a node, in the root of this checkout. Nodes share the files of this machine, except /etc, /opt, /run, /var/lib and /var/log. */
@@ -71,13 +69,7 @@ let isOwned = false
 
 /** Starts a cluster whose control plane stores its state in the `kubeadm` image of this checkout. Takes a few minutes. */
 export async function startCluster({ nodes = 1, images = [] }: ClusterOptions = {}): Promise<void> {
-  if (!existsSync(SCRIPT)) {
-    throw new Error(
-      `The cluster script ${SCRIPT} does not exist. Set KUBE_CLUSTER_SCRIPT to its path.`,
-    )
-  }
   if (process.getuid?.() !== 0) throw new Error('The Kubernetes scenarios must run as root.')
-  // The script gives every etcd-server image the name of the control plane's image, so that image is imported last.
   const archives = [...images, await buildKubeadmImage()].map(({ archive }) => archive)
   if (await isRunning()) {
     if (!KEEP) {
