@@ -1,6 +1,6 @@
-// Goal: the discovery timeout flags end a connection to an unresponsive service. Method: measure
-// how long a connection lasts to a server that is silent from the start, or after the HTTP/2
-// preface.
+// Goal: the discovery timeout flags end a connection to an unresponsive service. Method: on a fake
+// clock, connect to a server that is silent from the start, or after the HTTP/2 preface. The flags
+// are longer than their defaults, so a connection that ends early shows that a flag was ignored.
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -11,12 +11,11 @@ import { configOf, given } from '../config/given.js'
 
 const SETTINGS = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0])
 
-/** How long the first connection of a client with these flags lasted, ms. */
-async function lastedMs(
-  flags: readonly string[],
-  greeting: Uint8Array,
-  whileOpen: (closed: Promise<unknown>) => Promise<unknown> = (closed) => closed,
-): Promise<number> {
+/** After how many seconds of the fake clock the first connection of such a client was closed. */
+async function lastedSeconds(flags: readonly string[], greeting: Uint8Array): Promise<number> {
+  const { setTimeout: realTimeout } = globalThis
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'] })
+  onTestFinished(() => void vi.useRealTimers())
   const server = createServer((socket) => void socket.on('error', () => undefined).resume())
   server.on('connection', (socket) => socket.write(greeting))
   server.listen(0, '127.0.0.1')
@@ -29,36 +28,25 @@ async function lastedMs(
   if (discovery.kind !== 'v3') throw new Error('no discovery')
   const client = createServiceClient(discovery.service, new MemoryLog())
   const connected = once(server, 'connection')
-  const answer = client.call(METHODS.range, { key: Buffer.from('k') }).catch(() => undefined)
+  void client.call(METHODS.range, { key: Buffer.from('k') }).catch(() => undefined)
   const [socket] = await connected
-  const startedMs = performance.now()
-  const closed = once(socket, 'close')
-  await whileOpen(closed)
-  const tookMs = performance.now() - startedMs
+  let seconds = 0
+  for (; !socket.destroyed && seconds < 1000; seconds++) {
+    vi.advanceTimersByTime(1000)
+    await new Promise((done) => realTimeout(done, 2))
+  }
+  expect(socket.destroyed).toBe(true)
   await client.close()
-  await answer
-  return tookMs
+  return seconds
 }
 
 test('--discovery-dial-timeout closes a connection that never completes its handshake', async () => {
-  expect(await lastedMs(['--discovery-dial-timeout=50ms'], new Uint8Array())).toBeLessThan(1900)
+  const seconds = await lastedSeconds(['--discovery-dial-timeout=30s'], new Uint8Array())
+  expect(seconds).toBeGreaterThanOrEqual(30)
 })
 
 test('--discovery-keepalive-time and --discovery-keepalive-timeout close a silent connection', async () => {
-  vi.useFakeTimers({ toFake: ['setInterval'] })
-  onTestFinished(() => void vi.useRealTimers())
-  let seconds = 0
-  const flags = ['--discovery-keepalive-time=20s', '--discovery-keepalive-timeout=50ms']
-  const tookMs = await lastedMs(flags, SETTINGS, async (closed) => {
-    let isOpen = true
-    void closed.then(() => {
-      isOpen = false
-    })
-    for (; isOpen; seconds++) {
-      vi.advanceTimersByTime(1000)
-      await new Promise((done) => setTimeout(done, 10))
-    }
-  })
-  expect(seconds).toBeGreaterThanOrEqual(20)
-  expect(tookMs).toBeLessThan(5900)
+  const flags = ['--discovery-keepalive-time=40s', '--discovery-keepalive-timeout=60s']
+  const seconds = await lastedSeconds([...flags, '--discovery-dial-timeout=1h'], SETTINGS)
+  expect(seconds).toBeGreaterThanOrEqual(100)
 })
