@@ -1,4 +1,7 @@
-/** A member's settings, derived from the server configuration. */
+/**
+ * A member's settings, derived from the server configuration. A setting that comes from a flag is
+ * required and has no default here, so that the code does not compile if the flag is disconnected.
+ */
 export interface MemberSettings {
   /** Duration of one Raft tick, ms (`--heartbeat-interval`). */
   readonly tickMs: number
@@ -41,18 +44,18 @@ export interface MemberSettings {
   readonly warningApplyMs: number
   /**
    * Interval between checks whether a downgrade is complete, ms (`--downgrade-check-time`); 0
-   * disables them. Default DOWNGRADE_CHECK_MS.
+   * disables them.
    */
-  readonly downgradeCheckMs?: number
+  readonly downgradeCheckMs: number
   /**
    * A member that no one has heard from for this long is removed once it has a replacement, ms
-   * (`--replace-dead-members-after`). The default, 0, disables this.
+   * (`--replace-dead-members-after`); 0 disables this.
    */
-  readonly replaceDeadAfterMs?: number
-  /** Promote learners that have caught up (`--auto-promote-learners`). Default false. */
-  readonly autoPromoteLearners?: boolean
+  readonly replaceDeadAfterMs: number
+  /** Promote learners that have caught up (`--auto-promote-learners`). */
+  readonly autoPromoteLearners: boolean
   /** Names of learners that are not promoted automatically (`--permanent-learners`). */
-  readonly permanentLearners?: readonly string[]
+  readonly permanentLearners: readonly string[]
   /** Write remaining lease TTLs to the Raft log (`--experimental-enable-lease-checkpoint`). */
   readonly leaseCheckpoints: boolean
   /**
@@ -61,14 +64,14 @@ export interface MemberSettings {
   readonly leaseCheckpointsPersist: boolean
   /**
    * Every lease renewal waits until the committed entries are applied
-   * (`--feature-gates=FastLeaseKeepAlive=false`). Default false.
+   * (`--feature-gates=FastLeaseKeepAlive=false`).
    */
-  readonly renewsAfterApply?: boolean
+  readonly renewsAfterApply: boolean
   /**
    * Admit lease revokes under a load at which other requests are rejected
-   * (`--feature-gates=PriorityRequest=true`). Default false.
+   * (`--feature-gates=PriorityRequest=true`).
    */
-  readonly hasPriorityRequests?: boolean
+  readonly hasPriorityRequests: boolean
   /** Replaces the default sizes. The simulator uses it to cause backlogs with small writes. */
   readonly admission?: AdmissionSizes | undefined
   /** Replaces the default limits. The simulator uses it to reach them with small writes. */

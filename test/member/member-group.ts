@@ -53,6 +53,12 @@ const SETTINGS: CompositionSettings = {
   compactionSleepMs: 100,
   leaseCheckpoints: false,
   leaseCheckpointsPersist: false,
+  renewsAfterApply: false,
+  hasPriorityRequests: false,
+  downgradeCheckMs: 5000,
+  replaceDeadAfterMs: 0,
+  autoPromoteLearners: false,
+  permanentLearners: [],
   progressIntervalMs: 600_000,
   fragmentBytes: 2_000_000,
 }

@@ -215,7 +215,7 @@ export class ProposalAdmission {
     const { loop, node, settings } = this.#options
     const { isDraining, isStopped } = this.#options.runState
     if (isStopped || isDraining) return 'STOPPED'
-    const isUrgent = operation === 'leaseRevoke' && settings.hasPriorityRequests === true
+    const isUrgent = operation === 'leaseRevoke' && settings.hasPriorityRequests
     const share = isUrgent ? PRIORITY_LIMIT_FACTOR : 1
     const isLagging =
       node.committed >

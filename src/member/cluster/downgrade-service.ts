@@ -18,11 +18,6 @@ import type { Leadership } from '../raft/leadership.js'
 import type { RunState } from '../run-state.js'
 import { fetchPeerVersions } from './peer-versions.js'
 
-/**
- * Default interval between checks whether a downgrade is complete, ms (`--downgrade-check-time`).
- */
-const DOWNGRADE_CHECK_MS = 5000
-
 type Done = (failure: ErrorCode | undefined) => void
 
 export interface DowngradeServiceOptions
@@ -112,7 +107,7 @@ export class DowngradeService {
   tick(nowMs = this.#options.clock.monotonicMs()): void {
     const { leadership, log, settings } = this.#options
     const { isStopped } = this.#options.runState
-    const checkMs = settings.downgradeCheckMs ?? DOWNGRADE_CHECK_MS
+    const checkMs = settings.downgradeCheckMs
     if (checkMs === 0 || this.#isChecking || nowMs < this.nextCheckMs) return
     this.nextCheckMs = nowMs + checkMs
     const { membership } = this.#options.current.state

@@ -53,7 +53,7 @@ export class LearnerPromoter {
   /** A learner's name is known only once it has started, and a voter that is down costs quorum. */
   #isCandidate(learner: ClusterMember, nowMs: number): boolean {
     const { network, settings } = this.#options
-    if (!isStarted(learner) || settings.permanentLearners?.includes(learner.name)) return false
+    if (!isStarted(learner) || settings.permanentLearners.includes(learner.name)) return false
     const sinceMs = network.activeSinceMs(learner.id)
     return sinceMs !== undefined && sinceMs < nowMs - HEALTH_INTERVAL_MS
   }

@@ -206,7 +206,7 @@ export class LeaseKeeper {
 
   #renew(id: LeaseId, done: Renewed): void {
     passFailpoint('beforeCheckpointInLeaseRenew', () => {
-      if (this.#options.settings.renewsAfterApply === true) this.#renewWhenApplied(id, done)
+      if (this.#options.settings.renewsAfterApply) this.#renewWhenApplied(id, done)
       else this.#renewNow(id, done)
     })
   }

@@ -5,11 +5,16 @@ import { type CacheSizes, memoryLimit, raftLogBytesMax } from '../memory/memory-
 /** Allowance for gRPC overhead on top of the request size limit. */
 export const GRPC_OVERHEAD_BYTES = 512 * 1024
 
+/** Every setting, even an optional one, except those that only the simulator changes. */
+type ServerSettings = Required<
+  Omit<CompositionSettings, 'admission' | 'appends' | 'cutSlackEntries' | 'retention'>
+>
+
 /** Derives the member's settings from the server configuration. */
 export function memberSettingsOf(
   config: ServerConfig,
   memory: CacheSizes | undefined,
-): CompositionSettings {
+): ServerSettings {
   return {
     logBytesMax: raftLogBytesMax(memoryLimit(config.memoryLimitBytes)),
     backendMemory: memory?.backend,
