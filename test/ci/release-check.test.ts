@@ -60,6 +60,19 @@ describe.runIf(process.platform === 'linux')('release-check', () => {
     expect(ran()).toBe('bad good good bad good')
   })
 
+  test('runs an optional suite only by name or with --all', async () => {
+    const optional = { isOptional: true }
+    const { run, ran } = prepare(
+      suite('long', 'true', optional),
+      suite('rare', 'true', optional),
+      suite('standard'),
+    )
+    expect(await run()).toMatchObject({ last: '1 passed, 0 failed, 0 skipped' })
+    await run('rare')
+    await run('--all')
+    expect(ran()).toBe('standard rare long')
+  })
+
   test('passes arguments to one suite without saving its result, and rejects unknown names', async () => {
     const { run, read } = prepare(suite('one', 'printf "<%s>" "$@"'), suite('two'))
     expect(await run('one', '--', '--list', 'a b')).toMatchObject({ code: 0 })

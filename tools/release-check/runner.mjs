@@ -4,7 +4,8 @@ import * as fs from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { runInProcessGroup } from './process-group.mjs'
 
-const USAGE = `usage: npm run release-check                          run every suite that has no result yet
+const USAGE = `usage: npm run release-check                          run every standard suite that has no result yet
+       npm run release-check -- --all                 the same, and the optional suites too
        npm run release-check -- SUITE...              run these suites again
        npm run release-check -- SUITE -- ARGUMENT...  run a suite with its own arguments, and save no result
        npm run release-check -- --restart             discard all results first
@@ -86,7 +87,7 @@ function parseArguments(words, suites) {
   const separator = words.includes('--') ? words.indexOf('--') : words.length
   const own = words.slice(0, separator)
   const args = words.slice(separator + 1)
-  const names = own.filter((word) => !['--list', '--restart', '--help'].includes(word))
+  const names = own.filter((word) => !['--all', '--list', '--restart', '--help'].includes(word))
   const unknown = names.find((name) => !suites.some((suite) => suite.name === name))
   let error
   if (unknown !== undefined) error = `unknown suite or option: ${unknown}`
@@ -102,7 +103,9 @@ export async function releaseCheck(allSuites, directory, words) {
     console.log(`${USAGE}\nsuites: ${allSuites.map(({ name }) => name).join(' ')}`)
     return error === undefined ? 0 : 2
   }
-  const suites = allSuites.filter(({ name }) => names.length === 0 || names.includes(name))
+  const suites = allSuites.filter(({ name, isOptional }) =>
+    names.length > 0 ? names.includes(name) : has('--all') || !isOptional,
+  )
   const stateFile = join(directory, 'state.json')
   if (has('--list')) {
     printTable(suites, readState(stateFile).results)

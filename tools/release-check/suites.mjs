@@ -2,8 +2,9 @@
  * The suites of `npm run release-check`, in the order in which they start.
  *
  * `command` is a bash command, in which "$@" stands for the suite's own arguments. `minutes` is a rough duration on 2 vCPUs.
- * `needs` lists `root`, programs on the PATH, and paths. A `background` suite mostly waits, and runs alongside the others.
- * An `exclusive` suite rebuilds dist/, and starts only when no other suite is running.
+ * `needs` lists `root`, programs on the PATH, and paths. A `background` suite mostly waits or has a low priority, and runs alongside
+ * the others. An `exclusive` suite rebuilds dist/, and starts only when no other suite is running. An `isOptional` suite runs only
+ * by name or with --all.
  */
 import { existsSync } from 'node:fs'
 
@@ -12,37 +13,82 @@ const vitest = (project, files = '') =>
   `vitest run --reporter=verbose --project ${project} ${files} "$@"`
 const faults = vitest('crash', 'test/crash/faults.test.ts')
 const smallMemory = vitest('release', 'test/release/small-memory.test.ts')
+/** The manual asks for 256 MiB if values have hundreds of kilobytes. Long rounds of such values would fill the quota. */
+const memory = (rounds) => `export MEMORY_CGROUP=required SMALL_MEMORY_ROUNDS=${rounds}
+  SMALL_MEMORY_MEBIBYTES=128,256 SMALL_MEMORY_LOAD_MS=20000 ${smallMemory} &&
+  SMALL_MEMORY_MEBIBYTES=256 SMALL_MEMORY_VALUE_BYTES=300000 ${smallMemory}`
+const fuzz = (cases) =>
+  `FUZZ_CASES=${cases} INTEROP_LONG=true ${vitest('unit', '--testTimeout=3600000 test/fuzz test/net/grpc/fuzz.test.ts test/member/tenants/tenant-model.test.ts')}`
+const BUILD_RELEASES = 'test/external/released.sh .tmp/gobin'
+/** Linux divides CPU time among sessions first, so `nice` alone would leave a suite half of it. */
+const LOW_PRIORITY = 'echo 19 2>/dev/null >/proc/self/autogroup; nice -n 19'
 
 const GO_SUITE = ['root', 'go', 'unshare', 'ip', 'curl']
 const ETCD = ['etcd', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7']
 const CGROUP_V2 = '/sys/fs/cgroup/cgroup.subtree_control'
 const MEMORY_CGROUP = ['root', existsSync(CGROUP_V2) ? CGROUP_V2 : '/sys/fs/cgroup/memory']
 const CONTAINERS = ['root', 'podman', 'runc', 'iptables', 'mmdebstrap']
-const CLUSTER_SCRIPT = process.env.KUBE_CLUSTER_SCRIPT ?? '../shared/cases/kubernetes/cluster.sh'
 
-export const SUITES = [
-  { name: 'soak', minutes: 120, background: true, command: 'node bench/scenarios/soak.mjs "$@"' },
+/** The suites of every release. Together they must fit into two hours. */
+const STANDARD = [
+  {
+    name: 'simulation',
+    minutes: 10,
+    background: true,
+    command: `${LOW_PRIORITY} ${vitest('simulation', '--maxWorkers=1 --testTimeout=7200000')}`,
+  },
   { name: 'e2e', minutes: 60, needs: GO_SUITE, command: 'test/external/e2e.sh "$@"' },
   { name: 'robustness', minutes: 15, needs: GO_SUITE, command: 'test/external/robustness.sh "$@"' },
   {
     name: 'upgrades',
     minutes: 10,
-    needs: [...ETCD, 'etcd-released-0.2.0'],
-    command: vitest('release', "--exclude '**/*memory*.test.ts'"),
+    needs: ETCD,
+    command: `${BUILD_RELEASES} && ${vitest('release', "--exclude '**/*memory*.test.ts'")}`,
   },
-  { name: 'damage', minutes: 30, command: vitest('crash', 'test/crash/corruption') },
   {
     name: 'faults',
+    minutes: 10,
+    needs: ETCD,
+    command: `FAULT_SECONDS=\${FAULT_SECONDS:-600} ${faults}`,
+  },
+  { name: 'memory', minutes: 7, needs: MEMORY_CGROUP, command: memory(3) },
+  {
+    name: 'floods',
+    minutes: 10,
+    needs: MEMORY_CGROUP,
+    command: `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('release', 'test/release/floods-in-little-memory.test.ts')}`,
+  },
+  { name: 'fuzz', minutes: 4, command: fuzz(200_000) },
+  {
+    name: 'arm64',
+    minutes: 4,
+    needs: [
+      'qemu-aarch64',
+      '/usr/aarch64-linux-gnu/lib/libstdc++.so.6',
+      '/usr/aarch64-linux-gnu/lib/libatomic.so.1',
+    ],
+    command: vitest('places', 'test/places/arm64.test.ts'),
+  },
+]
+
+/** Long variants, and suites for a release that changes what they test. */
+const OPTIONAL = [
+  { name: 'soak', minutes: 120, background: true, command: 'node bench/scenarios/soak.mjs "$@"' },
+  {
+    name: 'faults-long',
     minutes: 60,
     needs: ETCD,
     command: `FAULT_SECONDS=\${FAULT_SECONDS:-3600} ${faults}`,
   },
+  { name: 'memory-long', minutes: 20, needs: MEMORY_CGROUP, command: memory(10) },
+  { name: 'fuzz-long', minutes: 20, command: fuzz(1_000_000) },
+  { name: 'damage', minutes: 30, command: vitest('crash', 'test/crash/corruption') },
   { name: 'faults-kills', minutes: 15, needs: ETCD, command: `FAULT_CLUSTERS=kills ${faults}` },
   {
     name: 'faults-versions',
     minutes: 10,
-    needs: [...ETCD, 'etcd-released-0.8.1'],
-    command: `FAULT_CLUSTERS=versions FAULT_SECONDS=\${FAULT_SECONDS:-600} ${faults}`,
+    needs: ETCD,
+    command: `${BUILD_RELEASES} && FAULT_CLUSTERS=versions FAULT_SECONDS=\${FAULT_SECONDS:-600} ${faults}`,
   },
   {
     name: 'outages',
@@ -56,7 +102,6 @@ export const SUITES = [
     needs: [...ETCD, 'etcd-2.3', 'go-client', 'jetcd-client', 'helm', 'patroni', 'chromium'],
     command: `INTEROP_LONG=true INTEROP_CHECK_PERF=true ${vitest('interop')}`,
   },
-  { name: 'simulation', minutes: 10, command: vitest('simulation', '--testTimeout=1800000') },
   { name: 'simulation-coverage', minutes: 20, command: 'npm run sim -- --nightly "$@"' },
   {
     name: 'differential',
@@ -69,26 +114,6 @@ export const SUITES = [
     minutes: 20,
     needs: ['etcd-3.7'],
     command: `ODD_SCRIPTS=100 ${vitest('interop', 'test/interop/odd-input')}`,
-  },
-  {
-    name: 'memory',
-    minutes: 20,
-    needs: MEMORY_CGROUP,
-    // The manual asks for 256 MiB if values have hundreds of kilobytes. Long rounds of such values would fill the quota.
-    command: `export MEMORY_CGROUP=required SMALL_MEMORY_ROUNDS=10
-      SMALL_MEMORY_MEBIBYTES=128,256 SMALL_MEMORY_LOAD_MS=20000 ${smallMemory} &&
-      SMALL_MEMORY_MEBIBYTES=256 SMALL_MEMORY_VALUE_BYTES=300000 ${smallMemory}`,
-  },
-  {
-    name: 'floods',
-    minutes: 10,
-    needs: MEMORY_CGROUP,
-    command: `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('release', 'test/release/floods-in-little-memory.test.ts')}`,
-  },
-  {
-    name: 'fuzz',
-    minutes: 20,
-    command: `FUZZ_CASES=1000000 INTEROP_LONG=true ${vitest('unit', '--testTimeout=3600000 test/fuzz test/net/grpc/fuzz.test.ts test/member/tenants/tenant-model.test.ts')}`,
   },
   {
     name: 'bbolt',
@@ -113,12 +138,12 @@ export const SUITES = [
     name: 'places',
     minutes: 15,
     needs: [...CONTAINERS, 'systemd-nspawn', 'etcd'],
-    command: vitest('places'),
+    command: vitest('places', "--exclude '**/arm64.test.ts'"),
   },
   {
     name: 'kubernetes',
     minutes: 60,
-    needs: [...CONTAINERS, 'nft', 'micromamba', 'go', 'helm', 'helm-3', 'etcd-3.6', CLUSTER_SCRIPT],
+    needs: [...CONTAINERS, 'nft', 'micromamba', 'go', 'helm', 'helm-3', 'etcd-3.6'],
     command: 'vitest run --config test/kubernetes/vitest.config.ts "$@"',
   },
   {
@@ -145,3 +170,5 @@ export const SUITES = [
     command: 'tools/package/install-ways.sh "$@"',
   },
 ]
+
+export const SUITES = [...STANDARD, ...OPTIONAL.map((suite) => ({ ...suite, isOptional: true }))]
