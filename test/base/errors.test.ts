@@ -7,6 +7,7 @@ import { DaemonError, type ErrorCode, type ErrorDefinition, errors } from '../..
 import { GRPC_CODES } from '../../src/base/net/grpc-codes.js'
 import { errorsPage } from '../../tools/generate/errors-docs.js'
 import { golden } from '../config/golden.js'
+import { systemError } from '../support/system-errors.js'
 
 const catalogue = Object.entries(errors) as readonly [ErrorCode, ErrorDefinition][]
 
@@ -85,7 +86,7 @@ describe('DaemonError', () => {
   })
 
   test('keeps the cause of a foreign error, but not in its message', () => {
-    const cause = new Error('EIO')
+    const cause = systemError('EIO')
     const error = DaemonError.from(cause)
     expect(error.code).toBe('INTERNAL')
     expect(error.cause).toBe(cause)

@@ -8,10 +8,18 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { failureText } from '../../src/base/failure-text.js'
 import { isNoSpace, noSpaceError } from '../../src/base/no-space.js'
 import { failureKind, systemReason } from '../../src/base/system-error.js'
-import { SYSTEM_ERRORS, type SystemErrorName, systemError } from '../support/system-errors.js'
+import {
+  CONNECT_ERRORS,
+  lookupError,
+  SYSTEM_ERRORS,
+  type SystemErrorName,
+  socketError,
+  systemError,
+} from '../support/system-errors.js'
 
 const CHILD = `
-  const fs = require('node:fs'), { Level } = require('level')
+  const fs = require('node:fs'), net = require('node:net'), dns = require('node:dns/promises')
+  const { once } = require('node:events'), { Level } = require('level')
   const [directory, ...numbers] = process.argv.slice(1)
   const fieldsOf = async (call) => {
     try { await call() } catch (thrown) {
@@ -25,7 +33,21 @@ const CHILD = `
     writeSync: await fieldsOf(() => fs.writeSync(fs.openSync(directory + '/errno-' + number, 'w'), 'x')),
     level: await fieldsOf(() => new Level(directory + '/open-errno-' + number + '.level').open()),
   })
-  Promise.all(numbers.map(errorsOf)).then((all) => console.log(JSON.stringify(all)))`
+  const reset = async () => {
+    const server = net.createServer((socket) => socket.once('data', () => socket.resetAndDestroy()))
+    await once(server.listen(0, '127.0.0.1').unref(), 'listening')
+    const socket = net.connect(server.address().port, '127.0.0.1')
+    socket.write('x')
+    await once(socket.resume(), 'end')
+  }
+  const network = [
+    reset,
+    ...['missing.invalid', 'again.invalid'].map((name) => () => dns.lookup(name)),
+    ...${JSON.stringify(CONNECT_ERRORS.map((name) => constants.errno[name]))}.map((port) =>
+      () => once(net.connect(port, '127.0.0.99'), 'connect')),
+  ]
+  Promise.all([Promise.all(numbers.map(errorsOf)), Promise.all(network.map(fieldsOf))])
+    .then((all) => console.log(JSON.stringify(all)))`
 
 type Seen = Record<'write' | 'open' | 'writeSync' | 'level', { readonly message: string }>
 
@@ -35,6 +57,7 @@ const fieldsOf = (error: Error) => ({ ...error, message: error.message })
 describe.skipIf(!canInject)('real errors', () => {
   let directory: string
   let seen: readonly Seen[]
+  let seenOnNetwork: readonly object[]
   const seenAs = (name: SystemErrorName): Seen => seen[SYSTEM_ERRORS.indexOf(name)] as Seen
   const errorsOf = (name: SystemErrorName): Error[] =>
     Object.values(seenAs(name)).map((fields) => Object.assign(new Error(), fields))
@@ -46,7 +69,7 @@ describe.skipIf(!canInject)('real errors', () => {
     execFileSync('cc', ['-shared', '-fPIC', '-o', library, 'test/support/failing-calls.c', '-ldl'])
     const numbers = SYSTEM_ERRORS.map((name) => String(constants.errno[name]))
     const env = { ...process.env, LD_PRELOAD: library, UV_USE_IO_URING: '0' }
-    seen = JSON.parse(
+    ;[seen, seenOnNetwork] = JSON.parse(
       String(execFileSync(process.execPath, ['-e', CHILD, directory, ...numbers], { env })),
     )
   }, 60_000)
@@ -56,6 +79,21 @@ describe.skipIf(!canInject)('real errors', () => {
     const path = join(directory, `open-errno-${constants.errno[name]}`)
     expect(seenAs(name).write).toEqual(fieldsOf(systemError(name)))
     expect(seenAs(name).open).toEqual(fieldsOf(systemError(name, 'open', path)))
+  })
+
+  test('the network errors that other tests use equal the real ones', () => {
+    const connects = CONNECT_ERRORS.map((name) => {
+      const remote = { address: '127.0.0.99', port: constants.errno[name] }
+      const fields = fieldsOf(socketError(name, 'connect', remote))
+      // Node.js appends the local address if the attempt fails at once.
+      return { ...fields, message: expect.stringContaining(fields.message) }
+    })
+    expect(seenOnNetwork).toEqual([
+      fieldsOf(socketError('ECONNRESET', 'read')),
+      fieldsOf(lookupError('ENOTFOUND', 'missing.invalid')),
+      fieldsOf(lookupError('EAI_AGAIN', 'again.invalid')),
+      ...connects,
+    ])
   })
 
   test.each(SYSTEM_ERRORS)('%s is a full disk in every form, or in none', (name) => {

@@ -1,6 +1,7 @@
 import { type ConfigOutcome, parseServerConfig } from '../../src/config/parse-config.js'
 import type { ServerConfig } from '../../src/config/server-config.js'
 import type { Environment } from '../../src/config/sources/environment.js'
+import { systemError } from '../support/system-errors.js'
 
 /** Parses a command line with only `environment` and the given files available. */
 export function given(
@@ -11,7 +12,7 @@ export function given(
   return parseServerConfig(argv, environment, (path) => {
     const text = files[path]
     if (text !== undefined) return text
-    throw Object.assign(new Error('no file'), { code: 'ENOENT' })
+    throw systemError('ENOENT', 'open', path)
   })
 }
 

@@ -7,6 +7,7 @@ import { SystemDns } from '../../src/discovery/dns-lookups.js'
 import { fullNames, parseSearchDomains } from '../../src/discovery/search-domains.js'
 import { findSrvCluster, orderRecords, type SrvCluster } from '../../src/discovery/srv-cluster.js'
 import type { LogFields } from '../../src/ports/log.js'
+import { lookupError } from '../support/system-errors.js'
 import { serveDns, type Zone } from './dns-server.js'
 
 const open: { close(): void }[] = []
@@ -41,7 +42,7 @@ async function find(zone: Zone, advertised: string, service = ''): Promise<Found
     searchDomains: { suffixes: [], dotsMin: 1 },
     lookupHost: async (host) => {
       const address = HOSTS[`${host}.`] ?? HOSTS[host]
-      if (address === undefined) throw Object.assign(new Error(host), { code: 'ENOTFOUND' })
+      if (address === undefined) throw lookupError('ENOTFOUND', host)
       return [{ address, family: address.includes(':') ? 6 : 4 }]
     },
   })

@@ -1,5 +1,5 @@
 /**
- * Errors of failed file operations, for tests that replace a port. They have the form that Node.js
+ * Errors of failed system calls, for tests that replace a port. They have the form that Node.js
  * gives them: test/base/system-error.test.ts compares each one with the real error.
  */
 import { constants } from 'node:os'
@@ -30,4 +30,23 @@ export function systemError(
   const reason = getSystemErrorMap().get(errno)?.[1] ?? code
   const message = `${code}: ${reason}, ${syscall}${path === undefined ? '' : ` '${path}'`}`
   return Object.assign(new Error(message), { errno, code, syscall }, path !== undefined && { path })
+}
+
+/** The errors of a connection attempt whose form is checked. */
+export const CONNECT_ERRORS = ['ECONNREFUSED', 'EHOSTUNREACH', 'ETIMEDOUT'] as const
+
+/** The error of a socket of node:net. Only `connect` has a `remote`. */
+export function socketError(
+  code: (typeof CONNECT_ERRORS)[number] | 'ECONNRESET' | 'EPIPE',
+  syscall: 'connect' | 'read' | 'write',
+  remote?: { readonly address: string; readonly port: number },
+): NodeJS.ErrnoException {
+  const message = `${syscall} ${code}${remote ? ` ${remote.address}:${remote.port}` : ''}`
+  return Object.assign(new Error(message), { errno: -constants.errno[code], code, syscall }, remote)
+}
+
+/** The error of `dns.lookup`. */
+export function lookupError(code: 'ENOTFOUND' | 'EAI_AGAIN', hostname: string): Error {
+  const fields = { errno: code === 'ENOTFOUND' ? -3008 : -3001, code, syscall: 'getaddrinfo' }
+  return Object.assign(new Error(`getaddrinfo ${code} ${hostname}`), fields, { hostname })
 }

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest'
 import { dnsResolver } from '../../../src/config/urls/resolve-host.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
+import { lookupError } from '../../support/system-errors.js'
 
 test('localhost resolves to a loopback address and keeps its port', async () => {
   const resolve = dnsResolver(new MemoryLog())
@@ -21,7 +22,7 @@ const findFrom = (first: number) => {
   return async (hostname: string): Promise<string> => {
     attempt += 1
     if (attempt >= first) return '192.0.2.1'
-    throw Object.assign(new Error('getaddrinfo'), { code: 'ENOTFOUND', hostname })
+    throw lookupError('ENOTFOUND', hostname)
   }
 }
 

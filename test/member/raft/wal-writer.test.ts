@@ -2,10 +2,11 @@
 // close.
 import { expect, test, vi } from 'vitest'
 import { WalWriter, type WalWriterOptions } from '../../../src/member/raft/wal-writer.js'
+import { systemError } from '../../support/system-errors.js'
 import { optionsWith } from '../options-with.js'
 
 test('a failed final flush is reported, and the WAL is closed anyway', () => {
-  const failure = new Error('EIO')
+  const failure = systemError('EIO')
   const onFatal = vi.fn()
   const options = optionsWith<WalWriterOptions>({
     wal: { close: (done) => done(failure) },
@@ -39,12 +40,12 @@ test('a completed write is reported, a failed one is fatal, and a closed WAL acc
       story.push('written'),
     )
   write()
-  failure = new Error('EIO')
+  failure = systemError('EIO')
   write()
   writer.close(() => story.push('closed'))
   write()
   expect(story).toEqual([
     ...['save', 'written', 'save'],
-    ...['failed to save Raft hard state and entries: Error: EIO', 'closed'],
+    ...['failed to save Raft hard state and entries: Error: EIO: i/o error, write', 'closed'],
   ])
 })

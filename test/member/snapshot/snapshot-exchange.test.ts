@@ -10,6 +10,7 @@ import {
 import type { CapturedSnapshot } from '../../../src/member/snapshot/snapshotter.js'
 import { Snapshot } from '../../../src/wire/raftpb.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
+import { systemError } from '../../support/system-errors.js'
 import { optionsWith } from '../options-with.js'
 
 type Failing = 'read' | 'save' | 'replace'
@@ -17,7 +18,7 @@ type Failing = 'read' | 'save' | 'replace'
 function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?: number }) {
   const story: string[] = []
   const log = new MemoryLog()
-  const error = (at: Failing): Error | undefined => (fails === at ? new Error('EIO') : undefined)
+  const error = (at: Failing): Error | undefined => (fails === at ? systemError('EIO') : undefined)
   const body = { next: () => undefined, close: () => story.push('let go') }
   const snapshotAt = (index: number) =>
     Snapshot.create({ metadata: { index: logIndex(index) } as never })
@@ -95,7 +96,7 @@ test('a snapshot that cannot be sent is reported to Raft', () => {
   broken.send(2n)
   expect(broken.story.at(-1)).toBe('2: failure')
   expect(broken.log.lines).toEqual([
-    { message: 'failed to open a database snapshot', fields: { error: 'EIO' } },
+    { message: 'failed to open a database snapshot', fields: { error: 'EIO: i/o error, write' } },
   ])
   // After a restart the backend may be ahead of the replayed entries.
   const ahead = exchangeThat({ storeIndex: 6 })

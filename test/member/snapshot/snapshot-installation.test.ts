@@ -10,6 +10,7 @@ import { LIVE } from '../../../src/store/backend/engine-names.js'
 import { RangeRequest, RangeResponse } from '../../../src/wire/rpc.js'
 import { OPEN_ACCESS } from '../../api/v3/open-access.js'
 import { PlayedCall } from '../../api/v3/played-call.js'
+import { systemError } from '../../support/system-errors.js'
 import { MemberGroup } from '../member-group.js'
 
 /** A follower with 20 keys in its engine that lags too far for the leader's Raft log. */
@@ -106,7 +107,7 @@ test('a shutdown ends although the installed backend cannot be read', async () =
           range.start[0] !== bucketByte('lease')
             ? iterator(range)
             : {
-                next: (_max, read) => setImmediate(read, new Error('EIO'), []),
+                next: (_max, read) => setImmediate(read, systemError('EIO', 'read'), []),
                 close: () => undefined,
               }
       }

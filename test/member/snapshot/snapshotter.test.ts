@@ -9,6 +9,7 @@ import {
   UNSAVED_BYTES_MAX,
 } from '../../../src/member/snapshot/snapshotter.js'
 import { ConfState, type Entry } from '../../../src/wire/raftpb.js'
+import { systemError } from '../../support/system-errors.js'
 import { optionsWith } from '../options-with.js'
 
 interface Options {
@@ -242,8 +243,8 @@ describe('Snapshotter', () => {
   test.each(['flush', 'save'] as const)('ends the process when it cannot %s', (what) => {
     const { keeper, story, flushes, saves, grow } = setup({ snapshotCount: 1, catchUpEntries: 5 })
     keeper.maybeSave(grow(3), false)
-    flushes[0]?.(what === 'flush' ? new Error('EIO') : undefined)
-    saves[0]?.(new Error('EIO'))
+    flushes[0]?.(what === 'flush' ? systemError('EIO') : undefined)
+    saves[0]?.(systemError('EIO'))
     expect(story.at(-1)).toBe('fatal: failed to save snapshot')
     expect(story.includes('save 3')).toBe(what === 'save')
   })

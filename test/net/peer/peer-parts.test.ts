@@ -4,6 +4,7 @@ import { goDuration } from '../../../src/base/format/go-duration.js'
 import { UrlPicker } from '../../../src/net/peer/context/url-picker.js'
 import { networkErrorText } from '../../../src/net/peer/http/dial.js'
 import { incompatibility, supportsStreams } from '../../../src/net/peer/protocol/compatibility.js'
+import { lookupError, socketError } from '../../support/system-errors.js'
 
 describe('compatibility', () => {
   const local = { serverVersion: '3.5.0', minClusterVersion: '3.0.0', clusterIdText: 'abc' }
@@ -69,24 +70,23 @@ test.each([
   expect(goDuration(milliseconds)).toBe(text)
 })
 
+const REMOTE = { address: '10.0.0.1', port: 1 }
+
 test.each([
   [
-    { code: 'ECONNREFUSED', address: '::1', port: 2380 },
+    socketError('ECONNREFUSED', 'connect', { address: '::1', port: 2380 }),
     'dial tcp ::1:2380: connect: connection refused',
   ],
-  [{ code: 'ECONNRESET' }, 'read: connection reset by peer'],
-  [{ code: 'EPIPE' }, 'write: broken pipe'],
-  [{ code: 'ENOTFOUND', hostname: 'x.invalid' }, 'dial tcp: lookup x.invalid: no such host'],
+  [socketError('ECONNRESET', 'read'), 'read: connection reset by peer'],
+  [socketError('EPIPE', 'write'), 'write: broken pipe'],
+  [lookupError('ENOTFOUND', 'x.invalid'), 'dial tcp: lookup x.invalid: no such host'],
+  [socketError('ETIMEDOUT', 'connect', REMOTE), 'dial tcp 10.0.0.1:1: i/o timeout'],
   [
-    { code: 'ETIMEDOUT', syscall: 'connect', address: '10.0.0.1', port: 1 },
-    'dial tcp 10.0.0.1:1: i/o timeout',
-  ],
-  [
-    { code: 'EHOSTUNREACH', syscall: 'connect', address: '10.0.0.1', port: 1 },
+    socketError('EHOSTUNREACH', 'connect', REMOTE),
     'dial tcp 10.0.0.1:1: connect: no route to host',
   ],
-  [{ code: 'ETIMEDOUT' }, 'i/o timeout'],
-  [{ code: 'EWHATEVER', message: 'what happened' }, 'what happened'],
-])('%o is formatted as %s', (fields, text) => {
-  expect(networkErrorText(Object.assign(new Error(), fields))).toBe(text)
+  [socketError('ETIMEDOUT', 'read'), 'i/o timeout'],
+  [lookupError('EAI_AGAIN', 'x.invalid'), 'getaddrinfo EAI_AGAIN x.invalid'],
+])('%s is formatted as %s', (error, text) => {
+  expect(networkErrorText(error)).toBe(text)
 })

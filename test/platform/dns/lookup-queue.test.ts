@@ -2,6 +2,7 @@
 // Method: a mock resolver on a fake clock.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { LookupQueue, NAMES_MAX, SLOW_LOOKUP_MS } from '../../../src/platform/dns/lookup-queue.js'
+import { lookupError } from '../../support/system-errors.js'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
@@ -20,7 +21,7 @@ function setup() {
     const lookup = async (): Promise<string> => {
       started.push(name)
       if (delayMs > 0) await new Promise((done) => setTimeout(done, delayMs))
-      if (address === undefined) throw new Error('EAI_AGAIN')
+      if (address === undefined) throw lookupError('EAI_AGAIN', name)
       return address
     }
     void queue[how](name, lookup)

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { createNodeDisk, nodeDisk } from '../../../src/platform/fs/disk.js'
 import type { DiskError } from '../../../src/ports/disk.js'
+import { systemError } from '../../support/system-errors.js'
 
 const newRoot = (): string => {
   mkdirSync('.tmp', { recursive: true })
@@ -102,7 +103,7 @@ describe('the real disk', () => {
     expect(synced).toHaveLength(0)
     expect(await write(true)).toBeUndefined()
     expect(synced).toHaveLength(1)
-    fail = Object.assign(new Error('EIO: i/o error, fdatasync'), { code: 'EIO' })
+    fail = systemError('EIO', 'fdatasync')
     expect(await write(true)).toMatch(/^fdatasync .*synced-true: EIO/)
   })
 })

@@ -4,6 +4,7 @@ import { chownSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { failureWithOwner, ownerHint } from '../../../src/platform/fs/owner-hint.js'
+import { systemError } from '../../support/system-errors.js'
 
 mkdirSync('.tmp', { recursive: true })
 const directory = mkdtempSync('.tmp/directory-owner-')
@@ -28,7 +29,7 @@ test("the hint names the directory's owner and the process's user", () => {
   expect(hint).toContain(`this process runs as user ${me}`)
   expect(ownerHint(theirs, 'ENOSPC')).toBe('')
   expect(ownerHint(directory, 'EACCES')).toBe('')
-  const cause = Object.assign(new Error('no'), { code: 'EACCES', path })
+  const cause = systemError('EACCES', 'mkdir', path)
   expect(failureWithOwner(new DiskFailure('cannot begin', { cause }))).toBe(`cannot begin${hint}`)
   expect(failureWithOwner(new Error('cannot begin'))).toBe('cannot begin')
 })

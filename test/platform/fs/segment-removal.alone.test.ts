@@ -1,6 +1,7 @@
 // Goal: removing many segments occupies one thread of the pool that WAL writes also use. Method: `rm` is replaced and counted.
 import { expect, test, vi } from 'vitest'
 import { SegmentDirectory } from '../../../src/platform/fs/segment-directory.js'
+import { systemError } from '../../support/system-errors.js'
 
 const removals = vi.hoisted(() => ({ inFlight: 0, inFlightMax: 0, count: 0 }))
 vi.mock('node:fs/promises', async (original) => ({
@@ -9,7 +10,7 @@ vi.mock('node:fs/promises', async (original) => ({
     removals.inFlightMax = Math.max(removals.inFlightMax, ++removals.inFlight)
     await new Promise(setImmediate)
     removals.inFlight--
-    if (++removals.count === 1) throw new Error('EIO')
+    if (++removals.count === 1) throw systemError('EIO', 'unlink', 'segment')
   },
 }))
 

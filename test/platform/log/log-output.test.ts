@@ -2,19 +2,18 @@
 // Method: a fake disk or reader, with fake timers.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { LogOutput } from '../../../src/platform/log/log-output.js'
+import { type SystemErrorName, systemError } from '../../support/system-errors.js'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
-const failure = (code: string): Error => Object.assign(new Error(`${code}: it failed`), { code })
-
 /** An output that accepts `room` bytes, and then fails with `code`. */
-function limited(room: number, code: string) {
+function limited(room: number, code: SystemErrorName) {
   const world = { room, code, text: '', reports: [] as unknown[] }
   const sink = {
     isStderr: false,
     write(bytes: Uint8Array): number {
-      if (world.room === 0) throw failure(world.code)
+      if (world.room === 0) throw systemError(world.code)
       const taken = Math.min(world.room, bytes.length)
       world.room -= taken
       world.text += Buffer.from(bytes.subarray(0, taken)).toString()
@@ -33,12 +32,12 @@ test('a full disk is reported once, and buffered lines are written when space re
   for (const line of ['one\n', 'two\n', 'three\n']) output.write(line)
   vi.advanceTimersByTime(10_000)
   expect(world.text).toBe('one\ntw')
-  expect(world.reports).toEqual(['ENOSPC: it failed'])
+  expect(world.reports).toEqual(['ENOSPC: no space left on device, write'])
   world.room = 1000
   vi.advanceTimersByTime(1000)
   output.write('four\n')
   expect(world.text).toBe('one\ntwo\nthree\nfour\n')
-  expect(world.reports).toEqual(['ENOSPC: it failed', 0])
+  expect(world.reports).toEqual(['ENOSPC: no space left on device, write', 0])
   expect(output.lostLines).toBe(0)
 })
 
@@ -65,7 +64,7 @@ test('a closed pipe never fails the writer', () => {
   output.flush()
   vi.advanceTimersByTime(100_000)
   output.write('two\n')
-  expect(world.reports).toEqual(['EPIPE: it failed'])
+  expect(world.reports).toEqual(['EPIPE: broken pipe, write'])
 })
 
 test('an intermittently full disk is reported once a minute', () => {

@@ -9,6 +9,7 @@ import {
   identifyDataDirectory,
   UnlistableDirectoryError,
 } from '../../../src/server/datadir/data-directory.js'
+import { systemError } from '../../support/system-errors.js'
 
 mkdirSync('.tmp', { recursive: true })
 const directory = mkdtempSync('.tmp/data-directory-')
@@ -66,7 +67,7 @@ test('the layouts of etcd 0.4 and 2.0 are rejected, not treated as empty', () =>
 })
 
 test("an unreadable directory is rejected with etcd's message", () => {
-  const cause = Object.assign(new Error('EACCES: permission denied, scandir'), { code: 'EACCES' })
+  const cause = systemError('EACCES', 'scandir', directory)
   const list = (path: string): never => {
     throw new Error(`readdir ${path}: EACCES: permission denied`, { cause })
   }

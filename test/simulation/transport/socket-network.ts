@@ -1,9 +1,10 @@
+import { socketError } from '../../support/system-errors.js'
 import type { SimulatedNetwork } from '../world/network.js'
 import type { Prng } from '../world/prng.js'
 import type { World } from '../world/world.js'
 import type { Wire } from './pipe.js'
 import { NO_SOCKET_FAULTS, type SocketFaults, type TransportOptions } from './transport-options.js'
-import { type SocketOwner, systemError, VirtualSocket } from './virtual-socket.js'
+import { type SocketOwner, VirtualSocket } from './virtual-socket.js'
 
 /** A process with a peer port. */
 export interface Listener extends SocketOwner {
@@ -141,4 +142,4 @@ export class SocketNetwork implements Wire {
 }
 
 /** Shared, because capturing a stack costs more than the rest of a failed dial. */
-const REFUSED = systemError('connect', 'ECONNREFUSED')
+const REFUSED = socketError('ECONNREFUSED', 'connect', { address: '127.0.0.1', port: 2380 })

@@ -1,5 +1,6 @@
 import { Duplex } from 'node:stream'
 import type { PeerTimers } from '../../../src/net/peer/http/peer-timers.js'
+import { socketError } from '../../support/system-errors.js'
 import { type Endpoint, Pipe, type Wire } from './pipe.js'
 
 /** The process that a socket belongs to. */
@@ -18,10 +19,6 @@ export interface VirtualSocketOptions {
   /** Receives the incoming bytes in place of the readable side, as `onread` of `net.connect` does. */
   readonly onBytes?: ((bytes: Uint8Array) => void) | undefined
 }
-
-/** An error as Node.js reports it for a failed system call. */
-export const systemError = (syscall: string, code: string): Error =>
-  Object.assign(new Error(`${syscall} ${code}`), { syscall, code })
 
 const OVERWRITTEN = 0xdb
 const KEEP_ALIVE_MS = 30_000
@@ -97,7 +94,7 @@ export class VirtualSocket extends Duplex implements Endpoint {
   }
 
   onReset(): void {
-    this.fail(systemError('read', 'ECONNRESET'))
+    this.fail(socketError('ECONNRESET', 'read'))
   }
 
   /** Resets the connection from this end. */
