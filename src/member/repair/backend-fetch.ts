@@ -18,6 +18,8 @@ export interface FetchGoal {
   readonly index: LogIndex
   /** The oldest backend that the WAL may continue from. Requested if no peer has a newer one. */
   readonly indexMin: LogIndex
+  /** How many corrupt backends each peer has sent. Such a peer is asked last, after a pause. */
+  readonly corruptCopies: ReadonlyMap<MemberId, number>
   /** Polled between transfers. False ends the fetch. */
   readonly isNeeded: () => boolean
   readonly adviceWithoutSource: string
@@ -41,6 +43,7 @@ export class BackendFetch {
   readonly #options: BackendFetchOptions
   /** The peers that were asked in this round. */
   readonly #asked = new Set<MemberId>()
+  readonly #startMs: number
   #index: LogIndex
   #isReceiving = false
   #backoff = 1
@@ -49,6 +52,7 @@ export class BackendFetch {
 
   constructor(options: BackendFetchOptions) {
     this.#options = options
+    this.#startMs = options.clock.monotonicMs()
     this.#index = options.goal.index
     this.#warningDueMs = this.#after(WARNING_INTERVAL / 2)
   }
@@ -81,8 +85,13 @@ export class BackendFetch {
       this.#asked.clear()
       this.#index = goal.indexMin
     }
-    const to = sources.find((id) => !this.#asked.has(id))
+    const copiesOf = (id: MemberId): number => goal.corruptCopies.get(id) ?? 0
+    const [to] = sources
+      .filter((id) => !this.#asked.has(id))
+      .sort((a, b) => copiesOf(a) - copiesOf(b))
     if (to === undefined) return
+    const pause = copiesOf(to) === 0 ? 0 : Math.min(2 ** copiesOf(to), BACKOFF_MAX)
+    if (nowMs < this.#startMs + pause * this.#options.electionTimeoutMs) return
     this.#asked.add(to)
     this.#requestDueMs = this.#after(1)
     network.send([backendRequest({ from, to }, this.#index)])

@@ -3,7 +3,7 @@
 import { basename } from 'node:path'
 import { failureText } from '../../base/failure-text.js'
 import { mark } from '../../base/fault-injection/buggify.js'
-import { idToHex, logIndex } from '../../base/ids.js'
+import { idToHex, logIndex, type MemberId } from '../../base/ids.js'
 import { exhaustive, InvariantViolation, invariant } from '../../base/invariant.js'
 import type { Membership } from '../../core/membership/membership.js'
 import type { ReplacementWait } from '../../join/await-replaceable.js'
@@ -13,6 +13,7 @@ import { makeDurableDirectory } from '../../member/compose/durable-directory.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { FetchGoal } from '../../member/repair/backend-fetch.js'
 import { FaultWatch } from '../../member/repair/fault-watch.js'
+import { hasUndecodableRows } from '../../member/repair/undecodable-rows.js'
 import type { FetchOutcome } from '../../member/repair/wal-only-member.js'
 import {
   IMPORTED_DATABASE,
@@ -31,6 +32,7 @@ import { type Findings, hasOnlyImportedDatabase } from './findings.js'
 import { type InspectOptions, inspectDirectory } from './inspect.js'
 import { inspectEngine } from './inspect-backend.js'
 import { findCatchUp } from './inspect-history.js'
+import { inspectLevelDb } from './inspect-leveldb.js'
 import { type IntactWal, inspectWal } from './inspect-wal.js'
 import type { DirectoryLock } from './lock-directory.js'
 import { openStartPoint } from './open-start-point.js'
@@ -177,14 +179,34 @@ async function replaceMember(context: SelfRepairContext, membership: Membership)
 
 /** The corrupt backend stays until the next plan installs the new one. */
 async function fetchBackend(context: SelfRepairContext, membership: Membership): Promise<Outcome> {
+  const { findings } = context
+  await applyRepairs(context, laterSnapshotRepairs(findings), findings.wal)
+  const corruptCopies = new Map<MemberId, number>()
+  for (let { wal } = findings; ; ) {
+    const attempt = { ...context, findings: { ...findings, wal } }
+    const result = await fetchOnce(attempt, membership, corruptCopies)
+    if (typeof result === 'string') return result
+    wal = result
+  }
+}
+
+/** Resolves to the WAL as it is now if the copy was corrupt and its sender may be the cause. */
+async function fetchOnce(
+  context: SelfRepairContext,
+  membership: Membership,
+  corruptCopies: Map<MemberId, number>,
+): Promise<Outcome | IntactWal> {
   const { engines, findings, log } = context
   invariant(findings.wal.kind === 'intact', 'a backend is fetched only for an intact WAL')
-  await applyRepairs(context, laterSnapshotRepairs(findings), findings.wal)
   await context.waitForSpace?.()
   context.lock.release()
   const known = findings.wal.isSnapshotLost ? undefined : findings
   const watch = new FaultWatch(context.replay.clock, () => context.isStillNeeded(known))
-  const goal = { ...goalOf(context, findings.wal, membership), isNeeded: watch.persists }
+  const goal = {
+    ...goalOf(context, findings.wal, membership),
+    corruptCopies,
+    isNeeded: watch.persists,
+  }
   const start = openStartPoint(context.walOptions, findings.wal)
   const outcome = await context.cluster
     .fetchBackend(start, membership, goal)
@@ -195,22 +217,36 @@ async function fetchBackend(context: SelfRepairContext, membership: Membership):
   const { index } = outcome.snapshot.metadata
   const name = stagedName(index)
   const staged = await inspectEngine(context.backends, name)
-  const isIntact = staged.kind === 'engine' && !staged.wasCut && staged.position.index === index
+  const isIntact =
+    staged.kind === 'engine' &&
+    !staged.wasCut &&
+    staged.position.index === index &&
+    (await canDecode(context, name))
   const wal = inspectWal(context)
   const isContinued = isIntact && wal.kind === 'intact' && continues(context, wal, staged.position)
   const fields = { 'remote-peer-id': idToHex(outcome.from), 'snapshot-index': index }
-  // A copy that is corrupt on arrival counts too, so that a failing disk ends the attempts.
-  if (isContinued || !isIntact) countRepair(context, 'fetch-backend')
+  if (!isIntact) corruptCopies.set(outcome.from, (corruptCopies.get(outcome.from) ?? 0) + 1)
+  // Corrupt copies from several peers point to this member's disk, and must end the attempts.
+  if (isContinued || (!isIntact && corruptCopies.size > 1)) countRepair(context, 'fetch-backend')
   if (!isContinued) {
     log.warn('discarding a fetched backend that is corrupt or too old', fields)
     await promisedVoid((done) => engines.destroy(name, done))
-    return 'failed'
+    return !isIntact && corruptCopies.size === 1 && wal.kind === 'intact' ? wal : 'failed'
   }
   if (index >= wal.record.index) await recordSnapshot(context, wal, outcome.snapshot, outcome.term)
   else await installWithoutSnapshot(context, wal, name)
   mark('recovery/backend-fetched')
   log.info('fetched and verified a backend', fields)
   return 'repaired'
+}
+
+async function canDecode({ backends }: SelfRepairContext, name: string): Promise<boolean> {
+  const files = backends.open(name)
+  try {
+    return !(await hasUndecodableRows(inspectLevelDb(files).engine))
+  } finally {
+    await files.close()
+  }
 }
 
 async function restoreBackend(context: SelfRepairContext, location: string): Promise<Outcome> {
@@ -258,7 +294,7 @@ function goalOf(
   context: SelfRepairContext,
   wal: IntactWal,
   membership: Membership,
-): Omit<FetchGoal, 'isNeeded'> {
+): Omit<FetchGoal, 'corruptCopies' | 'isNeeded'> {
   const { disk, findings, settings, walDir } = context
   const index = logIndex(Math.max(1, wal.record.index))
   const oldest = listSegments(disk, walDir)[0]?.index ?? index

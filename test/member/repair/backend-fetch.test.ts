@@ -8,7 +8,13 @@ import { MemoryLog } from '../../api/v2/memory-log.js'
 
 async function* emptyBody() {}
 
-function start({ down = [] as bigint[], old = [] as bigint[], leader = 2n, isNeeded = true } = {}) {
+function start({
+  down = [] as bigint[],
+  old = [] as bigint[],
+  leader = 2n,
+  isNeeded = true,
+  corrupt = [] as bigint[],
+} = {}) {
   let nowMs = 0
   const requests: string[] = []
   const [log, stage] = [new MemoryLog(), vi.fn(async () => {})]
@@ -18,6 +24,7 @@ function start({ down = [] as bigint[], old = [] as bigint[], leader = 2n, isNee
       peerIds: [2n, 3n, 4n].map(memberId),
       index: logIndex(20),
       indexMin: logIndex(10),
+      corruptCopies: new Map(corrupt.map((id) => [memberId(id), 2])),
       isNeeded: () => isNeeded,
       adviceWithoutSource: 'start a peer',
       adviceWithoutSpace: 'free space',
@@ -44,6 +51,11 @@ function start({ down = [] as bigint[], old = [] as bigint[], leader = 2n, isNee
 
 test('followers are asked before the leader, and the second round accepts an older backend', () => {
   expect(start().advance(5000)).toBe('3@20 4@20 2@20 3@10 4@10')
+})
+
+test('a peer that has sent corrupt backends is asked last, and after a pause', () => {
+  const { advance } = start({ corrupt: [3n] })
+  expect([advance(4000), advance(100)]).toEqual(['4@20 2@20', '3@20'])
 })
 
 test('a fetch that is no longer needed is cancelled, but not during a transfer', async () => {

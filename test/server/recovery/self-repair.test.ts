@@ -17,6 +17,9 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { SnapshotExchange } from '../../../src/member/snapshot/snapshot-exchange.js'
 import type { Etcd, EtcdOptions } from '../../../src/server/etcd.js'
+import { BackendSnapshots } from '../../../src/store/backend/backend-snapshots.js'
+import { BackendView } from '../../../src/store/backend/backend-view.js'
+import { engineKey, WHOLE_RANGE } from '../../../src/store/backend/buckets.js'
 import { run } from '../../cmd/etcdutl/offline.js'
 import { call, contentsOf, Members } from '../../crash/corruption/members.js'
 
@@ -136,6 +139,36 @@ describe('a member of a cluster', () => {
     for (const name of ['snap', 'snapshot.spare']) rmSync(pathOf('a', name), RECURSIVE)
     await expectContents(await start('a'), contents)
     await hasLogged('SNAPSHOT_MISSING')
+  })
+
+  test('asks another peer after a corrupt copy, and counts one repair', async () => {
+    const { a, contents } = await startFilled()
+    await a.stop()
+    rmSync(pathOf('a', 'leveldb'), RECURSIVE)
+    // The first peer that is asked has an undecodable lease with valid checksums.
+    const { openSnapshot } = BackendSnapshots.prototype
+    const sources: BackendSnapshots[] = []
+    vi.spyOn(BackendSnapshots.prototype, 'openSnapshot').mockImplementation(function (
+      this: BackendSnapshots,
+      ...given
+    ) {
+      sources.push(this)
+      openSnapshot.apply(this, given)
+    })
+    const { engineEntries } = BackendView.prototype
+    vi.spyOn(BackendView.prototype, 'engineEntries').mockImplementation(async function* (
+      this: BackendView,
+      range,
+    ) {
+      yield* engineEntries.call(this, range)
+      if (range === WHOLE_RANGE && sources.at(-1) === sources[0])
+        yield [{ key: engineKey('lease', new Uint8Array(8)), value: Uint8Array.of(0x10, 0xc6) }]
+      return undefined
+    })
+    const repaired = await start('a').finally(() => vi.restoreAllMocks())
+    await expectContents(repaired, contents)
+    await hasLogged('discarding a fetched backend')
+    expect(await recentRepairs(repaired)).toEqual(['1'])
   })
 
   test('votes and acknowledges entries while it waits for a backend', async () => {
