@@ -35,7 +35,11 @@ const options = parseCommandLine({
     rate: { type: 'number', default: 1000, describe: 'most calls per second of the 200 workers' },
     seconds: { type: 'number', default: 20, describe: 'duration of a fault of one member' },
     baseline: { type: 'string', describe: 'also measure this program, such as an earlier release' },
-    parallel: { type: 'number', default: 1, describe: 'clusters at a time, up to one per core' },
+    parallel: {
+      type: 'number',
+      default: 1,
+      describe: 'clusters at a time, up to one per two cores',
+    },
     etcd: { type: 'boolean', default: true, describe: 'also measure etcd; --no-etcd skips it' },
   },
 })
