@@ -24,7 +24,8 @@ export function whenConnected(request: ClientRequest, onConnected: () => void): 
   request.once('socket', (socket: Socket | TLSSocket) => {
     // getFinished() returns nothing until this side has completed its part of the handshake.
     const isHandshaking = 'encrypted' in socket && !socket.getFinished()
-    if (isHandshaking) socket.once('secureConnect', onConnected)
+    // A server that fails verification has received nothing.
+    if (isHandshaking) socket.once('secureConnect', () => socket.destroyed || onConnected())
     else if (socket.connecting) socket.once('connect', onConnected)
     else if (!socket.destroyed) onConnected()
   })
