@@ -23,10 +23,15 @@ function setup(options: Options, v2Bytes = 2, ports: object = {}) {
   const story: string[] = []
   const flushes: ((failure?: Error) => void)[] = []
   const saves: ((failure?: Error) => void)[] = []
-  const loop = { appliedBytes: 0, writeDeferred: () => story.push('write commit') }
+  const loop = {
+    appliedBytes: 0,
+    poke: () => story.push('poke'),
+    writeDeferred: () => story.push('write commit'),
+  }
   function* encode() {
-    if ('scheduler' in ports) yield
-    return new Uint8Array(v2Bytes)
+    if (!('scheduler' in ports)) return new Uint8Array(v2Bytes)
+    yield
+    return { length: v2Bytes, crc: 0, chunks: () => [] }
   }
   const member = optionsWith<SnapshotterOptions>({
     ...ports,
@@ -226,6 +231,23 @@ describe('Snapshotter', () => {
     saves[0]?.()
     keeper.maybeSave(grow(7), false)
     expect(flushes).toHaveLength(2)
+  })
+
+  test('holds back writes while a large snapshot is saved, once a restart would not fit', () => {
+    const tasks: (() => void)[] = []
+    const scheduler = { soon: (task: () => void) => tasks.push(task) }
+    const options = { snapshotCount: 1_000_000, catchUpEntries: 5, logBytesMax: 1000 }
+    const { keeper, story, flushes, saves, grow } = setup(options, 2, { scheduler })
+    keeper.maybeSave(grow(16, 100), false)
+    flushes[0]?.()
+    grow(30, 100)
+    expect(keeper.isBehind).toBe(false)
+    grow(31, 100)
+    expect(keeper.isBehind).toBe(true)
+    tasks[0]?.()
+    expect(keeper.isBehind).toBe(true)
+    saves[0]?.()
+    expect([keeper.isBehind, story.at(-1)]).toEqual([false, 'poke'])
   })
 
   test('saves a forced snapshot, but not twice for the same index', () => {
