@@ -9,7 +9,7 @@ import {
   type FailpointEffects,
 } from '../../../src/base/fault-injection/failpoints.js'
 import type { Etcd } from '../../../src/server/etcd.js'
-import { base64, type Contents, call, contentsOf, type Members } from './members.js'
+import { base64, type Contents, call, contentsOf, type Endpoint, type Members } from './members.js'
 
 export interface Directory {
   readonly contents: Contents
@@ -21,16 +21,17 @@ export interface Directory {
 
 const SNAPSHOTS = { snapshotCount: 12, snapshotCatchupEntries: 2, maxWals: 1 }
 
-const put = (member: Etcd, key: string, value: string, lease = 0) =>
+const put = (member: Endpoint, key: string, value: string, lease = 0) =>
   call(member, 'kv/put', { key: base64(key), value: base64(value.padEnd(150, '.')), lease })
 
-const remove = (member: Etcd, key: string) => call(member, 'kv/deleterange', { key: base64(key) })
+const remove = (member: Endpoint, key: string) =>
+  call(member, 'kv/deleterange', { key: base64(key) })
 
-const putV2 = async ({ clientUrl }: Etcd, key: string) =>
+const putV2 = async ({ clientUrl }: Endpoint, key: string) =>
   (await fetch(`${clientUrl}/v2/keys/${key}?value=${key}`, { method: 'PUT' })).text()
 
 /** Live, compacted and deleted rows, a lease, a user and a v2 key. */
-async function writeFirst(member: Etcd): Promise<void> {
+export async function writeFirst(member: Endpoint): Promise<void> {
   await call(member, 'lease/grant', { ID: 7, TTL: 100_000 })
   await call(member, 'auth/user/add', { name: 'ann', options: { no_password: true } })
   await putV2(member, 'first')
@@ -42,7 +43,7 @@ async function writeFirst(member: Etcd): Promise<void> {
 }
 
 /** Overwrites and deletions whose earlier values are still stored, so that a bad repair could bring them back. */
-async function writeSecond(member: Etcd): Promise<void> {
+export async function writeSecond(member: Endpoint): Promise<void> {
   await put(member, 'key-b', 'second')
   await remove(member, 'key-c')
   await call(member, 'auth/role/add', { name: 'reader' })

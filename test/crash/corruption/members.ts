@@ -15,10 +15,12 @@ export interface Contents {
   readonly v2: unknown
 }
 
+export type Endpoint = Pick<Etcd, 'clientUrl'>
+
 export const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
 /** Calls the JSON gateway. Rejects with the server's error. */
-export async function call({ clientUrl }: Etcd, path: string, request: object = {}) {
+export async function call({ clientUrl }: Endpoint, path: string, request: object = {}) {
   const body = JSON.stringify(request)
   const response = await fetch(`${clientUrl}/v3/${path}`, { method: 'POST', body })
   const text = await response.text()
@@ -26,7 +28,7 @@ export async function call({ clientUrl }: Etcd, path: string, request: object = 
   return JSON.parse(text)
 }
 
-export async function contentsOf(member: Etcd): Promise<Contents> {
+export async function contentsOf(member: Endpoint): Promise<Contents> {
   const range = (revision: number) =>
     call(member, 'kv/range', { key: 'AA==', range_end: 'AA==', revision })
   const { header, kvs = [] } = await range(0)
