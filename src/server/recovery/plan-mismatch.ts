@@ -24,7 +24,7 @@ export interface Comparison {
 
 /** No repairs if the two match. */
 export function planMismatch(compared: Comparison): Plan {
-  const { findings, wal, position } = compared
+  const { findings, settings, wal, position } = compared
   const applied = Math.max(reachedIndex(findings), position.index)
   const plan = position.index < wal.record.index ? planBackendBehind(compared) : repair()
   if (applied <= wal.lastIndex || plan.kind === 'fail') return plan
@@ -32,7 +32,10 @@ export function planMismatch(compared: Comparison): Plan {
   const isAhead = position.index > wal.lastIndex
   // A later entry with an earlier term belongs to a different history.
   const isOtherHistory = isAhead && position.term !== 0 && position.term < lastTerm
-  if (!isOnlyMember(compared) || isOtherHistory || hasOnlyImportedDatabase(findings))
+  // --force-new-cluster leaves the other members, and needs only a backend that the WAL continues.
+  const isUsable = findings.backend.kind === 'engine' && !isAhead
+  const mayLoseEnd = isOnlyMember(compared) || (settings.forceNewCluster && isUsable)
+  if (!mayLoseEnd || isOtherHistory || hasOnlyImportedDatabase(findings))
     return shortWalFailure(compared)
   const warning = warn(
     'the WAL ends before the backend, as in a copy of a running member; resuming from the ' +

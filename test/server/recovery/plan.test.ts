@@ -229,6 +229,11 @@ test.each<[string, Partial<typeof DEFAULTS>, string]>([
     { wal: OF_THREE, backend: engine(at(15, 3)), progress },
     'WAL_BEHIND replace-member',
   ],
+  [
+    'a new cluster from an old backend and a short WAL',
+    { wal: OF_THREE, backend: engine(at(15, 3)), progress, forceNewCluster: true },
+    '',
+  ],
   ['no snapshot and a short WAL', { wal: LOST, enableV2: false, progress }, 'WAL_BEHIND rescue'],
   ['a snapshot file without a record', { laterSnapshots: ['later'] }, 'later'],
   ['a known rollback', { ...MARKED, wal: OF_THREE }, 'WAL_BEHIND replace-member'],
