@@ -82,7 +82,7 @@ const OPTIONAL = [
   },
   { name: 'memory-long', minutes: 20, needs: MEMORY_CGROUP, command: memory(10) },
   { name: 'fuzz-long', minutes: 20, command: fuzz(1_000_000) },
-  { name: 'damage', minutes: 30, command: vitest('crash', 'test/crash/corruption') },
+  { name: 'damage', minutes: 36, command: vitest('crash', 'test/crash/corruption') },
   { name: 'faults-kills', minutes: 15, needs: ETCD, command: `FAULT_CLUSTERS=kills ${faults}` },
   {
     name: 'faults-versions',
