@@ -61,6 +61,8 @@ async function fill(member: Etcd): Promise<void> {
   await put(member, 'key', VALUE)
   await fetch(`${member.clientUrl}/v2/keys/old?value=kept`, { method: 'PUT' })
   for (let count = 0; count < 12; count++) await put(member, 'count', `${count}`)
+  // A snapshot is saved in the background, and its spare copy comes last.
+  await eventually(() => expect(existsSync(pathOf('a', 'snapshot.spare'))).toBe(true))
 }
 
 async function startFilled(options: EtcdOptions = {}) {
