@@ -1,5 +1,6 @@
-import { connect, isIP, type Socket } from 'node:net'
+import { connect, type Socket } from 'node:net'
 import { DIAL_ERROR_MESSAGES } from '../../net/peer/http/dial-errors.js'
+import { serverNameOption } from '../../net/peer/http/server-name.js'
 import { monotonicMs } from '../../platform/timers.js'
 import { handshakeErrorText } from '../../platform/tls/handshake-error.js'
 import { enableKeepAlive } from '../../runtime/tcp-keep-alive.js'
@@ -97,7 +98,7 @@ async function secured(
   { tls, signal }: Readonly<{ tls: TlsDialer; signal: AbortSignal }>,
 ): Promise<Socket> {
   const host = 'host' in address ? address.host : 'localhost'
-  const named = isIP(host) === 0 ? { servername: host } : {}
+  const named = serverNameOption(host)
   try {
     const socket = tls({ socket: plain, host, ...named, ALPNProtocols: ['h2'] })
     return await established(socket, 'secureConnect', signal)

@@ -2,9 +2,10 @@
 
 import { once } from 'node:events'
 import type { RequestOptions } from 'node:http'
-import { isIP, type Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import { dial, networkErrorText } from '../../net/peer/http/dial.js'
 import type { DialUrl } from '../../net/peer/http/dial-url.js'
+import { serverNameOption } from '../../net/peer/http/server-name.js'
 import { handshakeErrorText } from '../../platform/tls/handshake-error.js'
 import { tunnelTo } from '../transport/http-tunnel.js'
 import { type Environment, httpProxy, proxyUrlTo, targetOf } from '../transport/proxy-settings.js'
@@ -60,7 +61,7 @@ export function proxyRoute(proxy: URL, connectTls: TlsDialer): Route {
   const toServer = async (url: DialUrl): Promise<Socket> => {
     const target = targetOf(url)
     const tunnel = await tunnelTo(target, { authorization, ...server }, await toProxy())
-    const named = isIP(target.host) === 0 ? { servername: target.host } : {}
+    const named = serverNameOption(target.host)
     const socket = connectTls({ socket: tunnel, host: target.host, ...named })
     socket.once('close', () => tunnel.destroy())
     // The request that opened the tunnel no longer listens to it.
