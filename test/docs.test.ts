@@ -33,6 +33,7 @@ const OF_OTHER_PROGRAMS = new Set([
   ...[
     'ignore-scripts',
     'ignore-engines',
+    'arch',
     'foreground-scripts',
     'network',
     'rm',

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { DaemonError, type ErrorCode, type ErrorDefinition, errors } from '../../src/base/errors.js'
 import { GRPC_CODES } from '../../src/base/net/grpc-codes.js'
 import { errorsPage } from '../../tools/generate/errors-docs.js'
-import { golden } from '../config/golden.js'
+import { expectGolden } from '../config/golden.js'
 import { systemError } from '../support/system-errors.js'
 
 const catalogue = Object.entries(errors) as readonly [ErrorCode, ErrorDefinition][]
@@ -26,7 +26,7 @@ const BESIDE_THE_TABLE: readonly ErrorCode[] = [
 describe('the catalogue', () => {
   test('matches docs/reference/errors.md', () => {
     const page = errorsPage()
-    expect(golden('docs/reference/errors.md', page)).toBe(page)
+    expectGolden('docs/reference/errors.md', page)
   })
 
   test('has unique messages and valid gRPC status codes', () => {

@@ -7,7 +7,7 @@ import {
   PROJECT_VERSION,
   SERVER_VERSION,
 } from '../../src/base/version.js'
-import { golden } from '../config/golden.js'
+import { expectGolden } from '../config/golden.js'
 
 test('the API version matches the server version, which is above the minimum cluster version', () => {
   expect(SERVER_VERSION).toMatch(/^3\.\d\.\d+$/)
@@ -28,5 +28,5 @@ test.each([
   const text = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8')
   expect(text).toMatch(/answers as \**etcd \d/)
   const expected = text.replace(/(answers as \**etcd )[\d.]*\d/, `$1${SERVER_VERSION}`)
-  expect(golden(page, expected)).toBe(expected)
+  expectGolden(page, expected)
 })

@@ -3,11 +3,11 @@
 import { expect, test } from 'vitest'
 import { settingsArgv } from '../../src/config/settings-argv.js'
 import { settingsTypes } from '../../tools/generate/settings-types.js'
-import { golden } from './golden.js'
+import { expectGolden } from './golden.js'
 
 test("the settings' types are up to date with the flag table", () => {
   const text = settingsTypes()
-  expect(text).toBe(golden('src/config/etcd-settings.ts', text))
+  expectGolden('src/config/etcd-settings.ts', text)
 })
 
 test('each kind of setting is converted to a flag', () => {

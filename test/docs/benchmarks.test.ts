@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { benchmarkChart } from '../../tools/generate/benchmarks/chart.js'
 import { benchmarksPage, readmeWithBenchmarks } from '../../tools/generate/benchmarks/markdown.js'
 import type { BenchmarkResult, Measurement, Row } from '../../tools/generate/benchmarks/result.js'
-import { golden } from '../config/golden.js'
+import { expectGolden } from '../config/golden.js'
 
 const read = (path: string): string =>
   readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
@@ -18,12 +18,12 @@ describe('the published result', () => {
     ['README.md', readmeWithBenchmarks],
   ])('is in %s', (path, generate) => {
     const text = generate(read(path), published())
-    expect(golden(path, text)).toBe(text)
+    expectGolden(path, text)
   })
 
   test('is in the chart', () => {
     const chart = benchmarkChart(published())
-    expect(golden('docs/images/benchmarks.svg', chart)).toBe(chart)
+    expectGolden('docs/images/benchmarks.svg', chart)
   })
 })
 

@@ -10,18 +10,18 @@ import { etcdctlPage } from '../../tools/generate/etcdctl-docs.js'
 import { COMMON_FIELDS, DESCRIPTIONS } from '../../tools/generate/grpc-descriptions.js'
 import { grpcPage } from '../../tools/generate/grpc-docs.js'
 import { manPages } from '../../tools/generate/man-pages.js'
-import { golden } from '../config/golden.js'
+import { expectGolden } from '../config/golden.js'
 
 const grpc = grpcPage()
 const client = clientPage()
 
 describe('the API references', () => {
   test('grpc-api.md is up to date', () => {
-    expect(golden('docs/reference/grpc-api.md', grpc)).toBe(grpc)
+    expectGolden('docs/reference/grpc-api.md', grpc)
   })
 
   test('client-api.md is up to date', () => {
-    expect(golden('docs/reference/client-api.md', client)).toBe(client)
+    expectGolden('docs/reference/client-api.md', client)
   })
 
   test('every gRPC description is used', () => {

@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest'
 import { FAMILIES } from '../../../src/api/ops/metric-families.js'
 import { metricsPage } from '../../../tools/generate/metrics-docs.js'
-import { golden } from '../../config/golden.js'
+import { expectGolden } from '../../config/golden.js'
 
 test('docs/reference/metrics.md is generated from the metric families', () => {
   const page = metricsPage()
-  expect(golden('docs/reference/metrics.md', page)).toBe(page)
+  expectGolden('docs/reference/metrics.md', page)
 })
 
 test('the metrics reference has one row for each family', () => {

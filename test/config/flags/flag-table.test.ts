@@ -12,7 +12,7 @@ import { applyEnvironment } from '../../../src/config/sources/environment.js'
 import { Settings } from '../../../src/config/sources/settings.js'
 import { configurationDocument } from '../../../tools/generate/config-docs.js'
 import { errorOf, given } from '../given.js'
-import { golden } from '../golden.js'
+import { expectGolden } from '../golden.js'
 
 /** A valid value other than the default. */
 function otherText(flag: NamedFlag): string {
@@ -122,5 +122,5 @@ test('several such settings are all reported', () => {
 
 test('docs/reference/configuration.md is generated from the table', () => {
   const text = configurationDocument()
-  expect(text).toBe(golden('docs/reference/configuration.md', text))
+  expectGolden('docs/reference/configuration.md', text)
 })

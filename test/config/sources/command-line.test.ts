@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { PROJECT_VERSION, SERVER_VERSION } from '../../../src/base/version.js'
 import { findCommand } from '../../../src/cmd/etcd/sub-commands.js'
 import { configOf, errorOf, exitCodeOf, given, stderrOf } from '../given.js'
-import { golden } from '../golden.js'
+import { expectGolden } from '../golden.js'
 
 const refusedWithUsage: readonly (readonly [readonly string[], string])[] = [
   [['--foo'], 'flag provided but not defined: -foo'],
@@ -161,7 +161,7 @@ test.each([
   const outcome = given(argv)
   expect(exitCodeOf(outcome)).toBe(0)
   const text = outcome.kind === 'print' ? outcome.stdout : ''
-  expect(text).toBe(golden('test/golden/config/help.txt', text))
+  expectGolden('test/golden/config/help.txt', text)
   expect(stderrOf(outcome)).toBe('')
   const names = Array.from(text.matchAll(/^ {2}etcd ([a-z][\w-]*)/gm), ([, name]) => name)
   expect(new Set(names.filter(findCommand)).size).toBe(4)

@@ -4,6 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
+import { staleMessage } from '../../config/golden.js'
 import { playTranscript } from './conformance/datadriven.js'
 import { InteractionEnvironment } from './conformance/environment.js'
 
@@ -20,7 +21,7 @@ describe('golden transcripts', () => {
         environment.run(command),
       )
       if (isUpdating) writeFileSync(path, played.actual)
-      else expect(played.differences.join('\n\n')).toBe('')
+      else expect(played.differences.join('\n\n'), staleMessage(file)).toBe('')
     })
   }
 })

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { given } from '../../config/given.js'
-import { golden } from '../../config/golden.js'
+import { expectGolden } from '../../config/golden.js'
 import { CHART, containerOf, helm, render } from '../support/helm.js'
 import { ROOT } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
@@ -79,12 +79,12 @@ describeWith(['helm'], 'the Helm chart', () => {
     const text = await helm(['template', 'etcd', CHART, '--no-hooks', ...values])
     const manifest = HEADER + usage + text.replaceAll(/^(# Source: .*)?\n/gm, '')
     expect(manifest).not.toContain('.default.')
-    expect(golden(`examples/${file}`, manifest)).toBe(manifest)
+    expectGolden(`examples/${file}`, manifest)
   })
 
   test('has a copy of the example alert rules', () => {
     const rules = read('examples/prometheus-alerts.yml')
-    expect(golden('examples/helm/etcd-server/files/alerts.yml', rules)).toBe(rules)
+    expectGolden('examples/helm/etcd-server/files/alerts.yml', rules)
   })
 
   test('passes values on as they are', async () => {
