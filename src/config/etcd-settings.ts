@@ -353,10 +353,7 @@ export interface EtcdSettings {
    * Default `1`.
    */
   readonly maxLearners?: number | undefined
-  /**
-   * While this member is unhealthy, move gRPC clients to their other endpoints.
-   * Default `true`.
-   */
+  /** While this member is unhealthy, move gRPC clients to their other endpoints. Default `true`. */
   readonly redirectClients?: boolean | undefined
   /**
    * While this member is the leader, promote learners to voters once they have caught up.
