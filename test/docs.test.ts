@@ -34,6 +34,7 @@ const OF_OTHER_PROGRAMS = new Set([
     'ignore-scripts',
     'ignore-engines',
     'arch',
+    'all',
     'foreground-scripts',
     'network',
     'rm',
