@@ -241,6 +241,11 @@ describeWith(
         const client = clientOf(only)
         const watches = [client.watch({ key }, FAILOVER), clientOf([proxyOfAll]).watch({ key })]
         for (const watch of watches) await watch.created()
+        // This quiet watch must learn of the later revision before it is moved.
+        const metadata = { 'etcd-may-move': 'true' }
+        const quiet = clientOf(only).watch({ key: Buffer.from('quiet') }, { metadata })
+        await quiet.created()
+        const { header } = await client.call(METHODS.put, { key: Buffer.from('busy') })
         client.setEndpoints(cluster.endpoints)
 
         await isolate(member)
@@ -265,6 +270,8 @@ describeWith(
         // These clients have only written so far, and were drained.
         expect(await run(all, [[gateway], [nginx.url]], 'serializable')).toEqual([])
         await cluster.ctl(['endpoint', 'status'], { at: member })
+        const progress = await quiet[Symbol.asyncIterator]().next()
+        expect(progress.value).toMatchObject({ events: [], header: { revision: header?.revision } })
         await client.call(METHODS.put, { key })
         for (const watch of watches)
           for await (const { events } of watch) if (events.length > 0) break
