@@ -93,7 +93,7 @@ test('an HTTPS service is verified against the system CAs only', async () => {
   const port = await service()
   expect(await read(`https://127.0.0.1:${port}`, routeBy(''))).toBe('v')
   vi.stubEnv('SSL_CERT_FILE', '/dev/null')
-  await expect(read(`https://127.0.0.1:${port}`, routeBy(''))).rejects.toThrow('self-signed')
+  await expect(read(`https://127.0.0.1:${port}`, routeBy(''))).rejects.toThrow('unknown authority')
 })
 
 test('a proxy gets plain requests with an absolute URL and its credentials', async () => {

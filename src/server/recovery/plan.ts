@@ -3,6 +3,7 @@
 import { logIndex, ZERO_INDEX, ZERO_TERM } from '../../base/ids.js'
 import { dryRunChanges } from '../../core/membership/dry-run.js'
 import { Membership } from '../../core/membership/membership.js'
+import { isWalApart } from '../../join/removed-member-data.js'
 import type { BackendPosition } from '../../member/compose/backend-position.js'
 import { unsupportedVersion } from '../../member/compose/restore-state.js'
 import { IMPORTED_DATABASE, LIVE } from '../../store/backend/engine-names.js'
@@ -194,6 +195,7 @@ function missingWal(findings: Findings, settings: PlanSettings): Failure {
     `${walErrorTexts.FILE_NOT_FOUND}: no log in ${walDir}, but there is a ` +
     `${hasBackend ? 'backend' : 'snapshot'} in ` +
     `${memberPath(findings)}: the WAL was removed, or is in another directory (--wal-dir)` +
+    (isWalApart(findings) ? ', or its disk is not mounted' : '') +
     (isEtcds ? ', or a restore was interrupted' : '') +
     '. If you emptied snap and wal to start without data, also remove ' +
     `${[...(isEtcds ? [database] : []), ...own, ...snapshots].join(', ')}; to rejoin a cluster ` +

@@ -36,7 +36,10 @@ export class SalvagedWal {
   /** Reads a directory, which need not exist. The entries keep the files in memory. */
   constructor(directory: string, onDamage: OnDamage) {
     const files = segmentsAmong(namesIn(nodeDisk, directory))
-    if (files.length === 0) onDamage(`${directory}: the WAL is missing`)
+    if (files.length === 0)
+      onDamage(
+        `${directory}: the WAL is missing; for a member with --wal-dir, pass DATA-DIR:WAL-DIR`,
+      )
     for (const [at, { name, sequence }] of files.entries()) {
       const path = join(directory, name)
       if (at > 0 && files[at - 1]?.sequence !== sequence - 1) {

@@ -47,7 +47,9 @@ export async function warnOfNewerBackups(
     )
     if (newer === undefined) return
     log.warn(`the backup location has ${newer.what} that this restore left out`, {
-      advice: `to restore the newest state instead, remove ${dataDir} and run this command`,
+      advice:
+        `to restore the newest state instead, move ${dataDir} away and run this command` +
+        (identityFiles?.length ? ', with one more --identity-file for each newer key' : ''),
       command: shellCommand([
         'etcdutl',
         'snapshot',
