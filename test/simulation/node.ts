@@ -365,13 +365,13 @@ export class SimulatedNode implements Host {
     if (this.engines.revertSegmentDamage !== undefined) await this.#scrubAll(member)
     if (incarnation !== this.incarnation) return
     if (beginning.kind === 'flags') await beginning.startup.beforeRunning(member, start)
+    // A run has more corruption than the limit of a day allows. A disk error here fails the start.
+    if (this.isStoreDamaged) writeRepairs({ disk: this.disk, dataDir: '/data' }, [])
     this.member = member
     this.storage = start.storage
     this.memberId = start.id
     this.#state = 'up'
     if (this.isStoreDamaged) this.#context.world.mark('store-mended')
-    // A run has more corruption than the limit of a day allows.
-    if (this.isStoreDamaged) writeRepairs({ disk: this.disk, dataDir: '/data' }, [])
     this.isStoreDamaged = false
     this.upSinceUs = this.#context.world.nowUs
     for (const adapter of this.#context.adapters) adapter.member?.(this, member)
