@@ -32,9 +32,7 @@ export function passwordMethods(context: ServiceContext): RpcMethod[] {
             const proposed = rpc.AuthUserAddRequest.encode({ ...request, ...password })
             member.propose('authUserAdd', proposed, replyWithOutcome(context, call), allowed, call)
           }
-          // An empty name is rejected at apply time, so there is nothing to hash.
-          const needsNone = request.name === '' || request.options?.noPassword === true
-          if (needsNone) propose({ password: '', hashedPassword: '' })
+          if (request.options?.noPassword === true) propose({ password: '', hashedPassword: '' })
           else withPassword(context, request.password, call, propose)
         })
       },
