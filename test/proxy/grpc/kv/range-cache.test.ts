@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest'
 import { overlaps, RangeCache } from '../../../../src/proxy/grpc/kv/range-cache.js'
 
-const bytes = (text: string): Uint8Array => Buffer.from(text)
+const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 function add(cache: RangeCache, name: string, key: string, end = '', revision = 0): void {
   cache.add(name, { key, end, revision, response: bytes(name) }, cache.generation)
