@@ -1,8 +1,8 @@
 /** A data directory in a temporary directory, and members of this process that run on it. */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { onTestFinished } from 'vitest'
+import { expect, onTestFinished } from 'vitest'
 import { connect, type SimpleClient } from '../../src/client/index.js'
 import type { EtcdSettings } from '../../src/config/etcd-settings.js'
 import { Etcd } from '../../src/server/etcd.js'
@@ -56,7 +56,11 @@ export class DirectoryUnderTest {
       return (await fetch(url, { ...request, ...(body && { body: JSON.stringify(body) }) })).text()
     }
     try {
-      return await use({ client, http })
+      const result = await use({ client, http })
+      // A shutdown abandons a snapshot that is being saved. Its spare copy comes last.
+      if (settings.snapshotCount !== undefined)
+        await expect.poll(() => existsSync(this.path('snapshot.spare'))).toBe(true)
+      return result
     } finally {
       await client.close()
       await etcd.stop()

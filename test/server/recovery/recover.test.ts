@@ -3,7 +3,6 @@
 import { createHash } from 'node:crypto'
 import {
   cpSync,
-  existsSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -45,12 +44,7 @@ async function failedStart(data: DirectoryUnderTest): Promise<RecoveryError> {
 async function filled(): Promise<DirectoryUnderTest> {
   const data = new DirectoryUnderTest()
   await data.run((member) => countUp(member, 'a', 1))
-  const fill = async (member: Parameters<typeof countUp>[0]): Promise<void> => {
-    await countUp(member, 'a', 20)
-    // A snapshot is saved in the background, and its spare copy comes last.
-    await expect.poll(() => existsSync(data.path('snapshot.spare'))).toBe(true)
-  }
-  await data.run(fill, { snapshotCount: 5 })
+  await data.run((member) => countUp(member, 'a', 20), { snapshotCount: 5 })
   return data
 }
 

@@ -80,7 +80,8 @@ export function clusterMethods(context: ServiceContext): RpcMethod[] {
       (request, call) => {
         // etcd neither checks nor trims these URLs, and its members then panic on the entry.
         if (parseServerUrls(request.peerURLs).kind === 'refused') {
-          call.fail(failureOf('BAD_MEMBER_URLS'))
+          const isKnown = member.membership.members().some(({ id }) => id === request.ID)
+          call.fail(failureOf(isKnown ? 'BAD_MEMBER_URLS' : 'MEMBER_NOT_FOUND'))
           return
         }
         member.members.update(

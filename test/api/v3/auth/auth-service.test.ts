@@ -56,12 +56,12 @@ describe('without authentication', () => {
       { name: 'r', perm: { permType: 'UNKNOWN', key: bytes('a') } },
       'invalid auth management',
     ],
-    ['Cluster/MemberUpdate', { ID: 1n, peerURLs: [] }, 'given member URLs are invalid'],
-    ['Cluster/MemberUpdate', { ID: 1n, peerURLs: ['a:1'] }, 'given member URLs are invalid'],
+    ['Cluster/MemberUpdate', { peerURLs: [] }, 'given member URLs are invalid'],
+    ['Cluster/MemberUpdate', { peerURLs: ['a:1'] }, 'given member URLs are invalid'],
   ])('a %s that would harm members of etcd is not proposed', async (name, request, error) => {
     await ask('Auth/RoleAdd', { name: 'r' })
     const { lastIndex } = local.member
-    expect(await ask(name, request)).toContain(error)
+    expect(await ask(name, { ID: local.member.id, ...request })).toContain(error)
     expect(local.member.lastIndex).toBe(lastIndex)
   })
 
