@@ -139,7 +139,9 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'dnsmasq', 'unshare', 'ip'], 'discove
       members.push(await start('ours', { scheme: 'https', host: 'm.secure.test', port }, flags))
     }
     const [first] = members
-    await until('the refusal is logged', () => first?.log().includes('x509: certificate is valid for m.secure.test, not secure.test'))
+    await until('the refusal is logged', () =>
+      first?.log().includes('x509: certificate is valid for m.secure.test, not secure.test'),
+    )
     await stopAll(members)
   })
 
