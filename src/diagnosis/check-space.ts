@@ -1,6 +1,7 @@
 /** Checks backend size, quota, the NOSPACE alarm, fragmentation and compaction. */
 import { humanSize } from '../base/format/human-size.js'
 import { positional, shellWord } from '../base/format/shell-word.js'
+import { largestTenants } from './check-tenants.js'
 import { type Examination, isUp, isVoter, listed, type Observation } from './examination.js'
 import type { Finding } from './finding.js'
 import { etcdctl } from './suggestion.js'
@@ -176,7 +177,7 @@ function checkQuota(examination: Examination): readonly Finding[] {
     {
       severity: isAlarmed ? 'broken' : isUrgent ? 'danger' : 'advice',
       about: listed(full.map(({ observation }) => observation.name)),
-      what: `${state} ${plan.cause}`,
+      what: [state, plan.cause, largestTenants(examination)].filter(Boolean).join(' '),
       remedy: plan.remedy,
       commands: [...plan.commands, ...(isAlarmed && plan.isComplete ? [disarm] : [])],
     },

@@ -5,16 +5,22 @@ import type { Finding } from './finding.js'
 import { etcdctl } from './suggestion.js'
 
 const LIMIT = 'etcd_server_tenant_limit'
+const BYTES = 'etcd_server_tenant_bytes'
+const HISTORY = 'etcd_server_tenant_history_bytes'
 const LAST_REFUSAL = 'etcd_server_tenant_last_refusal_timestamp_seconds'
 /** A rejection within this time counts as current. */
 const RECENT_MS = 300_000
 /** The fraction of a limit at which a finding is advice. */
 const NEARLY_FULL = 0.9
+/** How many tenants a finding about the backend quota names. */
+const LARGEST_MAX = 3
 
 interface Resource {
   readonly flag: string
   /** The metric with the usage; none for a rate. */
   readonly usage?: string
+  /** Default: "limit". */
+  readonly noun?: string
   readonly rejected: string
   readonly text: (amount: number) => string
   /** How the tenant can get by with its limit. */
@@ -25,10 +31,18 @@ interface Resource {
 const RESOURCES: Readonly<Record<string, Resource>> = {
   bytes: {
     flag: '--max-bytes',
-    usage: 'etcd_server_tenant_bytes',
+    usage: BYTES,
     rejected: 'writes that add data',
     text: humanSize,
     reduce: 'delete some of its keys',
+  },
+  history_bytes: {
+    flag: '--max-history-bytes',
+    usage: HISTORY,
+    rejected: 'puts',
+    text: humanSize,
+    noun: 'history limit',
+    reduce: 'compact the history, shorten --auto-compaction-retention',
   },
   keys: {
     flag: '--max-keys',
@@ -74,7 +88,7 @@ function checkLimits(examination: Examination): readonly Finding[] {
   const limits = [...highest(examination, LIMIT)]
   const refusals = highest(examination, LAST_REFUSAL)
   return Object.entries(RESOURCES).flatMap(
-    ([resource, { flag, usage, rejected, text, reduce }]) => {
+    ([resource, { flag, usage, noun = 'limit', rejected, text, reduce }]) => {
       const usages = usage === undefined ? undefined : highest(examination, usage)
       return limits.flatMap(([key, { tenant, of, value: limit }]): readonly Finding[] => {
         if (of !== resource) return []
@@ -85,7 +99,7 @@ function checkLimits(examination: Examination): readonly Finding[] {
         const state =
           usage === undefined
             ? `It is limited to ${text(limit)}`
-            : `It uses ${text(used)} of its limit of ${text(limit)}`
+            : `It uses ${text(used)} of its ${noun} of ${text(limit)}`
         const isBlocked = isRefused || used >= limit
         const effect = isBlocked ? `Its ${rejected} are rejected` : `At the limit, ${rejected} fail`
         const last = isRefused ? `, most recently ${ago(refusedMs, nowMs)}` : ''
@@ -115,5 +129,32 @@ function checkEnforcement({ observations }: Examination): readonly Finding[] {
   return [{ severity: 'advice', about: listed(names), what, remedy }]
 }
 
+function checkHistoryEnforcement(examination: Examination): readonly Finding[] {
+  const limits = [...highest(examination, LIMIT).values()]
+  const names = examination.observations.flatMap(({ metrics, name }) =>
+    metrics?.value(BYTES) !== undefined && metrics.value(HISTORY) === undefined ? [name] : [],
+  )
+  if (names.length === 0 || !limits.some(({ of }) => of === 'history_bytes')) return []
+  const what = `History limits are not enforced for requests that are sent to ${listed(names)}.`
+  const remedy = 'upgrade those members to release 0.12.0 or later'
+  return [{ severity: 'advice', about: listed(names), what, remedy }]
+}
+
+/** A sentence that names the tenants with the most data; undefined if no tenant has any. */
+export function largestTenants(examination: Examination): string | undefined {
+  const [live, history] = [highest(examination, BYTES), highest(examination, HISTORY)]
+  const largest = Array.from(new Map([...live, ...history]), ([key, { tenant }]) => {
+    const historyBytes = history.get(key)?.value ?? 0
+    return { tenant, historyBytes, bytes: historyBytes + (live.get(key)?.value ?? 0) }
+  })
+    .sort((a, b) => b.bytes - a.bytes)
+    .slice(0, LARGEST_MAX)
+    .map(({ tenant, bytes, historyBytes }) => {
+      const part = historyBytes === 0 ? '' : `, including ${humanSize(historyBytes)} of history`
+      return `${tenant} (${humanSize(bytes)}${part})`
+    })
+  return largest.length === 0 ? undefined : `Tenants with the most data: ${listed(largest)}.`
+}
+
 export const checkTenants = (examination: Examination): readonly Finding[] =>
-  [checkLimits, checkEnforcement].flatMap((check) => check(examination))
+  [checkLimits, checkEnforcement, checkHistoryEnforcement].flatMap((check) => check(examination))

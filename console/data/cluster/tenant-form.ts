@@ -2,6 +2,7 @@
 import { bytesFromText, textFromBytes } from '../../../src/base/bytes/byte-text.js'
 import { parseByteSize } from '../../../src/cmd/etcdctl/arguments/byte-size.js'
 import {
+  isSizeLimit,
   isTenantName,
   TENANT_LIMITS,
   type Tenant,
@@ -18,6 +19,7 @@ export const LIMIT_NAMES: Readonly<Record<TenantLimit, string>> = {
   maxKeys: 'Keys',
   maxWatches: 'Watches per member',
   writesPerSecond: 'Writes per second',
+  maxHistoryBytes: 'History',
 }
 
 export const prefixOf = ({ prefix }: Tenant): ByteString => fromBytes(bytesFromText(prefix))
@@ -27,9 +29,9 @@ export function limitsOf(values: FormValues): TenantLimits {
   const entries = TENANT_LIMITS.flatMap((limit) => {
     const text = values[limit]?.trim() || '0'
     const count = /^\d{1,15}$/.test(text) ? Number(text) : undefined
-    const value = limit === 'maxBytes' ? parseByteSize(text) : count
+    const value = isSizeLimit(limit) ? parseByteSize(text) : count
     if (value !== undefined) return value === 0 ? [] : [[limit, value] as const]
-    const expected = limit === 'maxBytes' ? 'a size such as 200MB or 1GiB' : 'a whole number'
+    const expected = isSizeLimit(limit) ? 'a size such as 200MB or 1GiB' : 'a whole number'
     throw new Error(`“${LIMIT_NAMES[limit]}” must be ${expected}, or empty for no limit.`)
   })
   return Object.fromEntries(entries)
@@ -59,7 +61,7 @@ const UNITS = Object.entries({
 /** A limit without rounding, in a form that `limitsOf` reads; empty = no limit. */
 export function limitText({ limits }: Tenant, limit: TenantLimit): string {
   const value = limits[limit]
-  if (value === undefined || limit !== 'maxBytes') return String(value ?? '')
+  if (value === undefined || !isSizeLimit(limit)) return String(value ?? '')
   const [unit, factor] = UNITS.find(([, size]) => value % size === 0) ?? ['B', 1]
   return `${value / factor} ${unit}`
 }

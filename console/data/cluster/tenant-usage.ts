@@ -8,6 +8,7 @@ export interface TenantUsage {
   readonly name: string
   /** `12 MiB of 200 MiB`, or without a limit `12 MiB`. */
   readonly bytes: string
+  readonly history: string
   readonly keys: string
   readonly watches: string
   readonly refusals: string
@@ -37,6 +38,7 @@ export function tenantsOf(metrics: MemberMetrics): readonly TenantUsage[] {
     return {
       name,
       bytes: use('bytes', sizeText),
+      history: use('history_bytes', sizeText),
       keys: use('keys', countText),
       watches: use('watches', countText),
       refusals: countText(metric('refusals_total', name) ?? 0),

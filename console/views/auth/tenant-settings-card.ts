@@ -21,6 +21,9 @@ const limitFields = (tenant?: Tenant): FormField[] =>
     value: tenant === undefined ? '' : limitText(tenant, limit),
     isOptional: true,
     ...(limit === 'maxBytes' && { hint: 'A size such as 200MB or 1GiB.' }),
+    ...(limit === 'maxHistoryBytes' && {
+      hint: 'The size of uncompacted old values, such as 1GB.',
+    }),
   }))
 
 /** Lists, adds, edits and removes tenants. */

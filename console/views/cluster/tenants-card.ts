@@ -7,7 +7,14 @@ import { type Child, h, link, row, table } from '../../page/elements.js'
 export function tenantsCard(metrics: MemberMetrics | undefined): HTMLElement | undefined {
   const tenants = metrics === undefined ? [] : tenantsOf(metrics)
   if (tenants.length === 0) return undefined
-  const columns = ['Tenant', 'Storage', 'Keys', 'Watches on this member', 'Rejected by this member']
+  const columns = [
+    'Tenant',
+    'Storage',
+    'History',
+    'Keys',
+    'Watches on this member',
+    'Rejected by this member',
+  ]
   return h(
     'section',
     { class: 'card' },
@@ -24,11 +31,12 @@ export function tenantsCard(metrics: MemberMetrics | undefined): HTMLElement | u
 function tenantRow({
   name,
   bytes,
+  history,
   keys,
   watches,
   refusals,
   isNearLimit,
 }: TenantUsage): HTMLElement {
   const warning: Child = isNearLimit && h('span', { class: 'mark weak' }, 'near a limit')
-  return row([h('span', {}, `${name} `), warning], bytes, keys, watches, refusals)
+  return row([h('span', {}, `${name} `), warning], bytes, history, keys, watches, refusals)
 }

@@ -112,6 +112,10 @@ export const FAMILIES = {
     ['side'],
   ),
   etcd_server_tenant_bytes: gauge('Size of the live keys of a tenant in bytes.', ['tenant']),
+  etcd_server_tenant_history_bytes: gauge(
+    'Size of the overwritten and deleted values of a tenant that are not compacted yet, in bytes.',
+    ['tenant'],
+  ),
   etcd_server_tenant_keys: gauge('Number of live keys of a tenant.', ['tenant']),
   etcd_server_tenant_watches: gauge('Watches of a tenant at this member.', ['tenant']),
   etcd_server_tenant_limit: gauge('Limits of a tenant. An unlimited resource has no series.', [

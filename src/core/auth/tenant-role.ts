@@ -7,9 +7,19 @@ import { bytesFromText, textFromBytes } from '../../base/bytes/byte-text.js'
 import type { Permission } from '../../wire/mvccpb.js'
 
 /** The limits that a tenant can have. An absent limit means unlimited. */
-export const TENANT_LIMITS = ['maxBytes', 'maxKeys', 'maxWatches', 'writesPerSecond'] as const
+export const TENANT_LIMITS = [
+  'maxBytes',
+  'maxKeys',
+  'maxWatches',
+  'writesPerSecond',
+  'maxHistoryBytes',
+] as const
 export type TenantLimit = (typeof TENANT_LIMITS)[number]
 export type TenantLimits = Readonly<Partial<Record<TenantLimit, number>>>
+
+/** Whether the limit is a size in bytes. */
+export const isSizeLimit = (limit: TenantLimit): boolean =>
+  limit === 'maxBytes' || limit === 'maxHistoryBytes'
 
 /** All clients that use the keys starting with `prefix`. */
 export interface Tenant {

@@ -26,6 +26,9 @@ interface CompactionOptions {
   readonly hashesRows: boolean
 }
 
+/** Receives the size of each old value that a compaction has just freed. */
+export type HistoryListener = (key: string, bytes: number) => void
+
 interface Bounds {
   readonly revision: number
   readonly compactRevision: number
@@ -55,6 +58,7 @@ export class Compaction {
   /** The newest revision that is waiting to be compacted; 0 = none. */
   #nextMain = 0
   #freedRowCount = 0
+  onHistoryFreed: HistoryListener | undefined
 
   constructor(state: StoreState, options: CompactionOptions) {
     this.#state = state
@@ -160,11 +164,13 @@ export class Compaction {
     let rowCount = 0
     while (work.slot < slotEnd && rowCount < rowsMax) {
       const options = { main: work.main, keepsTombstone, linksMax: rowsMax - rowCount }
+      const key = index.keyOf(work.slot)
       index.compactSlot(work.slot, options, (link) => {
         rowCount++
         const valueBytes = chains.rowBytes(link)
         this.#freedRowCount++
         rows.deleteRow(chains.main(link), chains.sub(link), chains.isTombstone(link), valueBytes)
+        if (!chains.isTombstone(link)) this.onHistoryFreed?.(key, valueBytes)
       })
       // The key may have more obsolete revisions, so the next batch starts with it.
       if (rowCount >= rowsMax) break

@@ -9,6 +9,11 @@ import type { StoreState } from './store-state.js'
 interface LiveRange {
   readonly bytes: number
   readonly keys: number
+  /**
+   * Size of the overwritten and deleted values that are not compacted yet. Tombstones are left out,
+   * because a compaction at the current revision can keep them.
+   */
+  readonly historyBytes: number
   /** The first key that was not scanned; undefined if the scan is complete. */
   readonly next: string | undefined
 }
@@ -72,16 +77,31 @@ export class LiveBytes {
   }
 
   /**
-   * Measures [start, end), with `end` as in RangeQuery. Scans at most `keysMax` keys of the index.
+   * Measures [start, end), with `end` as in RangeQuery. Begins no key after `rowsMax` rows.
    */
-  within(start: string, end: string, keysMax: number): LiveRange {
-    let bytes = 0
-    let keys = 0
-    const next = this.visit(start, end, keysMax, (_key, ownBytes) => {
-      bytes += ownBytes
-      keys++
+  within(start: string, end: string, rowsMax: number): LiveRange {
+    const { index } = this.#state
+    const { chains } = index
+    let [bytes, keys, historyBytes, rows] = [0, 0, 0, 0]
+    let next: string | undefined
+    index.walk(start, endBound(end), (key, slot) => {
+      if (rows >= rowsMax) {
+        next = key
+        return false
+      }
+      const head = index.head(slot)
+      if (index.isLive(slot)) {
+        bytes += chains.rowBytes(head)
+        keys++
+      }
+      rows++
+      for (let link = chains.previous(head); link !== 0; link = chains.previous(link)) {
+        if (!chains.isTombstone(link)) historyBytes += chains.rowBytes(link)
+        rows++
+      }
+      return true
     })
-    return { bytes, keys, next }
+    return { bytes, keys, historyBytes, next }
   }
 
   /**

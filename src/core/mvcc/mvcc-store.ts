@@ -1,7 +1,7 @@
 import { type LeaseId, NO_LEASE, type Revision, revision } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { Compare, TxnRequest } from '../../wire/rpc.js'
-import { Compaction, compactionMeta } from './compaction.js'
+import { Compaction, compactionMeta, type HistoryListener } from './compaction.js'
 import { type EventsOutcome, type EventsWanted, readEvents } from './events-since.js'
 import { hasLiveKey, type KeyValueHash } from './hash-kv.js'
 import { InflightHashes } from './inflight-hashes.js'
@@ -298,6 +298,11 @@ export class MvccStore implements RestoreTarget {
   /** Rows that compactions have freed since startup. */
   get freedRowCount(): number {
     return this.#compaction.freedRowCount
+  }
+
+  /** Sets or removes the one listener for the history that compactions free. */
+  onHistoryFreed(listener: HistoryListener | undefined): void {
+    this.#compaction.onHistoryFreed = listener
   }
 
   /** Whether `compactSome` has, or will have, something to do. */

@@ -8,10 +8,12 @@ import type { Tenant, TenantLimit } from '../../core/auth/tenant-role.js'
 export interface TenantUsage {
   /** Total row size of the live keys below `countedTo`. */
   bytes: number
+  /** Total row size of the uncompacted old values of the keys below `countedTo`. */
+  historyBytes: number
   /** Keys from this one on are not counted yet; undefined once all are. */
   countedTo: string | undefined
   /** Reserved for this member's requests that are not applied yet. */
-  inFlight: { bytes: number; keys: number; writes: number }
+  inFlight: { bytes: number; keys: number; writes: number; historyBytes: number }
   /** Level of the leaky bucket that limits the write rate, as of `writesAtMs`. */
   writes: number
   writesAtMs: number
@@ -27,8 +29,9 @@ export interface TenantUsage {
 
 const usageFrom = (start: string): TenantUsage => ({
   bytes: 0,
+  historyBytes: 0,
   countedTo: start,
-  inFlight: { bytes: 0, keys: 0, writes: 0 },
+  inFlight: { bytes: 0, keys: 0, writes: 0, historyBytes: 0 },
   writes: 0,
   writesAtMs: 0,
   deletedAt: 0,

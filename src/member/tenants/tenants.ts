@@ -2,6 +2,7 @@ import { errors } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import type { Caller } from '../../core/auth/authorise.js'
 import type { Tenant, TenantLimit } from '../../core/auth/tenant-role.js'
+import type { MvccStore } from '../../core/mvcc/mvcc-store.js'
 import type { StoreEvents } from '../../core/mvcc/store-event.js'
 import type { CallOrigin } from '../../ports/rpc.js'
 import { type Operation, openOperation } from '../../wire/raft-envelope.js'
@@ -10,7 +11,8 @@ import type { ProposalAdmission, ProposalDone } from '../admission/proposal-admi
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import { type Demand, type Demands, reserve } from './demand.js'
-import { type TenantAccount, TenantAccounts } from './tenant-accounts.js'
+import { HistoryReservations } from './history-reservations.js'
+import { type TenantAccount, TenantAccounts, type TenantUsage } from './tenant-accounts.js'
 import {
   type Branch,
   branchOf,
@@ -19,24 +21,29 @@ import {
   type TenantKeys,
   writesOf,
 } from './tenant-demands.js'
+import { tenantEvents } from './tenant-events.js'
 import { TenantReservations } from './tenant-reservations.js'
 
 /**
- * Keys per event-loop iteration in the initial count of a tenant's usage; takes a few milliseconds.
+ * Rows per event-loop iteration in the initial count of a tenant's usage; takes a few milliseconds.
  */
-const COUNTED_KEYS_MAX = 20_000
+const COUNTED_ROWS_MAX = 20_000
 
 const LIMIT_WORDS: Readonly<Record<TenantLimit, string>> = {
   maxBytes: 'bytes',
   maxKeys: 'keys',
   maxWatches: 'watches at a member',
   writesPerSecond: 'writes per second',
+  maxHistoryBytes:
+    'bytes of history; a compaction frees the space (etcdctl compaction, or ' +
+    '--auto-compaction-retention), and deleting keys does not',
 }
 
 /** A tenant's limits and its usage on this member. */
 export interface TenantMetrics {
   readonly tenant: Tenant
   readonly bytes: number
+  readonly historyBytes: number
   readonly keys: number
   readonly watches: number
   readonly refusals: number
@@ -63,38 +70,53 @@ export class Tenants {
   readonly #accounts: TenantAccounts
   readonly #keys: TenantKeys
   readonly #reservations: TenantReservations
+  readonly #history: HistoryReservations
+  readonly #store: MvccStore
   #isRetired = false
 
   /** Takes over the usage and the reservations of `before`. */
   constructor(options: TenantsOptions, tenants: readonly Tenant[], before?: Tenants) {
     this.#options = options
     this.#accounts = new TenantAccounts(tenants, before === undefined ? [] : before.#accounts.all)
-    this.#keys = { accounts: this.#accounts, liveBytes: options.current.state.store.liveBytes }
+    this.#store = options.current.state.store
+    this.#keys = { accounts: this.#accounts, liveBytes: this.#store.liveBytes }
     // Installing a snapshot replaces the MVCC store, whose keys must be counted again.
     const isSameStore = before !== undefined && before.#keys.liveBytes === this.#keys.liveBytes
     for (const { usage, start } of this.#accounts.all) {
       usage.watches = 0
       if (isSameStore) continue
       usage.bytes = 0
+      usage.historyBytes = 0
       usage.countedTo = start
     }
     this.#reservations =
       before === undefined ? new TenantReservations(this.#keys) : before.#reservations
     this.#reservations.rebase(this.#keys)
+    this.#history = before === undefined ? new HistoryReservations() : before.#history
+    this.#store.onHistoryFreed((key, bytes) => this.#historyFreed(key, bytes))
     if (this.#next() !== undefined) options.scheduler.soon(() => this.#countSome())
   }
 
   get figures(): readonly TenantMetrics[] {
     return this.#accounts.all.map((account) => {
       const { tenant, usage } = account
-      const { bytes, watches, refusals, lastRefusals } = usage
-      return { tenant, bytes, keys: this.#keysOf(account), watches, refusals, lastRefusals }
+      const { bytes, historyBytes, watches, refusals, lastRefusals } = usage
+      return {
+        tenant,
+        bytes,
+        historyBytes,
+        keys: this.#keysOf(account),
+        watches,
+        refusals,
+        lastRefusals,
+      }
     })
   }
 
-  /** Stops the initial usage count: this set of tenants is no longer in force. */
+  /** Stops counting usage: this set of tenants is no longer in force. */
   retire(): void {
     this.#isRetired = true
+    this.#store.onHistoryFreed(undefined)
   }
 
   /** Proposes the operation if it keeps every tenant within its limits. */
@@ -137,16 +159,19 @@ export class Tenants {
     const { clock } = this.#options
     const { state } = this.#options.current
     const nowMs = clock.monotonicMs()
-    for (const event of events) {
+    for (const event of tenantEvents(events, this.#accounts)) {
       let account = this.#accounts.of(event.key)
       if (account === undefined) continue
       this.#reservations.changed(event.key)
       const isPut = event.type === 'PUT'
-      const grown = (isPut ? event.kv.length : 0) - state.store.liveBytes.before(event)
+      const replaced = state.store.liveBytes.before(event)
+      const grown = (isPut ? event.kv.length : 0) - replaced
       for (; account !== undefined; account = account.parent) {
         const { usage } = account
-        const isCounted = usage.countedTo === undefined || event.key < usage.countedTo
-        if (isCounted) usage.bytes += grown
+        if (isCounted(usage, event.key)) {
+          usage.bytes += grown
+          usage.historyBytes += replaced
+        }
         invariant(usage.bytes >= 0, 'the byte count of a tenant is not negative', () => event.key)
         // All deletions of one request count as one write; those of a lease revoke do not count.
         const isWrite =
@@ -178,8 +203,41 @@ export class Tenants {
 
   /** Returns the function that releases the reservation, or the limit that prevents it. */
   #reserveSpace(request: Branch): (() => void) | Exceeded {
-    const reservations = this.#reservations
     const sizes = putSizesOf(request, this.#keys)
+    const release = this.#historyExceededBy(sizes) ?? this.#reserveLive(request, sizes)
+    if (typeof release !== 'function') return release
+    const releaseHistory = this.#history.reserve(sizes, this.#keys)
+    return () => {
+      release()
+      releaseHistory()
+    }
+  }
+
+  /**
+   * A full history blocks every put, because a new key becomes history when it is deleted. The
+   * request's own size is ignored, so that any put succeeds after a compaction.
+   */
+  #historyExceededBy(sizes: ReadonlyMap<string, number>): Exceeded | undefined {
+    for (const key of sizes.keys()) {
+      for (let at = this.#accounts.of(key); at !== undefined; at = at.parent) {
+        const { maxHistoryBytes = Number.POSITIVE_INFINITY } = at.tenant.limits
+        const { historyBytes, inFlight } = at.usage
+        if (historyBytes + inFlight.historyBytes >= maxHistoryBytes)
+          return { account: at, limit: 'maxHistoryBytes' }
+      }
+    }
+    return undefined
+  }
+
+  #historyFreed(key: string, bytes: number): void {
+    for (let at = this.#accounts.of(key); at !== undefined; at = at.parent) {
+      if (isCounted(at.usage, key)) at.usage.historyBytes -= bytes
+      invariant(at.usage.historyBytes >= 0, 'the history of a tenant is not negative', () => key)
+    }
+  }
+
+  #reserveLive(request: Branch, sizes: ReadonlyMap<string, number>): (() => void) | Exceeded {
+    const reservations = this.#reservations
     const exceeded = this.#exceededBy(reservations.growthOf(sizes))
     if (exceeded === undefined) return reservations.reservePuts(sizes)
     const effect = netEffectOf(request, this.#keys, (key) => reservations.mayCredit(key))
@@ -227,12 +285,17 @@ export class Tenants {
     if (account?.usage.countedTo === undefined) return
     const { usage, end } = account
     const { liveBytes } = this.#options.current.state.store
-    const { bytes, next } = liveBytes.within(account.usage.countedTo, end, COUNTED_KEYS_MAX)
-    usage.bytes += bytes
-    usage.countedTo = next
+    const counted = liveBytes.within(account.usage.countedTo, end, COUNTED_ROWS_MAX)
+    usage.bytes += counted.bytes
+    usage.historyBytes += counted.historyBytes
+    usage.countedTo = counted.next
     this.#options.scheduler.soon(() => this.#countSome())
   }
 }
+
+/** Whether the initial count has passed the key. */
+const isCounted = ({ countedTo }: TenantUsage, key: string): boolean =>
+  countedTo === undefined || key < countedTo
 
 /** Updates and returns the level of the leaky bucket, which drains at `writesPerSecond`. */
 function writesAt({ tenant, usage }: TenantAccount, nowMs: number): number {

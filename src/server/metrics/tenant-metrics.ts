@@ -6,6 +6,7 @@ const LAST_REFUSAL = 'etcd_server_tenant_last_refusal_timestamp_seconds'
 const FAMILIES = [
   ...['etcd_server_tenant_bytes', 'etcd_server_tenant_keys', 'etcd_server_tenant_watches'],
   ...['etcd_server_tenant_limit', 'etcd_server_tenant_refusals_total'],
+  'etcd_server_tenant_history_bytes',
   LAST_REFUSAL,
 ] as const
 
@@ -15,6 +16,7 @@ const LIMITED: Readonly<Record<TenantLimit, string>> = {
   maxKeys: 'keys',
   maxWatches: 'watches',
   writesPerSecond: 'writes_per_second',
+  maxHistoryBytes: 'history_bytes',
 }
 
 /** Returns a function that exports the tenants' usage and limits, and drops removed tenants. */
@@ -23,9 +25,10 @@ export function tenantMetricsWriter(metrics: Metrics): (tenants: readonly Tenant
   return (tenants) => {
     if (hasSeries) for (const family of FAMILIES) metrics.clear(family)
     hasSeries = tenants.length > 0
-    for (const { tenant, bytes, keys, watches, refusals, lastRefusals } of tenants) {
+    for (const { tenant, bytes, historyBytes, keys, watches, refusals, lastRefusals } of tenants) {
       const labels = { tenant: tenant.name }
       metrics.set('etcd_server_tenant_bytes', bytes, labels)
+      metrics.set('etcd_server_tenant_history_bytes', historyBytes, labels)
       metrics.set('etcd_server_tenant_keys', keys, labels)
       metrics.set('etcd_server_tenant_watches', watches, labels)
       metrics.set('etcd_server_tenant_refusals_total', refusals, labels)

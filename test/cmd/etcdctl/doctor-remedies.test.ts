@@ -36,6 +36,16 @@ describe('a full backend', () => {
     expect(what).not.toContain('/innocent')
   })
 
+  test('names the tenants with the most data, including history', async () => {
+    const { client, operator } = await started(QUOTA)
+    for (const name of ['big', 'hot', 'none'])
+      await operator.ctl('tenant', 'add', name, '--prefix', `/${name}/`)
+    for (const key of ['/big/1', '/big/2', ...keys(4, () => '/hot/x')]) await client.put(key, VALUE)
+    expect((await operator.finding(/of its quota/))?.what).toMatch(
+      /most data: hot \(2.0 MB, including 1.5 MB of history\) and big \(1.0 MB\)\.$/,
+    )
+  })
+
   test('with the NOSPACE alarm accepts writes again', async () => {
     const { client, operator } = await started(QUOTA)
     const fill = async () => {
@@ -64,11 +74,13 @@ describe('a full backend', () => {
 test.each([
   ['--max-keys', '1', /writes that add keys are rejected/],
   ['--max-bytes', '1000', /writes that add data are rejected, most recently/],
+  ['--max-history-bytes', '500', /history limit of 500 B. Its puts are rejected/],
 ])('a tenant at its limit %s can write again', async (flag, limit, pattern) => {
   const { client, operator } = await started()
   await operator.ctl('tenant', 'add', 'team', '--prefix', '/team/', flag, limit)
   expect(await operator.finding(/limit/)).toBeUndefined()
   await client.put('/team/a', 'x'.repeat(600))
+  await client.put('/team/a', 'x'.repeat(500))
   await expect(client.put('/team/b', 'x'.repeat(600))).rejects.toThrow('reached its limit')
   expect(await operator.fix(pattern)).toMatchObject({ severity: 'broken', about: 'tenant team' })
   await client.put('/team/b', 'x'.repeat(600))

@@ -47,16 +47,18 @@ test('a tenant is created, limited, changed and removed', async () => {
   expect(refused.stderr).toContain('etcdserver: tenant a has reached its limit of 1000 bytes')
 
   const more = ['--max-bytes', '1MiB', '--max-keys', '2', '--writes-per-second', '1000']
+  more.push('--max-history-bytes', '2MB')
   expect((await ctl('tenant', 'update', 'a', ...more)).stdout).toBe('Tenant a updated\n')
   expect((await ctl('put', '/a/2', 'x'.repeat(500))).code).toBe(0)
   expect((await ctl('put', '/a/3', 'x')).stderr).toContain('its limit of 2 keys')
   expect((await ctl('tenant', 'update', 'a', '--max-keys', '0')).code).toBe(0)
   expect((await ctl('put', '/a/3', 'x')).code).toBe(0)
-  const limits = { maxBytes: 1_048_576, writesPerSecond: 1000 }
-  const used = { bytes: expect.any(Number), keys: 3, watches: 0 }
+  await ctl('put', '/a/3', 'y')
+  const limits = { maxBytes: 1_048_576, writesPerSecond: 1000, maxHistoryBytes: 2e6 }
+  const used = { bytes: expect.any(Number), keys: 3, watches: 0, historyBytes: 15 }
   expect(await list()).toEqual([{ name: 'a', prefix: '/a/', limits, used }])
   expect((await ctl('tenant', 'list')).stdout).toMatch(
-    /^a, \/a\/, 1.0 kB of 1.0 MB, 3, 0, at most 1000\n$/,
+    /^a, \/a\/, 1.0 kB of 1.0 MB, 3, 0, at most 1000, 15 B of 2.0 MB\n$/,
   )
 })
 

@@ -28,12 +28,13 @@ test('reports the live bytes of one key, and of a range in steps', () => {
     number,
   ]
   expect(['a', 'b', 'c', 'none'].map((key) => liveBytes.of(key))).toEqual([a, b, 0, 0])
-  const all = { bytes: a + b + d + e, keys: 4, next: undefined }
+  const historyBytes = rowBytes('b', 3) + rowBytes('c', 4)
+  const all = { bytes: a + b + d + e, keys: 4, historyBytes, next: undefined }
   expect(liveBytes.within('a', '\0', 100)).toEqual(all)
-  expect(liveBytes.within('a', '\0', 5)).toEqual(all)
-  expect(liveBytes.within('a', 'e', 100)).toEqual({ bytes: a + b + d, keys: 3, next: undefined })
-  // A deleted key that is still indexed counts as visited.
-  expect(liveBytes.within('a', '\0', 3)).toEqual({ bytes: a + b, keys: 2, next: 'd' })
+  expect(liveBytes.within('a', '\0', 7)).toEqual(all)
+  expect(liveBytes.within('a', 'e', 100)).toEqual({ ...all, bytes: a + b + d, keys: 3 })
+  // Old values and tombstones count as visited rows.
+  expect(liveBytes.within('a', '\0', 4)).toEqual({ ...all, bytes: a + b, keys: 2, next: 'd' })
 })
 
 test('predicts the row size for another value or lease', () => {

@@ -70,7 +70,7 @@ const RACES = [
 ]
 
 test('usage is that of the model and within the limits, whatever is in flight', async () => {
-  const { store } = await openFixture()
+  const { store } = await openFixture({ hashesCompactions: false })
   // From here on, all revisions have the same encoded size.
   while (store.currentRevision < (IS_LONG ? 16_384 : 128)) put(store, 'z', '')
   const sizeOf = (name: string): number => {
@@ -123,8 +123,10 @@ test('usage is that of the model and within the limits, whatever is in flight', 
       if (isApplied) apply(request)
       done({ kind: 'failed', code: 'CANCELED' })
     }
-    for (const { tenant, bytes: used, keys } of tenants.figures) {
+    for (const { tenant, bytes: used, historyBytes, keys } of tenants.figures) {
       expect({ bytes: used, keys }).toEqual(usageOf(tenant.prefix))
+      const end = tenant.prefix === 'a' ? 'b' : 'ac'
+      expect(historyBytes).toBe(store.liveBytes.within(tenant.prefix, end, 1e9).historyBytes)
       expect(used).toBeLessThanOrEqual(tenant.limits.maxBytes ?? 0)
       expect(keys).toBeLessThanOrEqual(tenant.limits.maxKeys ?? 0)
     }
@@ -141,6 +143,8 @@ test('usage is that of the model and within the limits, whatever is in flight', 
     fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
       while (inFlight.length > 0) inFlight.pop()?.done({ kind: 'failed', code: 'CANCELED' })
       apply(deleteAll)
+      store.compact(store.currentRevision)
+      while (store.compactSome(1000) === 'more');
       apply(fill)
       // Reloading the tenants must lose nothing, and leaked reservations would add up over the runs.
       for (const [at, one] of steps.entries()) {

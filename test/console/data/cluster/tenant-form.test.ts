@@ -24,6 +24,7 @@ test.each([
   [{ name: 'a b', prefix: 'a' }, 'A tenant name'],
   [{ name: 'a', prefix: '' }, 'needs a key prefix'],
   [{ name: 'a', prefix: 'a', maxKeys: '1k' }, '“Keys” must be a whole number'],
+  [{ name: 'a', prefix: 'a', maxHistoryBytes: 'x' }, '“History” must be a size'],
   [{ name: 'a', prefix: 'a', maxBytes: '-1' }, '“Storage” must be a size'],
 ])('%j is rejected', (values, message) => {
   expect(() => tenantOfForm(values)).toThrow(message)

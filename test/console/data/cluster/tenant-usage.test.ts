@@ -7,6 +7,8 @@ test("reads each tenant's usage and limits", () => {
   const page = [
     'etcd_server_tenant_bytes{tenant="b"} 1048576',
     'etcd_server_tenant_bytes{tenant="a"} 95',
+    'etcd_server_tenant_history_bytes{tenant="b"} 10',
+    'etcd_server_tenant_limit{tenant="b",of="history_bytes"} 500',
     'etcd_server_tenant_keys{tenant="b"} 1234',
     'etcd_server_tenant_keys{tenant="a"} 1',
     'etcd_server_tenant_watches{tenant="a"} 2',
@@ -18,6 +20,7 @@ test("reads each tenant's usage and limits", () => {
     {
       name: 'a',
       bytes: '95 B of 100 B',
+      history: '0 B',
       keys: '1',
       watches: '2',
       refusals: '3',
@@ -26,6 +29,7 @@ test("reads each tenant's usage and limits", () => {
     {
       name: 'b',
       bytes: '1.0 MiB',
+      history: '10 B of 500 B',
       keys: '1,234 of 100,000',
       watches: '0',
       refusals: '0',

@@ -4,6 +4,7 @@ import { badArguments, CommandFailure } from '../../../../cli/command-failure.js
 import { switchFlag, textFlag } from '../../../../cli/flag.js'
 import { METHODS } from '../../../../client/methods.js'
 import {
+  isSizeLimit,
   isTenantName,
   TENANT_LIMITS,
   TENANTS_MAX,
@@ -26,10 +27,12 @@ const FLAGS: Readonly<Record<TenantLimit, string>> = {
   maxKeys: 'max-keys',
   maxWatches: 'max-watches',
   writesPerSecond: 'writes-per-second',
+  maxHistoryBytes: 'max-history-bytes',
 }
 
 const limitFlags = [
   textFlag('max-bytes', 'maximum size of live keys and values, such as 200MB; 0 = no limit'),
+  textFlag('max-history-bytes', 'maximum size of uncompacted old values; 0 = no limit'),
   textFlag('max-keys', 'maximum number of live keys; 0 = no limit'),
   textFlag('max-watches', 'maximum number of watches per member; 0 = no limit'),
   textFlag('writes-per-second', 'maximum puts and delete requests per second; 0 = no limit'),
@@ -53,12 +56,11 @@ function limitsOf({ flags }: Session, held: TenantLimits): TenantLimits {
     const flag = FLAGS[limit]
     if (!flags.isGiven(flag)) continue
     const text = flags.text(flag)
-    const value =
-      limit === 'maxBytes'
-        ? parseByteSize(text)
-        : /^\d{1,15}$/.test(text)
-          ? Number(text)
-          : undefined
+    const value = isSizeLimit(limit)
+      ? parseByteSize(text)
+      : /^\d{1,15}$/.test(text)
+        ? Number(text)
+        : undefined
     if (value === undefined) throw badArguments(`invalid --${flag} "${text}"`)
     if (value === 0) delete limits[limit]
     else limits[limit] = value

@@ -16,13 +16,14 @@ const share = (
   `${used === undefined ? '-' : text(used)}${most === undefined ? '' : ` of ${text(most)}`}`
 
 const tableOf = (tenants: readonly Tenant[], uses: Uses): Table => ({
-  header: ['Name', 'Prefix', 'Bytes', 'Keys', 'Watches', 'Writes per second'],
+  header: ['Name', 'Prefix', 'Bytes', 'Keys', 'Watches', 'Writes per second', 'History'],
   rows: tenants.map(({ name, prefix, limits }) => {
     const use = uses.get(name)
     return [
       ...[name, visibleText(prefix), share(use?.bytes, limits.maxBytes, humanSize)],
       ...[share(use?.keys, limits.maxKeys), share(use?.watches, limits.maxWatches)],
       limits.writesPerSecond === undefined ? '' : `at most ${limits.writesPerSecond}`,
+      share(use?.historyBytes, limits.maxHistoryBytes, humanSize),
     ]
   }),
 })

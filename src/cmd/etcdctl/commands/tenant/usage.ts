@@ -8,8 +8,18 @@ import type { Session } from '../../session/session.js'
 export interface TenantUse {
   readonly bytes: number
   readonly keys: number
+  /** Absent if the members run a release before 0.12.0. */
+  readonly historyBytes?: number
   /** Summed over all endpoints that responded. */
   readonly watches: number
+}
+
+/** The last words of the metric for each field. */
+const METRICS: Readonly<Record<keyof TenantUse, string>> = {
+  bytes: 'bytes',
+  keys: 'keys',
+  watches: 'watches',
+  historyBytes: 'history_bytes',
 }
 
 /**
@@ -26,8 +36,8 @@ export async function tenantUsage(session: Session): Promise<ReadonlyMap<string,
   const all = new Map<string, TenantUse>()
   for (const page of await Promise.all(pages)) {
     const metrics = new MemberMetrics(page)
-    for (const part of ['bytes', 'keys', 'watches'] as const) {
-      for (const { labels, value } of metrics.samples(`etcd_server_tenant_${part}`)) {
+    for (const [part, metric] of Object.entries(METRICS)) {
+      for (const { labels, value } of metrics.samples(`etcd_server_tenant_${metric}`)) {
         const { tenant = '' } = labels
         const before = all.get(tenant) ?? { bytes: 0, keys: 0, watches: 0 }
         all.set(tenant, { ...before, [part]: part === 'watches' ? before.watches + value : value })
