@@ -355,6 +355,8 @@ export interface EtcdSettings {
   readonly maxLearners?: number | undefined
   /** While this member is unhealthy, move gRPC clients to their other endpoints. Default `true`. */
   readonly redirectClients?: boolean | undefined
+  /** Prefer this member as the leader over healthy voters with a lower value. Default `0`. */
+  readonly leaderPriority?: number | undefined
   /**
    * While this member is the leader, promote learners to voters once they have caught up.
    * Default `false`.

@@ -181,6 +181,7 @@ function consensus(settings: Settings) {
     initialElectionTickAdvance: settings.get('initial-election-tick-advance'),
     heartbeatIntervalMs: settings.get('heartbeat-interval'),
     electionTimeoutMs: settings.get('election-timeout'),
+    leaderPriority: settings.get('leader-priority'),
     raftReadTimeoutMs: peerTimeoutMs(settings.get('raft-read-timeout')),
     raftWriteTimeoutMs: peerTimeoutMs(settings.get('raft-write-timeout')),
     /** Source address for peer connections; undefined lets the system choose. */

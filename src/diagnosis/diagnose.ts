@@ -3,6 +3,7 @@
 import { visibleText } from '../base/format/visible-text.js'
 import { checkCertificates } from './check-certificates.js'
 import { checkLatency } from './check-latency.js'
+import { checkLeaderPriority } from './check-leader-priority.js'
 import { checkMaintenance } from './check-maintenance.js'
 import { checkMembers } from './check-members.js'
 import { checkRepairs } from './check-repairs.js'
@@ -22,6 +23,7 @@ const CHECKS = [
   checkSpace,
   checkTenants,
   checkLatency,
+  checkLeaderPriority,
 ]
 
 /** Findings quote names and error messages that come from the cluster. */

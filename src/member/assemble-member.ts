@@ -11,6 +11,7 @@ import { DowngradeService } from './cluster/downgrade-service.js'
 import { LeadershipTransfer } from './cluster/leadership-transfer.js'
 import { LearnerPromoter } from './cluster/learner-promoter.js'
 import { MembershipService } from './cluster/membership-service.js'
+import { PreferredLeader } from './cluster/preferred-leader.js'
 import { CurrentState } from './current-state.js'
 import { LeaderHandover } from './health/leader-handover.js'
 import { MemberHealth } from './health/member-health.js'
@@ -27,6 +28,7 @@ import { LogMessages } from './observe/log-messages.js'
 import type { OnFatal } from './ports.js'
 import { FastFailover } from './raft/fast-failover.js'
 import { LateHeartbeats } from './raft/late-heartbeats.js'
+import { LeaderPriorities } from './raft/leader-priorities.js'
 import { Leadership } from './raft/leadership.js'
 import { PeerInbox } from './raft/peer-inbox.js'
 import { PendingProposals } from './raft/pending-proposals.js'
@@ -66,6 +68,8 @@ export interface MemberParts {
   readonly members: MembershipService
   readonly downgrades: DowngradeService
   readonly transfer: LeadershipTransfer
+  readonly priorities: LeaderPriorities
+  readonly preferred: PreferredLeader
   readonly life: MemberLifecycle
 }
 
@@ -109,6 +113,14 @@ export function assembleMember(options: MemberOptions): MemberParts {
       proposedBytes: () => admission.proposedBytes,
       onSnapshotReleased: (follower) => inbox.snapshotSent(follower, 'failure'),
     })
+  const priorities: LeaderPriorities = new LeaderPriorities({
+    clock,
+    id,
+    node,
+    settings,
+    current,
+    isFit: () => !runState.isDraining && handover.isFitToLead,
+  })
   const slowDisk = new SlowDiskDetector({ clock, node, settings, leadership })
   const logWriter = new WalWriter({
     tracer,
@@ -132,6 +144,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     lateHeartbeats,
     logWriter,
     space,
+    priorities,
     submitInput: () => {
       inbox.submit()
       admission.submit()
@@ -158,6 +171,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     current,
     runState,
     loop,
+    priorities,
   })
   const health = new MemberHealth({
     id,
@@ -195,6 +209,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     onMessage: (message) => {
       space?.onMessage(message)
       health.onMessage(message)
+      priorities.onMessage(message)
       slowDisk.onMessage()
     },
   })
@@ -392,18 +407,33 @@ export function assembleMember(options: MemberOptions): MemberParts {
     runState,
     leadership,
     loop,
+    priorities,
   })
-  const handover = new LeaderHandover({
+  const handover: LeaderHandover = new LeaderHandover({
+    clock,
     id,
     log,
     network,
     node,
     settings,
     storage,
+    current,
     leadership,
     health,
     slowDisk,
     space,
+    priorities,
+    transfer,
+  })
+  const preferred = new PreferredLeader({
+    log,
+    network,
+    node,
+    settings,
+    current,
+    runState,
+    leadership,
+    priorities,
     transfer,
   })
 
@@ -494,6 +524,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     transfer,
     health,
     handover,
+    preferred,
     space,
     drain,
   })
@@ -523,6 +554,8 @@ export function assembleMember(options: MemberOptions): MemberParts {
     members,
     downgrades,
     transfer,
+    priorities,
+    preferred,
     life,
   }
 }

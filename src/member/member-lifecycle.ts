@@ -7,6 +7,7 @@ import type { DeadMembers } from './cluster/dead-member-removal.js'
 import type { DowngradeService } from './cluster/downgrade-service.js'
 import type { LeadershipTransfer } from './cluster/leadership-transfer.js'
 import type { LearnerPromoter } from './cluster/learner-promoter.js'
+import type { PreferredLeader } from './cluster/preferred-leader.js'
 import type { CurrentState } from './current-state.js'
 import type { LeaderHandover } from './health/leader-handover.js'
 import type { MemberHealth } from './health/member-health.js'
@@ -56,6 +57,7 @@ export interface MemberLifecycleOptions
   readonly transfer: Pick<LeadershipTransfer, 'abdicate' | 'beforeStop'>
   readonly health: Pick<MemberHealth, 'tick'>
   readonly handover: Pick<LeaderHandover, 'tick'>
+  readonly preferred: Pick<PreferredLeader, 'tick'>
   readonly space?: Pick<SpaceMonitor, 'start' | 'stop' | 'tick'> | undefined
   readonly drain: Pick<ShutdownDrain, 'finish'>
   readonly onFatal: (message: string, cause: unknown) => void
@@ -113,6 +115,7 @@ export class MemberLifecycle {
     this.#options.space?.tick()
     this.#options.health.tick()
     this.#options.handover.tick(nowMs)
+    this.#options.preferred.tick(nowMs)
     if (loop.hasInput) loop.poke()
     else if (hasTicked) loop.follow()
   }

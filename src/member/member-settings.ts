@@ -9,6 +9,8 @@ export interface MemberSettings {
   readonly electionTicks: number
   /** Milliseconds without a leader before an election (`--election-timeout`). */
   readonly electionTimeoutMs: number
+  /** Voters with a higher value are preferred as the leader (`--leader-priority`). */
+  readonly leaderPriority: number
   /** Applied entries between two snapshots on disk (`--snapshot-count`), at least 1. */
   readonly snapshotCount: number
   /**

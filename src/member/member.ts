@@ -32,6 +32,7 @@ import { connectedReport } from './cluster/dead-member-removal.js'
 import type { DowngradeService } from './cluster/downgrade-service.js'
 import type { MembershipService } from './cluster/membership-service.js'
 import { fetchPeerVersions } from './cluster/peer-versions.js'
+import type { PendingHandover } from './cluster/preferred-leader.js'
 import type { MemberHealth } from './health/member-health.js'
 import type { SpaceMonitor } from './health/space-monitor.js'
 import type { TimeToLiveDone } from './lease/lease-ttl-reader.js'
@@ -160,6 +161,11 @@ export class Member {
 
   get isLeader(): boolean {
     return this.#parts.leadership.isLeader
+  }
+
+  /** On a leader: the voter with a higher priority that does not lead yet, and why. */
+  get pendingHandover(): PendingHandover | undefined {
+    return this.#parts.preferred.pending
   }
 
   get isLearner(): boolean {
@@ -378,7 +384,12 @@ export class Member {
     done: LeadershipDone,
     withinMs = requestTimeoutMs(this.settings),
   ): void {
-    this.#parts.transfer.start(target, withinMs, done)
+    const { priorities, transfer } = this.#parts
+    const endMove = priorities.onMove(target)
+    transfer.start(target, withinMs, (failure) => {
+      endMove()
+      done(failure)
+    })
   }
 
   /** Calls `done` once all rows below the revision are deleted and the backend is flushed. */

@@ -57,6 +57,7 @@ const SETTINGS: CompositionSettings = {
   hasPriorityRequests: false,
   downgradeCheckMs: 5000,
   replaceDeadAfterMs: 0,
+  leaderPriority: 0,
   autoPromoteLearners: false,
   permanentLearners: [],
   progressIntervalMs: 600_000,
@@ -300,6 +301,7 @@ export class MemberGroup {
       isOfEtcd: (id) => !this.hosts.some(({ member }) => member.id === id),
       acceptsSegments: () => true,
       ignoresBackendRequests: () => false,
+      roundTripMs: () => undefined,
       isOfThisProgram: (id) => this.hosts.some(({ member }) => member.id === id),
     }
   }

@@ -526,10 +526,11 @@ export class SimulatedNode implements Host {
   #processParts(): Readonly<{ settings: CompositionSettings; scheduler: Scheduler }> {
     const { options } = this.#context
     const { member: drawn } = options
-    const electionTimeoutMs = drawn.tickMs * drawn.electionTicks
+    const electionTicks = options.electionTicksByPlace?.[this.place] ?? drawn.electionTicks
+    const electionTimeoutMs = drawn.tickMs * electionTicks
     const settings: CompositionSettings = {
       tickMs: drawn.tickMs,
-      electionTicks: drawn.electionTicks,
+      electionTicks,
       electionTimeoutMs,
       snapshotCount: drawn.snapshotCount,
       catchUpEntries: drawn.catchUpEntries,
@@ -545,6 +546,7 @@ export class SimulatedNode implements Host {
       leaseCheckpointsPersist: drawn.leaseCheckpoints,
       learnersMax: 1,
       replaceDeadAfterMs: drawn.replaceDeadAfterMs ?? 0,
+      leaderPriority: options.leaderPriorities?.[this.place] ?? 0,
       autoPromoteLearners: drawn.autoPromoteLearners ?? false,
       permanentLearners: [],
       downgradeCheckMs: 5000,

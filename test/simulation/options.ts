@@ -11,6 +11,10 @@ import { drawWorld, PLAIN_WORLD, type WorldOptions } from './world-options.js'
 export interface SimulationOptions {
   /** Whether a member repairs its own backend. Otherwise an operator replaces the member. */
   readonly autoRepair?: boolean | undefined
+  /** The `--leader-priority` of each machine, by its place; absent = 0. */
+  readonly leaderPriorities?: readonly number[] | undefined
+  /** Replaces `member.electionTicks` on single machines, in scenarios. */
+  readonly electionTicksByPlace?: readonly number[]
   readonly memberCount: number
   readonly clientCount: number
   readonly watcherCount: number
@@ -274,9 +278,18 @@ export function swarm(seed: number): SimulationOptions {
     v2WatcherCount: options.v2ClientCount * new Prng(seed).fork('v2-watchers').pick([0, 1, 2]),
     hasUsers: new Prng(seed).fork('users').perMille(USERS_PER_MILLE),
     autoRepair: new Prng(seed).fork('auto-repair').perMille(AUTO_REPAIR_PER_MILLE),
+    leaderPriorities: drawPriorities(new Prng(seed).fork('leader-priorities'), options.memberCount),
     world: drawWorld(new Prng(seed).fork('world')),
     faults: { ...options.faults, ...later },
   }
+}
+
+/** Chance that the members of a run have priorities. */
+const PRIORITIES_PER_MILLE = 200
+
+function drawPriorities(prng: Prng, memberCount: number): readonly number[] | undefined {
+  if (!prng.perMille(PRIORITIES_PER_MILLE)) return undefined
+  return Array.from({ length: memberCount }, () => prng.between(0, 2))
 }
 
 function drawPeerTraffic(

@@ -1,5 +1,6 @@
+import { prioritiesText } from '../../../src/diagnosis/check-leader-priority.js'
 import type { Finding, Severity } from '../../../src/diagnosis/finding.js'
-import { type ClusterReport, diagnose } from '../../data/cluster/examination.js'
+import { type ClusterReport, diagnose, nameOf } from '../../data/cluster/examination.js'
 import { type ClusterState, healthOf } from '../../member/cluster-reader.js'
 import { readClusterReport } from '../../member/report-reader.js'
 import { button, type Child, h, present } from '../../page/elements.js'
@@ -35,7 +36,11 @@ export function diagnosisCards({ page, signal }: ViewOptions): DiagnosisCards {
 
   const show = (report: ClusterReport): void => {
     const diagnosis = diagnose(report)
-    patch(list, present(findingsContent(diagnosis.findings)))
+    const priorities = prioritiesText(
+      report.members.map(({ member, metrics }) => ({ name: nameOf(member), metrics })),
+    )
+    const note = priorities !== undefined && h('p', { class: 'note' }, priorities)
+    patch(list, present([...findingsContent(diagnosis.findings), note]))
     patch(
       unchecked,
       diagnosis.unchecked.map((text) => h('li', {}, text)),

@@ -134,6 +134,12 @@ export const FAMILIES = {
   ),
   etcd_server_heartbeat_interval_seconds: gauge('Time between two heartbeats of a leader.'),
   etcd_server_election_timeout_seconds: gauge('Time without a leader before an election.'),
+  etcd_server_leader_priority: gauge('The --leader-priority of this member.'),
+  etcd_server_leader_handover_pending: gauge(
+    '1 on a leader while a voter has a higher priority. The reason is moved, unreachable, ' +
+      'unhealthy, lagging, stabilizing or backoff.',
+    ['member', 'reason'],
+  ),
   etcd_server_unhealthy: gauge(
     '1 for the reason why this member cannot serve: no_leader, disk_full, disk_stalled, ' +
       'awaiting_snapshot or apply_lag.',

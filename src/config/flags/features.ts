@@ -79,6 +79,13 @@ export const featuresFlags = [
     help: 'While this member is unhealthy, move gRPC clients to their other endpoints.',
   },
   {
+    name: 'leader-priority',
+    kind: 'uint32',
+    own: '0.12.0',
+    default: '0',
+    help: 'Prefer this member as the leader over healthy voters with a lower value.',
+  },
+  {
     name: 'auto-promote-learners',
     kind: 'boolean',
     own: '0.9.0',

@@ -5,6 +5,7 @@ import { idToHex, type MemberId, NO_MEMBER } from '../../base/ids.js'
 import { createMessage } from '../../core/raft/message.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
+import type { LeaderPriorities } from '../raft/leader-priorities.js'
 import type { Leadership, LeadershipDone } from '../raft/leadership.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { RunState } from '../run-state.js'
@@ -15,6 +16,7 @@ export interface LeadershipTransferOptions
   readonly runState: Pick<RunState, 'isStopped'>
   readonly leadership: Pick<Leadership, 'isLeader' | 'leaderId' | 'waitFor'>
   readonly loop: Pick<RaftLoop, 'poke'>
+  readonly priorities: Pick<LeaderPriorities, 'compare'>
 }
 
 /** Transfers leadership to another voter, on an operator's request or during shutdown. */
@@ -100,11 +102,11 @@ export class LeadershipTransfer {
    * waiting for it to catch up. If that election fails, the followers time out as usual.
    */
   abdicate(): void {
-    const { id: from, leadership, network, node, runState } = this.#options
+    const { id: from, leadership, network, node, priorities, runState } = this.#options
     if (!leadership.isLeader || runState.isStopped) return
     const [best] = [...node.status().progress]
       .filter(([id, { isLearner }]) => !isLearner && network.activeSinceMs(id) !== undefined)
-      .sort(([, a], [, b]) => b.match - a.match)
+      .sort(([idA, a], [idB, b]) => b.match - a.match || priorities.compare(idA, idB))
     if (best === undefined) return
     network.send([createMessage({ type: 'MsgTimeoutNow', from, to: best[0], term: node.term })])
     network.flush()
@@ -137,16 +139,17 @@ export class LeadershipTransfer {
     next('UNHEALTHY_CLUSTER')
   }
 
-  /** The untried voter that has been connected longest; undefined if none is connected. */
+  /** The best untried voter, and among equals the one connected longest; undefined if none is. */
   #bestTarget(tried: readonly MemberId[]): MemberId | undefined {
-    const { id: ownId, network } = this.#options
+    const { id: ownId, network, priorities } = this.#options
     const { state } = this.#options.current
     let best: { id: MemberId; sinceMs: number } | undefined
     for (const { id } of state.membership.votingMembers()) {
       if (id === ownId || tried.includes(id)) continue
       const sinceMs = network.activeSinceMs(id)
       if (sinceMs === undefined) continue
-      if (best === undefined || sinceMs < best.sinceMs) best = { id, sinceMs }
+      if (best === undefined || (priorities.compare(id, best.id) || sinceMs - best.sinceMs) < 0)
+        best = { id, sinceMs }
     }
     return best?.id
   }

@@ -2,7 +2,9 @@ import { errors } from '../../base/errors.js'
 import { type MemberId, NO_MEMBER } from '../../base/ids.js'
 import { quorumOf } from '../../core/membership/reconfiguration.js'
 import type { LeadershipTransfer } from '../cluster/leadership-transfer.js'
+import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
+import type { LeaderPriorities } from '../raft/leader-priorities.js'
 import type { Leadership } from '../raft/leadership.js'
 import type { MemberHealth } from './member-health.js'
 import type { SlowDiskDetector } from './slow-disk-detector.js'
@@ -18,7 +20,12 @@ const RETRY_TIMEOUTS = 3
 type Reason = 'disk_full' | 'disk_stalled' | 'disk_slow' | 'apply_lag'
 
 interface LeaderHandoverOptions
-  extends Pick<MemberOptions, 'id' | 'log' | 'network' | 'node' | 'settings' | 'storage'> {
+  extends Pick<
+    MemberOptions,
+    'clock' | 'id' | 'log' | 'network' | 'node' | 'settings' | 'storage'
+  > {
+  readonly current: Pick<CurrentState, 'confState'>
+  readonly priorities: Pick<LeaderPriorities, 'compare'>
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly health: Pick<MemberHealth, 'isDiskBehindQuorum' | 'isDiskHung' | 'state'>
   readonly slowDisk: Pick<SlowDiskDetector, 'tick'>
@@ -41,6 +48,16 @@ export class LeaderHandover {
 
   constructor(options: LeaderHandoverOptions) {
     this.#options = options
+  }
+
+  /** Whether this follower could win an election, and would have no reason to hand over again. */
+  get isFitToLead(): boolean {
+    const { clock, current, health, id: self, network, space } = this.#options
+    if (health.state !== 'healthy' || space?.isLow) return false
+    if (clock.monotonicMs() - this.#attemptedMs < HANDOVER_COOLDOWN_MS) return false
+    const { voters } = current.confState
+    const reached = voters.filter((id) => id === self || network.activeSinceMs(id) !== undefined)
+    return reached.length >= quorumOf(voters.length)
   }
 
   /** Called each `tickMs`. */
@@ -86,7 +103,7 @@ export class LeaderHandover {
 
   /** A connected voter that has every committed entry; undefined during another transfer. */
   #target(reason: Reason): MemberId | undefined {
-    const { id: self, network, node, space, storage } = this.#options
+    const { id: self, network, node, priorities, space, storage } = this.#options
     const { leadTransferee, progress } = node.status()
     if (leadTransferee !== NO_MEMBER) return undefined
     // A follower that has stored no more than a stalled leader may be stalled too.
@@ -100,7 +117,10 @@ export class LeaderHandover {
     const unknown = ready.filter((id) => space?.spaceOf(id) !== 'low')
     const preferred = [ample, unknown, reason === 'disk_full' ? [] : ready]
     const candidates = preferred.find((ids) => ids.length > 0) ?? []
+    const order = (a: MemberId, b: MemberId): number => priorities.compare(a, b) || Number(a - b)
+    candidates.sort(order)
     // Start after the voter that failed, so that each one is tried in turn.
-    return candidates.find((id) => id > this.#failedTarget) ?? candidates[0]
+    const failed = this.#failedTarget
+    return candidates.find((id) => failed === NO_MEMBER || order(id, failed) > 0) ?? candidates[0]
   }
 }

@@ -3,19 +3,25 @@ import { idToHex, type MemberId, NO_MEMBER } from '../../base/ids.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import type { RunState } from '../run-state.js'
+import type { LeaderPriorities } from './leader-priorities.js'
 import type { RaftLoop } from './raft-loop.js'
 
-/**
- * The interval between the campaigns of two voters, in heartbeat intervals. A vote can split only
- * if a message takes longer than this, and the heartbeat interval should be at least a round trip.
- */
+/** The least interval between the campaigns of two voters, in heartbeat intervals. */
 const STAGGER_TICKS = 0.5
+/**
+ * The interval on a slow network. A distant voter notices the failure up to 1.5 round trips after
+ * a near one, and a pre-vote and the vote request take another 1.5.
+ */
+const STAGGER_ROUND_TRIPS = 3
+/** The longest interval, in election timeouts. */
+const STAGGER_TIMEOUTS_MAX = 0.5
 
 export interface FastFailoverOptions
   extends Pick<MemberOptions, 'id' | 'log' | 'network' | 'node' | 'scheduler' | 'settings'> {
   readonly current: Pick<CurrentState, 'confState'>
   readonly runState: Pick<RunState, 'isDraining' | 'isStopped'>
   readonly loop: Pick<RaftLoop, 'poke'>
+  readonly priorities: Pick<LeaderPriorities, 'rank'>
 }
 
 /**
@@ -37,7 +43,7 @@ export class FastFailover {
 
   /** The peer's streams were closed, and its port refuses connections. */
   onRefused(peer: MemberId): void {
-    const { current, id, log, loop, network, node, runState, settings } = this.#options
+    const { current, id, log, loop, network, node, priorities, runState, settings } = this.#options
     if (runState.isStopped || !node.usesPreVote || this.#leaderId !== peer) return
     const { voters } = current.confState
     if ([peer, ...voters].some((voter) => network.isOfEtcd(voter))) return
@@ -49,10 +55,18 @@ export class FastFailover {
     loop.poke()
     const candidates = voters.filter((voter) => voter !== peer)
     if (!candidates.includes(id)) return
-    const rank = candidates.filter((voter) => voter < id).length
-    const staggerMs = STAGGER_TICKS * settings.tickMs
+    const rank = priorities.rank ?? candidates.filter((voter) => voter < id).length
+    const roundTripMs = Math.max(0, ...voters.map((voter) => network.roundTripMs(voter) ?? 0))
+    const staggerMsMin = STAGGER_TICKS * settings.tickMs
+    const staggerMs = Math.min(
+      Math.max(staggerMsMin, STAGGER_ROUND_TRIPS * roundTripMs),
+      STAGGER_TIMEOUTS_MAX * settings.electionTimeoutMs,
+    )
+    // The first voter would lose its turn if the others had not noticed the failure yet.
+    const firstMs = priorities.rank !== undefined || staggerMs > staggerMsMin ? staggerMs / 2 : 0
     const roundMs = candidates.length * staggerMs
-    this.#campaignAfter(rank * staggerMs, roundMs, Math.ceil(settings.electionTimeoutMs / roundMs))
+    const rounds = Math.ceil(settings.electionTimeoutMs / roundMs)
+    this.#campaignAfter(firstMs + rank * staggerMs, roundMs, rounds)
   }
 
   /** From Raft itself, because `Leadership` lags until the next run of the Raft loop. */

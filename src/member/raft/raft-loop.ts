@@ -78,6 +78,8 @@ export interface RaftLoopOptions
   readonly logWriter: Pick<WalWriter, 'write'>
   /** Adds the state of the disk space to heartbeats and their responses. */
   readonly space?: { annotate(message: RaftMessage): RaftMessage } | undefined
+  /** Adds leader priorities to them. */
+  readonly priorities?: { annotate(message: RaftMessage): RaftMessage } | undefined
   /** Passes queued proposals and reads to Raft. Called before a Ready, after `noteInput`. */
   readonly submitInput: () => void
   readonly onSoftState: (soft: SoftState) => void
@@ -440,13 +442,18 @@ export class RaftLoop {
 
   #sendNow(messages: readonly RaftMessage[]): void {
     if (messages.length === 0 || this.#isStopped) return
-    const { clock, lateHeartbeats, network, space } = this.#options
+    const { clock, lateHeartbeats, network, priorities, space } = this.#options
     for (let at = 0; at < messages.length; at++) {
       if (messages[at]?.type !== 'MsgHeartbeat') continue
       lateHeartbeats.observe(messages, clock.monotonicMs())
       break
     }
-    network.send(space === undefined ? messages : messages.map((one) => space.annotate(one)))
+    network.send(
+      messages.map((message) => {
+        const annotated = space?.annotate(message) ?? message
+        return priorities?.annotate(annotated) ?? annotated
+      }),
+    )
   }
 
   #changesTermOrVote(hardState: HardState): boolean {

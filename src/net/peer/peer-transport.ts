@@ -211,6 +211,10 @@ export class PeerTransport implements PeerNetwork {
     return this.#peers.get(id)?.activeSinceMs
   }
 
+  roundTripMs(id: MemberId): number | undefined {
+    return this.#peers.get(id)?.baseRoundTripMs
+  }
+
   /** The highest round-trip time to any peer; undefined = none was measured. */
   get longestRoundTripMs(): number | undefined {
     const all = [...this.#peers.values()].map(({ roundTripMs }) => roundTripMs ?? -1)

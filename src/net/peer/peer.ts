@@ -125,6 +125,10 @@ export class Peer {
     return this.#prober.roundTripMs
   }
 
+  get baseRoundTripMs(): number | undefined {
+    return this.#prober.baseRoundTripMs
+  }
+
   /** Sends a MsgApp; `startMs` is the current time. */
   sendAppend(message: Message, startMs: number): void {
     const { observer, clock } = this.#context

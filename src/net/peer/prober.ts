@@ -21,9 +21,8 @@ const PROBES_BEFORE_REPORT = 2
 const TRANSPORTS = ['ROUND_TRIPPER_SNAPSHOT', 'ROUND_TRIPPER_RAFT_MESSAGE'] as const
 
 /**
- * Measures the round-trip time and clock drift of one peer by requesting its time. Used for logs
- * and metrics only. Unlike in etcd, the two transports share their connections, so one probe serves
- * both.
+ * Measures the round-trip time and clock drift of one peer by requesting its time. Unlike in etcd,
+ * the two transports share their connections, so one probe serves both.
  */
 export class Prober {
   readonly #context: PeerContext
@@ -38,6 +37,7 @@ export class Prober {
   #nextReportMs: number
   /** undefined = not measured yet. */
   #smoothedMs: number | undefined
+  #lastTwoMs: readonly number[] = []
   #driftMs = 0
   /**
    * The last probe's error; undefined = it succeeded. A peer is unhealthy until its first response.
@@ -58,6 +58,11 @@ export class Prober {
   /** Smoothed round-trip time; undefined = unknown, or the last probe failed. */
   get roundTripMs(): number | undefined {
     return this.#error === undefined ? this.#smoothedMs : undefined
+  }
+
+  /** The lower of the last two samples, which ignores a single pause; undefined = unknown. */
+  get baseRoundTripMs(): number | undefined {
+    return this.#lastTwoMs.length === 0 ? undefined : Math.min(...this.#lastTwoMs)
   }
 
   stop(): void {
@@ -103,6 +108,7 @@ export class Prober {
     const beforeMs = this.#smoothedMs ?? roundTripMs
     const smoothedMs = (1 - SMOOTHING) * beforeMs + SMOOTHING * roundTripMs
     this.#smoothedMs = smoothedMs
+    this.#lastTwoMs = [...this.#lastTwoMs.slice(-1), roundTripMs]
     const remoteMs = Number(unixNanos / 1000n) / 1000
     this.#driftMs = this.#context.clock.wallMs() - remoteMs - smoothedMs / 2
   }

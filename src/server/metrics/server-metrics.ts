@@ -224,6 +224,7 @@ export function feedMetrics(
   const { settings } = member
   metrics.set('etcd_server_heartbeat_interval_seconds', settings.tickMs / 1000)
   metrics.set('etcd_server_election_timeout_seconds', settings.electionTimeoutMs / 1000)
+  metrics.set('etcd_server_leader_priority', settings.leaderPriority)
   let exportedVersion = ''
   metrics.onScrape(() => {
     const { store, hub, backend, counts, state } = member
@@ -238,6 +239,7 @@ export function feedMetrics(
     for (const reason of Object.keys(UNHEALTHY_REASONS))
       metrics.set('etcd_server_unhealthy', member.health.state === reason ? 1 : 0, { reason })
     setSpaceMetrics(metrics, member)
+    setPendingHandover(metrics, member)
     metrics.set('etcd_server_is_leader', member.isLeader ? 1 : 0)
     metrics.set('etcd_server_is_learner', member.isLearner ? 1 : 0)
     metrics.set('etcd_server_leader_changes_seen_total', counts.leaderChanges)
@@ -295,6 +297,13 @@ export function feedMetrics(
     metrics.set('os_fd_limit', openFilesMax() ?? 0)
     rpc.writeTo(metrics)
   })
+}
+
+function setPendingHandover(metrics: Metrics, { pendingHandover }: Member): void {
+  const name = 'etcd_server_leader_handover_pending'
+  metrics.clear(name)
+  if (pendingHandover === undefined) return
+  metrics.set(name, 1, { member: idToHex(pendingHandover.member), reason: pendingHandover.reason })
 }
 
 function setSpaceMetrics(metrics: Metrics, { space }: Member): void {

@@ -21,6 +21,7 @@ export function memberSettingsOf(
     tickMs: config.heartbeatIntervalMs,
     electionTicks: Math.floor(config.electionTimeoutMs / config.heartbeatIntervalMs),
     electionTimeoutMs: config.electionTimeoutMs,
+    leaderPriority: config.leaderPriority,
     snapshotCount: config.snapshotCount,
     catchUpEntries: config.snapshotCatchupEntries,
     requestBytesMax: config.requestBytesMax,

@@ -55,6 +55,7 @@ const settings = {
   hasPriorityRequests: false,
   downgradeCheckMs: 5000,
   replaceDeadAfterMs: 0,
+  leaderPriority: 0,
   autoPromoteLearners: false,
   permanentLearners: [],
   learnersMax: 1,
@@ -79,6 +80,7 @@ const network: PeerNetwork = {
   isOfEtcd: () => false,
   acceptsSegments: () => false,
   ignoresBackendRequests: () => false,
+  roundTripMs: () => undefined,
   isOfThisProgram: () => false,
 }
 const leaderCalls: LeaderCalls = {

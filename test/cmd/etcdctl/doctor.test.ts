@@ -233,6 +233,11 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
     ['danger cluster: The members have different timeouts: '],
   ],
   [
+    'a preferred member that does not lead',
+    third(metrics({ etcd_server_leader_priority: 1 })),
+    ['advice m3: It has a higher --leader-priority than the leader m1, but the leader runs etcd'],
+  ],
+  [
     'many elections',
     third(metrics({ etcd_server_leader_changes_seen_total: 80 })),
     ['danger cluster: The leader changes often: m3 has seen 80 elections'],

@@ -36,3 +36,12 @@ test('--initial-election-tick-advance shortens the first election timeout', asyn
   const early = await tookMs(50_000, '--initial-election-tick-advance=true')
   expect(early).toBeLessThan(50_000)
 })
+
+test('the member with the higher --leader-priority leads, or is about to', async () => {
+  const [first, second] = await startPair('http', QUICK, ['--leader-priority=1'])
+  const { member } = first.server
+  // The handover itself needs 30 election timeouts without a pause, so the simulator tests it.
+  await expect
+    .poll(() => member.pendingHandover?.member ?? member.leaderId, { timeout: 30_000 })
+    .toBe(second.server.member.id)
+})

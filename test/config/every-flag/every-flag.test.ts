@@ -30,7 +30,7 @@ const SHOWN_IN: Readonly<Record<string, string>> = {
     listen-client-urls max-concurrent-streams grpc-keepalive-min-time socket-reuse-port socket-reuse-address
     experimental-set-member-localaddr`,
   'config/every-flag/elections': `
-    heartbeat-interval election-timeout initial-election-tick-advance pre-vote`,
+    heartbeat-interval election-timeout initial-election-tick-advance pre-vote leader-priority`,
   'config/every-flag/keepalive.alone': 'grpc-keepalive-interval grpc-keepalive-timeout',
   'config/every-flag/limits': `
     quota-backend-bytes max-txn-ops max-request-bytes strict-reconfig-check max-learners`,

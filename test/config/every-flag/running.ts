@@ -82,6 +82,7 @@ export async function startWith(
 export async function startPair(
   scheme: 'http' | 'https',
   flags: readonly string[],
+  flagsOfSecond: readonly string[] = [],
 ): Promise<readonly [Running, Running]> {
   const [one, two] = [await freePort(), await freePort()].map(
     (port) => `${scheme}://127.0.0.1:${port}`,
@@ -91,6 +92,7 @@ export async function startPair(
       [
         ...[`--name=${name}`, `--initial-cluster=one=${one},two=${two}`],
         ...[`--listen-peer-urls=${url}`, `--initial-advertise-peer-urls=${url}`, ...flags],
+        ...(name === 'two' ? flagsOfSecond : []),
       ],
       undefined,
       entropy,

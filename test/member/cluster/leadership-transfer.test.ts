@@ -38,6 +38,7 @@ test.each<[line: string, given: Given]>([
     clock: { monotonicMs: () => 0 },
     log: { info: write, warn: write },
     loop: { poke: () => undefined },
+    priorities: { compare: () => 0 },
     current: { state: { membership: { member: () => members[1], votingMembers: () => members } } },
   })
   const transfer = new LeadershipTransfer(options)
@@ -63,6 +64,7 @@ test('the transfer moves on to the next voter if one disconnects or does not res
     clock: { monotonicMs: () => nowMs },
     log: { info: () => undefined, warn: () => undefined },
     loop: { poke: () => undefined },
+    priorities: { compare: () => 0 },
     current: { state: { membership: { member: () => members[1], votingMembers: () => members } } },
   })
   const transfer = new LeadershipTransfer(options)

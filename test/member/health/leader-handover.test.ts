@@ -10,6 +10,7 @@ test.each([
   ['unknown', 'ample', [3n]],
   ['low', 'unknown', [3n]],
   ['low', 'low', []],
+  ['ample', 'ample', [3n]],
 ] as const)('with followers of %s and %s space, it hands over to %s', (second, third, targets) => {
   const start = vi.fn()
   const progress = new Map([2n, 3n].map((id) => [memberId(id), { isLearner: false, match: 1 }]))
@@ -25,6 +26,7 @@ test.each([
       health: { isDiskBehindQuorum: false, isDiskHung: false },
       slowDisk: { tick: () => false },
       space: { isLow: true, spaceOf: (id) => (id === 2n ? second : third) },
+      priorities: { compare: (a, b) => (second === 'ample' ? Number(b - a) : Number(a - b)) },
       transfer: { start },
     }),
   )

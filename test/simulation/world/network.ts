@@ -409,6 +409,10 @@ class Attachment implements PeerNetwork {
     return id % 4n !== 0n
   }
 
+  roundTripMs(): undefined {
+    return undefined
+  }
+
   ignoresBackendRequests(): boolean {
     return false
   }

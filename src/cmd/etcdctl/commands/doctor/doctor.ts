@@ -6,6 +6,7 @@ import { startupStateText } from '../../../../base/health-state.js'
 import { idToHex } from '../../../../base/ids.js'
 import { CommandFailure, EXIT } from '../../../../cli/command-failure.js'
 import type { Printable } from '../../../../cli/printable.js'
+import { leaderPriorityOf, prioritiesText } from '../../../../diagnosis/check-leader-priority.js'
 import { findingsOf, uncheckedOf } from '../../../../diagnosis/diagnose.js'
 import {
   type Examination,
@@ -60,12 +61,14 @@ export function reportOf(examination: Examination, findings: readonly Finding[])
     lossSeconds === undefined
       ? []
       : [restoreLossText(lossSeconds, (seconds) => goDuration(seconds * 1000))]
+  const priorities = prioritiesText(observations)
+  const facts = [...(priorities === undefined ? [] : [visibleText(priorities)]), ...loss]
   return {
     simple: () =>
       [
         `Members: ${listed(observations.map(memberText))}.\n`,
         releaseLine(observations),
-        ...loss.map((sentence) => `${sentence}\n`),
+        ...facts.map((sentence) => `${sentence}\n`),
         ...findings.map((finding) => `\n${paragraph(finding)}`),
         ...(findings.length === 0 ? ['No problems found.\n'] : []),
         ...(unseen.length === 0 ? [] : ['\nNot checked:\n']),
@@ -75,7 +78,7 @@ export function reportOf(examination: Examination, findings: readonly Finding[])
       header: ['severity', 'about', 'what', 'remedy'],
       rows: [
         ...findings.map((one) => [one.severity, one.about, one.what, remedyLine(one)]),
-        ...loss.map((sentence) => ['info', 'cluster', sentence, '']),
+        ...facts.map((sentence) => ['info', 'cluster', sentence, '']),
         ...unseen.map((sentence) => ['not checked', '', sentence, '']),
       ],
     }),
@@ -93,6 +96,7 @@ export function reportOf(examination: Examination, findings: readonly Finding[])
           isLearner: member.isLearner,
           ...(status === undefined ? { failure } : { version: status.version }),
           release: metrics?.release,
+          leaderPriority: leaderPriorityOf(metrics),
         })),
         unseen,
         restoreLossSeconds: lossSeconds,
