@@ -8,13 +8,20 @@ import type { MemberOptions } from '../interop/support/member-process.js'
 import { pause } from '../interop/support/until.js'
 import { SmallDisk } from './small-disk.js'
 
-test('a member serves while it cannot create its first segment', async (context) => {
+const HEARTBEAT_MS = 1000
+const SLOW_TICKS = [
+  `--heartbeat-interval=${HEARTBEAT_MS}`,
+  `--election-timeout=${10 * HEARTBEAT_MS}`,
+]
+
+// The first tick creates the reserve, so a long heartbeat interval lets the disk freeze before it.
+test('a member serves while it cannot create its first segment or its reserve', async (context) => {
   let disk: SmallDisk | undefined
   const adapt = async (options: MemberOptions): Promise<MemberOptions> => {
     const data = join(options.directory, 'data')
     disk = SmallDisk.mount(data) ?? context.skip('cannot mount a file system')
     const wal = `--wal-dir=${join(options.directory, 'wal')}`
-    return { ...options, constantFlags: [wal, '--snapshot-count=5'] }
+    return { ...options, constantFlags: [wal, '--snapshot-count=5', ...SLOW_TICKS] }
   }
   const cluster = new Cluster({ name: 'hung-disk', adapt })
   onTestFinished(async ({ task }) => {
@@ -33,8 +40,7 @@ test('a member serves while it cannot create its first segment', async (context)
   await disk?.whileFrozen(async () => {
     for (let count = 0; count < 10; count++) {
       expect(await statusOf('/v3/kv/put', { key: 'aw==' })).toBe(200)
-      // The backend is flushed every 100 ms.
-      await pause(50)
+      await pause(HEARTBEAT_MS / 5)
     }
     expect(await statusOf('/livez')).toBe(200)
   })

@@ -100,12 +100,13 @@ export class DurableLog implements MemberWal {
       // received snapshot follows its record, and the older files are needed until then.
       const isCommitted = this.#commit >= index
       this.#wal.saveSnapshot({ index, term, confState }, (failure) => {
-        if (failure === undefined) {
-          this.#snapshots.writeSpare(save.snapshot)
-          this.#recordedIndex = logIndex(Math.max(this.#recordedIndex, index))
-          if (isCommitted) this.#release(index)
+        if (failure !== undefined) {
+          finish(failure)
+          return
         }
-        finish(failure)
+        this.#recordedIndex = logIndex(Math.max(this.#recordedIndex, index))
+        if (isCommitted) this.#release(index)
+        this.#snapshots.writeSpare(save.snapshot, () => finish(undefined))
       })
     })
   }

@@ -102,7 +102,9 @@ async function applyAndOpen(
   if (wal.kind === 'missing') return undefined
   invariant(wal.kind === 'intact' && !wal.isSnapshotLost, 'a plan leaves a WAL that can be opened')
   if (ports.waitForSpace !== undefined) await ports.waitForSpace()
-  if (wal.snapshot !== undefined) ports.snapshots.writeSpare(wal.snapshot)
+  const { snapshot } = wal
+  if (snapshot !== undefined)
+    await new Promise<void>((resolve) => ports.snapshots.writeSpare(snapshot, resolve))
   ports.lock.releaseWal()
   return openStartPoint(ports.walOptions, wal)
 }

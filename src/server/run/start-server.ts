@@ -12,7 +12,6 @@ import { nodeDisk } from '../../platform/fs/disk.js'
 import { sleep } from '../../platform/timers.js'
 import { tuneHeapGrowth } from '../../runtime/heap-growth.js'
 import { DiskSpace } from '../../store/space/disk-space.js'
-import { waitingDisk } from '../../store/space/waiting-disk.js'
 import { openAuditLog } from '../auth/audit-log.js'
 import { bootstrapRootAuth } from '../auth/root-password.js'
 import { createTokens } from '../auth/token-provider.js'
@@ -93,7 +92,7 @@ export async function startServer(server: ServerParts): Promise<void> {
     log: server.log,
   })
   server.closers.add('disk reserve', () => space.close())
-  const snapshots = prepareDirectories({ ...shared, disk: waitingDisk(copyProtection.disk, space) })
+  const snapshots = prepareDirectories({ ...shared, disk: copyProtection.disk, space })
   server.closers.add('snapshot files', () => snapshots.close())
   const identities = await createIdentities(config, server.log)
   server.peerPort.open(identities.peer)

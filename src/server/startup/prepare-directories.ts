@@ -4,6 +4,7 @@ import { nodeDisk } from '../../platform/fs/disk.js'
 import type { Disk } from '../../ports/disk.js'
 import { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import { SpareSnapshot } from '../../store/snapshot/spare-snapshot.js'
+import { waitingDisk } from '../../store/space/waiting-disk.js'
 import { touchDataDirectory } from '../datadir/data-directory.js'
 import { ensureStoreFormat } from '../datadir/format-version.js'
 import { incompleteRestoreProblem } from '../datadir/incomplete-restore.js'
@@ -12,7 +13,8 @@ import { platformProblem } from '../datadir/platform-check.js'
 import { snapshotFileObserver } from '../metrics/member-metrics.js'
 import type { StartupContext } from './phases.js'
 
-interface DirectoryOptions extends Pick<StartupContext, 'config' | 'log' | 'metrics' | 'clock'> {
+interface DirectoryOptions
+  extends Pick<StartupContext, 'config' | 'space' | 'log' | 'metrics' | 'clock'> {
   /** The disk for snapshot files. */
   readonly disk: Disk
 }
@@ -21,6 +23,7 @@ interface DirectoryOptions extends Pick<StartupContext, 'config' | 'log' | 'metr
 export function prepareDirectories({
   config,
   disk,
+  space,
   log,
   metrics,
   clock,
@@ -31,9 +34,10 @@ export function prepareDirectories({
   if (problem !== undefined) throw new Error(problem)
   checkForMisplacedData(nodeDisk, config, log)
   touchDataDirectory(dataDir, log)
+  // The member can do without the spare, so its write does not wait for free space.
   const spare = new SpareSnapshot(disk, join(dataDir, 'member'))
   return new SnapshotFiles({
-    disk,
+    disk: waitingDisk(disk, space),
     directory,
     log,
     spare,

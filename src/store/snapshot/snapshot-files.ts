@@ -134,14 +134,22 @@ export class SnapshotFiles {
   }
 
   /** Updates the spare copy, once the WAL has the snapshot's record. A failure is only logged. */
-  writeSpare(snapshot: LargeSnapshot): void {
-    try {
-      this.#spare?.write(snapshot)
-    } catch (error) {
-      this.#log?.warn('failed to write the spare copy of a snap file', {
-        error: asDiskError(error).message,
-      })
+  writeSpare(snapshot: LargeSnapshot, done: () => void): void {
+    invariant(!this.#isSaving, 'one snapshot is saved at a time')
+    const finish: DiskDone = (failure) => {
+      this.#isSaving = false
+      if (failure !== undefined)
+        this.#log?.warn('failed to write the spare copy of a snap file', { error: failure.message })
+      done()
+      if (!this.#isSaving) this.#onIdle?.()
     }
+    let failure: DiskError | undefined
+    try {
+      this.#isSaving = this.#spare?.write(snapshot, finish) ?? false
+    } catch (error) {
+      failure = asDiskError(error)
+    }
+    if (!this.#isSaving) finish(failure)
   }
 
   /**

@@ -1,5 +1,5 @@
 import { wholeBytes } from '../../base/bytes/large-bytes.js'
-import type { Disk } from '../../ports/disk.js'
+import type { Disk, DiskDone } from '../../ports/disk.js'
 import { encodeSnapshotFile, type LargeSnapshot } from './snapshot-file.js'
 
 /** Name of the spare in `member/`. */
@@ -21,21 +21,24 @@ export class SpareSnapshot {
     this.#path = `${memberDirectory}/${SPARE_SNAPSHOT}`
   }
 
-  /** A snapshot that is too large to be written twice leaves no spare. Throws DiskError. */
-  write({ data, metadata }: LargeSnapshot): void {
+  /**
+   * Starts a write off the main thread. Returns false, and never calls `done`, if the snapshot is
+   * too large to be written twice: that leaves no spare. Throws DiskError.
+   */
+  write({ data, metadata }: LargeSnapshot, done: DiskDone): boolean {
     if (data.length > SPARE_BYTES_MAX) {
-      this.remove()
-      return
+      if (this.#disk.stat(this.#path) !== undefined) this.#disk.remove(this.#path)
+      return false
     }
-    const file = this.#disk.open(this.#path, { create: true, isDurable: false })
-    try {
-      file.writeSync(encodeSnapshotFile({ data: wholeBytes(data), metadata }), 0)
-    } finally {
-      file.close()
-    }
-  }
-
-  remove(): void {
-    if (this.#disk.stat(this.#path) !== undefined) this.#disk.remove(this.#path)
+    const file = this.#disk.open(this.#path, { create: true, isDurable: false, isLazy: true })
+    file.write(encodeSnapshotFile({ data: wholeBytes(data), metadata }), 0, (failure) => {
+      try {
+        file.close()
+      } catch {
+        // The checksum tells whether the file can be used.
+      }
+      done(failure)
+    })
+    return true
   }
 }

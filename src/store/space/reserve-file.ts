@@ -1,5 +1,5 @@
 import { isNoSpace } from '../../base/no-space.js'
-import type { Disk, DiskFile } from '../../ports/disk.js'
+import type { Disk } from '../../ports/disk.js'
 
 /** Name of the reserve in `member/`. */
 export const RESERVE_FILE = 'reserve'
@@ -47,7 +47,8 @@ export class ReserveFile {
   grow(wantedBytes: number, onNoSpace: () => void): void {
     if (this.#isWriting || this.bytes >= wantedBytes) return
     ignoreDiskError(() => {
-      const file = this.#open()
+      const create = this.#disk.stat(this.#path) === undefined
+      const file = this.#disk.open(this.#path, { create, isDurable: false, isLazy: true })
       const chunk = noise(Math.min(CHUNK_BYTES, wantedBytes), file.bytes)
       this.#isWriting = true
       file.write(chunk, file.bytes, (failure) => {
@@ -67,7 +68,8 @@ export class ReserveFile {
   release(): boolean {
     if (this.#isWriting || this.bytes === 0) return false
     ignoreDiskError(() => {
-      const file = this.#open()
+      const create = this.#disk.stat(this.#path) === undefined
+      const file = this.#disk.open(this.#path, { create, isDurable: false })
       try {
         file.truncate(0)
         this.bytes = 0
@@ -86,11 +88,6 @@ export class ReserveFile {
       if (this.#isWriting) this.#onIdle = resolve
       else resolve()
     })
-  }
-
-  #open(): DiskFile {
-    const create = this.#disk.stat(this.#path) === undefined
-    return this.#disk.open(this.#path, { create, isDurable: false })
   }
 }
 
