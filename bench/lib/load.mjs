@@ -27,7 +27,7 @@ const percentile = (sorted, share) =>
   sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0
 
 /**
- * One gRPC method under load. Every reply must be HTTP 200; the latencies come from h2load's log.
+ * One gRPC method under load, at `rate` requests per second if given. Every reply must be HTTP 200; the latencies come from h2load's log.
  * @returns {{requests: number, perSecond: number, p50Ms: number, p99Ms: number, cpuMicros: number}}
  */
 export async function grpcLoad(load) {
@@ -55,6 +55,7 @@ export async function grpcLoad(load) {
     'content-type: application/grpc',
     '-H',
     'te: trailers',
+    ...(load.rate === undefined ? [] : [`--rps=${load.rate / connections}`]),
     ...(token === undefined ? [] : ['-H', `token: ${token}`]),
     `${tls ? 'https' : 'http'}://127.0.0.1:${port}${path}`,
   ])

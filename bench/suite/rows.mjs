@@ -42,6 +42,11 @@ export const ROWS = [
       name: 'Put, sequential, 3 members',
       run: put({ requests: 4_000, members: 3, ...SEQUENTIAL }),
     },
+    {
+      name: 'Put, 280 per second, 3 members',
+      run: put({ requests: 2_800, members: 3, connections: 1, rate: 280 }),
+      metrics: ['cpuMicros'],
+    },
   ]),
   ...group(
     'Large values',

@@ -43,7 +43,7 @@ const pidsOf = (cluster) => cluster.members.map(({ child }) => child.pid)
  * latency.
  */
 export const put =
-  ({ requests, connections = 100, streams = 10, members = 1, isUser = false, isCold = false }) =>
+  ({ requests, connections = 100, streams = 10, members = 1, isUser, isCold, rate }) =>
   (kind) =>
     withCluster(kind, members, async (cluster) => {
       const load = {
@@ -60,7 +60,7 @@ export const put =
         await grpcLoad({ ...load, connections: 100, streams: 10, requests: concurrent })
         await grpcLoad({ ...load, requests: FINAL_WARM_UP_PUTS * scale })
       }
-      return grpcLoad({ ...load, requests: requests * scale })
+      return grpcLoad({ ...load, requests: requests * scale, rate })
     })
 
 export const range = (serializable) => (kind) =>
