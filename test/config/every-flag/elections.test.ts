@@ -1,6 +1,7 @@
 // Goal: the election flags change when members campaign. Method: two in-process members with short
 // or long timeouts.
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { MemberLifecycle } from '../../../src/member/member-lifecycle.js'
 import { startPair } from './running.js'
 
 const QUICK = ['--heartbeat-interval=10', '--election-timeout=100']
@@ -21,20 +22,18 @@ test('with --pre-vote=true, an isolated member keeps its term', async () => {
 })
 
 test('--initial-election-tick-advance shortens the first election timeout', async () => {
-  const tookMs = async (electionMs: number, flag: string): Promise<number> => {
-    const startedMs = performance.now()
-    const [first, second] = await startPair('http', [`--election-timeout=${electionMs}`, flag])
-    const startMs = performance.now() - startedMs
+  const advance = vi.spyOn(MemberLifecycle.prototype, 'advanceTicks')
+  onTestFinished(() => advance.mockRestore())
+  const elect = async (flags: readonly string[]): Promise<void> => {
+    const [first, second] = await startPair('http', flags)
     // Otherwise the leader would wait to transfer leadership to it.
     await second.server.stop()
     await first.line('peer became inactive')
-    return startMs
   }
-  // No member votes before the election timeout, unless most of it is skipped.
-  const late = await tookMs(1500, '--initial-election-tick-advance=false')
-  expect(late).toBeGreaterThan(1500)
-  const early = await tookMs(50_000, '--initial-election-tick-advance=true')
-  expect(early).toBeLessThan(50_000)
+  await elect([...QUICK, '--initial-election-tick-advance=false'])
+  expect(advance).not.toHaveBeenCalled()
+  await elect(['--election-timeout=50000', '--initial-election-tick-advance=true'])
+  expect(advance).toHaveBeenCalledWith(498)
 })
 
 test('the member with the higher --leader-priority leads, or is about to', async () => {

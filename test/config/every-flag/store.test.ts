@@ -2,6 +2,7 @@
 // intervals and low limits, checked by their logs, metrics and data.
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { METHODS } from '../../../src/client/methods.js'
+import { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import type { Member } from '../../../src/member/member.js'
 import { AutoCompactor } from '../../../src/server/maintenance/auto-compactor.js'
 import { CompactionRequest } from '../../../src/wire/rpc.js'
@@ -36,14 +37,18 @@ test('--backend-batch-limit and --backend-batch-interval trigger backend commits
 })
 
 test('--compaction-batch-limit and --compaction-sleep-interval slow a compaction down', async () => {
-  const { client, line } = await startWith([
-    ...['--compaction-batch-limit=1', '--compaction-sleep-interval=100ms'],
-  ])
-  for (let at = 0; at < 10; at++) await client.put(`k${at % 5}`, 'v')
-  const startedMs = performance.now()
-  await client.rpc.call(METHODS.compact, { revision: 11 as never })
-  await line('finished scheduled compaction')
-  expect(performance.now() - startedMs).toBeGreaterThan(300)
+  const compacting = async (...flags: string[]) => {
+    const running = await startWith(flags)
+    for (let at = 0; at < 10; at++) await running.client.put(`k${at % 5}`, 'v')
+    await running.client.rpc.call(METHODS.compact, { revision: 11 as never })
+    return running
+  }
+  const compactSome = vi.spyOn(MvccStore.prototype, 'compactSome')
+  onTestFinished(() => compactSome.mockRestore())
+  const slow = await compacting('--compaction-batch-limit=1', '--compaction-sleep-interval=1h')
+  await (await compacting('--compaction-batch-limit=1')).line('finished scheduled compaction')
+  expect(slow.server.member.store.isCompacting).toBe(true)
+  expect(new Set(compactSome.mock.calls.flat())).toEqual(new Set([1]))
 })
 
 test('--auto-compaction-mode=periodic compacts old revisions', async () => {
