@@ -12,7 +12,6 @@ import type { LeaderGuard } from '../../api/v3/leader-guard.js'
 import type { OverviewSource } from '../../api/v3/overview/overview-service.js'
 import type { TokenProvider } from '../../api/v3/tokens/token-provider.js'
 import { DaemonError, errors } from '../../base/errors.js'
-import { goDuration } from '../../base/format/go-duration.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { gateStates } from '../../config/flags/feature-gates.js'
 import type { ServerConfig } from '../../config/server-config.js'
@@ -51,6 +50,7 @@ import { PROTOCOL } from '../workers/frame-kinds.js'
 import { callMemoryOf } from './call-memory-of.js'
 import { type ClientRedirection, redirectClients } from './client-redirection.js'
 import { type ClientHttp, createClientHttp } from './http-routes.js'
+import { slowCallLog } from './slow-call-log.js'
 import { startupProbeHandler } from './startup-probes.js'
 import { tenantMetricsAccess } from './tenant-metrics-access.js'
 import { createClientThreads, threadService } from './thread-setup.js'
@@ -257,7 +257,7 @@ export class ClientPort {
   }
 
   #createGrpc(service: ClientService) {
-    const { config, log, metrics } = this.#options
+    const { clock, config, log, metrics } = this.#options
     const { member } = service
     const redirection = config.redirectClients
       ? redirectClients(member, metrics, () => {
@@ -268,13 +268,7 @@ export class ClientPort {
     const methods = this.#methods(service, redirection)
     const slow = {
       aboveMs: config.warningUnaryRequestDurationMs,
-      onSlow: (path: string, tookMs: number, remote: string) =>
-        log.warn('request stats', {
-          'start time': new Date(Date.now() - tookMs).toISOString(),
-          'time spent': goDuration(tookMs),
-          remote,
-          'response type': path,
-        }),
+      onSlow: slowCallLog(log, clock),
     }
     const extensive = config.metrics === 'extensive' ? metrics : undefined
     const counts = new RpcCounts(methods, slow, extensive)
