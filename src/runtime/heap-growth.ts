@@ -1,4 +1,4 @@
-import { constants, PerformanceObserver } from 'node:perf_hooks'
+import { constants, PerformanceObserver, performance } from 'node:perf_hooks'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { isRuntimeTuningEnabled } from './tuning.js'
 
@@ -8,6 +8,8 @@ const FREQUENT_MS = 1000
 const HEADROOM_BYTES = 72 * 1024 ** 2
 /** The percentage applies to the next collection, which may find a much larger heap. */
 const GROWTH_PERCENT_MAX = 500
+/** From this utilization on, a burst counts as load before `setWorking` reports it. */
+const BURST_UTILIZATION_MIN = 0.5
 /** Leaves the choice to V8. */
 const V8_DEFAULT = 0
 
@@ -32,10 +34,10 @@ export class HeapGrowthTuner {
     this.#options = options
   }
 
-  /** Call after each full collection. */
-  onCollected(atMs: number): void {
+  /** Call after each full collection, with the event loop's utilization since the previous one. */
+  onCollected(atMs: number, utilization = 0): void {
     // V8 collects an idle heap several times in a row.
-    if (!this.#isWorking) return
+    if (!this.#isWorking && utilization < BURST_UTILIZATION_MIN) return
     const isFrequent = atMs - this.#lastMs < FREQUENT_MS
     this.#lastMs = atMs
     if (!isFrequent && this.#percent === V8_DEFAULT) return
@@ -64,12 +66,15 @@ export function tuneHeapGrowth(): HeapGrowthTuner | undefined {
     heapBytes: () => getHeapStatistics().used_heap_size,
     setGrowth: (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
   })
+  let previous = performance.eventLoopUtilization()
   new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) {
       const { kind, flags } = Reflect.get(entry, 'detail') as { kind: number; flags: number }
       const isForced = (flags & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED) !== 0
-      if (kind === constants.NODE_PERFORMANCE_GC_MAJOR && !isForced)
-        tuner.onCollected(entry.startTime)
+      if (kind !== constants.NODE_PERFORMANCE_GC_MAJOR || isForced) continue
+      const { utilization } = performance.eventLoopUtilization(previous)
+      previous = performance.eventLoopUtilization()
+      tuner.onCollected(entry.startTime, utilization)
     }
   }).observe({ entryTypes: ['gc'] })
   return tuner

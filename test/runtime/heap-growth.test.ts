@@ -33,6 +33,15 @@ test('frequent collections add headroom, until the load ends', () => {
   expect(percents).toEqual([400, 0])
 })
 
+test('a burst adds headroom before it is reported as load', () => {
+  const { percents, room } = setup(18)
+  room.setWorking(false)
+  for (const atMs of [0, 200]) room.onCollected(atMs, 0.1)
+  expect(percents).toEqual([])
+  for (const atMs of [400, 600]) room.onCollected(atMs, 0.9)
+  expect(percents).toEqual([400])
+})
+
 test('the growth percentage falls as the heap grows', () => {
   const { heap, percents, collectAt } = setup(0)
   collectAt(0)
