@@ -441,9 +441,9 @@ test('a range that exceeds its byte or key allowance returns no result', async (
   const total = all.kind === 'range' ? all.kvs.reduce((sum, { length }) => sum + length, 0) : 0
   expect([read(total, 3), read(total - 1, 3), read(total, 2)]).toEqual([3, undefined, undefined])
   expect(read(total - 1, 3, { isKeysOnly: true })).toBe(3)
-  // At a past revision, the count visits every key.
-  const limited = [read(total, 2, { limit: 1 }), read(total, 2, { limit: 1, revision: 3 })]
-  expect(limited).toEqual([1, undefined])
+  // At a past revision, the count visits the keys that were created since, or else every key.
+  const limited = [4, 3, 2].map((revision) => read(total, 2, { limit: 1, revision }))
+  expect(limited).toEqual([1, 1, undefined])
   expect(store.range({ key: 'a', end: '\0' })).toEqual(all)
 })
 

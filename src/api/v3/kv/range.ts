@@ -25,7 +25,7 @@ import { collectRange } from './range-collector.js'
 /** A range is read at once only with a limit up to this, and within the two bounds below. */
 const DIRECT_LIMIT_MAX = 1000
 const DIRECT_BYTES_MAX = 8 * 1024 * 1024
-/** At a past revision, the count visits every key of the range. */
+/** At a past revision, the count may visit every key of the range. */
 const DIRECT_KEYS_MAX = 20_000
 /** Ranges with a larger limit are queued under load: each takes a fraction of a millisecond. */
 const FEW_KEYS_MAX = 100

@@ -3,6 +3,7 @@ import { tombstoneBytes } from '../stored-key-value.js'
 import { CounterColumn, WordColumn } from './columns.js'
 import { KeyTree } from './key-tree.js'
 import { KeyTreeBuilder } from './key-tree-builder.js'
+import { LivenessLog } from './liveness-log.js'
 import { RevisionChains, type TruncateOptions } from './revision-chains.js'
 import { type HashSeed, SlotTable } from './slot-table.js'
 import { sortedSlots } from './sorted-slots.js'
@@ -38,6 +39,7 @@ export class KeyIndex {
   readonly #version = new CounterColumn()
   readonly #ordered = new KeyTree((slot) => this.#version.get(slot) !== 0)
   readonly #freeSlots: number[] = []
+  readonly #liveness = new LivenessLog()
   #firstRewriteMain = 0
 
   constructor(seed?: HashSeed) {
@@ -100,7 +102,9 @@ export class KeyIndex {
     this.#head.set(slot, this.chains.push(this.#head.get(slot), main, sub, false))
     if (version === 0) this.#created.set(slot, main)
     this.#version.set(slot, version + 1)
-    if (version === 0) this.#ordered.addLive(key, 1)
+    if (version !== 0) return slot
+    this.#ordered.addLive(key, 1)
+    this.#liveness.add(slot, main, true)
     return slot
   }
 
@@ -116,6 +120,7 @@ export class KeyIndex {
     this.#created.set(slot, 0)
     this.#version.set(slot, 0)
     this.#ordered.addLive(this.keyOf(slot), -1)
+    this.#liveness.add(slot, main, false)
   }
 
   /** All live keys of [start, end). */
@@ -145,6 +150,7 @@ export class KeyIndex {
       this.#head.set(slot, link)
       this.#created.set(slot, 0)
       this.#version.set(slot, 0)
+      this.#liveness.add(slot, main, false)
     }
     return totalBytes
   }
@@ -171,6 +177,7 @@ export class KeyIndex {
     this.setRowBytes(slot, row.bytes)
     this.#created.set(slot, isTombstone ? 0 : row.createRevision)
     this.#version.set(slot, row.version)
+    this.#liveness.skipTo(row.main)
   }
 
   /**
@@ -187,6 +194,27 @@ export class KeyIndex {
   /** Number of live keys in [start, end) at the newest revision; O(log n). */
   countLive(start: string, end: string | undefined): number {
     return this.#ordered.countLive(start, end)
+  }
+
+  /**
+   * Number of live keys in [start, end) at a revision that is not compacted, from the creations
+   * and deletions since. `visited` is the number of those changes. Undefined if some are unknown,
+   * or if they outnumber `visitsMax` or the keys of the range.
+   */
+  countLiveAt(
+    start: string,
+    end: string | undefined,
+    main: number,
+    visitsMax = Number.POSITIVE_INFINITY,
+  ): { readonly count: number; readonly visited: number } | undefined {
+    const now = this.countLive(start, end)
+    const visited = this.#liveness.countAfter(main)
+    if (visited > Math.min(now, visitsMax)) return undefined
+    const growth = this.#liveness.growth(visited, (slot) => {
+      const key = this.keyOf(slot)
+      return key >= start && (end === undefined || key < end)
+    })
+    return { count: now - growth, visited }
   }
 
   /** The first `max` live keys of [start, end), in order, each with its newest link. */
@@ -254,6 +282,7 @@ export class KeyIndex {
     this.#created.set(slot, main)
     this.#version.set(slot, 1)
     this.#ordered.insert(key, slot)
+    this.#liveness.add(slot, main, true)
     return slot
   }
 

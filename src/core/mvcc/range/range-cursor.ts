@@ -46,7 +46,7 @@ export class RangeCursor {
   #selection: RangeOptions | undefined
   #returned = 0
   #count = 0
-  /** Whether the count is known in advance, which is the case at the newest revision. */
+  /** Whether the count is known in advance. Otherwise every key of the range is visited. */
   readonly #isCounted: boolean
   #isEnd = false
   #isClosed = false
@@ -67,8 +67,12 @@ export class RangeCursor {
     this.#ownsHold = sharedHold === undefined
     this.revision = state.currentRevision
     this.#firstKey = query.key
-    this.#isCounted = revisionToHold(position) === state.currentRevision
-    if (this.#isCounted) this.#count = state.index.countLive(query.key, this.#end)
+    const isWholeRevision = revisionToHold(position) === position.main
+    const known = isWholeRevision
+      ? state.index.countLiveAt(query.key, this.#end, position.main)
+      : undefined
+    this.#isCounted = known !== undefined
+    this.#count = known?.count ?? 0
   }
 
   /** Number of live keys in the range at the position. Final only at the end. */

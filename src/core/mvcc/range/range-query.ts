@@ -219,12 +219,14 @@ function collect(
     const count = slots.length < linksMax ? slots.length : index.countLive(query.key, end)
     return { slots, links, count, visited: slots.length }
   }
-  // The tree counts only keys that are live now, so a past revision is counted key by key.
+  // Half of the allowance remains for the keys to return.
+  const known = index.countLiveAt(query.key, end, at, keysMax / 2)
   const slots: number[] = []
   const links: number[] = []
   let count = 0
-  let visited = 0
+  let visited = known?.visited ?? 0
   index.walk(query.key, end, (_, slot) => {
+    if (known !== undefined && links.length === linksMax) return false
     if (++visited > keysMax) return false
     const link = index.visibleAt(slot, at)
     if (link === 0) return true
@@ -235,5 +237,5 @@ function collect(
     }
     return true
   })
-  return { slots, links, count, visited }
+  return { slots, links, count: known?.count ?? count, visited }
 }

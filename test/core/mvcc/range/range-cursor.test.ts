@@ -54,14 +54,14 @@ const shown = (kv: Uint8Array): string => {
 test('a chunk ends after 2,000 keys, or at the limit if the count is known', async () => {
   const { store } = await filled(2100)
   expect(await sizes(open(store, {}), 9999)).toEqual([2000, 100])
-  // At a past revision, counting must visit all remaining keys.
-  for (const [revision, expected] of [
-    [3, [5]],
-    [2, [5, 0]],
-  ] as const) {
+  for (const revision of [3, 2]) {
     const cursor = open(store, { limit: 5, revision })
-    expect([await sizes(cursor, 9999), cursor.count, cursor.revision]).toEqual([expected, 2100, 3])
+    expect([await sizes(cursor, 9999), cursor.count, cursor.revision]).toEqual([[5], 2100, 3])
   }
+  // With more deletions than remaining keys, counting visits all keys.
+  remove(store, '1010', '\0')
+  const cursor = open(store, { limit: 5, revision: 2 })
+  expect([await sizes(cursor, 9999), cursor.count]).toEqual([[5, 0], 2100])
 })
 
 test.each([2, 3])('a rewind reads revision %i again, despite later writes', async (revision) => {
