@@ -82,6 +82,22 @@ describe.each([false, true])('with ETCD_RUNTIME_TUNING=%s', (isEnabled) => {
     expect(server.listening).toBe(true)
   })
 
+  test('a socket is read into the shared buffer only with tuning, and can be paused', async () => {
+    const { readIntoSharedBuffer } = await import('../../src/runtime/shared-read-buffer.js')
+    const { client, served } = await socketPair()
+    const seen: string[] = []
+    served.on('data', (chunk) => seen.push(`event ${chunk}`))
+    readIntoSharedBuffer(served, (chunk) => seen.push(`shared ${Buffer.from(chunk)}`))
+    const way = isEnabled ? 'shared' : 'event'
+    client.write('a')
+    await expect.poll(() => seen).toEqual([`${way} a`])
+    served.pause()
+    await new Promise((resolve) => client.write('b', () => setTimeout(resolve, 20)))
+    expect(seen).toHaveLength(1)
+    served.resume()
+    await expect.poll(() => seen).toEqual([`${way} a`, `${way} b`])
+  })
+
   test('the socket under TLS is used only with tuning', async () => {
     const { underlyingSocket } = await import('../../src/runtime/tls-internals.js')
     const { served } = await socketPair()

@@ -1,5 +1,5 @@
 import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
-import { ERROR } from '../http2/protocol.js'
+import { ERROR, FRAME_BYTES_MAX } from '../http2/protocol.js'
 import type { Http2Stream, StreamConsumer } from '../http2/stream.js'
 import {
   CANCELLED,
@@ -97,7 +97,8 @@ export class Http2Call extends ServerCall implements StreamConsumer {
       }
       const flag = bytes[at] ?? 0
       at = to
-      this.#onMessage(flag, bytes, from, to)
+      if (end - start < FRAME_BYTES_MAX) this.#onMessage(flag, bytes, from, to)
+      else this.#onMessage(flag, new Uint8Array(bytes.subarray(from, to)), 0, to - from)
     }
   }
 

@@ -8,8 +8,9 @@ import { ERROR, FLAG, FRAME, FRAME_BYTES_MAX, FRAME_HEADER_BYTES } from './proto
 /** Receives what the client sends on one stream. */
 export interface StreamConsumer {
   /**
-   * A chunk of the body: `bytes` from `start` to `end`. The bytes never change, but a view of them
-   * retains the whole socket read, up to 64 KiB. Copy what is kept for long.
+   * A chunk of the body: `bytes` from `start` to `end`. A chunk of FRAME_BYTES_MAX is valid only
+   * during the call. A shorter one never changes, but a view of it retains the whole socket read:
+   * copy what is kept for long.
    */
   onData(bytes: Uint8Array, start: number, end: number): void
   /** The client sent all of its body. Trailers, if any, are checked and dropped. */

@@ -6,7 +6,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { FlushQueue } from '../../../src/net/http2/framing/flush-queue.js'
 import { FrameReader } from '../../../src/net/http2/framing/frame-reader.js'
-import { PREFACE } from '../../../src/net/http2/protocol.js'
+import { FRAME_BYTES_MAX, PREFACE } from '../../../src/net/http2/protocol.js'
 import { ClosedStreams } from '../../../src/net/http2/server/closed-streams.js'
 import { HeaderBlockCache } from '../../../src/net/http2/server/header-block-cache.js'
 import { frame } from './raw-client.js'
@@ -45,6 +45,42 @@ const anyFrame = fc.record({
 })
 
 describe('frames', () => {
+  test('of a reused chunk, only full DATA frames are valid for the call alone', () => {
+    const anySize = fc.constantFrom(0, 5, FRAME_BYTES_MAX - 1, FRAME_BYTES_MAX, FRAME_BYTES_MAX)
+    const anyKind = fc.tuple(fc.constantFrom(0, 0, 1), fc.constantFrom(0, 1, 8), anySize)
+    const anyChunk = fc.oneof(fc.integer({ min: 1, max: 12 }), fc.integer({ min: 1, max: 50_000 }))
+    const anyChunks = fc.array(anyChunk, { maxLength: 12 })
+    fc.assert(
+      fc.property(fc.array(anyKind, { maxLength: 8 }), anyChunks, (kinds, sizes) => {
+        const payloads = kinds.map(([, , size], at) => Buffer.alloc(size, `frame ${at}`))
+        const input = Buffer.concat(
+          kinds.map(([type, flags], at) => frame(type, flags, 1, payloads[at])),
+        )
+        const kept: Uint8Array[] = []
+        const reader = new FrameReader({
+          onFrame: (type, flags, _, bytes, start, end) => {
+            const isBorrowed = type === 0 && flags !== 8 && end - start === FRAME_BYTES_MAX
+            kept.push(isBorrowed ? bytes.slice(start, end) : bytes.subarray(start, end))
+          },
+          onFrameTooLarge: () => expect.unreachable(),
+          onBadPreface: () => expect.unreachable(),
+        })
+        reader.push(PREFACE)
+        let at = 0
+        for (const size of [...sizes, input.length]) {
+          const chunk = new Uint8Array(input.subarray(at, at + size))
+          at += size
+          reader.pushBorrowed(chunk)
+          chunk.fill(0xee)
+        }
+        expect(payloads.map((payload, n) => payload.equals(kept[n] as Uint8Array))).not.toContain(
+          false,
+        )
+        expect([kept.length, reader.isInsideFrame]).toEqual([kinds.length, false])
+      }),
+    )
+  })
+
   test('any chunking gives the same frames', () => {
     fc.assert(
       fc.property(

@@ -1,8 +1,11 @@
-import { FRAME_BYTES_MAX, FRAME_HEADER_BYTES, PREFACE } from '../protocol.js'
+import { FLAG, FRAME, FRAME_BYTES_MAX, FRAME_HEADER_BYTES, PREFACE } from '../protocol.js'
 
 /** Receives the frames of a connection in order. */
 export interface FrameSink {
-  /** The payload is `bytes` from `start` to `end`. The reader never reuses `bytes`. */
+  /**
+   * The payload is `bytes` from `start` to `end`. It may be kept, unless a client sent it in a full
+   * DATA frame without padding: such a payload is valid only during the call.
+   */
   onFrame(
     type: number,
     flags: number,
@@ -17,12 +20,28 @@ export interface FrameSink {
   onBadPreface(): void
 }
 
+const FULL_FRAME_BYTES = FRAME_HEADER_BYTES + FRAME_BYTES_MAX
+
+/** The buffer of a full DATA frame that spanned chunks, for the next such frame of any client. */
+let spareFrame: Uint8Array | undefined
+
+const lengthAt = (bytes: Uint8Array, at: number): number =>
+  ((bytes[at] ?? 0) << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0)
+
+/** Whether the header of a full DATA frame without padding starts at `at`. */
+const isFullData = (bytes: Uint8Array, at: number): boolean =>
+  bytes.length - at >= FRAME_HEADER_BYTES &&
+  lengthAt(bytes, at) === FRAME_BYTES_MAX &&
+  bytes[at + 3] === FRAME.DATA &&
+  ((bytes[at + 4] ?? 0) & FLAG.PADDED) === 0
+
 /**
  * Splits socket chunks into frames, after the client preface. A frame within one chunk is passed on
  * without copying. A frame that spans chunks is assembled in a buffer of its own size.
  */
 export class FrameReader {
   readonly #sink: FrameSink
+  readonly #isFromClient: boolean
   #prefaceRead = 0
   /** The beginning of a frame that is not complete; undefined between frames. */
   #partial: Uint8Array | undefined
@@ -32,6 +51,7 @@ export class FrameReader {
   /** `from` is the side that sends the frames. Only a client sends the preface before them. */
   constructor(sink: FrameSink, from: 'client' | 'server' = 'client') {
     this.#sink = sink
+    this.#isFromClient = from === 'client'
     if (from === 'server') this.#prefaceRead = PREFACE.length
   }
 
@@ -63,7 +83,7 @@ export class FrameReader {
         this.#beginPartial(FRAME_HEADER_BYTES, chunk, at)
         return
       }
-      const length = ((chunk[at] ?? 0) << 16) | ((chunk[at + 1] ?? 0) << 8) | (chunk[at + 2] ?? 0)
+      const length = lengthAt(chunk, at)
       if (length > FRAME_BYTES_MAX) {
         this.#tooLarge(chunk, at, length)
         return
@@ -85,6 +105,26 @@ export class FrameReader {
     }
   }
 
+  /**
+   * Like `push`, for a client's chunk after the preface, which the caller reuses. Copies everything
+   * except the full DATA frames.
+   */
+  pushBorrowed(chunk: Uint8Array): void {
+    for (let at = 0; at < chunk.length && !this.#isStopped; ) {
+      if (this.#partial !== undefined) {
+        at = this.#continuePartial(this.#partial, chunk, at)
+        continue
+      }
+      let end = at
+      while (end < chunk.length && !isFullData(chunk, end))
+        end += FRAME_HEADER_BYTES + lengthAt(chunk, end)
+      const isCopied = end > at
+      const frames = chunk.subarray(at, isCopied ? end : at + FULL_FRAME_BYTES)
+      at += frames.length
+      this.push(isCopied ? new Uint8Array(frames) : frames)
+    }
+  }
+
   /** Returns the offset of the first frame, or -1 if the preface is invalid. */
   #readPreface(chunk: Uint8Array): number {
     let at = 0
@@ -101,7 +141,9 @@ export class FrameReader {
   }
 
   #beginPartial(needed: number, chunk: Uint8Array, at: number): void {
-    const partial = new Uint8Array(needed)
+    const spare = this.#isFromClient && isFullData(chunk, at) ? spareFrame : undefined
+    if (spare !== undefined) spareFrame = undefined
+    const partial = spare ?? new Uint8Array(needed)
     partial.set(chunk.subarray(at))
     this.#partial = partial
     this.#partialRead = chunk.length - at
@@ -113,7 +155,7 @@ export class FrameReader {
     partial.set(chunk.subarray(at, at + take), this.#partialRead)
     this.#partialRead += take
     if (this.#partialRead < partial.length) return at + take
-    const length = ((partial[0] ?? 0) << 16) | ((partial[1] ?? 0) << 8) | (partial[2] ?? 0)
+    const length = lengthAt(partial, 0)
     if (partial.length === FRAME_HEADER_BYTES && length > 0) {
       if (length > FRAME_BYTES_MAX) this.#tooLarge(partial, 0, length)
       else {
@@ -132,6 +174,7 @@ export class FrameReader {
       FRAME_HEADER_BYTES,
       partial.length,
     )
+    if (this.#isFromClient && isFullData(partial, 0)) spareFrame = partial
     return at + take
   }
 

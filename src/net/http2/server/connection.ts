@@ -2,6 +2,7 @@ import type { Duplex } from 'node:stream'
 import { InvariantViolation } from '../../../base/invariant.js'
 import { joinHostPort } from '../../../base/net/host-port.js'
 import { unmapIpv4 } from '../../../base/net/unmap-ipv4.js'
+import { readIntoSharedBuffer } from '../../../runtime/shared-read-buffer.js'
 import type { FlushQueue } from '../framing/flush-queue.js'
 import { FrameReader, type FrameSink } from '../framing/frame-reader.js'
 import type { QueuedOutput } from '../framing/queued-output.js'
@@ -16,6 +17,7 @@ import {
   type ExceededLimit,
   FLAG,
   FRAME,
+  FRAME_BYTES_MAX,
   Http2ConnectionError,
   Http2LimitError,
   INITIAL_WINDOW_BYTES,
@@ -92,6 +94,8 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
   readonly #stallTimeout: ConditionTimeout
 
   #state: 'reading' | 'draining' | 'closing' | 'closed' = 'reading'
+  /** A client that has sent a large request is read into the shared buffer from then on. */
+  #sharedBuffer: 'unneeded' | 'wanted' | 'tried' = 'unneeded'
   #lastReadMs: number
   #idleSinceMs: number
   #pingSentMs = 0
@@ -263,6 +267,8 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     if (!isInsideBlock) this.#frameTimeout.restart()
     switch (type) {
       case FRAME.DATA:
+        if (end - start === FRAME_BYTES_MAX && this.#sharedBuffer === 'unneeded')
+          this.#sharedBuffer = 'wanted'
         this.#requests.onData(flags, streamId, bytes, start, end)
         break
       case FRAME.HEADERS:
@@ -330,7 +336,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     this.#requests.narrowWindows()
   }
 
-  #onChunk(chunk: Uint8Array): void {
+  #onChunk(chunk: Uint8Array, isBorrowed = false): void {
     if (this.#state === 'closing' || this.#state === 'closed') return
     this.#clock.nowMs = this.#options.nowMs()
     this.#lastReadMs = this.#clock.nowMs
@@ -338,7 +344,8 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     const sender = this.#sender
     sender.isHeld = true
     try {
-      this.#reader.push(chunk)
+      if (isBorrowed) this.#reader.pushBorrowed(chunk)
+      else this.#reader.push(chunk)
     } catch (error) {
       this.#onFailure(error)
     } finally {
@@ -346,6 +353,9 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     }
     if (sender.hasOutput) sender.flush()
     this.#readQuantum.onRead(chunk.length)
+    if (this.#sharedBuffer !== 'wanted' || this.#socket.readableLength > 0) return
+    this.#sharedBuffer = 'tried'
+    readIntoSharedBuffer(this.#socket, (bytes) => this.#onChunk(bytes, true))
   }
 
   #onFailure(error: unknown): void {
