@@ -34,7 +34,7 @@ function viewOf(bytes: Uint8Array): DataView {
 export type NativeCrc32c = (bytes: Uint8Array, seed: number) => number
 
 /** For shorter inputs, the call into an addon costs more than it saves. */
-const NATIVE_BYTES_MIN = 1024
+const NATIVE_BYTES_MIN = 512
 let loadNative: (() => NativeCrc32c | undefined) | undefined
 let native: NativeCrc32c | undefined
 

@@ -62,7 +62,8 @@ export class IntervalMap<T> {
    * meanwhile.
    */
   forEachMatch(key: string, visit: (item: T) => void): void {
-    const exact = this.#exact.get(key)
+    // Even a lookup in an empty Map makes V8 hash and intern the key.
+    const exact = this.#exact.size === 0 ? undefined : this.#exact.get(key)
     if (exact instanceof Several) for (const item of exact.items) visit(item)
     else if (exact !== undefined) visit(exact)
     if (this.#root !== undefined) stab(this.#root, key, visit)

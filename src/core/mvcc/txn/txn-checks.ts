@@ -30,7 +30,8 @@ export function checkTxnRequest(request: TxnRequest, operationsMax: number): Err
   const failure = checkOperations(request, operationsMax)
   if (failure !== undefined) return failure
   for (const branch of [request.success, request.failure]) {
-    if (collectChanges(branch) === undefined) return 'DUPLICATE_KEY'
+    const mayConflict = branch.length > 1 || branch[0]?.requestTxn !== undefined
+    if (mayConflict && collectChanges(branch) === undefined) return 'DUPLICATE_KEY'
   }
   return undefined
 }
