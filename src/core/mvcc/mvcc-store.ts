@@ -265,7 +265,7 @@ export class MvccStore implements RestoreTarget {
     const link = previousLink(this.#state, event)
     if (link === 0) return undefined
     const { chains } = this.#state.index
-    return this.#state.rows.getRow(chains.main(link), chains.sub(link))
+    return this.#state.rows.getRow(chains.main(link), chains.sub(link), true)
   }
 
   /** Like `prevKv`, without blocking, for as many of the first events as fit in one chunk. */

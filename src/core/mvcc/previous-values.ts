@@ -37,9 +37,10 @@ export function readPrevious(
     if (bytes >= CHUNK_BYTES) break
   }
   const { mains, subs } = index.chains.revisionsOf(links.filter((link) => link !== 0))
-  rows.getRows(mains, subs, (values) => {
+  const onRead = (values: readonly (Uint8Array | undefined)[]): void => {
     let next = 0
     if (rows.isClosed) done(STORE_CLOSED)
     else done(links.map((link) => (link === 0 ? undefined : values[next++])))
-  })
+  }
+  rows.getRows(mains, subs, onRead, true)
 }

@@ -1,12 +1,17 @@
+import type { LargeKeyValue } from './large-key-value.js'
+
 /** One revision of one key, as bucket `key` holds it. */
-export interface Row {
+export interface Row<Value = Uint8Array> {
   readonly main: number
   readonly sub: number
   /** The key was deleted by this revision; `value` then holds the key only. */
   readonly isTombstone: boolean
   /** An encoded mvccpb.KeyValue. Immutable. */
-  readonly value: Uint8Array
+  readonly value: Value
 }
+
+/** The value of a row that is not written yet. */
+export type NewValue = Uint8Array | LargeKeyValue
 
 /**
  * Iterates in revision order over the rows that existed at its creation. A row that is deleted
@@ -74,8 +79,11 @@ export interface RowStore {
    * many rows must then yield or use `getRows`. This never affects a result. Absent = never.
    */
   readonly isReadBudgetSpent?: boolean
-  /** The value of a row that is not a tombstone; undefined when it is absent. Synchronous. */
-  getRow(main: number, sub: number): Uint8Array | undefined
+  /**
+   * The value of a row that is not a tombstone; undefined when it is absent. Synchronous. A row
+   * that `isReplaced` is unlikely to be read again, and is not cached.
+   */
+  getRow(main: number, sub: number, isReplaced?: boolean): Uint8Array | undefined
   /**
    * Values of many non-tombstone rows, in the given order. `done` is never called synchronously.
    */
@@ -83,9 +91,10 @@ export interface RowStore {
     mains: readonly number[],
     subs: readonly number[],
     done: (values: readonly (Uint8Array | undefined)[]) => void,
+    areReplaced?: boolean,
   ): void
   /** Adds a row. Rows come in revision order. */
-  appendRow(main: number, sub: number, isTombstone: boolean, value: Uint8Array): void
+  appendRow(main: number, sub: number, isTombstone: boolean, value: NewValue): void
   /** An optional fast path for many tombstones. */
   readonly tombstones?: BulkTombstones
   /** `valueBytes` is the size of the row's value. Reads may find the row until the next flush. */

@@ -1,5 +1,6 @@
 import { bytesFromLatin1 } from '../../base/bytes/latin1.js'
 import { type Revision, revision } from '../../base/ids.js'
+import type { LargeKeyValue } from './large-key-value.js'
 import type { Row, TombstoneRun } from './rows.js'
 import { encodeKeyValue, readStoredKey, readStoredMetadata } from './stored-key-value.js'
 
@@ -17,7 +18,12 @@ export interface StoreEvent {
    * The encoded mvccpb.KeyValue for watchers. For a deletion it has only the key and mod revision.
    */
   readonly kv: Uint8Array
+  /** The parts of `kv`, for a large put that was just applied. Reading `kv` then causes a copy. */
+  readonly large?: LargeKeyValue
 }
+
+/** Size of `event.kv`. */
+export const kvBytes = (event: StoreEvent): number => (event.large ?? event.kv).length
 
 /** The events of one transaction: an array, or an iterable that creates them lazily. */
 export interface StoreEvents extends Iterable<StoreEvent> {
@@ -48,6 +54,28 @@ class DeleteEvent implements StoreEvent {
     const { key, modRevision } = this
     this.#kv ??= encodeKeyValue({ key: bytesFromLatin1(key), modRevision })
     return this.#kv
+  }
+}
+
+/** The put of a large value. */
+export class LargePutEvent implements StoreEvent {
+  readonly type = 'PUT'
+  readonly key: string
+  readonly modRevision: Revision
+  readonly sub: number
+  readonly isCreate: boolean
+  readonly large: LargeKeyValue
+
+  constructor(change: Omit<StoreEvent, 'type' | 'kv'>, large: LargeKeyValue) {
+    this.key = change.key
+    this.modRevision = change.modRevision
+    this.sub = change.sub
+    this.isCreate = change.isCreate
+    this.large = large
+  }
+
+  get kv(): Uint8Array {
+    return this.large.bytes
   }
 }
 

@@ -7,7 +7,9 @@ import { SlabWriter } from '../../wire/slab-writer.js'
 
 const rows = new SlabWriter()
 /** Maximum size of the tags, lengths and numbers of a KeyValue. */
-const FIELDS_BYTES_MAX = 64
+export const FIELDS_BYTES_MAX = 64
+/** The tag of `KeyValue.value`. */
+export const VALUE_TAG = (5 << 3) | 2
 
 /** Encodes one revision of a key once: row, event and response all carry these bytes. */
 export function encodeKeyValue(keyValue: Encodable<typeof KeyValue>): Uint8Array {

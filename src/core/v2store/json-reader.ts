@@ -1,4 +1,5 @@
 /** Reads JSON from chunks of UTF-8, and holds no more of it than one string. */
+import { joinBytes } from '../../base/bytes/join-bytes.js'
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { JSON_DEPTH_MAX } from '../../base/format/go-json.js'
 import type { SlicedWork } from '../../base/scheduling/sliced-work.js'
@@ -158,15 +159,7 @@ export class JsonReader {
     }
     this.#at = at + 1
     const last = this.#bytes.subarray(start, this.#at)
-    if (parts.length === 0) return last
-    parts.push(last)
-    const literal = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
-    let length = 0
-    for (const part of parts) {
-      literal.set(part, length)
-      length += part.length
-    }
-    return literal
+    return parts.length === 0 ? last : joinBytes([...parts, last])
   }
 
   /** Skips white space, and returns the byte at the cursor. */

@@ -3,7 +3,7 @@ import { invariant } from '../../base/invariant.js'
 import type { Caller } from '../../core/auth/authorise.js'
 import type { Tenant, TenantLimit } from '../../core/auth/tenant-role.js'
 import type { MvccStore } from '../../core/mvcc/mvcc-store.js'
-import type { StoreEvents } from '../../core/mvcc/store-event.js'
+import { kvBytes, type StoreEvents } from '../../core/mvcc/store-event.js'
 import type { CallOrigin } from '../../ports/rpc.js'
 import { type Operation, openOperation } from '../../wire/raft-envelope.js'
 import type { PutRequest } from '../../wire/rpc.js'
@@ -165,7 +165,7 @@ export class Tenants {
       this.#reservations.changed(event.key)
       const isPut = event.type === 'PUT'
       const replaced = state.store.liveBytes.before(event)
-      const grown = (isPut ? event.kv.length : 0) - replaced
+      const grown = (isPut ? kvBytes(event) : 0) - replaced
       for (; account !== undefined; account = account.parent) {
         const { usage } = account
         if (isCounted(usage, event.key)) {

@@ -1,5 +1,6 @@
+import { joinBytes } from '../../base/bytes/join-bytes.js'
 import { threshold } from '../../base/fault-injection/buggify.js'
-import type { StoreEvent } from '../../core/mvcc/store-event.js'
+import { kvBytes, type StoreEvent } from '../../core/mvcc/store-event.js'
 import type { ResponseEncoder } from './response-encoder.js'
 import { eventParts, REFERENCED_BYTES_MIN, type SharedEvent } from './shared-event.js'
 import type { Watcher } from './watcher.js'
@@ -32,6 +33,7 @@ export class EventDelivery {
    * The responses of one event by watch id, without and with prev_kv; valid for `#sharedFor` only.
    */
   readonly #shared = new Array<readonly Uint8Array[] | undefined>(SLOT_COUNT).fill(undefined)
+  readonly #usedSlots: number[] = []
   #eventsSent = 0
   #responsesSent = 0
   #sharedFor: SharedEvent | undefined = undefined
@@ -70,7 +72,7 @@ export class EventDelivery {
   forget(): void {
     if (this.#sharedFor === undefined) return
     this.#sharedFor = undefined
-    this.#shared.fill(undefined)
+    while (this.#usedSlots.length > 0) this.#shared[this.#usedSlots.pop() as number] = undefined
   }
 
   /** Encodes events for all watchers with the same `wantsPrevious`. */
@@ -129,11 +131,12 @@ export class EventDelivery {
     if (id < 0 || id >= SHARED_IDS) return this.#compose(watcher, shared, revision)
     this.#shareFor(shared)
     const slot = wantsPrevious ? id + SHARED_IDS : id
-    let parts = this.#shared[slot]
-    if (parts === undefined) {
-      parts = this.#compose(watcher, shared, revision)
-      this.#shared[slot] = parts
-    }
+    return this.#shared[slot] ?? this.#share(slot, this.#compose(watcher, shared, revision))
+  }
+
+  #share(slot: number, parts: readonly Uint8Array[]): readonly Uint8Array[] {
+    this.#shared[slot] = parts
+    this.#usedSlots.push(slot)
     return parts
   }
 
@@ -141,7 +144,7 @@ export class EventDelivery {
     const { wantsPrevious } = watcher.settings
     const { event } = shared
     const head = this.#encoder.head(revision, watcher.id, false)
-    if (event.kv.length < REFERENCED_BYTES_MIN) return [head, this.fieldOf(shared, wantsPrevious)]
+    if (kvBytes(event) < REFERENCED_BYTES_MIN) return [head, this.fieldOf(shared, wantsPrevious)]
     return [head, ...this.#largeEventParts(shared, wantsPrevious)]
   }
 
@@ -151,8 +154,10 @@ export class EventDelivery {
     const { event } = shared
     const slot = LARGE_EVENT_SLOT + Number(wantsPrevious)
     const hasPrevious = wantsPrevious && !event.isCreate
-    this.#shared[slot] ??= eventParts(event, hasPrevious ? this.#prevKv(event) : undefined)
-    return this.#shared[slot]
+    return (
+      this.#shared[slot] ??
+      this.#share(slot, eventParts(event, hasPrevious ? this.#prevKv(event) : undefined))
+    )
   }
 
   #shareFor(shared: SharedEvent): void {
@@ -173,15 +178,5 @@ export function contentOfFields(fields: readonly Uint8Array[]): EventContent {
         threshold('watch/joined-bytes', JOINED_BYTES_MAX),
         fields.length * JOINED_MEAN_BYTES_MAX,
       )
-  return { fields, parts: isSmall ? [join(fields, bytes)] : fields, bytes }
-}
-
-function join(fields: readonly Uint8Array[], bytes: number): Uint8Array {
-  const joined = new Uint8Array(bytes)
-  let at = 0
-  for (const field of fields) {
-    joined.set(field, at)
-    at += field.length
-  }
-  return joined
+  return { fields, parts: isSmall ? [joinBytes(fields)] : fields, bytes }
 }

@@ -1,4 +1,4 @@
-import type { StoreEvent } from '../../core/mvcc/store-event.js'
+import { kvBytes, type StoreEvent } from '../../core/mvcc/store-event.js'
 import { varintSize } from '../../core/raft/entry-size.js'
 import { SlabWriter } from '../../wire/slab-writer.js'
 import type { Writer } from '../../wire/writer.js'
@@ -58,15 +58,17 @@ export function eventParts(
 ): readonly Uint8Array[] {
   writePrefix(slabs.begin(FRAMING_BYTES_MAX), event, previous)
   const prefix = slabs.end()
-  if (previous === undefined) return [prefix, event.kv]
+  const kv = event.large?.parts ?? [event.kv]
+  if (previous === undefined) return [prefix, ...kv]
   writeFieldPrefix(slabs.begin(FRAMING_BYTES_MAX), PREV_KV_TAG, previous.length)
-  return [prefix, event.kv, slabs.end(), previous]
+  return [prefix, ...kv, slabs.end(), previous]
 }
 
 function encode(event: StoreEvent, previous: Uint8Array | undefined): Uint8Array {
-  const writer = slabs.begin(event.kv.length + (previous?.length ?? 0) + FRAMING_BYTES_MAX)
+  const writer = slabs.begin(kvBytes(event) + (previous?.length ?? 0) + FRAMING_BYTES_MAX)
   writePrefix(writer, event, previous)
-  writer.raw(event.kv)
+  if (event.large === undefined) writer.raw(event.kv)
+  else for (const part of event.large.parts) writer.raw(part)
   if (previous !== undefined) {
     writeFieldPrefix(writer, PREV_KV_TAG, previous.length)
     writer.raw(previous)
@@ -77,13 +79,13 @@ function encode(event: StoreEvent, previous: Uint8Array | undefined): Uint8Array
 /** Writes everything that precedes the bytes of the event's key-value. */
 function writePrefix(writer: Writer, event: StoreEvent, previous: Uint8Array | undefined): void {
   const isDelete = event.type === 'DELETE'
-  const length = (isDelete ? 2 : 0) + fieldBytes(event.kv) + fieldBytes(previous)
+  const length = (isDelete ? 2 : 0) + fieldBytes(kvBytes(event)) + fieldBytes(previous?.length)
   writeFieldPrefix(writer, EVENTS_TAG, length)
   if (isDelete) {
     writer.byte(TYPE_TAG)
     writer.byte(TYPE_DELETE)
   }
-  writeFieldPrefix(writer, KV_TAG, event.kv.length)
+  writeFieldPrefix(writer, KV_TAG, kvBytes(event))
 }
 
 function writeFieldPrefix(writer: Writer, tag: number, length: number): void {
@@ -91,5 +93,5 @@ function writeFieldPrefix(writer: Writer, tag: number, length: number): void {
   writer.uint32(length)
 }
 
-const fieldBytes = (value: Uint8Array | undefined): number =>
-  value === undefined ? 0 : 1 + varintSize(value.length) + value.length
+const fieldBytes = (length: number | undefined): number =>
+  length === undefined ? 0 : 1 + varintSize(length) + length

@@ -1,5 +1,6 @@
 /** gRPC message framing in DATA frames: a compression flag and a length precede each message. */
 import { gzipSync } from 'node:zlib'
+import { joinBytes } from '../../base/bytes/join-bytes.js'
 import type { Codec } from '../../wire/codec.js'
 import type { Http2Stream } from '../http2/stream.js'
 
@@ -88,12 +89,5 @@ function writePrefix(buffer: Uint8Array, at: number, flag: number, length: numbe
 /** Joins the parts of a message. A single part is returned without being copied. */
 export function concatenate(parts: readonly Uint8Array[]): Uint8Array {
   const [first] = parts
-  if (parts.length === 1 && first !== undefined) return first
-  const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
-  let at = 0
-  for (const part of parts) {
-    whole.set(part, at)
-    at += part.length
-  }
-  return whole
+  return parts.length === 1 && first !== undefined ? first : joinBytes(parts)
 }

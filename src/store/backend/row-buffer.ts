@@ -1,5 +1,9 @@
-import type { Row, TombstoneRun } from '../../core/mvcc/rows.js'
+import { LargeKeyValue } from '../../core/mvcc/large-key-value.js'
+import type { NewValue, Row, TombstoneRun } from '../../core/mvcc/rows.js'
 import { encodeTombstone } from '../../core/mvcc/stored-key-value.js'
+
+const isRun = (value: NewValue | readonly string[]): value is readonly string[] =>
+  Array.isArray(value)
 
 /** The rows of one batch that are not in a segment yet, in revision order. Only grows. */
 export class RowBuffer {
@@ -10,7 +14,7 @@ export class RowBuffer {
    * A bulk deletion is one item, its keys, so that it fits in a nearly full heap. Its tombstones
    * are encoded on demand.
    */
-  readonly #values: (Uint8Array | readonly string[])[] = []
+  readonly #values: (NewValue | readonly string[])[] = []
   /** The position after the last row of each item. */
   readonly #ends: number[] = []
   #count = 0
@@ -23,13 +27,13 @@ export class RowBuffer {
     main: number,
     sub: number,
     isTombstone: boolean,
-    value: Uint8Array | readonly string[],
+    value: NewValue | readonly string[],
   ): void {
     this.#mains.push(main)
     this.#subs.push(sub)
     this.#areTombstones.push(isTombstone)
     this.#values.push(value)
-    this.#count += value instanceof Uint8Array ? 1 : value.length
+    this.#count += isRun(value) ? value.length : 1
     this.#ends.push(this.#count)
   }
 
@@ -46,19 +50,25 @@ export class RowBuffer {
   }
 
   rowAt(at: number): Row {
+    const row = this.#newRowAt(at)
+    return row.value instanceof LargeKeyValue ? { ...row, value: row.value.bytes } : (row as Row)
+  }
+
+  #newRowAt(at: number): Row<NewValue> {
     const item = this.#itemAt(at)
     const offset = at - this.#startOf(item)
-    const value = this.#values[item] as Uint8Array | readonly string[]
+    const value = this.#values[item] as NewValue | readonly string[]
     return {
       main: this.#mains[item] as number,
       sub: (this.#subs[item] as number) + offset,
       isTombstone: this.#areTombstones[item] as boolean,
-      value: value instanceof Uint8Array ? value : encodeTombstone(value[offset] as string),
+      value: isRun(value) ? encodeTombstone(value[offset] as string) : value,
     }
   }
 
-  *rows(): Generator<Row> {
-    for (let at = 0; at < this.count; at++) yield this.rowAt(at)
+  /** The rows to write. Large values are not copied. */
+  *rows(): Generator<Row<NewValue>> {
+    for (let at = 0; at < this.count; at++) yield this.#newRowAt(at)
   }
 
   /** The first position whose revision is not below (main, sub); `count` if there is none. */

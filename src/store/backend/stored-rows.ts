@@ -3,7 +3,13 @@ import { buggify } from '../../base/fault-injection/buggify.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { invariant } from '../../base/invariant.js'
 import { runSteps } from '../../base/scheduling/steps.js'
-import type { BulkTombstones, RowCursor, RowHasher, RowStore } from '../../core/mvcc/rows.js'
+import type {
+  BulkTombstones,
+  NewValue,
+  RowCursor,
+  RowHasher,
+  RowStore,
+} from '../../core/mvcc/rows.js'
 import { readValues, type WantedRow } from '../segments/read-values.js'
 import { recordBytes } from '../segments/segment-format.js'
 import type { SegmentSet } from '../segments/segment-set.js'
@@ -78,14 +84,14 @@ export class StoredRows implements RowStore {
     this.inUseBytes += bytes
   }
 
-  getRow(main: number, sub: number): Uint8Array | undefined {
+  getRow(main: number, sub: number, isReplaced = false): Uint8Array | undefined {
     const known = this.#writer.bufferedRow(main, sub) ?? this.#cache.get(main, sub)
     if (known !== undefined) return known
     const found = this.#segments.find(main, sub)
     if (found === undefined) return undefined
     try {
       const value = found.segment.readValue(found.position)
-      this.#cache.set(main, sub, value)
+      if (!isReplaced) this.#cache.set(main, sub, value)
       return value
     } catch (error) {
       this.#writer.fail(error as Error)
@@ -97,6 +103,7 @@ export class StoredRows implements RowStore {
     mains: readonly number[],
     subs: readonly number[],
     done: (values: readonly (Uint8Array | undefined)[]) => void,
+    areReplaced = false,
   ): void {
     const wanted: WantedRow[] = []
     const values = mains.map((main, target) => {
@@ -119,14 +126,14 @@ export class StoredRows implements RowStore {
         this.#writer.fail(failure)
         return
       }
-      for (const { target } of wanted) {
+      for (const { target } of areReplaced ? [] : wanted) {
         this.#cache.set(mains[target] ?? 0, subs[target] ?? 0, values[target] as Uint8Array)
       }
       runAbortable(() => done(values))
     })
   }
 
-  appendRow(main: number, sub: number, isTombstone: boolean, value: Uint8Array): void {
+  appendRow(main: number, sub: number, isTombstone: boolean, value: NewValue): void {
     const bytes = recordBytes(isTombstone, value.length)
     const changes = this.#writer.changes
     failpoint('beforeWritebackBuf')

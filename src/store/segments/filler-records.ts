@@ -4,6 +4,7 @@
  */
 import { crc32c } from '../../base/bytes/crc32c.js'
 import { putWord } from '../../base/bytes/words.js'
+import { VALUE_TAG } from '../../core/mvcc/stored-key-value.js'
 import { type Extent, type RowRevision, searchRecords } from './record-search.js'
 import {
   RECORD_BYTES_MIN,
@@ -11,7 +12,6 @@ import {
   rowOfRecord,
   writeRecordHeader,
 } from './segment-format.js'
-import { VALUE_TAG } from './segment-index.js'
 
 /** Overwrites `record` with a filler, whose KeyValue has only a value of zeros. */
 export function writeFiller(record: Uint8Array, { main, sub }: RowRevision): void {

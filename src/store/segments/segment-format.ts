@@ -6,7 +6,7 @@
 import { crc32c } from '../../base/bytes/crc32c.js'
 import { getWord, putWord } from '../../base/bytes/words.js'
 import { ROW_KEY_BYTES, readMain, readSub, writeRevision } from '../../core/mvcc/row-key.js'
-import type { Row } from '../../core/mvcc/rows.js'
+import type { NewValue, Row } from '../../core/mvcc/rows.js'
 
 const MAGIC = [0x65, 0x74, 0x63, 0x64, 0x73, 0x65, 0x67, 0x01]
 const CODEC_AT = 8
@@ -53,7 +53,7 @@ export const recordBytes = (isTombstone: boolean, valueBytes: number): number =>
 export function writeRecordHeader(
   into: Uint8Array,
   at: number,
-  row: Readonly<{ main: number; sub: number; isTombstone: boolean; value: Uint8Array }>,
+  row: Readonly<{ main: number; sub: number; isTombstone: boolean; value: NewValue }>,
 ): void {
   putWord(into, at + 4, row.value.length + (row.isTombstone ? TOMBSTONE_BIT : 0))
   writeRevision(into, at + RECORD_PREFIX_BYTES, row.main, row.sub)

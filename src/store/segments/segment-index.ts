@@ -3,7 +3,8 @@
  * each row: revision, size, checksum, and the row's KeyValue without its `value` field.
  */
 import { getWord, putWord } from '../../base/bytes/words.js'
-import type { Row } from '../../core/mvcc/rows.js'
+import type { NewValue, Row } from '../../core/mvcc/rows.js'
+import { VALUE_TAG } from '../../core/mvcc/stored-key-value.js'
 import { KeyValue } from '../../wire/mvccpb.js'
 import { Reader } from '../../wire/reader.js'
 import { Writer } from '../../wire/writer.js'
@@ -12,8 +13,6 @@ import { RowTable } from './row-table.js'
 /** A segment is sealed when its index has this size, which bounds the work of a start on it. */
 export const INDEX_BYTES_MAX = 2 * 1024 * 1024
 
-/** The tag of `KeyValue.value`. */
-export const VALUE_TAG = (5 << 3) | 2
 /** Four varints and a checksum. */
 const NUMBERS_BYTES_MAX = 32
 
@@ -26,7 +25,8 @@ export class SegmentIndexWriter {
     return this.#writer.position
   }
 
-  add({ main, sub, isTombstone, value }: Row, checksum: number): void {
+  add({ main, sub, isTombstone, value: whole }: Row<NewValue>, checksum: number): void {
+    const value = whole instanceof Uint8Array ? whole : whole.metadata
     const writer = this.#writer
     const reader = new Reader(value)
     const cutFrom = skipValueField(reader, value.length)
@@ -36,7 +36,7 @@ export class SegmentIndexWriter {
     writer.counter(main - this.#lastMain)
     this.#lastMain = main
     writer.counter(2 * sub + (isTombstone ? 1 : 0))
-    writer.uint32(value.length)
+    writer.uint32(whole.length)
     writer.uint32(keptBytes)
     const { buffer } = writer
     let at = writer.position

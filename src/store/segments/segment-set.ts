@@ -1,7 +1,7 @@
 import { mark } from '../../base/fault-injection/buggify.js'
 import { invariant } from '../../base/invariant.js'
 import type { Steps } from '../../base/scheduling/steps.js'
-import type { Row } from '../../core/mvcc/rows.js'
+import type { NewValue, Row } from '../../core/mvcc/rows.js'
 import type { EngineBatch } from '../../ports/key-value-engine.js'
 import type { SegmentFiles } from '../../ports/segment-files.js'
 import type { SpaceGate } from '../../ports/space-gate.js'
@@ -109,7 +109,7 @@ export class SegmentSet {
    * Writes rows that are newer than all others, and makes them durable. With `seals`, the open
    * segment is then sealed even if it is not full.
    */
-  *append(rows: Iterable<Row>, seals: boolean): Steps {
+  *append(rows: Iterable<Row<NewValue>>, seals: boolean): Steps {
     for (const row of rows) {
       const writer = this.#openWriter()
       writer.add(row)

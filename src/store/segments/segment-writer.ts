@@ -3,7 +3,7 @@ import { putWord } from '../../base/bytes/words.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { invariant } from '../../base/invariant.js'
 import { type Operation, type Steps, wait } from '../../base/scheduling/steps.js'
-import type { Row } from '../../core/mvcc/rows.js'
+import type { NewValue, Row } from '../../core/mvcc/rows.js'
 import type { SpaceGate } from '../../ports/space-gate.js'
 import type { SealedIndex, Segment } from './segment.js'
 import {
@@ -85,10 +85,10 @@ export class SegmentWriter {
   }
 
   /** Adds a row, whose value must not change until it is written. */
-  add(row: Row): void {
+  add(row: Row<NewValue>): void {
     const { value } = row
     invariant(this.#sealedIndexBytes === 0, 'no row is added to a sealed segment')
-    const isCopied = value.length <= COPIED_BYTES_MAX
+    const isCopied = value instanceof Uint8Array && value.length <= COPIED_BYTES_MAX
     const headerBytes = valueOffset(row.isTombstone)
     invariant(this.#end + headerBytes + value.length <= FILE_BYTES_MAX, 'a row fits its segment')
     const at = this.#reserve(isCopied ? headerBytes + value.length : headerBytes)
@@ -97,9 +97,11 @@ export class SegmentWriter {
     if (isCopied) buffer.set(value, at + headerBytes)
     let checksum = crc32c(buffer, at + RECORD_PREFIX_BYTES, this.#bufferUntil)
     if (!isCopied) {
-      checksum = crc32c(value, 0, value.length, checksum)
       this.#endChunk()
-      this.#chunks.push(value)
+      for (const part of value instanceof Uint8Array ? [value] : value.parts) {
+        checksum = crc32c(part, 0, part.length, checksum)
+        this.#chunks.push(part)
+      }
     }
     putWord(buffer, at, checksum)
     this.segment.table.push(row.main, row.sub, row.isTombstone, value.length, checksum)

@@ -110,17 +110,29 @@ test('rows in many segments and in the buffer can be read, iterated and deleted'
   expect(await walked(14, 19)).toBe('b16 a19')
 })
 
-test('the value cache evicts unused values, at most half at a time', () => {
-  const cache = new ValueCache(100_000)
-  const value = bytes('x'.repeat(100))
-  for (let at = 0; at < 2000; at++) {
-    cache.set(at, 0, value)
-    if (at > 1) expect(cache.get(1, 0) !== undefined).toBe(true)
-  }
-  expect(cache.get(0, 0)).toBeUndefined()
-  expect(cache.get(1999, 0)).toEqual(value)
-  cache.set(5, 5000, value)
-  expect(cache.get(5, 5000)).toBeUndefined()
-  cache.set(9000, 0, bytes('x'.repeat(50_000)))
-  expect(cache.get(9000, 0)).toBeUndefined()
+test('the value cache keeps the newest values that fit, and a returned value stays intact', () => {
+  const cache = new ValueCache(1_000_000)
+  const rowOf = (main: number) => bytes(`${main}`.padEnd(1000, '.'))
+  const mains = Array.from({ length: 3000 }, (_, at) => 2 ** 32 - 2500 + at)
+  cache.set(1, 0, rowOf(1))
+  const first = cache.get(1, 0)
+  for (const main of mains) cache.set(main, main % 3, rowOf(main))
+  const kept = mains.filter((main) => cache.get(main, main % 3) !== undefined)
+  for (const main of kept)
+    expect(text(cache.get(main, main % 3) as Uint8Array)).toBe(text(rowOf(main)))
+  expect(kept.length).toBeGreaterThan(700)
+  expect(kept[0]).toBeGreaterThan(mains[2000] as number)
+  expect([first, cache.get(1, 0)]).toEqual([rowOf(1), undefined])
+  cache.set(5, 5000, rowOf(5))
+  cache.set(6, 0, bytes('x'.repeat(50_000)))
+  expect([cache.get(5, 5000), cache.get(6, 0)]).toEqual([undefined, undefined])
+})
+
+test('a replaced row is not cached', async () => {
+  const { backend, read } = await openCounted()
+  append(backend, 2, 'old')
+  await flushed(backend)
+  backend.rows.getRow(2, 0, true)
+  await new Promise((resolve) => backend.rows.getRows([2], [0], resolve, true))
+  expect(read(2)).toBe('old from file')
 })

@@ -2,6 +2,7 @@ import { latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { type LeaseId, NO_LEASE, type Revision, revision } from '../../../base/ids.js'
 import { invariant } from '../../../base/invariant.js'
 import { type LiveKeys, NO_SLOT } from '../key-index/key-index.js'
+import { isWorthReferencing, LargeKeyValue } from '../large-key-value.js'
 import {
   endBound,
   type RangeOutcome,
@@ -11,7 +12,7 @@ import {
   readRangeWithin,
 } from '../range/range-query.js'
 import { positionAfter, type ReadPosition } from '../range/read-position.js'
-import { deleteEvent, type StoreEvent, type StoreEvents } from '../store-event.js'
+import { deleteEvent, LargePutEvent, type StoreEvent, type StoreEvents } from '../store-event.js'
 import type { StoreState } from '../store-state.js'
 import { encodeKeyValue, encodeTombstone } from '../stored-key-value.js'
 import { ChangeList } from './change-list.js'
@@ -82,7 +83,7 @@ export class WriteTransaction {
     return readRangeWithin(this.#state, query, this.revision, allowance)
   }
 
-  /** Sets a key. The bytes are copied. Returns the new mod revision. */
+  /** Sets a key. A large value may be kept, and must never change. Returns the mod revision. */
   put(key: Uint8Array, value: Uint8Array, lease: LeaseId): Revision {
     invariant(this.#isOpen, 'a transaction is not written after its end')
     this.#puts++
@@ -95,11 +96,16 @@ export class WriteTransaction {
     const createRevision = revision(index.createRevision(slot))
     const version = index.version(slot)
     const modRevision = revision(main)
-    const kv = encodeKeyValue({ key, createRevision, modRevision, version, value, lease })
+    const keyValue = { key, createRevision, modRevision, version, value, lease }
+    const kv = isWorthReferencing(value) ? new LargeKeyValue(keyValue) : encodeKeyValue(keyValue)
     index.setRowBytes(slot, kv.length)
     rows.appendRow(main, sub, false, kv)
     const isCreate = version === 1
-    this.#add({ type: 'PUT', key: name, modRevision, sub, isCreate, kv })
+    this.#add(
+      kv instanceof LargeKeyValue
+        ? new LargePutEvent({ key: name, modRevision, sub, isCreate }, kv)
+        : { type: 'PUT', key: name, modRevision, sub, isCreate, kv },
+    )
     this.#attachLease(name, lease, isCreate)
     return modRevision
   }

@@ -8,6 +8,7 @@
  *   02 u64 size, Message                          any append; sets the position
  */
 
+import { SLAB_ITEM_BYTES_MAX } from '../../../base/bytes/slab.js'
 import {
   addIndex,
   type LogIndex,
@@ -136,6 +137,15 @@ export class AppendFrameDecoder extends FrameDecoder {
         return message
       }
     }
+  }
+
+  /** Gives large entries a buffer each, so that the backend need not copy their values. */
+  protected override decodeBorrowed(frame: Uint8Array): Message | undefined {
+    if (frame[0] !== APP_ENTRIES || frame.length <= SLAB_ITEM_BYTES_MAX * (readU64(frame, 1) || 1))
+      return undefined
+    const message = this.#decodeEntries(frame)
+    const entries = message.entries.map((entry) => ({ ...entry, data: new Uint8Array(entry.data) }))
+    return { ...message, entries }
   }
 
   #decodeEntries(frame: Uint8Array): Message {

@@ -60,6 +60,9 @@ export abstract class FrameDecoder {
   /** Decodes one complete frame. The message takes ownership of the bytes. */
   protected abstract decode(frame: Uint8Array): Message | undefined
 
+  /** Decodes a frame and copies what the message needs; undefined leaves it to `decode`. */
+  protected decodeBorrowed?(frame: Uint8Array): Message | undefined
+
   /** Stops decoding and ignores the remaining input. May be called from `onFrame`. */
   stop(): void {
     this.#isStopped = true
@@ -102,16 +105,21 @@ export abstract class FrameDecoder {
       const frameEnd = this.frameEnd(bytes, start, end)
       if (frameEnd < 0) break
       invariant(frameEnd > start && frameEnd <= end, 'a frame lies within the input')
-      const size = frameEnd - start
-      const isShared = size >= this.#sizes.sharedBytesMin && size < this.#sizes.sharedBytesMax
-      const frame = isShared ? this.#allocateInSlab(size) : new Uint8Array(size)
-      frame.set(bytes.subarray(start, frameEnd))
-      const message = this.decode(frame)
+      const frame = bytes.subarray(start, frameEnd)
+      const message = this.decodeBorrowed?.(frame) ?? this.decode(this.#copy(frame))
       start = frameEnd
       if (message === undefined) this.#isReleaseDue = true
-      this.#sink.onFrame(message, size)
+      this.#sink.onFrame(message, frame.length)
     }
     return start
+  }
+
+  #copy(frame: Uint8Array): Uint8Array {
+    const size = frame.length
+    const isShared = size >= this.#sizes.sharedBytesMin && size < this.#sizes.sharedBytesMax
+    const copy = isShared ? this.#allocateInSlab(size) : new Uint8Array(size)
+    copy.set(frame)
+    return copy
   }
 
   #allocateInSlab(bytes: number): Uint8Array {

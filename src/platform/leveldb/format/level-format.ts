@@ -3,6 +3,7 @@
  * checksummed blocks.
  */
 import { crc32c } from '../../../base/bytes/crc32c.js'
+import { joinBytes } from '../../../base/bytes/join-bytes.js'
 import { Cursor } from './level-cursor.js'
 
 /** Block size of a log. A record fragment never crosses a block boundary. */
@@ -81,7 +82,7 @@ export function scanLog(bytes: Uint8Array): LogScan {
     parts.push(bytes.subarray(at + RECORD_HEADER_BYTES, end))
     at = end
     if (type !== RECORD_FULL && type !== RECORD_LAST) continue
-    records.push(parts.length === 1 ? (parts[0] as Uint8Array) : joined(parts))
+    records.push(parts.length === 1 ? (parts[0] as Uint8Array) : joinBytes(parts))
     starts.push(goodEnd)
     parts = []
     goodEnd = at
@@ -108,16 +109,6 @@ export function salvageLog(log: Uint8Array): { batches: readonly Uint8Array[]; i
 function isZeroFrom(bytes: Uint8Array, start: number): boolean {
   for (let at = start; at < bytes.length; at++) if (bytes[at] !== 0) return false
   return true
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const out = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
-  let at = 0
-  for (const part of parts) {
-    out.set(part, at)
-    at += part.length
-  }
-  return out
 }
 
 /** The first and last sequence numbers in a log; undefined if it is empty. */

@@ -98,7 +98,10 @@ test('events read from history equal the live events, including previous values'
   expect(before()).toEqual([undefined, '1', '2', undefined])
   store.compact(3)
   const reads = vi.spyOn(backend.rows, 'getRow')
-  expect([before(), reads.mock.calls]).toEqual([[undefined, undefined, '2', undefined], [[3, 0]]])
+  expect([before(), reads.mock.calls]).toEqual([
+    [undefined, undefined, '2', undefined],
+    [[3, 0, true]],
+  ])
 })
 
 test('a comparison with an unknown operator succeeds', async () => {

@@ -248,3 +248,17 @@ describe('decoders', () => {
     expect(seen).toEqual(['frame'])
   })
 })
+
+test('large entries of an append each get a buffer of their own', () => {
+  const large = [2, 3].map((index) => entry(index, `${index}`.repeat(20_000)))
+  const input = encoded(new AppendFrameEncoder(), [
+    append({ from: 1, to: 2, index: 0, entries: [entry(1, 'a')] }),
+    append({ from: 1, to: 2, index: 1, entries: large }),
+  ]).view()
+  const seen: Message[] = []
+  const onFrame = (message: Message | undefined) => seen.push(message as Message)
+  new AppendFrameDecoder({ remoteId: id(1), localId: id(2) }, { onFrame }).feed(input)
+  input.fill(0xee)
+  expect(seen[1]?.entries).toEqual(large)
+  expect(seen[1]?.entries.map(({ data }) => data.buffer.byteLength)).toEqual([20_000, 20_000])
+})
