@@ -1,13 +1,13 @@
 import { invariant } from '../../base/invariant.js'
 import { IntervalMap } from '../../core/mvcc/interval-map.js'
-import type { SharedEvent } from './shared-event.js'
+import type { EventField, SharedEvent } from './shared-event.js'
 import type { Watcher } from './watcher.js'
 
 /** Unsynced watchers with the same position, range and settings. They share one response body. */
 class CatchUpGroup {
   readonly watchers: Watcher[]
   /** Events as fields of a response, in order. */
-  readonly fields: Uint8Array[] = []
+  readonly fields: EventField[] = []
   /** The watchers' next revision when the batch began. */
   readonly from: number
   /** The first revision that did not fit; 0 if the watchers continue where the batch ends. */
@@ -26,7 +26,7 @@ interface CatchUpBatchOptions {
   readonly revisionsMax: number
   /** Maximum total size of the events, each counted once. A single revision may exceed it. */
   readonly bytesMax: number
-  readonly fieldOf: (shared: SharedEvent, wantsPrevious: boolean) => Uint8Array
+  readonly fieldOf: (shared: SharedEvent, wantsPrevious: boolean) => EventField
 }
 
 /**

@@ -1,17 +1,15 @@
 import { joinBytes } from '../../base/bytes/join-bytes.js'
 import { threshold } from '../../base/fault-injection/buggify.js'
-import { kvBytes, type StoreEvent } from '../../core/mvcc/store-event.js'
+import type { StoreEvent } from '../../core/mvcc/store-event.js'
 import type { ResponseEncoder } from './response-encoder.js'
-import { eventParts, REFERENCED_BYTES_MIN, type SharedEvent } from './shared-event.js'
+import { type EventField, partsOf, type SharedEvent } from './shared-event.js'
 import type { Watcher } from './watcher.js'
 
 /**
  * Responses are shared for watch ids below this. Most streams have few watches, numbered from 0.
  */
 const SHARED_IDS = 64
-/** The two slots after the responses hold the parts of a large event, without and with prev_kv. */
-const LARGE_EVENT_SLOT = 2 * SHARED_IDS
-const SLOT_COUNT = LARGE_EVENT_SLOT + 2
+const SLOT_COUNT = 2 * SHARED_IDS
 
 /** Fields are concatenated into one part up to this total size and this mean size. */
 const JOINED_BYTES_MAX = 1024 * 1024
@@ -19,7 +17,7 @@ const JOINED_MEAN_BYTES_MAX = 4096
 
 /** Encoded events: as single `fields` for fragmenting, and as fewer `parts` for sending. */
 export interface EventContent {
-  readonly fields: readonly Uint8Array[]
+  readonly fields: readonly EventField[]
   readonly parts: readonly Uint8Array[]
   readonly bytes: number
 }
@@ -81,7 +79,7 @@ export class EventDelivery {
   }
 
   /** One event as a field of a response. */
-  fieldOf(shared: SharedEvent, wantsPrevious: boolean): Uint8Array {
+  fieldOf(shared: SharedEvent, wantsPrevious: boolean): EventField {
     return wantsPrevious ? shared.withPrevious(this.#prevKv) : shared.plain()
   }
 
@@ -107,21 +105,22 @@ export class EventDelivery {
    * Fragments as etcd does: each holds as many events as stay below the size limit, but at least
    * one. All but the last have `fragment` set.
    */
-  #sendFragments(watcher: Watcher, fields: readonly Uint8Array[], revision: number): void {
+  #sendFragments(watcher: Watcher, fields: readonly EventField[], revision: number): void {
     const head = this.#encoder.head(revision, watcher.id, true)
     let at = 0
     while (at < fields.length) {
       const parts = [head]
+      const first = at
       let bytes = head.length
       while (at < fields.length) {
-        const field = fields[at] as Uint8Array
-        if (parts.length > 1 && bytes + field.length >= this.#fragmentBytes) break
-        parts.push(field)
+        const field = fields[at] as EventField
+        if (at > first && bytes + field.length >= this.#fragmentBytes) break
+        parts.push(...partsOf(field))
         bytes += field.length
         at++
       }
       if (at === fields.length) parts[0] = this.#encoder.head(revision, watcher.id, false)
-      watcher.stream.send(parts, parts.length - 1)
+      watcher.stream.send(parts, at - first)
     }
   }
 
@@ -131,33 +130,19 @@ export class EventDelivery {
     if (id < 0 || id >= SHARED_IDS) return this.#compose(watcher, shared, revision)
     this.#shareFor(shared)
     const slot = wantsPrevious ? id + SHARED_IDS : id
-    return this.#shared[slot] ?? this.#share(slot, this.#compose(watcher, shared, revision))
-  }
-
-  #share(slot: number, parts: readonly Uint8Array[]): readonly Uint8Array[] {
-    this.#shared[slot] = parts
-    this.#usedSlots.push(slot)
+    let parts = this.#shared[slot]
+    if (parts === undefined) {
+      parts = this.#compose(watcher, shared, revision)
+      this.#shared[slot] = parts
+      this.#usedSlots.push(slot)
+    }
     return parts
   }
 
   #compose(watcher: Watcher, shared: SharedEvent, revision: number): readonly Uint8Array[] {
-    const { wantsPrevious } = watcher.settings
-    const { event } = shared
     const head = this.#encoder.head(revision, watcher.id, false)
-    if (kvBytes(event) < REFERENCED_BYTES_MIN) return [head, this.fieldOf(shared, wantsPrevious)]
-    return [head, ...this.#largeEventParts(shared, wantsPrevious)]
-  }
-
-  /** Cached, so that prev_kv is read once for all watchers. */
-  #largeEventParts(shared: SharedEvent, wantsPrevious: boolean): readonly Uint8Array[] {
-    this.#shareFor(shared)
-    const { event } = shared
-    const slot = LARGE_EVENT_SLOT + Number(wantsPrevious)
-    const hasPrevious = wantsPrevious && !event.isCreate
-    return (
-      this.#shared[slot] ??
-      this.#share(slot, eventParts(event, hasPrevious ? this.#prevKv(event) : undefined))
-    )
+    const field = this.fieldOf(shared, watcher.settings.wantsPrevious)
+    return field instanceof Uint8Array ? [head, field] : [head, ...field.parts]
   }
 
   #shareFor(shared: SharedEvent): void {
@@ -168,9 +153,14 @@ export class EventDelivery {
 }
 
 /** Wraps events that are already encoded. */
-export function contentOfFields(fields: readonly Uint8Array[]): EventContent {
+export function contentOfFields(fields: readonly EventField[]): EventContent {
+  const parts: Uint8Array[] = []
   let bytes = 0
-  for (const field of fields) bytes += field.length
+  for (const field of fields) {
+    if (field instanceof Uint8Array) parts.push(field)
+    else parts.push(...field.parts)
+    bytes += field.length
+  }
   const isSmall =
     fields.length > 1 &&
     bytes <=
@@ -178,5 +168,5 @@ export function contentOfFields(fields: readonly Uint8Array[]): EventContent {
         threshold('watch/joined-bytes', JOINED_BYTES_MAX),
         fields.length * JOINED_MEAN_BYTES_MAX,
       )
-  return { fields, parts: isSmall ? [joinBytes(fields)] : fields, bytes }
+  return { fields, parts: isSmall ? [joinBytes(parts)] : parts, bytes }
 }

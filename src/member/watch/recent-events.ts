@@ -1,7 +1,7 @@
 import { ownedBytes } from '../../base/bytes/owned-bytes.js'
 import { SLAB_ITEM_BYTES_MAX, SlabAllocator } from '../../base/bytes/slab.js'
 import { threshold } from '../../base/fault-injection/buggify.js'
-import type { StoreEvent } from '../../core/mvcc/store-event.js'
+import { kvBytes, type StoreEvent } from '../../core/mvcc/store-event.js'
 import { SharedEvent } from './shared-event.js'
 import { CATCH_UP_BYTES_MAX } from './watch-limits.js'
 
@@ -60,8 +60,10 @@ export class RecentEvents {
   /** Adds the newest transaction, and drops the oldest ones while a limit is exceeded. */
   add(revision: number, events: readonly SharedEvent[]): void {
     let bytes = 0
-    const kept = events.map(({ event: { type, key, modRevision, sub, isCreate, kv } }) => {
-      bytes += kv.length
+    const kept = events.map(({ event }) => {
+      bytes += kvBytes(event)
+      if (event.large !== undefined) return event
+      const { type, key, modRevision, sub, isCreate, kv } = event
       const owned = kv.length > SLAB_ITEM_BYTES_MAX ? ownedBytes(kv) : this.#slabs.copy(kv)
       return { type, key, modRevision, sub, isCreate, kv: owned }
     })

@@ -1,3 +1,4 @@
+import { ownedBytes } from '../../base/bytes/owned-bytes.js'
 import { kvBytes, type StoreEvent } from '../../core/mvcc/store-event.js'
 import { varintSize } from '../../core/raft/entry-size.js'
 import { SlabWriter } from '../../wire/slab-writer.js'
@@ -12,9 +13,15 @@ const PREV_KV_TAG = 0x1a
 /** Upper bound on the tags and lengths of one event, with the slack that a Writer reserves. */
 const FRAMING_BYTES_MAX = 32
 /** A key-value of at least this size is cheaper to send as a part of its own than to copy. */
-export const REFERENCED_BYTES_MIN = 16 * 1024
+const REFERENCED_BYTES_MIN = 16 * 1024
 
 const slabs = new SlabWriter()
+
+/** An event as a field of WatchResponse. A large one consists of parts, to avoid copying them. */
+export type EventField = Uint8Array | Readonly<{ parts: readonly Uint8Array[]; length: number }>
+
+export const partsOf = (field: EventField): readonly Uint8Array[] =>
+  field instanceof Uint8Array ? [field] : field.parts
 
 /** Reads the key-value that an event replaced. */
 type ReadPrevious = (event: StoreEvent) => Uint8Array | undefined
@@ -24,15 +31,15 @@ type ReadPrevious = (event: StoreEvent) => Uint8Array | undefined
  */
 export class SharedEvent {
   readonly event: StoreEvent
-  #plain: Uint8Array | undefined = undefined
-  #withPrevious: Uint8Array | undefined = undefined
+  #plain: EventField | undefined = undefined
+  #withPrevious: EventField | undefined = undefined
 
   constructor(event: StoreEvent) {
     this.event = event
   }
 
   /** The event as a field of WatchResponse, without prev_kv. */
-  plain(): Uint8Array {
+  plain(): EventField {
     this.#plain ??= encode(this.event, undefined)
     return this.#plain
   }
@@ -43,7 +50,7 @@ export class SharedEvent {
   }
 
   /** The event as a field of WatchResponse, with prev_kv if there is one. */
-  withPrevious(prevKv: ReadPrevious): Uint8Array {
+  withPrevious(prevKv: ReadPrevious): EventField {
     if (this.#withPrevious !== undefined) return this.#withPrevious
     const previous = this.event.isCreate ? undefined : prevKv(this.event)
     this.#withPrevious = previous === undefined ? this.plain() : encode(this.event, previous)
@@ -51,24 +58,22 @@ export class SharedEvent {
   }
 }
 
-/** An event as a field of WatchResponse, in parts that refer to its key-values. */
-export function eventParts(
-  event: StoreEvent,
-  previous: Uint8Array | undefined,
-): readonly Uint8Array[] {
+function encodeInParts(event: StoreEvent, previous: Uint8Array | undefined): EventField {
   writePrefix(slabs.begin(FRAMING_BYTES_MAX), event, previous)
-  const prefix = slabs.end()
-  const kv = event.large?.parts ?? [event.kv]
-  if (previous === undefined) return [prefix, ...kv]
-  writeFieldPrefix(slabs.begin(FRAMING_BYTES_MAX), PREV_KV_TAG, previous.length)
-  return [prefix, ...kv, slabs.end(), previous]
+  const parts = [slabs.end(), ...(event.large?.parts ?? [ownedBytes(event.kv)])]
+  if (previous !== undefined) {
+    writeFieldPrefix(slabs.begin(FRAMING_BYTES_MAX), PREV_KV_TAG, previous.length)
+    parts.push(slabs.end(), ownedBytes(previous))
+  }
+  return { parts, length: parts.reduce((sum, { length }) => sum + length, 0) }
 }
 
-function encode(event: StoreEvent, previous: Uint8Array | undefined): Uint8Array {
-  const writer = slabs.begin(kvBytes(event) + (previous?.length ?? 0) + FRAMING_BYTES_MAX)
+function encode(event: StoreEvent, previous: Uint8Array | undefined): EventField {
+  if (event.large !== undefined || event.kv.length >= REFERENCED_BYTES_MIN)
+    return encodeInParts(event, previous)
+  const writer = slabs.begin(event.kv.length + (previous?.length ?? 0) + FRAMING_BYTES_MAX)
   writePrefix(writer, event, previous)
-  if (event.large === undefined) writer.raw(event.kv)
-  else for (const part of event.large.parts) writer.raw(part)
+  writer.raw(event.kv)
   if (previous !== undefined) {
     writeFieldPrefix(writer, PREV_KV_TAG, previous.length)
     writer.raw(previous)

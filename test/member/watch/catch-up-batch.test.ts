@@ -38,7 +38,8 @@ function batchOf(watchers: readonly Watcher[], revisionsMax = 9, bytesMax = 999)
   /** For each group, the revisions of its events and its next revision. */
   const shown = () =>
     [...batch.groups].map(
-      (group) => `${group.fields.map(([at]) => at).join('')}>${batch.nextOf(group)}`,
+      (group) =>
+        `${group.fields.map((field) => (field as Uint8Array)[0]).join('')}>${batch.nextOf(group)}`,
     )
   return { batch, shown }
 }

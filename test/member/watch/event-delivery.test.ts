@@ -1,8 +1,9 @@
 // Goal: events are encoded once for all equivalent watchers, fragmented as in etcd, and counted.
 // Method: inspect the response parts that clients of a hub get from a model store.
 import { expect, test, vi } from 'vitest'
-import { term } from '../../../src/base/ids.js'
+import { revision, term } from '../../../src/base/ids.js'
 import { contentOfFields } from '../../../src/member/watch/event-delivery.js'
+import { SharedEvent } from '../../../src/member/watch/shared-event.js'
 import { WatchResponse } from '../../../src/wire/rpc.js'
 import { setUp } from './setup.js'
 import { type CreateOptions, TestClient } from './test-client.js'
@@ -153,4 +154,20 @@ test('events that wait for a client are counted until it has read them', () => {
     client.read()
     expect(hub.pendingEventCount).toBe(0)
   }
+})
+
+test('a large event refers to its key-values, unless they are small parts of a buffer', () => {
+  const [kv, previous] = [new Uint8Array(20_000), new Uint8Array(100_000).subarray(0, 20_000)]
+  const event = {
+    type: 'PUT',
+    key: 'k',
+    modRevision: revision(3),
+    sub: 0,
+    isCreate: false,
+  } as const
+  const field = new SharedEvent({ ...event, kv }).withPrevious(() => previous)
+  const { parts, bytes } = contentOfFields([field, field])
+  expect(parts.filter((part) => part === kv)).toHaveLength(2)
+  expect(parts.some((part) => part.buffer === previous.buffer)).toBe(false)
+  expect(Buffer.concat(parts)).toHaveLength(bytes)
 })
