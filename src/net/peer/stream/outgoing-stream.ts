@@ -19,6 +19,8 @@ const LAST_CHUNK = '0\r\n\r\n'
  * write, not its progress, so the timeout grows with the size of the write.
  */
 const SLOW_PEER_BYTES = 4 * 1024 * 1024
+/** Buffers that are kept for reuse while the socket drains them. */
+const LENT_MAX = 4
 const CR = 13
 const LF = 10
 const HEX = '0123456789abcdef'
@@ -44,8 +46,8 @@ export class OutgoingStream {
   readonly #onClose = (): void => this.#lose('write', 'EOF')
   readonly #onError = (error: Error): void => this.#lose('write', networkErrorText(error))
   #out: Writer
-  /** The last buffer that the socket did not drain at once. It is free again once it has. */
-  #previousOut: Writer | undefined
+  /** Buffers that the socket did not drain at once, oldest first, and where each ends. */
+  readonly #lent: { readonly out: Writer; readonly endBytes: number }[] = []
   #isFlushQueued = false
   #isOpen = true
   /** Messages in `#out`, then running totals: written to the socket, and accepted by the kernel. */
@@ -138,7 +140,6 @@ export class OutgoingStream {
     this.#writtenBytes += out.position
     this.#queuedMessages = 0
     const written = this.#writtenMessages
-    const spare = this.#socket.writableLength === 0 ? this.#previousOut : undefined
     // Usually the kernel accepts everything at once, so a callback is used only under backpressure.
     if (this.#hasBacklog) {
       this.#socket.write(out.view(), () => {
@@ -153,7 +154,10 @@ export class OutgoingStream {
     // The socket owns the buffer until it has drained.
     if (this.#hasBacklog) {
       const isLarge = contentBytes > largeOutputBytes / 4
-      this.#previousOut = out
+      const isDrained =
+        (this.#lent[0]?.endBytes ?? Number.POSITIVE_INFINITY) <= this.#writtenBytes - waitingBytes
+      const spare = isDrained ? this.#lent.shift()?.out : undefined
+      if (this.#lent.length < LENT_MAX) this.#lent.push({ out, endBytes: this.#writtenBytes })
       this.#out = spare ?? new Writer(isLarge ? largeOutputBytes : outputBytes)
     }
     this.#out.position = CHUNK_HEADER_BYTES
@@ -191,7 +195,7 @@ export class OutgoingStream {
 
   /** Large buffers are reused between link heartbeats, as allocation costs more than a copy. */
   #releaseLargeBuffers(): void {
-    this.#previousOut = undefined
+    this.#lent.length = 0
     if (this.#out.position > CHUNK_HEADER_BYTES) return
     this.#out.reset(this.#context.sizes.largeOutputBytes)
     this.#out.position = CHUNK_HEADER_BYTES
