@@ -168,7 +168,8 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     beginMessage(this.#stream, length)
     this.streamChunks(
       chunks,
-      (parts) => this.#stream.sendParts(parts),
+      // A chunked response has one of few send slots, and queues one chunk at a time.
+      (parts) => this.#stream.sendParts(parts, true),
       () => this.host.observer?.sent(this.method, length),
     )
   }

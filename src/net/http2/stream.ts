@@ -177,12 +177,15 @@ export class Http2Stream {
     this.#sender.writer.position = this.#dataStart
   }
 
-  /** Sends the parts in order. Large ones are not copied, and must not be modified afterwards. */
-  sendParts(parts: readonly Uint8Array[]): void {
+  /**
+   * Sends the parts in order. Large ones are not copied, and must not be modified afterwards.
+   * Queued views of larger buffers are copied, unless the caller bounds them: `keepsViews`.
+   */
+  sendParts(parts: readonly Uint8Array[], keepsViews = false): void {
     if (this.isEnded) return
     for (const part of parts) this.#enqueue(part)
     this.#sendNow()
-    if (this.queuedBytes > 0) this.#ownLast(parts.length)
+    if (this.queuedBytes > 0 && !keepsViews) this.#ownLast(parts.length)
   }
 
   /** Ends the response with trailers, after all queued data. */

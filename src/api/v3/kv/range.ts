@@ -24,7 +24,8 @@ import { collectRange } from './range-collector.js'
 
 /** A range is read at once only with a limit up to this, and within the two bounds below. */
 const DIRECT_LIMIT_MAX = 1000
-const DIRECT_BYTES_MAX = 8 * 1024 * 1024
+/** Reading this much blocks other requests for about 3 ms. */
+const DIRECT_BYTES_MAX = 1024 * 1024
 /** At a past revision, the count may visit every key of the range. */
 const DIRECT_KEYS_MAX = 20_000
 /** Ranges with a larger limit are queued under load: each takes a fraction of a millisecond. */
