@@ -12,12 +12,16 @@ import { checkPermission, clientOf, permissionSnapshot } from '../auth/permissio
 import { failureOf, type ServiceContext, serverStream } from '../method.js'
 import { observedCall } from '../observed-call.js'
 import { CHUNK_KVS_MAX, ChunkReader } from './chunk-reader.js'
+import { lengthOf } from './chunked-message.js'
+import { fieldPrefix, rangeInParts } from './large-range.js'
 import { collectRange } from './range-collector.js'
 
 type Call = StreamCall<Encodable<typeof rpc.RangeStreamResponse>>
 
 /** Most key-values in the first message, as in etcd. */
 const FIRST_KVS = 10
+/** The field number of `range_response` in a RangeStreamResponse. */
+const RANGE_RESPONSE_FIELD = 1
 
 /**
  * KV.RangeStream of etcd 3.7: a range in several messages, all at the revision of its start. Only
@@ -94,8 +98,12 @@ function stream(context: ServiceContext, request: rpc.RangeRequest, call: Call):
 }
 
 /** Sends a message that is not the last. Returns false for backpressure. */
-const sendPart = (call: Call, kvs: readonly Uint8Array[]): boolean =>
-  call.send({ rangeResponse: rpc.RangeResponse.create({ kvs: asKeyValues(kvs) }) })
+function sendPart(call: Call, kvs: readonly Uint8Array[]): boolean {
+  const rangeResponse = rpc.RangeResponse.create({ kvs: asKeyValues(kvs) })
+  const parts = rangeInParts(rangeResponse)
+  if (parts === undefined) return call.send({ rangeResponse })
+  return call.sendEncoded([fieldPrefix(RANGE_RESPONSE_FIELD, lengthOf(parts)), ...parts])
+}
 
 /** Reads the whole range first, as Range does. */
 function sendSorted(

@@ -27,7 +27,10 @@ class SlowCall {
   #onDrain: (() => void) | undefined
 
   send(response: Parameters<typeof RangeStreamResponse.encode>[0]): boolean {
-    const part = RangeStreamResponse.decode(RangeStreamResponse.encode(response))
+    return this.sendEncoded([RangeStreamResponse.encode(response)])
+  }
+  sendEncoded(encoded: readonly Uint8Array[]): boolean {
+    const part = RangeStreamResponse.decode(Buffer.concat(encoded))
     this.parts.push(part)
     for (const { key } of part.rangeResponse?.kvs ?? []) this.keys.push(Buffer.from(key).toString())
     return false
