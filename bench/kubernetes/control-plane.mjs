@@ -102,7 +102,10 @@ export async function withControlPlane(kind, work) {
     const child = spawn(name, flags, { stdio: ['ignore', output, output] })
     closeSync(output)
     await once(child, 'spawn').catch((cause) => {
-      throw new Error(`Cannot start ${name}. Put Kubernetes 1.34 on the PATH.`, { cause })
+      throw new Error(
+        `Cannot start ${name}. Build it with test/external/kubernetes.sh, and put it on the PATH.`,
+        { cause },
+      )
     })
     programs.push({ name, child, log, exited: once(child, 'exit') })
   }
