@@ -30,6 +30,7 @@ persistence:
   # Empty: the default storage class.
   storageClass: ''
 
+# Set no CPU limit, or at least 500m: a new member needs extra CPU time until it has warmed up.
 resources:
   requests: { cpu: 200m, memory: 512Mi }
   limits: { memory: 1Gi }
