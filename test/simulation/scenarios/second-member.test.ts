@@ -9,6 +9,8 @@ const PUT = PutRequest.encode({ key: bytesFromLatin1('k'), value: bytesFromLatin
 const UNTIL_START_US = 5_000_000
 /** The time within which a write must then complete, in virtual microseconds. */
 const PAUSE_US = 1_000_000
+/** A stalled disk alone could take longer than that. */
+const DISK = { latencyMeanUs: 10_000, stallPerMille: 0 }
 
 // Goal: a single-member cluster that adds a second member keeps its leader, and accepts writes
 // again once that member runs. Method: add the member, start a write that waits for it, and start
@@ -16,7 +18,7 @@ const PAUSE_US = 1_000_000
 test.each([
   1, 2, 3,
 ])('a second member joins a waiting leader without an election, seed %d', async (seed) => {
-  const scenario = new Scenario(seed, { memberCount: 1, world: PLAIN_WORLD })
+  const scenario = new Scenario(seed, { memberCount: 1, world: PLAIN_WORLD, disk: DISK })
   const { cluster, world } = scenario
   const leader = await scenario.settled()
   const { member } = leader
