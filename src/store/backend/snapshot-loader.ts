@@ -1,4 +1,5 @@
 import { crc32c } from '../../base/bytes/crc32c.js'
+import { joinBytes } from '../../base/bytes/join-bytes.js'
 import { getWord } from '../../base/bytes/words.js'
 import type { EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
 import { listedChunk, listedSegment, validBytes } from '../segments/segment-list.js'
@@ -49,14 +50,7 @@ class ChunkReader {
   }
 
   async take(length: number): Promise<Uint8Array> {
-    const parts = await this.takeParts(length)
-    const bytes = new Uint8Array(length)
-    let at = 0
-    for (const part of parts) {
-      bytes.set(part, at)
-      at += part.length
-    }
-    return bytes
+    return joinBytes(await this.takeParts(length))
   }
 
   async isAtEnd(): Promise<boolean> {
