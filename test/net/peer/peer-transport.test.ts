@@ -116,6 +116,23 @@ describe('streams', () => {
     expect(texts.slice(0, 2)).toEqual(['value 1', 'value 2'])
   })
 
+  test('reuse no output buffer that the socket still holds', async () => {
+    const [one, two] = await pair()
+    const payloads = Array.from({ length: 48 }, (_, at) => Buffer.alloc(500_000, `entry ${at}`))
+    for (const [index, data] of payloads.entries()) {
+      const batch = entries(index + 1, index + 2).map((entry) => ({ ...entry, data }))
+      one.transport.send([append({ from: 1, to: 2, index, entries: batch })])
+      // Each burst exceeds the kernel's buffers, and the next starts when half of it has arrived.
+      if (index % 16 === 15) await until(() => two.events.delivered.length >= index - 8)
+      else await Promise.resolve()
+    }
+    await until(() => two.events.delivered.length === payloads.length)
+    const isIntact = two.events.delivered.map(({ entries: [first] }, at) =>
+      payloads[at]?.equals(first?.data ?? new Uint8Array()),
+    )
+    expect(isIntact).not.toContain(false)
+  })
+
   test('deliver the same large batch intact to two followers', async () => {
     const [one, two, three] = (await cluster(3)) as [TestMember, TestMember, TestMember]
     const big = entries(1, 4)
