@@ -62,6 +62,18 @@ function votersOf(examination: Examination) {
   return { voters, up, quorum: quorumOf(voters.length) }
 }
 
+/** Without a quorum, a `member add` cannot be undone by `member remove`. */
+function unstartedRemedy(examination: Examination): string {
+  const start = 'start it with --initial-cluster-state existing'
+  const { voters, up } = votersOf(examination)
+  const [sole, ...others] = voters.filter(({ member }) => member.name !== '')
+  if (sole === undefined || others.length > 0 || !up.includes(sole)) return start
+  return (
+    `${start}. If that URL is wrong, restart ${sole.name} once with --force-new-cluster, which ` +
+    'keeps its data and removes all other members'
+  )
+}
+
 function absenceOf(observation: Observation, examination: Examination): Finding {
   const { endpoint, failure, member, name: about, startupState } = observation
   const { up, quorum } = votersOf(examination)
@@ -77,7 +89,7 @@ function absenceOf(observation: Observation, examination: Examination): Finding 
     const what = `It was added at ${member.peerURLs.join(',')} and has never started.${counts}`
     const finding = { severity: 'danger', about, what } as const
     return removal === undefined
-      ? { ...finding, remedy: 'start it with --initial-cluster-state existing' }
+      ? { ...finding, remedy: unstartedRemedy(examination) }
       : { ...finding, remedy: 'start it, or remove it', commands: removal }
   }
   if (isReceivingBackend(observation, examination)) {

@@ -1,5 +1,5 @@
-// Goal: a member that is running but serves no clients yet is never to be removed or replaced.
-// Method: observations of three members, of which one has not responded to the status call.
+// Goal: the advice for a member that serves no clients yet loses no data. Method: observations of
+// members, of which one has not responded to the status call.
 import { expect, test } from 'vitest'
 import { STARTUP_STATES, startupStateText } from '../../src/base/health-state.js'
 import { memberId } from '../../src/base/ids.js'
@@ -20,15 +20,24 @@ const observe = (id: bigint, changes: Partial<Observation> = {}): Observation =>
   ...changes,
 })
 
-function reportOn(startupState: Observation['startupState']): string {
-  const silent = observe(3n, { status: undefined, failure: 'timed out', startupState })
-  const observations = [observe(1n), observe(2n), silent]
+const SILENT = { status: undefined, failure: 'timed out' }
+
+function report(...observations: Observation[]): string {
   const examination = { observations, alarms: [], prefixes: [], unseen: [], nowMs: Date.now() }
   return JSON.stringify(checkMembers(examination))
 }
+
+const reportOn = (startupState: Observation['startupState']): string =>
+  report(observe(1n), observe(2n), observe(3n, { ...SILENT, startupState }))
 
 test.each(STARTUP_STATES)('a member in the state %s is not to be removed', (state) => {
   expect(reportOn(undefined)).toContain('member remove')
   expect(reportOn(state)).toContain(`It is ${startupStateText(state)}, and serves no clients yet.`)
   expect(reportOn(state)).not.toMatch(/remove|replace/)
+})
+
+test('--force-new-cluster undoes a wrong member add only if no other voter has ever started', () => {
+  const added = observe(3n, { ...SILENT, member: Member.create({ ID: memberId(3n) }) })
+  expect(report(observe(1n), added)).toContain('restart m1 once with --force-new-cluster')
+  expect(report(observe(1n), observe(2n, SILENT), added)).not.toContain('--force-new-cluster')
 })
