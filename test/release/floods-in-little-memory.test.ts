@@ -141,6 +141,8 @@ function floodRows(member: CappedMember, hasThreads: boolean): () => FloodClient
   let client: FloodClient
   beforeEach(() => {
     client = new FloodClient(member.url)
+    // Otherwise, each row after a kill would wait for its timeout.
+    member.expectAlive()
   })
   afterEach(async () => {
     client.close()

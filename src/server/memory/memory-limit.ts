@@ -8,6 +8,8 @@ import { isRuntimeTuningEnabled } from '../../runtime/tuning.js'
 const MEBIBYTE = 1024 ** 2
 /** From this limit upward, the default cache sizes apply. */
 const ENOUGH_BYTES = 1024 * MEBIBYTE
+/** Below this limit, the budget and what V8 retains by default do not both fit. */
+const TINY_BYTES = 256 * MEBIBYTE
 /** The anonymous memory of a member without data or clients. */
 const IDLE_PROCESS_BYTES = 48 * MEBIBYTE
 /** The fraction of the remaining memory that the member may hold on behalf of its clients. */
@@ -136,6 +138,11 @@ export class MemoryGuard {
   /** Whether the limit is too small to trade memory for fewer garbage collections. */
   get isSmall(): boolean {
     return this.#limitBytes < ENOUGH_BYTES
+  }
+
+  /** Whether the limit is so small that V8 must save memory at the cost of CPU time. */
+  get isTiny(): boolean {
+    return this.#limitBytes < TINY_BYTES
   }
 
   get isUnderPressure(): boolean {

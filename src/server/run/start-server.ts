@@ -11,6 +11,7 @@ import type { ClientChannel } from '../../net/grpc/client-channel.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { sleep } from '../../platform/timers.js'
 import { tuneHeapGrowth } from '../../runtime/heap-growth.js'
+import { optimizeForSize } from '../../runtime/optimize-for-size.js'
 import { DiskSpace } from '../../store/space/disk-space.js'
 import { openAuditLog } from '../auth/audit-log.js'
 import { bootstrapRootAuth } from '../auth/root-password.js'
@@ -207,6 +208,7 @@ export async function startServer(server: ServerParts): Promise<void> {
   startup.throwIfAborted()
   if (member.auth.isEnabled) maybeWarnOfV2(server)
   if (server.isAlone) {
+    if (server.memory?.isTiny === true) optimizeForSize()
     const heapRoom = server.memory?.isSmall === true ? undefined : tuneHeapGrowth()
     server.closers.add('heap tuning', () => heapRoom?.setWorking(false))
     releaseMemoryWhenIdle({ member, clock: server.clock, timers: server.timers, heapRoom })
