@@ -3,7 +3,8 @@
 # each test with its result, and why it failed; all output stays in .tmp/e2e. A failure that e2e-known-failures.txt expects is
 # printed as XFAIL, and any other failure fails the run. Each test has a network of its own, since the
 # suites want fixed ports. Needs root, Go and curl; 3.4 also Debian's golang-etcd-server-dev, which has its suite. From
-# 3.5 on, clusters of two versions and downgrades take --last-release FOLDER for the release before: a folder with etcd and etcdctl.
+# 3.5 on, clusters of two versions and downgrades need the release before: Debian's etcd for 3.5, and etcd-3.5 or etcd-3.6 from the
+# PATH for 3.6 and 3.7. --last-release names a folder with another etcd and etcdctl.
 # Usage: test/external/e2e.sh [3.4|3.5|3.6|3.7] [--server PROGRAM] [--ctl PROGRAM] [--utl PROGRAM] [--last-release FOLDER] [--run PATTERN] [--jobs COUNT]
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -11,15 +12,20 @@ cd "$(dirname "$0")/../.."
 . test/external/e2e-known-failures.sh
 version=3.7
 case ${1:-} in 3.*) version=$1 && shift ;; esac
-server=$PWD/bin/etcd ctl=$PWD/bin/etcdctl utl=$PWD/bin/etcdutl last=/usr/bin pattern=. jobs=2
-# Debian's etcd 3.4 is too old to be the previous release of 3.6 or 3.7.
-case $version in 3.6 | 3.7) last='' ;; esac
+server=$PWD/bin/etcd ctl=$PWD/bin/etcdctl utl=$PWD/bin/etcdutl pattern=. jobs=2
+last_server=/usr/bin/etcd last_ctl=/usr/bin/etcdctl
+case $version in
+  3.6 | 3.7)
+    previous=3.$((${version#3.} - 1))
+    last_server=$(command -v "etcd-$previous" || true) last_ctl=$(command -v "etcdctl-$previous" || true)
+    ;;
+esac
 while [ $# -gt 0 ]; do
   case $1 in
     --server) server=$(realpath "$2") ;;
     --ctl) ctl=$(realpath "$2") ;;
     --utl) utl=$(realpath "$2") ;;
-    --last-release) last=$(realpath "$2") ;;
+    --last-release) last_server=$(realpath "$2")/etcd last_ctl=$(realpath "$2")/etcdctl ;;
     --run) pattern=$2 ;;
     --jobs) jobs=$2 ;;
     *) sed -n 's/^# Usage: /usage: /p' "$0" >&2 && exit 2 ;;
@@ -124,7 +130,7 @@ END
     ;;
 esac
 ln -s "$utl" "$run/bin/etcdutl"
-if [ -x "$last/etcd" ]; then
+if [ -x "$last_server" ]; then
   # Debian's 3.4.23 lacks a flag that 3.4.39 has.
   cat >"$run/bin/etcd-last-release" <<END
 #!/usr/bin/env bash
@@ -132,11 +138,11 @@ for argument; do
   shift
   [ "\$argument" = --next-cluster-version-compatible ] || set -- "\$@" "\$argument"
 done
-exec '$last/etcd' "\$@"
+exec '$last_server' "\$@"
 END
   chmod +x "$run/bin/etcd-last-release"
-  ln -s "$last/etcdctl" "$run/bin/etcdctl-last-release"
-  ln -s "$last/etcdctl" "$run/bin/etcdctl-v3439-release"
+  ln -s "$last_ctl" "$run/bin/etcdctl-last-release"
+  ln -s "$last_ctl" "$run/bin/etcdctl-v3439-release"
 fi
 
 one() {

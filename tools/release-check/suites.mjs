@@ -37,7 +37,12 @@ const STANDARD = [
     background: true,
     command: `${LOW_PRIORITY} ${vitest('simulation', '--maxWorkers=1 --testTimeout=7200000')}`,
   },
-  { name: 'e2e', minutes: 60, needs: GO_SUITE, command: 'test/external/e2e.sh "$@"' },
+  {
+    name: 'e2e',
+    minutes: 35,
+    needs: [...GO_SUITE, 'etcd-3.6', 'etcdctl-3.6'],
+    command: 'test/external/e2e.sh "$@"',
+  },
   { name: 'robustness', minutes: 15, needs: GO_SUITE, command: 'test/external/robustness.sh "$@"' },
   {
     name: 'upgrades',
