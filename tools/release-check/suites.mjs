@@ -33,7 +33,7 @@ const CONTAINERS = ['root', 'podman', 'runc', 'iptables', 'mmdebstrap']
 const STANDARD = [
   {
     name: 'simulation',
-    minutes: 10,
+    minutes: 11,
     background: true,
     command: `${LOW_PRIORITY} ${vitest('simulation', '--maxWorkers=1 --testTimeout=7200000')}`,
   },
@@ -43,10 +43,10 @@ const STANDARD = [
     needs: [...GO_SUITE, 'etcd-3.6', 'etcdctl-3.6'],
     command: 'test/external/e2e.sh "$@"',
   },
-  { name: 'robustness', minutes: 15, needs: GO_SUITE, command: 'test/external/robustness.sh "$@"' },
+  { name: 'robustness', minutes: 4, needs: GO_SUITE, command: 'test/external/robustness.sh "$@"' },
   {
     name: 'upgrades',
-    minutes: 10,
+    minutes: 5,
     needs: ETCD,
     command: `${BUILD_RELEASES} && ${vitest('release', "--exclude '**/*memory*.test.ts'")}`,
   },
@@ -56,17 +56,17 @@ const STANDARD = [
     needs: ETCD,
     command: `FAULT_SECONDS=\${FAULT_SECONDS:-600} ${faults}`,
   },
-  { name: 'memory', minutes: 7, needs: MEMORY_CGROUP, command: memory(3) },
+  { name: 'memory', minutes: 4, needs: MEMORY_CGROUP, command: memory(3) },
   {
     name: 'floods',
-    minutes: 10,
+    minutes: 3,
     needs: MEMORY_CGROUP,
     command: `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('release', 'test/release/floods-in-little-memory.test.ts')}`,
   },
-  { name: 'fuzz', minutes: 4, command: fuzz(200_000) },
+  { name: 'fuzz', minutes: 1, command: fuzz(200_000) },
   {
     name: 'arm64',
-    minutes: 4,
+    minutes: 2,
     needs: [
       'qemu-aarch64',
       '/usr/aarch64-linux-gnu/lib/libstdc++.so.6',
