@@ -26,6 +26,8 @@ const OF_OTHER_PROGRAMS = new Set([
   'enable-source-maps',
   'env-file',
   'heap-growing-percent',
+  'no-maglev',
+  'optimize-for-size',
   'no-concurrent-array-buffer-sweeping',
   'external-memory-accounted-in-global-limit',
   'interrupt-budget',
