@@ -5,7 +5,7 @@
 set -euo pipefail
 readonly FOLDER=$(mkdir -p "$1" && cd "$1" && pwd)
 shift
-declare -A RELEASES=([3.5]=v3.5.33 [3.6]=v3.6.17 [3.7]=v3.7.4)
+declare -A RELEASES=([3.5]=v3.5.33 [3.6]=v3.6.17 [3.7]=v3.7.5)
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
