@@ -3,6 +3,7 @@
 // scheduler alone with a fake clock.
 import { linkSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterAll, expect, test } from 'vitest'
 import { Metrics } from '../../src/api/ops/metrics.js'
 import { BackupEncoder } from '../../src/backup/backup-encoder.js'
@@ -15,7 +16,7 @@ import { Etcd } from '../../src/server/etcd.js'
 import { MemoryLog } from '../api/v2/memory-log.js'
 import { FaultyTarget } from './faulty-target.js'
 
-const base = new URL('../../.tmp/', import.meta.url).pathname
+const base = fileURLToPath(new URL('../../.tmp/', import.meta.url))
 mkdirSync(base, { recursive: true })
 const testDirectory = mkdtempSync(join(base, 'backups-'))
 afterAll(() => rmSync(testDirectory, { recursive: true, force: true }))

@@ -2,6 +2,7 @@
 // configuration, and the fields of the configuration in the code that gets it.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { limitationOf } from '../../src/config/flags/availability.js'
 import { gateEntries } from '../../src/config/flags/feature-gates.js'
@@ -9,7 +10,7 @@ import { flagTable } from '../../src/config/flags/flag-table.js'
 import { sourceFiles } from '../../tools/check/imports.js'
 import { configOf, given } from './given.js'
 
-const src = new URL('../../src', import.meta.url).pathname
+const src = fileURLToPath(new URL('../../src', import.meta.url))
 const directory = join(src, 'config')
 const withoutComments = (file: string): string =>
   readFileSync(file, 'utf8').replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '')

@@ -5,6 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
 import { afterEach, expect, test } from 'vitest'
 import {
@@ -131,7 +132,7 @@ test('invalid GOFAIL variables are rejected', async () => {
 })
 
 test('every failpoint name occurs in the source and in the docs', () => {
-  const root = new URL('../../', import.meta.url).pathname
+  const root = fileURLToPath(new URL('../../', import.meta.url))
   const source = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts') && !name.endsWith('base/fault-injection/failpoints.ts'))
     .map((name) => readFileSync(join(root, 'src', name), 'utf8'))

@@ -1,3 +1,4 @@
+import { fileURLToPath } from 'node:url'
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import protobuf from 'protobufjs'
@@ -40,7 +41,7 @@ export function expectSame(actual: unknown, expected: unknown): void {
   if (!isDeepStrictEqual(actual, expected)) expect(actual).toEqual(expected)
 }
 
-const protoDirectory = new URL('../../proto/', import.meta.url).pathname
+const protoDirectory = fileURLToPath(new URL('../../proto/', import.meta.url))
 
 /** The schemas of `proto/`, read by protobufjs. */
 export function loadSchemas(): protobuf.Root {

@@ -1,4 +1,6 @@
 // Goal: grpcurl, load balancers and `go tool pprof` read what we write. Method: protobufjs with their schemas, both ways.
+
+import { fileURLToPath } from 'node:url'
 import protobuf from 'protobufjs'
 import { expect, test } from 'vitest'
 import {
@@ -11,7 +13,7 @@ import { ReflectionRequest, ReflectionResponse } from '../../src/wire/grpc-refle
 import { Profile } from '../../src/wire/pprof.js'
 import type { AnyCodec } from './codecs.js'
 
-const directory = new URL('../../proto/grpc/', import.meta.url).pathname
+const directory = fileURLToPath(new URL('../../proto/grpc/', import.meta.url))
 const schemas = new protobuf.Root().loadSync([
   `${directory}health/v1/health.proto`,
   `${directory}reflection/v1/reflection.proto`,

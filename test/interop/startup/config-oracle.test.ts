@@ -5,6 +5,7 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { findFlag } from '../../../src/config/flags/flag-table.js'
 import { parseServerConfig } from '../../../src/config/parse-config.js'
@@ -12,7 +13,7 @@ import { checkInitialCluster } from '../../../src/config/urls/initial-cluster.js
 import { ETCD, ETCD_35, ETCD_36, ETCD_37 } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 
-const base = new URL('../../../.tmp/', import.meta.url).pathname
+const base = fileURLToPath(new URL('../../../.tmp/', import.meta.url))
 let directory = ''
 
 beforeAll(() => {

@@ -5,6 +5,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { text } from 'node:stream/consumers'
+import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { openDatabase } from '../../../src/cmd/etcdutl/backend/open-backend.js'
 import { statusOf } from '../../../src/cmd/etcdutl/backend/status.js'
@@ -44,7 +45,7 @@ describeWith(['etcdutl-3.7'], 'bbolt files of random stores', () => {
   test(
     "pass bbolt's check, and have the same hash in both etcdutl programs",
     async () => {
-      const base = new URL('../../../.tmp/', import.meta.url).pathname
+      const base = fileURLToPath(new URL('../../../.tmp/', import.meta.url))
       mkdirSync(base, { recursive: true })
       const directory = mkdtempSync(`${base}bolt-stores-`)
       try {

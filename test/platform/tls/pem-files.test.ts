@@ -3,11 +3,12 @@
 import { generateKeyPairSync } from 'node:crypto'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { assertPair, fileStamp, readPath } from '../../../src/platform/tls/pem-files.js'
 import { selfSignedCertificate } from '../../../src/platform/tls/self-signed.js'
 
-const base = new URL('../../../.tmp/', import.meta.url).pathname
+const base = fileURLToPath(new URL('../../../.tmp/', import.meta.url))
 let directory = ''
 let cert = ''
 let key = ''

@@ -3,12 +3,13 @@
 import { X509Certificate } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { RevocationList, revokedSerials } from '../../../src/platform/tls/revocation-list.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { issue } from './issuer.js'
 
-const base = new URL('../../../.tmp/', import.meta.url).pathname
+const base = fileURLToPath(new URL('../../../.tmp/', import.meta.url))
 let directory = ''
 beforeAll(() => {
   mkdirSync(base, { recursive: true })

@@ -6,6 +6,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { type ConnectionOptions, connect, type Server, type TLSSocket } from 'node:tls'
+import { fileURLToPath } from 'node:url'
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
 import { verifiedCommonNames } from '../../../src/platform/tls/client-verifier.js'
 import { connectTls } from '../../../src/platform/tls/connect-tls.js'
@@ -19,7 +20,7 @@ const ANY_USAGE = '2.5.29.37.0'
 const SERVER_USAGE = '1.3.6.1.5.5.7.3.1'
 const CLIENT_USAGE = '1.3.6.1.5.5.7.3.2'
 const KEY_ENCIPHERMENT = 4
-const base = new URL('../../../.tmp/', import.meta.url).pathname
+const base = fileURLToPath(new URL('../../../.tmp/', import.meta.url))
 let directory = ''
 let root: Issued
 let intermediate: Issued

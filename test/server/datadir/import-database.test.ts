@@ -2,6 +2,7 @@
 // files and real directories.
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { logIndex, ZERO_INDEX } from '../../../src/base/ids.js'
 import { counterBytes, textRow } from '../../../src/cmd/etcdutl/backend/stored-rows.js'
@@ -19,7 +20,7 @@ import { MemoryLog } from '../../api/v2/memory-log.js'
 import { openNamed } from '../../contract/key-value-engine.contract.js'
 import { databaseOf, digests, putRow, readAndClose } from './database-fixture.js'
 
-const base = new URL('../../../.tmp/', import.meta.url).pathname
+const base = fileURLToPath(new URL('../../../.tmp/', import.meta.url))
 const PAGE_BYTES = 4096
 const alarm = [textRow('none', 'x')]
 const rows = [putRow(2), putRow(3, 3_000_000), putRow(4), putRow(5, 2_000_000), putRow(6)]

@@ -2,6 +2,7 @@
 // several points in time.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterAll, expect, test } from 'vitest'
 import { Metrics } from '../../../src/api/ops/metrics.js'
 import { TlsIdentity } from '../../../src/platform/tls/tls.js'
@@ -10,7 +11,7 @@ import { MemoryLog } from '../../api/v2/memory-log.js'
 import { issue } from '../../platform/tls/issuer.js'
 
 const HOUR_MS = 3_600_000
-const base = new URL('../../../.tmp/', import.meta.url).pathname
+const base = fileURLToPath(new URL('../../../.tmp/', import.meta.url))
 mkdirSync(base, { recursive: true })
 const directory = mkdtempSync(join(base, 'certificate-ends-'))
 afterAll(() => rmSync(directory, { recursive: true, force: true }))

@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { createServer } from 'node:tls'
+import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { connectTls } from '../../../src/platform/tls/connect-tls.js'
 import { selfSignedCertificate } from '../../../src/platform/tls/self-signed.js'
@@ -26,7 +27,7 @@ test('advertised https URLs alone need no certificate', async () => {
 })
 
 test('a member without a certificate trusts the peer CA for TLS peers', async () => {
-  const base = new URL('../../../.tmp/', import.meta.url).pathname
+  const base = fileURLToPath(new URL('../../../.tmp/', import.meta.url))
   mkdirSync(base, { recursive: true })
   const directory = mkdtempSync(join(base, 'dialling-'))
   const made = { directory, hosts: ['127.0.0.1'], validityYears: 1, nowMs: Date.now() }

@@ -2,11 +2,12 @@
 // journal at every byte; reading it must give a state that the writer went through.
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { Change } from '../../../../src/cmd/etcd/migrate-v2/batches.js'
 import { Journal } from '../../../../src/cmd/etcd/migrate-v2/journal.js'
 
-const base = new URL('../../../../.tmp/', import.meta.url).pathname
+const base = fileURLToPath(new URL('../../../../.tmp/', import.meta.url))
 const identity = { fromCluster: 'a', toCluster: 'b', prefix: '/', strip: false }
 let directory = ''
 let path = ''
