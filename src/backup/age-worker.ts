@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { parentPort } from 'node:worker_threads'
 import { Decrypter, Encrypter } from 'age-encryption'
+import { isError } from '../base/any-realm.js'
 import type { AgeJob, AgeReply } from './age-thread.js'
 
 type Bytes = ReadableStream<Uint8Array>
@@ -37,7 +38,7 @@ async function run(job: AgeJob): Promise<void> {
     for await (const chunk of await transformed(job, input)) output.push(chunk)
     reply('end')
   } catch (error) {
-    reply({ error: error instanceof Error ? error.message : String(error) })
+    reply({ error: isError(error) ? error.message : String(error) })
   }
 }
 

@@ -1,4 +1,5 @@
 import { stat, statfs } from 'node:fs/promises'
+import { isError } from '../base/any-realm.js'
 import { isNoSpace } from '../base/no-space.js'
 import { diskUsage } from '../platform/fs/disk-usage.js'
 
@@ -22,9 +23,7 @@ class DiskReserveError extends Error {
 
 /** Whether a write failed because a disk, a quota or an S3 server is full. */
 export function isOutOfSpace(error: unknown): boolean {
-  return (
-    isNoSpace(error) || (error instanceof Error && /QuotaExceeded|StorageFull/.test(error.name))
-  )
+  return isNoSpace(error) || (isError(error) && /QuotaExceeded|StorageFull/.test(error.name))
 }
 
 /**

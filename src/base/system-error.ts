@@ -1,4 +1,5 @@
 /** The one place that decides what a failed system call means. */
+import { isError } from './any-realm.js'
 
 /**
  * Error numbers for which Node.js has no name. It reports their `code` as `UNKNOWN` or as
@@ -45,7 +46,7 @@ const KINDS: Readonly<Record<string, FailureKind>> = {
 const LEVELDB_NO_SPACE = /: (No space left on device|Dis[ck] quota exceeded|Quota exceeded)$/
 
 const fieldsOf = (error: unknown): { readonly code?: unknown; readonly errno?: unknown } =>
-  error instanceof Object ? error : {}
+  typeof error === 'object' && error !== null ? error : {}
 
 /** The name of the error's number, such as `EDQUOT`; otherwise its `code`, if that is a string. */
 export function systemErrorName(error: unknown): string | undefined {
@@ -66,8 +67,8 @@ export function systemMessage(error: Error): string {
 
 /** Classifies an error of Node.js, LevelDB or the `Disk` port. The innermost cause decides. */
 export function failureKind(error: unknown): FailureKind {
-  if (!(error instanceof Error)) return 'IO'
-  if (error.cause instanceof Error) return failureKind(error.cause)
+  if (!isError(error)) return 'IO'
+  if (isError(error.cause)) return failureKind(error.cause)
   const name = systemErrorName(error) ?? ''
   if (error.name === 'DiskError') return name as FailureKind
   return KINDS[name] ?? (LEVELDB_NO_SPACE.test(error.message) ? 'NO_SPACE' : 'IO')

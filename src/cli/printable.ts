@@ -1,3 +1,4 @@
+import { isBytes } from '../base/any-realm.js'
 import { textFromBytes } from '../base/bytes/byte-text.js'
 import type { Console } from './console.js'
 import { type OutputFormat, unsupportedFormat } from './output-format.js'
@@ -25,7 +26,7 @@ export function printResult(
   const written = result[format]?.(isHex)
   if (written === undefined) throw unsupportedFormat(format)
   if (typeof written === 'string') console.out(written)
-  else console.out(written instanceof Uint8Array ? textFromBytes(written) : tableText(written))
+  else console.out(isBytes(written) ? textFromBytes(written) : tableText(written))
 }
 
 /** One line of `--write-out=fields`: `"Name" : value`. */

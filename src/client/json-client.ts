@@ -1,6 +1,7 @@
+import { tagOf } from '../base/any-realm.js'
 import { failureText } from '../base/failure-text.js'
 import { checkOptions, type RequestOptions } from './arguments/options.js'
-import { invalid, tagOf } from './arguments/values.js'
+import { invalid } from './arguments/values.js'
 import { transact } from './concurrency/retried-transaction.js'
 import type { Decoder, Entry } from './entry.js'
 import type { Keys, Text } from './keys.js'

@@ -1,3 +1,4 @@
+import { isBytes } from '../base/any-realm.js'
 import { prefixEnd } from '../base/prefix-end.js'
 
 /** A key or a value. Strings are encoded as UTF-8. */
@@ -27,8 +28,7 @@ const ZERO = new Uint8Array([0])
 
 /** The `key` and `rangeEnd` of a request. */
 export function boundsOf(keys: Keys): Bounds {
-  if (typeof keys === 'string' || keys instanceof Uint8Array)
-    return { key: bytesOf(keys), rangeEnd: NO_BYTES }
+  if (typeof keys === 'string' || isBytes(keys)) return { key: bytesOf(keys), rangeEnd: NO_BYTES }
   const isPrefix = 'prefix' in keys
   const given = bytesOf(isPrefix ? keys.prefix : keys.from)
   const key = given.length === 0 ? ZERO : given

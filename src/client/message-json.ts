@@ -1,9 +1,10 @@
+import { isBytes } from '../base/any-realm.js'
 import type { Codec } from '../wire/codec.js'
 
 /** As in etcd's JSON gateway, 64-bit IDs become decimal strings and bytes become base64. */
 function jsonOf(value: unknown): unknown {
   if (typeof value === 'bigint') return String(value)
-  if (value instanceof Uint8Array) return Buffer.from(value).toString('base64')
+  if (isBytes(value)) return Buffer.from(value).toString('base64')
   return Array.isArray(value) ? value.map(jsonOf) : value
 }
 

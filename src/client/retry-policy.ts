@@ -2,6 +2,8 @@
  * Which calls are retried after which failures. These are the rules of etcd's Go client, except
  * that it also retries lease grants, lease revocations and alarm changes, which are not idempotent.
  */
+
+import { isBytes } from '../base/any-realm.js'
 import { errors } from '../base/errors.js'
 import type { CalledMethod } from '../net/grpc/client-channel.js'
 import { STATUS } from '../net/grpc/status.js'
@@ -36,7 +38,7 @@ const IDEMPOTENT_PATHS: ReadonlySet<string> = new Set(idempotentMethods.map(({ p
 export function isIdempotent(path: string, request: unknown): boolean {
   if (path !== METHODS.alarm.path) return IDEMPOTENT_PATHS.has(path)
   // The gRPC proxy forwards encoded requests, whose action is unknown here.
-  if (request instanceof Uint8Array) return false
+  if (isBytes(request)) return false
   const { action = 'GET' } = request as Partial<AlarmRequest>
   return action === 'GET'
 }

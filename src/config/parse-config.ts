@@ -1,3 +1,4 @@
+import { isError } from '../base/any-realm.js'
 import { redactArguments } from '../base/format/redact-arguments.js'
 import { GIT_SHA, RELEASE_LINE, SERVER_VERSION } from '../base/version.js'
 import { goQuote } from '../cli/go-value.js'
@@ -81,7 +82,7 @@ function verifyFailureNotices(error: string): readonly Notice[] {
 
 /** The file error, worded as in Go. */
 function fileProblem(path: string, thrown: unknown): string {
-  const code = thrown instanceof Error && 'code' in thrown ? thrown.code : undefined
+  const code = isError(thrown) && 'code' in thrown ? thrown.code : undefined
   switch (code) {
     case 'ENOENT':
       return `open ${path}: no such file or directory`
@@ -90,7 +91,7 @@ function fileProblem(path: string, thrown: unknown): string {
     case 'EISDIR':
       return `read ${path}: is a directory`
     default:
-      return `open ${path}: ${thrown instanceof Error ? thrown.message : String(thrown)}`
+      return `open ${path}: ${isError(thrown) ? thrown.message : String(thrown)}`
   }
 }
 

@@ -5,6 +5,7 @@
 
 import { createServer, type Server } from 'node:http'
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify'
+import { isError } from '../base/any-realm.js'
 import { INT64, parseInteger } from '../cli/go-value.js'
 import { CONNECTION_HEADERS } from '../net/http1/connection-headers.js'
 import { NO_SCHEMAS } from '../net/http1/no-schemas.js'
@@ -91,7 +92,7 @@ class DiscoveryService {
         answer: answer.body,
       })
     } catch (error) {
-      const text = error instanceof Error ? error.message : String(error)
+      const text = isError(error) ? error.message : String(error)
       log.warn('failed to store a new discovery token in the backing cluster', { error: text })
     }
     return undefined

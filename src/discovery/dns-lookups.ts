@@ -4,6 +4,7 @@ import { promises as dns, type LookupAddress } from 'node:dns'
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
+import { isError } from '../base/any-realm.js'
 import { joinHostPort } from '../base/net/host-port.js'
 import { splitHostPort } from '../config/urls/server-url.js'
 import { preferredAddress } from '../platform/dns/resolve-host.js'
@@ -44,7 +45,7 @@ function systemSearchDomains(): SearchDomains {
 
 /** Why a query failed, in the wording of Go's resolver. */
 function reasonOf(error: unknown): string {
-  const code = error instanceof Error && 'code' in error ? error.code : undefined
+  const code = isError(error) && 'code' in error ? error.code : undefined
   switch (code) {
     case 'ENOTFOUND':
     case 'ENODATA':
@@ -60,7 +61,7 @@ function reasonOf(error: unknown): string {
     case 'ECONNREFUSED':
       return 'connection refused'
     default:
-      return error instanceof Error ? error.message : String(error)
+      return isError(error) ? error.message : String(error)
   }
 }
 

@@ -1,5 +1,6 @@
 /** The members of a cluster from the SRV records of a domain. */
 import { isIP, isIPv6 } from 'node:net'
+import { isError } from '../base/any-realm.js'
 import { type ServerUrl, urlTexts } from '../config/urls/server-url.js'
 import type { Log } from '../ports/log.js'
 import type { DnsLookups, SrvRecord } from './dns-lookups.js'
@@ -75,7 +76,7 @@ async function pairsOf(
   const own = new Map<string, ServerUrl>()
   for (const url of advertisedUrls) own.set(await lookups.address(url.host), url)
   const fail = (reason: unknown): Error => {
-    const text = reason instanceof Error ? reason.message : String(reason)
+    const text = isError(reason) ? reason.message : String(reason)
     return new Error(`error querying DNS SRV records for _${service} ${text}`, { cause: reason })
   }
   const records = await lookups.srv(service, domain).catch((error: unknown) => {
@@ -124,7 +125,7 @@ async function query(
   try {
     pairs = await pairsOf(scheme, service, options)
   } catch (error) {
-    failure = error instanceof Error ? error : new Error(String(error))
+    failure = isError(error) ? error : new Error(String(error))
   }
   options.log.info(
     `get cluster for ${scheme === 'https' ? 'etcd-server-ssl' : 'etcd-server'} SRV`,

@@ -288,7 +288,7 @@ function writeValue(field: Field<unknown>, at: number, value: string): string {
       else ${otherwise}}`
   switch (field.scalar) {
     case 'message':
-      return `{${tagCode}if(${value} instanceof Uint8Array)w.bytes(${value});
+      return `{${tagCode}if(isView(${value}))w.bytes(${value});
         else{const s=w.open();c${at}().write(${value},w);w.close(s)}}`
     case 'enum':
       return `{${tagCode}const n=names${at}.indexOf(${value});
@@ -337,7 +337,7 @@ function numberOfName(names: readonly string[], name: string): number {
 }
 
 /** Writes a field created by `preEncodedField`. */
-const WRITE_ENCODED_FIELD = 'if(l instanceof Uint8Array)w.raw(l);else'
+const WRITE_ENCODED_FIELD = 'if(isView(l))w.raw(l);else'
 
 function compileWrite(fields: Fields): WriteMessage {
   const ordered = sorted(fields)
@@ -465,6 +465,7 @@ function build(ordered: [string, Field<unknown>][], source: string): unknown {
     ['EMPTY', new Uint8Array(0)],
     ['NO_ITEMS', Object.freeze([])],
     ['NONE', {}],
+    ['isView', ArrayBuffer.isView],
     ['number', numberOfName],
     ['nested', readNested],
     ['wrongType', wrongType],

@@ -1,3 +1,4 @@
+import { isBytes } from '../base/any-realm.js'
 import type { Codec, Field } from './codec.js'
 
 /** Fields that must never be logged. */
@@ -26,12 +27,12 @@ const isDefault = (field: Field<unknown>, value: unknown): boolean =>
   value === '' ||
   value === false ||
   (field.names !== undefined && value === field.names[0]) ||
-  (value instanceof Uint8Array && value.length === 0)
+  (isBytes(value) && value.length === 0)
 
 function fieldText(name: string, field: Field<unknown>, value: unknown): string {
   if (field.message !== undefined)
     return `${schemaName(name)}:<${fieldsText(field.message(), value)}> `
-  if (value instanceof Uint8Array) {
+  if (isBytes(value)) {
     if (name === 'value') return `value_size:${value.length} `
     return `${schemaName(name)}:${quoted(value)} `
   }

@@ -65,6 +65,12 @@ const CODE_RULES: readonly Rule[] = [
     appliesTo: (path) => !path.startsWith('runtime/'),
   },
   {
+    pattern:
+      /\binstanceof (Error|RangeError|TypeError|Object|Promise|Array|ArrayBuffer|Uint8Array)\b/,
+    instead: 'base/any-realm.ts, which also works under Jest',
+    appliesTo: (path) => path !== 'base/any-realm.ts',
+  },
+  {
     // platform/ may not import net/.
     pattern: /\.writeHead\(/,
     instead: 'the response functions of net/http1',

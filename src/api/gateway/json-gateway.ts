@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { isBytes } from '../../base/any-realm.js'
 import { invariant } from '../../base/invariant.js'
 import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { failureOfHandler } from '../../net/grpc/call-failures.js'
@@ -219,7 +220,7 @@ export class Gateway {
         const result = await this.#call(called.path, encoded, { ...options, signal }).finally(() =>
           this.#slots.release(),
         )
-        if (result instanceof Uint8Array) {
+        if (isBytes(result)) {
           const text = called.response.decode(result)
           sendResponse(response, 200, [...headers, ...SUCCESS_HEADERS], text)
         } else sendChunkedJson(new NodeReply(response), headers, method.response, result)

@@ -4,6 +4,7 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { isError } from '../../base/any-realm.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { failureOfHandler, outOfMemory } from '../../net/grpc/call-failures.js'
 import type { CalledMethod, MemoryChannel, MemoryStream } from '../../net/grpc/memory-channel.js'
@@ -101,7 +102,7 @@ async function forward(
 }
 
 /** Node's errors have a code. Here one means that the client disconnected during a request. */
-const isConnectionError = (error: unknown): boolean => error instanceof Error && 'code' in error
+const isConnectionError = (error: unknown): boolean => isError(error) && 'code' in error
 
 async function writeResponses(
   stream: MemoryStream<Uint8Array, string>,

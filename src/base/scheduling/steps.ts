@@ -1,3 +1,5 @@
+import { isError } from '../any-realm.js'
+
 /** An operation that reports its outcome to a callback, once and never synchronously. */
 export type Operation<Result> = (done: (failure: Error | undefined, result: Result) => void) => void
 
@@ -22,7 +24,7 @@ export function runSteps<Result>(
     try {
       next = failure === undefined ? steps.next(result) : steps.throw(failure)
     } catch (thrown) {
-      done(thrown instanceof Error ? thrown : new Error(String(thrown)), undefined)
+      done(isError(thrown) ? thrown : new Error(String(thrown)), undefined)
       return
     }
     if (next.done === true) done(undefined, next.value)

@@ -1,4 +1,6 @@
 /** Checks of gRPC requests. The encoder trusts its input, and would send zeros for a string key. */
+
+import { isBytes } from '../../base/any-realm.js'
 import type { Codec, Field } from '../../wire/codec.js'
 import { isMistakenField } from './mistakes.js'
 import { warnOnce } from './options.js'
@@ -14,7 +16,7 @@ export const fieldsOf = (codec: object): Fields | undefined => Reflect.get(codec
 function checkValue(value: unknown, field: Field<unknown>, what: string): void {
   switch (field.scalar) {
     case 'message':
-      if (!(value instanceof Uint8Array)) checkMessage(value, field.message?.().fields, what)
+      if (!isBytes(value)) checkMessage(value, field.message?.().fields, what)
       return
     case 'bytes':
       if (asBytes(value) || value === '' || (Array.isArray(value) && value.every(isByte))) return

@@ -2,13 +2,12 @@
  * Checks of single arguments, for callers whose types the compiler has not checked. Each function
  * throws a TypeError that starts with `what`, such as `put(): the value`.
  */
+
+import { isBytes, tagOf } from '../../base/any-realm.js'
 import { type LeaseId, leaseId } from '../../base/ids.js'
 
 const QUOTED_LENGTH_MAX = 40
 const DECIMAL = /^\s*-?\d+(\.\d+)?\s*$/
-
-/** Unlike `instanceof`, this also recognizes objects of another realm, such as Jest's sandbox. */
-export const tagOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1)
 
 /** Whether the value is an object with named fields, unlike an array, a Map or a promise. */
 export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
@@ -33,7 +32,7 @@ export function invalid(what: string, expected: string, value: unknown, hint = '
 
 /** The value as a Uint8Array, if it is a typed array of bytes. */
 export function asBytes(value: unknown): Uint8Array | undefined {
-  if (value instanceof Uint8Array) return value
+  if (isBytes(value)) return value
   if (!ArrayBuffer.isView(value) || Reflect.get(value, 'BYTES_PER_ELEMENT') !== 1) return undefined
   return new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
 }
@@ -70,7 +69,7 @@ export function toInteger(value: unknown, what: string, min?: number): number {
 /** Whether the value is truthy. Rejects strings such as `'false'`, which mean the opposite. */
 export function toFlag(value: unknown, what: string): boolean {
   const isMisleading =
-    typeof value === 'string' ? /^(false|0|no|off)$/i.test(value) : value instanceof Promise
+    typeof value === 'string' ? /^(false|0|no|off)$/i.test(value) : tagOf(value) === 'Promise'
   if (isMisleading) throw invalid(what, 'true or false', value)
   return Boolean(value)
 }

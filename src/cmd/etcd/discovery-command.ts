@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:https'
+import { isError } from '../../base/any-realm.js'
 import { failureText } from '../../base/failure-text.js'
 import { redactArguments } from '../../base/format/redact-arguments.js'
 import { parseServerConfig } from '../../config/parse-config.js'
@@ -72,7 +73,7 @@ async function serve(flags: ServiceFlags, log: ProcessLog): Promise<void> {
   } catch (error) {
     await member?.stop()
     const place = { kind: 'tcp', host, port: Number(port) } as const
-    throw error instanceof Error ? bindError(place, error) : error
+    throw isError(error) ? bindError(place, error) : error
   }
   log.info('serving discovery', {
     address: flags.address,

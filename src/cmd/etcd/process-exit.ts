@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { isError } from '../../base/any-realm.js'
 import { failureText } from '../../base/failure-text.js'
 import { writeError } from '../../cli/standard-output.js'
 import type { ProcessLog } from '../../platform/log/log.js'
@@ -33,7 +34,7 @@ const CONNECTION_CODES = new Set([
 ])
 
 const isBrokenConnection = (error: unknown): boolean =>
-  error instanceof Error && 'code' in error && CONNECTION_CODES.has(String(error.code))
+  isError(error) && 'code' in error && CONNECTION_CODES.has(String(error.code))
 
 /** Exits on any uncaught error: the state is unreliable, and no write may be acknowledged. */
 export function exitOnUncaughtErrors(log: ProcessLog): void {
@@ -43,7 +44,7 @@ export function exitOnUncaughtErrors(log: ProcessLog): void {
       log.warn('unhandled error on a broken connection', { error: failureText(error) })
       return
     }
-    const stack = error instanceof Error ? (error.stack ?? error.message) : String(error)
+    const stack = isError(error) ? (error.stack ?? error.message) : String(error)
     log.fatal('fatal: uncaught exception or invariant violation; exiting', { error: stack })
     log.flush()
     process.exit(INVARIANT_EXIT_CODE)

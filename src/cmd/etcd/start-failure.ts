@@ -1,5 +1,6 @@
 /** The log lines for a failed start: etcd's messages, with advice for the operator. */
 
+import { isError } from '../../base/any-realm.js'
 import { exhaustive } from '../../base/invariant.js'
 import { startFailureNotices } from '../../config/parse-config.js'
 import type { DiscoveryConfig, ServerConfig } from '../../config/server-config.js'
@@ -82,7 +83,7 @@ export function shouldFallBackToProxy(error: unknown, { discovery }: ServerConfi
 export function proxyFallback(error: unknown): readonly Notice[] {
   const fields = {
     'fallback-proxy': 'proxy',
-    error: error instanceof Error ? error.message : String(error),
+    error: isError(error) ? error.message : String(error),
   }
   return [notice('warn', 'discovery cluster is full, falling back to proxy', fields)]
 }

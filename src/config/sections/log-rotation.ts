@@ -1,3 +1,5 @@
+import { isError } from '../../base/any-realm.js'
+
 /** The parsed `--log-rotation-config-json`. */
 export interface LogRotation {
   /** File size that triggers rotation; 0 means 100. */
@@ -39,7 +41,7 @@ export function parseLogRotation(text: string): LogRotation | string {
   try {
     given = JSON.parse(text)
   } catch (thrown) {
-    const reason = thrown instanceof Error ? thrown.message : String(thrown)
+    const reason = isError(thrown) ? thrown.message : String(thrown)
     return `improperly formatted log rotation config: ${reason}`
   }
   if (given !== null && (typeof given !== 'object' || Array.isArray(given))) {

@@ -1,4 +1,5 @@
 import { isIP } from 'node:net'
+import { isError } from '../../base/any-realm.js'
 import { goQuote, goQuoteList, type Parsed, value } from '../../cli/go-value.js'
 import {
   isSocket,
@@ -107,7 +108,7 @@ async function urlsDifference(
     }
     return undefined
   } catch (thrown) {
-    return thrown instanceof Error ? thrown.message : String(thrown)
+    return isError(thrown) ? thrown.message : String(thrown)
   }
 }
 

@@ -1,3 +1,4 @@
+import { isError } from '../../base/any-realm.js'
 import { joinHostPort } from '../../base/net/host-port.js'
 import { networkErrorText } from '../../net/peer/http/dial.js'
 import { resolveHost } from '../../platform/dns/resolve-host.js'
@@ -12,7 +13,7 @@ const RETRY_INTERVAL_MS = 1000
 
 /** The error worded as in Go, without the `dial tcp` prefix. */
 function reasonOf(error: unknown): string {
-  const known = error instanceof Error ? error : new Error(String(error))
+  const known = isError(error) ? error : new Error(String(error))
   return networkErrorText(known).replace(/^dial tcp: /, '')
 }
 

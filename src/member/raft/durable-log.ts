@@ -1,3 +1,4 @@
+import { isError } from '../../base/any-realm.js'
 import { type LogIndex, logIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import { payloadsSize } from '../../core/raft/entry-size.js'
@@ -123,7 +124,7 @@ export class DurableLog implements MemberWal {
       this.#wal.purge(this.#walFilesMax)
     } catch (error) {
       // The next `purge` retries, and reports a disk error that persists.
-      if (!(error instanceof Error) || error.name !== 'DiskError') throw error
+      if (!isError(error) || error.name !== 'DiskError') throw error
     }
   }
 

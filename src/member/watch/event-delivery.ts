@@ -1,3 +1,4 @@
+import { isBytes } from '../../base/any-realm.js'
 import { joinBytes } from '../../base/bytes/join-bytes.js'
 import { threshold } from '../../base/fault-injection/buggify.js'
 import type { StoreEvent } from '../../core/mvcc/store-event.js'
@@ -142,7 +143,7 @@ export class EventDelivery {
   #compose(watcher: Watcher, shared: SharedEvent, revision: number): readonly Uint8Array[] {
     const head = this.#encoder.head(revision, watcher.id, false)
     const field = this.fieldOf(shared, watcher.settings.wantsPrevious)
-    return field instanceof Uint8Array ? [head, field] : [head, ...field.parts]
+    return isBytes(field) ? [head, field] : [head, ...field.parts]
   }
 
   #shareFor(shared: SharedEvent): void {
@@ -157,7 +158,7 @@ export function contentOfFields(fields: readonly EventField[]): EventContent {
   const parts: Uint8Array[] = []
   let bytes = 0
   for (const field of fields) {
-    if (field instanceof Uint8Array) parts.push(field)
+    if (isBytes(field)) parts.push(field)
     else parts.push(...field.parts)
     bytes += field.length
   }

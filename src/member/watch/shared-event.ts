@@ -1,3 +1,4 @@
+import { isBytes } from '../../base/any-realm.js'
 import { ownedBytes } from '../../base/bytes/owned-bytes.js'
 import { kvBytes, type StoreEvent } from '../../core/mvcc/store-event.js'
 import { varintSize } from '../../core/raft/entry-size.js'
@@ -21,7 +22,7 @@ const slabs = new SlabWriter()
 export type EventField = Uint8Array | Readonly<{ parts: readonly Uint8Array[]; length: number }>
 
 export const partsOf = (field: EventField): readonly Uint8Array[] =>
-  field instanceof Uint8Array ? [field] : field.parts
+  isBytes(field) ? [field] : field.parts
 
 /** Reads the key-value that an event replaced. */
 type ReadPrevious = (event: StoreEvent) => Uint8Array | undefined

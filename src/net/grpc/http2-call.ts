@@ -1,3 +1,4 @@
+import { isBytes } from '../../base/any-realm.js'
 import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import { ERROR, FRAME_BYTES_MAX } from '../http2/protocol.js'
 import type { Http2Stream, StreamConsumer } from '../http2/stream.js'
@@ -263,7 +264,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
       const { receiveBytesMax } = this.host.limits
       const message = bytes.subarray(start, end)
       const plain = decompressRequest(flag, this.headers.encoding, message, receiveBytesMax)
-      if (plain instanceof Uint8Array) this.onRequest(plain, 0, plain.length)
+      if (isBytes(plain)) this.onRequest(plain, 0, plain.length)
       else this.abort(plain)
     }
     // A client that does not read its responses gets no flow-control window for more requests.

@@ -1,5 +1,6 @@
 import { type Stats, statSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { isError } from '../../base/any-realm.js'
 import { failureText } from '../../base/failure-text.js'
 
 /** The path itself or its nearest ancestor that this process can stat. */
@@ -31,7 +32,7 @@ export function ownerHint(path: string, reason: string | undefined): string {
 /** The message of an error, with `ownerHint` appended if access to a path was denied. */
 export function failureWithOwner(error: unknown): string {
   const text = failureText(error)
-  for (let at = error; at instanceof Error; at = at.cause) {
+  for (let at = error; isError(at); at = at.cause) {
     const { code, path } = at as NodeJS.ErrnoException
     const hint = path === undefined ? '' : ownerHint(path, code)
     if (hint !== '') return text + hint

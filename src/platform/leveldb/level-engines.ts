@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
+import { isError } from '../../base/any-realm.js'
 import { failureText } from '../../base/failure-text.js'
 import type {
   Completion,
@@ -156,7 +157,7 @@ export class LevelEngines implements KeyValueEngines {
       await database.open()
     } catch (error) {
       // The cause has LevelDB's own message and the file name.
-      const cause = error instanceof Error ? (error.cause ?? error) : error
+      const cause = isError(error) ? (error.cause ?? error) : error
       if ((cause as { code?: unknown }).code === 'LEVEL_CORRUPTION')
         throw new UnreadableStore(directory, cause)
       throw new Error(`store: cannot open ${directory}: ${failureText(cause)}`, { cause: error })

@@ -1,4 +1,5 @@
 import { type DestinationStream, type Logger, pino } from 'pino'
+import { isError } from '../../base/any-realm.js'
 import type { Log, LogFields } from '../../ports/log.js'
 import { peekCallSite, takeCallSite } from './call-site.js'
 import type { RotationRules } from './log-file.js'
@@ -139,7 +140,7 @@ export function createLog(options: LogOptions): ProcessLog {
       timestamp: () => `,"ts":"${zapTimestamp()}"${callerField()}`,
       messageKey: 'msg',
       // An Error would serialize to {}.
-      serializers: { error: (error: unknown) => (error instanceof Error ? error.stack : error) },
+      serializers: { error: (error: unknown) => (isError(error) ? error.stack : error) },
       formatters: { level: (label) => ({ level: label }) },
     },
     stream,

@@ -1,10 +1,11 @@
+import { isError } from '../../base/any-realm.js'
 import { redactUrlPasswords } from '../../base/format/redact-url-passwords.js'
 import type { Log, LogFields } from '../../ports/log.js'
 
 function redacted(value: unknown): unknown {
   if (typeof value === 'string') return redactUrlPasswords(value)
   if (Array.isArray(value)) return value.map(redacted)
-  if (!(value instanceof Error)) return value
+  if (!isError(value)) return value
   const message = redactUrlPasswords(value.message)
   return message === value.message ? value : new Error(message)
 }

@@ -1,4 +1,5 @@
 import { type ConnectionOptions, createSecureContext, type SecureContext } from 'node:tls'
+import { isBytes } from '../../base/any-realm.js'
 import { decodePem } from '../fs/text-file.js'
 import { withoutCas } from './connect-tls.js'
 import { opensslCiphers } from './openssl-ciphers.js'
@@ -25,7 +26,7 @@ interface OutgoingTlsOptions {
 
 /** JavaScript callers may pass other forms that Node.js accepts, such as an array. */
 const normalized = (pem: string | Buffer): string =>
-  typeof pem === 'string' || pem instanceof Uint8Array ? decodePem(pem) : pem
+  typeof pem === 'string' || isBytes(pem) ? decodePem(pem) : pem
 
 /** The options for `connectTls` from PEM data. Without `ca`, the system's CAs are trusted. */
 export function outgoingPem(pem: {

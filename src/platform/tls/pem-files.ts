@@ -1,5 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
+import { isError } from '../../base/any-realm.js'
 import { systemReason } from '../../base/system-error.js'
 import { decodePem } from '../fs/text-file.js'
 
@@ -7,7 +8,7 @@ import { decodePem } from '../fs/text-file.js'
 export function openError(path: string, cause: unknown): Error {
   const reason = systemReason(cause)
   if (reason !== undefined) return new Error(`open ${path}: ${reason}`, { cause })
-  return cause instanceof Error ? cause : new Error(String(cause))
+  return isError(cause) ? cause : new Error(String(cause))
 }
 
 /** Reads a whole file. Throws with etcd's message on failure. */

@@ -1,4 +1,5 @@
 import { connect, createServer, type Server, type Socket } from 'node:net'
+import { isError } from '../../base/any-realm.js'
 import { failureText } from '../../base/failure-text.js'
 import { joinHostPort } from '../../base/net/host-port.js'
 import { networkErrorText } from '../../net/peer/http/dial.js'
@@ -157,7 +158,7 @@ export class TcpProxy {
     this.#options.log.warn('deactivated endpoint', {
       address: remote.address,
       interval: this.#options.retryDelayText,
-      error: networkErrorText(error instanceof Error ? error : new Error(String(error))),
+      error: networkErrorText(isError(error) ? error : new Error(String(error))),
     })
   }
 
@@ -176,7 +177,7 @@ export class TcpProxy {
       log.warn('failed to activate endpoint (stay inactive for another interval)', {
         address: remote.address,
         interval: retryDelayText,
-        error: networkErrorText(error instanceof Error ? error : new Error(String(error))),
+        error: networkErrorText(isError(error) ? error : new Error(String(error))),
       })
     }
   }

@@ -5,6 +5,7 @@ import {
   type RequestOptions,
   type ServerResponse,
 } from 'node:http'
+import { isError } from '../../base/any-realm.js'
 import { unmapIpv4 } from '../../base/net/unmap-ipv4.js'
 import { CONNECTION_HEADERS } from '../../net/http1/connection-headers.js'
 import { isReadMethod, isResetOfReusedSocket, whenConnected } from '../../net/http1/resend.js'
@@ -190,7 +191,7 @@ export class V2Forwarder {
       } catch (error) {
         if (exchange.isClientGone) return undefined
         metrics.dropped(exchange.request.method ?? 'GET', 'failed_sending_request')
-        const failure = error instanceof Error ? error : new Error(String(error))
+        const failure = isError(error) ? error : new Error(String(error))
         const text = networkErrorText(failure)
         log.info('failed to direct request', { url: endpoint.text, error: text })
         const { outgoing } = exchange

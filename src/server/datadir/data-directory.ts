@@ -1,5 +1,6 @@
 import { closeSync, openSync, rmdirSync, rmSync, unlinkSync } from 'node:fs'
 import { join } from 'node:path'
+import { isError } from '../../base/any-realm.js'
 import { failureText } from '../../base/failure-text.js'
 import { isNoSpace } from '../../base/no-space.js'
 import { systemReason } from '../../base/system-error.js'
@@ -26,7 +27,7 @@ function listDirectory(disk: Disk, path: string): readonly string[] {
   try {
     if (disk.stat(path)?.kind !== 'file') return disk.list(path)
   } catch (error) {
-    const cause = error instanceof Error ? (error.cause as NodeJS.ErrnoException) : undefined
+    const cause = isError(error) ? (error.cause as NodeJS.ErrnoException) : undefined
     if (cause?.code === 'ENOENT') return []
     const reason = systemReason(cause)
     if (reason === undefined) throw error

@@ -1,3 +1,4 @@
+import { isError } from '../../base/any-realm.js'
 import { DaemonError, type ErrorCode, errors } from '../../base/errors.js'
 import { idToHex, type MemberId } from '../../base/ids.js'
 import { parseMember } from '../../core/membership/cluster-member.js'
@@ -88,4 +89,4 @@ export function fetchPeerHashes(
 }
 
 const causeText = ({ code, cause }: DaemonError): string =>
-  code === 'INTERNAL' && cause instanceof Error ? cause.message : errors[code].message
+  code === 'INTERNAL' && isError(cause) ? cause.message : errors[code].message

@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { isError } from '../../base/any-realm.js'
 import type { Disk, DiskError } from '../../ports/disk.js'
 
 /** The directories of a member. */
@@ -20,11 +21,11 @@ export const namesIn = (disk: Disk, directory: string): readonly string[] =>
   disk.stat(directory)?.kind === 'directory' ? disk.list(directory) : []
 
 export const isDiskError = (error: unknown): error is DiskError =>
-  error instanceof Error && error.name === 'DiskError'
+  isError(error) && error.name === 'DiskError'
 
 /** Whether an error, or one of its causes, reports a failed system call. */
 export const isSystemError = (error: unknown): boolean =>
-  error instanceof Error &&
+  isError(error) &&
   ('syscall' in error ||
     ('code' in error && error.code === 'LEVEL_IO_ERROR') ||
     isDiskError(error) ||

@@ -1,3 +1,4 @@
+import { isError } from '../../base/any-realm.js'
 import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 
 /** The backend's files hold invalid data. The message says which data, and how to recover. */
@@ -7,7 +8,7 @@ export class UnreadableStore extends Error {
   readonly problem: string
 
   constructor(what: string, cause: unknown) {
-    const reason = cause instanceof Error ? cause.message : String(cause)
+    const reason = isError(cause) ? cause.message : String(cause)
     const problem = `store: ${what} cannot be read: ${reason}`
     super(`${problem}; ${REPLACE_MEMBER_HINT}`, { cause })
     this.problem = problem

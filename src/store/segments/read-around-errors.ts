@@ -1,3 +1,4 @@
+import { isBytes } from '../../base/any-realm.js'
 import { type Steps, wait } from '../../base/scheduling/steps.js'
 import type { FileSpan, SegmentFiles } from '../../ports/segment-files.js'
 import { CorruptSegment, UnreadableSegment } from './corrupt-segment.js'
@@ -35,7 +36,7 @@ export function* readAroundErrors(
   buffer?: Uint8Array,
 ): Steps<PartialRead> {
   const whole = yield* tryRead(files, span, buffer)
-  if (whole instanceof Uint8Array && whole.length === span.length) {
+  if (isBytes(whole) && whole.length === span.length) {
     return { bytes: whole, faults: [] }
   }
   const { id } = span

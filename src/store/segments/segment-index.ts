@@ -2,6 +2,8 @@
  * The key index at the end of a sealed segment. It has everything that a start needs to know of
  * each row: revision, size, checksum, and the row's KeyValue without its `value` field.
  */
+
+import { isBytes } from '../../base/any-realm.js'
 import { getWord, putWord } from '../../base/bytes/words.js'
 import type { NewValue, Row } from '../../core/mvcc/rows.js'
 import { VALUE_TAG } from '../../core/mvcc/stored-key-value.js'
@@ -26,7 +28,7 @@ export class SegmentIndexWriter {
   }
 
   add({ main, sub, isTombstone, value: whole }: Row<NewValue>, checksum: number): void {
-    const value = whole instanceof Uint8Array ? whole : whole.metadata
+    const value = isBytes(whole) ? whole : whole.metadata
     const writer = this.#writer
     const reader = new Reader(value)
     const cutFrom = skipValueField(reader, value.length)

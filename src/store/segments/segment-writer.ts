@@ -1,3 +1,4 @@
+import { isBytes } from '../../base/any-realm.js'
 import { crc32c } from '../../base/bytes/crc32c.js'
 import { putWord } from '../../base/bytes/words.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
@@ -88,7 +89,7 @@ export class SegmentWriter {
   add(row: Row<NewValue>): void {
     const { value } = row
     invariant(this.#sealedIndexBytes === 0, 'no row is added to a sealed segment')
-    const isCopied = value instanceof Uint8Array && value.length <= COPIED_BYTES_MAX
+    const isCopied = isBytes(value) && value.length <= COPIED_BYTES_MAX
     const headerBytes = valueOffset(row.isTombstone)
     invariant(this.#end + headerBytes + value.length <= FILE_BYTES_MAX, 'a row fits its segment')
     const at = this.#reserve(isCopied ? headerBytes + value.length : headerBytes)
@@ -98,7 +99,7 @@ export class SegmentWriter {
     let checksum = crc32c(buffer, at + RECORD_PREFIX_BYTES, this.#bufferUntil)
     if (!isCopied) {
       this.#endChunk()
-      for (const part of value instanceof Uint8Array ? [value] : value.parts) {
+      for (const part of isBytes(value) ? [value] : value.parts) {
         checksum = crc32c(part, 0, part.length, checksum)
         this.#chunks.push(part)
       }

@@ -1,3 +1,4 @@
+import { isError } from '../../base/any-realm.js'
 import type { LogIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { Clock } from '../../ports/clock.js'
@@ -214,6 +215,6 @@ function writeParts(
 
 /** Rethrows anything other than a DiskError, because that is a bug. */
 function asDiskError(error: unknown): DiskError {
-  if (error instanceof Error && error.name === 'DiskError') return error as DiskError
+  if (isError(error) && error.name === 'DiskError') return error as DiskError
   throw error
 }

@@ -1,3 +1,4 @@
+import { isError } from '../../base/any-realm.js'
 import { isNoSpace } from '../../base/no-space.js'
 import type { Disk } from '../../ports/disk.js'
 
@@ -96,6 +97,6 @@ export function ignoreDiskError(work: () => void): void {
   try {
     work()
   } catch (error) {
-    if (!(error instanceof Error) || error.name !== 'DiskError') throw error
+    if (!isError(error) || error.name !== 'DiskError') throw error
   }
 }

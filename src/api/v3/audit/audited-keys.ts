@@ -1,5 +1,6 @@
 /** Extracts the keys and names of a request for the audit log, never values or passwords. */
 
+import { isBytes } from '../../../base/any-realm.js'
 import { textFromBytes } from '../../../base/bytes/byte-text.js'
 import { idToHex } from '../../../base/ids.js'
 import { prefixEnd } from '../../../base/prefix-end.js'
@@ -20,8 +21,8 @@ interface KeyRequest {
 const textOf = (bytes: Uint8Array): string => textFromBytes(bytes.subarray(0, KEY_BYTES_MAX))
 
 function rangeOf({ key, rangeEnd }: KeyRequest): readonly AuditedRange[] {
-  if (!(key instanceof Uint8Array)) return []
-  const hasEnd = rangeEnd instanceof Uint8Array && rangeEnd.length > 0
+  if (!isBytes(key)) return []
+  const hasEnd = isBytes(rangeEnd) && rangeEnd.length > 0
   return [{ key: textOf(key), ...(hasEnd ? { range_end: textOf(rangeEnd) } : {}) }]
 }
 
@@ -40,8 +41,8 @@ function* rangesOfTxn({ compare, success, failure }: rpc.TxnRequest): Generator<
 /** Other requests name a lock or election, a queue key, a permission's range, or a prefix. */
 function rangeWithin(request: object): KeyRequest {
   const { name, leader, perm, prefix }: Readonly<Record<string, unknown>> = { ...request }
-  if (name instanceof Uint8Array) return { key: name }
-  if (prefix instanceof Uint8Array) return { key: prefix, rangeEnd: prefixEnd(prefix) }
+  if (isBytes(name)) return { key: name }
+  if (isBytes(prefix)) return { key: prefix, rangeEnd: prefixEnd(prefix) }
   return leader ?? perm ?? request
 }
 

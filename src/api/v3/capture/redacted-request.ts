@@ -1,4 +1,6 @@
 /** Redacts a captured request: it keeps the keys, and replaces each value with its length. */
+
+import { isBytes } from '../../../base/any-realm.js'
 import type { RpcMethod } from '../../../ports/rpc.js'
 import type * as rpc from '../../../wire/rpc.js'
 
@@ -32,7 +34,7 @@ const redactTxn = ({ compare, success, failure }: rpc.TxnRequest): rpc.TxnReques
 function withoutValues(request: unknown): unknown {
   if (typeof request !== 'object' || request === null) return request
   if ('compare' in request) return redactTxn(request as rpc.TxnRequest)
-  const isWithValue = 'value' in request && request.value instanceof Uint8Array
+  const isWithValue = 'value' in request && isBytes(request.value)
   return isWithValue ? withLength(request as rpc.PutRequest) : request
 }
 

@@ -1,3 +1,4 @@
+import { isBytes } from '../../../base/any-realm.js'
 import type { ChunkedResponse, RpcFailure } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import { RangeResponse, type ResponseHeader } from '../../../wire/rpc.js'
@@ -89,7 +90,7 @@ export class ChunkedMessage implements ChunkedResponse {
   /** Appends the encoded segments and the next key-values to `parts`. */
   #read(parts: Uint8Array[], done: (parts: readonly Uint8Array[] | RpcFailure) => void): void {
     const segments = this.#segments
-    while (segments.at(-1) instanceof Uint8Array) parts.push(segments.pop() as Uint8Array)
+    while (isBytes(segments.at(-1))) parts.push(segments.pop() as Uint8Array)
     const segment = segments.at(-1) as KeyValueSegment | undefined
     if (segment === undefined) {
       done(parts)

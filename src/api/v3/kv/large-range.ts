@@ -1,5 +1,6 @@
 /** Encodes large range responses in parts. One big buffer would block other requests. */
 
+import { isBytes } from '../../../base/any-realm.js'
 import { acquireBuffer } from '../../../base/bytes/buffer-pool.js'
 import { threshold } from '../../../base/fault-injection/buggify.js'
 import type { RpcFailure } from '../../../ports/rpc.js'
@@ -32,7 +33,7 @@ export function rangeInParts(
   response: Encodable<typeof RangeResponse>,
 ): readonly Uint8Array[] | undefined {
   const { header, kvs = [], more, count } = response
-  const isJoined = kvs instanceof Uint8Array
+  const isJoined = isBytes(kvs)
   const isSmall = isJoined
     ? kvs.length < REFERENCED_BYTES_MIN
     : preEncodedBytes(kvs) < threshold('range/large-bytes', LARGE_BYTES_MIN)

@@ -1,3 +1,4 @@
+import { isError } from '../../../base/any-realm.js'
 import { visibleText } from '../../../base/format/visible-text.js'
 import { writeError } from '../../../cli/standard-output.js'
 import { Journal } from './journal.js'
@@ -20,7 +21,7 @@ export async function migrateV2(argv: readonly string[]): Promise<void> {
     await migrate(options)
   } catch (thrown) {
     const isUsage = thrown instanceof UsageExit
-    const text = thrown instanceof Error ? thrown.message : String(thrown)
+    const text = isError(thrown) ? thrown.message : String(thrown)
     if (isUsage && thrown.exitCode === 0) process.stdout.write(`${text}\n`)
     else writeError(isUsage ? `${text}\n` : `migrate-v2: ${text}\n`)
     process.exitCode = isUsage ? thrown.exitCode : FAILED_EXIT_CODE

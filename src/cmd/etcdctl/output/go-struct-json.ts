@@ -4,6 +4,7 @@
  */
 
 import { jsonFieldsOf } from '../../../api/gateway/json-names.js'
+import { isBytes } from '../../../base/any-realm.js'
 import { quoteGo } from '../../../base/format/go-json.js'
 import { invariant } from '../../../base/invariant.js'
 import type { Codec, Field } from '../../../wire/codec.js'
@@ -13,7 +14,7 @@ type Table = Pick<Codec<unknown, unknown>, 'name' | 'fields'>
 const capitalised = (name: string): string => name.charAt(0).toUpperCase() + name.slice(1)
 
 function isZero(field: Field<unknown>, value: unknown): boolean {
-  if (Array.isArray(value) || value instanceof Uint8Array) return value.length === 0
+  if (Array.isArray(value) || isBytes(value)) return value.length === 0
   if (field.scalar === 'enum') return value === field.names?.[0]
   return value === undefined || value === '' || value === 0 || value === 0n || value === false
 }

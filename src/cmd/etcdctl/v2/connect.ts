@@ -1,3 +1,4 @@
+import { isError } from '../../../base/any-realm.js'
 import { failureText } from '../../../base/failure-text.js'
 import { parseGoUrl } from '../../../base/net/go-url.js'
 import { parseCsvList } from '../../../cli/csv-list.js'
@@ -157,6 +158,6 @@ export function failureLines(error: unknown): string {
   const detail = error instanceof V2Unavailable && error.detail !== '' ? `${error.detail}\n` : ''
   const text = failureText(error)
   // A response body that is not JSON may explain more than the error does.
-  const body = error instanceof Error && typeof error.cause === 'string' ? error.cause : ''
+  const body = isError(error) && typeof error.cause === 'string' ? error.cause : ''
   return `Error:  ${text}\n${detail}${hintLine(text + body)}`
 }

@@ -1,3 +1,4 @@
+import { isError } from '../../../base/any-realm.js'
 import { crc32c } from '../../../base/bytes/crc32c.js'
 import { invariant } from '../../../base/invariant.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
@@ -102,7 +103,7 @@ function restoreEntry(keys: MvccStore, entry: BoltEntry): void {
  * violation.
  */
 export function corruptRowError(revision: number, error: unknown): CommandFailure {
-  const why = error instanceof Error ? error.message : String(error)
+  const why = isError(error) ? error.message : String(error)
   return new CommandFailure(
     `the database is corrupt, use another copy: revision ${revision}: ${why}`,
   )

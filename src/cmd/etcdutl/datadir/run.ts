@@ -1,5 +1,6 @@
 /** Handlers for the commands that work on the data directory of a stopped member. */
 import { statSync } from 'node:fs'
+import { isError } from '../../../base/any-realm.js'
 import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
 import type { ParsedArgs } from '../../../cli/parse-args.js'
 import { ETCD_VERSIONS } from '../backend/etcd-versions.js'
@@ -32,7 +33,7 @@ export async function defrag({ values }: ParsedArgs, tools: CommandContext): Pro
     assertStore(dataDir)
     await defragment(dataDir, tools)
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = isError(error) ? error.message : String(error)
     throw new CommandFailure(`Failed to defragment etcd data[${dataDir}] (${reason})`)
   }
 }

@@ -1,5 +1,6 @@
 /** Reads the intact blocks and records of a LevelDB directory, without its manifest. */
 import { join } from 'node:path'
+import { isRangeError } from '../../../base/any-realm.js'
 import { crc32c } from '../../../base/bytes/crc32c.js'
 import { bytesFromLatin1, latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { getWord } from '../../../base/bytes/words.js'
@@ -50,7 +51,7 @@ function indexedOffsets(table: Uint8Array): readonly number[] {
     if (blockEnd(table, offset, table.length) !== offset + bytes) return []
     return [...blockHandles(table.subarray(offset, offset + bytes))].map(([, one]) => one.offset)
   } catch (error) {
-    if (error instanceof RangeError) return []
+    if (isRangeError(error)) return []
     throw error
   }
 }

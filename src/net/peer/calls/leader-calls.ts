@@ -1,5 +1,6 @@
 /** HTTP requests that a follower sends to the leader on behalf of its clients. */
 
+import { isError } from '../../../base/any-realm.js'
 import { DaemonError, type ErrorCode } from '../../../base/errors.js'
 import type { LeaseId, MemberId } from '../../../base/ids.js'
 import { parseSilenceReport, type SilenceReport } from '../../../core/membership/dead-members.js'
@@ -95,7 +96,7 @@ async function requestFromAny(
         responseBytesMax: RESPONSE_BYTES_MAX,
       })
     } catch (error) {
-      const isTimeout = error instanceof Error && error.message.endsWith('i/o timeout')
+      const isTimeout = isError(error) && error.message.endsWith('i/o timeout')
       last = new DaemonError(isTimeout ? 'TIMEOUT' : 'INTERNAL', { cause: error })
       continue
     }

@@ -1,4 +1,5 @@
 import type { ClientRequest, IncomingMessage } from 'node:http'
+import { isError } from '../../../base/any-realm.js'
 import type { LargeBytes } from '../../../base/bytes/large-bytes.js'
 import { humanSize } from '../../../base/format/human-size.js'
 import { idToHex, type MemberId } from '../../../base/ids.js'
@@ -73,7 +74,7 @@ export class SnapshotSender {
       }
     } catch (error) {
       if (error instanceof InvariantViolation) throw error
-      failure = error instanceof Error ? networkErrorText(error) : String(error)
+      failure = isError(error) ? networkErrorText(error) : String(error)
     } finally {
       body.close()
     }

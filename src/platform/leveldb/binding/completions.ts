@@ -1,7 +1,7 @@
+import { isError } from '../../../base/any-realm.js'
 import type { Completion, CompletionWith } from '../../../ports/key-value-engine.js'
 
-const toError = (thrown: unknown): Error =>
-  thrown instanceof Error ? thrown : new Error(String(thrown))
+const toError = (thrown: unknown): Error => (isError(thrown) ? thrown : new Error(String(thrown)))
 
 /**
  * Calls `done` with a promise's outcome outside the promise chain, so that an exception from `done`

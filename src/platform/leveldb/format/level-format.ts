@@ -2,6 +2,8 @@
  * LevelDB's on-disk format. Logs and manifests consist of checksummed records, and tables of
  * checksummed blocks.
  */
+
+import { isRangeError } from '../../../base/any-realm.js'
 import { crc32c } from '../../../base/bytes/crc32c.js'
 import { joinBytes } from '../../../base/bytes/join-bytes.js'
 import { Cursor } from './level-cursor.js'
@@ -166,7 +168,7 @@ export function checkTable(bytes: Uint8Array): Corruption | undefined {
     const index = readHandle(cursor)
     return checkBlocks(bytes, metaIndex) ?? checkBlocks(bytes, index)
   } catch (error) {
-    if (error instanceof RangeError) return { offset: footer, why: 'unreadable block handles' }
+    if (isRangeError(error)) return { offset: footer, why: 'unreadable block handles' }
     throw error
   }
 }

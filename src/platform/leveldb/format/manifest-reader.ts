@@ -1,3 +1,4 @@
+import { isRangeError } from '../../../base/any-realm.js'
 import { Cursor } from './level-cursor.js'
 
 /** A table's level and key range. Each key ends with its type and sequence number. */
@@ -55,7 +56,7 @@ export function readManifest(records: readonly Uint8Array[]): Manifest | undefin
       if (logNumber !== logBefore) lastSequence = sequence
     }
   } catch (error) {
-    if (error instanceof RangeError) return undefined
+    if (isRangeError(error)) return undefined
     throw error
   }
   if (logNumber === undefined) return undefined

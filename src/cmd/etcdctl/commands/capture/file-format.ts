@@ -1,4 +1,6 @@
 /** The capture file format: a JSON header line, then one JSON line per call. */
+
+import { isBytes } from '../../../../base/any-realm.js'
 import { GRPC_CODES } from '../../../../base/net/grpc-codes.js'
 import { METHODS } from '../../../../client/methods.js'
 import type { CapturedCall } from '../../../../wire/capturepb.js'
@@ -87,7 +89,7 @@ function anonymized(
     const table = codec.fields[name]?.message?.()
     if (Array.isArray(value)) return value.map((one) => change(name, one))
     if (table !== undefined && value !== undefined) return anonymized(table, value, cover)
-    if (!(value instanceof Uint8Array)) return value
+    if (!isBytes(value)) return value
     if (name === 'rangeEnd') return cover.anonymizeEnd(value)
     return KEYS.has(name) ? cover.anonymize(value) : value
   }

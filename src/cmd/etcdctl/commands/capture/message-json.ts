@@ -1,4 +1,6 @@
 /** Converts messages to and from editable JSON: bytes become strings, and defaults are omitted. */
+
+import { isBytes } from '../../../../base/any-realm.js'
 import { bytesFromText, textFromBytes } from '../../../../base/bytes/byte-text.js'
 import type { Codec, Field } from '../../../../wire/codec.js'
 
@@ -8,14 +10,14 @@ export type PlainMessage = Readonly<Record<string, unknown>>
 const isDefault = (field: Field<unknown>, value: unknown): boolean => {
   if (value === undefined) return true
   if (field.presence === 'explicit') return false
-  if (Array.isArray(value) || value instanceof Uint8Array) return value.length === 0
+  if (Array.isArray(value) || isBytes(value)) return value.length === 0
   return (
     value === '' || value === 0 || value === 0n || value === false || value === field.names?.[0]
   )
 }
 
 function plainValue(field: Field<unknown>, value: unknown): unknown {
-  if (value instanceof Uint8Array) return textFromBytes(value)
+  if (isBytes(value)) return textFromBytes(value)
   if (typeof value === 'bigint') return String(value)
   const table = field.message?.()
   return table === undefined ? value : plainOf(table, value)

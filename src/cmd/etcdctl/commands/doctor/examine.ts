@@ -1,4 +1,6 @@
 /** Collects the status, metrics and flags of every reachable member. */
+
+import { isError } from '../../../../base/any-realm.js'
 import { errors } from '../../../../base/errors.js'
 import { visibleText } from '../../../../base/format/visible-text.js'
 import { type StartupState, startupStateText } from '../../../../base/health-state.js'
@@ -280,7 +282,7 @@ class Examiner {
         ...serverCertificateEnds(page.certificates, tls),
       }
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error)
+      const why = isError(error) ? error.message : String(error)
       this.#unseen.push(`The metrics of ${name}: ${why}.`)
       return NO_DETAILS
     }
