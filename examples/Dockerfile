@@ -5,7 +5,7 @@ WORKDIR /src
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts
 COPY . .
-# Optional packages from package.json, such as @aws-sdk/client-s3 for backups to S3.
+# Further packages from package.json to include.
 ARG PACKAGES=
 # The files of the release archive, with its Node.js.
 RUN npm run archive -- --unpacked --out /out --packages ${PACKAGES} \

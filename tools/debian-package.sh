@@ -40,6 +40,12 @@ node -e '
   mkdir -p "$(dirname "$place/node_modules/$name")"
   mv "$work/npm/node_modules/$name" "$place/node_modules/$name"
 done
+# The S3 SDK comes from the checkout, because its newest version may need a newer Node.js than Debian's.
+(cd "$root" && node --input-type=module -e '
+  import { copyPackages } from "./tools/package/program-packages.mjs"
+  copyPackages(process.argv[1], ["@aws-sdk/client-s3"])
+' "$place/node_modules")
+chmod -R a+rX,go-w "$place/node_modules"
 # Remove LevelDB's sources and its binaries for other platforms.
 store="$place/node_modules/classic-level"
 rm -rf "$store"/{deps,binding.cc,binding.gyp}

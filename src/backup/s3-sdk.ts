@@ -56,8 +56,7 @@ export interface S3Sdk {
 const PACKAGE = '@aws-sdk/client-s3'
 
 /**
- * Where `npm install --global` puts packages. A system installation, such as the Debian package,
- * has no node_modules directory in which to find the SDK.
+ * Where `npm install --global` puts packages. The archive and the Debian package include the SDK.
  */
 const GLOBAL_DIRECTORIES = [join(dirname(process.execPath), '../lib'), '/usr/local/lib', '/usr/lib']
 

@@ -29,7 +29,7 @@ let image: Image
 let ca: OpensslAuthority
 
 beforeAll(async () => {
-  image = await buildImage(TAG, ['--build-arg', 'PACKAGES=@aws-sdk/client-s3'])
+  image = await buildImage(TAG)
   await startCluster({ images: [image, await buildRevisionImage(REVISION_0_8_1, '0.8.1')] })
   await addVolumes(1, 30)
   await createNamespace(CLIENTS)

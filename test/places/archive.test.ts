@@ -52,6 +52,7 @@ describe.skipIf(!canRun)('the release archive', () => {
     ],
     ['put', 'OK'],
     ['snapshot', '"totalKey":1'],
+    ['S3 request', 'ECONNREFUSED'],
     ['browser', 'console/, HTTP/1.1 200 OK'],
     ['metric', `etcd_server_release{release="${PROJECT_VERSION}"} 1`],
     ['executable', '/opt/with space:and colon/node/bin/node'],

@@ -28,7 +28,7 @@ const { out, unpacked, arch, ...contents } = parseCommandLine({
       type: 'string',
       array: true,
       default: [],
-      describe: 'optional packages to include, such as @aws-sdk/client-s3',
+      describe: 'further packages of the checkout to include',
     },
     unpacked: { type: 'boolean', describe: 'write a directory instead of a tarball' },
   },

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { basename, extname, join, resolve } from 'node:path'
 import { downloadPackage } from './download-package.mjs'
 
-/** The backend, CRC-32C, configuration files, self-signed certificates and WebSockets. */
+/** The backend, CRC-32C, configuration files, self-signed certificates, WebSockets and S3. */
 const LOADED = [
   'classic-level',
   '@node-rs/crc32',
@@ -12,6 +12,7 @@ const LOADED = [
   '@peculiar/x509',
   'reflect-metadata',
   'ws',
+  '@aws-sdk/client-s3',
 ]
 /** Sources of the native addon, tests and documentation. */
 const LEFT_OUT = new Set(['deps', 'binding.cc', 'binding.gyp', 'test', 'tests', 'docs'])
@@ -37,14 +38,11 @@ function replaceCrcAddon(directory, arch) {
   }
 }
 
-/**
- * Copies these packages and `more`, with their dependencies and the addons for `arch`, into a
- * node_modules directory.
- */
-export function copyProgramPackages(directory, more, arch = process.arch) {
-  const missing = [...LOADED, ...more].find((name) => !existsSync(join(installed, name)))
+/** Copies packages of the checkout, with their dependencies, into a node_modules directory. */
+export function copyPackages(directory, names) {
+  const missing = names.find((name) => !existsSync(join(installed, name)))
   if (missing !== undefined) throw new Error(`the package ${missing} is not in ${installed}`)
-  const needed = new Set([...LOADED, ...more])
+  const needed = new Set(names)
   for (const name of needed) {
     const path = join(installed, name)
     // It may be nested inside the package that depends on it.
@@ -60,7 +58,11 @@ export function copyProgramPackages(directory, more, arch = process.arch) {
       file === path || !(LEFT_OUT.has(basename(file)) || LEFT_OUT_TYPES.has(extname(file)))
     cpSync(path, join(directory, name), { recursive: true, filter: isWanted })
   }
+}
 
+/** Copies the programs' packages and `more`, with the addons for `arch`. */
+export function copyProgramPackages(directory, more, arch = process.arch) {
+  copyPackages(directory, [...LOADED, ...more])
   if (arch !== process.arch) replaceCrcAddon(directory, arch)
   const builds = join(directory, 'classic-level', 'prebuilds')
   for (const system of readdirSync(builds)) {

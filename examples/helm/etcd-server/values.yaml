@@ -96,7 +96,6 @@ backup:
     existingClaim: ''
     size: 8Gi
     storageClass: ''
-  # The image must be built with --build-arg PACKAGES=@aws-sdk/client-s3.
   s3:
     bucket: ''
     prefix: ''

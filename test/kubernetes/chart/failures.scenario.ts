@@ -17,7 +17,7 @@ const resources = { requests: { cpu: '10m', memory: '128Mi' }, limits: { cpu: 1 
 let image: Image
 
 beforeAll(async () => {
-  image = await buildImage(TAG, ['--build-arg', 'PACKAGES=@aws-sdk/client-s3'])
+  image = await buildImage(TAG)
   await startCluster({ images: [image, await buildRevisionImage(REVISION_0_10_3, RELEASED_TAG)] })
   await addVolumes(1, 30)
 })

@@ -10,7 +10,7 @@ import type { Writer } from '../support/writer.js'
 export const CHART = 'examples/helm/etcd-server'
 const WAIT = ['--wait', '--timeout=10m']
 
-/** The tag of this checkout's image, built with the AWS SDK. */
+/** The tag of this checkout's image. */
 export const TAG = `${VERSION}-s3`
 
 /** Warnings that only say that the test machine is overloaded. */

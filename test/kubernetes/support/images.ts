@@ -54,8 +54,8 @@ async function build(name: string, checkout: string, options: readonly string[])
 }
 
 /** Builds this checkout as `etcd-server:TAG`. `options` are passed to `podman build`. */
-export function buildImage(tag = VERSION, options: readonly string[] = []): Promise<Image> {
-  return build(`docker.io/library/etcd-server:${tag}`, ROOT, options)
+export function buildImage(tag = VERSION): Promise<Image> {
+  return build(`docker.io/library/etcd-server:${tag}`, ROOT, [])
 }
 
 /** Builds the `kubeadm` target of this checkout, under the name that the cluster's kubeadm configuration has. */

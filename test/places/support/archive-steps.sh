@@ -46,6 +46,9 @@ ctl() { "${as_nobody[@]}" etcdctl --dial-timeout 60s --command-timeout 60s "$@";
 report put "$(ctl put 'a key' 'a "value"')"
 ctl snapshot save saved.db >/dev/null 2>&1
 report snapshot "$(etcdutl snapshot status saved.db -w json | grep -o '"totalKey":[0-9]*')"
+# Nothing listens there, but the SDK loads all its packages before it connects.
+report 'S3 request' "$(AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test AWS_EC2_METADATA_DISABLED=true \
+  etcdutl snapshot list 's3://backups?endpoint=http://127.0.0.1:9000&region=test' 2>&1 | grep -o ECONNREFUSED)"
 # get PATH: the response to a browser.
 get() {
   exec 3<>/dev/tcp/127.0.0.1/2379
