@@ -1,3 +1,4 @@
+import type { MemberId } from '../base/ids.js'
 import { failureWithOwner } from '../platform/fs/owner-hint.js'
 import type { Log } from '../ports/log.js'
 import { BackupDecoder, IdentityError } from './backup-decoder.js'
@@ -5,6 +6,12 @@ import type { BackupTarget } from './backup-target.js'
 import { CorruptBackupError } from './checksum.js'
 import { type BackupFiles, parseBackupName, type StoreName } from './file-names.js'
 import type { LastSnapshot } from './last-snapshot.js'
+import {
+  hasExpired,
+  type RemovedMember,
+  reasonToKeep,
+  removedMembersIn,
+} from './removed-members.js'
 import { byAge, expiredFiles } from './retention.js'
 
 /**
@@ -36,6 +43,9 @@ interface PrunerOptions {
 /** A member's files at one time. */
 export interface Inventory {
   readonly files: BackupFiles
+  /** The files of all members and clusters in the location. */
+  readonly all: BackupFiles
+  readonly removedIds: readonly MemberId[]
   /** The chain that is being written. */
   readonly chain: string | undefined
   readonly nowMs: number
@@ -46,14 +56,46 @@ export class BackupPruner {
   readonly #options: PrunerOptions
   /** The free space that shows that the last deletion within the retention has helped, bytes. */
   #awaitedBytes = Number.NEGATIVE_INFINITY
+  /** The removed members whose expired backups must stay. */
+  readonly #keptMembers = new Set<string>()
 
   constructor(options: PrunerOptions) {
     this.#options = options
   }
 
-  /** Deletes the backups beyond the retention. A failed deletion is only logged. */
+  /**
+   * Deletes the backups beyond the retention, including those of removed members. A failed deletion
+   * is only logged.
+   */
   async removeExpired(inventory: Inventory): Promise<void> {
-    await this.#remove(this.#filesBeyond(this.#options.retention, inventory))
+    const { memberId: member, retention } = this.#options
+    const { all, chain, files, nowMs, removedIds } = inventory
+    const stores = files.stores.filter((store) => store.member === member)
+    const oldest = byAge(stores, nowMs).at(-retention)
+    let keptFrom = Number.POSITIVE_INFINITY
+    for (const removed of removedMembersIn(all, removedIds)) {
+      if (removed.member === member || this.#keptMembers.has(removed.member)) continue
+      if (oldest !== undefined && hasExpired(removed, oldest, all))
+        await this.#removeFilesOf(removed, inventory)
+      else keptFrom = Math.min(keptFrom, removed.comparedFrom)
+    }
+    await this.#remove(expiredFiles(files, { member, retention, chain, nowMs, keptFrom }))
+  }
+
+  async #removeFilesOf(removed: RemovedMember, inventory: Inventory): Promise<void> {
+    const { log, memberId: member, signal, target } = this.#options
+    const fields = { directory: target.displayName, files: `etcd-${removed.member}-*` }
+    const reason = await reasonToKeep(removed, { ...inventory, member, signal, target })
+    if (reason !== undefined) {
+      this.#keptMembers.add(removed.member)
+      const advice = 'delete these files yourself, unless another cluster wrote them'
+      log.warn('keeping the backups of a removed member', { ...fields, reason, advice })
+      return
+    }
+    log.info('deleting the expired backups of a removed member', fields)
+    const { stores, positions, logs, starts } = removed.files
+    // The proof is in the newest WAL archive files, so an interrupted deletion can be repeated.
+    await this.#remove([...stores, ...positions, ...logs, ...starts].map(({ name }) => name))
   }
 
   /** Call this when the write that `freeSpace` was meant for has succeeded. */

@@ -2,6 +2,8 @@ import type { Metrics } from '../api/ops/metrics.js'
 import type { LogIndex, Revision } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
 import type { BackupConfig } from '../config/server-config.js'
+import type { Membership } from '../core/membership/membership.js'
+import type { BackupProblem } from '../diagnosis/backup-problems.js'
 import type { CapturedSnapshot } from '../member/snapshot/snapshotter.js'
 import { failureWithOwner } from '../platform/fs/owner-hint.js'
 import type { Log } from '../ports/log.js'
@@ -43,10 +45,15 @@ const POLL_INTERVAL_MS = 60_000
  */
 const RETRY_DELAY_MS = 300_000
 
+/** The delay after which a due file is overdue: ten intervals, between a minute and an hour. */
+const graceMs = (intervalMs: number): number =>
+  Math.min(Math.max(10 * intervalMs, 60_000), 3_600_000)
+
 /** What the scheduler needs from a member. */
 export interface SavedMember {
   readonly appliedIndex: LogIndex
   readonly currentRevision: Revision
+  readonly membership: Pick<Membership, 'removedIds'>
   readonly backend: Pick<Backend, 'consistentIndex'> & {
     readonly whole: Pick<BackendSnapshots, 'openSnapshot'>
   }
@@ -54,7 +61,7 @@ export interface SavedMember {
   snapshot(): CapturedSnapshot
 }
 
-type Schedule = Pick<BackupConfig, 'intervalMs' | 'retention'>
+type Schedule = Pick<BackupConfig, 'intervalMs' | 'logIntervalMs' | 'retention'>
 
 interface Dependencies {
   readonly member: SavedMember
@@ -113,6 +120,9 @@ export class BackupScheduler {
   readonly #dependencies: Dependencies
   readonly #shutdown = new AbortController()
   readonly #pruner: BackupPruner
+  readonly #startMs: number
+  /** Whether the last snapshot or check of the location failed. */
+  #isFailing = false
   #running: Promise<void> | undefined
   #coverage: Coverage = 'none'
   #newestMs = 0
@@ -132,6 +142,7 @@ export class BackupScheduler {
   constructor(config: Schedule, dependencies: Dependencies) {
     this.#config = config
     this.#dependencies = dependencies
+    this.#startMs = dependencies.wallMs()
     const { signal } = this.#shutdown
     this.#pruner = new BackupPruner({ ...dependencies, retention: config.retention, signal })
     const { metrics } = dependencies
@@ -142,7 +153,22 @@ export class BackupScheduler {
       metrics.set('etcd_server_backup_last_success_timestamp_seconds', this.#newestMs / 1000)
       metrics.set('etcd_server_backup_last_restore_timestamp_seconds', this.#restoredMs / 1000)
       metrics.set('etcd_server_backup_loss_window_seconds', this.#lossWindowMs() / 1000)
+      for (const [reason, isPresent] of Object.entries(this.#problems()))
+        metrics.set('etcd_server_backup_problem', Number(isPresent), { reason })
     })
+  }
+
+  /** A write that hangs never fails, and shows only as overdue. */
+  #problems(): Readonly<Record<BackupProblem, boolean>> {
+    const { intervalMs, logIntervalMs } = this.#config
+    const { archive, wallMs } = this.#dependencies
+    const dueMs = Math.max(this.#newestMs + intervalMs, this.#startMs)
+    return {
+      snapshot_failing: this.#isFailing,
+      snapshot_overdue: wallMs() > dueMs + graceMs(intervalMs),
+      archive_failing: archive?.isFailing === true,
+      archive_overdue: (archive?.lagMs ?? 0) > logIntervalMs + graceMs(logIntervalMs),
+    }
   }
 
   /** How often to call `poll`. */
@@ -170,6 +196,7 @@ export class BackupScheduler {
         ? problem.error
         : await this.#survey(wallMs()).catch(failureWithOwner)
       if (typeof error !== 'string' || signal.aborted) return
+      this.#isFailing = true
       metrics.add('etcd_server_backups_total', 1, { outcome: 'failure' })
       log.error('the backup location does not work', {
         directory: target.displayName,
@@ -221,6 +248,8 @@ export class BackupScheduler {
     try {
       await this.#makeSpaceForArchive(nowMs)
       const saved = await this.#saveIfDue(nowMs)
+      if (saved === undefined && this.#isFailing) await this.#assertLocationWorks()
+      this.#isFailing = false
       if (saved === undefined) return
       const { timeMs, ...fields } = saved
       this.#pruner.onWritten()
@@ -229,6 +258,7 @@ export class BackupScheduler {
       await this.#pruner.removeExpired(await this.#inventory(timeMs))
     } catch (error) {
       if (this.#shutdown.signal.aborted) return
+      this.#isFailing = true
       this.#failedMs = nowMs
       metrics.add('etcd_server_backups_total', 1, { outcome: 'failure' })
       log.error('failed to save a backup', {
@@ -237,6 +267,13 @@ export class BackupScheduler {
         ...(isOutOfSpace(error) && { advice: FULL_LOCATION_ADVICE }),
       })
     }
+  }
+
+  /** A location that can be listed again may still reject writes. */
+  async #assertLocationWorks(): Promise<void> {
+    const { memberId, target } = this.#dependencies
+    const problem = await locationProblem(target, memberId, this.#shutdown.signal)
+    if (problem?.stopsBackups) throw new Error(problem.error)
   }
 
   get #retryDelayMs(): number {
@@ -287,7 +324,7 @@ export class BackupScheduler {
     const { archive, lastSnapshot, log, memberId, target } = this.#dependencies
     // Read before the listing, which may miss the files that are written meanwhile.
     const written = archive && { chain: archive.chain, index: archive.lastWritten }
-    const files = await this.#files()
+    const files = this.#ownFiles(await this.#list())
     // A clock that was set back must neither stop backups nor trigger one at every poll.
     const newest = files.stores.findLast((one) => one.member === memberId && one.timeMs <= nowMs)
     let coverage: Coverage = 'none'
@@ -420,11 +457,15 @@ export class BackupScheduler {
     return written.name
   }
 
-  /** The files of this member, including those from other copies of its data directory. */
-  async #files(): Promise<BackupFiles> {
-    const { target, memberId } = this.#dependencies
-    const names = await target.list(this.#shutdown.signal)
+  async #list(): Promise<readonly string[]> {
+    const names = await this.#dependencies.target.list(this.#shutdown.signal)
     this.#restoredMs = lastRestoreMs(names)
+    return names
+  }
+
+  /** The files of this member, including those from other copies of its data directory. */
+  #ownFiles(names: readonly string[]): BackupFiles {
+    const { memberId } = this.#dependencies
     const isOfMember = (name: string): boolean => {
       const member = parseBackupName(name)?.member
       return member !== undefined && isSameMember(member, memberId)
@@ -433,7 +474,10 @@ export class BackupScheduler {
   }
 
   async #inventory(nowMs: number): Promise<Inventory> {
-    return { files: await this.#files(), chain: this.#dependencies.archive?.chain, nowMs }
+    const { archive, member } = this.#dependencies
+    const names = await this.#list()
+    const [files, all] = [this.#ownFiles(names), groupBackupFiles(names)]
+    return { files, all, removedIds: member.membership.removedIds(), chain: archive?.chain, nowMs }
   }
 
   async #freeSpace(measure: () => Promise<number>): Promise<boolean> {

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import type { LogIndex } from '../base/ids.js'
+import { idToHex, type LogIndex, type MemberId } from '../base/ids.js'
 import type { ArchivePosition } from './archive-position.js'
 import type { BackupTarget } from './backup-target.js'
 import { textFile } from './checksum.js'
@@ -45,6 +45,9 @@ export const knownChain = (id: string, state: 'resumed' | 'started'): Chain => (
 /** Compares member ids only, which are the same in all copies of a data directory. */
 export const isSameMember = (one: string, other: string): boolean =>
   one.split('.', 1)[0] === other.split('.', 1)[0]
+
+/** Whether the owner in a file name is a data directory of the member `id`. */
+export const isOwnedBy = (owner: string, id: MemberId): boolean => isSameMember(owner, idToHex(id))
 
 /** The last index of each chain of a member and of its copies, keyed by `MEMBER-CHAIN`. */
 export function chainEnds(files: BackupFiles, member: string): Readonly<Record<string, number>> {

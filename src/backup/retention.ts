@@ -21,6 +21,8 @@ interface Retention {
   /** The chain that is being written. */
   readonly chain: string | undefined
   readonly nowMs: number
+  /** The entries from this index on are kept even if no snapshot needs them. */
+  readonly keptFrom?: number | undefined
 }
 
 /**
@@ -29,7 +31,7 @@ interface Retention {
  * directory: a timeline may start at their snapshots while those are among the newest.
  */
 export function expiredFiles(all: BackupFiles, options: Retention): readonly string[] {
-  const { member, retention, chain, nowMs } = options
+  const { member, retention, chain, nowMs, keptFrom = Number.POSITIVE_INFINITY } = options
   const isOwn = (file: { readonly member: string }): boolean => file.member === member
   const [stores, positions, logs, starts] = [
     ...[all.stores.filter(isOwn), all.positions.filter(isOwn)],
@@ -50,6 +52,7 @@ export function expiredFiles(all: BackupFiles, options: Retention): readonly str
     ]),
   )
   const isNeeded = (log: LogName): boolean => {
+    if (log.last >= keptFrom) return true
     const first = firstOf.get(log.chain)
     if (first === undefined) return log.chain === chain
     // Keep the newest file even if nothing was written since: a restore reads the cluster id from

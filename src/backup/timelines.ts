@@ -6,6 +6,7 @@ import {
   type StartName,
   storeName,
 } from './file-names.js'
+import type { ArchivedEntry } from './wal-archive-format.js'
 
 /** The part of a WAL archive file that belongs to a timeline. */
 export interface TimelineLog extends LogName {
@@ -212,4 +213,60 @@ export function findTimelines(
     ...timelineTo(node, stores),
     isAbandoned: ends.some((other) => other !== node && isAbandoned(node, other)),
   }))
+}
+
+/** Reads WAL archive files, as `BackupReader` does. */
+export interface ArchiveSource {
+  archived(log: LogName): Promise<{ readonly entries: readonly ArchivedEntry[] } | undefined>
+  readonly needsKey: ReadonlyMap<string, string>
+}
+
+/** Whether two timelines have one history. `unknown` if their archives prove nothing. */
+export type Relation = 'same' | 'different' | 'unknown'
+
+/**
+ * Member and cluster ids cannot tell clusters apart, because they are derived from names and URLs.
+ * Each request has a unique id, so an entry in both archives is proof, also for all earlier ones.
+ */
+async function compareFiles(
+  reader: ArchiveSource,
+  ours: TimelineLog,
+  theirs: TimelineLog,
+): Promise<Relation> {
+  const others = (await reader.archived(theirs))?.entries ?? []
+  let relation: Relation = 'unknown'
+  for (const { entry } of (await reader.archived(ours))?.entries ?? []) {
+    const twin = others[entry.index - theirs.first]?.entry
+    if (twin === undefined || entry.index > Math.min(ours.to, theirs.to)) continue
+    if (twin.term !== entry.term || Buffer.compare(twin.data, entry.data) !== 0) return 'different'
+    if (entry.type === 'EntryNormal' && entry.data.length > 0) relation = 'same'
+  }
+  return relation
+}
+
+const continues = (one: Timeline, other: Timeline): boolean =>
+  (one.chains.get(other.key) ?? -1) >= other.end
+
+/** Compares the overlapping files of two timelines, newest first, until a pair decides. */
+export async function relationOf(
+  reader: ArchiveSource,
+  one: Timeline,
+  other: Timeline,
+): Promise<Relation> {
+  if (continues(one, other) || continues(other, one)) return 'same'
+  const [left, right] = [[...one.logs], [...other.logs]]
+  for (;;) {
+    const [ours, theirs] = [left.at(-1), right.at(-1)]
+    // What two branches have in common before their fork proves nothing.
+    if (ours === undefined || theirs === undefined || ours.name === theirs.name)
+      return one.root === other.root ? 'different' : 'unknown'
+    if (ours.first <= theirs.last && theirs.first <= ours.last) {
+      const relation = await compareFiles(reader, ours, theirs)
+      if (relation !== 'unknown') return relation
+      // Another cluster in the same location may use another key.
+      if (reader.needsKey.has(ours.name) || reader.needsKey.has(theirs.name)) return 'unknown'
+    }
+    if (ours.first >= theirs.first) left.pop()
+    else right.pop()
+  }
 }

@@ -70,6 +70,7 @@ export class WalArchive {
   #hasBaseSnapshot: boolean
   /** Serializes the writes of the position file. */
   #savingPosition: Promise<void> = Promise.resolve()
+  #isFailing = false
   #isOutOfSpace = false
   readonly #owner: ChainOwner
   readonly #clock: StepTrackingClock
@@ -114,6 +115,11 @@ export class WalArchive {
   get lagMs(): number {
     const sinceMs = (this.#queue[0] ?? this.#open)?.sinceMs
     return sinceMs === undefined ? 0 : Math.max(0, this.#options.clock.wallMs() - sinceMs)
+  }
+
+  /** Whether the last write failed. */
+  get isFailing(): boolean {
+    return this.#isFailing
   }
 
   /** Whether the last write failed because the target is full. */
@@ -265,9 +271,11 @@ export class WalArchive {
         this.#isOutOfSpace = false
         if (chain === this.#chain) this.#hasBaseSnapshot = true
         await this.#savePosition(chain, last)
+        this.#isFailing = false
         metrics.add('etcd_server_backup_log_files_total', 1, { outcome: 'success' })
       } catch (error) {
         if (this.#shutdown.signal.aborted) return
+        this.#isFailing = true
         this.#isOutOfSpace = isOutOfSpace(error)
         metrics.add('etcd_server_backup_log_files_total', 1, { outcome: 'failure' })
         const fields = {

@@ -1,6 +1,7 @@
 /** Checks the CORRUPT alarm, file descriptors, backups and downgrades. */
 import { positional, shellCommand } from '../base/format/shell-word.js'
 import { quorumOf } from '../core/membership/reconfiguration.js'
+import { backupProblemsOf } from './backup-problems.js'
 import { type Examination, isUp, isVoter, listed, type Observation } from './examination.js'
 import type { Finding } from './finding.js'
 import { isTotalLoss, restoreLossSeconds } from './restore-loss.js'
@@ -70,8 +71,22 @@ function restoreTest(observations: readonly Observation[]): Pick<Finding, 'remed
   }
 }
 
+function checkBackupProblems({ observations }: Examination): readonly Finding[] {
+  return observations.flatMap(({ name, metrics }): readonly Finding[] => {
+    const problems = metrics === undefined ? [] : backupProblemsOf(metrics)
+    if (problems.length === 0) return []
+    const what = `Its backups do not work: ${problems.join('; ')}.`
+    const remedy =
+      'search its server log for "backup" and "failed to archive the WAL"; if there is no error, ' +
+      'check whether --backup-dir is slow or hangs'
+    return [{ severity: 'danger', about: name, what, remedy }]
+  })
+}
+
 /** Only members of this project make automatic backups and export their time. */
-function checkBackups({ observations, nowMs }: Examination): readonly Finding[] {
+function checkBackups(examination: Examination): readonly Finding[] {
+  const { observations, nowMs } = examination
+  const problems = checkBackupProblems(examination)
   const newest = (name: string): number =>
     Math.max(0, ...observations.map(({ metrics }) => metrics?.value(name) ?? 0)) * 1000
   if (!observations.some(({ metrics }) => metrics?.value(LAST_BACKUP) !== undefined)) return []
@@ -80,7 +95,7 @@ function checkBackups({ observations, nowMs }: Examination): readonly Finding[] 
   // A member without metrics may have made the newest backup.
   const isComplete = observations.every(({ member, metrics }) => metrics || member.name === '')
   if (lastMs === 0) {
-    if (!isComplete) return []
+    if (!isComplete || problems.length > 0) return problems
     const what = 'No member has made an automatic backup.'
     const remedy =
       'unless you save snapshots yourself, restart a member with --backup-dir on another disk; ' +
@@ -111,6 +126,7 @@ function checkBackups({ observations, nowMs }: Examination): readonly Finding[] 
       'minutes, search the server log for "a new backup is needed" and "failed to save a backup"',
   }
   return [
+    ...problems,
     ...(isTotalLoss(restoreLossSeconds(observations) ?? 0) ? [unusable] : []),
     ...(days >= BACKUP_DAYS ? [old] : []),
     ...(newest(LAST_RESTORE) === 0 ? [untried] : []),

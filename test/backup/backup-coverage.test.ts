@@ -7,6 +7,8 @@ import { generateHybridIdentity, generateIdentity, identityToRecipient } from 'a
 import { expect, onTestFinished, test } from 'vitest'
 import { BackupEncoder } from '../../src/backup/backup-encoder.js'
 import { groupBackupFiles } from '../../src/backup/file-names.js'
+import { backupProblemsOf } from '../../src/diagnosis/backup-problems.js'
+import { MemberMetrics } from '../../src/diagnosis/member-metrics.js'
 import { isTotalLoss } from '../../src/diagnosis/restore-loss.js'
 import { MemoryLog } from '../api/v2/memory-log.js'
 import { type Encoding, encodingFor, lossSecondsOf, SimulatedCluster } from './simulated-cluster.js'
@@ -45,8 +47,20 @@ async function setup(encoding: Encoding = encodingFor([])) {
   }
   const pathOf = (file: { readonly name: string } | undefined) => join(backupDir, file?.name ?? '')
   const lossSeconds = () => lossSecondsOf(member)
+  const problems = async () => backupProblemsOf(new MemberMetrics(await running().metrics.text()))
   await pollAfter(0)
-  return { world, member, files, pathOf, pollAfter, archiveWrite, restartWith, lossSeconds }
+  return {
+    world,
+    cluster,
+    problems,
+    member,
+    files,
+    pathOf,
+    pollAfter,
+    archiveWrite,
+    restartWith,
+    lossSeconds,
+  }
 }
 
 async function newEncoding(): Promise<Encoding> {
@@ -113,6 +127,34 @@ test('the oldest backup makes space for the WAL archive', async () => {
   expect(await lossSeconds()).toBe(5)
   await pollAfter(0)
   expect([files().stores, await lossSeconds()]).toEqual([newer, 0])
+})
+
+test('a location that rejects writes is reported until it works, also if no snapshot is due', async () => {
+  const { member, problems, pollAfter, archiveWrite, restartWith } = await setup()
+  member.target.capacityBytes = 0
+  await restartWith(member.encoding)
+  await archiveWrite()
+  await pollAfter(MINUTE_MS)
+  expect(await problems()).toEqual(['snapshots are failing', 'the WAL archive is failing'])
+  member.target.capacityBytes = Number.POSITIVE_INFINITY
+  await archiveWrite()
+  expect([await pollAfter(5 * MINUTE_MS), await problems()]).toEqual([1, []])
+  member.target.capacityBytes = 0
+  await pollAfter(DAY_MS)
+  expect(await problems()).toEqual(['snapshots are failing'])
+})
+
+test('files that stay unwritten become overdue, but downtime does not count', async () => {
+  const { world, cluster, member, problems, restartWith } = await setup()
+  await cluster.write('key', 'value')
+  world.nowMs += 2 * MINUTE_MS
+  expect(await problems()).toEqual([])
+  world.nowMs += DAY_MS
+  expect(await problems()).toEqual(['the WAL archive is overdue'])
+  world.nowMs += 60 * MINUTE_MS
+  expect(await problems()).toContain('a snapshot is overdue')
+  await restartWith(member.encoding)
+  expect(await problems()).toEqual([])
 })
 
 test('denied deletions are attempted for a bounded number of files', async () => {

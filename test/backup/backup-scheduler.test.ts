@@ -52,13 +52,14 @@ function setup(name: string, { reservedBytes = 0, retention = 2 } = {}) {
       return revision(world.revision)
     },
     backend,
+    membership: { removedIds: () => [] },
     snapshot: () => {
       throw new Error('no log is kept')
     },
   }
   const target = new FaultyTarget(directory, 'ab1', { path: base, reservedBytes })
   const backups = new BackupScheduler(
-    { intervalMs: HOUR_MS, retention },
+    { intervalMs: HOUR_MS, logIntervalMs: 0, retention },
     {
       member,
       memberId: 'ab1',
@@ -78,6 +79,24 @@ function setup(name: string, { reservedBytes = 0, retention = 2 } = {}) {
   }
   return { directory, world, target, log, metrics, backups, lookAt }
 }
+
+test('a member with data serves and reports a failure if its backups cannot be set up', async () => {
+  const settings = {
+    dataDir: join(testDirectory, 'served.etcd'),
+    listenClientUrls: ['http://127.0.0.1:0'],
+    listenPeerUrls: ['http://127.0.0.1:0'],
+  }
+  await (await Etcd.start(settings)).stop()
+  mkdirSync(join(settings.dataDir, 'member/backup-id'))
+  const etcd = await Etcd.start({ ...settings, backupDir: join(testDirectory, 'unused') })
+  try {
+    await etcd.client().put('key', 'value')
+    const page = await (await fetch(`${etcd.clientUrls[0]}/metrics`)).text()
+    expect(page).toContain('etcd_server_backup_problem{reason="snapshot_failing"} 1')
+  } finally {
+    await etcd.stop()
+  }
+})
 
 test('a running member writes backups that restore accepts', async () => {
   const backupDir = join(testDirectory, 'member')

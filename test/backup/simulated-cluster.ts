@@ -6,11 +6,11 @@ import { BackupEncoder } from '../../src/backup/backup-encoder.js'
 import { BackupScheduler } from '../../src/backup/backup-scheduler.js'
 import { LastSnapshot } from '../../src/backup/last-snapshot.js'
 import { WalArchive } from '../../src/backup/wal-archive.js'
-import { type ClusterId, logIndex, requestId, term } from '../../src/base/ids.js'
+import { type ClusterId, logIndex, memberId, requestId, term } from '../../src/base/ids.js'
 import { ReplayedStore } from '../../src/cmd/etcdutl/backend/replayed-store.js'
 import type { CapturedSnapshot } from '../../src/member/snapshot/snapshotter.js'
 import { InternalRaftRequest } from '../../src/wire/raft-request.js'
-import { ConfState, Entry, Snapshot } from '../../src/wire/raftpb.js'
+import { ConfChange, ConfState, Entry, Snapshot } from '../../src/wire/raftpb.js'
 import { DeleteRangeRequest, PutRequest } from '../../src/wire/rpc.js'
 import { MemoryLog } from '../api/v2/memory-log.js'
 import { FaultyTarget } from './faulty-target.js'
@@ -97,7 +97,7 @@ export class SimulatedCluster {
   }
 
   /** All clusters have the same member ids, as after a restore with the same flags. */
-  addMember(encoding: Encoding, retention: number, intervalMs = 1): SimulatedMember {
+  addMember(encoding: Encoding, retention: number, intervalMs = 1, first = 2): SimulatedMember {
     this.#world.serial += 1
     const id = `a${this.members.length}.${String(this.#world.serial).padStart(8, '0')}`
     const target = new FaultyTarget(this.#world.backupDir, id)
@@ -111,7 +111,7 @@ export class SimulatedCluster {
       appliedMs: new Map(),
     }
     this.members.push(member)
-    this.restart(member, 2)
+    this.restart(member, first)
     return member
   }
 
@@ -140,6 +140,7 @@ export class SimulatedCluster {
         return store.revision
       },
       backend: store.state.backend,
+      membership: store.state.membership,
       snapshot: (): CapturedSnapshot => {
         const metadata = { confState: ConfState.create({}), index: index(), term: term(1) }
         const snapshot = Snapshot.create({ data: store.v2State, metadata })
@@ -147,7 +148,7 @@ export class SimulatedCluster {
       },
     }
     const scheduler = new BackupScheduler(
-      { intervalMs, retention },
+      { intervalMs, logIntervalMs: 60_000, retention },
       { ...shared, archive, lastSnapshot, wallMs, member: saved },
     )
     member.running = { archive, scheduler, metrics: shared.metrics }
@@ -171,7 +172,24 @@ export class SimulatedCluster {
         ? { deleteRange: DeleteRangeRequest.create({ key }) }
         : { put: PutRequest.create({ key, value: Buffer.from(value) }) }),
     })
-    const entry = Entry.create({ index: logIndex(this.lastIndex), term: term(1), data })
+    await this.#commit('EntryNormal', data)
+  }
+
+  /** Records a member as removed: on request, or as `--force-new-cluster` does. */
+  async remove(member: SimulatedMember, how: 'requested' | 'forced'): Promise<void> {
+    member.running = undefined
+    const nodeId = memberId(BigInt(`0x${member.id.split('.')[0]}`))
+    const id = how === 'forced' ? 0n : 1n
+    // The membership is empty otherwise.
+    const context = Buffer.from(`{"id":${nodeId},"peerURLs":["http://a:1"],"isLearner":true}`)
+    for (const type of ['ConfChangeAddLearnerNode', 'ConfChangeRemoveNode'] as const) {
+      this.states.push(...this.states.slice(-1))
+      await this.#commit('EntryConfChange', ConfChange.encode({ id, type, nodeId, context }))
+    }
+  }
+
+  async #commit(type: Entry['type'], data: Uint8Array): Promise<void> {
+    const entry = Entry.create({ type, index: logIndex(this.lastIndex), term: term(1), data })
     this.#entries.push(entry)
     await this.#store.apply(entry)
     for (const member of this.members) this.#archive(member, entry)

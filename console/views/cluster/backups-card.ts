@@ -4,7 +4,14 @@ import { type ClusterReport, nameOf } from '../../data/cluster/examination.js'
 import { countText, durationText } from '../../data/format-numbers.js'
 import { type Child, h, row, table } from '../../page/elements.js'
 
-const COLUMNS = ['Member', 'Last backup', 'WAL archive lag', 'Last restore', 'Failures since start']
+const COLUMNS = [
+  'Member',
+  'Problems',
+  'Last backup',
+  'WAL archive lag',
+  'Last restore',
+  'Failures since start',
+]
 
 /** The state of each member's automatic backups. */
 export function backupsContent(report: ClusterReport): Child[] {
@@ -36,7 +43,7 @@ export function backupsContent(report: ClusterReport): Child[] {
 }
 
 function backupRow(state: BackupState, nowMs: number): HTMLElement {
-  const { name, lastBackupMs, lastRestoreMs, archiveLagSeconds, failures } = state
+  const { name, problems, lastBackupMs, lastRestoreMs, archiveLagSeconds, failures } = state
   const ago = (timeMs: number | undefined, mark: string): HTMLElement =>
     timeMs === undefined
       ? h('span', { class: mark }, 'never')
@@ -47,6 +54,7 @@ function backupRow(state: BackupState, nowMs: number): HTMLElement {
         )
   return row(
     name,
+    h('span', { class: problems.length > 0 && 'mark bad' }, problems.join('; ') || 'none reported'),
     ago(lastBackupMs, 'mark bad'),
     archiveLagSeconds === undefined
       ? 'nothing archived since start'

@@ -95,6 +95,11 @@ export const FAMILIES = {
   etcd_server_backup_log_lag_seconds: gauge(
     'Age of the oldest entry that is not in the WAL archive yet.',
   ),
+  etcd_server_backup_problem: gauge(
+    "1 for each current problem of this member's backups: snapshot_failing, snapshot_overdue, " +
+      'archive_failing or archive_overdue.',
+    ['reason'],
+  ),
   etcd_server_backup_loss_window_seconds: gauge(
     'Period up to now whose writes a restore from the backups of this member would lose. ' +
       'Before the first backup, the time since 1970.',

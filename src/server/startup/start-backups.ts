@@ -3,14 +3,18 @@ import { BackupEncoder } from '../../backup/backup-encoder.js'
 import { backupIdOf } from '../../backup/backup-id.js'
 import { BackupScheduler, type SavedMember } from '../../backup/backup-scheduler.js'
 import { LastSnapshot } from '../../backup/last-snapshot.js'
-import { missedEntries } from '../../backup/missed-entries.js'
 import { openTarget } from '../../backup/open-target.js'
 import { WalArchive } from '../../backup/wal-archive.js'
 import { idToHex } from '../../base/ids.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
+import { failureWithOwner } from '../../platform/fs/owner-hint.js'
 import type { Entry } from '../../wire/raftpb.js'
+import { missedEntries } from './missed-entries.js'
 import type { StartupContext } from './phases.js'
+
+/** How often a member repeats that its backups could not be set up, ms. */
+const REPORT_INTERVAL_MS = 300_000
 
 interface MemberBackups {
   /** Undefined if the WAL archive is disabled. */
@@ -19,8 +23,37 @@ interface MemberBackups {
   run(member: SavedMember): void
 }
 
-/** Sets up the member's scheduled backups; undefined if they are disabled. */
+/**
+ * Sets up the member's scheduled backups; undefined if they are disabled. If that fails, a new
+ * member throws. A member with data reports failing backups and serves without them.
+ */
 export async function openMemberBackups(
+  context: StartupContext,
+  start: StartPoint,
+): Promise<MemberBackups | undefined> {
+  try {
+    return await setUpBackups(context, start)
+  } catch (error) {
+    if (start.isNew) throw error
+    const { log, metrics, timers } = context
+    const report = (): void => {
+      metrics.add('etcd_server_backups_total', 1, { outcome: 'failure' })
+      log.error('failed to save a backup', {
+        error: failureWithOwner(error),
+        advice: 'correct this and restart the member; until then it serves without backups',
+      })
+    }
+    report()
+    timers.every(REPORT_INTERVAL_MS, report)
+    metrics.onScrape(() => {
+      metrics.set('etcd_server_backup_problem', 1, { reason: 'snapshot_failing' })
+      metrics.set('etcd_server_backup_loss_window_seconds', context.clock.wallMs() / 1000)
+    })
+    return undefined
+  }
+}
+
+async function setUpBackups(
   context: StartupContext,
   start: StartPoint,
 ): Promise<MemberBackups | undefined> {

@@ -417,6 +417,19 @@ test('a lost disk and a CORRUPT alarm need a removal only with etcd members', ()
   ])
 })
 
+test('backups are a danger while they fail or are overdue, and no longer afterwards', () => {
+  const failed = { 'etcd_server_backups_total{outcome="failure"}': 5 }
+  const withProblem = (reason: string, value: number) =>
+    third(metrics({ ...failed, [`etcd_server_backup_problem{reason="${reason}"}`]: value }))
+  const danger = [expect.stringMatching(/^danger m3: Its backups do not work/)]
+  expect(examine(withProblem('snapshot_failing', 1))).toEqual(danger)
+  expect(examine(withProblem('archive_overdue', 1))).toEqual(danger)
+  expect(examine(withProblem('snapshot_failing', 0))).toEqual([])
+  const never = { etcd_server_backup_last_success_timestamp_seconds: 0 }
+  const others = [1, 2].map((number) => look(number, metrics(never)))
+  expect(examine([...others, look(3, metrics({ ...never, ...failed }))])).toEqual(danger)
+})
+
 test('backups that no configured key is known to decrypt are a danger', () => {
   const changes = metrics({
     etcd_server_backup_last_success_timestamp_seconds: NOW_MS / 1000,

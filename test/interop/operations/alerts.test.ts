@@ -128,7 +128,7 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl', 'promtool'], 'alerts', () => {
 })
 
 describeWith(['promtool'], 'backup alerts', () => {
-  test('fire for a stale backup, failing backups, and a lagging WAL archive', () => {
+  test('fire for a stale or overdue backup, failing backups, and a lagging WAL archive', () => {
     const directory = temporaryDirectory('alerts-backups')
     try {
       copyFileSync(join(ROOT, 'examples/prometheus-alerts.yml'), join(directory, 'alerts.yml'))
@@ -151,6 +151,7 @@ describeWith(['promtool'], 'backup alerts', () => {
       const tests = [
         firing([], sound),
         firing(['EtcdBackupOld'], old),
+        firing(['EtcdBackupOverdue'], one('_problem', '1+0', ',reason="snapshot_overdue"')),
         firing(['EtcdBackupLogLate'], sound, late),
         firing(['EtcdBackupFails'], sound, fails),
       ]

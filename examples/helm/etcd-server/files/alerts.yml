@@ -90,6 +90,11 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: 'Backups of {{ $labels.instance }} are failing. Check its server log.' }
+      - alert: EtcdBackupOverdue
+        expr: etcd_server_backup_problem{job="etcd",reason="snapshot_overdue"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: 'A scheduled backup of {{ $labels.instance }} is overdue. Check its backup location.' }
       - alert: EtcdBackupLogLate
         expr: etcd_server_backup_log_lag_seconds{job="etcd"} > 600
         for: 5m

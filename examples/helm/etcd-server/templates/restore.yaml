@@ -78,6 +78,7 @@ spec:
           {{- end }}
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: tmp, mountPath: /tmp }
             {{- if $restore.existingClaim }}
             - { name: backup, mountPath: /backup }
             {{- end }}
@@ -87,6 +88,8 @@ spec:
       volumes:
         - name: data
           persistentVolumeClaim: { claimName: data-{{ $name }}-0 }
+        - name: tmp
+          emptyDir: {}
         {{- with $restore.existingClaim }}
         - name: backup
           persistentVolumeClaim: { claimName: {{ quote . }} }

@@ -10,64 +10,21 @@ import {
 import {
   type ChainEnds,
   findTimelines,
+  type Relation,
+  relationOf,
   type Timeline,
-  type TimelineLog,
 } from '../../../backup/timelines.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
-
-/** Whether two timelines have one history. `unknown` if their archives prove nothing. */
-type Relation = 'same' | 'different' | 'unknown'
-
-/**
- * Member and cluster ids cannot tell clusters apart, because they are derived from names and URLs.
- * Each request has a unique id, so an entry in both archives is proof, also for all earlier ones.
- */
-async function compareFiles(
-  reader: BackupReader,
-  ours: TimelineLog,
-  theirs: TimelineLog,
-): Promise<Relation> {
-  const others = (await reader.archived(theirs))?.entries ?? []
-  let relation: Relation = 'unknown'
-  for (const { entry } of (await reader.archived(ours))?.entries ?? []) {
-    const twin = others[entry.index - theirs.first]?.entry
-    if (twin === undefined || entry.index > Math.min(ours.to, theirs.to)) continue
-    if (twin.term !== entry.term || Buffer.compare(twin.data, entry.data) !== 0) return 'different'
-    if (entry.type === 'EntryNormal' && entry.data.length > 0) relation = 'same'
-  }
-  return relation
-}
-
-const continues = (one: Timeline, other: Timeline): boolean =>
-  (one.chains.get(other.key) ?? -1) >= other.end
-
-/** Compares the overlapping files of two timelines, newest first, until a pair decides. */
-async function relationOf(reader: BackupReader, one: Timeline, other: Timeline): Promise<Relation> {
-  if (continues(one, other) || continues(other, one)) return 'same'
-  const [left, right] = [[...one.logs], [...other.logs]]
-  for (;;) {
-    const [ours, theirs] = [left.at(-1), right.at(-1)]
-    // What two branches have in common before their fork proves nothing.
-    if (ours === undefined || theirs === undefined || ours.name === theirs.name)
-      return one.root === other.root ? 'different' : 'unknown'
-    if (ours.first <= theirs.last && theirs.first <= ours.last) {
-      const relation = await compareFiles(reader, ours, theirs)
-      if (relation !== 'unknown') return relation
-      // Another cluster in the same location may use another key.
-      if (reader.needsKey.has(ours.name) || reader.needsKey.has(theirs.name)) return 'unknown'
-    }
-    if (ours.first >= theirs.first) left.pop()
-    else right.pop()
-  }
-}
+import { withPredecessors } from './member-succession.js'
 
 /**
  * Groups timelines with one history, the longest first in each group. A timeline that ends before a
- * fork belongs to both branches.
+ * fork belongs to both branches. Returns the groups that have a named timeline.
  */
 async function grouped(
+  reader: BackupReader,
   timelines: readonly Timeline[],
-  compare: (one: Timeline, other: Timeline) => Promise<Relation>,
+  isNamed: (timeline: Timeline) => boolean,
 ): Promise<readonly (readonly Timeline[])[]> {
   const relations = new Map<string, Relation>()
   const has = (relation: Relation, some: readonly Timeline[], others: readonly Timeline[]) =>
@@ -76,7 +33,7 @@ async function grouped(
   let groups: Timeline[][] = []
   for (const [at, timeline] of sorted.entries()) {
     for (const other of sorted.slice(0, at)) {
-      const relation = await compare(timeline, other)
+      const relation = await relationOf(reader, timeline, other)
       relations.set(timeline.key + other.key, relation).set(other.key + timeline.key, relation)
     }
     const own = groups.filter(
@@ -92,7 +49,10 @@ async function grouped(
       groups = groups.filter((one) => one !== group)
     }
   }
-  return groups
+  const selected = groups.filter((group) => group.some(isNamed))
+  return withPredecessors(reader, { all: groups, selected }, (one, other) =>
+    has('different', one, other),
+  )
 }
 
 /** The timelines of a backup location. */
@@ -120,16 +80,14 @@ export async function findMergedTimelines(
   const isNamed = ({ key }: Timeline): boolean => named.some((one) => one.key === key)
   const isBranchNamed = all.some((one) => one.isAbandoned && isNamed(one))
   const others = isBranchNamed ? [] : all.filter((one) => isLive(one) && !isNamed(one))
-  const groups = await grouped([...named, ...others], (one, other) =>
-    relationOf(reader, one, other),
-  )
+  const groups = await grouped(reader, [...named, ...others], isNamed)
   const [keyProblem] = reader.needsKey.values()
   const merge = (group: readonly Timeline[]): MergedTimeline => {
     const [{ member, chain } = { member: '', chain: '' }] = group
     const isAlone = all.every((one) => one.member !== member || group.includes(one))
     return mergeTimelines(group, reader.pathOf({ member, chain: isAlone ? undefined : chain }))
   }
-  const merged = groups.filter((group) => group.some(isNamed)).map(merge)
+  const merged = groups.map(merge)
   const hasSnapshot = ({ snapshots }: MergedTimeline): boolean => snapshots.length > 0
   const newestMs = ({ snapshots }: MergedTimeline): number => snapshots.at(-1)?.timeMs ?? 0
   const abandoned = all.filter((one) => only === undefined && one.isAbandoned)

@@ -79,7 +79,13 @@ test('backups are listed for the members that make or attempt them', () => {
   }
   const failing = { 'etcd_server_backups_total{outcome="failure"}': 3 }
   expect(backupsOf(reportOf({}, working, failing, 'down'))).toEqual([
-    { name: 'm2', lastBackupMs: NOW_SECONDS * 1000, archiveLagSeconds: 4, failures: 0 },
-    { name: 'm3', failures: 3 },
+    {
+      name: 'm2',
+      problems: [],
+      lastBackupMs: NOW_SECONDS * 1000,
+      archiveLagSeconds: 4,
+      failures: 0,
+    },
+    { name: 'm3', problems: ['snapshots are failing'], failures: 3 },
   ])
 })

@@ -1,8 +1,8 @@
-import type { Disk } from '../ports/disk.js'
-import { readWal } from '../store/wal/replay.js'
-import { validSnapshots } from '../store/wal/valid-snapshots.js'
-import { WalError } from '../store/wal/wal-error.js'
-import type { Entry } from '../wire/raftpb.js'
+import type { Disk } from '../../ports/disk.js'
+import { readWal } from '../../store/wal/replay.js'
+import { validSnapshots } from '../../store/wal/valid-snapshots.js'
+import { WalError } from '../../store/wal/wal-error.js'
+import type { Entry } from '../../wire/raftpb.js'
 
 /**
  * Returns the entries after `last` up to `through`, which startup does not replay. They were
