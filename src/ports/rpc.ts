@@ -118,6 +118,11 @@ export interface UnaryMethod<Request, Response> {
   /** Returns the response as a ChunkedResponse, if it is one. The caller must close it. */
   readonly inChunks?: ((response: Response) => ChunkedResponse | undefined) | undefined
   /**
+   * The encoding to use instead of the client's `bytes`, which decoded to `request`. If it is
+   * another array, the handler receives it, and the request that it decodes to.
+   */
+  canonicalize?(request: Request, bytes: Uint8Array): Uint8Array
+  /**
    * `bytes` is the encoded request. Like every bytes field in `request`, it is a view that is valid
    * only until the handler returns. If the handler throws, the call fails with INTERNAL; an
    * InvariantViolation makes the process exit.

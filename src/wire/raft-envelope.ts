@@ -1,7 +1,7 @@
 /**
  * Reads and writes the envelope of a normal Raft entry without touching the operation inside. A
- * put's bytes go from the socket into the Raft log unchanged, and its proposer applies it without
- * decoding it again.
+ * put's canonical bytes go from the socket into the Raft log unchanged, and its proposer applies it
+ * without decoding it again.
  */
 import { type RequestId, requestId } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'

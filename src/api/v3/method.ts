@@ -10,8 +10,11 @@ import type {
   UnaryCall,
   UnaryMethod,
 } from '../../ports/rpc.js'
+import { canonicalEncoder } from '../../wire/canonical.js'
+import { TOO_DEEP_TXN } from '../../wire/client-txn.js'
 import type { Codec } from '../../wire/codec.js'
 import { invalidStringCheck } from '../../wire/invalid-strings.js'
+import { InternalRaftRequest } from '../../wire/raft-request.js'
 import type { Caller } from './access.js'
 import {
   type CheckedMethod,
@@ -74,6 +77,22 @@ const INVALID_STRING: RpcFailure = {
 /** Not proposed as it is. Users whose password was set in another encoding can still log in. */
 const LOGIN_PATH = '/etcdserverpb.Auth/Authenticate'
 
+/** The request types that can enter the Raft log. A range does so only within a transaction. */
+const PROPOSED_TYPES: ReadonlySet<string | undefined> = new Set(
+  Object.entries(InternalRaftRequest.fields)
+    .filter(([operation]) => operation !== 'range')
+    .map(([, { message }]) => message?.().name),
+)
+
+/** Handlers propose the bytes that they receive, so all members must read those in the same way. */
+function canonicalizerOf<Request>(
+  codec: Codec<Request, unknown>,
+): UnaryMethod<Request, unknown>['canonicalize'] | undefined {
+  if (!PROPOSED_TYPES.has(codec.name)) return undefined
+  const encode = canonicalEncoder(codec)
+  return (request, bytes) => (request === TOO_DEEP_TXN ? bytes : encode(bytes))
+}
+
 /** Defines a unary method: the common checks run first, then `handle`. */
 export function unary<Request, Response>(
   context: ServiceContext,
@@ -101,6 +120,7 @@ export function unary<Request, Response>(
     response: codecs.response,
     inParts: codecs.inParts,
     inChunks: codecs.inChunks,
+    canonicalize: canonicalizerOf(codecs.request),
     handle: (request: Request, call: UnaryCall<Response>, bytes: Uint8Array): void => {
       if (hasInvalidString?.(bytes)) {
         call.fail(INVALID_STRING)

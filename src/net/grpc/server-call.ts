@@ -7,6 +7,7 @@ import type {
   RpcMethod,
   StreamCall,
   UnaryCall,
+  UnaryMethod,
 } from '../../ports/rpc.js'
 import { ELEMENTS_UNLIMITED, Reader, TooManyElements } from '../../wire/reader.js'
 import {
@@ -184,7 +185,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
       return
     }
     try {
-      if (method.kind === 'unary') method.handle(request, this, viewOf(bytes, start, end))
+      if (method.kind === 'unary') this.#handleUnary(method, request, viewOf(bytes, start, end))
       else if (method.kind === 'server-stream') method.handle(request, this)
       else this.#requestListener?.onRequest(request)
     } catch (error) {
@@ -302,6 +303,11 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   /** Reports an exception of a handler or a codec, and fails the call with INTERNAL. */
   protected failWithError(error: unknown): void {
     this.fail(failureOfHandler(error, (thrown) => this.host.onError(thrown)))
+  }
+
+  #handleUnary(method: UnaryMethod<unknown, unknown>, request: unknown, sent: Uint8Array): void {
+    const bytes = method.canonicalize?.(request, sent) ?? sent
+    method.handle(bytes === sent ? request : method.request.decode(bytes), this, bytes)
   }
 
   #reserveRequest(bytes: number, elements: number): boolean {
