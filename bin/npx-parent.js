@@ -22,6 +22,8 @@ function exitWithParent() {
     process.kill(process.pid, 'SIGTERM')
   }, POLL_INTERVAL_MS)
   timer.unref()
+  // Under nohup, a hangup ends npx, but must not end the member.
+  if (process.listenerCount('SIGHUP') > 0) process.on('SIGHUP', () => clearInterval(timer))
 }
 
 module.exports = { exitWithParent, isStartedByNpx }
