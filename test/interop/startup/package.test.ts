@@ -2,7 +2,7 @@
 // empty directory without install scripts; a member is started from there, queried through both
 // APIs, and stopped by SIGTERM.
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -11,6 +11,7 @@ import { describeWith } from '../support/requirements.js'
 
 /** TypeScript 5 still has the module resolution that ignores `exports`. */
 const CONSUMER_TOOLS = ['typescript@5.9.3', 'esbuild@0.28.2']
+const TEST_RUNNERS = ['jest@30.5.2', 'mocha@12.0.3']
 
 const run = (cwd: string, command: string, ...words: string[]) =>
   spawnSync(command, words, { cwd, encoding: 'utf8' })
@@ -25,7 +26,14 @@ describeWith(['daemon'], 'the packed package', () => {
     const [tarball = ''] = readdirSync(directory)
     writeFileSync(join(directory, 'package.json'), '{"name":"try","version":"1.0.0"}')
     const install = ['install', '--ignore-scripts', '--no-audit', '--prefer-offline']
-    const { status, stderr } = run(directory, 'npm', ...install, `./${tarball}`, ...CONSUMER_TOOLS)
+    const { status, stderr } = run(
+      directory,
+      'npm',
+      ...install,
+      `./${tarball}`,
+      ...CONSUMER_TOOLS,
+      ...TEST_RUNNERS,
+    )
     expect(status, stderr).toBe(0)
     expect(stderr).not.toContain('EBADENGINE')
   }, 600_000)
@@ -107,6 +115,32 @@ describeWith(['daemon'], 'the packed package', () => {
     })`
     const { stdout, stderr } = run(directory, process.execPath, '--eval', withMember)
     expect(stdout, stderr).toBe('bundled\n')
+  })
+
+  const jest = ['node_modules/jest/bin/jest.js', '--testTimeout=90000', '--transform={}']
+  const vitest = [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', '--globals']
+  test.each([
+    ['Jest with CommonJS', 'jest.test.cjs', 'test', jest],
+    ['Jest with ESM', 'jest.test.mjs', 'test', ['--experimental-vm-modules', ...jest]],
+    ['Vitest', 'vitest.test.mjs', 'test', [...vitest, '--testTimeout=90000']],
+    ['Mocha', 'mocha.test.mjs', 'it', ['node_modules/mocha/bin/mocha.js', '--timeout=90000']],
+    ['node:test', 'node.test.cjs', "require('node:test')", ['--test']],
+  ])('works under %s, which then exits by itself', (_runner, file, define, words) => {
+    cpSync(join(import.meta.dirname, 'user-scenario.cjs'), join(directory, 'scenario.cjs'))
+    const imports = file.endsWith('.mjs')
+      ? `import { Etcd, TestCluster } from 'etcd-server'
+        import { connect } from 'etcd-server/client'
+        import scenario from './scenario.cjs'`
+      : `const { Etcd, TestCluster } = require('etcd-server')
+        const { connect } = require('etcd-server/client')
+        const scenario = require('./scenario.cjs')`
+    const call = `scenario({ Etcd, TestCluster, connect }, '${file}.etcd')`
+    writeFileSync(join(directory, file), `${imports}\n${define}('etcd', () => ${call})`)
+    const options = { cwd: directory, encoding: 'utf8', timeout: 150_000 } as const
+    const { status, stdout, stderr } = spawnSync(process.execPath, [...words, file], options)
+    expect(status, stdout + stderr).toBe(0)
+    expect(stderr).not.toContain('Jest environment')
+    expect(readdirSync(join(directory, `${file}.etcd`))).toContain('member')
   })
 
   test('has the alert rules', () => {
