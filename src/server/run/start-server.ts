@@ -214,6 +214,8 @@ export async function startServer(server: ServerParts): Promise<void> {
     releaseMemoryWhenIdle({ member, clock: server.clock, timers: server.timers, heapRoom })
   }
   server.health.setStatus('', 'SERVING')
+  // Testcontainers waits for this line of etcd's.
+  server.log.info('grpc service status changed', { service: '', status: 'SERVING' })
   server.log.info('ready to serve client requests')
 }
 

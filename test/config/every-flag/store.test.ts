@@ -101,7 +101,10 @@ test('--bootstrap-defrag-threshold-megabytes skips a defragmentation below the t
 })
 
 test('--experimental-stop-grpc-service-on-defrag changes the gRPC health status', async () => {
-  const { client, line } = await startWith(['--experimental-stop-grpc-service-on-defrag'])
+  const { client, lines } = await startWith(['--experimental-stop-grpc-service-on-defrag'])
   await client.rpc.call(METHODS.defragment, {})
-  await line('grpc service status changed')
+  const changes = lines.filter(({ message }) => message === 'grpc service status changed')
+  // Testcontainers waits for the first line.
+  expect(changes[0]?.fields).toEqual({ service: '', status: 'SERVING' })
+  expect(changes.map(({ fields }) => fields.reason)).toContain('defrag is active')
 })
