@@ -34,7 +34,11 @@ export interface AuditEntry {
 export interface AuditSink {
   readonly level: AuditLevel
   readonly nowMs: () => number
-  readonly write: (entry: AuditEntry) => void
+  /**
+   * Calls `respond` when the client may learn the outcome: at once, or in the blocking mode when
+   * the line would survive a crash of the process.
+   */
+  readonly write: (entry: AuditEntry, respond?: () => void) => void
   /** Whether calls must be rejected for now, because they could not be logged. */
   readonly isBlocked: () => boolean
 }

@@ -12,7 +12,7 @@ import {
   type Requester,
 } from '../../net/http1/response/reply.js'
 import type { HeaderList } from '../../net/http1/response/send.js'
-import type { AuditSink } from '../../ports/audit.js'
+import type { AuditEntry, AuditSink } from '../../ports/audit.js'
 import type { CertificateNames } from './authorization.js'
 import { KEYS_PREFIX } from './key-request.js'
 
@@ -51,18 +51,24 @@ class AuditedRequest {
   }
 
   /** The status is 0 if the client disconnected before the response. */
-  end(status: number, error = '', revision = 0): void {
-    if (this.#isDone) return
+  end(status: number, error = '', revision = 0, respond?: () => void): void {
+    const entry = this.#isDone ? undefined : this.#entryOf(status, error, revision)
     this.#isDone = true
-    const { level, nowMs, write } = this.#sink
+    if (entry === undefined) respond?.()
+    else this.#sink.write(entry, respond)
+  }
+
+  /** Undefined if the audit level excludes the request. */
+  #entryOf(status: number, error: string, revision: number): AuditEntry | undefined {
+    const { level, nowMs } = this.#sink
     const isKey = this.#path.startsWith(KEYS_PREFIX)
     // For keys, 403 also reports errors such as "Not a file".
     const isDenied = status === 401 || (status === 403 && !isKey)
     const isRead = this.#method === 'GET' || this.#method === 'HEAD'
-    if (!isDenied && (level === 'denied' || (level === 'write' && isRead))) return
+    if (!isDenied && (level === 'denied' || (level === 'write' && isRead))) return undefined
     const [, endpoint = this.#path, name = ''] = NAMED_RESOURCE.exec(this.#path) ?? []
     const key = this.#path.slice(KEYS_PREFIX.length, KEYS_PREFIX.length + KEY_LENGTH_MAX)
-    write({
+    return {
       method: `${this.#method} ${isKey ? KEYS_PREFIX : endpoint.slice(0, NAME_LENGTH_MAX)}`,
       user: this.user.slice(0, NAME_LENGTH_MAX),
       certificate: this.#certificate,
@@ -73,7 +79,7 @@ class AuditedRequest {
       error,
       revision,
       durationMs: nowMs() - this.#startedMs,
-    })
+    }
   }
 }
 
@@ -115,8 +121,9 @@ class AuditedReply implements Reply {
   }
 
   send(status: number, baseHeaders: HeaderList, more: HeaderList, body: string): void {
-    this.#audited.end(status, messageOf(body))
-    this.#reply.send(status, baseHeaders, more, body)
+    this.#audited.end(status, messageOf(body), 0, () =>
+      this.#reply.send(status, baseHeaders, more, body),
+    )
   }
 
   sendWithIndexes(
@@ -125,8 +132,9 @@ class AuditedReply implements Reply {
     indexes: IndexHeaders,
     body: Body,
   ): void {
-    this.#audited.end(status, '', indexes.etcdIndex)
-    this.#reply.sendWithIndexes(status, baseHeaders, indexes, body)
+    this.#audited.end(status, '', indexes.etcdIndex, () =>
+      this.#reply.sendWithIndexes(status, baseHeaders, indexes, body),
+    )
   }
 
   beginWatch(baseHeaders: HeaderList, indexes: IndexHeaders, listener: ChunkListener): ChunkWriter {
@@ -139,8 +147,23 @@ class AuditedReply implements Reply {
     headers: IndexHeaders | HeaderList,
     listener: ChunkListener,
   ): ChunkWriter {
-    this.#audited.end(200, '', 'etcdIndex' in headers ? headers.etcdIndex : undefined)
-    return this.#reply.beginChunked(baseHeaders, headers, listener)
+    const writer = this.#reply.beginChunked(baseHeaders, headers, listener)
+    let isLogged = false
+    let isWaiting = false
+    this.#audited.end(200, '', 'etcdIndex' in headers ? headers.etcdIndex : 0, () => {
+      isLogged = true
+      if (isWaiting) listener.onDrained()
+    })
+    isWaiting = true
+    // Backpressure holds the response until its line is written.
+    return {
+      get needsDrain() {
+        return !isLogged || writer.needsDrain
+      },
+      flush: () => writer.flush(),
+      write: (text) => writer.write(text),
+      end: (text) => writer.end(text),
+    }
   }
 }
 
@@ -173,7 +196,13 @@ export class V2Audit {
   ): void {
     const audited = new AuditedRequest(this.#sink, method, path, socket)
     this.#requests.set(response, audited)
-    response.once('close', () => audited.end(response.writableEnded ? response.statusCode : 0))
+    // These handlers send their whole response with one call of `end`.
+    const { end } = response
+    response.end = (...parts: unknown[]) => {
+      audited.end(response.statusCode, '', 0, () => Reflect.apply(end, response, parts))
+      return response
+    }
+    response.once('close', () => audited.end(0))
   }
 
   /** Records the user name of a request. The response status shows whether it was accepted. */

@@ -58,6 +58,11 @@ export class JournalSink implements LogSink {
     return bytes.length
   }
 
+  whenWritten(done: () => void): void {
+    if (this.#isConnected) this.#socket?.write('', () => done())
+    else setTimeout(() => this.whenWritten(done), RETRY_MS).unref()
+  }
+
   #connect(): void {
     const socket = connect(this.#path)
     this.#socket = socket

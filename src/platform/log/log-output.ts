@@ -23,6 +23,12 @@ interface LogOutputEvents {
   onResumed(lostLines: number): void
 }
 
+interface PendingLine {
+  /** The part that the sink has not accepted yet. */
+  bytes: Uint8Array
+  readonly onWritten: (() => void) | undefined
+}
+
 const WOULD_BLOCK = Object.assign(new Error('no room'), { code: 'EAGAIN' })
 const isFull = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'EAGAIN'
 
@@ -34,7 +40,7 @@ const isFull = (error: unknown): boolean => (error as NodeJS.ErrnoException).cod
 export class LogOutput {
   readonly #sink: LogSink
   readonly #events: LogOutputEvents
-  readonly #pending: Uint8Array[] = []
+  readonly #pending: PendingLine[] = []
   #pendingBytes = 0
   #lostLines = 0
   /** Lines dropped since the queue was last empty. */
@@ -58,15 +64,20 @@ export class LogOutput {
     return this.#pendingBytes
   }
 
-  /** Every line of the server log and the audit log passes here, so passwords are masked here. */
-  write(line: string): void {
+  /**
+   * Every line of the server log and the audit log passes here, so passwords are masked here.
+   * `onWritten` runs once the kernel has the line. Such a line is never dropped, so the caller must
+   * bound the queue.
+   */
+  write(line: string, onWritten?: () => void): void {
     const bytes = Buffer.from(redactUrlPasswords(line))
     // After one dropped line, drop all until the queue drains: one gap rather than many.
-    if (this.#lostNow > 0 || this.#pendingBytes + bytes.length > PENDING_BYTES_MAX) {
+    const isOverflow = this.#lostNow > 0 || this.#pendingBytes + bytes.length > PENDING_BYTES_MAX
+    if (isOverflow && onWritten === undefined) {
       this.#drop()
       return
     }
-    this.#pending.push(bytes)
+    this.#pending.push({ bytes, onWritten })
     this.#pendingBytes += bytes.length
     if (this.#retry === undefined) this.#drain()
   }
@@ -93,18 +104,23 @@ export class LogOutput {
   #writePending(): unknown {
     let written = 0
     try {
-      for (let bytes = this.#pending[0]; bytes !== undefined; bytes = this.#pending[written]) {
+      for (let line = this.#pending[0]; line !== undefined; line = this.#pending[written]) {
+        const { bytes } = line
         const taken = this.#sink.write(bytes)
         if (taken === 0) return WOULD_BLOCK
         this.#pendingBytes -= taken
-        if (taken < bytes.length) this.#pending[written] = bytes.subarray(taken)
+        if (taken < bytes.length) line.bytes = bytes.subarray(taken)
         else written++
       }
       return undefined
     } catch (error) {
       return error
     } finally {
-      this.#pending.splice(0, written)
+      for (const { onWritten } of this.#pending.splice(0, written)) {
+        if (onWritten === undefined) continue
+        if (this.#sink.whenWritten === undefined) onWritten()
+        else this.#sink.whenWritten(onWritten)
+      }
     }
   }
 

@@ -6,6 +6,8 @@ export interface LogSink {
    * Throws system errors, including `EAGAIN`, which also means full.
    */
   write(bytes: Uint8Array): number
+  /** Calls `done` once the kernel has the bytes accepted so far, if `write` does not ensure that. */
+  whenWritten?(done: () => void): void
   /** Waits briefly until the accepted bytes are written, if `write` does not do that. */
   flush?(): void
   /** Releases the file and the thread, if there are any. */

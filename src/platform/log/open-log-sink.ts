@@ -43,6 +43,11 @@ function streamSink(stream: NodeJS.WriteStream, isStderr: boolean): LogSink {
       stream.write(bytes)
       return bytes.length
     },
+    whenWritten(done) {
+      stream.write('', (error) => {
+        if (!error && failure === undefined) done()
+      })
+    },
   }
 }
 

@@ -48,6 +48,8 @@ export class ThreadedFileSink implements LogSink {
   /** Lines of this event-loop iteration, which share one message. */
   readonly #batch: Uint8Array[] = []
   #batchBytes = 0
+  /** Callers of `whenWritten`, oldest first, each with `#accepted` as it was then. */
+  readonly #waiters: { readonly accepted: number; readonly done: () => void }[] = []
   #isStalled = false
   #failure: string | undefined
 
@@ -72,6 +74,11 @@ export class ThreadedFileSink implements LogSink {
       if (!this.#isStalled) this.#isStalled = !this.#awaitWritten(lagBytes, WRITE_WAIT_MS)
     } else if (this.#batch.length === 1) setImmediate(() => this.#sendBatch())
     return bytes.length
+  }
+
+  whenWritten(done: () => void): void {
+    if (!this.#isReady) done()
+    else if (this.#waiters.push({ accepted: this.#accepted, done }) === 1) this.#releaseWaiters()
   }
 
   flush(): void {
@@ -104,6 +111,7 @@ export class ThreadedFileSink implements LogSink {
     this.#worker.on('error', () => undefined)
     this.#worker.once('exit', () => {
       this.#isReady = false
+      Atomics.notify(this.#written, 0)
     })
     this.#worker.unref()
   }
@@ -119,6 +127,21 @@ export class ThreadedFileSink implements LogSink {
     }
     this.#batchBytes = 0
     this.#worker?.postMessage(chunk)
+  }
+
+  /** Without a worker, there is nothing left to wait for. */
+  #releaseWaiters(): void {
+    const waiters = this.#waiters
+    const written = Atomics.load(this.#written, 0)
+    const firstUnwritten = this.#isReady
+      ? waiters.findIndex(({ accepted }) => ((accepted - written) | 0) > 0)
+      : -1
+    const released = waiters.splice(0, firstUnwritten === -1 ? waiters.length : firstUnwritten)
+    if (waiters.length > 0) {
+      const progress = Atomics.waitAsync(this.#written, 0, written).value
+      void Promise.resolve(progress).then(() => this.#releaseWaiters())
+    }
+    for (const { done } of released) done()
   }
 
   #unwrittenAfter(written: number): number {

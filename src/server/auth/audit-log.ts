@@ -2,20 +2,22 @@ import type { Metrics } from '../../api/ops/metrics.js'
 import type { AuditConfig } from '../../config/server-config.js'
 import { LogOutput } from '../../platform/log/log-output.js'
 import { openLogSink } from '../../platform/log/open-log-sink.js'
-import type { AuditEntry } from '../../ports/audit.js'
+import type { AuditEntry, AuditSink } from '../../ports/audit.js'
 import type { Log } from '../../ports/log.js'
 
 /** Bytes that may be queued for the disk before calls are rejected (`--audit-log-on-failure`). */
 const QUEUED_BYTES_MAX = 64 * 1024
 
-/** Waiting for each line to be written would cost a thread switch per call. */
+/** Calls are also rejected once responses have waited this long without any line being written. */
+const STALL_MS = 3000
+
+/** Lines are written in batches, which saves a thread switch per call. */
 const LAG_BYTES = 32 * 1024
 
 /** Terminal and bidirectional control characters that JSON.stringify does not escape. */
 const CONTROL_CHARACTERS = /[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
 
-export interface AuditLog {
-  write(entry: AuditEntry): void
+export interface AuditLog extends Pick<AuditSink, 'write'> {
   readonly isBlocked: boolean
   /** Writes the queued lines and closes the file. Call it at shutdown. */
   flush(): void
@@ -55,9 +57,26 @@ export function openAuditLog(
       log.warn('audit log writes have resumed', { 'audit-log': name, 'lost-lines': lostLines }),
   })
   metrics.onScrape(() => metrics.set('etcd_server_audit_lines_lost_total', output.lostLines))
+  let heldCount = 0
+  let progressMs = 0
+  const write = (entry: AuditEntry, respond?: () => void): void => {
+    const line = auditLine(entry, new Date())
+    if (!blocksOnFailure || respond === undefined) {
+      output.write(line)
+      respond?.()
+      return
+    }
+    if (heldCount++ === 0) progressMs = performance.now()
+    output.write(line, () => {
+      heldCount--
+      progressMs = performance.now()
+      respond()
+    })
+  }
   return {
-    write: (entry) => output.write(auditLine(entry, new Date())),
+    write,
     get isBlocked() {
+      if (heldCount > 0 && performance.now() - progressMs > STALL_MS) return true
       return blocksOnFailure && output.waitingBytes > QUEUED_BYTES_MAX
     },
     flush: () => {

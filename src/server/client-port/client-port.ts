@@ -380,7 +380,7 @@ export class ClientPort {
         level: config.audit.level,
         certificateNames: verifiedNames,
         nowMs: () => clock.monotonicMs(),
-        write: (entry) => audit.write(entry),
+        write: audit.write,
         isBlocked: () => audit.isBlocked,
       },
     })

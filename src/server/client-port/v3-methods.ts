@@ -98,7 +98,7 @@ function maybeAudited(
     level: config.audit.level,
     access: context.access,
     nowMs,
-    write: (entry) => audit.write(entry),
+    write: audit.write,
     isBlocked: () => audit.isBlocked,
     checkWatchPermission: (call, request, done) =>
       checkWatchPermission(context, call, request, done),

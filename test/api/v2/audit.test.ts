@@ -12,7 +12,7 @@ afterEach(async () => {
   await server?.app.close()
 })
 
-async function start(level: AuditLevel, isBlocked = () => false) {
+async function start(level: AuditLevel, isBlocked = () => false, held?: (() => void)[]) {
   const entries: AuditEntry[] = []
   server = await createLocalServer({
     audit: {
@@ -20,7 +20,11 @@ async function start(level: AuditLevel, isBlocked = () => false) {
       isBlocked,
       nowMs: () => 0,
       certificateNames: () => ['host-1', 'authority'],
-      write: (entry) => entries.push(entry),
+      write: (entry, respond) => {
+        entries.push(entry)
+        if (held !== undefined && respond !== undefined) held.push(respond)
+        else respond?.()
+      },
     },
   })
   server.sockets.listen(0, '127.0.0.1')
@@ -90,4 +94,19 @@ test('requests fail while the audit log cannot be written', async () => {
   expect(await ask('PUT', '/v2/keys/a', { body: 'value=x' })).toBe(500)
   expect(await ask('PUT', '/v2/auth/enable')).toBe(503)
   expect(entries).toEqual([])
+})
+
+test.each([
+  ['a write', '/v2/keys/a', 'value=1', 201],
+  ['a failed write', '/v2/keys/a?prevExist=true', 'value=1', 404],
+  ['a write with a chunked response', '/v2/keys/a', `value=${'v'.repeat(900_000)}`, 201],
+  ['a new role', '/v2/auth/roles/r', '{"role":"r"}', 201],
+])('the response to %s waits until its line is written', async (_kind, path, body, status) => {
+  const held: (() => void)[] = []
+  const { ask } = await start('write', undefined, held)
+  const response = ask('PUT', path, { body })
+  await expect.poll(() => held.length).toBe(1)
+  expect(await Promise.race([response, ask('GET', '/v2/keys/')])).toBe(200)
+  held[0]?.()
+  expect(await response).toBe(status)
 })

@@ -64,14 +64,35 @@ test.each([
   await expect.poll(called).toEqual(wanted)
 })
 
-test.each([
-  ['--audit-log-on-failure=block', true],
-  ['--audit-log-on-failure=drop', false],
-])('%s', async (flag, isRefused) => {
-  const { client } = await startWith(['--audit-log=/dev/full', flag])
+test('--audit-log-on-failure=drop serves requests that cannot be logged', async () => {
+  const { client } = await startWith(['--audit-log=/dev/full', '--audit-log-on-failure=drop'])
   const key = 'k'.repeat(1000)
-  const failures: unknown[] = []
-  for (let at = 0; at < 200 && failures.length === 0; at++)
-    await client.put(key, 'v').catch((error: unknown) => failures.push(error))
-  expect(failures.length > 0).toBe(isRefused)
+  for (let at = 0; at < 200; at++) await client.put(key, 'v')
+  expect(await client.get(key)).toMatchObject({ version: 200 })
+})
+
+test('--audit-log-on-failure=block acknowledges nothing that cannot be logged', async () => {
+  const { client } = await startWith(['--audit-log=/dev/full', '--audit-log-on-failure=block'])
+  const outcomes: string[] = []
+  const put = () => {
+    void client
+      .put('k', 'v')
+      .then(() => 'acknowledged', String)
+      .then((text) => outcomes.push(text))
+    return outcomes.join()
+  }
+  await expect.poll(put, { interval: 200 }).toContain('audit log cannot be written')
+  expect(outcomes).not.toContain('acknowledged')
+})
+
+test('--audit-log-on-failure=block writes each line before the response', async () => {
+  const file = join(createDirectory(), 'audit.log')
+  const { client } = await startWith([`--audit-log=${file}`, '--audit-log-on-failure=block'])
+  const caller = async (_: unknown, number: number) => {
+    for (let at = 0; at < 100; at++) {
+      await client.put(`${number}/${at}`, 'v')
+      expect(readFileSync(file).includes(`"${number}/${at}"`)).toBe(true)
+    }
+  }
+  await Promise.all(Array.from({ length: 8 }, caller))
 })

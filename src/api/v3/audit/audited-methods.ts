@@ -3,7 +3,7 @@
  * wrapper is outside the authorization checks, so rejected calls are logged too.
  */
 import { GRPC_CODES } from '../../../base/net/grpc-codes.js'
-import type { AuditedRange, AuditSink } from '../../../ports/audit.js'
+import type { AuditEntry, AuditedRange, AuditSink } from '../../../ports/audit.js'
 import type {
   CallContext,
   RequestListener,
@@ -14,7 +14,7 @@ import type {
 } from '../../../ports/rpc.js'
 import type { WatchCreateRequest, WatchRequest } from '../../../wire/rpc.js'
 import type { Access } from '../access.js'
-import { observedCall } from '../observed-call.js'
+import { interceptedCall } from '../observed-call.js'
 import { auditedNames, auditedRanges } from './audited-keys.js'
 
 interface AuditOptions extends AuditSink {
@@ -72,15 +72,21 @@ class AuditedCall {
     return typeof caller === 'string' ? undefined : caller.username
   }
 
-  end(failure: RpcFailure | undefined, response?: unknown): void {
-    if (this.#isDone) return
+  end(failure: RpcFailure | undefined, response?: unknown, respond?: () => void): void {
+    const entry = this.#isDone ? undefined : this.#entryOf(failure, response)
     this.#isDone = true
-    const { level, nowMs, write } = this.#options
+    if (entry === undefined) respond?.()
+    else this.#options.write(entry, respond)
+  }
+
+  /** Undefined if the audit level excludes the call. */
+  #entryOf(failure: RpcFailure | undefined, response: unknown): AuditEntry | undefined {
+    const { level, nowMs } = this.#options
     const denied = failure !== undefined && isDenied(failure)
     if (level === 'denied' ? !denied : level === 'write' && READS.has(this.#method) && !denied)
-      return
+      return undefined
     const { header } = (response ?? {}) as { readonly header?: { readonly revision?: number } }
-    write({
+    return {
       method: this.#method,
       user: this.#claimed || (this.#user ?? this.#userNow() ?? ''),
       certificate: this.#call.peerCertificate?.commonName ?? '',
@@ -91,7 +97,7 @@ class AuditedCall {
       error: failure?.message ?? '',
       revision: header?.revision ?? 0,
       durationMs: nowMs() - this.#startedMs,
-    })
+    }
   }
 }
 
@@ -99,7 +105,8 @@ class AuditedCall {
 const observed = <Call extends UnaryCall<unknown> | StreamCall<unknown>>(
   call: Call,
   audited: AuditedCall,
-): Call => observedCall(call, (failure, response) => audited.end(failure, response))
+): Call =>
+  interceptedCall(call, (failure, response, respond) => audited.end(failure, response, respond))
 
 /** Audits each create request of a Watch stream as its own line. */
 function auditWatches(

@@ -32,7 +32,10 @@ function audited(level: AuditLevel, isBlocked = false, table = local.methods) {
     nowMs: () => 0,
     isBlocked: () => isBlocked,
     access: { authenticate: () => ({ username: 'ann', authRevision: 1 }) },
-    write: (entry) => entries.push(entry),
+    write: (entry, respond) => {
+      entries.push(entry)
+      respond?.()
+    },
     checkWatchPermission: (_call, _request, done) =>
       done({ status: 7, message: 'etcdserver: permission denied' }),
   })
