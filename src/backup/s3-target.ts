@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { homedir } from 'node:os'
 import { failureText } from '../base/failure-text.js'
+import { createS3Agent } from '../platform/tls/s3-agent.js'
 import type { BackupTarget } from './backup-target.js'
 import { parseBackupName } from './file-names.js'
 import { ReadBack } from './read-back.js'
@@ -39,7 +40,11 @@ export async function openS3Target(location: string, member?: string): Promise<B
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
     // Without timeouts, an unresponsive server would block the request, and shutdown, forever.
-    requestHandler: { connectionTimeout: CONNECT_TIMEOUT_MS, socketTimeout: SOCKET_TIMEOUT_MS },
+    requestHandler: {
+      connectionTimeout: CONNECT_TIMEOUT_MS,
+      socketTimeout: SOCKET_TIMEOUT_MS,
+      httpsAgent: createS3Agent(),
+    },
   })
   return new S3Target({ sdk, client, location: parsed, member })
 }

@@ -36,6 +36,7 @@ export const PACKAGE_BY_PATH: ReadonlyMap<string, string> = new Map([
   ['server/client-port/http-app.ts', 'embed'],
   ['server/listeners/limit-warning.ts', 'embed'],
   ['server/peer-port/peer-port.ts', 'embed'],
+  ['platform/tls/certificate-file.ts', 'embed'],
   ['platform/tls/reloaded-pair.ts', 'embed'],
   ['platform/tls/revocation-list.ts', 'embed'],
   ['platform/tls/trusted-cas.ts', 'embed'],

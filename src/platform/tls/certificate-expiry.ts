@@ -1,4 +1,4 @@
-import { certificatesIn } from './certificate-path.js'
+import { certificatesIn } from './certificate-file.js'
 import type { CertificatePair } from './reloaded-pair.js'
 
 const expiries = new WeakMap<CertificatePair, number>()

@@ -1,6 +1,8 @@
 import { isIP } from 'node:net'
 import type { PeerCertificate } from 'node:tls'
 import { addressesOf, nameOf } from '../dns/resolve-host.js'
+import { parseCertificate } from './certificate.js'
+import { addressText, type GeneralNames } from './general-names.js'
 
 /** The subject names of a certificate. */
 export interface CertificateNames {
@@ -32,17 +34,24 @@ function canonicalAddress(address: string): string {
   return halves.flatMap((half) => [half >> 8, half & 0xff]).join('.')
 }
 
+/** Not `subjectaltname`: OpenSSL finds names that Go skips, and that no constraint has checked. */
+function alternativeNames({ raw }: PeerCertificate): GeneralNames | undefined {
+  try {
+    return parseCertificate(raw).names
+  } catch {
+    return undefined
+  }
+}
+
 /** The names in the remote side's certificate; `undefined` if it presented none. */
 export function namesOf(certificate: PeerCertificate): CertificateNames | undefined {
   if (Object.keys(certificate).length === 0) return undefined
-  const alternatives = (certificate.subjectaltname ?? '').split(', ')
-  const among = (prefix: string): string[] =>
-    alternatives.filter((one) => one.startsWith(prefix)).map((one) => one.slice(prefix.length))
+  const { dns = [], ip = [] } = alternativeNames(certificate) ?? {}
   const { CN } = (certificate.subject ?? {}) as { CN?: string | string[] }
   return {
     commonName: (Array.isArray(CN) ? CN.at(-1) : CN) ?? '',
-    dnsNames: among('DNS:'),
-    ipAddresses: among('IP Address:').map(canonicalAddress),
+    dnsNames: dns,
+    ipAddresses: ip.map(addressText).map(canonicalAddress),
   }
 }
 
@@ -53,7 +62,8 @@ const HOST_PATTERN = new RegExp(`^(?:\\*\\.)?${LABELS}$`)
 /** `*.example.com` covers one label, and so does `*.etcd`. Malformed names must be equal. */
 function matchesName(pattern: string, host: string): boolean {
   const [wanted, written] = [pattern.toLowerCase(), host.toLowerCase()]
-  if (!HOST_PATTERN.test(pattern) || !HOST_NAME.test(host)) return host !== '' && wanted === written
+  if (!HOST_PATTERN.test(pattern) || !HOST_NAME.test(host))
+    return !['', '.'].includes(host) && wanted === written
   const given = written.replace(/\.$/, '')
   if (!wanted.startsWith('*.')) return wanted === given
   const dot = given.indexOf('.')

@@ -3,7 +3,6 @@
  * only one issuer of each certificate, which it picks by key identifiers and serial numbers, so it
  * rejects certificates under a renewed or cross-signed CA. It also accepts some that Go rejects.
  */
-import { X509Certificate } from 'node:crypto'
 import { failureText } from '../../base/failure-text.js'
 import { type Certificate, parseCertificate } from './certificate.js'
 import { hasValidPolicies } from './certificate-policies.js'
@@ -15,16 +14,24 @@ const USAGES = { any: '551d2500', server: '2b06010505070301', client: '2b0601050
 /** Limit of signature checks per certificate, because the chain is untrusted input. */
 const SIGNATURE_CHECKS_MAX = 100
 
-/** Parses every certificate in a PEM string with OpenSSL. Throws if one is malformed. */
-export function certificatesIn(pem: string): readonly X509Certificate[] {
-  const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? []
-  return blocks.map((block) => new X509Certificate(block))
+/** What a leaf certificate is used for. */
+export type Usage = 'server' | 'client'
+
+/** Whether a list of extended key usages covers this one. */
+export const namesUsage = (oids: readonly string[], usage: Usage): boolean =>
+  oids.includes(USAGES[usage]) || oids.includes(USAGES.any)
+
+/** A trusted certificate. */
+export interface Anchor extends Certificate {
+  readonly trustedFor: readonly Usage[]
 }
 
+/** Go rejects such a number everywhere. We allow it in an anchor, where it has no meaning. */
+export const NEGATIVE_SERIAL = 'x509: negative serial number'
+
 export interface PathOptions {
-  readonly anchors: readonly Certificate[]
-  /** What the leaf is used for. */
-  readonly usage: 'server' | 'client'
+  readonly anchors: readonly Anchor[]
+  readonly usage: Usage
   readonly nowMs: number
 }
 
@@ -40,18 +47,25 @@ const problem = (text: string, kind: PathProblem['kind'] = 'invalid'): PathProbl
   kind,
   reason: `tls: failed to verify certificate: x509: ${text}`,
 })
-export const UNKNOWN_AUTHORITY = problem(
-  'certificate signed by unknown authority',
-  'unknown-authority',
-)
+const UNKNOWN_AUTHORITY = problem('certificate signed by unknown authority', 'unknown-authority')
+
+function parsePresented(presented: readonly Buffer[], anchors: readonly Anchor[]): Certificate[] {
+  return presented.map((der, at) => {
+    const anchor = anchors.find(({ raw }) => raw.equals(der))
+    const certificate = anchor ?? parseCertificate(der)
+    if (certificate.hasNegativeSerial && anchor === undefined) throw new Error(NEGATIVE_SERIAL)
+    if (!hasSupportedKey(certificate) && at === 0)
+      throw new Error('unsupported type or size of public key')
+    return certificate
+  })
+}
 
 /** Verifies the DER certificates that a peer has presented, leaf first. Never throws. */
 export function verifyPath(presented: readonly Buffer[], options: PathOptions): PathOutcome {
+  const anchors = options.anchors.filter(({ trustedFor }) => trustedFor.includes(options.usage))
   let certificates: readonly Certificate[]
   try {
-    certificates = presented.map(parseCertificate)
-    if (certificates[0] !== undefined && !hasSupportedKey(certificates[0]))
-      throw new Error('unsupported type or size of public key')
+    certificates = parsePresented(presented, anchors)
   } catch (error) {
     return { kind: 'invalid', reason: `tls: failed to parse certificate: ${failureText(error)}` }
   }
@@ -59,7 +73,7 @@ export function verifyPath(presented: readonly Buffer[], options: PathOptions): 
   if (leaf === undefined) return UNKNOWN_AUTHORITY
   const invalid = ownProblem(leaf, 0, options.nowMs)
   if (invalid !== undefined) return invalid
-  if (options.anchors.some(({ raw }) => raw.equals(leaf.raw))) return checkChain([leaf], options)
+  if (anchors.some((anchor) => anchor === leaf)) return checkChain([leaf], options)
 
   let checksLeft = SIGNATURE_CHECKS_MAX
   /** A complete chain that was rejected explains more than an issuer that was. */
@@ -67,7 +81,7 @@ export function verifyPath(presented: readonly Buffer[], options: PathOptions): 
   let issuerProblem: PathProblem | undefined
   const extend = (chain: readonly Certificate[], last: Certificate): PathOutcome | undefined => {
     for (const [candidates, isAnchor] of [
-      [options.anchors, true],
+      [anchors, true],
       [intermediates, false],
     ] as const) {
       for (const issuer of candidates) {
@@ -94,7 +108,7 @@ const isSame = (a: Certificate, b: Certificate): boolean =>
 
 /** Certificates before version 3 have no extensions, and are CAs only if they are trusted. */
 const mayIssue = ({ isCa, maySign, version }: Certificate, isAnchor: boolean): boolean =>
-  maySign && (isCa ?? (isAnchor && version < 3))
+  maySign !== false && (isCa ?? (isAnchor && version < 3))
 
 const goTime = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+Z$/, 'Z')
 
@@ -125,7 +139,7 @@ function ownProblem(
 function checkChain(chain: readonly Certificate[], { usage }: PathOptions): PathOutcome {
   if (!hasValidPolicies(chain)) return problem('no valid chains built: invalid policies')
   const allowsUsage = ({ usages }: Certificate): boolean =>
-    usages.length === 0 || usages.includes(USAGES[usage]) || usages.includes(USAGES.any)
+    usages.length === 0 || namesUsage(usages, usage)
   if (!chain.every(allowsUsage)) return problem('certificate specifies an incompatible key usage')
   const badName = nameConstraintProblem(chain)
   if (badName === undefined) return { kind: 'valid', chain }

@@ -1,75 +1,44 @@
-/** Verifies certificate signatures with `node:crypto`, for the algorithms that Go allows. */
-import { constants, createPublicKey, type KeyObject, verify } from 'node:crypto'
+/** Restricts keys and signature algorithms to those of Go. `node:crypto` does the verification. */
 import { type Certificate, KEY_TYPES } from './certificate.js'
-import { DER, DerValue } from './der.js'
+import { DER } from './der.js'
 
-interface Algorithm {
-  readonly keyType: 'rsa' | 'ec' | 'ed25519'
-  readonly hash: string | null
-  readonly isPss?: true
-}
-
-/** By OID in hex. MD5, SHA-1 and SHA-224 are absent on purpose. */
-const ALGORITHMS = new Map<string, Algorithm>([
-  ['2a864886f70d01010b', { keyType: 'rsa', hash: 'sha256' }],
-  ['2a864886f70d01010c', { keyType: 'rsa', hash: 'sha384' }],
-  ['2a864886f70d01010d', { keyType: 'rsa', hash: 'sha512' }],
-  ['2a8648ce3d040302', { keyType: 'ec', hash: 'sha256' }],
-  ['2a8648ce3d040303', { keyType: 'ec', hash: 'sha384' }],
-  ['2a8648ce3d040304', { keyType: 'ec', hash: 'sha512' }],
-  ['2b6570', { keyType: 'ed25519', hash: null }],
-])
-const RSA_PSS = '2a864886f70d01010a'
-const PSS_HASH_TAG = 0xa0
-const PSS_HASHES = new Map([
-  ['608648016503040201', 'sha256'],
-  ['608648016503040202', 'sha384'],
-  ['608648016503040203', 'sha512'],
-])
+/** RSA and ECDSA with SHA-256, SHA-384 or SHA-512, by OID in hex. Weaker hashes are absent. */
+const RSA_OR_ECDSA = /^(?:2a864886f70d01010[bcd]|2a8648ce3d04030[234])$/
+/** RSA-PSS with one of those hashes for both message and mask, and a salt of the hash's size. */
+const RSA_PSS = Object.entries({ '01': '20', '02': '30', '03': '40' }).map(([hash, saltBytes]) => {
+  const hashId = `30..06096086480165030402${hash}(?:0500)?`
+  const mask = `30..06092a864886f70d010108${hashId}`
+  const parameters = `a0..${hashId}a1..${mask}a2030201${saltBytes}(?:a303020101)?`
+  return new RegExp(`^06092a864886f70d01010a30..${parameters}$`)
+})
 const RSA_BITS_MIN = 1024
 /** A larger key would make a handshake expensive. */
 const RSA_BITS_MAX = 8192
+const RSA_EXPONENT_MAX = 2 ** 31 - 1
 
-function algorithmOf({ algorithm }: Certificate): Algorithm | undefined {
-  const [id, parameters] = algorithm.children(DER.sequence)
-  if (id?.hex !== RSA_PSS) return ALGORITHMS.get(id?.hex ?? '')
-  const hashId = parameters?.children(DER.sequence)[0]?.children(PSS_HASH_TAG)[0]
-  const hash = PSS_HASHES.get(hashId?.children(DER.sequence)[0]?.hex ?? '')
-  return hash === undefined ? undefined : { keyType: 'rsa', hash, isPss: true }
+/** Whether Go verifies signatures of the kind that this certificate has. */
+export function hasSupportedAlgorithm({ algorithm }: Certificate): boolean {
+  const id = algorithm.first(DER.sequence).hex
+  if (id === KEY_TYPES.ed25519) return algorithm.children(DER.sequence).length === 1
+  return RSA_OR_ECDSA.test(id) || RSA_PSS.some((pattern) => pattern.test(algorithm.hex))
 }
 
-/** The size of the certificate's RSA key; undefined for other keys. Throws if it is malformed. */
-export function rsaBitsOf({ keyType, publicKey }: Certificate): number | undefined {
-  const [, key] = DerValue.of(publicKey).children(DER.sequence)
-  if (key === undefined || keyType !== KEY_TYPES.rsa) return undefined
-  const [modulus] = DerValue.of(key.content.subarray(1)).children(DER.sequence)
-  return BigInt(`0x0${modulus?.hex ?? ''}`).toString(2).length
+/** Whether Go accepts this type and size of key. Throws if the key is invalid. */
+export function hasSupportedKey({ keyType, rsa, x509 }: Certificate): boolean {
+  if (!Object.values(KEY_TYPES).includes(keyType)) return false
+  // This checks that a point is on its curve.
+  void x509().publicKey
+  if (rsa === undefined) return true
+  const { bits, exponent } = rsa
+  if (exponent < 3 || exponent > RSA_EXPONENT_MAX) return false
+  return bits >= RSA_BITS_MIN && bits <= RSA_BITS_MAX
 }
-
-/** Whether Go accepts this type and size of key. Throws if the key is malformed. */
-export function hasSupportedKey(certificate: Certificate): boolean {
-  const bits = rsaBitsOf(certificate)
-  if (bits !== undefined) return bits >= RSA_BITS_MIN && bits <= RSA_BITS_MAX
-  return certificate.keyType === KEY_TYPES.ec || certificate.keyType === KEY_TYPES.ed25519
-}
-
-/** Importing a key costs more than a verification, and the trusted CAs are used repeatedly. */
-const keys = new WeakMap<Certificate, KeyObject>()
 
 /** Whether the key of `issuer` has signed the certificate. Never throws. */
 export function isSignedBy(certificate: Certificate, issuer: Certificate): boolean {
   try {
-    const algorithm = algorithmOf(certificate)
-    if (algorithm === undefined || !hasSupportedKey(issuer)) return false
-    const key =
-      keys.get(issuer) ?? createPublicKey({ key: issuer.publicKey, format: 'der', type: 'spki' })
-    keys.set(issuer, key)
-    if (key.asymmetricKeyType !== algorithm.keyType) return false
-    const padding = algorithm.isPss && {
-      padding: constants.RSA_PKCS1_PSS_PADDING,
-      saltLength: constants.RSA_PSS_SALTLEN_DIGEST,
-    }
-    return verify(algorithm.hash, certificate.signed, { key, ...padding }, certificate.signature)
+    if (!hasSupportedAlgorithm(certificate) || !hasSupportedKey(issuer)) return false
+    return certificate.x509().verify(issuer.x509().publicKey)
   } catch {
     return false
   }

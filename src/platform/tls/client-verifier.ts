@@ -1,9 +1,9 @@
 import type { TLSSocket } from 'node:tls'
 import type { Certificate } from './certificate.js'
 import { type AllowedNames, nameProblem, namesOf } from './certificate-names.js'
-import { type PathOutcome, timeProblem, verifyPath } from './certificate-path.js'
+import { timeProblem, verifyPath } from './certificate-path.js'
 import { ALERT, type Alert } from './handshake-alert.js'
-import { presentedChain } from './peer-chain.js'
+import { linkedChain, presentedChain, presentedChainLeaks } from './peer-chain.js'
 import type { RevocationList } from './revocation-list.js'
 import type { Trust } from './trusted-cas.js'
 
@@ -21,6 +21,8 @@ const ALERTS = {
 
 /** What an open connection needs to know of its verified chain. */
 interface VerifiedClient {
+  /** The certificates from which the chain was built, in DER. */
+  readonly certificates: readonly Buffer[]
   readonly commonNames: readonly string[]
   readonly firstToExpire: Pick<Certificate, 'notBeforeMs' | 'notAfterMs'>
 }
@@ -33,6 +35,8 @@ export const verifiedCommonNames = (socket: TLSSocket): readonly string[] =>
 interface ClientRules extends AllowedNames {
   /** The trusted CAs for the next handshake. */
   readonly trust: () => Trust
+  /** Whether `hasIssuerCycle` held for any TLS context. A handshake may outlast a reload. */
+  readonly hasHadIssuerCycle: () => boolean
   readonly revocationList: RevocationList | undefined
 }
 
@@ -55,12 +59,13 @@ export class ClientVerifier {
       const alert = isTls13 ? ALERT.certificateRequired : ALERT.handshakeFailure
       return { reason: "tls: client didn't provide a certificate", alert }
     }
-    const outcome = this.#verifyChain(socket)
-    if (outcome.kind !== 'valid') return { reason: outcome.reason, alert: ALERTS[outcome.kind] }
-    const badName = nameProblem(names, this.#rules)
-    if (badName !== undefined) return { reason: badName, alert: ALERT.badCertificate }
-    const reason = this.#rules.revocationList?.problem(presentedChain(socket))
-    return reason === undefined ? undefined : { reason, alert: ALERT.certificateRevoked }
+    // The linked chain nearly always suffices, but only the presented one justifies a rejection.
+    const triesLinked = presentedChainLeaks() && !this.#rules.hasHadIssuerCycle()
+    const isAccepted = triesLinked && this.#verifyChain(socket, linkedChain(socket)) === undefined
+    const failure = isAccepted ? undefined : this.#verifyChain(socket, presentedChain(socket))
+    if (failure !== undefined) return failure
+    const reason = nameProblem(names, this.#rules)
+    return reason === undefined ? undefined : { reason, alert: ALERT.badCertificate }
   }
 
   /**
@@ -71,29 +76,32 @@ export class ClientVerifier {
     const verified = verifiedClients.get(socket)
     if (verified === undefined) return undefined
     const hasExpired = timeProblem(verified.firstToExpire, Date.now()) !== undefined
-    if (hasExpired || this.#rules.trust().sinceMs > sinceMs) {
-      const outcome = this.#verifyChain(socket)
-      if (outcome.kind !== 'valid') return outcome.reason
-    }
-    return this.#rules.revocationList?.problem(presentedChain(socket))
+    const { certificates } = verified
+    const isRevoked = this.#rules.revocationList?.problem(certificates) !== undefined
+    if (!hasExpired && !isRevoked && this.#rules.trust().sinceMs <= sinceMs) return undefined
+    const failure = this.#verifyChain(socket, certificates)
+    return failure && this.#verifyChain(socket, presentedChain(socket)) && failure.reason
   }
 
-  #verifyChain(socket: TLSSocket): PathOutcome {
+  #verifyChain(
+    socket: TLSSocket,
+    certificates: readonly Buffer[],
+  ): VerificationFailure | undefined {
     const anchors = this.#rules.trust().parsed
-    const outcome = verifyPath(presentedChain(socket), {
-      anchors,
-      usage: 'client',
-      nowMs: Date.now(),
-    })
-    // This replaces OpenSSL's verdict for everything that serves the connection.
-    socket.authorized = outcome.kind === 'valid'
-    if (outcome.kind !== 'valid') return outcome
+    const outcome = verifyPath(certificates, { anchors, usage: 'client', nowMs: Date.now() })
+    if (outcome.kind !== 'valid') return { reason: outcome.reason, alert: ALERTS[outcome.kind] }
+    const reason = this.#rules.revocationList?.problem(certificates)
+    if (reason !== undefined) return { reason, alert: ALERT.certificateRevoked }
     const { chain } = outcome
     const { notBeforeMs, notAfterMs } = chain.reduce((a, b) =>
       b.notAfterMs < a.notAfterMs ? b : a,
     )
     const commonNames = chain.map(({ commonName }) => commonName)
-    verifiedClients.set(socket, { commonNames, firstToExpire: { notBeforeMs, notAfterMs } })
-    return outcome
+    verifiedClients.set(socket, {
+      certificates,
+      commonNames,
+      firstToExpire: { notBeforeMs, notAfterMs },
+    })
+    return undefined
   }
 }

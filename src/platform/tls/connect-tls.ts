@@ -1,11 +1,12 @@
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
 import { decodePem } from '../fs/text-file.js'
-import { parseCertificates } from './certificate.js'
-import { UNKNOWN_AUTHORITY, verifyPath } from './certificate-path.js'
+import { unusableCertificates } from './certificate-file.js'
+import { verifyPath } from './certificate-path.js'
 import { UNVERIFIED_CODE } from './handshake-error.js'
 import { linkedChain, presentedChain } from './peer-chain.js'
 import { serverNameProblem } from './server-name.js'
 import { systemCas } from './system-cas.js'
+import { Trust } from './trusted-cas.js'
 
 /**
  * The options for OpenSSL, and for a `secureContext` that is passed to `connectTls`. They trust no
@@ -13,22 +14,36 @@ import { systemCas } from './system-cas.js'
  */
 export const withoutCas = <Options extends Pick<ConnectionOptions, 'ca'>>(
   options: Options,
-): Options => (options.ca ? { ...options, ca: [] } : options)
+): Options => ({ ...options, ca: [] })
+
+/** Most programs use one set of CAs, and the system's takes milliseconds to parse. */
+let lastTrust: Trust | undefined
+
+function trustOf(ca: ConnectionOptions['ca']): Trust {
+  const pem = [ca ?? systemCas()].flat().map(decodePem).join('\n')
+  if (lastTrust?.pem !== pem) lastTrust = new Trust(pem, 0)
+  return lastTrust
+}
+
+/** Larger sets are bundles of public CAs, which are slow to check and not the user's to repair. */
+const EXPLAINED_CAS_MAX = 16
+
+/** A client has no log, so its error names a CA that it cannot use. */
+function unusableCaHint({ pem, parsed }: Trust): string {
+  const [ca] = parsed.length > EXPLAINED_CAS_MAX ? [] : unusableCertificates(pem, 'trusted')
+  if (ca === undefined) return ''
+  return ` (the CA ${ca.subject || `on line ${ca.line}`} cannot be used: ${ca.reason})`
+}
 
 /** Why the server is rejected, in Go's wording, or `undefined`. */
 function serverProblem(socket: TLSSocket, options: ConnectionOptions): string | undefined {
   const leaf = socket.getPeerCertificate()
-  const { ca } = options
-  // Without a file of CAs, only OpenSSL knows those that Node.js trusts.
-  if (ca === undefined && !socket.authorized) return UNKNOWN_AUTHORITY.reason
-  if (ca !== undefined) {
-    const anchors = [ca].flat().flatMap((pem) => parseCertificates(decodePem(pem)))
-    const path = { anchors, usage: 'server', nowMs: Date.now() } as const
-    // The linked chain nearly always suffices, and reading it leaks no memory.
-    const linked = verifyPath(linkedChain(socket), path)
-    const outcome = linked.kind === 'valid' ? linked : verifyPath(presentedChain(socket), path)
-    if (outcome.kind !== 'valid') return outcome.reason
-  }
+  const trust = trustOf(options.ca)
+  const path = { anchors: trust.parsed, usage: 'server', nowMs: Date.now() } as const
+  // The linked chain nearly always suffices, and reading it leaks no memory.
+  const linked = verifyPath(linkedChain(socket), path)
+  const outcome = linked.kind === 'valid' ? linked : verifyPath(presentedChain(socket), path)
+  if (outcome.kind !== 'valid') return outcome.reason + unusableCaHint(trust)
   const checkName = options.checkServerIdentity ?? serverNameProblem
   return checkName(options.servername || options.host || 'localhost', leaf)?.message
 }
@@ -38,8 +53,7 @@ function serverProblem(socket: TLSSocket, options: ConnectionOptions): string | 
  * does. A failure destroys the socket with an error, before any written data is sent.
  * Listeners of `secureConnect` then still run, and see `destroyed`.
  */
-export function connectTls(given: ConnectionOptions): TLSSocket {
-  const options = { ...given, ca: given.ca || systemCas() }
+export function connectTls(options: ConnectionOptions): TLSSocket {
   const socket = connect({
     ...withoutCas(options),
     // The listener below does the verification.

@@ -62,7 +62,19 @@ export function derNext(elements: Iterator<DerElement>, tag: number): DerElement
   return value
 }
 
-/** An element together with its bytes, for small nested structures. */
+/** The size of the tag and the shortest encoding of this length. */
+const headerBytes = (length: number): number =>
+  length < 0x80 ? 2 : 2 + Math.ceil((32 - Math.clz32(length)) / 8)
+/** These bits announce a tag of several bytes, which X.509 does not use. */
+const LONG_TAG = 0x1f
+/** Numbers in base 128 without leading zeros, and one such number of more than 31 bits. */
+const OID = /^(?:(?:[\x81-\xff][\x80-\xff]*)?[^\x80-\xff])+$/
+const LARGE_ARC = /[\x88-\xff][\x80-\xff]{3}|[\x80-\xff]{5}/
+
+/**
+ * An element together with its bytes, for small nested structures. Its methods throw unless the
+ * element has the expected tag and the one encoding that DER allows.
+ */
 export class DerValue {
   readonly tag: number
   /** The element with its tag and length, and without them. */
@@ -76,6 +88,8 @@ export class DerValue {
 
   private constructor(bytes: Buffer, at: number) {
     const { tag, start, end } = derElement(bytes, at, bytes.length)
+    if ((tag & LONG_TAG) === LONG_TAG) throw new Error('asn1: unsupported tag')
+    if (start - at !== headerBytes(end - start)) throw new Error('asn1: non-minimal length')
     this.tag = tag
     this.raw = bytes.subarray(at, end)
     this.content = bytes.subarray(start, end)
@@ -102,8 +116,51 @@ export class DerValue {
     return this.content.toString('latin1')
   }
 
-  /** The content as an unsigned integer. */
-  get number(): number {
-    return this.content.reduce((sum, byte) => sum * 256 + byte, 0)
+  /** The first element within this one. */
+  first(tag: number): DerValue {
+    const [first] = this.children(tag)
+    if (first === undefined) throw truncated()
+    return first
+  }
+
+  boolean(): boolean {
+    if (this.tag !== DER.boolean || !['00', 'ff'].includes(this.hex))
+      throw new Error('asn1: invalid boolean')
+    return this.hex === 'ff'
+  }
+
+  integer(tag: number = DER.integer): bigint {
+    const { hex } = this
+    if (this.tag !== tag || /^(?:$|00[0-7]|ff[89a-f])/.test(hex))
+      throw new Error('asn1: invalid integer')
+    return BigInt.asIntN(4 * hex.length, BigInt(`0x${hex}`))
+  }
+
+  /** An integer from 0 to 2^63 - 1, which is rounded above 2^53. */
+  unsigned(tag: number = DER.integer): number {
+    const value = this.integer(tag)
+    if (value !== BigInt.asUintN(63, value)) throw new Error('asn1: integer out of range')
+    return Number(value)
+  }
+
+  /** An object identifier in hex. Go allows large components only in policies. */
+  oid({ allowsLargeArcs = false } = {}): string {
+    const { text } = this
+    if (this.tag !== DER.oid || !OID.test(text) || (!allowsLargeArcs && LARGE_ARC.test(text)))
+      throw new Error('asn1: invalid object identifier')
+    return this.hex
+  }
+
+  /** The bytes of a bit string, whose unused bits must be zero. */
+  bits(): Buffer {
+    const unused = this.content[0] ?? 8
+    const bytes = this.content.subarray(1)
+    if (this.tag !== DER.bitString || unused > 7 || (bytes.at(-1) ?? 1) % 2 ** unused !== 0)
+      throw new Error('asn1: invalid bit string')
+    return bytes
   }
 }
+
+/** Removes and returns the first field if it has this tag, as an optional field is read. */
+export const take = (fields: DerValue[], tag: number): DerValue | undefined =>
+  fields[0]?.tag === tag ? fields.shift() : undefined

@@ -1,5 +1,6 @@
 /** Checks the name constraints of a chain (RFC 5280 4.2.1.10) as Go does. */
-import type { Certificate, GeneralNames } from './certificate.js'
+import type { Certificate } from './certificate.js'
+import { addressText, domainOf, type GeneralNames, parseMailbox } from './general-names.js'
 
 interface NameRule {
   /** Go's word for this kind of name. */
@@ -8,10 +9,6 @@ interface NameRule {
   parse(name: string): string | undefined
   matches(name: string, constraint: string, isExcluded: boolean): boolean
 }
-
-/** Printable labels between single dots. */
-const domainOf = (text: string): string | undefined =>
-  /^(?:[!-\-/-~]+(?:\.[!-\-/-~]+)*)?$/.test(text) ? text.toLowerCase() : undefined
 
 function matchesDomain(name: string, constraint: string, isExcluded: boolean): boolean {
   const suffix = constraint.toLowerCase()
@@ -22,12 +19,6 @@ function matchesDomain(name: string, constraint: string, isExcluded: boolean): b
   return (
     isExcluded && name.startsWith('*') && parent(name) !== '' && parent(name) === parent(suffix)
   )
-}
-
-function parseMailbox(mailbox: string): string | undefined {
-  const [, local, host = ''] = /^([\w!#$%&'*+/=?^`{|}~.-]+)@(.*)$/.exec(mailbox) ?? []
-  const domain = domainOf(host)
-  return local === undefined || domain === undefined ? undefined : `${local}@${domain}`
 }
 
 const RULES: Readonly<Record<keyof GeneralNames, NameRule>> = {
@@ -63,12 +54,6 @@ const RULES: Readonly<Record<keyof GeneralNames, NameRule>> = {
   },
 }
 
-function shown(kind: keyof GeneralNames, name: string): string {
-  if (kind !== 'ip') return JSON.stringify(name)
-  const bytes = Buffer.from(name, 'latin1')
-  return `"${bytes.length === 4 ? bytes.join('.') : bytes.toString('hex').match(/.{4}/g)?.join(':')}"`
-}
-
 function problemOf(names: GeneralNames, { nameConstraints }: Certificate): string | undefined {
   if (nameConstraints === undefined) return undefined
   for (const kind of ['ip', 'dns', 'uri', 'email'] as const) {
@@ -76,7 +61,7 @@ function problemOf(names: GeneralNames, { nameConstraints }: Certificate): strin
     const [permitted, excluded] = [nameConstraints.permitted[kind], nameConstraints.excluded[kind]]
     for (const name of names[kind]) {
       const parsed = rule.parse(name)
-      const what = `${rule.title} ${shown(kind, name)}`
+      const what = `${rule.title} ${JSON.stringify(kind === 'ip' ? addressText(name) : name)}`
       if (parsed === undefined) return `${what} cannot be matched against constraints`
       if (permitted.length > 0 && !permitted.some((one) => rule.matches(parsed, one, false)))
         return `${what} is not permitted by any constraint`

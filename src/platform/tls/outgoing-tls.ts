@@ -1,5 +1,6 @@
 import { type ConnectionOptions, createSecureContext, type SecureContext } from 'node:tls'
 import { isBytes } from '../../base/any-realm.js'
+import type { Log } from '../../ports/log.js'
 import { decodePem } from '../fs/text-file.js'
 import { withoutCas } from './connect-tls.js'
 import { opensslCiphers } from './openssl-ciphers.js'
@@ -22,6 +23,8 @@ interface OutgoingTlsOptions {
   readonly maxVersion: TlsVersion | undefined
   /** Go names of TLS 1.2 suites; empty = the default list. */
   readonly cipherSuites: readonly string[]
+  /** Receives warnings about the files. */
+  readonly log?: Log
 }
 
 /** JavaScript callers may pass other forms that Node.js accepts, such as an array. */
@@ -34,7 +37,8 @@ export function outgoingPem(pem: {
   readonly cert: string | Buffer | undefined
   readonly key: string | Buffer | undefined
 }): ConnectionOptions {
-  const ca = pem.ca || systemCas()
+  // An empty `ca` is an empty file, which trusts nobody.
+  const ca = pem.ca === '' ? '' : pem.ca || systemCas()
   const options = {
     ciphers: opensslCiphers([]),
     ca,
@@ -50,10 +54,11 @@ export function outgoingPem(pem: {
  * and key do not match.
  */
 export function outgoingTls(options: OutgoingTlsOptions): () => ConnectionOptions {
-  const { certFile, keyFile, trustedCaFile, maxVersion } = options
-  const pair = certFile === '' && keyFile === '' ? undefined : new ReloadedPair(certFile, keyFile)
+  const { certFile, keyFile, trustedCaFile, maxVersion, log } = options
+  const pair =
+    certFile === '' && keyFile === '' ? undefined : new ReloadedPair(certFile, keyFile, log)
   pair?.current()
-  const trustNow = trustIn(trustedCaFile, systemCas)
+  const trustNow = trustIn(trustedCaFile, systemCas, log)
   const common: ConnectionOptions = {
     rejectUnauthorized: !options.skipVerification,
     minVersion: secureVersion(options.minVersion),
@@ -70,11 +75,7 @@ export function outgoingTls(options: OutgoingTlsOptions): () => ConnectionOption
   return () => {
     const presented = pair?.current()
     const trust = trustNow()
-    const dialled = {
-      ...common,
-      ...presented,
-      ...(trust.pem === undefined ? {} : { ca: trust.pem }),
-    }
+    const dialled = { ...common, ...presented, ca: trust.pem }
     if (cached === undefined || cached.presented !== presented || cached.trust !== trust)
       cached = { presented, trust, context: createSecureContext(withoutCas(dialled)) }
     return { ...dialled, secureContext: cached.context }

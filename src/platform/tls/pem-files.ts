@@ -3,6 +3,7 @@ import { readFileSync, statSync } from 'node:fs'
 import { isError } from '../../base/any-realm.js'
 import { systemReason } from '../../base/system-error.js'
 import { decodePem } from '../fs/text-file.js'
+import { pemBlocks } from './pem.js'
 
 /** The error for a file that cannot be opened, with etcd's message. */
 export function openError(path: string, cause: unknown): Error {
@@ -33,8 +34,7 @@ export function fileStamp(path: string): string {
   }
 }
 
-const blockTypes = (pem: string): readonly string[] =>
-  [...pem.matchAll(/^-----BEGIN ([^\n]*)-----\r?$/gm)].map(([, type]) => type ?? '')
+const blockTypes = (pem: string): readonly string[] => pemBlocks(pem).map(({ label }) => label)
 
 const isKey = (type: string): boolean => type === 'PRIVATE KEY' || type.endsWith(' PRIVATE KEY')
 const SKIPPED = 'after skipping PEM blocks of the following types:'
@@ -84,9 +84,8 @@ export function assertPair(cert: string, key: string): void {
  * the last block is allowed, unless it starts another block.
  */
 export function assertCompletePem(path: string, pem: string): void {
-  const begun = [...pem.matchAll(/^-----BEGIN /gm)].length
-  const ended = [...pem.matchAll(/^-----END [^\n]*-----\r?$/gm)]
-  const end = ended.at(-1)
-  const rest = end === undefined ? pem : pem.slice(end.index + end[0].length)
-  if (begun !== ended.length || /^-/m.test(rest)) throw new Error(`${path} is cut off`)
+  const lastMarker = pem.split('\n').findLast((line) => line.startsWith('-'))
+  const hasBegunAnother = lastMarker?.startsWith('-----END ') === false
+  if (hasBegunAnother || pemBlocks(pem).some(({ isComplete }) => !isComplete))
+    throw new Error(`${path} is cut off`)
 }

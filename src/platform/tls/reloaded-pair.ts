@@ -1,6 +1,7 @@
 import { createSecureContext } from 'node:tls'
 import { failureText } from '../../base/failure-text.js'
 import type { Log } from '../../ports/log.js'
+import { unusableCertificates, warnOfUnusable } from './certificate-file.js'
 import { opensslCiphers } from './openssl-ciphers.js'
 import { assertCompletePem, assertPair, fileStamp, readPem } from './pem-files.js'
 
@@ -84,6 +85,12 @@ export class ReloadedPair {
     }
     // `assertPair` parses only the first certificate. OpenSSL parses the rest of the chain too.
     createSecureContext({ ...pair, ciphers: opensslCiphers([]) })
+    if (this.#log !== undefined)
+      warnOfUnusable(
+        this.#log,
+        this.#certificate.path,
+        unusableCertificates(pair.cert, 'presented'),
+      )
     return pair
   }
 

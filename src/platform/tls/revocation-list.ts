@@ -3,10 +3,8 @@ import type { Log } from '../../ports/log.js'
 import { decodePem } from '../fs/text-file.js'
 import { parseCertificate } from './certificate.js'
 import { DER, type DerElement, derChildren, derElement, derNext } from './der.js'
+import { type PemBlock, pemBlocks } from './pem.js'
 import { fileStamp, readPath } from './pem-files.js'
-
-const PEM_START = '-----BEGIN X509 CRL-----'
-const PEM_END = '-----END X509 CRL-----'
 
 /** A certificate's serial number in hex, without leading zero bytes. None if it is malformed. */
 function serialsOf(der: Buffer): string[] {
@@ -75,7 +73,8 @@ export class RevocationList {
  */
 export function revokedSerials(bytes: Buffer): ReadonlySet<string> {
   const text = bytes[0] === DER.sequence ? '' : decodePem(bytes).trimStart()
-  const der = text.startsWith(PEM_START) ? fromPem(text) : bytes
+  const block = pemBlocks(text).find(({ label }) => label === 'X509 CRL')
+  const der = block === undefined ? bytes : fromPem(block)
   const list = derElement(der, 0, der.length)
   if (list.tag !== DER.sequence) throw new Error('x509: malformed crl')
   if (list.end !== der.length) throw new Error('x509: trailing data after CRL')
@@ -94,10 +93,10 @@ export function revokedSerials(bytes: Buffer): ReadonlySet<string> {
   return serials
 }
 
-function fromPem(text: string): Buffer {
-  const end = text.indexOf(PEM_END)
-  if (end < 0) throw new Error('x509: crl is cut off')
-  return Buffer.from(text.slice(PEM_START.length, end), 'base64')
+function fromPem({ isComplete, der }: PemBlock): Buffer {
+  if (der === undefined)
+    throw new Error(isComplete ? 'x509: malformed crl' : 'x509: crl is cut off')
+  return der
 }
 
 /** The `revokedCertificates` field (RFC 5280 5.1); `undefined` if there is none. */

@@ -2,6 +2,7 @@ import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
 import { failureText } from '../../base/failure-text.js'
 import { setServerContext, underlyingSocket } from '../../runtime/tls-internals.js'
+import type { VerificationFailure } from './client-verifier.js'
 import { ConnectionRechecker } from './connection-rechecker.js'
 import { HandshakeAlerts } from './handshake-alert.js'
 import { handshakeErrorText } from './handshake-error.js'
@@ -49,6 +50,31 @@ function createRechecker(options: SecureServerOptions): ConnectionRechecker | un
   })
 }
 
+type Verify = (socket: TLSSocket) => VerificationFailure | undefined
+
+/**
+ * Verifies each client before Node.js sees the end of the handshake, where 24.21 and 26.8 discard
+ * the client's intermediate CAs (nodejs/node#65579). Only `keylog` reveals a socket that early.
+ * Returns a function that gives the verdict.
+ */
+function verifyEarly(server: Server, identity: TlsIdentity): Verify {
+  const verdicts = new WeakMap<TLSSocket, VerificationFailure | undefined>()
+  const verify: Verify = (socket) => {
+    if (!verdicts.has(socket)) verdicts.set(socket, identity.verifyClient(socket))
+    const failure = verdicts.get(socket)
+    // This replaces OpenSSL's verdict for everything that serves the connection.
+    socket.authorized = failure === undefined
+    return failure
+  }
+  function onSecure(this: TLSSocket): void {
+    verify(this)
+  }
+  server.on('keylog', (_, socket) =>
+    socket.off('secure', onSecure).prependOnceListener('secure', onSecure),
+  )
+  return verify
+}
+
 /**
  * A TLS server that verifies clients as Go does, during the handshake. A certificate that is
  * replaced on disk is used from the next connection on.
@@ -69,6 +95,7 @@ export function createSecureServer(options: SecureServerOptions): Server {
     setServerContext(server, identity.serverContext())
   })
   const alerts = identity.asksForClientCertificate ? new HandshakeAlerts(server) : undefined
+  const verify = identity.asksForClientCertificate ? verifyEarly(server, identity) : undefined
   const rechecker = createRechecker(options)
   server.on('tlsClientError', (error, socket) => {
     onRejected(rejectionOf(socket, handshakeErrorText(error)))
@@ -82,7 +109,7 @@ export function createSecureServer(options: SecureServerOptions): Server {
     } else if (!socket.destroyed) onSecure(socket)
   }
   server.on('secureConnection', (socket) => {
-    const refusal = identity.verifyClient(socket)
+    const refusal = verify?.(socket)
     if (refusal !== undefined) {
       onRejected(rejectionOf(socket, refusal.reason))
       if (alerts === undefined) socket.destroy()

@@ -10,14 +10,18 @@ import {
 
 import type { Log } from '../../ports/log.js'
 import { caExpiryOf, endOf } from './ca-expiry.js'
-import { parseCertificates } from './certificate.js'
 import { expiryOf } from './certificate-expiry.js'
+import {
+  certificatesIn,
+  parseCertificates,
+  warnOfUnusable,
+  withMismatchedIssuer,
+} from './certificate-file.js'
 import { nameProblem, namesOf } from './certificate-names.js'
-import { certificatesIn } from './certificate-path.js'
-import { rsaBitsOf } from './certificate-signature.js'
 import { ClientVerifier, type VerificationFailure } from './client-verifier.js'
 import { withoutCas } from './connect-tls.js'
 import { opensslCiphers } from './openssl-ciphers.js'
+import { hasIssuerCycle } from './peer-chain.js'
 import { type CertificatePair, ReloadedPair } from './reloaded-pair.js'
 import { RevocationList } from './revocation-list.js'
 import { serverNameProblem } from './server-name.js'
@@ -91,6 +95,7 @@ export class TlsIdentity {
   readonly #trust: () => Trust
   #server: CachedContext | undefined
   #client: CachedContext | undefined
+  #hasHadIssuerCycle = false
   readonly #verifier: ClientVerifier
 
   /** Throws if a file cannot be read, or if certificate and key do not match. */
@@ -104,10 +109,11 @@ export class TlsIdentity {
         : new ReloadedPair(clientCertFile, clientKeyFile || keyFile, log)
     const { revocationListFile: list = '' } = options
     const needsSystemCas = options.clientCertAuth || !options.skipServerVerification
-    const fallback = needsSystemCas ? systemCas : () => undefined
+    const fallback = needsSystemCas ? systemCas : () => ''
     this.#trust = trustIn(options.trustedCaFile, fallback, log)
     this.#verifier = new ClientVerifier({
       trust: this.#trust,
+      hasHadIssuerCycle: () => this.#hasHadIssuerCycle,
       allowedCommonNames: options.allowedCommonNames ?? [],
       allowedHostnames: options.allowedHostnames ?? [],
       revocationList: list === '' ? undefined : new RevocationList(list, log),
@@ -128,11 +134,16 @@ export class TlsIdentity {
     const pair = this.#pair.current()
     const trust = this.#trust()
     if (this.#server?.pair !== pair || this.#server.trust !== trust) {
-      const ca = this.asksForClientCertificate ? trust.pem : undefined
+      const { log, certFile, trustedCaFile } = this.options
+      if (log !== undefined && trustedCaFile !== '')
+        warnOfUnusable(log, certFile, withMismatchedIssuer(pair.cert, trust.pem))
+      // OpenSSL tells clients the names of these CAs. Its own verdict is not used.
+      const cas = this.asksForClientCertificate ? trust.anchors : undefined
+      this.#hasHadIssuerCycle ||= hasIssuerCycle(cas ?? [])
       const options: SecureContextOptions = {
         ...pair,
         ...this.#common(),
-        ...(ca === undefined ? {} : { ca }),
+        ...(cas === undefined ? {} : { ca: cas.map(String) }),
         sessionIdContext: SESSION_CONTEXT,
         secureOptions: this.asksForClientCertificate
           ? NO_RENEGOTIATION | NO_TICKETS
@@ -164,7 +175,7 @@ export class TlsIdentity {
     const options = {
       ...pair,
       ...this.#common(),
-      ...(trust.pem === undefined ? {} : { ca: trust.pem }),
+      ca: trust.pem,
       rejectUnauthorized: !skipServerVerification,
       checkServerIdentity: this.#checkServer,
     }
@@ -183,7 +194,7 @@ export class TlsIdentity {
       [trustedCaFile, trustedCaFile === '' ? [] : this.#trust().parsed],
     ] as const
     const keys = files.flatMap(([file, certificates]) =>
-      certificates.flatMap((one) => rsaBitsOf(one) ?? []).map((bits) => ({ file, bits })),
+      certificates.flatMap(({ rsa }) => rsa?.bits ?? []).map((bits) => ({ file, bits })),
     )
     return keys.sort((a, b) => a.bits - b.bits)[0]
   }

@@ -1,34 +1,38 @@
 import type { X509Certificate } from 'node:crypto'
-import { createSecureContext, rootCertificates } from 'node:tls'
 import { failureText } from '../../base/failure-text.js'
 import type { Log } from '../../ports/log.js'
-import { type Certificate, parseCertificates } from './certificate.js'
-import { certificatesIn } from './certificate-path.js'
+import {
+  certificateBlocks,
+  certificatesIn,
+  parseCertificates,
+  unusableCertificates,
+  warnOfUnusable,
+} from './certificate-file.js'
+import type { Anchor } from './certificate-path.js'
 import { assertCompletePem, fileStamp, readPem } from './pem-files.js'
 
 /** An immutable set of trusted CAs. A reload creates a new object. */
 export class Trust {
-  /** `undefined` = the built-in CAs of Node.js. */
-  readonly pem: string | undefined
+  readonly pem: string
   /** When the set took effect, ms since 1970. */
   readonly sinceMs: number
   #anchors: readonly X509Certificate[] | undefined
-  #parsed: readonly Certificate[] | undefined
+  #parsed: readonly Anchor[] | undefined
 
-  constructor(pem: string | undefined, sinceMs: number) {
+  constructor(pem: string, sinceMs: number) {
     this.pem = pem
     this.sinceMs = sinceMs
   }
 
   /** Parsed lazily, because the system's bundle is large. */
   get anchors(): readonly X509Certificate[] {
-    this.#anchors ??= certificatesIn(this.pem ?? '')
+    this.#anchors ??= certificatesIn(this.pem)
     return this.#anchors
   }
 
   /** The same CAs, for verifying chains. */
-  get parsed(): readonly Certificate[] {
-    this.#parsed ??= parseCertificates(this.pem ?? rootCertificates.join('\n'))
+  get parsed(): readonly Anchor[] {
+    this.#parsed ??= parseCertificates(this.pem)
     return this.#parsed
   }
 }
@@ -47,6 +51,7 @@ export class TrustedCaFile {
     this.#log = log
     this.#stamp = fileStamp(file)
     this.#current = new Trust(readPem(file), 0)
+    this.#warnOfUnusable()
   }
 
   /**
@@ -61,7 +66,8 @@ export class TrustedCaFile {
       assertCompletePem(this.#file, pem)
       const next = new Trust(pem, Date.now())
       if (next.anchors.length === 0) throw new Error(`${this.#file} has no certificate`)
-      createSecureContext({ ca: pem })
+      if (next.anchors.length < certificateBlocks(pem).length)
+        throw new Error(`${this.#file} has a corrupt certificate`)
       this.#stamp = stamp
       this.#current = next
       this.#isReported = false
@@ -69,10 +75,20 @@ export class TrustedCaFile {
         'trusted-ca-file': this.#file,
         certificates: next.anchors.length,
       })
+      this.#warnOfUnusable()
     } catch (error) {
       this.#report(error)
     }
     return this.#current
+  }
+
+  #warnOfUnusable(): void {
+    if (this.#log === undefined) return
+    warnOfUnusable(this.#log, this.#file, unusableCertificates(this.#current.pem, 'trusted'))
+    if (this.#current.parsed.length > 0) return
+    this.#log.warn('trusted CA file has no usable certificate; every certificate is rejected', {
+      'trusted-ca-file': this.#file,
+    })
   }
 
   #report(error: unknown): void {
@@ -89,11 +105,7 @@ export class TrustedCaFile {
  * Returns a getter for the trusted CAs: those in `file`, or those from `fallback` if `file` is ''.
  * `fallback` is called only once, because reading the system's bundle takes milliseconds.
  */
-export function trustIn(
-  file: string,
-  fallback: () => string | undefined,
-  log?: Log | undefined,
-): () => Trust {
+export function trustIn(file: string, fallback: () => string, log?: Log | undefined): () => Trust {
   if (file !== '') {
     const caFile = new TrustedCaFile(file, log)
     return () => caFile.current()

@@ -125,6 +125,7 @@ export function peerDialOptions(
       minVersion: config.tlsVersionMin,
       maxVersion: config.tlsVersionMax,
       cipherSuites: config.cipherSuites,
+      log,
     })
   } catch (error) {
     if (config.initialAdvertisePeerUrls.some(isSecure)) throw error

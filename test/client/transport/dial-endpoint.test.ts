@@ -3,12 +3,12 @@ import type { LookupAddress } from 'node:dns'
 import { once } from 'node:events'
 import { createServer as createProxy } from 'node:http'
 import { type AddressInfo, connect, createServer, type Server, Socket } from 'node:net'
-import type { PeerCertificate } from 'node:tls'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { dialAddress } from '../../../src/client/transport/dial-address.js'
 import { dial } from '../../../src/client/transport/dial-endpoint.js'
 import { parseEndpoint } from '../../../src/client/transport/endpoint.js'
 import { serverNameProblem } from '../../../src/platform/tls/server-name.js'
+import { peerCertificate } from '../../platform/tls/issuer.js'
 
 let echo: Server
 let port: number
@@ -143,7 +143,7 @@ test.each([
   ['127.0.0.1', 'IP Address:10.0.0.1', 'certificate is valid for 10.0.0.1, not 127.0.0.1'],
 ])('a certificate with common name localhost, checked for %s with names "%s", gives %s', (host, names, problem) => {
   const subject = { CN: 'localhost' }
-  const certificate = { subject, subjectaltname: names || undefined } as unknown as PeerCertificate
+  const certificate = peerCertificate(subject, names)
   const expected =
     problem === undefined ? undefined : `tls: failed to verify certificate: x509: ${problem}`
   expect(serverNameProblem(host, certificate)?.message).toBe(expected)

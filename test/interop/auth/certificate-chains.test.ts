@@ -1,30 +1,26 @@
 // Goal: a certificate is accepted exactly if Go accepts it, for clients and for servers. Method:
 // generated hierarchies, verified by crypto/x509, by our path builder, and in real handshakes.
-import { execFileSync } from 'node:child_process'
-import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { rmSync, writeFileSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { connect, createSecureContext, createServer, type Server } from 'node:tls'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { parseCertificates } from '../../../src/platform/tls/certificate.js'
-import { verifyPath } from '../../../src/platform/tls/certificate-path.js'
 import { connectTls } from '../../../src/platform/tls/connect-tls.js'
 import { opensslCiphers } from '../../../src/platform/tls/openssl-ciphers.js'
+import { presentedChainLeaks } from '../../../src/platform/tls/peer-chain.js'
 import { createSecureServer } from '../../../src/platform/tls/secure-server.js'
 import { serverNameProblem } from '../../../src/platform/tls/server-name.js'
 import { TlsIdentity } from '../../../src/platform/tls/tls.js'
 import { createRandom } from '../../crash/random.js'
+import { problemOf } from '../../platform/tls/chain-cases.js'
+import { pemOf } from '../../platform/tls/der-certificates.js'
 import { issue } from '../../platform/tls/issuer.js'
 import { testSeed } from '../../support/test-seed.mjs'
 import { temporaryDirectory } from '../support/cluster.js'
-import { describeWith, placeOf } from '../support/requirements.js'
-import {
-  generateHierarchy,
-  type Hierarchy,
-  pemOf,
-} from '../support/scenarios/certificate-hierarchies.js'
+import { goProblems } from '../support/go-verifies.js'
+import { describeWith } from '../support/requirements.js'
+import { generateHierarchy, type Hierarchy } from '../support/scenarios/certificate-hierarchies.js'
 
 const CASES = Number(process.env.CERTIFICATE_CASES ?? 1000)
 const HANDSHAKES = CASES / 10
@@ -41,15 +37,9 @@ describeWith(['go-verifies'], 'certificate chains', () => {
   beforeAll(async () => {
     const random = createRandom(testSeed())
     const hierarchies = Array.from({ length: CASES }, () => generateHierarchy(random))
-    const input = hierarchies.map(({ anchors, presented, host }) => ({
-      anchors: pemOf(anchors),
-      presented: presented.map((der) => der.toString('base64')),
-      host,
-    }))
-    const options = { input: JSON.stringify(input), maxBuffer: 1 << 28 }
-    const problems = JSON.parse(execFileSync(placeOf('go-verifies'), options).toString())
+    const problems = goProblems(hierarchies)
     cases = hierarchies
-      .map((hierarchy, at) => ({ ...hierarchy, goProblem: problems[at] }))
+      .map((hierarchy, at) => ({ ...hierarchy, goProblem: problems[at] as string }))
       // Go has given up on these, which says nothing about their validity.
       .filter(({ goProblem }) => !goProblem.includes('attempts limit reached'))
     const { cert, key } = await issue('server', {})
@@ -57,19 +47,6 @@ describeWith(['go-verifies'], 'certificate chains', () => {
     writeFileSync(keyFile, key)
   })
   afterAll(() => rmSync(directory, { recursive: true, force: true }))
-
-  function problemOf({ anchors, presented, host }: Hierarchy): string {
-    const usage = host === '' ? 'client' : 'server'
-    const options = {
-      anchors: parseCertificates(pemOf(anchors)),
-      usage,
-      nowMs: Date.now(),
-    } as const
-    const outcome = verifyPath(presented, options)
-    if (outcome.kind !== 'valid') return outcome.reason
-    const leaf = new X509Certificate(presented[0] as Buffer).toLegacyObject()
-    return host === '' ? '' : (serverNameProblem(host, leaf)?.message ?? '')
-  }
 
   async function listening(server: Server): Promise<number> {
     await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -136,8 +113,9 @@ describeWith(['go-verifies'], 'certificate chains', () => {
   test('handshakes agree with Go', async () => {
     const differences: object[] = []
     for (const [at, one] of cases.slice(0, HANDSHAKES).entries()) {
-      // A malformed certificate that a server sends in addition to a valid chain is ignored.
-      if (one.host !== '' && problemOf(one).includes('failed to parse')) continue
+      // A malformed certificate that is sent in addition to a valid chain may be ignored.
+      if ((one.host !== '' || presentedChainLeaks()) && problemOf(one).includes('failed to parse'))
+        continue
       if (!canPresent(one) || (await isServed(one)) === (one.goProblem === '')) continue
       differences.push({ at, host: one.host, go: one.goProblem, ours: problemOf(one) })
     }

@@ -8,9 +8,8 @@ import {
   nameProblem,
   namesOf,
 } from '../../../src/platform/tls/certificate-names.js'
+import { peerCertificate } from './issuer.js'
 
-const shown = (subject: object, subjectaltname?: string): PeerCertificate =>
-  ({ subject, ...(subjectaltname === undefined ? {} : { subjectaltname }) }) as PeerCertificate
 const names = (dnsNames: readonly string[], ipAddresses: readonly string[] = [], CN = '') => ({
   commonName: CN,
   dnsNames,
@@ -19,9 +18,11 @@ const names = (dnsNames: readonly string[], ipAddresses: readonly string[] = [],
 
 test('names are extracted from a peer certificate', () => {
   expect(namesOf({} as PeerCertificate)).toBeUndefined()
-  expect(namesOf(shown({ CN: 'one' }))).toEqual(names([], [], 'one'))
+  expect(namesOf(peerCertificate({ CN: 'one' }))).toEqual(names([], [], 'one'))
   const text = 'DNS:a.example, IP Address:10.0.0.1, DNS:*.b.example, IP Address:0:0:0:0:0:0:0:1'
-  expect(namesOf(shown({}, text))).toEqual(names(['a.example', '*.b.example'], ['10.0.0.1', '::1']))
+  expect(namesOf(peerCertificate({}, text))).toEqual(
+    names(['a.example', '*.b.example'], ['10.0.0.1', '::1']),
+  )
 })
 
 test.each([
@@ -57,7 +58,7 @@ test('a certificate with alternative names must match the remote address', async
   expect(await addressProblem(names([], [], 'any'), '10.9.9.9')).toBeUndefined()
   expect(await addressProblem(names([], ['127.0.0.1']), '::ffff:127.0.0.1')).toBeUndefined()
   expect(await addressProblem(names([], ['::1']), '::1')).toBeUndefined()
-  const mapped = namesOf(shown({}, 'IP Address:0:0:0:0:0:FFFF:7F00:1')) ?? names([])
+  const mapped = namesOf(peerCertificate({}, 'IP Address:0:0:0:0:0:FFFF:7F00:1')) ?? names([])
   expect(await addressProblem(mapped, '127.0.0.1')).toBeUndefined()
   expect(await addressProblem(names([], ['10.0.0.1', '10.0.0.2']), '127.0.0.1')).toBe(
     'x509: certificate is valid for 10.0.0.1, 10.0.0.2, not 127.0.0.1',

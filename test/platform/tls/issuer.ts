@@ -1,6 +1,8 @@
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
+import type { PeerCertificate } from 'node:tls'
 import * as x509 from '@peculiar/x509'
+import { certificate as derCertificate, extension } from './der-certificates.js'
 
 x509.cryptoProvider.set(webcrypto)
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
@@ -87,6 +89,18 @@ export async function issue(name: string, wish: Wish, issuer?: Issued): Promise<
     subject,
     serial: serialNumber,
   }
+}
+
+/** A peer's certificate with alternative names such as `DNS:a, IP Address:::1`. */
+export function peerCertificate(subject: object, subjectaltname = ''): PeerCertificate {
+  const names = [...subjectaltname.matchAll(/(DNS|IP Address):([^,]+)/g)].map(
+    ([, kind, value = '']) => ({ type: kind === 'DNS' ? 'dns' : 'ip', value }) as const,
+  )
+  const { value } = new x509.SubjectAlternativeNameExtension(names)
+  const raw = derCertificate('peer', 'ca', {
+    extensions: [extension('551d11', Buffer.from(value))],
+  })
+  return { subject, subjectaltname, raw } as PeerCertificate
 }
 
 /** A DER-encoded CRL with these serial numbers. */

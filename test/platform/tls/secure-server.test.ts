@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { type ConnectionOptions, connect, type Server, type TLSSocket } from 'node:tls'
+import { type ConnectionOptions, connect, type Server, TLSSocket } from 'node:tls'
 import { fileURLToPath } from 'node:url'
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
 import { verifiedCommonNames } from '../../../src/platform/tls/client-verifier.js'
@@ -14,7 +14,8 @@ import { createSecureServer, type Rejection } from '../../../src/platform/tls/se
 import { TlsIdentity, type TlsOptions } from '../../../src/platform/tls/tls.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { configWith } from '../../config/every-flag/from-flags.js'
-import { type Issued, issue, type Wish } from './issuer.js'
+import { authority, certificate, integer, pemOf, SHARED_KEY } from './der-certificates.js'
+import { type Issued, issue, revocationListOf, type Wish } from './issuer.js'
 
 const ANY_USAGE = '2.5.29.37.0'
 const SERVER_USAGE = '1.3.6.1.5.5.7.3.1'
@@ -401,6 +402,63 @@ test('only the verified chain names a client, whatever else it sends', async () 
   const forged = await issue('root', { authority: true }, admin)
   expect(await greeted(port, shown(await issue('app', {}, root), forged, admin))).toBe('hello')
   expect(names).toEqual([['app', 'root']])
+})
+
+describe('a client with intermediate CAs', () => {
+  const [leaf, near] = [
+    certificate('app', 'near'),
+    authority('near', 'far', { serial: integer(2) }),
+  ]
+  const [far, top] = [authority('far', 'top'), authority('top', 'top', { serial: integer(3) })]
+  function listenTrusting(cas: Buffer[], options: Partial<TlsOptions> = {}): Promise<number> {
+    const trustedCaFile = join(directory, 'top.pem')
+    writeFileSync(trustedCaFile, pemOf(cas))
+    return listen({ trustedCaFile, ...options })
+  }
+  /** The first handshake shows the server how this version of Node.js treats chains. */
+  async function greetedTwice(port: number, ...chain: Buffer[]): Promise<string> {
+    const options = { cert: pemOf(chain), key: SHARED_KEY }
+    const first = await greeted(port, options)
+    expect(await greeted(port, options)).toBe(first)
+    return first
+  }
+
+  test('may send them in any order, but must send them each time', async () => {
+    const port = await listenTrusting([top])
+    expect(await greetedTwice(port, leaf, far, near)).toBe('hello')
+    expect(await greetedTwice(port, leaf, near)).toBe('SSL alert number 48')
+  })
+
+  test('is served if trusted CAs have signed each other', async () => {
+    const port = await listenTrusting([authority('top', 'Other'), authority('other', 'top')])
+    expect(await greetedTwice(port, leaf, near, far)).toBe('hello')
+  })
+
+  test.each([
+    ['02', 'SSL alert number 44'],
+    ['03', 'hello'],
+  ])('is revoked only by a certificate that it sends: serial %s', async (serial, response) => {
+    const revocationListFile = join(directory, 'crl')
+    writeFileSync(revocationListFile, await revocationListOf(root, [serial]))
+    const port = await listenTrusting([top], { revocationListFile })
+    expect(await greetedTwice(port, leaf, near, far)).toBe(response)
+  })
+
+  test('is not read in a way that leaks them', async () => {
+    const port = await listenTrusting([top])
+    await greetedTwice(port, leaf, near, far)
+    const read = TLSSocket.prototype.getPeerX509Certificate
+    let leaks = 0
+    const spy = vi.spyOn(TLSSocket.prototype, 'getPeerX509Certificate')
+    spy.mockImplementation(function (this: TLSSocket) {
+      const first = read.call(this)
+      // Node.js never frees the issuers that a read removes from the connection.
+      if (first?.issuerCertificate && !read.call(this)?.issuerCertificate) leaks += 1
+      return first
+    })
+    const response = await greetedTwice(port, leaf, near, far).finally(() => spy.mockRestore())
+    expect([response, leaks]).toEqual(['hello', 0])
+  })
 })
 
 test('any client is accepted if no certificate is required', async () => {

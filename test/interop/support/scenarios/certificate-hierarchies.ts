@@ -4,36 +4,21 @@
  */
 import { constants, generateKeyPairSync, type KeyPairKeyObjectResult, sign } from 'node:crypto'
 import type { Random } from '../../../crash/random.js'
+import {
+  curve,
+  der,
+  extension,
+  hex,
+  integer,
+  NULL,
+  nameOf,
+  oid,
+  rsa,
+  sequence,
+  TRUE,
+  timeIn,
+} from '../../../platform/tls/der-certificates.js'
 
-type Bytes = Buffer | string
-function der(tag: number, ...parts: readonly Bytes[]): Buffer {
-  const content = Buffer.concat(parts.map((part) => Buffer.from(part)))
-  const { length } = content
-  const size =
-    length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length]
-  return Buffer.concat([Buffer.of(tag, ...size), content])
-}
-const hex = (digits: string) => Buffer.from(digits, 'hex')
-const sequence = (...parts: readonly Bytes[]) => der(0x30, ...parts)
-const oid = (digits: string) => der(0x06, hex(digits))
-const integer = (value: number, tag = 0x02) => der(tag, Buffer.of(value))
-const [TRUE, NULL] = [hex('0101ff'), hex('0500')]
-const nameOf = (name: string) => sequence(der(0x31, sequence(oid('550403'), der(0x0c, name))))
-const extension = (id: string, value: Buffer, isCritical = false) =>
-  sequence(oid(id), isCritical ? TRUE : '', der(0x04, value))
-function timeIn(days: number): Buffer {
-  const text = new Date(Date.now() + days * 86_400_000).toISOString()
-  return der(0x17, `${text.slice(2, 19).replace(/\D/g, '')}Z`)
-}
-
-export const pemOf = (certificates: readonly Buffer[]): string =>
-  certificates
-    .map((one) => one.toString('base64').replace(/.{1,64}/g, '$&\n'))
-    .map((lines) => `-----BEGIN CERTIFICATE-----\n${lines}-----END CERTIFICATE-----\n`)
-    .join('')
-
-const curve = (namedCurve: string) => generateKeyPairSync('ec', { namedCurve })
-const rsa = (modulusLength: number) => generateKeyPairSync('rsa', { modulusLength })
 const KEYS = [
   ...['P-256', 'P-256', 'P-256', 'P-256', 'P-384'].map(curve),
   generateKeyPairSync('ed25519'),
@@ -148,7 +133,7 @@ export function generateHierarchy(random: Random): Hierarchy {
     const [from, to] = chance(95) ? [-2, 2] : pick([[-4, -2] as const, [2, 4] as const])
     const signed = sequence(
       isVersion1 ? '' : der(0xa0, integer(2)),
-      integer(chance(1) ? 200 : 1 + random(100)),
+      integer(chance(1) && !isCa ? 200 : 1 + random(100)),
       algorithm,
       nameOf(issuer.name),
       sequence(timeIn(from), timeIn(to)),
@@ -188,7 +173,8 @@ export function generateHierarchy(random: Random): Hierarchy {
   }
   const own = identity(['app', 'app', 'app', 'a.etcd', 'ca'])
   const leaf = issue(own, chance(3) ? own : (line.at(-1) as Identity), false)
-  if (chance(3)) anchors.push(leaf)
+  // Unlike Go, we allow a negative serial number in an anchor.
+  if (chance(3) && !leaf.subarray(0, 16).includes(integer(200))) anchors.push(leaf)
   const key = own.keys.privateKey.export({ format: 'pem', type: 'pkcs8' }).toString()
   return { anchors, presented: [leaf, ...intermediates], key, host: chance(60) ? '' : pick(HOSTS) }
 }

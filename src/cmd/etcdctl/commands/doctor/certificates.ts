@@ -3,7 +3,7 @@ import type { X509Certificate } from 'node:crypto'
 import type { ClientOptions } from '../../../../client/client.js'
 import type { Observation } from '../../../../diagnosis/examination.js'
 import { caExpiryOf, endOf } from '../../../../platform/tls/ca-expiry.js'
-import { certificatesIn } from '../../../../platform/tls/certificate-path.js'
+import { certificatesIn } from '../../../../platform/tls/certificate-file.js'
 import { readPem } from '../../../../platform/tls/pem-files.js'
 
 type Tls = ClientOptions['tls']
