@@ -2,6 +2,7 @@ import { createReadStream } from 'node:fs'
 import { lstat, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
+import { syncDirectory } from '../platform/fs/sync-directory.js'
 import type { BackupTarget } from './backup-target.js'
 import { assertFreeSpace, type DataDisk, usableBytes } from './disk-reserve.js'
 import { parseBackupName } from './file-names.js'
@@ -122,14 +123,5 @@ export class DirectoryTarget implements BackupTarget {
 
   close(): void {
     // No file stays open between calls.
-  }
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, 'r')
-  try {
-    await directory.sync()
-  } finally {
-    await directory.close()
   }
 }

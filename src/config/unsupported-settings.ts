@@ -1,3 +1,4 @@
+import { IS_LINUX } from '../platform/operating-system.js'
 import { type Feature, type Limitation, limitationOf } from './flags/availability.js'
 import { gateEntries, isGateOn } from './flags/feature-gates.js'
 import { flagTable, type NamedFlag } from './flags/flag-table.js'
@@ -35,7 +36,7 @@ function requestedFeatures(settings: Settings): readonly (readonly [string, Feat
       requested.push([`--feature-gates=${gate}=${asksBy}`, feature])
     }
   }
-  if (settings.get('socket-reuse-port') && !CAN_REUSE_PORT)
+  if (settings.get('socket-reuse-port') && !(IS_LINUX && CAN_REUSE_PORT))
     requested.push(['--socket-reuse-port', 'socket-reuse-port'])
   return requested
 }

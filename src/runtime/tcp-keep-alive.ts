@@ -51,7 +51,11 @@ export class ProbePacer {
   }
 }
 
-const pacer = Socket.prototype.setKeepAlive.length < 4 ? new ProbePacer() : undefined
+/** Other systems restart the idle time when keep-alive is enabled, and so would never probe. */
+const pacer =
+  process.platform === 'linux' && Socket.prototype.setKeepAlive.length < 4
+    ? new ProbePacer()
+    : undefined
 
 /**
  * Probes the connection after 30 s of silence and then every 15 s, and drops it after ten lost

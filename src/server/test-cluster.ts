@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { checkIsOptions } from '../client/arguments/options.js'
 import { SimpleClient, type SimpleClientOptions } from '../client/simple-client.js'
+import { socketPathIn, socketTmpdir } from '../platform/sockets/local-socket.js'
 import { Etcd, type EtcdOptions } from './etcd.js'
 
 /** The settings that differ between members, which the cluster chooses itself. */
@@ -33,13 +33,17 @@ export interface TestClusterOptions extends Omit<EtcdOptions, (typeof CHOSEN)[nu
 const directories = new Set<string>()
 
 function removeDirectories(): void {
-  for (const directory of directories) rmSync(directory, { recursive: true, force: true })
+  for (const directory of directories) {
+    try {
+      rmSync(directory, { recursive: true, force: true })
+    } catch {
+      // Windows cannot remove LevelDB's open files. That must not change the exit code.
+    }
+  }
 }
 
 function createDirectory(): string {
-  // The directory holds Unix sockets, whose paths must be short and valid in a URL.
-  const parent = /^\/[\w./-]{1,60}$/.test(tmpdir()) ? tmpdir() : '/tmp'
-  const directory = mkdtempSync(join(parent, 'etcd-test-'))
+  const directory = mkdtempSync(join(socketTmpdir(), 'etcd-test-'))
   if (directories.size === 0) process.on('exit', removeDirectories)
   directories.add(directory)
   return directory
@@ -172,7 +176,7 @@ export class TestCluster {
   async #launch(index: number): Promise<Etcd> {
     // Peers must know each other's addresses in advance. A socket path, unlike a free port that is
     // picked in advance, cannot be taken by a test that runs concurrently.
-    const peerUrl = (at: number): string => `unix://${join(this.#directory, `m${at}.sock`)}`
+    const peerUrl = (at: number): string => `unix://${socketPathIn(this.#directory, `m${at}.sock`)}`
     const member = await Etcd.start({
       unsafeNoFsync: true,
       ...this.#settings,

@@ -1,6 +1,6 @@
 /** Checks the imports of src/: the order of the layers, and cycles between files or directories. */
 import { readdirSync, readFileSync } from 'node:fs'
-import { dirname, join, relative, resolve } from 'node:path'
+import { dirname, join, relative, resolve, sep } from 'node:path'
 import { INDEPENDENT_PARTS, INJECTED, LAYERS } from './layers.js'
 
 const LAYER_OF = new Map(LAYERS.map((layer) => [layer.directory, layer]))
@@ -8,6 +8,10 @@ const LAYER_OF = new Map(LAYERS.map((layer) => [layer.directory, layer]))
 const PORT_IMPLEMENTATIONS = ['runtime', 'platform', 'net']
 /** A relative import of any kind: static, dynamic, type-only, or a re-export. */
 const IMPORT = /(?:\bfrom |\bimport |\bimport\(\s*)'(\.[^']+)'/g
+
+/** A relative path with forward slashes on every system. */
+export const pathBelow = (root: string, path: string): string =>
+  relative(root, path).replaceAll(sep, '/')
 
 /** One import. Both paths are relative to src/. */
 export interface Import {
@@ -25,8 +29,8 @@ export function sourceFiles(directory: string): string[] {
 export function importsOf(src: string): Import[] {
   return sourceFiles(src).flatMap((file) =>
     Array.from(readFileSync(file, 'utf8').matchAll(IMPORT), ([, path = '']) => ({
-      from: relative(src, file),
-      to: relative(src, resolve(dirname(file), path)).replace(/\.js$/, '.ts'),
+      from: pathBelow(src, file),
+      to: pathBelow(src, resolve(dirname(file), path)).replace(/\.js$/, '.ts'),
     })),
   )
 }

@@ -1,7 +1,7 @@
 /** Project rules for source lines that no linter checks. test/tidy.test.ts runs them. */
 import { readFileSync } from 'node:fs'
-import { dirname, relative } from 'node:path'
-import { sourceFiles } from './imports.js'
+import { dirname } from 'node:path'
+import { pathBelow, sourceFiles } from './imports.js'
 import { LAYERS } from './layers.js'
 
 const LINE_COLUMNS_MAX = 100
@@ -50,7 +50,8 @@ const CODE_RULES: readonly Rule[] = [
     instead: 'the Scheduler port',
     appliesTo: isPure,
   },
-  { pattern: /from 'node:/, instead: 'a port', appliesTo: isPure },
+  // `dirname` only computes with a string, and knows the separators of Windows.
+  { pattern: /(?<!import \{ dirname \} )from 'node:/, instead: 'a port', appliesTo: isPure },
   {
     // Node's timers fire immediately if the delay exceeds 2^31 ms, as a delay from a flag can.
     // net/ and runtime/ may not import platform/, and their delays are constants.
@@ -83,7 +84,7 @@ const isComment = (line: string): boolean => /^\s*(\*|\/\/|\/\*)/.test(line)
 /** Checks every file below `src`. Each finding has the form `file:line: problem`. */
 export function tidySource(src: string): string[] {
   return sourceFiles(src).flatMap((file) =>
-    tidyFile(relative(src, file), readFileSync(file, 'utf8')),
+    tidyFile(pathBelow(src, file), readFileSync(file, 'utf8')),
   )
 }
 

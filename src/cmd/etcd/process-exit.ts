@@ -3,6 +3,7 @@ import { isError } from '../../base/any-realm.js'
 import { failureText } from '../../base/failure-text.js'
 import { writeError } from '../../cli/standard-output.js'
 import type { ProcessLog } from '../../platform/log/log.js'
+import { exitBySignal } from '../../platform/process/exit-by-signal.js'
 
 /** Exit code after an uncaught exception or invariant violation. */
 const INVARIANT_EXIT_CODE = 70
@@ -92,7 +93,7 @@ export function stopOnSignals(stop: () => Promise<void>, log: ProcessLog): void 
         log.flush()
         if (process.pid === 1) exitAsPid1()
         for (const other of SIGNALS) process.removeAllListeners(other)
-        process.kill(process.pid, signal)
+        exitBySignal(signal)
       })
     })
   }

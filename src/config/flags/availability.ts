@@ -41,7 +41,7 @@ const shortfalls: Partial<Readonly<Record<Feature, Limitation>>> = {
     'a separate gRPC address is not available; gRPC is served on --listen-client-urls',
   ),
   'memory-lock': warns('Node.js cannot lock memory'),
-  'socket-reuse-port': warns('it needs Node.js 22.12 or later'),
+  'socket-reuse-port': warns('it needs Node.js 22.12 or later on Linux'),
   'transaction-buffer-copy': warns('reads in a write transaction never copy the buffer'),
   'v2-over-v3': refuses(notYet('the v2 API over the v3 store')),
 }

@@ -1,9 +1,5 @@
+import { dirname } from 'node:path'
 import type { Disk } from '../../ports/disk.js'
-
-const parentOf = (path: string): string => {
-  const slash = path.lastIndexOf('/')
-  return slash < 0 ? '.' : path.slice(0, slash) || '/'
-}
 
 /**
  * Creates a directory and its missing parents so that they survive a power loss. A directory whose
@@ -12,7 +8,7 @@ const parentOf = (path: string): string => {
  */
 export function makeDurableDirectory(disk: Disk, path: string): void {
   if (disk.stat(path) !== undefined) return
-  const parent = parentOf(path)
+  const parent = dirname(path)
   if (parent !== path) makeDurableDirectory(disk, parent)
   disk.makeDirectory(path)
   disk.syncDirectory(parent)

@@ -4,8 +4,6 @@ import {
   fdatasync,
   fdatasyncSync,
   fstatSync,
-  fsync,
-  fsyncSync,
   ftruncate,
   ftruncateSync,
   mkdirSync,
@@ -37,9 +35,11 @@ import type {
   LockOutcome,
   OpenOptions,
 } from '../../ports/disk.js'
+import { IS_LINUX } from '../operating-system.js'
 import { diskUsage } from './disk-usage.js'
-import { lockDescriptor } from './file-lock.js'
+import { closeAndUnlock, lockDescriptor } from './file-lock.js'
 import { statPath } from './stat-path.js'
+import { syncDirectoryAsync, syncDirectorySync } from './sync-directory.js'
 
 const FILE_MODE = 0o600
 const DIRECTORY_MODE = 0o700
@@ -193,13 +193,14 @@ class NodeDiskFile implements DiskFile {
   }
 
   close(): void {
-    if (this.#opened !== undefined) attempt('close', this.path, () => closeSync(this.#descriptor))
+    if (this.#opened !== undefined)
+      attempt('close', this.path, () => closeAndUnlock(this.#descriptor))
   }
 }
 
 /**
  * The real file system, through node:fs. `syncWrite` runs after each write to a durable file, on
- * systems where O_DSYNC leaves the data in the drive's cache.
+ * systems where O_DSYNC is missing or leaves the data in the drive's cache.
  */
 export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => ({
   stat(path: string): DiskEntry | undefined {
@@ -246,29 +247,13 @@ export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => (
   },
 
   syncDirectory(path: string): void {
-    attempt('fsync', path, () => {
-      const descriptor = openSync(path, constants.O_RDONLY | constants.O_DIRECTORY)
-      try {
-        fsyncSync(descriptor)
-      } finally {
-        closeSync(descriptor)
-      }
-    })
+    attempt('fsync', path, () => syncDirectorySync(path))
   },
 
   syncDirectoryAsync(path: string, done: DiskDone): void {
-    const finish = (error: Error | null): void =>
-      done(error === null ? undefined : new FileError('fsync', path, error))
-    open(path, constants.O_RDONLY | constants.O_DIRECTORY, (openError, descriptor) => {
-      if (openError !== null) {
-        finish(openError)
-        return
-      }
-      fsync(descriptor, (error) => {
-        closeSync(descriptor)
-        finish(error)
-      })
-    })
+    syncDirectoryAsync(path, (error) =>
+      done(error === null ? undefined : new FileError('fsync', path, error)),
+    )
   },
 
   read(path: string): Uint8Array {
@@ -292,7 +277,7 @@ export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => (
   },
 
   open(path: string, { create, isDurable, isLazy = false }: OpenOptions): DiskFile {
-    const { O_RDWR, O_CREAT, O_TRUNC, O_DSYNC } = constants
+    const { O_RDWR, O_CREAT, O_TRUNC, O_DSYNC = 0 } = constants
     const flags = O_RDWR | (create ? O_CREAT | O_TRUNC : 0) | (isDurable ? O_DSYNC : 0)
     const descriptor =
       create && isLazy ? undefined : attempt('open', path, () => openSync(path, flags, FILE_MODE))
@@ -306,5 +291,8 @@ export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => (
   },
 })
 
-/** On macOS only F_FULLFSYNC flushes the drive's cache, and Node.js uses it for fdatasync. */
-export const nodeDisk: Disk = createNodeDisk(process.platform === 'darwin' ? fdatasync : undefined)
+/**
+ * Only Linux is trusted with O_DSYNC alone. Node.js implements fdatasync with F_FULLFSYNC on macOS
+ * and FlushFileBuffers on Windows, which both flush the drive's cache.
+ */
+export const nodeDisk: Disk = createNodeDisk(IS_LINUX ? undefined : fdatasync)

@@ -1,7 +1,9 @@
 import { spawnSync } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import type { LockOutcome } from '../../ports/disk.js'
+import { IS_LINUX, IS_WINDOWS } from '../operating-system.js'
 import { isWrittenByOthers } from './file-writers.js'
+import { lockOnWindows, unlockOnWindows } from './windows-lock.js'
 
 /** The exit status that we request for "lock is held". The tools use it for nothing else. */
 const HELD_STATUS = 109
@@ -18,6 +20,15 @@ const OFD_LOCK = `
   exit(($!{EAGAIN} || $!{EACCES}) ? ${HELD_STATUS} : 3);
 `
 
+/** The same for flock(2). The argument is LOCK_SH (1) or LOCK_EX (2); LOCK_NB is 4. */
+const FLOCK = `
+  open(my $file, "<&=3") or exit 3;
+  exit 0 if flock($file, $ARGV[0] + 4);
+  exit($!{EWOULDBLOCK} ? ${HELD_STATUS} : 3);
+`
+/** macOS has no flock program, but it has Perl here, whatever PATH is. */
+const SYSTEM_PERL = '/usr/bin/perl'
+
 interface Tool {
   readonly command: string
   readonly args: readonly string[]
@@ -25,7 +36,7 @@ interface Tool {
 }
 
 /**
- * Ways to lock, best first. etcd uses open-file-description locks on Linux, so it sees only the
+ * Ways to lock on Linux, best first. etcd uses open-file-description locks, so it sees only the
  * first two. The last is for BusyBox, whose flock has no option for the exit status.
  */
 const TOOLS: readonly Tool[] = [
@@ -65,9 +76,11 @@ function canLock({ command }: Tool): boolean {
  * Perl and util-linux flock 2.41 or later can take the kind of lock that etcd respects. An older
  * flock, or BusyBox's, still excludes other instances of this server. Without any of them, /proc is
  * searched for another process that has the file open for writing. Without /proc the outcome is
- * `unsupported`.
+ * `unsupported`. On macOS the lock is flock(2), as in etcd. Close the file with `closeAndUnlock`.
  */
 export function lockDescriptor(descriptor: number): LockOutcome {
+  if (IS_WINDOWS) return lockOnWindows(descriptor)
+  if (!IS_LINUX) return flockDescriptor(descriptor, 'exclusive')
   for (let at = firstTool; at < TOOLS.length; at++) {
     const tool = TOOLS[at] as Tool
     const { status, error } = run(tool, descriptor)
@@ -79,4 +92,22 @@ export function lockDescriptor(descriptor: number): LockOutcome {
   const isWritten = isWrittenByOthers(descriptor)
   if (isWritten === undefined) return 'unsupported'
   return isWritten ? 'held' : 'locked'
+}
+
+/** Closes a file, which releases the lock of `lockDescriptor`. */
+export function closeAndUnlock(descriptor: number): void {
+  if (IS_WINDOWS) unlockOnWindows(descriptor)
+  closeSync(descriptor)
+}
+
+/** Calls flock(2) through a child process, without blocking. Closing the file releases the lock. */
+export function flockDescriptor(descriptor: number, kind: 'shared' | 'exclusive'): LockOutcome {
+  if (IS_WINDOWS) return 'unsupported'
+  const [flag, operation] = kind === 'shared' ? ['-s', '1'] : ['-x', '2']
+  const tool: Tool = IS_LINUX
+    ? { command: 'flock', args: [flag, '-n', '3'], heldStatus: 1 }
+    : { command: SYSTEM_PERL, args: ['-MErrno', '-e', FLOCK, operation], heldStatus: HELD_STATUS }
+  const { status } = run(tool, descriptor)
+  if (status === 0) return 'locked'
+  return status === tool.heldStatus ? 'held' : 'unsupported'
 }

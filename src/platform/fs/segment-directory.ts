@@ -22,6 +22,7 @@ import { DirectReader } from './direct-reader.js'
 import { writeFormatMarker } from './format-marker.js'
 import { ReadBudget } from './read-budget.js'
 import { statPath } from './stat-path.js'
+import { syncDirectory } from './sync-directory.js'
 
 type Done = (failure: Error | undefined) => void
 type ReadDone = (failure: Error | undefined, bytes: Uint8Array) => void
@@ -253,10 +254,8 @@ export class SegmentDirectory implements SegmentFiles {
 
   /** The parent too, because the directory itself may be new. */
   async #syncNames(): Promise<void> {
-    for (const path of [this.#directory, dirname(this.#directory)]) {
-      const directory = await open(path, 'r')
-      await directory.sync().finally(() => directory.close())
-    }
+    await syncDirectory(this.#directory)
+    await syncDirectory(dirname(this.#directory))
   }
 
   remove(id: number): void {

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
+import { mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
 import { isError } from '../../base/any-realm.js'
@@ -15,6 +15,7 @@ import { UnreadableStore } from '../../store/backend/unreadable-store.js'
 import { nodeDisk } from '../fs/disk.js'
 import type { RetentionPolicy } from '../fs/retention-policy.js'
 import { SegmentDirectory, type SegmentDirectoryOptions } from '../fs/segment-directory.js'
+import { syncDirectory } from '../fs/sync-directory.js'
 import { complete, completeVoid } from './binding/completions.js'
 import { LevelEngine, type OnWritten } from './level-engine.js'
 import { overheadOf } from './level-overhead.js'
@@ -37,6 +38,9 @@ const OPEN_OPTIONS = {
 /** Limit of memtables pinned for a live copy: the default, and the limit with little memory. */
 const PINNED_MEMTABLES_MAX = 8
 const PINNED_MEMTABLES_MAX_SMALL = 3
+
+/** LevelDB's error if another process has its lock, on Unix and on Windows. */
+const LOCK_HELD = /LOCK: Resource temporarily unavailable|IO error: LockFile /
 
 /** LevelDB's memory budget. At times it holds two write buffers. */
 interface EngineMemory {
@@ -184,15 +188,9 @@ export class LevelEngines implements KeyValueEngines {
 
   /** Renames are durable once the directory is. */
   async #sync(): Promise<void> {
-    const directory = await open(this.#parent, 'r').catch((thrown: unknown) => {
-      if ((thrown as { code?: unknown }).code === 'ENOENT') return undefined
-      throw thrown
+    await syncDirectory(this.#parent).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT') throw error
     })
-    try {
-      await directory?.sync()
-    } finally {
-      await directory?.close()
-    }
   }
 }
 
@@ -206,7 +204,7 @@ async function assertNotBeingBuilt(directory: string): Promise<void> {
   // LevelDB takes its lock before it checks these options, one of which always fails.
   const probe = new Level(directory, { createIfMissing: false, errorIfExists: true })
   const why = await probe.open().catch((error: Error) => failureText(error.cause ?? error))
-  if (why?.includes('LOCK: Resource temporarily unavailable')) {
+  if (LOCK_HELD.test(why ?? '')) {
     throw new Error(`store: another process is writing ${directory}: ${why}`)
   }
 }

@@ -1,10 +1,12 @@
 import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { IS_WINDOWS } from '../operating-system.js'
 
 const LOG = /^\d+\.log$/
 
 async function syncFile(path: string): Promise<void> {
-  const file = await open(path, 'r')
+  // Windows flushes only a file that is open for writing.
+  const file = await open(path, IS_WINDOWS ? 'r+' : 'r')
   try {
     await file.datasync()
   } finally {
@@ -29,7 +31,9 @@ export async function syncOlderLogs(directory: string): Promise<void> {
       await syncFile(join(directory, name))
     } catch (error) {
       // LevelDB removes a log once its content is in a table that is durable.
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+      // Windows reports EPERM for a file that is being removed.
+      const { code } = error as NodeJS.ErrnoException
+      if (code !== 'ENOENT' && !(IS_WINDOWS && code === 'EPERM')) throw error
     }
   }
 }

@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { failureText } from '../../base/failure-text.js'
 import { isNoSpace } from '../../base/no-space.js'
 import { statPath } from '../fs/stat-path.js'
+import { IS_WINDOWS } from '../operating-system.js'
 import { openError } from '../tls/pem-files.js'
 import { createFileWriter } from './file-writer.js'
 import { JOURNAL_SOCKET, JournalSink } from './journal-sink.js'
@@ -93,6 +94,9 @@ function openOutput(output: string, options: FileOptions): LogSink {
   if (output === 'stdout') return standardSink(1, options)
   if (output === 'stderr' || output === 'default') return standardSink(2, options)
   if (output === JOURNAL_OUTPUT) return journalSink()
+  // Node.js would create an ordinary file under either name.
+  if (IS_WINDOWS && /^(nul|\/dev\/null)$/i.test(output))
+    return { isStderr: false, write: (bytes) => bytes.length }
   return fileSink(output.startsWith('file:') ? fileURLToPath(output) : output, options)
 }
 

@@ -8,6 +8,7 @@ import type { Duplex } from 'node:stream'
 import type { ServerConfig } from '../../config/server-config.js'
 import type { CallMemory } from '../../net/grpc/call-memory.js'
 import type { Http2Limits } from '../../net/http2/limits.js'
+import { IS_LINUX, IS_WINDOWS } from '../../platform/operating-system.js'
 import { cpuCount } from '../../platform/process/cpu-count.js'
 import { openFilesMax } from '../../platform/process/open-files.js'
 import { RejectionLog } from '../../platform/tls/rejection-log.js'
@@ -67,6 +68,10 @@ export async function createClientThreads(
     }
     return undefined
   }
+  if (IS_WINDOWS && config.clientThreads > 0) {
+    log.warn('--client-threads is ignored: Node.js cannot pass sockets to threads on Windows')
+    return undefined
+  }
   const wanted = config.clientThreads < 0 ? threadsThatFit(config) : config.clientThreads
   const count = limit === undefined ? wanted : Math.min(wanted, threadCountWithin(limit.max))
   if (count < wanted) {
@@ -83,7 +88,7 @@ export async function createClientThreads(
 
 function threadsThatFit({ memoryLimitBytes }: ServerConfig): number {
   // Handing sockets to threads has been tested only on Linux.
-  if (process.platform !== 'linux') return 0
+  if (!IS_LINUX) return 0
   return automaticThreadCount({
     processors: cpuCount(),
     memoryBytes: memoryLimit(memoryLimitBytes) ?? totalmem(),

@@ -9,6 +9,7 @@ import { makeDurableDirectory } from '../../member/compose/durable-directory.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { ownerHint } from '../../platform/fs/owner-hint.js'
 import { statPath } from '../../platform/fs/stat-path.js'
+import { IS_WINDOWS } from '../../platform/operating-system.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import { STORE_FORMAT_NAME } from './format-version.js'
@@ -98,7 +99,7 @@ function modeText(mode: number): string {
 
 /**
  * Creates the data directory if necessary and checks that it is writable. Throws with etcd's
- * message if it is not. Warns if its mode is not 0700.
+ * message if it is not. Warns if its mode is not 0700, except on Windows, which has no modes.
  */
 export function touchDataDirectory(path: string, log: Log): void {
   const found = statPath(path)
@@ -109,7 +110,7 @@ export function touchDataDirectory(path: string, log: Log): void {
       const { cause, path: where = path } = error as Error & { readonly path?: string }
       throw accessError('mkdir', where, cause)
     }
-  } else if ((found.mode & PERMISSIONS) !== PRIVATE_MODE) {
+  } else if (!IS_WINDOWS && (found.mode & PERMISSIONS) !== PRIVATE_MODE) {
     const error =
       `directory ${JSON.stringify(path)} exist, but the permission is ` +
       `"d${modeText(found.mode)}". The recommended permission is "-rwx------" to prevent ` +

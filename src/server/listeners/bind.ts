@@ -1,7 +1,7 @@
-import { chmodSync, unlinkSync } from 'node:fs'
 import type { Server } from 'node:net'
-import { DaemonError } from '../../base/errors.js'
 import { resolveHost } from '../../platform/dns/resolve-host.js'
+import { IS_LINUX } from '../../platform/operating-system.js'
+import { prepareSocketPath, restrictToOwner } from '../../platform/sockets/local-socket.js'
 
 /** Where to listen: a TCP address or the path of a unix socket. */
 export type ListenAddress =
@@ -35,7 +35,7 @@ export async function bind(
   address: ListenAddress,
   reusePort = false,
 ): Promise<void> {
-  if (address.kind === 'unix') removeStaleSocket(address.path)
+  if (address.kind === 'unix') prepareSocketPath(address.path)
   // As in Go, the wildcard address includes IPv6 if the machine has it.
   const isAny = address.kind === 'tcp' && (address.host === '' || address.host === '0.0.0.0')
   const host = address.kind === 'unix' || isAny ? undefined : await resolveHost(address.host)
@@ -50,22 +50,10 @@ export async function bind(
     else {
       const { port } = address
       // Node.js 20 and its types do not have this option.
-      const shared = reusePort ? { reusePort } : {}
+      const shared = reusePort && IS_LINUX ? { reusePort } : {}
       const where = host === undefined ? {} : { host }
       server.listen({ port, backlog: BACKLOG, ...shared, ...where }, done)
     }
   })
-  if (address.kind === 'unix') chmodSync(address.path, 0o600)
-}
-
-/**
- * A socket file left by a killed process would make listen fail. As in etcd, a socket that is in
- * use is replaced too.
- */
-function removeStaleSocket(path: string): void {
-  try {
-    unlinkSync(path)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw DaemonError.from(error)
-  }
+  if (address.kind === 'unix') restrictToOwner(address.path)
 }

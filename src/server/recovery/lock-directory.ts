@@ -1,3 +1,4 @@
+import { systemErrorName } from '../../base/system-error.js'
 import type { DiskFile } from '../../ports/disk.js'
 import { LIVE, RECEIVING } from '../../store/backend/engine-names.js'
 import { segmentsAmong } from '../../store/wal/segment-name.js'
@@ -47,12 +48,17 @@ function lockFile({ disk, dataDir }: DataLocation, path: string, held: DiskFile[
   } catch (error) {
     // A read-only directory cannot be locked, but it can be inspected.
     if (isDiskError(error) && (error.code === 'NOT_FOUND' || error.code === 'DENIED')) return
+    // On Windows, LevelDB's lock is to open the file exclusively.
+    if (isDiskError(error) && systemErrorName(error.cause) === 'EBUSY') throw inUse(dataDir, path)
     throw error
   }
   held.push(file)
-  if (file.tryLock() !== 'held') return
+  if (file.tryLock() === 'held') throw inUse(dataDir, path)
+}
+
+function inUse(dataDir: string, path: string): RecoveryError {
   const text = `${dataDir} is in use: stop the member that runs on it first`
-  throw new RecoveryError({
+  return new RecoveryError({
     code: 'IN_USE',
     problem: `${walErrorTexts.LOCKED}: ${path}`,
     advice: { action: 'stop-process', paths: [], text },

@@ -9,7 +9,6 @@ import { touchDataDirectory } from '../datadir/data-directory.js'
 import { ensureStoreFormat } from '../datadir/format-version.js'
 import { incompleteRestoreProblem } from '../datadir/incomplete-restore.js'
 import { checkForMisplacedData } from '../datadir/misplaced-data.js'
-import { platformProblem } from '../datadir/platform-check.js'
 import { snapshotFileObserver } from '../metrics/member-metrics.js'
 import type { StartupContext } from './phases.js'
 
@@ -30,7 +29,7 @@ export function prepareDirectories({
 }: DirectoryOptions): SnapshotFiles {
   const { dataDir } = config
   const directory = join(dataDir, 'member', 'snap')
-  const problem = platformProblem(process.platform) ?? incompleteRestoreProblem(nodeDisk, dataDir)
+  const problem = incompleteRestoreProblem(nodeDisk, dataDir)
   if (problem !== undefined) throw new Error(problem)
   checkForMisplacedData(nodeDisk, config, log)
   touchDataDirectory(dataDir, log)

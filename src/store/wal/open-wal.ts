@@ -1,3 +1,4 @@
+import { dirname } from 'node:path'
 import { mark } from '../../base/fault-injection/buggify.js'
 import { logIndex } from '../../base/ids.js'
 import type { Disk, DiskFile } from '../../ports/disk.js'
@@ -32,11 +33,6 @@ export interface WalFiles {
   readonly tailHasMetadata: boolean
 }
 
-const parentOf = (path: string): string => {
-  const slash = path.lastIndexOf('/')
-  return slash < 0 ? '.' : path.slice(0, slash) || '/'
-}
-
 /**
  * Creates a WAL atomically: it is built under a temporary name and then renamed. Normally
  * `<directory>.tmp` is renamed. An existing directory may be a mount point, which cannot be renamed
@@ -55,8 +51,6 @@ export function createWalFiles(options: WalOptions & { readonly metadata: Uint8A
   try {
     const first = segmentName(0, logIndex(0))
     const path = `${buildDirectory}/${first.name}`
-    const file = openSegment(options, isPresent ? `${path}.tmp` : path, true)
-    held.add(first, file)
     const out = new Writer()
     const encoder = new RecordEncoder(0)
     encoder.chain(out)
@@ -68,12 +62,23 @@ export function createWalFiles(options: WalOptions & { readonly metadata: Uint8A
     )
     const content = new Uint8Array(Math.max(preallocated, out.position))
     content.set(out.view())
-    file.writeSync(content, 0)
-    if (isPresent) disk.rename(`${path}.tmp`, path)
-    disk.syncDirectory(buildDirectory)
-    if (!isPresent) {
+    const file = openSegment(options, isPresent ? `${path}.tmp` : path, true)
+    if (isPresent) {
+      held.add(first, file)
+      file.writeSync(content, 0)
+      disk.rename(`${path}.tmp`, path)
+      disk.syncDirectory(directory)
+    } else {
+      try {
+        file.writeSync(content, 0)
+      } finally {
+        // Windows cannot rename a directory that has an open file.
+        file.close()
+      }
+      disk.syncDirectory(buildDirectory)
       disk.rename(buildDirectory, directory)
-      disk.syncDirectory(parentOf(directory))
+      held.add(first, openSegment(options, `${directory}/${first.name}`, false))
+      disk.syncDirectory(dirname(directory))
     }
     const contents: WalContents = {
       metadata: new Uint8Array(metadata),

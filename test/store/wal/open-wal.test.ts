@@ -30,8 +30,10 @@ test.each([
   expect(steps).toEqual([
     `create ${directory}.tmp/${FIRST} durable`,
     'write 4096 at 0',
+    'close',
     `sync ${directory}.tmp`,
     `rename ${directory}.tmp ${directory}`,
+    `open ${directory}/${FIRST} durable`,
     `sync ${parent}`,
   ])
   expect([disk.list(directory), offset]).toEqual([[FIRST], OPENING_BYTES])

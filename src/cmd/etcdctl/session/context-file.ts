@@ -44,7 +44,11 @@ export const isContextFlag = (name: string): name is ContextFlag =>
 export const isContextName = (name: string): boolean => /^\w[\w.@-]{0,62}$/.test(name)
 
 /** Undefined if there is no home directory. */
-function contextFile({ XDG_CONFIG_HOME, HOME }: Environment): string | undefined {
+function contextFile({
+  XDG_CONFIG_HOME,
+  USERPROFILE,
+  HOME = USERPROFILE,
+}: Environment): string | undefined {
   const directory = XDG_CONFIG_HOME || (HOME && join(HOME, '.config'))
   return directory ? join(directory, 'etcdctl', 'contexts.json') : undefined
 }

@@ -1,10 +1,8 @@
-import { spawnSync } from 'node:child_process'
 import { CommandFailure } from '../../../cli/command-failure.js'
+import { flockDescriptor } from '../../../platform/fs/file-lock.js'
 import { sleep } from '../../../platform/timers.js'
 import type { Log } from '../../../ports/log.js'
 
-/** Exit code of `flock` (util-linux and BusyBox) when another process holds the lock. */
-const HELD_STATUS = 1
 const RETRY_MS = 250
 /** After this time, a message explains the wait. */
 const SILENT_MS = 1000
@@ -27,7 +25,7 @@ interface DatabaseLock {
 
 /**
  * Takes etcd's lock on a bbolt file, waiting if a running etcd holds it. The lock lasts until the
- * descriptor is closed. Without the `flock` program, it returns without locking and relies on the
+ * descriptor is closed. Where that is unsupported, it returns without locking and relies on the
  * user to have stopped etcd.
  */
 export async function lockDatabase(
@@ -36,11 +34,8 @@ export async function lockDatabase(
   timeoutMs = LOCK_TIMEOUT_MS,
 ): Promise<void> {
   const shown = JSON.stringify(lock.path)
-  const flag = lock.kind === 'shared' ? '-s' : '-x'
   for (let waitedMs = 0; ; waitedMs += RETRY_MS) {
-    const stdio = ['ignore', 'ignore', 'ignore', descriptor] as const
-    const { status } = spawnSync('flock', [flag, '-n', '3'], { stdio: [...stdio] })
-    if (status !== HELD_STATUS) return
+    if (flockDescriptor(descriptor, lock.kind) !== 'held') return
     if (timeoutMs > 0 && waitedMs >= timeoutMs) {
       throw new CommandFailure(
         `failed to open database ${shown}: timeout: a running etcd has locked it. ${HINT}`,

@@ -1,4 +1,5 @@
 import { rmSync } from 'node:fs'
+import { exitBySignal } from '../../../platform/process/exit-by-signal.js'
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 /** LevelDB's threads may still be creating files when a signal arrives. */
@@ -19,7 +20,7 @@ export async function withInterruptCleanup<Result>(
   const onSignal = (signal: NodeJS.Signals): void => {
     cleanUp()
     stopListening()
-    process.kill(process.pid, signal)
+    exitBySignal(signal)
   }
   for (const signal of SIGNALS) process.on(signal, onSignal)
   try {

@@ -2,6 +2,7 @@ import { chownSync, closeSync, fstatSync, openSync, renameSync, rmSync, statSync
 import { join } from 'node:path'
 import { humanSize } from '../../../base/format/human-size.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
+import { IS_WINDOWS } from '../../../platform/operating-system.js'
 import type { KeyValueEngine } from '../../../ports/key-value-engine.js'
 import { Backend } from '../../../store/backend/backend.js'
 import { WHOLE_RANGE } from '../../../store/backend/buckets.js'
@@ -55,7 +56,7 @@ export async function rewriteDatabase(
 ): Promise<void> {
   const path = databasePath(dataDir)
   const unfinished = join(snapPath(dataDir), `db.tmp.${process.pid}`)
-  const guard = openSync(path, 'r+')
+  let guard: number | undefined = openSync(path, 'r+')
   try {
     await lockDatabase(guard, { path, kind: 'exclusive' }, lockTimeoutMs)
     const store = await openDatabase(path, 'locked')
@@ -67,12 +68,17 @@ export async function rewriteDatabase(
     const { uid, gid } = fstatSync(guard)
     // When root runs this, the member's user must still be able to open the file.
     if (process.getuid?.() === 0) chownSync(unfinished, uid, gid)
+    if (IS_WINDOWS) {
+      // Windows cannot replace an open file. That also protects the file of a running etcd.
+      closeSync(guard)
+      guard = undefined
+    }
     renameSync(unfinished, path)
     nodeDisk.syncDirectory(snapPath(dataDir))
   } catch (error) {
     rmSync(unfinished, { force: true })
     throw error
   } finally {
-    closeSync(guard)
+    if (guard !== undefined) closeSync(guard)
   }
 }

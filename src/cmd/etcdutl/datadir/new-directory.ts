@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { join, relative, resolve } from 'node:path'
+import { isAbsolute, join, relative, resolve } from 'node:path'
 import { CommandFailure, EXIT, goFailure } from '../../../cli/command-failure.js'
 import { makeDurableDirectory } from '../../../member/compose/durable-directory.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
@@ -24,7 +24,9 @@ interface Marker {
 const markerPath = (dataDir: string): string => join(dataDir, 'member')
 
 const isInside = (directory: string, path: string): boolean =>
-  !relative(resolve(directory), resolve(path)).startsWith('..')
+  !relative(directory, path).startsWith('..') &&
+  // The path to another drive is absolute.
+  !isAbsolute(relative(directory, path))
 
 const markerText = ({ process: id, walDir }: Marker): string =>
   'This data directory is half-made: etcdutl is at work here, or was cut off.\n' +

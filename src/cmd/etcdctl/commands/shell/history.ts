@@ -27,7 +27,11 @@ export const isKept = (line: string): boolean =>
   !USER_WITH_COLON.test(line)
 
 /** The path of the history file; undefined if there is no home directory. */
-export function historyFile({ XDG_STATE_HOME, HOME }: Environment): string | undefined {
+export function historyFile({
+  XDG_STATE_HOME,
+  USERPROFILE,
+  HOME = USERPROFILE,
+}: Environment): string | undefined {
   if (XDG_STATE_HOME) return join(XDG_STATE_HOME, 'etcdctl', 'history')
   return HOME ? join(HOME, '.local', 'state', 'etcdctl', 'history') : undefined
 }
