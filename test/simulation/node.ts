@@ -198,7 +198,8 @@ export class SimulatedNode implements Host {
       return diskPrng.between(100_000, 3_000_000)
     }
     const complete = (delayUs: number, task: () => void): void => delays.complete(delayUs, task)
-    this.disk = new SimulatedDisk({ latencyUs, complete }, diskPrng)
+    const rules = world.prng.fork(`disk-rules/${place}`).perMille(500) ? 'windows' : 'posix'
+    this.disk = new SimulatedDisk({ latencyUs, complete }, diskPrng, rules)
     const enginePrng = world.prng.fork(`engine/${place}`)
     const threadPrng = world.prng.fork(`engine-thread/${place}`)
     this.engines = new SimulatedEngines(

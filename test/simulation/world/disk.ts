@@ -94,6 +94,7 @@ class FileNode {
   /** Writes handed to the device and not completed. */
   readonly inFlight = new Set<Change>()
   isLocked = false
+  openCount = 0
 
   flush(): void {
     for (const change of this.pending) this.durable.apply(change)
@@ -113,6 +114,8 @@ class DirectoryNode {
   durable: Names = new Map()
   cached: Names = new Map()
   pending: NameChange[] = []
+  /** Files that were removed while they were open, under Windows' rules. */
+  readonly deletePending = new Map<string, FileNode>()
 
   change(change: NameChange): void {
     this.pending.push(change)
@@ -130,6 +133,27 @@ function applyName(names: Names, { remove, add, node }: NameChange): void {
   if (add !== undefined && node !== undefined) names.set(add, node)
 }
 
+const isDeletePending = (directory: DirectoryNode, name: string): boolean =>
+  (directory.deletePending.get(name)?.openCount ?? 0) > 0
+
+const hasOpenFile = (node: FileNode | DirectoryNode): boolean =>
+  node.kind === 'file'
+    ? node.openCount > 0
+    : [...node.cached.values(), ...node.deletePending.values()].some(hasOpenFile)
+
+const INVALID_ON_WINDOWS = /[<>:"|?*]|[. ]$|^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i
+
+/**
+ * `windows` adds the rules of the calls that libuv makes there (src/win/fs.c: MoveFileExW, and
+ * FileDispositionInformation in Node.js 20). An open file itself may be renamed or removed.
+ *
+ * - A directory with an open file at any depth cannot be renamed or removed.
+ * - A rename replaces neither an open file nor a directory.
+ * - The name of a removed file cannot be used again until the file is closed.
+ * - Some characters and names are reserved.
+ */
+export type DiskRules = 'posix' | 'windows'
+
 export interface DiskTiming {
   /** The latency of a durable write of this size, microseconds. */
   readonly latencyUs: (bytes: number) => number
@@ -144,6 +168,8 @@ export interface DiskTiming {
 export class SimulatedDisk implements Disk {
   readonly #timing: DiskTiming
   readonly #prng: Prng
+  readonly #isWindows: boolean
+  readonly #openFiles = new Set<FileNode>()
   #root = new DirectoryNode()
   /** The next durable write fails, and what it left behind is unknown. */
   failsNextWrite = false
@@ -161,7 +187,8 @@ export class SimulatedDisk implements Disk {
   nameSyncs = 0
   #crashCount = 0
 
-  constructor(timing: DiskTiming, prng: Prng) {
+  constructor(timing: DiskTiming, prng: Prng, rules: DiskRules = 'posix') {
+    this.#isWindows = rules === 'windows'
     this.#timing = timing
     this.#prng = prng
   }
@@ -207,6 +234,7 @@ export class SimulatedDisk implements Disk {
       const found = at.cached.get(name)
       if (found?.kind === 'file') throw diskError('EXISTS', path)
       if (found === undefined) {
+        this.#checkNewName(at, name, path)
         const made = new DirectoryNode()
         at.change({ remove: undefined, add: name, node: made })
         at = made
@@ -220,6 +248,14 @@ export class SimulatedDisk implements Disk {
     const node = source.cached.get(oldName)
     if (node === undefined) throw diskError('NOT_FOUND', from)
     const there = target.cached.get(newName)
+    this.#checkNewName(target, newName, to)
+    this.#checkNotInUse(node, from)
+    if (
+      this.#isWindows &&
+      there !== undefined &&
+      (there.kind === 'directory' || there.openCount > 0)
+    )
+      throw diskError('DENIED', to)
     if (there?.kind === 'directory' && there.cached.size > 0) throw diskError('EXISTS', to)
     if (source === target) source.change({ remove: oldName, add: newName, node })
     else {
@@ -232,7 +268,7 @@ export class SimulatedDisk implements Disk {
   remove(path: string): void {
     const [directory, name] = this.#place(path)
     if (directory.cached.get(name)?.kind !== 'file') throw diskError('NOT_FOUND', path)
-    directory.change({ remove: name, add: undefined, node: undefined })
+    this.#unlink(directory, name)
   }
 
   discard(path: string): void {
@@ -243,7 +279,31 @@ export class SimulatedDisk implements Disk {
     const node = this.#find(path)
     if (node === undefined) return
     const [directory, name] = this.#place(path)
+    this.#checkNotInUse(node, path)
+    this.#unlink(directory, name)
+  }
+
+  #unlink(directory: DirectoryNode, name: string): void {
+    const node = directory.cached.get(name)
+    if (this.#isWindows && node?.kind === 'file' && node.openCount > 0)
+      directory.deletePending.set(name, node)
     directory.change({ remove: name, add: undefined, node: undefined })
+  }
+
+  #checkNewName(directory: DirectoryNode, name: string, path: string): void {
+    if (this.#isWindows && (INVALID_ON_WINDOWS.test(name) || isDeletePending(directory, name)))
+      throw diskError('DENIED', path)
+  }
+
+  #checkNotInUse(node: FileNode | DirectoryNode, path: string): void {
+    if (this.#isWindows && node.kind === 'directory' && hasOpenFile(node))
+      throw diskError('DENIED', path)
+  }
+
+  #endProcess(): void {
+    this.#crashCount += 1
+    for (const file of this.#openFiles) file.openCount = 0
+    this.#openFiles.clear()
   }
 
   syncDirectory(path: string): void {
@@ -321,6 +381,7 @@ export class SimulatedDisk implements Disk {
     if (create && isLazy === true) return this.#lazyFile(path, isDurable)
     if (create) {
       const [directory, name] = this.#place(path)
+      this.#checkNewName(directory, name, path)
       if (this.isFull) throw diskError('NO_SPACE', path)
       directory.change({ remove: undefined, add: name, node: new FileNode() })
     }
@@ -332,7 +393,7 @@ export class SimulatedDisk implements Disk {
    * released.
    */
   crash(): void {
-    this.#crashCount++
+    this.#endProcess()
     this.#eachFile(this.#root, (file) => {
       for (const change of file.inFlight) {
         if (this.#prng.perMille(500)) continue
@@ -347,7 +408,7 @@ export class SimulatedDisk implements Disk {
 
   /** The machine loses power. */
   powerLoss(): void {
-    this.#crashCount++
+    this.#endProcess()
     this.#mark('power-loss')
     this.isDishonest = false
     this.#loseNames(this.#root)
@@ -407,6 +468,9 @@ export class SimulatedDisk implements Disk {
 
   #opened(path: string, file: FileNode, isDurable: boolean): DiskFile {
     let holdsLock = false
+    const crashCount = this.#crashCount
+    file.openCount++
+    this.#openFiles.add(file)
     const write = (change: Change): void => {
       file.cached.apply(change)
       file.pending.push(change)
@@ -464,6 +528,7 @@ export class SimulatedDisk implements Disk {
       },
       close: () => {
         if (holdsLock) file.isLocked = false
+        if (crashCount === this.#crashCount && --file.openCount === 0) this.#openFiles.delete(file)
       },
     }
   }
@@ -569,7 +634,7 @@ const knownPaths = new Map<string, readonly string[]>()
 function partsOf(path: string): readonly string[] {
   const known = knownPaths.get(path)
   if (known !== undefined) return known
-  const parts = path.split('/').filter((part) => part !== '' && part !== '.')
+  const parts = path.split(/[/\\]/).filter((part) => part !== '' && part !== '.')
   if (knownPaths.size >= KNOWN_PATHS_MAX) knownPaths.clear()
   knownPaths.set(path, parts)
   return parts

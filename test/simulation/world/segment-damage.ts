@@ -18,13 +18,14 @@ export function damageSegment(
   const names = disk.list(directory).filter((name) => name.endsWith('.seg'))
   if (names.length === 0) return undefined
   const path = `${directory}/${prng.pick(names)}`
-  const file = disk.open(path, { create: false, isDurable: false })
   const bytes = disk.read(path)
   if (bytes.length === 0) return undefined
+  const file = disk.open(path, { create: false, isDurable: false })
   const at = prng.below(bytes.length)
   if (kind === 'segment-missing') disk.remove(path)
   else if (kind === 'segment-cut-file') file.truncate(at)
   file.sync()
+  file.close()
   disk.syncDirectory(directory)
   if (kind !== 'segment-bit-flip') return () => undefined
   disk.overwrite(path, at, Uint8Array.of((bytes[at] ?? 0) ^ (1 << prng.below(8))))

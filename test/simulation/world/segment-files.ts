@@ -53,18 +53,18 @@ export class SimulatedSegmentFiles implements SegmentFiles {
 
   create(id: number, done: Done): void {
     const create = (): void => {
-      this.#open(id, true)
+      this.#open(id, true).close()
       this.#unnamed.add(id)
     }
     this.#later(create, done)
   }
 
   truncate(id: number, bytes: number): void {
-    this.#open(id).truncate(bytes)
+    this.#use(id, (file) => file.truncate(bytes))
   }
 
   readSync({ id, offset, length }: FileSpan): Uint8Array {
-    this.#open(id)
+    this.#open(id).close()
     const bytes = new Uint8Array(length)
     return bytes.subarray(0, this.#disk.readInto(this.pathOf(id), offset, bytes))
   }
@@ -89,12 +89,12 @@ export class SimulatedSegmentFiles implements SegmentFiles {
   }
 
   write(id: number, chunks: readonly Uint8Array[], offset: number, done: Done): void {
-    this.#later(() => this.#open(id).writeSync(concatenated(chunks), offset), done)
+    this.#later(() => this.#use(id, (file) => file.writeSync(concatenated(chunks), offset)), done)
   }
 
   sync(id: number, done: Done): void {
     const sync = (): void => {
-      this.#open(id).sync()
+      this.#use(id, (file) => file.sync())
       if (this.#unnamed.delete(id)) this.#disk.syncDirectory(this.#directory)
     }
     this.#later(sync, done)
@@ -115,6 +115,15 @@ export class SimulatedSegmentFiles implements SegmentFiles {
       }
       done(failure)
     })
+  }
+
+  #use(id: number, work: (file: DiskFile) => void): void {
+    const file = this.#open(id)
+    try {
+      work(file)
+    } finally {
+      file.close()
+    }
   }
 
   #open(id: number, create = false): DiskFile {

@@ -20,6 +20,7 @@ function run(seed: number): void {
   const disk = new SimulatedDisk(
     { latencyUs: () => 0, complete: (_delayUs, task) => inFlight.push(task) },
     prng,
+    seed % 2 === 0 ? 'windows' : 'posix',
   )
   disk.makeDirectory('member')
   disk.syncDirectory('')
