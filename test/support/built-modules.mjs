@@ -3,7 +3,7 @@
  * which takes longer than most tests.
  */
 import { readFileSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { dirname, join, resolve, sep } from 'node:path'
 import { isBuildCurrent } from '../../tools/build/build-stamp.mjs'
 
 const root = resolve(import.meta.dirname, '../..')
@@ -38,9 +38,12 @@ export function withBuiltModules(project) {
 
 function builtModule(source, importer) {
   if (!source.startsWith('.') || importer === undefined) return undefined
-  if (importer.startsWith(`${src}/`) || replacesModules(importer)) return undefined
+  if (resolve(importer).startsWith(src + sep) || replacesModules(importer)) return undefined
   const file = resolve(dirname(importer), source)
-  return file.startsWith(`${src}/`) ? join(dist, file.slice(src.length)) : undefined
+  // Vite's ids have forward slashes on every system.
+  return file.startsWith(src + sep)
+    ? join(dist, file.slice(src.length)).replaceAll(sep, '/')
+    : undefined
 }
 
 const replacesModules = (file) =>

@@ -1,5 +1,5 @@
 /**
- * Runs `npm run build` unless the bundle is newer than all of its sources. `npm start` and
+ * Runs the build unless the bundle is newer than all of its sources. `npm start` and
  * `npm test` run this first.
  */
 import './needed-node.mjs'
@@ -29,6 +29,9 @@ function changedMs(path) {
 
 const builtMs = changedMs(join(root, 'dist', 'bundle', 'etcd.cjs'))
 if (SOURCES.some((source) => changedMs(join(root, source)) > builtMs)) {
-  const { status } = spawnSync('npm', ['run', 'build'], { cwd: root, stdio: 'inherit' })
+  const { status } = spawnSync(process.execPath, ['tools/build/build.mjs'], {
+    cwd: root,
+    stdio: 'inherit',
+  })
   process.exitCode = status ?? 1
 }

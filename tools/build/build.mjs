@@ -13,8 +13,8 @@ const root = resolve(import.meta.dirname, '../..')
 removeStamp()
 const sources = hashSources()
 const compiler = spawn(
-  resolve(root, 'node_modules', '.bin', 'tsc'),
-  ['-p', 'tsconfig.build.json', '--noCheck'],
+  process.execPath,
+  ['node_modules/typescript/bin/tsc', '-p', 'tsconfig.build.json', '--noCheck'],
   { cwd: root, stdio: 'inherit' },
 )
 const compiled = once(compiler, 'exit')

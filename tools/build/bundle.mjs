@@ -6,7 +6,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { basename, dirname, join, resolve } from 'node:path'
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
 import { rolldown } from 'rolldown'
 import { callSites } from './call-sites.mjs'
 import { describeServices } from './descriptors.mjs'
@@ -68,7 +68,7 @@ function isExternal(id, importer) {
   if (UNUSED.has(id)) return true
   // rolldown makes built-in modules external by itself.
   if (id.startsWith('node:')) return false
-  if (/^[./]/.test(id)) return false
+  if (id.startsWith('.') || isAbsolute(id)) return false
   // The dependencies of a bundled package are bundled too.
   return !BUNDLED.has(id) && importer?.includes('node_modules') !== true
 }
@@ -192,7 +192,8 @@ writeFileSync(join(folder, 'NOTICES.txt'), notices(modules))
 function notices(files) {
   const packages = new Map()
   for (const file of files) {
-    const [, root] = /^(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(file) ?? []
+    const [, root] =
+      /^(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(file.replaceAll('\\', '/')) ?? []
     if (root === undefined || !existsSync(join(root, 'package.json'))) continue
     const { name, version, license } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
     packages.set(`${name} ${version} (${license})`, licenceText(root))
@@ -216,10 +217,15 @@ function licenceText(root) {
     : readFileSync(join(root, file), 'utf8')
 }
 
-const [code, signal] = await once(
-  spawn(process.execPath, [resolve(import.meta.dirname, 'code-cache.mjs')], { stdio: 'inherit' }),
-  'exit',
-)
+const warmUp = spawn(process.execPath, [resolve(import.meta.dirname, 'code-cache.mjs')], {
+  stdio: 'inherit',
+})
+const [code, signal] = await once(warmUp, 'exit')
+const temporary = resolve(dist, '../.tmp')
+for (const name of existsSync(temporary) ? readdirSync(temporary) : []) {
+  if (name.startsWith(`code-cache-${warmUp.pid}-`))
+    rmSync(join(temporary, name), { recursive: true, maxRetries: 3 })
+}
 if (code !== 0) {
   process.stderr.write(
     `could not generate the V8 code cache (${signal ?? code}): startup will be slower\n`,

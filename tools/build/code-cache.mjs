@@ -19,8 +19,10 @@ const CALLS = 20
 
 const parent = join(root, '.tmp')
 mkdirSync(parent, { recursive: true })
-const folder = mkdtempSync(join(parent, 'code-cache-'))
-process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
+const folder = mkdtempSync(join(parent, `code-cache-${process.pid}-`))
+// Windows cannot remove the files of running members, so there bundle.mjs does it afterwards.
+if (process.platform !== 'win32')
+  process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
 
 const urls = ['http://127.0.0.1:0']
 await loadBundle().exports.main([

@@ -16,9 +16,11 @@ import { join, resolve } from 'node:path'
 
 const root = resolve(import.meta.dirname, '../..')
 const { env } = process
+const isWindows = process.platform === 'win32'
 const isTemporaryClone = /[/\\]_cacache[/\\]tmp[/\\]git-clone[^/\\]*$/.test(root)
 
-function run(command, ...words) {
+function run(...commandLine) {
+  const [command, ...words] = commandLine
   const { status } = spawnSync(command, words, { cwd: root, stdio: 'inherit' })
   if (status !== 0) process.exit(status ?? 1)
 }
@@ -27,7 +29,7 @@ function run(command, ...words) {
 function removeGlobalLink() {
   const { npm_config_global_prefix: prefix, npm_package_name: name } = env
   if (prefix === undefined || name === undefined) return
-  const installed = join(prefix, 'lib/node_modules', name)
+  const installed = join(prefix, isWindows ? 'node_modules' : 'lib/node_modules', name)
   if (!existsSync(installed) || realpathSync(installed) !== root) return
   unlinkSync(installed)
   mkdirSync(installed)
@@ -37,7 +39,9 @@ function removeGlobalLink() {
 const isGlobal = env.npm_config_global === 'true' || env.npm_config_location === 'global'
 if (isGlobal && !existsSync(join(root, 'node_modules/rolldown'))) {
   const local = ['--global=false', '--location=project', `--prefix=${root}`]
-  run('npm', 'ci', ...local, '--include=dev', '--include=optional', '--ignore-scripts')
+  // On Windows `npm` is a batch file, which only a shell can start.
+  const npm = isWindows ? [process.execPath, env.npm_execpath] : ['npm']
+  run(...npm, 'ci', ...local, '--include=dev', '--include=optional', '--ignore-scripts')
 }
 // npm runs this script twice in its clone: in the nested install, and before it packs the files.
 run(process.execPath, `tools/build/${isTemporaryClone ? 'build-if-stale' : 'build'}.mjs`)
