@@ -26,3 +26,24 @@ jobs:
           cache: npm
       - run: npm ci --ignore-scripts
       - run: npm run all
+
+  development-systems:
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [windows-2025, macos-15]
+        node: ['22', '26']
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: ${{ matrix.node }}
+          cache: npm
+      - run: npm ci --ignore-scripts
+      - run: npm start -- --version
+        # PowerShell would remove the `--`.
+        shell: bash
+      - run: node test/places/support/embedded-members.cjs
+      - run: npm test

@@ -74,6 +74,12 @@ const STANDARD = [
     ],
     command: vitest('places', 'test/places/arm64.test.ts'),
   },
+  {
+    name: 'windows',
+    minutes: 10,
+    needs: ['wine', 'wineserver', 'ld', 'git'],
+    command: vitest('places', 'test/places/windows.test.ts'),
+  },
 ]
 
 /** Long variants, and suites for a release that changes what they test. */
@@ -143,7 +149,7 @@ const OPTIONAL = [
     name: 'places',
     minutes: 15,
     needs: [...CONTAINERS, 'systemd-nspawn', 'etcd'],
-    command: vitest('places', "--exclude '**/arm64.test.ts'"),
+    command: vitest('places', "--exclude '**/{arm64,windows}.test.ts'"),
   },
   {
     name: 'kubernetes',
