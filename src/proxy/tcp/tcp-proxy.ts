@@ -109,15 +109,16 @@ export class TcpProxy {
     for (const socket of this.#open) socket.destroy()
   }
 
-  /** The next remote by priority, weight and round-robin; undefined = none is active. */
+  /** The next remote by priority, weight and round-robin. Active ones come first. */
   pick(): TcpRemote | undefined {
-    return this.#pick()
+    return this.#pick(this.#remotes)
   }
 
-  #pick(): Remote | undefined {
-    const active = this.#remotes.filter(({ isActive }) => isActive)
-    const priority = Math.min(...active.map((remote) => remote.priority))
-    const best = active.filter((remote) => remote.priority === priority)
+  #pick(remotes: readonly Remote[]): Remote | undefined {
+    const active = remotes.filter(({ isActive }) => isActive)
+    const candidates = active.length > 0 ? active : remotes
+    const priority = Math.min(...candidates.map((remote) => remote.priority))
+    const best = candidates.filter((remote) => remote.priority === priority)
     const weighted = best.filter(({ weight }) => weight > 0)
     const others = best.filter(({ weight }) => weight === 0)
     const { entropy } = this.#options
@@ -139,10 +140,14 @@ export class TcpProxy {
     this.#open.add(client)
     client.once('close', () => this.#open.delete(client))
     client.on('error', () => client.destroy())
-    // Each failure deactivates a remote, so the loop terminates.
-    for (let remote = this.#pick(); remote !== undefined; remote = this.#pick()) {
+    const untried = new Set(this.#remotes)
+    while (!client.destroyed) {
+      const remote = this.#pick([...untried])
+      if (remote === undefined) break
+      untried.delete(remote)
       try {
         const upstream = await dial(remote)
+        this.#activate(remote)
         if (client.destroyed) upstream.destroy()
         else join(client, upstream)
         return
@@ -153,7 +158,14 @@ export class TcpProxy {
     client.destroy()
   }
 
+  #activate(remote: Remote): void {
+    if (remote.isActive) return
+    remote.isActive = true
+    this.#options.log.info('activated', { address: remote.address })
+  }
+
   #deactivate(remote: Remote, error: unknown): void {
+    if (!remote.isActive) return
     remote.isActive = false
     this.#options.log.warn('deactivated endpoint', {
       address: remote.address,
@@ -171,8 +183,7 @@ export class TcpProxy {
     try {
       const socket = await dial(remote)
       socket.destroy()
-      remote.isActive = true
-      log.info('activated', { address: remote.address })
+      this.#activate(remote)
     } catch (error) {
       log.warn('failed to activate endpoint (stay inactive for another interval)', {
         address: remote.address,

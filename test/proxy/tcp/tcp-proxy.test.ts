@@ -122,8 +122,12 @@ test('a remote that refuses connections is skipped until it recovers', async () 
   expect(new Set([await say1(port, ''), await say1(port, '')])).toEqual(new Set(['back', 'b:']))
 })
 
-test('the client is disconnected if no remote is reachable', async () => {
+test('the client is disconnected if no remote is reachable, and only until one is back', async () => {
   const dead = await freePort()
   const port = await listen(proxyTo([at(dead)]).server)
   expect(await say1(port, 'x')).toBe('')
+  const back = createServer((socket) => socket.on('error', () => undefined).end('back'))
+  closing.push(() => back.close())
+  await new Promise<void>((resolve) => back.listen(dead, '127.0.0.1', resolve))
+  expect(await say1(port, '')).toBe('back')
 })
