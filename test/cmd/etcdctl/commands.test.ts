@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CommandFailure } from '../../../src/cli/command-failure.js'
 import { runEtcdctl } from '../../../src/cmd/etcdctl/program.js'
 import { startMember, type TestMember } from '../../client/test-member.js'
+import { freePort } from '../../interop/support/ports.js'
 import { RecordedConsole } from './recorded-console.js'
 
 let member: TestMember
@@ -157,4 +158,25 @@ test('make-mirror copies existing keys and later changes under the new prefix', 
   stop(new CommandFailure('', 1))
   expect(await mirror).toBe(1)
   await other.stop()
+})
+
+test('make-mirror fails when the source cancels its watch', async () => {
+  const source = await startMember({ bcryptCost: 4 })
+  const run = async (line: string) => {
+    const console = new RecordedConsole()
+    const environment = { ETCDCTL_ENDPOINTS: source.url }
+    return [await runEtcdctl(line.split(' '), { console, environment }), console.stderr]
+  }
+  for (const line of ['user add root:a', 'user add ann:b', 'auth enable']) await run(line)
+  const outcome = await run(`--user ann:b make-mirror --rev 1 ${member.url}`)
+  await source.stop()
+  expect(outcome).toEqual([1, expect.stringContaining('Error: etcdserver: permission denied')])
+})
+
+test('lease keep-alive fails when no member renews the lease', async () => {
+  const console = new RecordedConsole()
+  const environment = { ETCDCTL_ENDPOINTS: `127.0.0.1:${await freePort()}` }
+  const words = ['lease', 'keep-alive', '1', '--dial-timeout=1ms']
+  expect(await runEtcdctl(words, { console, environment })).toBe(2)
+  expect(console.stderr).toContain('could not be renewed in time')
 })

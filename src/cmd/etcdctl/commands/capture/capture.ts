@@ -41,7 +41,7 @@ interface Counts {
   lost: number
 }
 
-/** Records the calls of one member until the stream ends or `signal` is aborted. */
+/** Records the calls of one member until `signal` is aborted. */
 async function captureFrom(
   { client, endpoint, index }: { client: EtcdClient; endpoint: string; index: number },
   {
@@ -67,6 +67,8 @@ async function captureFrom(
   } catch (error) {
     if (!signal.aborted) throw captureFailure(endpoint, error)
   }
+  if (!signal.aborted)
+    throw new CommandFailure(`capture at ${endpoint}: the server ended the capture early`)
 }
 
 export async function runCapture(session: Session): Promise<void> {

@@ -80,6 +80,11 @@ async function keepAlive(session: Session): Promise<void> {
       session.print(keepAliveOutput(response))
       if (isOnce) return
     }
+    // etcd's etcdctl reports success here too, although no member said that the lease is gone.
+    if (leaseNowMs() >= life.untilMs) {
+      const text = `lease ${leaseText(ID)} could not be renewed in time, and may have expired`
+      throw new CommandFailure(text, EXIT.badConnection)
+    }
   } catch (error) {
     if (error instanceof CommandFailure) throw error
     throw new CommandFailure(ClientError.from(error).goText, EXIT.badConnection, error)

@@ -1,5 +1,5 @@
 import type { Command } from '../../../../cli/command.js'
-import { badArguments } from '../../../../cli/command-failure.js'
+import { badArguments, CommandFailure } from '../../../../cli/command-failure.js'
 import { countFlag, numberFlag, switchFlag, textFlag } from '../../../../cli/flag.js'
 import { setInterval } from '../../../../platform/timers.js'
 import { tlsFrom, userFrom } from '../../session/client-settings.js'
@@ -57,7 +57,7 @@ async function run(session: Session): Promise<void> {
   try {
     await mirror.run(flags.number('rev'))
   } catch (error) {
-    throw session.failureOf(error)
+    throw error instanceof CommandFailure ? error : session.failureOf(error)
   } finally {
     clearInterval(timer)
   }

@@ -1,8 +1,9 @@
 import { bytesFromText } from '../../../../base/bytes/byte-text.js'
 import { NO_LEASE, type Revision, revision } from '../../../../base/ids.js'
 import { prefixEnd } from '../../../../base/prefix-end.js'
+import { CommandFailure } from '../../../../cli/command-failure.js'
 import type { EtcdClient } from '../../../../client/client.js'
-import { ClientError } from '../../../../client/client-error.js'
+import { bareReason, ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
 import type { Event, KeyValue } from '../../../../wire/mvccpb.js'
 import {
@@ -18,6 +19,7 @@ import {
 const PAGE_KEYS = 1000
 const LOWEST = new Uint8Array(1)
 const COMPACTED = 'etcdserver: mvcc: required revision has been compacted'
+const WATCH_ENDED = 'mirroring stopped: the watch on the source was canceled'
 
 interface MirrorOptions {
   readonly from: EtcdClient
@@ -83,6 +85,8 @@ export class Mirror {
       if (response.compactRevision !== 0) {
         throw new ClientError({ status: 11, message: COMPACTED })
       }
+      if (response.canceled)
+        throw new CommandFailure(bareReason(response.cancelReason) || WATCH_ENDED)
       let group: Event[] = []
       for (const event of response.events) {
         const isNext = event.kv?.modRevision !== group.at(-1)?.kv?.modRevision
@@ -94,6 +98,7 @@ export class Mirror {
       }
       await this.#apply(group)
     }
+    throw new CommandFailure(WATCH_ENDED)
   }
 
   async #apply(events: readonly Event[]): Promise<void> {
