@@ -2,6 +2,7 @@ import { errors } from '../base/errors.js'
 import { API_VERSION } from '../base/version.js'
 import type {
   CalledMethod,
+  ChannelCallOptions,
   ClientCallOptions,
   ClientChannel,
   ClientStream,
@@ -9,7 +10,15 @@ import type {
 import { monotonicMs, sleep } from '../platform/timers.js'
 import type { Log } from '../ports/log.js'
 import { ClientError } from './client-error.js'
-import { anySignal, CLOSED, deadlineOf, joinSignals, withDeadline } from './deadline.js'
+import {
+  anySignal,
+  CLOSED,
+  type Deadline,
+  deadlineOf,
+  joinSignals,
+  withDeadline,
+} from './deadline.js'
+import { isTransient } from './error-codes.js'
 import { METHODS } from './methods.js'
 import { ATTEMPTS_MAX, backoffBefore, isIdempotent, isSafeToRetry } from './retry-policy.js'
 import { Tokens, type User } from './tokens.js'
@@ -26,6 +35,8 @@ export interface CallOptions extends ClientCallOptions {
 
 export interface CallsOptions {
   readonly channel: ClientChannel
+  /** If given, the client logs in again after an outage of all endpoints. Go's client does not. */
+  readonly network?: { connected(deadline: Deadline): Promise<number> } | undefined
   readonly endpoints: () => readonly string[]
   readonly user: User | undefined
   /** An auth token that was obtained elsewhere. */
@@ -47,10 +58,10 @@ export class Calls {
   constructor(options: CallsOptions) {
     this.#options = options
     const { user, channel, loginTimeoutMs: timeoutMs } = options
-    const bounds = timeoutMs === undefined ? {} : { timeoutMs }
+    const login = { isIdempotent: true, ...(timeoutMs === undefined ? {} : { timeoutMs }) }
     if (user !== undefined)
       this.#tokens = new Tokens(
-        async () => (await channel.unary(METHODS.authenticate, user, bounds)).token,
+        async () => (await channel.unary(METHODS.authenticate, user, login)).token,
       )
   }
 
@@ -83,15 +94,19 @@ export class Calls {
     if (this.#tokens !== undefined) await this.#logIn(this.#tokens, options)
     const deadline = deadlineOf(options)
     const { untilMs, signal } = deadline
+    const { network } = this.#options
+    const isRepeatable = options.isIdempotent ?? isIdempotent(method.path, request)
     for (let attempt = 0; ; attempt += 1) {
       const servers = this.#options.endpoints().length
       const backoffMs = backoffBefore(attempt, servers)
       if (backoffMs > 0) await sleep(Math.min(backoffMs, untilMs - monotonicMs()), signal)
       const sinceMs = monotonicMs()
       try {
+        if (network !== undefined) this.#tokens?.onOutage(await network.connected(deadline))
         const token = await withDeadline(deadline, this.#tokens?.current())
         return await this.#options.channel.unary(method, request, {
           ...this.#channelOptions(options, token),
+          isIdempotent: isRepeatable,
           ...(options.timeoutMs === undefined ? {} : { timeoutMs: untilMs - monotonicMs() }),
         })
       } catch (thrown) {
@@ -99,7 +114,7 @@ export class Calls {
         this.#report(method.path, attempt, error)
         const isSafe =
           this.isTokenRejected(error.message, sinceMs, options) ||
-          isSafeToRetry(options.isIdempotent ?? isIdempotent(method.path, request), error, servers)
+          isSafeToRetry(isRepeatable, error, servers)
         if (!isSafe || attempt + 1 >= ATTEMPTS_MAX) throw error
       }
     }
@@ -122,14 +137,32 @@ export class Calls {
   stream<Request, Response>(
     method: CalledMethod<Request, Response>,
     options: CallOptions = {},
+    onSilent?: ChannelCallOptions['onSilent'],
   ): ClientStream<Request, Response> {
     const ended = new AbortController()
     const bounded = { ...options, signal: anySignal(options.signal, ended.signal, this.closing) }
     const open = async (): Promise<ClientStream<Request, Response>> => {
-      const token = await withDeadline(deadlineOf(bounded), this.#tokens?.fresh())
-      return this.#options.channel.stream(method, this.#channelOptions(bounded, token))
+      const token = await this.#streamToken(deadlineOf(bounded))
+      return this.#options.channel.stream(method, {
+        ...this.#channelOptions(bounded, token),
+        ...(onSilent && { onSilent }),
+      })
     }
     return streamOf(open(), () => ended.abort())
+  }
+
+  async #streamToken(deadline: Deadline): Promise<string | undefined> {
+    if (this.#tokens === undefined) return undefined
+    const { network } = this.#options
+    if (network !== undefined) this.#tokens.onOutage(await network.connected(deadline))
+    try {
+      return await withDeadline(deadline, this.#tokens.fresh())
+    } catch (thrown) {
+      const error = ClientError.from(thrown)
+      if (network === undefined || !error.isLogin || !isTransient(error)) throw error
+      // A login times out while the cluster has no leader yet. Watches and leases must try again.
+      throw new ClientError({ ...error, message: error.message, isUnsent: true }, error)
+    }
   }
 
   /** Whether a call that started at `sinceMs` should be retried with a new token. */

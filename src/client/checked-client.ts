@@ -6,12 +6,12 @@ import { checkMessage, fieldsOf } from './arguments/messages.js'
 import { checkOptions, requestOptions } from './arguments/options.js'
 import { invalid, isRecord, toFlag, toLeaseId, toSignal } from './arguments/values.js'
 import type { CallOptions } from './calls.js'
-import { type CoreClient, EtcdClient } from './client.js'
+import { type ClientOptions, type CoreClient, EtcdClient } from './client.js'
 import { ClientError } from './client-error.js'
 import { CANCELLED } from './deadline.js'
 import type { KeepAlive, KeepAliveOptions } from './lease/keep-alive.js'
 import { withToJson } from './message-json.js'
-import type { Watch, WatchOptions } from './watch/watch.js'
+import { Watch, type WatchOptions } from './watch/watch.js'
 
 const CALL_OPTIONS = ['metadata', 'requireLeader', 'isIdempotent', 'onSent']
 
@@ -56,9 +56,19 @@ async function* serializable<Response>(
 
 /**
  * The EtcdClient that programs get as `client.rpc`. It checks the arguments of every call, and its
- * responses can be passed to `JSON.stringify`. The commands and proxies need neither.
+ * responses can be passed to `JSON.stringify`. The commands and proxies need neither. It also
+ * avoids members that stop responding, whereas they choose endpoints as etcd's do.
  */
 export class CheckedClient extends EtcdClient {
+  constructor(options: ClientOptions) {
+    super(options, { checksLiveness: true })
+  }
+
+  /** Aborted when the client closes. */
+  override get closing(): AbortSignal {
+    return super.closing
+  }
+
   /** The calls without those checks, for requests that the client has built itself. */
   get unchecked(): CoreClient {
     return {
@@ -67,7 +77,8 @@ export class CheckedClient extends EtcdClient {
         options?.signal?.aborted === true
           ? Promise.reject(new ClientError({ ...CANCELLED, isUnsent: true }))
           : super.call(method, request, options),
-      watch: (request, options) => super.watch(request, options),
+      watch: (request, options = {}) =>
+        new Watch({ ...this.watchHost(options), tracksStore: true }, request, options),
       keepAlive: (lease, options) => super.keepAlive(lease, options),
     }
   }

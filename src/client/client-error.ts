@@ -3,6 +3,7 @@ import { InvariantViolation } from '../base/invariant.js'
 import { GRPC_CODES } from '../base/net/grpc-codes.js'
 import { STATUS } from '../net/grpc/status.js'
 import type { GrpcStatus, RpcFailure } from '../ports/rpc.js'
+import { codeOf } from './error-codes.js'
 
 /** The prefix of the messages that Go's client maps to its own error values. */
 const ETCD_TEXT = 'etcdserver: '
@@ -21,6 +22,11 @@ export interface ClientFailure extends RpcFailure {
 /** A call that a server rejected, or that did not reach a server. */
 export class ClientError extends Error implements RpcFailure {
   override readonly name = 'ClientError'
+  /**
+   * A stable name to test for, such as `COMPACTED` or `LEASE_NOT_FOUND`. An error without a name of
+   * its own has that of its status, such as `DEADLINE_EXCEEDED`.
+   */
+  readonly code: string
   /** The gRPC status code. */
   readonly status: GrpcStatus
   /** True if the request was certainly not sent, so that a write can be retried. */
@@ -35,6 +41,7 @@ export class ClientError extends Error implements RpcFailure {
   constructor(failure: ClientFailure, cause?: unknown) {
     const { status, message, isUnsent = false, isLogin = false, details, endpoints = [] } = failure
     super(message, cause === undefined ? {} : { cause })
+    this.code = codeOf(failure)
     this.status = status
     this.isUnsent = isUnsent
     this.isLogin = isLogin

@@ -11,7 +11,7 @@ import { SharedByMetadata } from './shared-by-metadata.js'
 import { type Endpoint, endpointsIn, parseEndpoint } from './transport/endpoint.js'
 import { NetworkChannel } from './transport/network-channel.js'
 import { type ClientTls, type TlsDialer, tlsDialer } from './transport/tls.js'
-import { Watch, type WatchOptions } from './watch/watch.js'
+import { Watch, type WatchHost, type WatchOptions } from './watch/watch.js'
 import { WatchGroup } from './watch/watch-group.js'
 
 /** Timeout of one connection attempt, as in gRPC for Go. */
@@ -78,12 +78,12 @@ export class EtcdClient {
   #endpoints: readonly string[]
 
   /** Throws if an endpoint is invalid or a certificate cannot be read. */
-  constructor(options: ClientOptions) {
+  constructor(options: ClientOptions, { checksLiveness = false } = {}) {
     const { transport, user = '', password = '', token, log } = options
     const endpoints = endpointsIn(options.endpoints ?? [])
     if (transport === undefined) {
       if (endpoints.length === 0) throw new Error('etcdclient: no available endpoints')
-      this.#network = networkTo(endpoints.map(parseEndpoint), options)
+      this.#network = networkTo(endpoints.map(parseEndpoint), options, checksLiveness)
     }
     // Every call listens to this signal.
     setMaxListeners(0, this.#closing.signal)
@@ -95,6 +95,7 @@ export class EtcdClient {
     invariant(channel !== undefined, 'a client has an in-memory or a network transport')
     this.#calls = new Calls({
       channel,
+      network: checksLiveness ? this.#network : undefined,
       token,
       log,
       endpoints: () => this.#endpoints,
@@ -140,8 +141,15 @@ export class EtcdClient {
 
   /** Watches keys. After a lost connection the watch resumes from its last revision. */
   watch(request: Encodable<typeof WatchCreateRequest>, options: WatchOptions = {}): Watch {
-    const host = { group: this.#watches.of(options), closing: this.#closing.signal }
-    return new Watch(host, request, options)
+    return new Watch(this.watchHost(options), request, options)
+  }
+
+  protected watchHost(options: WatchOptions): WatchHost {
+    return { group: this.#watches.of(options), closing: this.closing }
+  }
+
+  protected get closing(): AbortSignal {
+    return this.#closing.signal
   }
 
   /** Keeps a lease alive until the loop over the responses exits or the lease expires. */
@@ -166,7 +174,11 @@ export class EtcdClient {
   }
 }
 
-function networkTo(endpoints: readonly Endpoint[], options: ClientOptions): NetworkChannel {
+function networkTo(
+  endpoints: readonly Endpoint[],
+  options: ClientOptions,
+  checksLiveness: boolean,
+): NetworkChannel {
   const given = options.tls === undefined ? undefined : tlsDialer(options.tls)
   const pingIntervalMs = options.keepAliveTimeMs ?? 0
   let byDefault: TlsDialer | undefined
@@ -179,6 +191,7 @@ function networkTo(endpoints: readonly Endpoint[], options: ClientOptions): Netw
   return new NetworkChannel(endpoints, {
     connectionTo: (endpoint) => ({
       tls: tlsOf(endpoint),
+      checksLiveness,
       attemptTimeoutMs: options.dialTimeoutMs ?? ATTEMPT_TIMEOUT_MS,
       keepAliveTimeMs: pingIntervalMs <= 0 ? 0 : Math.max(pingIntervalMs, KEEP_ALIVE_MS_MIN),
       keepAliveWhenIdle: options.keepAliveWhenIdle === true,

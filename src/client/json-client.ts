@@ -5,9 +5,10 @@ import { invalid } from './arguments/values.js'
 import { transact } from './concurrency/retried-transaction.js'
 import type { Decoder, Entry } from './entry.js'
 import type { Keys, Text } from './keys.js'
-import { count, type ListOptions, list, type ReadOptions, scan } from './reads.js'
+import { count, type Listing, type ListOptions, list, type ReadOptions, scan } from './reads.js'
 import type { Scope } from './scope.js'
 import { Changes, type WatchKeysOptions } from './watch/changes.js'
+import { LiveMap } from './watch/live-map.js'
 import { deleteKeys, type PutOptions, put } from './writes.js'
 
 /** The objects that `JSON.stringify` writes without losing their contents. */
@@ -62,13 +63,22 @@ export class JsonClient<Value> {
   /** The entry of a key, or `undefined`. */
   async get(key: Text, options: ReadOptions = {}): Promise<Entry<Value> | undefined> {
     rejectKeysOnly('get()', options)
-    return (await list('get()', this.#scope, key, options, this.#decode))[0]
+    return (await list('get()', this.#scope, key, options, this.#decode)).entries[0]
   }
 
   /** Entries in the order of their keys. */
   async list(keys: Keys, options: Omit<ListOptions, 'keysOnly'> = {}): Promise<Entry<Value>[]> {
     rejectKeysOnly('list()', options)
-    return list('list()', this.#scope, keys, options, this.#decode)
+    return (await list('list()', this.#scope, keys, options, this.#decode)).entries
+  }
+
+  /** The entries of a key or a range, and the revision of the read even if there are none. */
+  async listWithRevision(
+    keys: Keys,
+    options: Omit<ListOptions, 'keysOnly'> = {},
+  ): Promise<Listing<Value>> {
+    rejectKeysOnly('listWithRevision()', options)
+    return list('listWithRevision()', this.#scope, keys, options, this.#decode)
   }
 
   /** Like `list`, but paginated. All pages use one revision. */
@@ -123,6 +133,11 @@ export class JsonClient<Value> {
   /** Watches keys, and parses the value of each change. */
   watch(keys: Keys, options: WatchKeysOptions = {}): Changes<Value> {
     return new Changes(this.#scope, keys, options, this.#decode)
+  }
+
+  /** Loads the keys into a map that follows their changes. The option `signal` closes the map. */
+  liveMap(keys: Keys, options: RequestOptions = {}): Promise<LiveMap<Value>> {
+    return LiveMap.open(this.#scope, keys, options, this.#decode)
   }
 
   #encode(value: Value): string {

@@ -1,10 +1,11 @@
 /** The read calls, shared by the clients for text and for JSON values. */
 import { revision } from '../base/ids.js'
-import type { RangeRequest } from '../wire/rpc.js'
+import type { RangeRequest, RangeResponse } from '../wire/rpc.js'
 import { type RequestOptions, requestOptions } from './arguments/options.js'
 import { toBounds } from './arguments/selectors.js'
 import { toFlag, toInteger } from './arguments/values.js'
 import type { CallOptions } from './calls.js'
+import type { CoreClient } from './client.js'
 import { type Decoder, Entry } from './entry.js'
 import type { Keys } from './keys.js'
 import { METHODS } from './methods.js'
@@ -22,6 +23,13 @@ export interface ListOptions extends ReadOptions {
   readonly limit?: number
   /** Omit the values. Default: false. */
   readonly keysOnly?: boolean
+}
+
+/** The result of `listWithRevision`. */
+export interface Listing<Value = string> {
+  readonly entries: Entry<Value>[]
+  /** The revision at which the entries were read. Watch from this revision plus one. */
+  readonly revision: number
 }
 
 /** The page size of `scan`. */
@@ -57,10 +65,13 @@ export async function list<Value>(
   keys: Keys,
   options: ListOptions,
   decode: Decoder<Value>,
-): Promise<Entry<Value>[]> {
+): Promise<Listing<Value>> {
   const { request, callOptions } = readOf(call, scope, keys, options)
-  const { kvs } = await scope.client.call(METHODS.range, request, callOptions)
-  return kvs.map((kv) => new Entry(kv, scope.namespace, decode))
+  const { kvs, header } = await scope.client.call(METHODS.range, request, callOptions)
+  return {
+    entries: kvs.map((kv) => new Entry(kv, scope.namespace, decode)),
+    revision: request.revision || (header?.revision ?? 0),
+  }
 }
 
 /** The selected entries, read in pages at one revision. */
@@ -70,13 +81,22 @@ export async function* scan<Value>(
   options: ListOptions,
   decode: Decoder<Value>,
 ): AsyncGenerator<Entry<Value>, void, void> {
-  const { request, callOptions } = readOf('scan()', scope, keys, options)
+  for await (const { kvs } of pages(scope.client, readOf('scan()', scope, keys, options)))
+    for (const kv of kvs) yield new Entry(kv, scope.namespace, decode)
+}
+
+/** The responses to a paginated read. All pages use the revision of the first. */
+export async function* pages(
+  client: CoreClient,
+  { request, callOptions }: Read,
+): AsyncGenerator<RangeResponse, void, void> {
   let { key, revision: at } = request
   let left = request.limit === 0 ? Number.POSITIVE_INFINITY : request.limit
   while (left > 0) {
     const page = { ...request, key, revision: at, limit: Math.min(left, PAGE_ENTRIES) }
-    const { kvs, more, header } = await scope.client.call(METHODS.range, page, callOptions)
-    for (const kv of kvs) yield new Entry(kv, scope.namespace, decode)
+    const response = await client.call(METHODS.range, page, callOptions)
+    yield response
+    const { kvs, more, header } = response
     const last = kvs.at(-1)
     if (!more || last === undefined) return
     if (at === 0) at = revision(header?.revision ?? 0)

@@ -5,6 +5,8 @@ import type { Namespace } from './namespace.js'
 export interface Scope {
   readonly client: CoreClient
   readonly namespace: Namespace
+  /** Aborted when the client closes. */
+  readonly closing: AbortSignal
   /** The defaults of each request. */
   readonly callOptions: { readonly timeoutMs: number }
 }

@@ -1,6 +1,7 @@
 import { toClientOptions } from './arguments/client-options.js'
 import { type RequestOptions, requestOptions } from './arguments/options.js'
 import { toBytes, toInteger, toNumber } from './arguments/values.js'
+import { autoSync } from './auto-sync.js'
 import { CheckedClient } from './checked-client.js'
 import type { ClientOptions, EtcdClient } from './client.js'
 import { Election } from './concurrency/election.js'
@@ -12,7 +13,7 @@ import type { Keys, Text } from './keys.js'
 import { Lease } from './lease/lease.js'
 import { METHODS } from './methods.js'
 import { Namespace } from './namespace.js'
-import { count, type ListOptions, list, type ReadOptions, scan } from './reads.js'
+import { count, type Listing, type ListOptions, list, type ReadOptions, scan } from './reads.js'
 import type { Scope } from './scope.js'
 import {
   operationResult,
@@ -21,6 +22,7 @@ import {
   transactionRequest,
 } from './transaction.js'
 import { Changes, type WatchKeysOptions } from './watch/changes.js'
+import { LiveMap } from './watch/live-map.js'
 import { deleteKeys, type PutOptions, put } from './writes.js'
 
 /** The default timeout of a call. */
@@ -37,6 +39,11 @@ export interface SimpleClientOptions extends ClientOptions {
   readonly timeoutMs?: number | undefined
   /** A prefix for all keys, locks and elections, as with `namespace()`. Default: none. */
   readonly namespace?: Text | undefined
+  /**
+   * Interval in ms at which the endpoints are replaced with the client URLs that the voting members
+   * advertise. Default: 0, never.
+   */
+  readonly autoSyncIntervalMs?: number | undefined
 }
 
 /** The connection of a client, and the namespace that the client has on it. */
@@ -56,8 +63,13 @@ function bindingOf(options: SimpleClientOptions): Binding {
   const { keepAliveTimeMs = KEEP_ALIVE_MS, keepAliveTimeoutMs = KEEP_ALIVE_TIMEOUT_MS } = checked
   const timeoutMs = toNumber(options.timeoutMs ?? TIMEOUT_MS, 'connect(): timeoutMs')
   const namespace = Namespace.ROOT.nested(toBytes(options.namespace ?? '', 'connect(): namespace'))
+  const intervalMs = toInteger(options.autoSyncIntervalMs ?? 0, 'connect(): autoSyncIntervalMs', 0)
+  if (intervalMs > 0 && checked.transport !== undefined)
+    throw new TypeError('connect(): autoSyncIntervalMs needs endpoints, and not a transport')
   const rpc = new CheckedClient({ ...checked, keepAliveTimeMs, keepAliveTimeoutMs })
-  return new Binding(rpc, { client: rpc.unchecked, namespace, callOptions: { timeoutMs } })
+  const { closing } = rpc
+  if (intervalMs > 0) void autoSync(rpc, { ...checked, intervalMs, timeoutMs, closing })
+  return new Binding(rpc, { client: rpc.unchecked, namespace, closing, callOptions: { timeoutMs } })
 }
 
 /**
@@ -95,12 +107,17 @@ export class SimpleClient {
 
   /** The entry of a key, or `undefined`. */
   async get(key: Text, options: ReadOptions = {}): Promise<Entry | undefined> {
-    return (await list('get()', this.#scope, key, options, AS_TEXT))[0]
+    return (await list('get()', this.#scope, key, options, AS_TEXT)).entries[0]
   }
 
   /** Entries in the order of their keys. */
-  list(keys: Keys, options: ListOptions = {}): Promise<Entry[]> {
-    return list('list()', this.#scope, keys, options, AS_TEXT)
+  async list(keys: Keys, options: ListOptions = {}): Promise<Entry[]> {
+    return (await list('list()', this.#scope, keys, options, AS_TEXT)).entries
+  }
+
+  /** The entries of a key or a range, and the revision of the read even if there are none. */
+  async listWithRevision(keys: Keys, options: ListOptions = {}): Promise<Listing> {
+    return list('listWithRevision()', this.#scope, keys, options, AS_TEXT)
   }
 
   /**
@@ -151,6 +168,11 @@ export class SimpleClient {
   /** Watches keys from now on, or from a revision. The watch resumes after a lost connection. */
   watch(keys: Keys, options: WatchKeysOptions = {}): Changes {
     return new Changes(this.#scope, keys, options, AS_TEXT)
+  }
+
+  /** Loads the keys into a map that follows their changes. The option `signal` closes the map. */
+  liveMap(keys: Keys, options: RequestOptions = {}): Promise<LiveMap> {
+    return LiveMap.open(this.#scope, keys, options, AS_TEXT)
   }
 
   /**

@@ -12,6 +12,9 @@ export interface User {
  */
 const FRESH_MS = 60_000
 
+/** A token of `--auth-token=simple`, which ends in the Raft log index of its login. */
+const SIMPLE_TOKEN = /^\w+\.\d+$/
+
 /** The errors after which a new token is needed. */
 const STALE: ReadonlySet<string> = new Set([
   errors.INVALID_AUTH_TOKEN.message,
@@ -25,6 +28,8 @@ export class Tokens {
   readonly #authenticate: () => Promise<string>
   #fetching: Promise<string> | undefined
   #fetchedMs = 0
+  /** When the current token arrived, if it is a simple one. */
+  #simpleSinceMs: number | undefined
 
   constructor(authenticate: () => Promise<string>) {
     this.#authenticate = authenticate
@@ -58,15 +63,30 @@ export class Tokens {
     return true
   }
 
+  /**
+   * Drops a simple token from before an outage. After a restore, etcd does not reject such a token,
+   * but blocks each call until its Raft log has reached the token's index.
+   */
+  onOutage(atMs: number): void {
+    if (this.#simpleSinceMs !== undefined && this.#simpleSinceMs < atMs) this.#fetching = undefined
+  }
+
   #fetch(): Promise<string> {
+    this.#simpleSinceMs = undefined
     this.#fetchedMs = monotonicMs()
-    const fetching = this.#authenticate().catch((thrown: unknown) => {
-      const error = ClientError.from(thrown)
-      if (error.message === errors.AUTH_NOT_ENABLED.message) return ''
-      if (this.#fetching === fetching) this.#fetching = undefined
-      const { status, message, isUnsent, endpoints } = error
-      throw new ClientError({ status, message, isUnsent, endpoints, isLogin: true }, thrown)
-    })
+    const fetching = this.#authenticate().then(
+      (token) => {
+        if (SIMPLE_TOKEN.test(token)) this.#simpleSinceMs = monotonicMs()
+        return token
+      },
+      (thrown: unknown) => {
+        const error = ClientError.from(thrown)
+        if (error.message === errors.AUTH_NOT_ENABLED.message) return ''
+        if (this.#fetching === fetching) this.#fetching = undefined
+        const { status, message, isUnsent, endpoints } = error
+        throw new ClientError({ status, message, isUnsent, endpoints, isLogin: true }, thrown)
+      },
+    )
     return fetching
   }
 }

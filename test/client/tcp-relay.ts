@@ -7,13 +7,15 @@ export interface TcpRelay {
   readonly cut: () => void
   /** While hung, connections stay open but client data is not forwarded. */
   readonly setHung: (isHung: boolean) => void
+  /** Closes all connections, and forwards new ones to another member. */
+  readonly switchTo: (memberUrl: string) => void
   /** While closed, new connections are refused. */
   readonly setOpen: (isOpen: boolean) => Promise<void>
   readonly stop: () => Promise<void>
 }
 
 export async function startTcpRelay(memberUrl: string): Promise<TcpRelay> {
-  const { hostname, port } = new URL(memberUrl)
+  let target = new URL(memberUrl)
   const sockets = new Set<Socket>()
   const clients = new Set<Socket>()
   const keep = (socket: Socket): void => {
@@ -22,7 +24,7 @@ export async function startTcpRelay(memberUrl: string): Promise<TcpRelay> {
     socket.on('close', () => sockets.delete(socket))
   }
   const server = createServer((inner) => {
-    const outer = connect(Number(port), hostname)
+    const outer = connect(Number(target.port), target.hostname)
     keep(inner)
     keep(outer)
     clients.add(inner)
@@ -45,6 +47,10 @@ export async function startTcpRelay(memberUrl: string): Promise<TcpRelay> {
   return {
     url: `http://127.0.0.1:${own}`,
     cut,
+    switchTo: (url) => {
+      target = new URL(url)
+      cut()
+    },
     setHung: (isHung) => {
       for (const socket of clients) isHung ? socket.pause() : socket.resume()
     },

@@ -2,6 +2,7 @@
 import { inspect } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { METHODS, type SimpleClient } from '../../src/client/index.js'
+import { FAILOVER } from '../../src/client/watch/watch.js'
 import { TestCluster } from '../../src/index.js'
 
 let cluster: TestCluster
@@ -159,14 +160,19 @@ test('a watch leaves a member without a leader, or throws if asked to', async ()
   try {
     const client = pair.client({ endpoints: pair.endpoints.slice(0, 1) })
     const moving = client.watch('moved', { fromRevision: 1 })
-    await moving.ready()
+    const raw = client.rpc.watch({ key: Buffer.from('moved') }, FAILOVER)
+    await Promise.all([moving.ready(), raw.created()])
     await pair.stopMember(1)
     const throwing = client.watch('moved', { onNoLeader: 'throw' })
     await expect(throwing[Symbol.asyncIterator]().next()).rejects.toThrow('etcdserver: no leader')
     // The other cluster stands in for the majority side of a partition.
     client.rpc.setEndpoints([...client.rpc.endpoints, ...cluster.endpoints])
     await etcd.put('moved', 'seen')
-    expect((await moving[Symbol.asyncIterator]().next()).value).toMatchObject({ value: 'seen' })
+    expect((await raw[Symbol.asyncIterator]().next()).value?.events).toHaveLength(1)
+    // The high-level watch arrives there too, and notices the other cluster id.
+    await expect(moving[Symbol.asyncIterator]().next()).rejects.toMatchObject({
+      code: 'STORE_RESET',
+    })
   } finally {
     await pair.stop()
   }

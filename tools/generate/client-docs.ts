@@ -102,7 +102,8 @@ function memberSection(
   isTypeOnly: boolean,
 ): readonly Section[] {
   if (member.type !== 'MethodDefinition' && member.type !== 'PropertyDefinition') return []
-  if (member.key.type === 'PrivateIdentifier' || member.accessibility === 'private') return []
+  if (member.key.type === 'PrivateIdentifier' || (member.accessibility ?? 'public') !== 'public')
+    return []
   const name = member.computed ? `[${module.textOf(member.key)}]` : module.textOf(member.key)
   if (name.includes('nodejs.util.inspect')) return []
   if (isTypeOnly && (member.static || name === 'constructor')) return []

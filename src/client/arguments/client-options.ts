@@ -19,6 +19,7 @@ const OPTIONS = [
   ...CREDENTIALS,
   ...NUMBERS,
   'keepAliveWhenIdle',
+  'autoSyncIntervalMs',
   'transport',
   'signal',
   'log',

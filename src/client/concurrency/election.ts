@@ -1,5 +1,4 @@
 import { invariant } from '../../base/invariant.js'
-import { STATUS } from '../../net/grpc/status.js'
 import {
   checkOptions,
   type RequestOptions,
@@ -9,6 +8,7 @@ import {
 import { toBytes, toSignal } from '../arguments/values.js'
 import { ClientError } from '../client-error.js'
 import { type Entry, entryOf } from '../entry.js'
+import { CLIENT_FAILURES } from '../error-codes.js'
 import type { Text } from '../keys.js'
 import { METHODS } from '../methods.js'
 import type { Scope } from '../scope.js'
@@ -50,7 +50,7 @@ export class Leadership {
   async proclaim(value: Text, options: RequestOptions = {}): Promise<void> {
     const bytes = toBytes(value, 'proclaim(): the value')
     if (await this.#ownership.change(bytes, 'proclaim()', options)) return
-    throw new ClientError({ status: STATUS.FAILED_PRECONDITION, message: 'election: not leader' })
+    throw new ClientError(CLIENT_FAILURES.ELECTION_NOT_LEADER)
   }
 
   /** Gives up the leadership, so that the next candidate leads. */

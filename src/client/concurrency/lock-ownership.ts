@@ -1,17 +1,17 @@
-import { STATUS } from '../../net/grpc/status.js'
 import { monotonicMs, sleep } from '../../platform/timers.js'
 import { type RequestOptions, requestOptions } from '../arguments/options.js'
 import type { CoreClient } from '../client.js'
 import { ClientError } from '../client-error.js'
 import { onDeadline } from '../deadline.js'
+import { CLIENT_FAILURES, isTransient } from '../error-codes.js'
 import { textOf } from '../keys.js'
 import { Lease } from '../lease/lease.js'
 import { markAbsolute } from '../namespace.js'
 import type { Condition } from '../transaction.js'
+import { KeyClaim } from './key-claim.js'
 import {
   changeValue,
   joinQueue,
-  leaveQueue,
   type WaiterKey,
   type WaitOptions,
   waitUntilFirst,
@@ -22,10 +22,7 @@ const TTL_SECONDS = 15
 /** Delay before a retry after a transient error. */
 const RETRY_DELAY_MS = 100
 
-/** Statuses that are safe to retry: a lease has one key in a queue, however often it joins. */
-const TRANSIENT: readonly number[] = [STATUS.DEADLINE_EXCEEDED, STATUS.UNAVAILABLE]
-
-const EXPIRED = { status: STATUS.FAILED_PRECONDITION, message: 'session is expired' } as const
+const EXPIRED = CLIENT_FAILURES.SESSION_EXPIRED
 
 export interface AcquireOptions {
   /** The TTL of the lease: the time until others can take over after a crash. Default: 15. */
@@ -52,14 +49,14 @@ export interface AcquireRequest {
 export class LockOwnership {
   readonly waiterKey: WaiterKey
   readonly #lease: Lease
-  readonly #isOwnLease: boolean
+  readonly #waiter: Waiter
   readonly #callOptions: { readonly timeoutMs: number }
 
-  private constructor(place: WaiterKey, lease: Lease, isOwnLease: boolean, timeoutMs: number) {
+  private constructor(place: WaiterKey, lease: Lease, waiter: Waiter, timeoutMs: number) {
     this.waiterKey = place
     markAbsolute(place.key)
     this.#lease = lease
-    this.#isOwnLease = isOwnLease
+    this.#waiter = waiter
     this.#callOptions = { timeoutMs }
   }
 
@@ -90,20 +87,20 @@ export class LockOwnership {
       onDeadline(deadline, endWith),
       onDeadline({ untilMs: Number.POSITIVE_INFINITY, signal: lease.lost }, () => endWith(EXPIRED)),
     ]
-    const isOwnLease = options.lease === undefined
+    const claim = options.lease && new KeyClaim(client, lease, wanted.name, callTimeoutMs)
     const leaving = { timeoutMs: callTimeoutMs }
-    const waiter = new Waiter(client, wanted, lease, ending.signal)
+    const waiter = new Waiter(client, wanted, lease, claim, ending.signal)
     try {
       const isOurs = await waiter.wait()
       // The response may have arrived after the lease was lost.
       if (lease.lost.aborted) throw new ClientError(EXPIRED)
       if (isOurs && waiter.waiterKey !== undefined)
-        return new LockOwnership(waiter.waiterKey, lease, isOwnLease, callTimeoutMs)
-      await leave(waiter.waiterKey, lease, isOwnLease, leaving)
+        return new LockOwnership(waiter.waiterKey, lease, waiter, callTimeoutMs)
+      await waiter.leave(leaving)
       return undefined
     } catch (error) {
-      // If this fails too, the lease expires after its TTL.
-      await leave(waiter.waiterKey, lease, isOwnLease, leaving).catch(() => undefined)
+      // If this fails too, the key expires with its own lease or is deleted in the background.
+      await waiter.leave(leaving).catch(() => undefined)
       throw cause ?? error
     } finally {
       for (const release of releases) release()
@@ -132,7 +129,7 @@ export class LockOwnership {
   /** `call` names the public method in messages about `options`. */
   async release(call: string, options: RequestOptions): Promise<void> {
     const callOptions = requestOptions(call, options, this.#callOptions)
-    await leave(this.waiterKey, this.#lease, this.#isOwnLease, callOptions)
+    await this.#waiter.leave(callOptions)
   }
 
   /** The key as a string, and the ID of its lease as a decimal string. */
@@ -141,27 +138,26 @@ export class LockOwnership {
   }
 }
 
-async function leave(
-  place: WaiterKey | undefined,
-  lease: Lease,
-  isOwnLease: boolean,
-  options: WaitOptions,
-): Promise<void> {
-  if (isOwnLease) await lease.revoke(options)
-  // A key that existed before belongs to the caller that created it, so it is not deleted here.
-  else if (place?.earlierValue === undefined && place !== undefined)
-    await leaveQueue(place, options)
-}
-
-/** Waits in a queue, and retries after transient errors. */
+/** Waits in a queue. Retries are safe: a lease has one key in a queue, however often it joins. */
 class Waiter {
   waiterKey: WaiterKey | undefined
   readonly #client: CoreClient
   readonly #request: AcquireRequest
   readonly #lease: Lease
+  /** Undefined if the lease was granted for this waiter alone. */
+  readonly #claim: KeyClaim | undefined
   readonly #signal: AbortSignal
+  /** Whether a failed request to join the queue may still be applied. */
+  #mayJoinLate = false
 
-  constructor(client: CoreClient, wanted: AcquireRequest, lease: Lease, signal: AbortSignal) {
+  constructor(
+    client: CoreClient,
+    wanted: AcquireRequest,
+    lease: Lease,
+    claim: KeyClaim | undefined,
+    signal: AbortSignal,
+  ) {
+    this.#claim = claim
     this.#client = client
     this.#request = wanted
     this.#lease = lease
@@ -170,14 +166,31 @@ class Waiter {
 
   /** Whether the key has become the oldest of the queue. */
   async wait(): Promise<boolean> {
+    const claim = this.#claim
+    if (claim && !(await claim.take(this.#request.isNonBlocking === true, this.#signal)))
+      return false
     for (;;) {
       try {
-        return await this.#try()
+        const isFirst = await this.#try()
+        if (isFirst && claim) claim.heldSince = this.waiterKey?.createdAt
+        return isFirst
       } catch (thrown) {
-        const { status } = ClientError.from(thrown)
-        if (this.#signal.aborted || !TRANSIENT.includes(status)) throw thrown
+        const error = ClientError.from(thrown)
+        this.#mayJoinLate ||= this.waiterKey === undefined && isTransient(error) && !error.isUnsent
+        if (this.#signal.aborted || !isTransient(error)) throw thrown
         await sleep(RETRY_DELAY_MS, this.#signal)
       }
+    }
+  }
+
+  /** Removes the key from the queue. */
+  async leave(options: WaitOptions): Promise<void> {
+    if (this.#claim === undefined) return this.#lease.revoke(options)
+    try {
+      if (this.waiterKey === undefined) this.#claim.free()
+      else await this.#claim.deleteKey(this.waiterKey.createdAt, options)
+    } finally {
+      if (this.#mayJoinLate) void this.#claim.deleteOrphans()
     }
   }
 

@@ -43,6 +43,10 @@ const SLASH = Buffer.from('/')
 
 export const prefixOf = (name: Uint8Array): Uint8Array => Buffer.concat([name, SLASH])
 
+/** The key of a lease in the queue of `name`. */
+export const keyOf = (name: Uint8Array, lease: bigint): Uint8Array =>
+  Buffer.concat([prefixOf(name), Buffer.from(lease.toString(16))])
+
 /** A range request for the oldest key of a queue. */
 export const firstOf = (prefix: Uint8Array): RangeRequest =>
   RangeRequest.create({
@@ -64,7 +68,7 @@ export async function joinQueue(
 ): Promise<WaiterKey> {
   const prefix = prefixOf(wanted.name)
   const lease = leaseId(wanted.lease)
-  const key = Buffer.concat([prefix, Buffer.from(lease.toString(16))])
+  const key = keyOf(wanted.name, lease)
   const put = PutRequest.create({ key, value: wanted.value, lease })
   const first = RequestOp.create({ requestRange: firstOf(prefix) })
   const { succeeded, header, responses } = await client.call(
@@ -102,20 +106,22 @@ export async function waitUntilFirst(
     const { header, kvs } = await client.call(METHODS.range, before, options)
     const [ahead] = kvs
     if (ahead === undefined) break
-    await untilDeleted(client, ahead.key, (header?.revision ?? 0) + 1, options.signal)
+    await untilEvent(client, ahead.key, 'DELETE', (header?.revision ?? 0) + 1, options.signal)
   }
   const { kvs } = await client.call(METHODS.range, RangeRequest.create({ key }), options)
   return kvs[0]?.createRevision === createdAt ? kvs[0] : undefined
 }
 
-/** Returns early if the watch ends. The caller then checks again. */
-async function untilDeleted(
+/** Waits for an event of a key. Returns early if the watch ends, so the caller must check again. */
+export async function untilEvent(
   client: CoreClient,
   key: Uint8Array,
+  type: 'PUT' | 'DELETE',
   from: number,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const request = { key, startRevision: revision(from), filters: ['NOPUT'] } as const
+  const filters = [type === 'PUT' ? 'NODELETE' : 'NOPUT'] as const
+  const request = { key, startRevision: revision(from), filters }
   const options = signal === undefined ? FAILOVER : { ...FAILOVER, signal }
   for await (const { events, canceled } of client.watch(request, options)) {
     if (canceled || events.length > 0) return
@@ -123,7 +129,10 @@ async function untilDeleted(
 }
 
 /** Deletes the waiter's key, unless it has been recreated since. */
-export async function leaveQueue(waiter: WaiterKey, options: WaitOptions = {}): Promise<void> {
+export async function leaveQueue(
+  waiter: Pick<WaiterKey, 'client' | 'key' | 'createdAt'>,
+  options: WaitOptions = {},
+): Promise<void> {
   const requestDeleteRange = DeleteRangeRequest.create({ key: waiter.key })
   const success = [RequestOp.create({ requestDeleteRange })]
   const request = TxnRequest.create({ compare: [isStill(waiter)], success })

@@ -1,8 +1,10 @@
+import { setMaxListeners } from 'node:events'
 import { errors } from '../../base/errors.js'
 import { leaseId } from '../../base/ids.js'
 import { type RequestOptions, requestOptions } from '../arguments/options.js'
 import type { CoreClient } from '../client.js'
 import { ClientError } from '../client-error.js'
+import { deadlineOf, onDeadline } from '../deadline.js'
 import { METHODS } from '../methods.js'
 import { grantLease } from './grant-lease.js'
 import type { KeepAlive } from './keep-alive.js'
@@ -17,6 +19,7 @@ export class Lease {
   readonly #client: CoreClient
   readonly #keepAlive: KeepAlive
   readonly #life: LeaseLife
+  readonly #ending = new AbortController()
   readonly #callOptions: CallTimeout
 
   private constructor(client: CoreClient, id: bigint, life: LeaseLife, callOptions: CallTimeout) {
@@ -25,6 +28,14 @@ export class Lease {
     this.#callOptions = callOptions
     this.#life = life
     this.#keepAlive = client.keepAlive(id, { life })
+    // Every lock of the lease may listen to this signal.
+    setMaxListeners(0, this.#ending.signal)
+    onDeadline(deadlineOf({ signal: life.lost }), () => this.#ending.abort())
+  }
+
+  /** Aborted when the lease is lost or revoked. */
+  static endOf(lease: Lease): AbortSignal {
+    return lease.#ending.signal
   }
 
   /** `options` apply to the grant, and `callOptions` are the defaults of `revoke`. */
@@ -56,6 +67,7 @@ export class Lease {
   async revoke(options: RequestOptions = {}): Promise<void> {
     const given = requestOptions('revoke()', options, this.#callOptions)
     this.#life.leave()
+    this.#ending.abort()
     this.#keepAlive.cancel()
     // The id is random, so a retry cannot revoke another client's lease.
     const callOptions = { ...given, isIdempotent: true }

@@ -7,6 +7,7 @@ import { monotonicMs, setInterval, setTimeout } from '../../platform/timers.js'
 import { handshakeErrorText } from '../../platform/tls/handshake-error.js'
 import { DialError, dial } from './dial-endpoint.js'
 import type { Endpoint } from './endpoint.js'
+import { Liveness } from './liveness.js'
 import type { TlsDialer } from './tls.js'
 
 /** Flow-control windows of a stream and of the connection. */
@@ -37,6 +38,8 @@ export interface ConnectionOptions {
   readonly keepAliveWhenIdle: boolean
   /** Timeout of a keepalive ping. */
   readonly keepAliveTimeoutMs: number
+  /** Whether to detect a server that stops responding. Default: false, as in Go. */
+  readonly checksLiveness?: boolean
 }
 
 /**
@@ -56,6 +59,7 @@ export class Connection {
   #session: ClientSession | undefined
   /** All open sessions with their keepalive timers, including those that are draining. */
   readonly #sessions = new Map<ClientSession, NodeJS.Timeout | undefined>()
+  #liveness: Liveness | undefined
   #readyAtMs = 0
   #wasHeld = false
   #pingIntervalMs: number
@@ -100,9 +104,15 @@ export class Connection {
     return this.#wasHeld && monotonicMs() - this.#readyAtMs < PROBATION_MS
   }
 
+  /** The liveness of the latest session, if it is checked. */
+  get liveness(): Liveness | undefined {
+    return this.#liveness
+  }
+
   /** Starts a stream with the header block of its request. */
   request(block: Uint8Array, consumer: ResponseConsumer): ClientStream {
     invariant(this.#session !== undefined, 'a stream starts on a ready connection')
+    this.#liveness?.onRequest()
     return this.#session.request(block, consumer)
   }
 
@@ -146,6 +156,7 @@ export class Connection {
     this.#readyAtMs = monotonicMs()
     this.#wasHeld = this.#readyAtMs - dialedMs >= HELD_MS_MIN
     this.#keepAlive(session)
+    if (this.#options.checksLiveness === true) this.#checkLiveness(session, socket)
     this.#onChange()
   }
 
@@ -225,6 +236,17 @@ export class Connection {
       backoffMs * (1 + JITTER * (2 * Math.random() - 1)),
     )
     this.#onChange()
+  }
+
+  #checkLiveness(session: ClientSession, socket: Socket): void {
+    const onExpired = (): void => {
+      this.#lose(session)
+      session.close()
+    }
+    const liveness = new Liveness({ session, onChange: this.#onChange, onExpired })
+    socket.on('data', () => liveness.onData())
+    socket.on('close', () => liveness.close())
+    this.#liveness = liveness
   }
 
   /** Closes a session whose server does not acknowledge pings. */

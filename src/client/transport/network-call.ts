@@ -77,6 +77,8 @@ export class NetworkCall implements ResponseConsumer {
   #unbind: (() => void) | undefined
   /** The endpoint that the call was sent to. */
   endpoint = ''
+  /** Called once, when the call has finished. */
+  onEnd: (() => void) | undefined
 
   /** `begin` starts the stream that delivers its response to this call. */
   constructor(begin: (call: ResponseConsumer) => ClientStream, responseBytesMax: number) {
@@ -170,6 +172,7 @@ export class NetworkCall implements ResponseConsumer {
   #end(ending: ClientFailure): void {
     this.#ending = ending
     this.#unbind?.()
+    this.onEnd?.()
     this.onWritable()
     this.#reportEnding()
   }

@@ -1,7 +1,7 @@
 import { HAS_ALTERNATIVE_HEADER } from '../../base/redirect-headers.js'
 import type {
   CalledMethod,
-  ClientCallOptions,
+  ChannelCallOptions,
   ClientChannel,
   ClientStream,
 } from '../../net/grpc/client-channel.js'
@@ -32,10 +32,12 @@ const compress = (message: Uint8Array): Promise<Uint8Array> =>
   })
 
 const USER_AGENT = 'etcd-client-node'
-/** Maximum attempts of a call that certainly reached no server. */
-const UNSENT_MAX = 5
+/** Maximum attempts of a call that certainly reached no server, or that left a silent one. */
+const ATTEMPTS_MAX = 5
 /** The largest `grpc-timeout` in milliseconds: it has eight digits. */
 const TIMEOUT_MS_MAX = 99_999_999
+
+const SILENT = { status: STATUS.UNAVAILABLE, message: 'the server does not respond' } as const
 
 /** A channel that calls the servers of a cluster over gRPC. */
 export class NetworkChannel implements ClientChannel {
@@ -59,6 +61,11 @@ export class NetworkChannel implements ClientChannel {
     )
   }
 
+  /** Waits for a connection. Resolves to the last time at which no server could be reached. */
+  connected(deadline: Deadline): Promise<number> {
+    return this.#connections.connected(deadline)
+  }
+
   close(): void {
     this.#connections.close()
   }
@@ -66,17 +73,24 @@ export class NetworkChannel implements ClientChannel {
   async unary<Request, Response>(
     called: CalledMethod<Request, Response>,
     request: Request,
-    options: ClientCallOptions = {},
+    options: ChannelCallOptions = {},
   ): Promise<Response> {
     const encoded = this.#encode(called, request)
     const { isCompressed = false } = this.#options
     const message = isCompressed ? await compress(encoded) : encoded
     const coding = isCompressed ? { 'grpc-encoding': 'gzip' } : {}
     const deadline = deadlineOf(options)
+    // Enough to pass a frozen minority. A request that stalls every server must finish somewhere.
+    let movesLeft =
+      options.isIdempotent === true ? Math.max(1, this.#connections.all.length >> 1) : 0
     for (let attempt = 1; ; attempt += 1) {
       let call: NetworkCall | undefined
+      const move = (hasAlternative: boolean): void => {
+        if (hasAlternative) call?.cancel(SILENT)
+      }
       try {
-        call = await this.#begin(called.path, { ...options.metadata, ...coding }, deadline)
+        const metadata = { ...options.metadata, ...coding }
+        call = await this.#begin(called.path, metadata, deadline, movesLeft > 0 ? move : undefined)
         options.onSent?.()
         call.finish(message, isCompressed)
         return called.response.decode(await onlyMessage(call))
@@ -86,20 +100,22 @@ export class NetworkChannel implements ClientChannel {
           const endpoints = [call.endpoint]
           throw new ClientError({ ...failure, message: failure.message, endpoints }, failure.cause)
         }
-        const isSafe = failure.isUnsent && failure.status === STATUS.UNAVAILABLE
-        if (!isSafe || attempt === UNSENT_MAX) throw failure
+        const isMoved = movesLeft > 0 && failure.message === SILENT.message
+        if (isMoved) movesLeft -= 1
+        const isSafe = isMoved || (failure.isUnsent && failure.status === STATUS.UNAVAILABLE)
+        if (!isSafe || attempt === ATTEMPTS_MAX) throw failure
       }
     }
   }
 
   stream<Request, Response>(
     called: CalledMethod<Request, Response>,
-    options: ClientCallOptions = {},
+    options: ChannelCallOptions = {},
   ): ClientStream<Request, Response> {
     const ended = new AbortController()
     const signal = anySignal(options.signal, ended.signal)
     const deadline = deadlineOf({ ...options, signal })
-    const opening = this.#begin(called.path, options.metadata, deadline)
+    const opening = this.#begin(called.path, options.metadata, deadline, options.onSilent)
     // The reader of the responses receives the error.
     const opened = opening.catch(() => undefined)
     return {
@@ -125,8 +141,9 @@ export class NetworkChannel implements ClientChannel {
 
   async #begin(
     path: string,
-    metadata: ClientCallOptions['metadata'],
+    metadata: ChannelCallOptions['metadata'],
     deadline: Deadline,
+    onSilent: ChannelCallOptions['onSilent'],
   ): Promise<NetworkCall> {
     let connection = await this.#connections.next(deadline)
     // The connection may have closed before this function resumed.
@@ -152,6 +169,8 @@ export class NetworkChannel implements ClientChannel {
     const { responseBytesMax } = this.#options
     const call = new NetworkCall((caller) => connection.request(block, caller), responseBytesMax)
     call.endpoint = connection.endpoint.text
+    if (onSilent !== undefined && connection.liveness !== undefined)
+      call.onEnd = this.#connections.whileSilent(connection.liveness, onSilent)
     call.setDeadline(deadline)
     return call
   }

@@ -2,12 +2,14 @@ import { errors } from '../../base/errors.js'
 import { revision } from '../../base/ids.js'
 import type { GrpcStatus } from '../../ports/rpc.js'
 import type { Event } from '../../wire/mvccpb.js'
+import type { WatchResponse } from '../../wire/rpc.js'
 import { checkOptions, type RequestOptions, requestOptions } from '../arguments/options.js'
 import { toBounds } from '../arguments/selectors.js'
 import { toChoice, toFlag, toInteger, toSignal } from '../arguments/values.js'
 import { bareReason, ClientError } from '../client-error.js'
 import { deadlineOf, withDeadline } from '../deadline.js'
 import { type Decoder, Entry, entryOf } from '../entry.js'
+import { CLIENT_FAILURES } from '../error-codes.js'
 import type { Keys } from '../keys.js'
 import type { Namespace } from '../namespace.js'
 import type { Scope } from '../scope.js'
@@ -89,9 +91,9 @@ export class Changes<Value = string> implements AsyncIterable<Change<Value>> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Change<Value>, void, void> {
-    for await (const { events, canceled, cancelReason, compactRevision } of this.#watch) {
-      if (canceled) throw cancellationError(cancelReason, compactRevision)
-      for (const event of events) {
+    for await (const response of this.#watch) {
+      if (response.canceled) throw cancellationError(response)
+      for (const event of response.events) {
         const change = this.#changeOf(event)
         if (change !== undefined) yield change
       }
@@ -114,7 +116,12 @@ export class Changes<Value = string> implements AsyncIterable<Change<Value>> {
 }
 
 /** The error for a watch that the server cancelled. */
-function cancellationError(reason: string, compactRevision: number): ClientError {
+export function cancellationError({
+  cancelReason: reason,
+  compactRevision,
+}: WatchResponse): ClientError {
+  if (reason === CLIENT_FAILURES.STORE_RESET.message)
+    return new ClientError(CLIENT_FAILURES.STORE_RESET)
   const { message, grpc } = compactRevision > 0 ? errors.COMPACTED : errors.WATCH_CANCELED
   const known = compactRevision > 0 || reason === '' ? message : bareReason(reason)
   return new ClientError({ status: grpc as GrpcStatus, message: known })

@@ -1,9 +1,10 @@
 import { errors } from '../../base/errors.js'
+import type { Revision } from '../../base/ids.js'
 import { STATUS } from '../../net/grpc/status.js'
 import { setTimeout } from '../../platform/timers.js'
 import type { WatchResponse } from '../../wire/rpc.js'
 import type { Calls } from '../calls.js'
-import { bareReason, type ClientError } from '../client-error.js'
+import { bareReason, ClientError } from '../client-error.js'
 import { METHODS } from '../methods.js'
 import type { StreamMetadata } from '../shared-by-metadata.js'
 import { type Watcher, WatchStream } from './watch-stream.js'
@@ -13,6 +14,8 @@ const BACKOFF_MS_MIN = 10
 const BACKOFF_MS_MAX = 1000
 /** Servers limit the watches per stream. Further watches get another stream. */
 const WATCHES_PER_STREAM_MAX = 10_000
+/** Timeout of the read that checks a revision. */
+const CHECK_TIMEOUT_MS = 5000
 
 /** Whether resuming on another stream is pointless, by the rules of etcd's client. */
 const isFinal = ({ status, message, isUnsent }: ClientError): boolean =>
@@ -32,6 +35,7 @@ export class WatchGroup {
   readonly #streamOf = new Map<Watcher, WatchStream>()
   /** Watchers that wait for the next stream. */
   readonly #waiting = new Set<Watcher>()
+  readonly #checks = new Map<Revision, Promise<boolean | undefined>>()
   #reopening: NodeJS.Timeout | undefined
   #backoffMs = BACKOFF_MS_MIN
 
@@ -70,6 +74,30 @@ export class WatchGroup {
     this.#streamOf.get(watcher)?.requestProgress(watcher)
   }
 
+  /**
+   * Whether the cluster has reached a revision, by a linearizable read of a key that the caller may
+   * read. Undefined if the read fails. Watches that resume together share one read.
+   */
+  hasReached(revision: Revision, key: Uint8Array): Promise<boolean | undefined> {
+    const check = this.#checks.get(revision) ?? this.#check(revision, key)
+    this.#checks.set(revision, check)
+    return check
+  }
+
+  async #check(revision: Revision, key: Uint8Array): Promise<boolean | undefined> {
+    const options = { ...this.#metadata, timeoutMs: CHECK_TIMEOUT_MS }
+    try {
+      await this.#calls.unary(METHODS.range, { key, revision, countOnly: true }, options)
+      return true
+    } catch (error) {
+      const { code } = ClientError.from(error)
+      if (code === 'FUTURE_REVISION') return false
+      return code === 'COMPACTED' ? true : undefined
+    } finally {
+      this.#checks.delete(revision)
+    }
+  }
+
   #assign(watcher: Watcher): void {
     const hasCapacity = ({ size }: WatchStream): boolean => size < this.#watchesPerStreamMax
     const stream = [...this.#streams].find(hasCapacity) ?? this.#open()
@@ -78,8 +106,10 @@ export class WatchGroup {
   }
 
   #open(): WatchStream {
-    const stream = new WatchStream({
-      stream: this.#calls.stream(METHODS.watch, this.#metadata),
+    const stream: WatchStream = new WatchStream({
+      stream: this.#calls.stream(METHODS.watch, this.#metadata, (hasAlternative) =>
+        hasAlternative ? stream.end() : stream.interrupt(),
+      ),
       retriesElsewhere: (response) => this.#isRefusedToken(stream, response),
       onEnd: (remaining, error) => this.#onEnd(stream, remaining, error),
     })
@@ -101,8 +131,10 @@ export class WatchGroup {
     const isLeaderless = error?.message === errors.NO_LEADER.message
     for (const watcher of remaining) {
       const resumes = error === undefined || !isFinal(error) || (isLeaderless && watcher.failsOver)
-      if (resumes) this.#waiting.add(watcher)
-      else watcher.onFailed(error)
+      if (resumes) {
+        this.#waiting.add(watcher)
+        watcher.onInterrupted()
+      } else watcher.onFailed(error)
     }
     if (this.#waiting.size === 0 || this.#reopening !== undefined) return
     this.#reopening = setTimeout(() => this.#reopen(), this.#backoffMs)

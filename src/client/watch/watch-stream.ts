@@ -1,5 +1,5 @@
 import type { ClientStream } from '../../net/grpc/client-channel.js'
-import { monotonicMs } from '../../platform/timers.js'
+import { monotonicMs, setInterval } from '../../platform/timers.js'
 import type { Encodable } from '../../wire/codec.js'
 import type { WatchCreateRequest, WatchRequest, WatchResponse } from '../../wire/rpc.js'
 import { ClientError } from '../client-error.js'
@@ -8,6 +8,8 @@ import { ClientError } from '../client-error.js'
 const CREATES_IN_FLIGHT_MAX = 1000
 /** The watch id of a response that is meant for all watches. */
 const ALL_WATCHES = -1
+/** Interval of the progress requests that keep the position of quiet watches current. */
+const PROGRESS_INTERVAL_MS = 4000
 
 /** What a stream needs of a watch. */
 export interface Watcher {
@@ -15,6 +17,10 @@ export interface Watcher {
   readonly wanted: WatchCreateRequest
   /** Whether the watch moves to the next endpoint when its member has no leader. */
   readonly failsOver: boolean
+  /** Whether the watch wants periodic `onProgress` calls. */
+  readonly tracksStore: boolean
+  /** The stream broke, or its server stopped responding. */
+  onInterrupted(): void
   /** The server created the watch, or rejected it. */
   onCreated(response: WatchResponse): void
   onResponse(response: WatchResponse): void
@@ -53,6 +59,8 @@ export class WatchStream {
   #lastWatchId = 0
   #sent: Promise<unknown> = Promise.resolve()
   #isEnded = false
+  #progressTimer: NodeJS.Timeout | undefined
+  #awaitsProgress = false
 
   constructor(options: WatchStreamOptions) {
     this.#options = options
@@ -65,6 +73,8 @@ export class WatchStream {
   }
 
   add(watcher: Watcher): void {
+    if (watcher.tracksStore)
+      this.#progressTimer ??= setInterval(() => this.#pollProgress(), PROGRESS_INTERVAL_MS)
     this.#waiting.add(watcher)
     this.#sendCreates()
   }
@@ -86,10 +96,25 @@ export class WatchStream {
     this.#send({ progressRequest: {} }).catch(() => undefined)
   }
 
+  /** Tells the active watchers that no events arrive for now. */
+  interrupt(): void {
+    for (const watcher of [...this.#watching.values()]) watcher.onInterrupted()
+  }
+
+  #pollProgress(): void {
+    // etcd's gRPC proxy never responds, and logs an error for each request.
+    if (this.#watching.size === 0 || (this.#awaitsProgress && !this.#acceptsClientIds)) return
+    this.#awaitsProgress = true
+    for (const watcher of this.#watching.values())
+      if (watcher.tracksStore) this.#wantProgress.add(watcher)
+    this.#send({ progressRequest: {} }).catch(() => undefined)
+  }
+
   /** Closes the stream. No further events are delivered. */
   end(error?: ClientError): void {
     if (this.#isEnded) return
     this.#isEnded = true
+    clearInterval(this.#progressTimer)
     this.#options.stream.cancel()
     this.#options.onEnd([...this.#watchIds.keys(), ...this.#waiting], error)
   }
@@ -140,6 +165,7 @@ export class WatchStream {
     const { watchId, created, canceled } = response
     if (created) this.#onCreateResponse(response)
     else if (watchId === ALL_WATCHES && !canceled) {
+      this.#awaitsProgress = false
       const requesters = [...this.#wantProgress]
       this.#wantProgress.clear()
       for (const watcher of requesters) watcher.onProgress(response)
@@ -149,6 +175,8 @@ export class WatchStream {
       if (canceled) {
         this.#watching.delete(watchId)
         this.#watchIds.delete(watcher)
+        // A server keeps a compacted watch, and ignores progress requests until it is cancelled.
+        if (this.#progressTimer !== undefined && response.compactRevision > 0) this.#cancel(watchId)
       }
       watcher.onResponse(response)
     }

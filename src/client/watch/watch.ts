@@ -1,10 +1,12 @@
 import { type Revision, revision } from '../../base/ids.js'
 import type { Encodable } from '../../wire/codec.js'
 import type { Event } from '../../wire/mvccpb.js'
-import { WatchCreateRequest, type WatchResponse } from '../../wire/rpc.js'
+import { WatchCreateRequest, WatchResponse } from '../../wire/rpc.js'
 import type { CallOptions } from '../calls.js'
 import { ClientError } from '../client-error.js'
 import { CANCELLED, onDeadline } from '../deadline.js'
+import { CLIENT_FAILURES } from '../error-codes.js'
+import { StoreTracker } from './store-tracker.js'
 import type { WatchGroup } from './watch-group.js'
 import type { Watcher } from './watch-stream.js'
 
@@ -31,6 +33,11 @@ export interface WatchHost {
   readonly group: WatchGroup
   /** Aborted when the client closes. */
   readonly closing: AbortSignal
+  /**
+   * Keep the position of a quiet watch current, and end with a `canceled` response after a reset of
+   * the store. Progress notifications are then not delivered. Default: false, as in Go.
+   */
+  readonly tracksStore?: boolean
 }
 
 const bytesOf = ({ kv, prevKv }: Event): number =>
@@ -45,6 +52,8 @@ const sizeOf = ({ events }: WatchResponse): number =>
  */
 export class Watch implements AsyncIterable<WatchResponse>, Watcher {
   readonly failsOver: boolean
+  readonly tracksStore: boolean
+  readonly #tracker: StoreTracker | undefined
   readonly #group: WatchGroup
   readonly #request: WatchCreateRequest
   readonly #releases: (() => void)[] = []
@@ -57,19 +66,28 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
   #unreadBytes = 0
   #state: 'starting' | 'watching' | 'paused' | 'finished' = 'starting'
   #wantsProgress = false
+  #resumes = true
   /** The error that ended the watch. Earlier responses are delivered first. */
   #failure: ClientError | undefined
   #isCancelled = false
   #wake: (() => void) | undefined
 
   constructor(
-    { group, closing }: WatchHost,
+    { group, closing, tracksStore = false }: WatchHost,
     request: Encodable<typeof WatchCreateRequest>,
     { signal, failover = false }: WatchOptions,
   ) {
     this.failsOver = failover
     this.#group = group
-    this.#request = WatchCreateRequest.create(request)
+    this.#request = WatchCreateRequest.create(
+      tracksStore ? { ...request, progressNotify: true } : request,
+    )
+    this.tracksStore = tracksStore
+    if (tracksStore)
+      this.#tracker = new StoreTracker({
+        hasReached: (at) => group.hasReached(at, this.#request.key),
+        onReset: () => this.#onReset(),
+      })
     this.#next = this.#request.startRevision
     this.#created = new Promise((resolve, reject) => {
       this.#onCreated = (response) =>
@@ -137,11 +155,26 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
     }
   }
 
+  /** Makes the loop end when the established watch is interrupted. */
+  disableResume(): void {
+    this.#resumes = false
+  }
+
+  /** Whether the server has created the watch, and it is neither paused nor finished. */
+  get isEstablished(): boolean {
+    return this.#state === 'watching'
+  }
+
+  onInterrupted(): void {
+    if (!this.#resumes && this.isEstablished) this.cancel()
+  }
+
   get wanted(): WatchCreateRequest {
     return { ...this.#request, startRevision: this.#next }
   }
 
   onCreated(response: WatchResponse): void {
+    if (!this.#accepts(response)) return
     if (response.canceled) {
       this.#finish()
       this.#push(response)
@@ -157,6 +190,7 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
   }
 
   onResponse(response: WatchResponse): void {
+    if (!this.#accepts(response)) return
     const events = this.#fragments.concat(response.events)
     this.#fragments = response.fragment ? events : []
     if (response.fragment) return
@@ -165,6 +199,7 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
     const seen = last ?? response.header?.revision ?? 0
     if (seen >= this.#next) this.#next = revision(seen + 1)
     if (response.canceled) this.#finish()
+    else if (this.tracksStore && events.length === 0) return
     this.#push({ ...response, events })
     if (this.#unreadBytes <= UNREAD_BYTES_MAX || this.#state !== 'watching') return
     this.#state = 'paused'
@@ -174,7 +209,28 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
   // The watch does not advance to this revision: older servers respond before all events are sent.
   onProgress(response: WatchResponse): void {
     this.#wantsProgress = false
-    this.#push(response)
+    if (this.#tracker === undefined) this.#push(response)
+    else if (this.#accepts(response)) this.#tracker.onProgress(response)
+  }
+
+  /** False if the response shows a reset, or a compaction that has removed none of our events. */
+  #accepts(response: WatchResponse): boolean {
+    if (this.#tracker === undefined) return true
+    this.#tracker.observe(response, this.#next)
+    if (this.#state === 'finished') return false
+    const { compactRevision } = response
+    if (compactRevision <= this.#next || compactRevision > this.#tracker.quietUntil + 1) return true
+    this.#next = revision(this.#tracker.quietUntil + 1)
+    this.#state = 'starting'
+    this.#group.remove(this)
+    this.#group.add(this)
+    return false
+  }
+
+  #onReset(): void {
+    this.#finish()
+    const cancelReason = CLIENT_FAILURES.STORE_RESET.message
+    this.#push(WatchResponse.create({ canceled: true, cancelReason }))
   }
 
   onFailed(error: ClientError): void {
@@ -191,6 +247,7 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
 
   #finish(): void {
     this.#state = 'finished'
+    this.#tracker?.stop()
     for (const release of this.#releases.splice(0)) release()
     this.#group.remove(this)
     this.#wake?.()

@@ -35,16 +35,24 @@ export interface ClientCallOptions {
   readonly onSent?: () => void
 }
 
+/** Per-call options, with those for a channel that can detect a server that stops responding. */
+export interface ChannelCallOptions extends ClientCallOptions {
+  /** Whether a unary request may then be sent again to another server. */
+  readonly isIdempotent?: boolean
+  /** Tells the owner of a stream, and whether another server is available. May run repeatedly. */
+  readonly onSilent?: (hasAlternative: boolean) => void
+}
+
 /** Makes gRPC calls. Errors have the `status` and `message` of an RpcFailure. */
 export interface ClientChannel {
   /** One request, one response. */
   unary<Request, Response>(
     called: CalledMethod<Request, Response>,
     request: Request,
-    options?: ClientCallOptions,
+    options?: ChannelCallOptions,
   ): Promise<Response>
   stream<Request, Response>(
     called: CalledMethod<Request, Response>,
-    options?: ClientCallOptions,
+    options?: ChannelCallOptions,
   ): ClientStream<Request, Response>
 }

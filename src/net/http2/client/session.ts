@@ -121,6 +121,15 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
     this.#sender.frame(FRAME.PING, 0, 0, 8).raw(new Uint8Array(8))
   }
 
+  /**
+   * Sends an empty SETTINGS frame, which the server must acknowledge. Frequent PINGs would make a
+   * gRPC server close the connection.
+   */
+  probe(): void {
+    this.#sender.settings([])
+    this.#sender.flush()
+  }
+
   /** Accepts no new streams, and closes the session after the last open one. */
   close(): void {
     if (this.#state === 'draining' || this.#state === 'closed') return

@@ -1,0 +1,77 @@
+import { type Revision, revision } from '../../base/ids.js'
+import { sleep } from '../../platform/timers.js'
+import type { WatchResponse } from '../../wire/rpc.js'
+
+/** Delay before a failed check for a reset is retried. */
+const RETRY_DELAY_MS = 500
+
+export interface StoreTrackerOptions {
+  /** Whether a quorum has reached the revision. Undefined if the read failed. */
+  readonly hasReached: (revision: Revision) => Promise<boolean | undefined>
+  readonly onReset: () => void
+}
+
+/** What a watch knows about the store apart from its events: identity, revision and progress. */
+export class StoreTracker {
+  readonly #options: StoreTrackerOptions
+  readonly #stopping = new AbortController()
+  #clusterId = 0n
+  /** The highest revision that any member has reported. */
+  #highest = revision(0)
+  #isChecking = false
+  /** Whether the watch had no events to receive since the last progress response. */
+  #isQuiet = false
+  #quietUntil = 0
+
+  constructor(options: StoreTrackerOptions) {
+    this.#options = options
+  }
+
+  /**
+   * The revision up to which the watch has missed nothing, by the responses to progress requests.
+   * etcd before 3.4.25 and 3.5.8 responds before it has sent all events. A response therefore
+   * counts only for a quiet watch, which relies on it only to pass a compaction.
+   */
+  get quietUntil(): number {
+    return this.#quietUntil
+  }
+
+  /** Takes any response. `next` is the watch's next revision. May call `onReset` at once. */
+  observe({ header, events, created }: WatchResponse, next: Revision): void {
+    if (created) this.#isQuiet = next === 0 || next > (header?.revision ?? next)
+    if (events.length > 0) {
+      this.#isQuiet = false
+      this.#quietUntil = 0
+    }
+    // A gRPC proxy makes up some headers, which have no cluster id.
+    if (header === undefined || header.clusterId === 0n) return
+    this.#clusterId ||= header.clusterId
+    if (header.clusterId !== this.#clusterId) this.#options.onReset()
+    else if (header.revision >= this.#highest) this.#highest = header.revision
+    else if (events.length === 0) void this.#check()
+  }
+
+  /** Takes the response to a progress request, after `observe`. */
+  onProgress({ header }: WatchResponse): void {
+    if (this.#isQuiet) this.#quietUntil = Math.max(this.#quietUntil, header?.revision ?? 0)
+    this.#isQuiet = true
+  }
+
+  stop(): void {
+    this.#stopping.abort()
+  }
+
+  /** Tells a store that went back from a member that lags. */
+  async #check(): Promise<void> {
+    if (this.#isChecking) return
+    this.#isChecking = true
+    const { signal } = this.#stopping
+    while (!signal.aborted) {
+      const hasReached = await this.#options.hasReached(this.#highest)
+      if (hasReached === false && !signal.aborted) this.#options.onReset()
+      if (hasReached !== undefined) break
+      await sleep(RETRY_DELAY_MS, signal)
+    }
+    this.#isChecking = false
+  }
+}
