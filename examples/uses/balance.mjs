@@ -9,8 +9,7 @@ import { once } from 'node:events'
 import http from 'node:http'
 import https from 'node:https'
 import { pipeline } from 'node:stream'
-import { main, usage } from './support/program.mjs'
-import { snapshots } from './support/snapshots.mjs'
+import { main, retry, stopping, usage } from './support/program.mjs'
 
 const IDLE_TIMEOUT_MS = 60_000
 const DRAIN_TIMEOUT_MS = 30_000
@@ -66,11 +65,14 @@ const balancer = http.createServer(forward)
 
 await main(async (etcd) => {
   try {
-    for await (const entries of snapshots(etcd, `services/${service}/`)) {
-      servers = entries
-        .filter(({ value }) => /^https?:/.test(value) && URL.canParse(value))
-        .map(({ value }) => new URL(value))
-      console.log(`${servers.length} of ${entries.length} registered servers have a valid URL`)
+    const registered = await retry(() =>
+      etcd.liveMap({ prefix: `services/${service}/` }, { signal: stopping }),
+    )
+    for await (const _changes of registered.changes()) {
+      servers = [...registered.values()]
+        .filter((value) => /^https?:/.test(value) && URL.canParse(value))
+        .map((value) => new URL(value))
+      console.log(`${servers.length} of ${registered.size} registered servers have a valid URL`)
       if (balancer.listening) continue
       await once(balancer.listen(Number(port), host), 'listening')
       console.log(`listening on port ${balancer.address().port}`)

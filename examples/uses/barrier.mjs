@@ -6,7 +6,6 @@
  */
 import { randomUUID } from 'node:crypto'
 import { exitCodeOf, main, retry, stopping, usage, withLease } from './support/program.mjs'
-import { nextChange } from './support/snapshots.mjs'
 
 const [name, countText] = process.argv.slice(2)
 const count = Number(countText)
@@ -14,17 +13,14 @@ if (!Number.isInteger(count) || count < 1) usage('node barrier.mjs NAME COUNT')
 // One key for all attempts, so that a retry is not counted twice.
 const ownKey = `waiting/${randomUUID()}`
 
-/** Resolves to true once the barrier is open. */
+/** Resolves to true once the barrier is open, or to false when the signal is aborted. */
 async function arrive(barrier, lease, signal) {
   await barrier.put(ownKey, '', { lease, signal })
   if ((await barrier.count({ prefix: 'waiting/' }, { signal })) >= count)
     await barrier.put('open', '', { signal })
-  for (;;) {
-    const isOpen = { if: [{ key: 'open', exists: true }] }
-    const { succeeded, revision } = await barrier.txn(isOpen, { signal })
-    if (succeeded) return true
-    await nextChange(barrier.watch('open', { fromRevision: revision + 1, signal }))
-  }
+  const state = await barrier.liveMap('open', { signal })
+  for await (const _changes of state.changes()) if (state.has('open')) return true
+  return false
 }
 
 await main(async (etcd) => {

@@ -9,7 +9,6 @@
 import { randomUUID } from 'node:crypto'
 import { main, pause, retry, stopping, usage, withLease } from './support/program.mjs'
 import { runCommand } from './support/run-command.mjs'
-import { nextChange } from './support/snapshots.mjs'
 
 const FAILURE_DELAY_MS = 1000
 
@@ -41,7 +40,9 @@ async function claim(queue, lease, signal) {
         // The claim is also ours if an earlier attempt was applied but its response was lost.
         if (succeeded || results[0].entries[0]?.lease === lease.id) return { key, claimKey, value }
       }
-      await nextChange(changes)
+      for await (const _change of changes) break
+    } catch (error) {
+      if (!['COMPACTED', 'STORE_RESET'].includes(error.code)) throw error
     } finally {
       changes.cancel()
     }

@@ -79,7 +79,7 @@ export async function withLease(etcd, work) {
     return await work(lease, over)
   } catch (error) {
     // The server may report the loss before the next renewal does.
-    const isLost = /lease not found|session is expired/.test(error.message)
+    const isLost = ['LEASE_NOT_FOUND', 'SESSION_EXPIRED'].includes(error.code)
     if (error instanceof ClientError && (over.aborted || isLost)) return undefined
     throw error
   } finally {
