@@ -1,0 +1,158 @@
+// Goal: through faults, our client loses and repeats no event, its locks exclude, its map converges,
+// and its process exits after close(). Method: a program checks this (fault-workload.mjs) while three
+// members suffer faults whose order, victims and timing come from the test seed, and then a restore.
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { connect, createServer, type Socket } from 'node:net'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { text } from 'node:stream/consumers'
+import { promisify } from 'node:util'
+import { afterEach, expect, onTestFinished, test } from 'vitest'
+import { createRandom, pick, shuffled } from '../../crash/random.js'
+import { sampled } from '../../support/sampled.js'
+import { testSeed } from '../../support/test-seed.mjs'
+import { type Adapt, Cluster } from '../support/cluster.js'
+import { logsOnFailure } from '../support/logs-on-failure.js'
+import { IS_LONG } from '../support/long-run.js'
+import { ETCDUTL_37, endingOf, type MemberProcess, ROOT } from '../support/member-process.js'
+import { freePort } from '../support/ports.js'
+import { describeWith } from '../support/requirements.js'
+import { pause } from '../support/until.js'
+
+const NAME = 'client-faults'
+const TOKEN_TTL_SECONDS = 2
+const ROUNDS = IS_LONG ? 3 : 1
+
+let cluster: Cluster
+/** Peer connections, with the name of the receiver and the first request, which has the dialer's id. */
+const links = new Map<Socket, string>()
+let isolated: RegExp | undefined
+
+const withRelay: Adapt = async (options) => {
+  const port = await freePort()
+  const relay = createServer({ noDelay: true }, (socket) => {
+    socket.on('error', () => undefined)
+    socket.once('data', (first) => {
+      const link = `${options.name} ${first}`
+      if (isolated?.test(link)) return void socket.destroy()
+      links.set(socket, link)
+      const target = connect(port, '127.0.0.1').on('error', () => socket.destroy())
+      target.setNoDelay().write(first)
+      socket.on('close', () => target.destroy())
+      socket.pipe(target).pipe(socket)
+    })
+  })
+  await once(relay.listen(Number(new URL(options.peerUrl).port), '127.0.0.1'), 'listening')
+  onTestFinished(() => void relay.close())
+  return { ...options, listenPeerUrl: `http://127.0.0.1:${port}` }
+}
+
+function startWorkload() {
+  const program = join(ROOT, 'test/interop/support/clients/fault-workload.mjs')
+  const child = spawn(process.execPath, [program, ...cluster.endpoints])
+  onTestFinished(() => void child.kill('SIGKILL'))
+  const errors = text(child.stderr)
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
+  child.stdin.on('error', () => undefined)
+  return {
+    step: async (name: string): Promise<void> => {
+      child.stdin.write(`${name}\n`)
+      if ((await lines.next()).done) throw new Error(`step ${name} failed: ${await errors}`)
+    },
+    finish: async () => {
+      child.stdin.end()
+      return { code: (await endingOf(child)).code, errors: await errors }
+    },
+  }
+}
+
+/** Another token gives the restored cluster another id. */
+async function restore(snapshot: string, token: string): Promise<void> {
+  await Promise.all(cluster.members.map((member) => member.kill()))
+  for (const member of cluster.members) {
+    const { kind, name, peerUrl } = member.options
+    member.wipe()
+    await promisify(execFile)(kind === 'ours' ? join(ROOT, 'bin/etcdutl') : ETCDUTL_37, [
+      ...['snapshot', 'restore', snapshot, '--name', name, '--data-dir', member.dataDir],
+      ...['--initial-cluster', cluster.initialCluster(), '--initial-cluster-token', token],
+      ...['--initial-advertise-peer-urls', peerUrl],
+    ])
+  }
+  for (const member of cluster.members) member.start()
+  await cluster.healthy()
+}
+
+describeWith(['daemon', 'etcdctl', 'etcd-3.7', 'etcdutl-3.7'], 'our client under faults', () => {
+  afterEach(() => {
+    isolated = undefined
+    return cluster.destroy()
+  })
+  logsOnFailure(() => cluster)
+
+  test.each(sampled(['ours', 'etcd-3.7']))('with members of %s', {
+    timeout: 400_000,
+  }, async (kind) => {
+    const random = createRandom(testSeed())
+    const flags = [`--auth-token-ttl=${TOKEN_TTL_SECONDS}`, '--bcrypt-cost=4']
+    cluster = await Cluster.start({
+      name: NAME,
+      kinds: [kind, kind, kind],
+      flags,
+      adapt: withRelay,
+    })
+    const listed = await cluster.memberList()
+    const snapshot = join(cluster.directory, 'snapshot.db')
+    const at = pick(random, cluster.members)
+    for (const line of [
+      'put data/saved 0',
+      'user add root:secret',
+      'user grant-role root root',
+      'auth enable',
+    ])
+      await cluster.ctl(line.split(' '), { at })
+    await cluster.ctl(['--user=root:secret', 'snapshot', 'save', snapshot], { at })
+
+    const { step, finish } = startWorkload()
+    const faults: Record<string, (victim: MemberProcess) => Promise<void>> = {
+      kill: async (victim) => {
+        await victim.kill()
+        await step('progress')
+        victim.start()
+      },
+      freeze: async (victim) => {
+        victim.signal('SIGSTOP')
+        await step('progress')
+        victim.signal('SIGCONT')
+      },
+      partition: async ({ name }) => {
+        const id = listed.find((member) => member.name === name)?.id
+        isolated = new RegExp(`^${name} |x-server-from: ${id}`, 'i')
+        for (const [socket, link] of links) if (isolated.test(link)) socket.destroy()
+        await pause(3000 + random(2000))
+        isolated = undefined
+      },
+      expireTokens: async () => {
+        await step('stop')
+        await pause((TOKEN_TTL_SECONDS + 1) * 1000)
+        await step('start')
+      },
+    }
+    await step('start')
+    await step('progress')
+    for (let round = 0; round < ROUNDS; round++) {
+      for (const fault of shuffled(random, Object.values(faults))) {
+        await step('compact')
+        await pause(random(200))
+        await fault(pick(random, cluster.members))
+        await cluster.healthy()
+        await step('progress')
+      }
+    }
+    await step('stop')
+    await restore(snapshot, pick(random, [NAME, 'another']))
+    await step('restored')
+    pick(random, cluster.members).signal('SIGSTOP')
+    expect(await finish()).toEqual({ code: 0, errors: '' })
+  })
+})
