@@ -13,6 +13,15 @@ const go =
   (...flags) =>
   ({ clientProgram, timeoutSeconds }) => [clientProgram, `-timeout=${timeoutSeconds}s`, ...flags]
 
+const node =
+  (library) =>
+  ({ timeoutSeconds }) => [
+    process.execPath,
+    join(import.meta.dirname, 'client.mjs'),
+    library,
+    `${timeoutSeconds}`,
+  ]
+
 const duringFault = ({ phases }, field) => phases[1][field] + phases[2][field]
 const percent = (part, whole) => (whole === 0 ? '-' : ((100 * part) / whole).toFixed(1))
 
@@ -51,6 +60,16 @@ export const CLIENTS = {
       join(import.meta.dirname, 'client.py'),
       `${timeoutSeconds}`,
     ],
+    columns: FAILURES,
+  },
+  node: {
+    title: 'Node.js with etcd-server/client, all endpoints',
+    command: node('etcd-server'),
+    columns: FAILURES,
+  },
+  etcd3: {
+    title: 'Node.js with etcd3, all endpoints',
+    command: node('etcd3'),
     columns: FAILURES,
   },
   'one-endpoint': {
