@@ -6,7 +6,7 @@ export interface LogSink {
    * Throws system errors, including `EAGAIN`, which also means full.
    */
   write(bytes: Uint8Array): number
-  /** Calls `done` once the kernel has the bytes accepted so far, if `write` does not ensure that. */
+  /** Calls `done` once the kernel has the bytes accepted so far, unless `write` ensures that. */
   whenWritten?(done: () => void): void
   /** Waits briefly until the accepted bytes are written, if `write` does not do that. */
   flush?(): void
