@@ -1,12 +1,12 @@
 // Goal: error texts and codes are etcd's, because clients match on them. Method: compare the
-// catalogue with docs/reference/errors.md, and with etcd's error table if it is available outside
-// the repository.
-import { existsSync, readFileSync } from 'node:fs'
+// catalogue with docs/reference/errors.md, and with etcd's error table if Go's module cache has it.
+import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { DaemonError, type ErrorCode, type ErrorDefinition, errors } from '../../src/base/errors.js'
 import { GRPC_CODES } from '../../src/base/net/grpc-codes.js'
 import { errorsPage } from '../../tools/generate/errors-docs.js'
 import { expectGolden } from '../config/golden.js'
+import { goModuleDirectory } from '../support/go-module.js'
 import { systemError } from '../support/system-errors.js'
 
 const catalogue = Object.entries(errors) as readonly [ErrorCode, ErrorDefinition][]
@@ -22,6 +22,17 @@ const BESIDE_THE_TABLE: readonly ErrorCode[] = [
   'INVITE_MEMBER_ALIVE',
   'RESPONSE_LOST',
 ]
+
+/** Statuses that differ from the table of etcd 3.7. */
+const OTHER_STATUSES = {
+  // As in etcd 3.5.
+  'etcdserver: cluster version not found during downgrade': 'Unavailable',
+  'etcdserver: not capable': 'Unavailable',
+  'etcdserver: rpc not supported for learner': 'Unavailable',
+  // etcd sends these without the status of its table.
+  'etcdserver: re-configuration failed due to not enough started members': 'Unknown',
+  'etcdserver: too many requests': 'Unknown',
+}
 
 describe('the catalogue', () => {
   test('matches docs/reference/errors.md', () => {
@@ -45,31 +56,17 @@ describe('the catalogue', () => {
       if (grpc === 3 || grpc === 5) expect(retryable).toBe(false)
   })
 
-  const facts = new URL('../../../shared/facts/v3-api.md', import.meta.url)
-  test.skipIf(!existsSync(facts))(
-    "has exactly the texts and statuses of etcd's error table",
-    () => {
-      const text = readFileSync(facts, 'utf8')
-      const section = text.slice(
-        text.indexOf('## 9. Error table'),
-        text.indexOf('Total 63 strings'),
-      )
-      const rows = [...section.matchAll(/^\| (etcdserver: .*?) \|(.*)\|$/gm)].map((match) => {
-        const message = (match[1] ?? '').replace(/ \(3\.[45].*\)$|\(3\.6\+\)$/, '').trim()
-        const cell = match[2] ?? ''
-        const sentAs = /sent as Unknown (\d+)/.exec(cell)?.[1]
-        return [message, Number(sentAs ?? /(\d+)/.exec(cell)?.[1])] as const
-      })
-      expect(rows.length).toBeGreaterThan(60)
-      const ours = catalogue
-        .filter(([code]) => !BESIDE_THE_TABLE.includes(code))
-        .map(([, { message, grpc }]) => [message, grpc] as const)
-      const theirs = rows.map(
-        ([message, grpc]) => [message.replace(/ \(3\.6\+\)$/, ''), grpc] as const,
-      )
-      expect(Object.fromEntries(ours)).toEqual(Object.fromEntries(theirs))
-    },
-  )
+  const api = goModuleDirectory('go.etcd.io/etcd/api/v3@v3.7.5')
+  test.skipIf(api === undefined)("has exactly the texts and statuses of etcd's error table", () => {
+    const source = readFileSync(`${api}/v3rpc/rpctypes/error.go`, 'utf8')
+    const theirs = [...source.matchAll(/status\.Error\(codes\.(\w+), "(.*)"\)/g)].map(
+      ([, status, message]) => [message, status],
+    )
+    const ours = catalogue
+      .filter(([code]) => !BESIDE_THE_TABLE.includes(code))
+      .map(([, { message, grpc }]) => [message, GRPC_CODES[grpc]])
+    expect(Object.fromEntries(ours)).toEqual({ ...Object.fromEntries(theirs), ...OTHER_STATUSES })
+  })
 })
 
 describe('DaemonError', () => {

@@ -1,8 +1,25 @@
 // Goal: direct reads return the same bytes as ordinary ones. Method: unaligned spans of a real file.
 import { createHash } from 'node:crypto'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import { DirectReader } from '../../../src/platform/fs/direct-reader.js'
+
+function hasDirectIo(path: string): boolean {
+  try {
+    closeSync(openSync(path, constants.O_DIRECT))
+    return process.platform === 'linux'
+  } catch {
+    return false
+  }
+}
 
 test('a direct read returns unaligned spans, and stops at the end of the file', async (context) => {
   mkdirSync('.tmp', { recursive: true })
@@ -11,6 +28,7 @@ test('a direct read returns unaligned spans, and stops at the end of the file', 
   const path = `${directory}/file`
   const content = createHash('shake128', { outputLength: 1_300_001 }).digest()
   writeFileSync(path, content)
+  context.skip(!hasDirectIo(path), 'this file system has no direct I/O')
   const reader = new DirectReader()
   expect(await reader.read(`${path}.missing`, 0, new Uint8Array(1))).toBeUndefined()
   for (const [offset, length] of [
@@ -23,7 +41,7 @@ test('a direct read returns unaligned spans, and stops at the end of the file', 
   ] as const) {
     const target = Buffer.alloc(length)
     const count = await reader.read(path, offset, target)
-    if (count === undefined) context.skip('this file system has no direct I/O')
+    expect(count).toBeDefined()
     expect(target.subarray(0, count).equals(content.subarray(offset, offset + length))).toBe(true)
   }
 })

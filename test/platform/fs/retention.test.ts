@@ -3,8 +3,10 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs'
@@ -29,10 +31,13 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true }))
 
 test('a new access time counts as a copy, for a while', ({ skip }) => {
+  utimesSync(directory, 1, new Date())
+  readdirSync(directory)
+  skip(statSync(directory).atimeMs === 1000, 'this file system records no access times')
   const detector = new CopyDetector(directory, () => nowMs)
   expect(detector.poll()).toBe(false)
   detector.start()
-  if (detector.poll()) skip('this file system records no access times')
+  expect(detector.poll()).toBe(false)
   utimesSync(directory, new Date(), new Date())
   expect(detector.poll()).toBe(true)
   nowMs += COPY_WINDOW_MS

@@ -1,6 +1,5 @@
 // Goal: passwords are hashed off the main thread, with bounded queues, compatibly with Go's bcrypt.
 // Method: real threads of the built program at bcrypt's lowest cost, and faulty thread programs.
-import { existsSync } from 'node:fs'
 import { afterEach, describe, expect, test } from 'vitest'
 import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import { PASSWORD_WAITER_BYTES } from '../../../src/platform/passwords/password-queue.js'
@@ -32,7 +31,7 @@ const check = (threads: PasswordThreads, text: string, password: string): Promis
 
 const program = (text: string): URL => new URL(`data:text/javascript,${encodeURIComponent(text)}`)
 
-describe.skipIf(!existsSync(PROGRAM))('hashing in threads', () => {
+describe('hashing in threads', () => {
   test('each hash has its own salt, and verifies against its password', async () => {
     const threads = start({ threadsMax: 2 })
     const made = await Promise.all(['p', 'p', 'ä😀'].map((text) => hash(threads, text)))
