@@ -44,7 +44,11 @@ type Done = (failure: ErrorCode | undefined) => void
 interface OpenWatches {
   /** Returns 'overflow' if the client keeps sending requests without reading the responses. */
   onRequest(request: WatchRequest): 'taken' | 'overflow'
-  watchers(): Iterable<{ readonly id: number; isSyncedAt(revision: number): boolean }>
+  watchers(): Iterable<{
+    readonly id: number
+    readonly sentRevision: number
+    isSyncedAt(revision: number): boolean
+  }>
   /** Notifies a synced watch that it has every event up to the current revision. */
   sendProgress(watchId: number): void
   close(): void

@@ -62,6 +62,7 @@ export class EventDelivery {
   /** Sends a revision's only event to one watcher. A single event is never fragmented. */
   sendOne(watcher: Watcher, shared: SharedEvent, revision: number): void {
     watcher.isQuiet = false
+    watcher.sentRevision = revision
     this.#eventsSent++
     this.#responsesSent++
     watcher.stream.send(this.#partsFor(watcher, shared, revision), 1)
@@ -90,6 +91,7 @@ export class EventDelivery {
    */
   sendMany(watcher: Watcher, content: EventContent, revision: number): void {
     watcher.isQuiet = false
+    watcher.sentRevision = revision
     const { fields, parts, bytes } = content
     this.#eventsSent += fields.length
     this.#responsesSent++

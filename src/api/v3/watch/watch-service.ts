@@ -19,8 +19,11 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
           call.fail(failureOf('NO_LEADER'))
         })
         context.movableStreams?.addWatch(call, () => {
+          const revision = context.member.currentRevision
+          // etcd's 3.4 client resumes at the notified revision, and would get its events again.
           for (const watcher of stream.watchers())
-            if (watcher.isSyncedAt(context.member.currentRevision)) stream.sendProgress(watcher.id)
+            if (watcher.isSyncedAt(revision) && watcher.sentRevision < revision)
+              stream.sendProgress(watcher.id)
         })
         call.onCancel(() => {
           release()

@@ -14,9 +14,16 @@ import { PlayedCall } from '../played-call.js'
 function begin(metadata: Readonly<Record<string, string>> = {}) {
   const { hub, put } = setUp()
   const auth = { isEnabled: false }
-  const member = { hub, auth, isServing: true, isLearner: false, leaderId: 1n }
+  const member = { hub, auth, isServing: true, isLearner: false, leaderId: 1n, currentRevision: 0 }
+  const beforeMove: (() => void)[] = []
+  const movableStreams = { addWatch: (_: unknown, send: () => void) => beforeMove.push(send) }
   const clientRequests = new ClientVersionCounts()
-  const context = { member, access: OPEN_ACCESS, clientRequests } as unknown as ServiceContext
+  const context = {
+    member,
+    access: OPEN_ACCESS,
+    clientRequests,
+    movableStreams,
+  } as unknown as ServiceContext
   const guard = new LeaderGuard(context.member)
   const call = new PlayedCall(WatchResponse, metadata)
   const [method] = watchMethods(context, guard) as unknown as [
@@ -25,7 +32,7 @@ function begin(metadata: Readonly<Record<string, string>> = {}) {
   const listener = method.handle(call)
   const createRequest = WatchCreateRequest.create({ key: Buffer.from('a') })
   listener.onRequest(WatchRequest.create({ createRequest }))
-  return { hub, put, member, guard, call, listener }
+  return { hub, put, member, guard, call, listener, beforeMove }
 }
 
 test('events continue after a half-close, until the client cancels', () => {
@@ -45,4 +52,21 @@ test('a half-closed stream that requires a leader still fails when the leader is
   for (let checks = 0; checks < 3; checks++) guard.check()
   expect(call.ending).toBe('14 etcdserver: no leader')
   expect(hub.streamCount).toBe(0)
+})
+
+test.each([
+  [
+    ['b', 'a'],
+    [0, 1],
+  ],
+  [
+    ['a', 'b'],
+    [0, 1, 0],
+  ],
+])('after puts of %j, a moved watch gets no progress at the revision of an event', (keys, sent) => {
+  const { put, member, call, beforeMove } = begin()
+  for (const key of keys) put(key, '1')
+  member.currentRevision = (call.responses[0]?.header?.revision ?? 0) + keys.length
+  for (const send of beforeMove) send()
+  expect(call.responses.map(({ events }) => events.length)).toEqual(sent)
 })
