@@ -5,6 +5,7 @@ export const PENDING_REASONS = {
   unhealthy:
     'it is unhealthy, low on disk space or cut off from a quorum, or has just handed over ' +
     'because of its disk',
+  partitioned: 'it cannot reach a voter that the leader reaches',
   lagging: 'it lags behind the leader',
   stabilizing: 'it has not been healthy and up to date for long enough',
   backoff: 'it has recently lost leadership or failed to take it, so the leader waits longer',

@@ -116,6 +116,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const priorities: LeaderPriorities = new LeaderPriorities({
     clock,
     id,
+    network,
     node,
     settings,
     current,

@@ -142,7 +142,7 @@ export const FAMILIES = {
   etcd_server_leader_priority: gauge('The --leader-priority of this member.'),
   etcd_server_leader_handover_pending: gauge(
     '1 on a leader while a voter has a higher priority. The reason is moved, unreachable, ' +
-      'unhealthy, lagging, stabilizing or backoff.',
+      'unhealthy, partitioned, lagging, stabilizing or backoff.',
     ['member', 'reason'],
   ),
   etcd_server_unhealthy: gauge(

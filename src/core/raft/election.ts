@@ -110,7 +110,8 @@ export function isIgnoredDuringLease(raft: Raft, request: RaftMessage): boolean 
   return true
 }
 
-function isCampaignTransfer(context: Uint8Array): boolean {
+/** Whether a vote request with this context results from a leadership transfer. */
+export function isCampaignTransfer(context: Uint8Array): boolean {
   if (context.length !== CAMPAIGN_TRANSFER.length) return false
   return context.every((byte, at) => byte === CAMPAIGN_TRANSFER[at])
 }

@@ -5,7 +5,7 @@ import { idToHex, type MemberId, NO_MEMBER } from '../../base/ids.js'
 import { createMessage } from '../../core/raft/message.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
-import type { LeaderPriorities } from '../raft/leader-priorities.js'
+import { type LeaderPriorities, TRANSFER_CAUSE } from '../raft/leader-priorities.js'
 import type { Leadership, LeadershipDone } from '../raft/leadership.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { RunState } from '../run-state.js'
@@ -108,7 +108,8 @@ export class LeadershipTransfer {
       .filter(([id, { isLearner }]) => !isLearner && network.activeSinceMs(id) !== undefined)
       .sort(([idA, a], [idB, b]) => b.match - a.match || priorities.compare(idA, idB))
     if (best === undefined) return
-    network.send([createMessage({ type: 'MsgTimeoutNow', from, to: best[0], term: node.term })])
+    const fields = { from, to: best[0], term: node.term, index: TRANSFER_CAUSE.fault }
+    network.send([createMessage({ type: 'MsgTimeoutNow', ...fields })])
     network.flush()
   }
 

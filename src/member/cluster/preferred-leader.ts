@@ -13,7 +13,7 @@ const STABLE_TIMEOUTS = 30
 /** Each failure of a voter multiplies that time by this factor. */
 const BACKOFF_FACTOR = 4
 const FAILURES_MAX = 4
-/** A leader that loses leadership within this many election timeouts has failed. */
+/** A leader that loses leadership to a fault within this many election timeouts has failed. */
 const PROVEN_TIMEOUTS = 3600
 
 /** The voter that should lead instead of this leader, and why it does not yet. */
@@ -38,12 +38,14 @@ interface PreferredLeaderOptions
 export class PreferredLeader {
   readonly #options: PreferredLeaderOptions
   readonly #failures = new Map<MemberId, number>()
-  /** When each preferred voter last lagged, monotonic ms. */
+  /** When each preferred voter last lagged or was partitioned, monotonic ms. */
   readonly #laggedMs = new Map<MemberId, number>()
   #leader = { id: NO_MEMBER, sinceMs: 0 }
   #ticks = 0
   /** The commit index at the previous check. A voter that lacks it is lagging. */
   #committed = 0
+  /** The preferred voters that were partitioned at the previous check. */
+  #partitioned: readonly MemberId[] = []
   #pending: PendingHandover | undefined
 
   constructor(options: PreferredLeaderOptions) {
@@ -69,8 +71,9 @@ export class PreferredLeader {
   #onLeader(leaderId: MemberId, nowMs: number): void {
     const { current, priorities, settings } = this.#options
     const { id, sinceMs } = this.#leader
+    const wasPreferred = priorities.priorityOf(id) > priorities.priorityOf(leaderId)
     if (nowMs - sinceMs >= PROVEN_TIMEOUTS * settings.electionTimeoutMs) this.#failures.delete(id)
-    else if (priorities.priorityOf(id) > priorities.priorityOf(leaderId)) this.#onFailure(id)
+    else if (wasPreferred && !priorities.wasTransferPlanned) this.#onFailure(id)
     for (const known of this.#failures.keys()) {
       if (!current.confState.voters.includes(known)) this.#failures.delete(known)
     }
@@ -94,6 +97,10 @@ export class PreferredLeader {
     for (const id of preferred) {
       if ((progress.get(id)?.match ?? 0) < this.#committed) this.#laggedMs.set(id, nowMs)
     }
+    // One check is not enough: members notice at different times that a voter stops or starts.
+    const partitioned = preferred.filter((id) => priorities.isPartitioned(id))
+    for (const id of partitioned) if (this.#partitioned.includes(id)) this.#laggedMs.set(id, nowMs)
+    this.#partitioned = partitioned
     if (leadTransferee !== NO_MEMBER || runState.isDraining) return
     for (const member of preferred) {
       const reason = this.#obstacle(member, nowMs)
@@ -113,6 +120,7 @@ export class PreferredLeader {
     if (priorities.isHeld) return 'moved'
     if (activeSinceMs === undefined || !priorities.isResponding(id)) return 'unreachable'
     if (fitSinceMs === undefined) return 'unhealthy'
+    if (this.#partitioned.includes(id)) return 'partitioned'
     if (laggedMs === nowMs) return 'lagging'
     const failures = this.#failures.get(id) ?? 0
     const stableMs = nowMs - Math.max(activeSinceMs, fitSinceMs, laggedMs, this.#leader.sinceMs)

@@ -1,4 +1,5 @@
 import { logIndex, type MemberId, NO_MEMBER, type Term } from '../../base/ids.js'
+import { isCampaignTransfer } from '../../core/raft/election.js'
 import type { RaftMessage } from '../../core/raft/raw-node.js'
 import type { Message } from '../../wire/raftpb.js'
 import type { CurrentState } from '../current-state.js'
@@ -8,6 +9,8 @@ import type { MemberOptions } from '../member-options.js'
 const HOLD_MS = 15 * 60_000
 /** Election timeouts are exchanged and compared in multiples of this, ms. */
 const TIMEOUT_UNIT_MS = 100
+/** Why a leader hands over, as sent in the `index` of MsgTimeoutNow. */
+export const TRANSFER_CAUSE = { other: logIndex(0), operator: logIndex(1), fault: logIndex(2) }
 
 /** What this member has last heard from a peer. */
 interface Report {
@@ -18,10 +21,12 @@ interface Report {
   readonly heardMs: number
   /** Since when it has responded without a gap and was fit to lead; undefined if it is not. */
   readonly fitSinceMs: number | undefined
+  /** The voters that it does not reach, as a bit mask. */
+  readonly unreached: bigint
 }
 
 interface LeaderPrioritiesOptions
-  extends Pick<MemberOptions, 'clock' | 'id' | 'node' | 'settings'> {
+  extends Pick<MemberOptions, 'clock' | 'id' | 'network' | 'node' | 'settings'> {
   readonly current: Pick<CurrentState, 'confState'>
   /** Whether this member could lead now. */
   readonly isFit: () => boolean
@@ -44,6 +49,8 @@ export class LeaderPriorities {
   readonly #movingTo = new Set<MemberId>()
   /** The last `move-leader` to this member: the previous leader, and the term that it began. */
   #hold = { from: NO_MEMBER, term: 0, untilMs: 0 }
+  /** The last term that began with a transfer for which no fault was reported. */
+  #plannedTerm = 0
 
   constructor(options: LeaderPrioritiesOptions) {
     this.#options = options
@@ -61,6 +68,11 @@ export class LeaderPriorities {
     const { from, term, untilMs } = this.#hold
     const isValid = term === node.term && clock.monotonicMs() < untilMs
     return isValid && current.confState.voters.includes(from)
+  }
+
+  /** Whether the previous leader gave up leadership without a fault, as in a graceful shutdown. */
+  get wasTransferPlanned(): boolean {
+    return this.#plannedTerm === this.#options.node.term
   }
 
   /** 0 if it is unknown. */
@@ -81,15 +93,22 @@ export class LeaderPriorities {
     return this.isResponding(follower) ? this.#reports.get(follower)?.fitSinceMs : undefined
   }
 
+  /** Whether the follower cannot reach a voter that responds to this leader. */
+  isPartitioned(follower: MemberId): boolean {
+    const unreached = this.#reports.get(follower)?.unreached ?? 0n
+    return (unreached & this.#maskOf((id) => this.isResponding(id))) !== 0n
+  }
+
   /**
-   * Negative if `a` is the better successor: by fitness, then priority, then the shorter election
-   * timeout. Always 0 while all voters have the same settings.
+   * Negative if `a` is the better successor: by fitness, then connectivity, then priority, then the
+   * shorter election timeout. Always 0 while all voters have the same settings.
    */
   compare(a: MemberId, b: MemberId): number {
     if (!this.#hasPreferences) return 0
     const fitness = (id: MemberId): number => (this.fitSinceMs(id) === undefined ? 0 : 1)
     return (
       fitness(b) - fitness(a) ||
+      Number(this.isPartitioned(a)) - Number(this.isPartitioned(b)) ||
       this.priorityOf(b) - this.priorityOf(a) ||
       this.#timeoutUnitsOf(a) - this.#timeoutUnitsOf(b)
     )
@@ -118,17 +137,21 @@ export class LeaderPriorities {
 
   /** Adds this member's part to an outgoing message. */
   annotate(message: RaftMessage): RaftMessage {
-    const { isFit, settings } = this.#options
+    const { id: self, isFit, network, settings } = this.#options
     if (message.type === 'MsgHeartbeatResp') {
+      const unreached = this.#maskOf((id) => id !== self && network.activeSinceMs(id) === undefined)
       return {
         ...message,
         index: logIndex(1 + settings.leaderPriority),
         logTerm: this.#timeoutUnits as Term,
         commit: logIndex(isFit() ? 0 : 1),
+        vote: unreached === 0n ? undefined : (unreached as MemberId),
       }
     }
     if (message.type === 'MsgTimeoutNow' && this.#movingTo.has(message.to))
-      return { ...message, index: logIndex(1) }
+      return { ...message, index: TRANSFER_CAUSE.operator }
+    if (message.type === 'MsgTimeoutNow' && !isFit())
+      return { ...message, index: TRANSFER_CAUSE.fault }
     if (message.type !== 'MsgHeartbeat') return message
     if (settings.leaderPriority === 0 && this.#successors.length === 0) return message
     const index = logIndex(1 + this.#successors.indexOf(message.to))
@@ -136,9 +159,12 @@ export class LeaderPriorities {
   }
 
   /** Called for each message that Raft has handled. */
-  onMessage({ type, from, term, index, logTerm, commit }: Message): void {
-    if (type === 'MsgTimeoutNow' && index === 1 && term >= this.#hold.term)
+  onMessage({ type, from, term, index, logTerm, commit, context, vote }: Message): void {
+    if (type === 'MsgTimeoutNow' && index === TRANSFER_CAUSE.operator && term >= this.#hold.term)
       this.#beginHold(from, term + 1)
+    // Only the successor learns of a fault, and it is the member that would hand leadership back.
+    if (type === 'MsgTimeoutNow' && index !== TRANSFER_CAUSE.fault) this.#plannedTerm = term + 1
+    if (type === 'MsgVote' && isCampaignTransfer(context)) this.#plannedTerm = term
     if (type !== 'MsgHeartbeat' && type !== 'MsgHeartbeatResp') return
     const { clock, node } = this.#options
     if (term !== node.term) return
@@ -152,6 +178,7 @@ export class LeaderPriorities {
         timeoutUnits: this.#timeoutUnitsOf(from),
         heardMs: Number.NEGATIVE_INFINITY,
         fitSinceMs: undefined,
+        unreached: 0n,
       })
       return
     }
@@ -162,7 +189,17 @@ export class LeaderPriorities {
       timeoutUnits: logTerm || this.#timeoutUnits,
       heardMs: nowMs,
       fitSinceMs: commit === 0 ? (this.fitSinceMs(from) ?? nowMs) : undefined,
+      unreached: vote ?? 0n,
     })
+  }
+
+  /** Bit N stands for the voter that has N voters with a lower id. */
+  #maskOf(isSet: (voter: MemberId) => boolean): bigint {
+    const { voters } = this.#options.current.confState
+    let mask = 0n
+    for (const voter of voters)
+      if (isSet(voter)) mask |= 1n << BigInt(voters.filter((id) => id < voter).length)
+    return BigInt.asUintN(64, mask)
   }
 
   #beginHold(from: MemberId, term: number): void {

@@ -31,6 +31,22 @@ class Sites extends Scenario {
     return [leader?.place, leader?.member?.pendingHandover?.reason]
   }
 
+  cutLink(a: number, b: number): void {
+    this.cluster.network.cut(a, b)
+    this.cluster.network.cut(b, a)
+  }
+
+  /** Lets the leader hand over as it exits, and starts it again. */
+  async restartLeader(exit: 'stop' | 'abdicate'): Promise<void> {
+    const leader = await this.settled()
+    leader.run(leader.incarnation, () => leader.member?.life[exit](() => undefined))
+    await this.wait(SECOND_US)
+    leader.kill('crash')
+    await this.wait(SECOND_US)
+    this.cluster.restart(leader)
+    await this.wait(2 * SECOND_US)
+  }
+
   async moveTo(place: number): Promise<void> {
     const leader = await this.settled()
     const { memberId } = this.at(place)
@@ -105,6 +121,47 @@ test('a preferred member that fails whenever it leads gets two handovers in 10 m
     }
     expect([crashes, sites.status[1]]).toEqual([3, 'backoff'])
     expect(sites.term - term).toBeLessThanOrEqual(8)
+  }))
+
+test('a rolling restart does not delay the return of the preferred member', () =>
+  withSites({ leaderPriorities: [2, 1, 0] }, async (sites) => {
+    await sites.restartLeader('stop')
+    expect(sites.status).toEqual([1, 'stabilizing'])
+    // The third member must not have counted a failure either.
+    sites.cutLink(0, 1)
+    await sites.wait(SECOND_US)
+    await sites.restartLeader('stop')
+    sites.cluster.network.healAll()
+    await sites.wait(2 * SECOND_US)
+    expect(sites.status).toEqual([2, 'stabilizing'])
+    await sites.wait(STABLE_US)
+    expect(sites.status).toEqual([0, undefined])
+  }))
+
+test.each(['stop', 'abdicate'] as const)('a handover for a fault is a failure (%s)', (exit) =>
+  withSites({ leaderPriorities: [2, 1, 0] }, async (sites) => {
+    vi.spyOn(LeaderHandover.prototype, 'isFitToLead', 'get').mockReturnValue(exit !== 'stop')
+    await sites.restartLeader(exit)
+    vi.restoreAllMocks()
+    await sites.wait(STABLE_US)
+    expect(sites.status[1]).toBe('backoff')
+  }))
+
+test.each([
+  'is healed',
+  'leads to a dead voter',
+])('a preferred member waits until its broken link %s', (end) =>
+  withSites({ leaderPriorities: [2, 1, 0], ...SOCKETS }, async (sites) => {
+    await sites.restartLeader('stop')
+    sites.cutLink(0, 2)
+    await sites.wait(2 * STABLE_US)
+    expect(sites.status).toEqual([1, 'partitioned'])
+    if (end === 'is healed') sites.cluster.network.healAll()
+    else sites.at(2).kill('crash')
+    await sites.wait(STABLE_US / 2)
+    expect(sites.status).toEqual([1, 'stabilizing'])
+    await sites.wait(STABLE_US)
+    expect(sites.status).toEqual([0, undefined])
   }))
 
 test('move-leader holds for 15 minutes, also if the previous leader restarts at once', () =>
