@@ -177,6 +177,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const health = new MemberHealth({
     id,
     log,
+    network,
     node,
     settings,
     storage,

@@ -370,6 +370,11 @@ export class Member {
     return this.state.lessor.list()
   }
 
+  /** The granted TTL in seconds; undefined if this member does not know the lease. */
+  leaseTtl(id: LeaseId): number | undefined {
+    return this.state.lessor.ttlOf(id)
+  }
+
   leaseTimeToLive(id: LeaseId, withKeys: boolean, done: TimeToLiveDone): void {
     this.#parts.leaseTtls.timeToLive(id, withKeys, done)
   }

@@ -48,6 +48,8 @@ export interface PeerNetwork {
    * unreachable.
    */
   activeSinceMs(id: MemberId): number | undefined
+  /** Whether the peer's port refused the last connection, so that it is probably not running. */
+  refusesConnections(id: MemberId): boolean
   /** A recent round-trip time to the peer, without outliers; undefined until it was measured. */
   roundTripMs(id: MemberId): number | undefined
   /** Whether the peer is known to run etcd and not this program; false until it was reached. */

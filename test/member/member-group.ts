@@ -99,6 +99,8 @@ async function* chunksOf(body: SnapshotBody): AsyncGenerator<Uint8Array> {
 
 export class MemberGroup {
   readonly hosts: Host[] = []
+  /** The members whose peer ports refuse connections. */
+  readonly refusing = new Set<MemberId>()
   nowMs = 0
   readonly #options: GroupOptions
   readonly #tasks: (() => void)[] = []
@@ -301,6 +303,7 @@ export class MemberGroup {
       isOfEtcd: (id) => !this.hosts.some(({ member }) => member.id === id),
       acceptsSegments: () => true,
       ignoresBackendRequests: () => false,
+      refusesConnections: (id) => this.refusing.has(id),
       roundTripMs: () => undefined,
       isOfThisProgram: (id) => this.hosts.some(({ member }) => member.id === id),
     }

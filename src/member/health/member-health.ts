@@ -1,5 +1,6 @@
 import { type HealthState, UNHEALTHY_REASONS } from '../../base/health-state.js'
 import type { LogIndex, MemberId } from '../../base/ids.js'
+import { quorumOf } from '../../core/membership/reconfiguration.js'
 import type { Message } from '../../wire/raftpb.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
@@ -14,7 +15,7 @@ import { TickHistory } from './tick-history.js'
 const VOTING_TICKS = 2
 
 interface MemberHealthOptions
-  extends Pick<MemberOptions, 'id' | 'log' | 'node' | 'settings' | 'storage'> {
+  extends Pick<MemberOptions, 'id' | 'log' | 'network' | 'node' | 'settings' | 'storage'> {
   readonly current: Pick<CurrentState, 'confState'>
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
@@ -72,13 +73,16 @@ export class MemberHealth {
 
   /**
    * Whether this member is unhealthy while others may be able to serve. They cannot if every quorum
-   * needs this member, or if a quorum is reachable and still electing a leader.
+   * needs this member or one that is not running, or if a reachable quorum is electing a leader.
    */
   get shouldRedirect(): boolean {
     const { state } = this
     if (state === 'healthy') return false
-    const { voters } = this.#options.current.confState
-    if (voters.length <= 2 && voters.includes(this.#options.id)) return false
+    const { current, id: self, network } = this.#options
+    const { voters } = current.confState
+    const others = voters.filter((id) => id !== self && !network.refusesConnections(id))
+    // A member that has just joined knows no voters yet.
+    if (voters.length > 0 && others.length < quorumOf(voters.length)) return false
     if (state !== 'no_leader') return true
     return this.#ticks - this.#quorumHeardTick() > this.#silenceTicksMax
   }

@@ -1,13 +1,18 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { DrainState } from './drain-state.js'
-import type { RequestHeaders } from './request-headers.js'
+import { metadataOf, type RequestHeaders } from './request-headers.js'
 
 /** How long a new client is held, so that its other connections become ready first, ms. */
 export const NEW_CLIENT_HOLD_MS = 250
 /** How long a drained client is held, ms. The time doubles while the client sends nothing. */
 export const HOLD_MS_MIN = 500
 export const HOLD_MS_MAX = 2000
+/**
+ * How often in a row a client that sends nothing is drained, which takes about a minute. It may be
+ * idle, or its other endpoints may be dead. If it has moved, the limit costs it one call a minute.
+ */
+export const SILENT_DRAINS_MAX = 32
 /** The fraction by which a hold may be shorter, so that it does not match a client's period. */
 const JITTER = 0.25
 /** How long a client that has seen the preface gets to send the calls that it has queued, ms. */
@@ -15,8 +20,11 @@ export const QUEUED_CALLS_MS = 2
 /** For this many calls of `onTick`, a local request keeps its connection from being drained. */
 export const PINNED_TICKS = 60
 
-/** `quorum`: an unhealthy server cannot serve it. `local`: its client needs this very server. */
-export type RequestNeed = 'quorum' | 'local' | undefined
+/**
+ * `quorum`: an unhealthy server cannot serve it. `long-lived`: the same, and its call can stay open
+ * indefinitely. `local`: its client needs this very server.
+ */
+export type RequestNeed = 'quorum' | 'long-lived' | 'local' | undefined
 
 export interface DrainOptions {
   readonly state: DrainState
@@ -37,16 +45,22 @@ export interface DrainOptions {
  * A client may have no other endpoint, and a held connection does not show what it is waiting for.
  * Every hold therefore ends after a short time: the client sends the calls that it has queued, and
  * is drained again unless one of them is local.
+ *
+ * Node.js cannot ping after a GOAWAY, so grpc-js fails all open calls at its next keep-alive ping.
+ * Its connection is left alone once it has pinged, or has made a call that may last until it does.
  */
 export class ConnectionDrainer {
   readonly #options: DrainOptions
   readonly #socket: Duplex
   readonly #drain: () => void
-  /** `exempt`: drained, closed, or a client that does not wait for the preface, such as a proxy. */
+  /** `exempt`: drained, closed, or a client that draining would harm, such as a proxy. */
   #state: 'held' | 'opening' | 'open' | 'exempt' = 'opening'
   #needsQuorum = false
   #pinnedTicks = 0
-  #nextHoldMs = HOLD_MS_MIN
+  /** How often the client was drained since its last request for a quorum. */
+  #silentDrains = 0
+  /** Undefined until the first request. */
+  #isGrpcJs: boolean | undefined
   /** Ends the hold, or the time for queued calls. */
   #timer: NodeJS.Timeout | undefined
 
@@ -70,11 +84,18 @@ export class ConnectionDrainer {
     if (this.#state !== 'open') this.stop()
   }
 
+  /** The client has sent a ping. */
+  onPing(): void {
+    if (this.#isGrpcJs) this.stop()
+  }
+
   onRequest(headers: RequestHeaders, bytes: Uint8Array, start: number, end: number): void {
     const need = this.#options.needOf(headers, bytes, start, end)
+    this.#isGrpcJs ??= /grpc-node-js\//.test(metadataOf(headers.fields, 'user-agent') ?? '')
+    if (need === 'long-lived' && this.#isGrpcJs) this.stop()
     if (need === 'local') this.#pinnedTicks = PINNED_TICKS
-    if (need !== 'quorum') return
-    this.#nextHoldMs = HOLD_MS_MIN
+    if (need === 'local' || need === undefined) return
+    this.#silentDrains = 0
     if (this.#needsQuorum) return
     this.#needsQuorum = true
     this.#drainSoon()
@@ -103,15 +124,13 @@ export class ConnectionDrainer {
   }
 
   #hold(): void {
-    const holdMs = this.#options.state.take(this.#host)
-    if (holdMs !== undefined) {
-      this.#needsQuorum = true
-      this.#nextHoldMs = Math.min(2 * holdMs, HOLD_MS_MAX)
-    }
+    const drains = this.#options.state.take(this.#host) ?? 0
+    this.#silentDrains = drains
+    this.#needsQuorum = drains > 0 && drains < SILENT_DRAINS_MAX
     this.#state = 'held'
     this.#socket.cork()
-    const delayMs =
-      holdMs === undefined ? NEW_CLIENT_HOLD_MS : holdMs * (1 - JITTER * Math.random())
+    const holdMs = Math.min(HOLD_MS_MIN * 2 ** (drains - 1), HOLD_MS_MAX)
+    const delayMs = drains === 0 ? NEW_CLIENT_HOLD_MS : holdMs * (1 - JITTER * Math.random())
     this.#timer = setTimeout(() => this.#release(), delayMs)
   }
 
@@ -137,7 +156,7 @@ export class ConnectionDrainer {
   #maybeDrain(): void {
     const { state } = this.#options
     if (this.#state !== 'open' || !this.#needsQuorum || this.#pinnedTicks > 0) return
-    if (!state.isActive || !state.tryAdd(this.#host, this.#nextHoldMs)) return
+    if (!state.isActive || !state.tryAdd(this.#host, this.#silentDrains + 1)) return
     this.#state = 'exempt'
     this.#drain()
   }

@@ -10,7 +10,7 @@ const DRAINED_COUNT = 1
 const RING = 2
 // The words of one drain. Its host is 0 once a connection has been matched with it.
 const HOST = 0
-const HOLD_MS = 1
+const STREAK = 1
 const DRAINED_MS = 2
 const DRAIN_WORDS = 3
 
@@ -51,17 +51,17 @@ export class DrainState {
   }
 
   /**
-   * Records that a connection from `host` is about to be drained, and for how long to hold its
-   * replacement. Returns false at the limit of DRAINS_MAX.
+   * Records that a connection from `host` is about to be drained, and how many times in a row
+   * that makes for its client. Returns false at the limit of DRAINS_MAX.
    */
-  tryAdd(host: string, holdMs: number): boolean {
+  tryAdd(host: string, streak: number): boolean {
     const words = this.#words
     for (;;) {
       const count = this.drainedCount
       const at = RING + (count % DRAINS_MAX) * DRAIN_WORDS
       if (count >= DRAINS_MAX && this.#ageMs(at) < DRAINS_PERIOD_MS) return false
       if (Atomics.compareExchange(words, DRAINED_COUNT, count, count + 1) >>> 0 !== count) continue
-      Atomics.store(words, at + HOLD_MS, holdMs)
+      Atomics.store(words, at + STREAK, streak)
       Atomics.store(words, at + DRAINED_MS, this.#nowMs())
       Atomics.store(words, at + HOST, hashOf(host))
       return true
@@ -70,7 +70,7 @@ export class DrainState {
 
   /**
    * Matches a new connection from `host` with the newest drain of that host, so that those of
-   * clients that never return expire. Returns its `holdMs`, if any. Linear in DRAINS_MAX.
+   * clients that never return expire. Returns its `streak`, if any. Linear in DRAINS_MAX.
    */
   take(host: string): number | undefined {
     const words = this.#words
@@ -78,7 +78,7 @@ export class DrainState {
     for (let step = DRAINS_MAX - 1; step >= 0; step--) {
       const at = RING + ((count + step) % DRAINS_MAX) * DRAIN_WORDS
       if (Atomics.compareExchange(words, at + HOST, hash, 0) !== hash) continue
-      if (this.#ageMs(at) < RECONNECT_MS) return Atomics.load(words, at + HOLD_MS)
+      if (this.#ageMs(at) < RECONNECT_MS) return Atomics.load(words, at + STREAK)
     }
     return undefined
   }

@@ -263,6 +263,10 @@ class GrpcConnection implements Http2Application<RequestHeaders>, CallConnection
     this.drainer?.onSettingsAcknowledged()
   }
 
+  onPing(): void {
+    this.drainer?.onPing()
+  }
+
   parseHeaders(request: RequestFields): RequestHeaders {
     return parseRequestHeaders(request, this.#methods)
   }

@@ -211,6 +211,10 @@ export class PeerTransport implements PeerNetwork {
     return this.#peers.get(id)?.activeSinceMs
   }
 
+  refusesConnections(id: MemberId): boolean {
+    return this.#peers.get(id)?.refusesConnections === true
+  }
+
   roundTripMs(id: MemberId): number | undefined {
     return this.#peers.get(id)?.baseRoundTripMs
   }

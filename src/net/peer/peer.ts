@@ -94,6 +94,10 @@ export class Peer {
     return this.#status.activeSinceMs
   }
 
+  get refusesConnections(): boolean {
+    return this.#status.wasDialRefused && !this.#status.isActive
+  }
+
   get program(): PeerStatus['program'] {
     return this.#status.program
   }

@@ -4,6 +4,7 @@ import { MovableStreams } from '../../api/v3/redirect/movable-streams.js'
 import { needOf } from '../../api/v3/redirect/quorum-calls.js'
 import { NO_MEMBER } from '../../base/ids.js'
 import type { Member } from '../../member/member.js'
+import { requestTimeoutMs } from '../../member/member-settings.js'
 import type { DrainOptions } from '../../net/grpc/connection-drainer.js'
 import { DrainState } from '../../net/grpc/drain-state.js'
 
@@ -20,7 +21,13 @@ export function redirectClients(
   onChange: () => void,
 ): ClientRedirection {
   const state = new DrainState()
-  const movableStreams = new MovableStreams(member.settings.electionTicks, failureOf('TIMEOUT'))
+  // Clients renew after a third of the TTL, so a third is still left when that renewal times out.
+  const longTtlSeconds = (3 * requestTimeoutMs(member.settings)) / 1000
+  const movableStreams = new MovableStreams(
+    member.settings.electionTicks,
+    failureOf('TIMEOUT'),
+    (lease) => (member.leaseTtl(lease) ?? 0) >= longTtlSeconds,
+  )
   member.health.onTick(() => {
     const { shouldRedirect } = member.health
     if (shouldRedirect !== state.isActive) {

@@ -3,20 +3,24 @@ import type { HealthService } from '../../net/grpc/health.js'
 import type { Log } from '../../ports/log.js'
 
 interface Parts {
-  readonly member: { readonly health: Pick<Member['health'], 'onTick' | 'state'> }
+  readonly member: {
+    readonly health: Pick<Member['health'], 'onTick' | 'shouldRedirect' | 'state'>
+  }
   readonly health: Pick<HealthService, 'setSuspended'>
   readonly log: Pick<Log, 'info'>
 }
 
 /**
- * Makes the gRPC health service report NOT_SERVING while the member is unhealthy, so that
- * health-checking clients fail over. The returned function does the same for a defragmentation.
+ * Makes the gRPC health service report NOT_SERVING while the member is unhealthy and others may be
+ * able to serve. Health-checking clients then send it nothing, not even serializable reads.
+ * The returned function does the same for a defragmentation.
  */
 export function reportGrpcHealth({ member, health, log }: Parts): (isRunning: boolean) => void {
   let isDefragmenting = false
   let reported = 'healthy'
   const update = (): void => {
-    const reason = isDefragmenting ? 'defrag is active' : member.health.state
+    const state = member.health.shouldRedirect ? member.health.state : 'healthy'
+    const reason = isDefragmenting ? 'defrag is active' : state
     if (reason === reported) return
     reported = reason
     const fields = reason === 'healthy' ? { status: 'SERVING' } : { status: 'NOT_SERVING', reason }

@@ -80,6 +80,7 @@ const network: PeerNetwork = {
   isOfEtcd: () => false,
   acceptsSegments: () => false,
   ignoresBackendRequests: () => false,
+  refusesConnections: () => false,
   roundTripMs: () => undefined,
   isOfThisProgram: () => false,
 }

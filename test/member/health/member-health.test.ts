@@ -89,6 +89,18 @@ test('a member that every quorum needs never redirects', async () => {
   expect(redirects()).toEqual([false, false])
 })
 
+test.each([
+  [3, 1, false],
+  [5, 1, true],
+  [5, 2, false],
+])('of %i voters, %i refuse connections; an isolated one redirects: %s', async (count, down, does) => {
+  group = await MemberGroup.start(count)
+  for (let at = 1; at <= down; at++) group.refusing.add(group.host(at).member.id)
+  group.host(0).isCutOff = true
+  await group.advance(3000)
+  expect([states()[0], redirects()[0]]).toEqual(['no_leader', does])
+})
+
 test('a follower is unhealthy while its disk hangs', async () => {
   await stall(2)
   await group.advance(1200)

@@ -60,6 +60,7 @@ function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?:
     network: {
       acceptsSegments: () => true,
       ignoresBackendRequests: () => false,
+      refusesConnections: () => false,
       roundTripMs: () => undefined,
       isOfThisProgram: (id) => id === 2n,
       sendSnapshot: (message, sent) => {

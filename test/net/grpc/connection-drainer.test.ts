@@ -10,6 +10,7 @@ import {
   PINNED_TICKS,
   QUEUED_CALLS_MS,
   type RequestNeed,
+  SILENT_DRAINS_MAX,
 } from '../../../src/net/grpc/connection-drainer.js'
 import {
   DRAINS_MAX,
@@ -33,7 +34,8 @@ describe('a connection', () => {
     vi.restoreAllMocks()
   })
 
-  function connect(remoteAddress = '192.0.2.1') {
+  function connect(remoteAddress = '192.0.2.1', agent = 'grpc-go/1.82.1') {
+    const fields: readonly string[] = ['user-agent', agent]
     const socket = Object.assign(new PassThrough(), { remoteAddress })
     let need: RequestNeed
     const drain = vi.fn()
@@ -54,7 +56,7 @@ describe('a connection', () => {
       send(...needs: readonly RequestNeed[]): void {
         for (need of needs) {
           drainer.onStream()
-          drainer.onRequest({} as RequestHeaders, new Uint8Array(0), 0, 0)
+          drainer.onRequest({ fields } as RequestHeaders, new Uint8Array(0), 0, 0)
         }
         vi.advanceTimersByTime(QUEUED_CALLS_MS + 1)
       },
@@ -89,6 +91,33 @@ describe('a connection', () => {
       HOLD_MS_MIN,
     ])
     expect(state.drainedCount).toBe(5)
+  })
+
+  test('of a silent client is drained a limited number of times, and again at its next call', () => {
+    state.isActive = true
+    let client = connect()
+    for (const calls of [1, 2]) {
+      client.open('quorum')
+      for (let round = 0; round < 2 * SILENT_DRAINS_MAX && client.isDrained(); round++) {
+        client = connect()
+        client.open()
+      }
+      expect(state.drainedCount).toBe(calls * SILENT_DRAINS_MAX)
+    }
+  })
+
+  test.each<[string, RequestNeed, boolean, boolean]>([
+    ['grpc-go/1.82.1', 'long-lived', true, true],
+    ['grpc-node-js/1.14.7', 'quorum', false, true],
+    ['grpc-node-js/1.14.7', 'quorum', true, false],
+    ['app grpc-node-js/1.14.7', 'long-lived', false, false],
+  ])('of %s with a %s call (pings: %s) is drained: %s', (agent, need, pings, isDrained) => {
+    const client = connect('192.0.2.1', agent)
+    client.open(need)
+    if (pings) client.drainer.onPing()
+    state.isActive = true
+    client.drainer.update()
+    expect(client.isDrained()).toBe(isDrained)
   })
 
   test('of an operator is not held like the drained client on the same host', () => {
@@ -138,7 +167,7 @@ describe('a connection', () => {
   })
 
   test('is matched with the newest drain of its host, until that expires', () => {
-    for (const holdMs of [1, 2]) state.tryAdd('192.0.2.1', holdMs)
+    for (const streak of [1, 2]) state.tryAdd('192.0.2.1', streak)
     vi.advanceTimersByTime(RECONNECT_MS - 1)
     expect([state.take('192.0.2.2'), state.take('192.0.2.1')]).toEqual([undefined, 2])
     vi.advanceTimersByTime(1)

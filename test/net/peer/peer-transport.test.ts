@@ -427,6 +427,17 @@ describe('the pipeline', () => {
     expect(line?.fields.error).toContain('dial tcp 127.0.0.1:1: connect: connection refused')
   })
 
+  test('a peer refuses connections only until a dial ends in another way', async () => {
+    const one = await startMember(1, { clusterId: clusterId(1n) })
+    const two = await startMember(2)
+    members = [one, two]
+    one.transport.addPeer(two.id, [`http://127.0.0.1:${await freePort()}`])
+    await until(() => one.transport.refusesConnections(two.id))
+    one.transport.updatePeer(two.id, [two.url])
+    await until(() => !one.transport.refusesConnections(two.id))
+    expect(one.transport.activeSinceMs(two.id)).toBeUndefined()
+  })
+
   test('reports a cluster id that differs, and only deactivates the peer', async () => {
     const one = await startMember(1, { clusterId: clusterId(1n) })
     const two = await startMember(2)

@@ -18,7 +18,11 @@ test('defragmentation, the health state and shutdown each cause NOT_SERVING', as
   const channel = new MemoryChannel({ methods: health.methods })
   const listeners: (() => void)[] = []
   const member = {
-    health: { state: 'healthy' as HealthState, onTick: (tick: () => void) => listeners.push(tick) },
+    health: {
+      state: 'healthy' as HealthState,
+      shouldRedirect: true,
+      onTick: (tick: () => void) => listeners.push(tick),
+    },
   }
   const onDefragment = reportGrpcHealth({ member, health, log: { info: () => undefined } })
   const statusWhen = async (state: HealthState): Promise<string> => {
@@ -32,6 +36,8 @@ test('defragmentation, the health state and shutdown each cause NOT_SERVING', as
   onDefragment(false)
   expect(await statusWhen('healthy')).toBe('SERVING')
   expect(await statusWhen('disk_stalled')).toBe('NOT_SERVING')
+  member.health.shouldRedirect = false
+  expect(await statusWhen('no_leader')).toBe('SERVING')
   health.setStatus('', 'NOT_SERVING')
   expect(await statusWhen('healthy')).toBe('NOT_SERVING')
 })

@@ -417,6 +417,10 @@ class Attachment implements PeerNetwork {
     return false
   }
 
+  refusesConnections(): boolean {
+    return false
+  }
+
   isOfThisProgram(): boolean {
     return true
   }

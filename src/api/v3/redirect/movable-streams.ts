@@ -1,7 +1,9 @@
+import { type LeaseId, leaseId } from '../../../base/ids.js'
 import { MAY_MOVE_HEADER } from '../../../base/redirect-headers.js'
 import { MemoryCall } from '../../../net/grpc/memory-call.js'
 import { ServerCall } from '../../../net/grpc/server-call.js'
 import type { CallContext, RequestListener, RpcFailure } from '../../../ports/rpc.js'
+import type { LeaseKeepAliveRequest } from '../../../wire/rpc.js'
 
 /** Election timeouts for which a stream must be stuck on a redirecting member to be moved. */
 const KEEP_ALIVE_TIMEOUTS = 0.5
@@ -33,6 +35,7 @@ const isRemote = (call: unknown): call is ServerCall =>
 export class MovableStreams {
   readonly #electionTicks: number
   readonly #failure: RpcFailure
+  readonly #canWait: (lease: LeaseId) => boolean
   #streams: Stream[] = []
   #sweptCount = 0
   #ticks = 0
@@ -40,33 +43,38 @@ export class MovableStreams {
   /** Streams that were ended so far. */
   movedCount = 0
 
-  constructor(electionTicks: number, failure: RpcFailure) {
+  /** `canWait` tells whether a lease outlives a renewal that waits until it times out. */
+  constructor(electionTicks: number, failure: RpcFailure, canWait: (lease: LeaseId) => boolean) {
     this.#electionTicks = electionTicks
     this.#failure = failure
+    this.#canWait = canWait
   }
 
   /**
-   * The stream moves only when its renewals get no response. A stream for a single renewal stays,
-   * because its client would fail instead of reopening it. Returns the listener to use.
+   * The stream moves only when its renewals get no response and one of their leases cannot wait,
+   * because not every client reopens it. A stream for a single renewal always stays.
+   * Returns the listener to use.
    */
-  addKeepAlive<Request>(
+  addKeepAlive(
     call: CallContext,
-    listener: RequestListener<Request>,
-  ): RequestListener<Request> {
+    listener: RequestListener<LeaseKeepAliveRequest>,
+  ): RequestListener<LeaseKeepAliveRequest> {
     if (!isRemote(call)) return listener
     let requestCount = 0
     let sentCount = 0
     let isHalfClosed = false
+    let isUrgent = false
     const isStuck = (): boolean => {
       const hasProgressed = call.sentCount > sentCount
       sentCount = call.sentCount
-      return requestCount > Math.max(sentCount, 1) && !hasProgressed && !isHalfClosed
+      return isUrgent && requestCount > Math.max(sentCount, 1) && !hasProgressed && !isHalfClosed
     }
     const stuckTicksMax = KEEP_ALIVE_TIMEOUTS * this.#electionTicks
     this.#add({ call, isStuck, beforeMove: undefined, stuckTicksMax, extraTicks: 0, stuckTicks: 0 })
     return {
       onRequest: (request) => {
-        requestCount++
+        if (requestCount++ === call.sentCount) isUrgent = false
+        isUrgent ||= !this.#canWait(leaseId(request.ID))
         listener.onRequest(request)
       },
       onRequestsEnd: () => {

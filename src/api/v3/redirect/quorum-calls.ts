@@ -7,6 +7,8 @@ import { Reader, WireError } from '../../../wire/reader.js'
 /** Calls that any member with a quorum can serve. */
 const QUORUM_SERVICES =
   /^\/(?:etcdserverpb\.(?:KV|Watch|Lease|Auth)|v3lockpb\.\w+|v3electionpb\.\w+)\//
+/** Those of them that can stay open indefinitely. */
+const LONG_LIVED_METHODS = /\/(?:Watch|LeaseKeepAlive|Lock|Campaign|Observe)$/
 /** Calls about one particular member. */
 const LOCAL_METHODS = /^\/(?:etcdserverpb\.Maintenance\/|grpc\.health\.v1\.Health\/Check$)/
 
@@ -33,7 +35,7 @@ export function needOf(
   end: number,
 ): RequestNeed {
   const need = methodNeedOf(method?.path ?? '')
-  if (need === 'quorum') return need
+  if (need === 'quorum' || need === 'long-lived') return need
   if (need === 'none') return undefined
   if (need !== 'local') {
     reader.bytesIn = bytes
@@ -57,7 +59,8 @@ function methodNeedOf(path: string): MethodNeed {
   // Range and RangeStream.
   if (path.startsWith('/etcdserverpb.KV/Range')) need = isSerializableRange
   else if (path === '/etcdserverpb.KV/Txn') need = isSerializableTxn
-  else if (QUORUM_SERVICES.test(path)) need = 'quorum'
+  else if (QUORUM_SERVICES.test(path))
+    need = LONG_LIVED_METHODS.test(path) ? 'long-lived' : 'quorum'
   else need = LOCAL_METHODS.test(path) ? 'local' : 'none'
   methodNeeds.set(path, need)
   return need

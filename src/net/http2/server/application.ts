@@ -8,6 +8,8 @@ export interface Http2Application<Parsed> {
   readonly requests?: MemoryAccount
   /** The client has acknowledged settings. The first time, it has seen the server's preface. */
   onSettingsAcknowledged?(): void
+  /** The client has sent a ping. */
+  onPing?(): void
   /** Parses request headers. The result is cached and reused for identical header blocks. */
   parseHeaders(request: RequestFields): Parsed
   /**

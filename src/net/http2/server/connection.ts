@@ -287,6 +287,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
         throw protocolError('a client must not push')
       case FRAME.PING:
         this.#control.onPing(flags, streamId, bytes, start, end)
+        if ((flags & FLAG.ACK) === 0) this.#options.application.onPing?.()
         break
       case FRAME.GOAWAY:
         this.#control.onGoAway(streamId, end - start)

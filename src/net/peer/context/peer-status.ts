@@ -34,6 +34,8 @@ export class PeerStatus {
   version: string | undefined
   /** Whether the peer reported a cluster id mismatch. */
   isForeign = false
+  /** Whether its port refused the last dial for a stream. */
+  wasDialRefused = false
 
   /** `isStreaming` tells whether streams are established in both directions. */
   constructor(context: PeerContext, id: MemberId, isStreaming: () => boolean) {
@@ -85,6 +87,7 @@ export class PeerStatus {
   /** A stream from the peer was established. */
   onStreamOpened(): void {
     this.#streamCount++
+    this.wasDialRefused = false
     this.activate()
   }
 

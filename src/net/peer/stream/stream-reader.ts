@@ -106,6 +106,7 @@ class StreamAttempt implements FrameSink, ResponseSink {
   #decoder: FrameDecoder | undefined
   #rejection: { readonly status: number; readonly clusterId: string; body: string } | undefined
   #hasEnded = false
+  #isRefused = false
   #receivedBytes = 0
   #heartbeatBytes = 0
   #stopIdleChecks: (() => void) | undefined
@@ -155,7 +156,8 @@ class StreamAttempt implements FrameSink, ResponseSink {
     let failure = 'EOF'
     socket.on('error', (error: NodeJS.ErrnoException) => {
       failure = networkErrorText(error)
-      if (error.code === 'ECONNREFUSED' && !this.#hasEnded) this.#options.status.onDialRefused()
+      this.#isRefused = error.code === 'ECONNREFUSED'
+      if (this.#isRefused && !this.#hasEnded) this.#options.status.onDialRefused()
     })
     socket.on('close', () => {
       // A rejection that ended the attempt has been logged already.
@@ -307,6 +309,7 @@ class StreamAttempt implements FrameSink, ResponseSink {
     const source = STREAM_NAMES[kind]
     if (this.#decoder === undefined) {
       picker.unreachable(this.#url)
+      status.wasDialRefused = this.#isRefused
       status.deactivate({ source, action: 'dial', reason })
     } else {
       const error = reason

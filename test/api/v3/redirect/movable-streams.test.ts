@@ -3,6 +3,7 @@
 import { beforeEach, expect, test } from 'vitest'
 import { failureOf, IGNORE_REQUESTS } from '../../../../src/api/v3/method.js'
 import { MovableStreams } from '../../../../src/api/v3/redirect/movable-streams.js'
+import { leaseId } from '../../../../src/base/ids.js'
 import { METHODS } from '../../../../src/client/methods.js'
 import { DEFAULT_GRPC_LIMITS } from '../../../../src/net/grpc/limits.js'
 import { ServerCall } from '../../../../src/net/grpc/server-call.js'
@@ -15,6 +16,8 @@ const HOST = {
   nowMs: () => 0,
   onError: () => undefined,
 }
+const SHORT = { ID: leaseId(1n) }
+const LONG = { ID: leaseId(2n) }
 const MOVED = ['progress', 'status 14']
 
 class TestCall extends ServerCall {
@@ -35,7 +38,7 @@ class TestCall extends ServerCall {
 
 let streams: MovableStreams
 beforeEach(() => {
-  streams = new MovableStreams(10, failureOf('TIMEOUT'))
+  streams = new MovableStreams(10, failureOf('TIMEOUT'), (lease) => lease === LONG.ID)
 })
 
 const newCall = () =>
@@ -60,13 +63,26 @@ test.each([
 ])('a keep-alive stream with %j', ({ requests, responses, isHalfClosed, isMoved }) => {
   const call = newCall()
   const listener = streams.addKeepAlive(call, IGNORE_REQUESTS)
-  for (let count = 0; count < requests; count++) listener.onRequest({})
+  for (let count = 0; count < requests; count++) listener.onRequest(SHORT)
   for (let count = 0; count < responses; count++) call.send({})
   if (isHalfClosed) listener.onRequestsEnd()
   advance(60, false)
   expect(call.isFinished).toBe(false)
   advance(6, true)
   expect(call.isFinished).toBe(isMoved)
+})
+
+test('a keep-alive stream stays while all its pending renewals can wait', () => {
+  const call = newCall()
+  const listener = streams.addKeepAlive(call, IGNORE_REQUESTS)
+  listener.onRequest(SHORT)
+  call.send({})
+  listener.onRequest(LONG)
+  advance(60, true)
+  expect(call.isFinished).toBe(false)
+  for (const request of [SHORT, LONG]) listener.onRequest(request)
+  advance(6, true)
+  expect(call.isFinished).toBe(true)
 })
 
 test.each([

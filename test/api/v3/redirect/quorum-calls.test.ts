@@ -18,8 +18,11 @@ function need(name: keyof typeof METHODS, request: object, fields: readonly stri
 
 test.each<[string | undefined, ...Parameters<typeof need>]>([
   ['quorum', 'put', { key }],
-  ['quorum', 'watch', {}],
-  ['quorum', 'leaseKeepAlive', {}],
+  ['quorum', 'unlock', {}],
+  ['long-lived', 'lock', {}],
+  ['long-lived', 'campaign', {}],
+  ['long-lived', 'watch', {}],
+  ['long-lived', 'leaseKeepAlive', {}],
   ['quorum', 'range', { key }],
   ['local', 'range', local],
   [undefined, 'range', local, ['etcd-has-alternative', 'true']],
