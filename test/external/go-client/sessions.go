@@ -2,9 +2,11 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
@@ -54,6 +56,12 @@ func session(ctx context.Context, name, urls string) any {
 		}
 		return "ok"
 	}
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	var watch clientv3.WatchChan
+	if strings.HasPrefix(name, "watch") {
+		watch = client.Watch(ctx, name+"0")
+	}
 	for round := range 6 {
 		key := fmt.Sprint(name, round)
 		if _, err := client.Put(ctx, key, ""); err != nil {
@@ -65,6 +73,11 @@ func session(ctx context.Context, name, urls string) any {
 		}
 		if got.Kvs[0].Version != 1 {
 			return "a put was applied twice"
+		}
+	}
+	if watch != nil {
+		if response := <-watch; len(response.Events) == 0 {
+			return errors.Join(response.Err(), ctx.Err())
 		}
 	}
 	return "ok"

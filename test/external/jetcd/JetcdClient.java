@@ -252,10 +252,19 @@ public class JetcdClient {
       if (name.startsWith("serializable")) {
         get(client.getKVClient().get(bytes(name), GetOption.builder().withSerializable(true).build()));
       } else {
+        var changed = new CompletableFuture<Boolean>();
+        if (name.startsWith("watch")) {
+          var created = new CompletableFuture<Boolean>();
+          client.getWatchClient().watch(bytes(name + 0), WatchOption.builder().withCreateNotify(true).build(),
+              response -> (response.getEvents().isEmpty() ? created : changed).complete(true),
+              (Throwable failure) -> changed.completeExceptionally(failure));
+          get(created);
+        }
         for (int round = 0; round < 6; round++) {
           get(client.getKVClient().put(bytes(name + round), bytes("")));
           same(1L, get(client.getKVClient().get(bytes(name + round))).getKvs().get(0).getVersion());
         }
+        if (name.startsWith("watch")) get(changed);
       }
       System.out.println(name + " ok");
     } catch (Throwable failure) {

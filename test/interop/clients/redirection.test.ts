@@ -1,23 +1,22 @@
 // Goal: real clients leave an isolated member if they know another one, and otherwise wait for it. Method: three members whose
-// peer connections pass through relays. A session writes and reads six keys, or makes one serializable read. Each library
-// keeps one client for each list of endpoints.
+// peer connections pass through relays. A session writes and reads six keys, or makes one serializable read. During the
+// outage it also watches its first key, except in Python. Each library keeps one client for each list of endpoints.
 import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { Client, credentials } from '@grpc/grpc-js'
-import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { EtcdClient } from '../../../src/client/client.js'
 import { overGrpcJs } from '../../../src/client/grpc-js.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { FAILOVER } from '../../../src/client/watch/watch.js'
 import { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
 import { HealthCheckRequest, HealthCheckResponse } from '../../../src/wire/grpc-health.js'
+import { roundRobinClient } from '../support/clients/round-robin.js'
 import { type Adapt, Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { type MemberProcess, ROOT } from '../support/member-process.js'
 import { startNginx } from '../support/nginx.js'
+import { PeerRelays } from '../support/peer-relays.js'
 import { freePort } from '../support/ports.js'
 import { ProxyProcess } from '../support/proxy-process.js'
 import { describeWith } from '../support/requirements.js'
@@ -31,6 +30,8 @@ const FLAGS: Readonly<Record<string, string>> = {
   ours2: '--client-threads=1',
   ours3: '--redirect-clients=false',
 }
+/** Sessions within which a client with all endpoints must succeed. */
+const ATTEMPTS_MAX = 4
 const HEALTH_CHECK = {
   path: '/grpc.health.v1.Health/Check',
   request: HealthCheckRequest,
@@ -38,35 +39,15 @@ const HEALTH_CHECK = {
 }
 
 const cleanups: (() => unknown)[] = []
-/** Peer connections, with the name of the receiver and the first request, which has the dialer's id. */
-const links = new Map<Socket, string>()
-let isolated: RegExp | undefined
+const relays = new PeerRelays()
 let sessionCount = 0
 
 const hostOf = (url: string): string => new URL(url).host
 
-const withRelay: Adapt = async (options) => {
-  const port = await freePort()
-  const relay = createServer((socket) => {
-    socket.on('error', () => undefined)
-    socket.once('data', (first) => {
-      const link = `${options.name} ${first}`
-      if (isolated?.test(link)) return void socket.destroy()
-      links.set(socket, link)
-      const target = connect(port, '127.0.0.1').on('error', () => socket.destroy())
-      target.setNoDelay().write(first)
-      socket.on('close', () => target.destroy())
-      socket.setNoDelay().pipe(target).pipe(socket)
-    })
-  })
-  await once(relay.listen(Number(new URL(options.peerUrl).port), '127.0.0.1'), 'listening')
-  cleanups.push(() => relay.close())
-  return {
-    ...options,
-    listenPeerUrl: `http://127.0.0.1:${port}`,
-    constantFlags: [FLAGS[options.name] ?? ''],
-  }
-}
+const withRelay: Adapt = async (options) => ({
+  ...(await relays.adapt(options)),
+  constantFlags: [FLAGS[options.name] ?? ''],
+})
 
 /** A program that reads `NAME URLS` and prints `NAME RESULT`. */
 function external(program: string, ...args: string[]): Session {
@@ -99,12 +80,18 @@ function internal(create: (urls: readonly string[]) => EtcdClient): Session {
       await client.call(METHODS.range, { key: Buffer.from(name), serializable: true })
       return 'ok'
     }
+    const watch = name.startsWith('watch')
+      ? client.watch({ key: Buffer.from(`${name}0`) }, { signal: AbortSignal.timeout(30_000) })
+      : undefined
+    await watch?.created()
     for (let round = 0; round < 6; round++) {
       const key = Buffer.from(`${name}${round}`)
       await client.call(METHODS.put, { key })
       expect((await client.call(METHODS.range, { key })).kvs[0]?.version).toBe(1)
     }
-    return 'ok'
+    if (watch === undefined) return 'ok'
+    for await (const { events } of watch) if (events.length > 0) return 'ok'
+    return 'the watch ended without an event before its timeout'
   }
   return (name, urls) => session(name, urls).catch(String)
 }
@@ -116,11 +103,7 @@ function clientOf(endpoints: readonly string[]): EtcdClient {
 }
 
 function grpcJsClient(urls: readonly string[]): EtcdClient {
-  const client = new Client(`ipv4:${urls.map(hostOf).join(',')}`, credentials.createInsecure(), {
-    'grpc.service_config': JSON.stringify({ loadBalancingConfig: [{ round_robin: {} }] }),
-    'grpc.enable_http_proxy': 0,
-    'grpc.use_local_subchannel_pool': 1,
-  })
+  const client = roundRobinClient(urls)
   cleanups.push(() => client.close())
   return new EtcdClient({ transport: overGrpcJs(client) })
 }
@@ -144,7 +127,6 @@ describeWith(
       })
       sessions = {
         own: internal((endpoints) => new EtcdClient({ endpoints })),
-        grpcJs: internal(grpcJsClient),
         go: external('go-client', '-for=10m', cluster.endpoints[0] ?? '', 'sessions'),
         java: external('jetcd-client', 'sessions'),
         python: external(
@@ -153,13 +135,18 @@ describeWith(
         ),
       }
     })
+    beforeEach(() => {
+      // A grpc-js connection that has carried a watch is never drained.
+      sessions = { ...sessions, grpcJs: internal(grpcJsClient) }
+    })
     afterEach(async () => {
-      isolated = undefined
+      relays.heal()
       await cluster.healthy()
     })
     logsOnFailure(() => cluster)
     afterAll(async () => {
       for (const cleanup of cleanups) await cleanup()
+      relays.close()
       await cluster?.destroy()
     })
 
@@ -167,7 +154,7 @@ describeWith(
     async function run(
       libraries: readonly string[],
       lists: readonly (readonly string[])[],
-      kind: 'writes' | 'serializable' = 'writes',
+      kind: 'writes' | 'watch' | 'serializable' = 'writes',
     ): Promise<string[]> {
       const results = libraries.flatMap((library) =>
         lists.map(
@@ -180,8 +167,7 @@ describeWith(
 
     async function isolate(member: MemberProcess): Promise<void> {
       const { header } = await clientOf([member.clientUrl]).call(METHODS.status, {})
-      isolated = new RegExp(`^${member.name} |x-server-from: ${header?.memberId.toString(16)}`, 'i')
-      for (const [socket, link] of links) if (isolated.test(link)) socket.destroy()
+      relays.isolate(member.name, header?.memberId.toString(16) ?? '')
       await until(
         'the member is unhealthy',
         async () =>
@@ -259,12 +245,20 @@ describeWith(
         )
 
         // Without redirection, round robin would fail every session. With it, a call can still meet
-        // the moment in which the member lets a client send its queued calls.
-        const fromAll = [cluster.endpoints, [proxyOfAll]]
+        // the moment in which the member lets a client send its queued calls, and time out.
+        const leaves = async (library: string, urls: readonly string[]): Promise<void> => {
+          for (let attempt = 1; ; attempt++) {
+            const [failure] = await run([library], [urls], 'watch')
+            if (failure === undefined) return
+            expect(failure).toMatch(/timed out|timeout|deadline|ConnectionFailedError/i)
+            expect(attempt, failure).toBeLessThan(ATTEMPTS_MAX)
+          }
+        }
         await Promise.all(
-          all.map((library) =>
-            until(library, async () => (await run([library], fromAll)).length === 0, 60_000),
-          ),
+          all.flatMap((library) => [
+            leaves(library, cluster.endpoints),
+            leaves(library, [proxyOfAll]),
+          ]),
         )
         expect(await metric(member, 'redirected_calls_total')).toBeGreaterThanOrEqual(all.length)
         // These clients have only written so far, and were drained.
@@ -272,18 +266,18 @@ describeWith(
         await cluster.ctl(['endpoint', 'status'], { at: member })
         const progress = await quiet[Symbol.asyncIterator]().next()
         expect(progress.value).toMatchObject({ events: [], header: { revision: header?.revision } })
-        await client.call(METHODS.put, { key })
+        await clientOf([cluster.member('ours3').clientUrl]).call(METHODS.put, { key })
         for (const watch of watches)
           for await (const { events } of watch) if (events.length > 0) break
 
-        const held = run(all, lists)
+        const held = run(all, lists, 'watch')
         // On a slow machine, the outage must still end before the first write times out.
         const latestMs = Date.now() + 3000
         const areHeld = async () =>
           Date.now() > latestMs ||
           (await metric(member, 'proposals_pending')) >= all.length * lists.length
         await Promise.race([held, until('all first writes are held', areHeld)])
-        isolated = undefined
+        relays.heal()
         expect(await held).toEqual([])
         await until(
           'SERVING',
@@ -298,7 +292,7 @@ describeWith(
       await isolate(member)
       const held = run(['go'], [[member.clientUrl]])
       await until('the write is held', async () => (await metric(member, 'proposals_pending')) > 0)
-      isolated = undefined
+      relays.heal()
       expect(await held).toEqual([])
       expect(await metric(member, 'redirected_calls_total')).toBe(0)
     })
