@@ -14,6 +14,8 @@ interface RejoiningStart<Server> {
   readonly onEnd: OnEnd
   /** Rejects if the member stops before it serves clients. Nothing stays open in that case. */
   readonly start: (onEnd: OnEnd) => Promise<Server>
+  /** Rejects if a member that was reported as removed must keep its data. */
+  readonly assertDataIsObsolete: () => Promise<void>
 }
 
 /**
@@ -23,20 +25,24 @@ interface RejoiningStart<Server> {
  */
 export async function startOrRejoin<Server>(options: RejoiningStart<Server>): Promise<Server> {
   const { config, disk, log, onEnd, start } = options
-  if (config.join === undefined) return start(onEnd)
   let isStarted = false
-  let isRemoved = false
+  let removal: string | undefined
   const attempt = (): Promise<Server> =>
     start((reason, message) => {
       if (isStarted || reason !== 'removed') onEnd(reason, message)
-      else isRemoved = true
+      else removal = message
     })
   try {
     const server = await attempt()
     isStarted = true
     return server
   } catch (error) {
-    if (!isRemoved) throw error
+    if (removal === undefined) throw error
+    await options.assertDataIsObsolete()
+    if (config.join === undefined) {
+      onEnd('removed', removal)
+      throw error
+    }
   }
   setAside(disk, config, log)
   return start(onEnd)

@@ -65,6 +65,7 @@ test('a member that was removed while it was down sets its data aside and restar
     config: { ...place, join: JOIN },
     disk: nodeDisk,
     log: new KeptLog(),
+    assertDataIsObsolete: async () => undefined,
     onEnd: (reason) => ends.push(reason),
     start: async (onEnd) => {
       found.push(existsSync(place.walDir))
@@ -87,6 +88,7 @@ test('data stays in place without --join, and after any other failure', async ()
       config: { ...place, join },
       disk: nodeDisk,
       log: new KeptLog(),
+      assertDataIsObsolete: async () => undefined,
       onEnd: (ended) => ends.push(ended),
       start: async (onEnd) => {
         onEnd(reason, reason)

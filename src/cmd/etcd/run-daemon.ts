@@ -8,6 +8,7 @@ import { nodeDisk } from '../../platform/fs/disk.js'
 import { failureWithOwner } from '../../platform/fs/owner-hint.js'
 import type { ProcessLog } from '../../platform/log/log.js'
 import { takeRootPassword } from '../../server/auth/root-password.js'
+import { assertDataIsObsolete } from '../../server/bootstrap/forced-takeover.js'
 import {
   type DataDirectoryKind,
   identifyDataDirectory,
@@ -15,6 +16,8 @@ import {
   UnlistableDirectoryError,
 } from '../../server/datadir/data-directory.js'
 import { EtcdServer } from '../../server/etcd-server.js'
+import { callOptions } from '../../server/startup/phases.js'
+import { createIdentities } from '../../server/tls/identities.js'
 import { withHealthSocket } from './health-socket.js'
 import { logNotices } from './open-log.js'
 import { exitOnEarlySignals, exitOnUncaughtErrors, stopOnSignals } from './process-exit.js'
@@ -108,6 +111,10 @@ async function serveAsMember(config: ServerConfig, log: ProcessLog): Promise<voi
     log,
     disk: nodeDisk,
     onEnd: (reason, message) => void end(server, log, reason, message),
+    assertDataIsObsolete: async () => {
+      const identities = await createIdentities(config, log)
+      await assertDataIsObsolete(config, callOptions({ config, identities, log }))
+    },
     start: (onEnd) =>
       EtcdServer.start({ config: served, log, metrics, rootPassword, isAlone: true, onEnd }),
   })
@@ -130,7 +137,8 @@ async function end(
   }
   log.warn('server error', { error: message })
   log.warn('data-dir used by this member must be removed')
-  await server?.stop()
+  // During startup, exit before the rejected start is reported as a failure.
+  if (server !== undefined) await server.stop()
   log.flush()
   process.exit(0)
 }

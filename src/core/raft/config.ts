@@ -3,6 +3,7 @@ import { NO_MEMBER, ZERO_INDEX } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import { type RaftLogger, silentLogger } from './logger.js'
 import { isLocalThread } from './message.js'
+import type { Rollback } from './rollback.js'
 import type { RaftStorage } from './storage.js'
 
 /** How a leader confirms its leadership before it serves a read. */
@@ -101,6 +102,12 @@ export interface RaftConfig {
   readonly disableConfChangeValidation?: boolean
   /** If false, the member votes and appends, but never starts an election. Default true. */
   readonly campaigns?: boolean
+  /** A follower that rejects a new leader's probe asks for an entry that it has. Default false. */
+  readonly requestsOverlap?: boolean
+  /**
+   * Until its log has caught up with this, the member does not campaign, and restricts its vote.
+   */
+  readonly rollback?: Rollback | undefined
   /** A leader steps down when it applies its own removal or demotion. Default false. */
   readonly stepDownOnRemoval?: boolean
 }
@@ -137,6 +144,8 @@ export function checkConfig(config: RaftConfig): CheckedConfig {
     disableProposalForwarding: config.disableProposalForwarding ?? false,
     disableConfChangeValidation: config.disableConfChangeValidation ?? false,
     campaigns: config.campaigns ?? true,
+    requestsOverlap: config.requestsOverlap ?? false,
+    rollback: config.rollback,
     stepDownOnRemoval: config.stepDownOnRemoval ?? false,
   }
   invariant(checked.id !== NO_MEMBER, 'id must not be 0')

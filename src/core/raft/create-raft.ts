@@ -1,4 +1,4 @@
-import { idToHex, NO_MEMBER } from '../../base/ids.js'
+import { idToHex, NO_MEMBER, term } from '../../base/ids.js'
 import type { CheckedConfig } from './config.js'
 import { restoreConfiguration } from './configuration.js'
 import { Raft } from './raft.js'
@@ -11,7 +11,8 @@ export function createRaft(config: CheckedConfig): Raft {
   const isFresh = hardState.term === 0 && hardState.vote === NO_MEMBER && hardState.commit === 0
   if (!isFresh) raft.loadHardState(hardState)
   if (config.applied > 0) raft.log.appliedTo(config.applied, 0)
-  raft.becomeFollower(raft.term, NO_MEMBER)
+  // The leader of an earlier term may lack the forgotten entries, and must not be followed.
+  raft.becomeFollower(term(Math.max(raft.term, config.rollback?.term ?? 0)), NO_MEMBER)
   raft.logger.info(() => {
     const peers = raft.tracker.voterIds().map(idToHex).join(',')
     const last = raft.lastPosition()

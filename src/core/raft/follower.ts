@@ -8,6 +8,7 @@ import { minIndex } from './log-position.js'
 import { isEmptySnapshot, type RaftMessage } from './message.js'
 import type { Raft } from './raft.js'
 import { DROPPED, type ProposeResult } from './raft-outcome.js'
+import { withOverlap } from './rollback.js'
 
 export function stepFollower(raft: Raft, message: RaftMessage): ProposeResult {
   const { logger, name } = raft
@@ -134,7 +135,9 @@ export function handleAppendEntries(raft: Raft, message: RaftMessage): void {
   // The hint skips all of our entries with a term above `logTerm`, because the leader has none of
   // those at or below `index`. A long run of conflicting entries then costs one round trip, not one
   // per entry.
-  const hint = log.findConflictByTerm(minIndex(index, log.lastIndex()), logTerm)
+  const match = log.findConflictByTerm(minIndex(index, log.lastIndex()), logTerm)
+  const isNewLeader = match.term < raft.term
+  const hint = raft.config.requestsOverlap && isNewLeader ? withOverlap(log, match) : match
   raft.send({
     type: 'MsgAppResp',
     to: from,

@@ -20,6 +20,7 @@ import { createMessage, type MessageFields, type RaftMessage } from './message.j
 import { RaftLog } from './raft-log.js'
 import { ReadOnlyQueue } from './read-only.js'
 import type { RaftRole, ReadState, SoftState } from './ready.js'
+import { isAfter, type Rollback } from './rollback.js'
 import { ProgressTracker } from './tracker/progress-tracker.js'
 
 /**
@@ -211,9 +212,15 @@ export class Raft {
     return { term: this.log.lastTerm(), index: this.log.lastIndex() }
   }
 
+  /** The configured rollback, until the log has caught up with it. */
+  pendingRollback(): Rollback | undefined {
+    const { rollback } = this.config
+    return rollback && isAfter(rollback, this.lastPosition()) ? rollback : undefined
+  }
+
   /** Whether this member may lead: a voter of a configuration that it knows. */
   isPromotable(): boolean {
-    if (!this.config.campaigns) return false
+    if (!this.config.campaigns || this.pendingRollback() !== undefined) return false
     const own = this.tracker.progress.get(this.id)
     return own !== undefined && !own.isLearner && !this.log.hasNextOrInProgressSnapshot()
   }

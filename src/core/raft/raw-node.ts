@@ -30,6 +30,7 @@ import {
 } from './raft-outcome.js'
 import { type BasicStatus, basicStatusOf, type Status, statusOf } from './raft-status.js'
 import type { ReadState, Ready, SoftState } from './ready.js'
+import { type AreDifferent, findDivergence } from './rollback.js'
 import { step } from './step.js'
 import { tick } from './tick.js'
 
@@ -221,6 +222,11 @@ export class RawNode {
   /** Index of the last entry, which may not be durable yet. */
   get lastIndex(): LogIndex {
     return this.#raft.log.lastIndex()
+  }
+
+  /** The first entry that a MsgApp of this or a later term contradicts, if any. */
+  findDivergence(append: RaftMessage, areDifferent: AreDifferent): LogIndex | undefined {
+    return findDivergence(this.#raft.log, append, areDifferent)
   }
 
   /** Whether `campaign` starts with a pre-vote, and therefore cannot disrupt a working leader. */

@@ -11,6 +11,7 @@ import { proposeAsLeader } from './leader-proposals.js'
 import { NO_BYTES, type RaftMessage } from './message.js'
 import type { Raft } from './raft.js'
 import { outcomeText, type ProposeResult } from './raft-outcome.js'
+import { hasForgottenEntries } from './rollback.js'
 
 /** Handles one message, deterministically. */
 export function step(raft: Raft, message: RaftMessage): ProposeResult {
@@ -35,9 +36,12 @@ export function step(raft: Raft, message: RaftMessage): ProposeResult {
       onEntriesApplied(raft, message)
       return 'ok'
     case 'MsgVote':
-    case 'MsgPreVote':
-      handleVoteRequest(raft, message)
+    case 'MsgPreVote': {
+      const rollback = raft.pendingRollback()
+      if (rollback && !hasForgottenEntries(message, rollback)) rejectVote(raft, message)
+      else handleVoteRequest(raft, message)
       return 'ok'
+    }
     default:
       break
   }

@@ -41,6 +41,8 @@ export function createNode(
     asyncStorageWrites: true,
     checkQuorum: true,
     campaigns,
+    requestsOverlap: true,
+    rollback: start.rollback,
     joiningChecksMax: Math.ceil(JOIN_GRACE_MS / settings.electionTimeoutMs),
     preVote: settings.preVote,
     requesterConfirmsRead: true,

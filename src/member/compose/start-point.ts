@@ -1,6 +1,7 @@
 import type { ClusterId, LogIndex, MemberId } from '../../base/ids.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import type { MemoryStorage } from '../../core/raft/memory-storage.js'
+import type { Rollback } from '../../core/raft/rollback.js'
 import type { LargeSnapshot } from '../../store/snapshot/snapshot-file.js'
 import type { Wal } from '../../store/wal/wal.js'
 
@@ -28,6 +29,8 @@ export interface StartPoint {
    * only in `storage` until all startup checks have passed.
    */
   readonly forcedAfter?: LogIndex
+  /** What a leader has found missing from this WAL. */
+  readonly rollback?: Rollback | undefined
   /**
    * The name expected in the certificates of peers discovered by DNS; by default, the dialled host.
    */

@@ -1,30 +1,70 @@
-import type { LogIndex } from '../../base/ids.js'
+import { idToHex, type LogIndex, type MemberId } from '../../base/ids.js'
 import type { RawNode } from '../../core/raft/raw-node.js'
-import type { Message } from '../../wire/raftpb.js'
+import type { AreDifferent, Rollback } from '../../core/raft/rollback.js'
+import { tryDecode } from '../../store/wal/wal-records.js'
+import { openEntry } from '../../wire/raft-envelope.js'
+import type { Entry, Message } from '../../wire/raftpb.js'
 
 /** The WAL lacks entries that this member has acknowledged. */
 export class LostEntries extends Error {
   override readonly name = 'LostEntries'
-  /** The last entry that the member is known to have acknowledged. */
-  readonly index: LogIndex
+  readonly summary = 'the WAL has lost entries'
+  readonly rollback: Rollback
 
-  constructor(index: LogIndex, lastIndex: LogIndex) {
+  constructor(rollback: Rollback, lastIndex: LogIndex) {
     super(
-      `tocommit(${index}) is out of range [lastIndex(${lastIndex})]. ` +
+      `tocommit(${rollback.index}) is out of range [lastIndex(${lastIndex})]. ` +
         'Was the raft log corrupted, truncated, or lost?',
     )
-    this.index = index
+    this.rollback = rollback
   }
 }
 
+/** The leader has another history than this member. Either may have the newer data. */
+export class DivergedLog extends Error {
+  override readonly name = 'DivergedLog'
+  readonly summary = 'this member and its leader have different data'
+
+  constructor(index: LogIndex, leader: MemberId) {
+    super(`entry ${index} differs from the Raft log of the leader ${idToHex(leader)}`)
+  }
+}
+
+/** `etcdutl export` may rewrite a request for an older etcd. It keeps the id or drops it. */
+export function areDifferent(one: Entry, other: Entry): boolean {
+  if (Buffer.compare(one.data, other.data) === 0) return false
+  if (one.type !== 'EntryNormal' || other.type !== 'EntryNormal') return true
+  const ids = [one, other].map(({ data }) => {
+    const request = tryDecode(() => openEntry(data))
+    return request === undefined || request.kind === 'noop' ? 0n : request.id
+  })
+  return ids[0] !== ids[1] && !ids.includes(0n)
+}
+
+/** Each member writes the entries of a bootstrap or a restore by itself, in this term. */
+const BOOTSTRAP_TERM = 1
+
 /**
- * A leader's heartbeat commits only entries that the receiver has acknowledged. It is the only sign
- * of a WAL that was truncated or rolled back together with its backend.
+ * A leader that is restored with its memory repeats its request ids, so its own bytes must match.
+ */
+const contradicts: AreDifferent = (own, sent, { term }) =>
+  sent.term === term
+    ? Buffer.compare(own.data, sent.data) !== 0
+    : sent.term > BOOTSTRAP_TERM && areDifferent(own, sent)
+
+/**
+ * Why a member must stop instead of handling a message. A leader's heartbeat commits only entries
+ * that the receiver has acknowledged. It is the only sign of a WAL that was truncated or rolled
+ * back together with its backend.
  */
 export function lostEntries(
-  node: Pick<RawNode, 'lastIndex' | 'term'>,
-  { type, term, commit }: Message,
-): LostEntries | undefined {
-  if (type !== 'MsgHeartbeat' || commit <= node.lastIndex || term < node.term) return undefined
-  return new LostEntries(commit, node.lastIndex)
+  node: Pick<RawNode, 'findDivergence' | 'lastIndex' | 'term'>,
+  message: Message,
+): LostEntries | DivergedLog | undefined {
+  const { type, term, commit, from: leader } = message
+  if (term < node.term) return undefined
+  if (type === 'MsgHeartbeat' && commit > node.lastIndex)
+    return new LostEntries({ index: commit, term, leader }, node.lastIndex)
+  const index = type === 'MsgApp' ? node.findDivergence(message, contradicts) : undefined
+  return index === undefined ? undefined : new DivergedLog(index, leader)
 }

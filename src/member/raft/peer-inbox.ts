@@ -102,7 +102,7 @@ export class PeerInbox implements PeerEvents {
     }
     const lost = lostEntries(this.#options.node, message)
     if (lost !== undefined) {
-      this.#options.onFatal('the WAL has lost entries', lost)
+      this.#options.onFatal(lost.summary, lost)
       return
     }
     // A member that is shutting down declines leadership; the leader then tries another voter.

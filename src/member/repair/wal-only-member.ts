@@ -140,7 +140,7 @@ export class WalOnlyMember<Network extends PeerNetwork> implements PeerEvents {
     if (type === 'MsgApp' && !this.#hasCapacityFor(message)) return
     const lost = lostEntries(this.#node, message)
     if (lost !== undefined) {
-      this.#end('failed', 'the WAL has lost entries', lost)
+      this.#end('failed', lost.summary, lost)
       return
     }
     this.#node.step(message)

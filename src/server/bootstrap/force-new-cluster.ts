@@ -22,7 +22,9 @@ import type { Log } from '../../ports/log.js'
 import { promisedVoid } from '../../store/backend/promised.js'
 import { ConfChange, type Entry, type HardState } from '../../wire/raftpb.js'
 import { type RescueConfig, rescue } from '../recovery/advice.js'
+import type { DataLocation } from '../recovery/data-location.js'
 import { membershipIn } from '../recovery/known-members.js'
+import { addForcedRemovals } from './forced-removals.js'
 
 type LogStart = Pick<StartPoint, 'id' | 'clusterId' | 'snapshot'>
 type Role = 'voter' | 'learner'
@@ -165,6 +167,20 @@ export function forceNewCluster(
   kept.append([...known, ...changes])
   kept.setHardState(forced)
   return { ...start, storage: kept, isAlone: true, forcedAfter: last }
+}
+
+/** Records whom `forceNewCluster` has removed. Call it before `persistForcedCluster`. */
+export function recordForcedRemovals(
+  { storage, forcedAfter: index }: StartPoint,
+  location: Omit<DataLocation, 'walDir'>,
+): void {
+  invariant(index !== undefined, 'a new cluster was forced')
+  const lastTerm = storage.term(index)
+  invariant(typeof lastTerm === 'number', 'the Raft log is in memory at startup')
+  const ids = entriesFrom(storage, nextIndex(index))
+    .map(({ data }) => ConfChange.decode(data))
+    .flatMap(({ type, nodeId }) => (type === 'ConfChangeRemoveNode' ? [nodeId] : []))
+  addForcedRemovals(location, ids, { index, term: lastTerm })
 }
 
 /**

@@ -1,41 +1,73 @@
 /**
- * `member/rolled-back` holds an entry that the member had acknowledged and that its WAL lacks. Only
- * the leader knows of such an entry, and it may be gone when the member starts again.
+ * Files in `member/` that record what a leader has revealed about a restore of old files. That
+ * leader may be gone when the member starts again.
  */
 import { join } from 'node:path'
 import { failureText } from '../../base/failure-text.js'
-import { LostEntries } from '../../member/raft/lost-entries.js'
+import { idToHex, logIndex, memberId, term } from '../../base/ids.js'
+import type { Rollback } from '../../core/raft/rollback.js'
+import { DivergedLog, LostEntries } from '../../member/raft/lost-entries.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 
+/** Its first line has the index, term and leader of a `Rollback`. 0.12.0 wrote only the index. */
 export const ROLLBACK_MARKER = 'rolled-back'
+/** Keeps a later leader from overwriting what may be the newest data. Its text is not read. */
+export const DIVERGENCE_MARKER = 'diverged'
 
 type Location = Readonly<{ disk: Disk; dataDir: string }>
 
-/** The index in the marker: infinite if the file is incomplete, and undefined if there is none. */
-export function readRollback({ disk, dataDir }: Location): number | undefined {
-  const path = join(dataDir, 'member', ROLLBACK_MARKER)
-  if (disk.stat(path) === undefined) return undefined
-  const digits = /^(\d+)\n$/.exec(new TextDecoder().decode(disk.read(path)))?.[1]
-  return digits === undefined ? Number.POSITIVE_INFINITY : Number(digits)
+/** The contents of `ROLLBACK_MARKER`. */
+export interface RollbackFindings {
+  /** Infinite if the file is incomplete, and undefined if there is none. */
+  readonly rollbackIndex: number | undefined
+  /** Undefined unless the file names the leader. */
+  readonly rollback?: Rollback | undefined
 }
 
-/** Durably writes the marker if `cause`, for which a member stops, is LostEntries. Never throws. */
-export function rememberRollback({ disk, dataDir }: Location, cause: unknown, log: Log): void {
-  if (!(cause instanceof LostEntries)) return
-  const directory = join(dataDir, 'member')
+/** Throws DiskError. */
+export function readRollback({ disk, dataDir }: Location): RollbackFindings {
+  const path = join(dataDir, 'member', ROLLBACK_MARKER)
+  if (disk.stat(path) === undefined) return { rollbackIndex: undefined }
+  const text = new TextDecoder().decode(disk.read(path))
+  const [, index, ofTerm, id] = /^(\d{1,15})(?: (\d{1,15}) ([\da-f]{1,16}))?\n/.exec(text) ?? []
+  const rollbackIndex = Number(index ?? Number.POSITIVE_INFINITY)
+  if (id === undefined) return { rollbackIndex }
+  const position = { index: logIndex(rollbackIndex), term: term(Number(ofTerm)) }
+  return { rollbackIndex, rollback: { ...position, leader: memberId(BigInt(`0x${id}`)) } }
+}
+
+/** Durably writes the marker, if any, for the `cause` for which a member stops. Never throws. */
+export function rememberRollback(location: Location, cause: unknown, log: Log): void {
   try {
-    const file = disk.open(join(directory, ROLLBACK_MARKER), { create: true, isDurable: true })
-    try {
-      // An empty marker counts too, and fits on a full disk.
-      disk.syncDirectory(directory)
-      file.writeSync(new TextEncoder().encode(`${cause.index}\n`), 0)
-    } finally {
-      file.close()
-    }
+    if (cause instanceof DivergedLog) writeMarker(location, DIVERGENCE_MARKER, cause.message)
+    if (!(cause instanceof LostEntries)) return
+    const { index, term, leader } = cause.rollback
+    writeMarker(location, ROLLBACK_MARKER, `${index} ${term} ${idToHex(leader)}`)
   } catch (error) {
     log.error('failed to record that the WAL has lost entries; do not restart this member', {
       error: failureText(error),
     })
+  }
+}
+
+/** Call this once the member has applied a write that it proposed after its start. */
+export function forgetRollback({ disk, dataDir }: Location, log: Log): void {
+  const path = join(dataDir, 'member', ROLLBACK_MARKER)
+  if (disk.stat(path) !== undefined) disk.remove(path)
+  log.info("this member has caught up after its rollback, and serves the leader's data")
+}
+
+/** Durably writes the first line of a file in `member/`. Throws DiskError. */
+export function writeMarker({ disk, dataDir }: Location, name: string, line: string): void {
+  const directory = join(dataDir, 'member')
+  const path = join(directory, name)
+  const file = disk.open(path, { create: disk.stat(path) === undefined, isDurable: true })
+  try {
+    // An empty marker counts too, and fits on a full disk.
+    disk.syncDirectory(directory)
+    file.writeSync(new TextEncoder().encode(`${line}\n`), 0)
+  } finally {
+    file.close()
   }
 }

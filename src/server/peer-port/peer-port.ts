@@ -18,8 +18,10 @@ import {
 } from '../../net/http1/response/send.js'
 import { createSerialServer } from '../../net/http1/serial-server.js'
 import type { PeerTransport } from '../../net/peer/peer-transport.js'
+import { nodeDisk } from '../../platform/fs/disk.js'
 import type { TlsIdentity } from '../../platform/tls/tls.js'
 import type { Log } from '../../ports/log.js'
+import { readForcedRemovals } from '../bootstrap/forced-removals.js'
 import type { ConnectionLimits } from '../listeners/descriptor-budget.js'
 import { UrlListeners } from '../listeners/url-listeners.js'
 import { createOpsSource } from '../metrics/ops-source.js'
@@ -125,8 +127,13 @@ export class PeerPort {
   ): void {
     const { config, log } = this.#options
     const source = createOpsSource(member, metrics, log)
-    const routes = new PeerRoutes(member, source, log, (path, request) =>
-      overview.respondToPeer(path, config.peerTls.certAuth && isEncrypted(request)),
+    const routes = new PeerRoutes(
+      member,
+      source,
+      log,
+      (path, request) =>
+        overview.respondToPeer(path, config.peerTls.certAuth && isEncrypted(request)),
+      readForcedRemovals({ disk: nodeDisk, dataDir: config.dataDir }),
     )
     this.#handle = (request, response) => {
       try {

@@ -25,7 +25,7 @@ import {
   LeaseInternalResponse,
   SILENCES_PATH,
 } from '../../net/peer/calls/leader-calls.js'
-import { MEMBER_ID_HEADER } from '../../net/peer/protocol/peer-headers.js'
+import { FORCED_REMOVALS_HEADER, MEMBER_ID_HEADER } from '../../net/peer/protocol/peer-headers.js'
 import { setTimeout } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 import { timeToLiveWithKeys } from '../../wire/lease-lists.js'
@@ -68,17 +68,20 @@ export class PeerRoutes {
   readonly #versions: Parameters<typeof versionJson>[0]
   readonly #log: Log
   readonly #overview: OverviewHandler
+  readonly #forcedRemovals: string
 
   constructor(
     member: Member,
     versions: Parameters<typeof versionJson>[0],
     log: Log,
     overview: OverviewHandler = async () => undefined,
+    forcedRemovals = '',
   ) {
     this.#member = member
     this.#versions = versions
     this.#log = log
     this.#overview = overview
+    this.#forcedRemovals = forcedRemovals
   }
 
   handle(request: IncomingMessage, response: ServerResponse): void {
@@ -86,6 +89,7 @@ export class PeerRoutes {
       const { status, type, body, allow, hasClusterHeaders } = result
       const { clusterId, id } = this.#member
       const cluster = ['X-Etcd-Cluster-Id', idToHex(clusterId), MEMBER_ID_HEADER, idToHex(id)]
+      if (this.#forcedRemovals !== '') cluster.push(FORCED_REMOVALS_HEADER, this.#forcedRemovals)
       const headers = [
         ...['Content-Type', type, ...contentLengthHeader(body)],
         ...(allow === undefined ? [] : ['Allow', allow]),

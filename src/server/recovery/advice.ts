@@ -11,7 +11,7 @@ import { confStateOf } from '../../member/compose/backend-position.js'
 import { type DataPaths, memberPath } from './data-location.js'
 import { type Findings, reachedIndex } from './findings.js'
 import type { IntactWal } from './inspect-wal.js'
-import type { Advice } from './recovery-error.js'
+import type { Advice, RecoveryFailure } from './recovery-error.js'
 
 /** The flags that a rescue repeats. `etcdutl` knows only the directories. */
 export type RescueConfig = DataPaths &
@@ -30,6 +30,31 @@ export function rescue(config: RescueConfig): Advice {
     `"etcdutl rescue ${words.map(shellWord).join(' ')}" and start etcd with --data-dir NEW-DIR` +
     (isDefaultWal ? '' : ' and without --wal-dir')
   return { action: 'rescue', paths: [], text }
+}
+
+/** How to repeat a restore that has mixed old and new files. */
+export const UNPACK_AGAIN =
+  'stop all members, move their data directories away, and unpack the copies again'
+
+/** The error for a member whose leader has another history. Only the operator can choose one. */
+export function divergence(evidence: string, config: RescueConfig): RecoveryFailure {
+  const text =
+    `to keep the leader's data, ${REPLACE_MEMBER_HINT}; if the other members have no quorum, run ` +
+    `etcdutl rescue on the leader's directory. To keep this member's data, stop all members; ` +
+    `then, ${rescue(config).text}`
+  const problem =
+    `${evidence}: members were restored from different points in time, and this one may have the ` +
+    'newest data'
+  return { code: 'WAL_DIVERGED', problem, advice: { action: 'rescue', paths: [], text } }
+}
+
+/** For a member that a leader has just found rolled back, and that cannot be replaced. */
+export function restartOrRescue(config: RescueConfig): Advice {
+  const advice = rescue(config)
+  const text =
+    'start this member again; it catches up once the last leader is elected again. If that ' +
+    `leader is lost, ${advice.text}`
+  return { ...advice, text }
 }
 
 /** `outcome` says what the next start does without those paths. */
@@ -72,7 +97,11 @@ export function replaceOr(
 }
 
 /** The advice for a directory that lacks data. */
-export function adviceFor(findings: Findings, config: RescueConfig): Advice {
+export function adviceFor(
+  findings: Findings,
+  config: RescueConfig,
+  fallback: Advice = localAdvice(findings, config),
+): Advice {
   const { wal, backend } = findings
   const logged = wal.kind === 'intact' ? wal : undefined
   const position = 'position' in backend ? backend.position : undefined
@@ -80,7 +109,7 @@ export function adviceFor(findings: Findings, config: RescueConfig): Advice {
   const voters = isBackendNewer
     ? confStateOf(position.membership).voters
     : logged && votersOf(logged)
-  return replaceOr(localAdvice(findings, config), voters ?? [], logged?.id)
+  return replaceOr(fallback, voters ?? [], logged?.id)
 }
 
 /** What can be done without another member. */

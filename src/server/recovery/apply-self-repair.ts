@@ -44,6 +44,8 @@ import type { Failure, PlanSettings } from './repairs.js'
 
 /** How long a member waits for the disk of a missing `--wal-dir` before it replaces itself. */
 const WAL_MOUNT_WAIT_MS = 60_000
+/** The limit of `isWaitLimited`. A healthy cluster responds to the first attempt. */
+const QUORUM_WAIT_MS = 5000
 
 /** The steps of a self-repair that need the other members. */
 export interface ClusterPorts {
@@ -69,12 +71,14 @@ export interface SelfRepairContext extends RecoveryPorts {
   readonly failure: Failure
   /** Whether the previous attempt fetched a backend that could not be used. */
   readonly isRetry: boolean
+  /** Whether a replacement ends with `no-quorum` instead of waiting for the other members. */
+  readonly isWaitLimited: boolean
   /** Inspects the directory again, and tells whether it needs the same kind of repair. */
   readonly isStillNeeded: (known?: InspectOptions['known']) => Promise<boolean>
 }
 
 /** `cancelled`: the fault has ended or changed, and nothing was set aside. */
-type Outcome = 'repaired' | 'failed' | 'cancelled'
+type Outcome = 'repaired' | 'failed' | 'cancelled' | 'no-quorum'
 
 /** Rejects with a RecoveryError if the other members cannot help. */
 export async function applySelfRepair(
@@ -165,11 +169,19 @@ async function replaceMember(context: SelfRepairContext, membership: Membership)
     const fields = { 'wal-dir': walDir, timeout: `${delayMs / 1000}s` }
     log.warn('waiting for the WAL, whose disk may not be mounted yet', fields)
   }
-  const watch = new FaultWatch(context.replay.clock, isStillNeeded)
+  const { clock } = context.replay
+  const watch = new FaultWatch(clock, isStillNeeded)
+  const deadlineMs = clock.monotonicMs() + delayMs + QUORUM_WAIT_MS
+  let hasExpired = false
+  const isNeeded = (): boolean => {
+    hasExpired = context.isWaitLimited && clock.monotonicMs() > deadlineMs
+    return !hasExpired && watch.persists()
+  }
   const reason = await cluster
-    .awaitReplaceable(membership, { delayMs, isNeeded: watch.persists })
+    .awaitReplaceable(membership, { delayMs, isNeeded })
     .finally(() => watch.close())
   if (!watch.hasPersisted || !(await isStillNeeded())) return 'cancelled'
+  if (hasExpired) return 'no-quorum'
   if (reason !== undefined) throw impossible(context, `--join cannot replace it: ${reason}`)
   context.lock.release()
   setAside(context.disk, context, log, 'this member will be replaced')

@@ -1,9 +1,11 @@
 /** What the inspection of a data directory hands to the plan. */
 
+import { isAfter, type Rollback } from '../../core/raft/rollback.js'
 import { IMPORTED_DATABASE } from '../../store/backend/engine-names.js'
 import type { WalPosition } from '../../store/wal/replay.js'
 import type { Entry } from '../../wire/raftpb.js'
 import type { FormatProblem } from '../datadir/format-version.js'
+import type { RollbackFindings } from '../datadir/rollback-marker.js'
 import { type DataPaths, memberPath } from './data-location.js'
 import type { BackendFindings } from './inspect-backend.js'
 import type { Expendable } from './inspect-space.js'
@@ -32,7 +34,7 @@ export interface Progress {
   readonly path: string
 }
 
-export interface Findings extends DataPaths {
+export interface Findings extends DataPaths, RollbackFindings {
   readonly format: FormatProblem | undefined
   readonly wal: WalFindings
   readonly backend: BackendFindings
@@ -48,8 +50,6 @@ export interface Findings extends DataPaths {
   readonly laterSnapshots: readonly string[]
   /** What files other than the WAL and an intact backend prove. */
   readonly progress: Progress | undefined
-  /** The entry that a leader has found missing; see `rollback-marker.ts`. */
-  readonly rollbackIndex: number | undefined
   /** Received backends that no snapshot record refers to yet, and that are corrupt. */
   readonly corruptStaged: readonly string[]
   /** What to delete first; undefined unless the disk is low on space. */
@@ -78,3 +78,20 @@ export const importsNewDatabase = (findings: BackendOf): boolean =>
 /** The last entry that the member is known to have applied. A WAL that ends earlier is damaged. */
 export const reachedIndex = ({ backend, progress }: Findings): number =>
   Math.max(backend.kind === 'engine' ? backend.newestIndex : 0, progress?.index ?? 0)
+
+/** Whether an older copy of the backend was unpacked over a newer one. */
+export const isOverlaid = ({ backend }: Findings): boolean =>
+  backend.kind === 'engine' && backend.isOverlaid === true
+
+type Forcing = Readonly<{ forceNewCluster: boolean }>
+
+/** A restore and --force-new-cluster begin a new cluster, to which nothing was acknowledged. */
+export const beginsNewCluster = (findings: Findings, { forceNewCluster }: Forcing): boolean =>
+  forceNewCluster || importsNewDatabase(findings)
+
+/** The rollback that must restrict this member's vote, because its WAL has not caught up. */
+export function pendingRollback(findings: Findings, settings: Forcing): Rollback | undefined {
+  const { rollback, wal } = findings
+  if (wal.kind !== 'intact' || beginsNewCluster(findings, settings)) return undefined
+  return rollback && isAfter(rollback, wal.entries.at(-1) ?? wal.record) ? rollback : undefined
+}

@@ -45,6 +45,8 @@ export interface EngineFindings {
   readonly position: BackendPosition
   /** Why the repairs drop batches; undefined if they drop none. */
   readonly damage: string | undefined
+  /** Whether the dropped batches remain from before an older copy was unpacked here. */
+  readonly isOverlaid?: boolean
   /** The last entry that is known to have been applied, including the dropped batches. */
   readonly newestIndex: LogIndex
   /** Whether this or an earlier repair drops batches. */
@@ -89,7 +91,7 @@ export async function inspectEngine(
 ): Promise<EngineFindings | CorruptBackend> {
   const files = backends.open(name)
   try {
-    const { engine, newest, repairs, damage } = inspectLevelDb(files)
+    const { engine, newest, repairs, damage, isOverlaid } = inspectLevelDb(files)
     const unmigrated = (await needsMigration(engine)) ? engine : undefined
     const isIntact = damage === undefined && (await settled(areChecksumsIntact(engine)))
     // Loading the segments rejects unless the corrupt data is redundant.
@@ -100,6 +102,7 @@ export async function inspectEngine(
       name,
       position: await readBackendPosition((bucket) => rowsOf(engine, bucket, engine.snapshot())),
       damage,
+      isOverlaid,
       newestIndex: logIndex(metaCounter(newest.get(CONSISTENT_INDEX))),
       wasCut:
         damage !== undefined ||

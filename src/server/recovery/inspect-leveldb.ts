@@ -16,8 +16,8 @@ import type { SegmentFiles } from '../../ports/segment-files.js'
 import { engineKey } from '../../store/backend/buckets.js'
 import { listedId, listedSegment, SEGMENT_LIST_RANGE } from '../../store/segments/segment-list.js'
 import { isDiskError, namesIn } from './data-location.js'
-import type { FileRepair } from './file-repairs.js'
-import { cutLogs, findLogs, type LoggedBatch, readLogs } from './leveldb-logs.js'
+import { type FileRepair, setAside } from './file-repairs.js'
+import { cutLogs, findLaterRun, findLogs, type LoggedBatch, readLogs } from './leveldb-logs.js'
 import { inspectTables, setAsideOtherTables } from './leveldb-tables.js'
 
 /** The engine key of the last Raft entry that a backend has applied. */
@@ -41,6 +41,8 @@ interface InspectedLevelDb {
   readonly repairs: readonly FileRepair[]
   /** Why `engine` may lack batches that were written; undefined if nothing shows that. */
   readonly damage: string | undefined
+  /** Whether an older copy was unpacked over the directory. `engine` is then that copy. */
+  readonly isOverlaid: boolean
 }
 
 /** Throws BackendCorrupt if no earlier state is intact either, or DiskError. */
@@ -60,6 +62,7 @@ export function inspectLevelDb({ disk, directory, segmentFiles }: BackendFiles):
       batches: [],
       repairs: [],
       damage: undefined,
+      isOverlaid: false,
     }
   }
   const { logs, repairs } = findLogs(disk, directory)
@@ -68,7 +71,9 @@ export function inspectLevelDb({ disk, directory, segmentFiles }: BackendFiles):
     directory,
     logs.map(({ number }) => number),
   )
-  const { batches, cut } = readLogs(disk, logs, manifest)
+  const laterRun = findLaterRun(disk, directory, logs)
+  const ownLogs = laterRun === undefined ? logs : logs.slice(0, logs.indexOf(laterRun.log))
+  const { batches, cut = laterRun } = readLogs(disk, ownLogs, manifest)
   const incomplete = findIncompleteBatches(view(tables, []), batches)
   const end = incomplete === undefined ? cut : batches[incomplete.from]
   const damage = rollback.damage ?? cut?.damage ?? incomplete?.damage
@@ -78,11 +83,13 @@ export function inspectLevelDb({ disk, directory, segmentFiles }: BackendFiles):
     newest,
     batches,
     damage,
+    isOverlaid: laterRun !== undefined,
     repairs: [
       ...repairs,
       ...(damage === undefined ? [] : setAsideOtherTables(disk, directory, manifest)),
       ...rollback.repairs,
       ...(end === undefined ? [] : cutLogs(logs, end)),
+      ...(laterRun === undefined ? [] : [setAside(laterRun.manifestPath)]),
     ],
   }
 }

@@ -95,7 +95,7 @@ async function inspect(
     newestSnapshot: parseSnapshotName(snapshotNames(location)[0] ?? ''),
     laterSnapshots: later.map(({ path }) => path),
     progress: await findProgress(location, backends, { ...found, engine }),
-    rollbackIndex: readRollback(location),
+    ...readRollback(location),
     catchUp,
     rebuild: needsRebuild ? await findRebuild(location, wal, names) : known?.rebuild,
     stalePaths: findStalePaths(location, found),

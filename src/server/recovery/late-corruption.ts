@@ -1,9 +1,9 @@
 import type { MemberId } from '../../base/ids.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
-import { LostEntries } from '../../member/raft/lost-entries.js'
+import { DivergedLog, LostEntries } from '../../member/raft/lost-entries.js'
 import { BoltFileError } from '../../store/bolt/bolt-page.js'
 import { CorruptSegment } from '../../store/segments/corrupt-segment.js'
-import { type RescueConfig, replaceOr, rescue } from './advice.js'
+import { divergence, type RescueConfig, replaceOr, rescue, restartOrRescue } from './advice.js'
 import { isSystemError } from './data-location.js'
 import type { LateDamage } from './findings.js'
 import { corruptionIn } from './inspect-backend.js'
@@ -29,10 +29,13 @@ export function lateCorruption(
   config: RescueConfig,
   identity?: Readonly<{ id: MemberId | undefined; members: readonly ClusterMember[] }>,
 ): RecoveryError | undefined {
+  if (cause instanceof DivergedLog)
+    return new RecoveryError(divergence(cause.message, config), { cause })
   const damage = lateDamageIn(cause)
   if (damage === undefined) return undefined
   const voters = identity?.members.filter(({ isLearner }) => !isLearner).map(({ id }) => id)
-  const advice = replaceOr(rescue(config), voters ?? [], identity?.id)
+  const fallback = damage.part === 'wal' ? restartOrRescue(config) : rescue(config)
+  const advice = replaceOr(fallback, voters ?? [], identity?.id)
   const code = damage.part === 'wal' ? 'WAL_BEHIND' : 'BACKEND_CORRUPT'
   return new RecoveryError({ code, problem: damage.problem, advice }, { cause })
 }

@@ -6,8 +6,9 @@ import {
   scanLog,
   sequencesOf,
 } from '../../platform/leveldb/format/level-format.js'
-import type { Manifest } from '../../platform/leveldb/format/manifest-reader.js'
+import { type Manifest, readManifest } from '../../platform/leveldb/format/manifest-reader.js'
 import { LINK_SUFFIX, LOG_OR_TABLE } from '../../platform/leveldb/live-copy/obsolete-files.js'
+import { currentManifest } from '../../platform/leveldb/verify/level-check.js'
 import type { Disk } from '../../ports/disk.js'
 import { namesIn } from './data-location.js'
 import { type FileRepair, remove, setAside } from './file-repairs.js'
@@ -107,4 +108,27 @@ export function cutLogs(
     ...later.map(({ path }) => setAside(path)),
     { kind: 'truncate', path: log.path, bytes: offset },
   ]
+}
+
+/**
+ * Finds the log of a later run, which remains if an older copy is unpacked over the directory. Its
+ * batches can continue the copy's without a gap. Each run has its own manifest, and writes no batch
+ * until `CURRENT` names that manifest.
+ */
+export function findLaterRun(
+  disk: Disk,
+  directory: string,
+  logs: readonly LevelLog[],
+): (LogCut & { readonly manifestPath: string }) | undefined {
+  const names = namesIn(disk, directory).filter((name) => /^MANIFEST-\d+$/.test(name))
+  if (names.length < 2) return undefined
+  const { logNumber } = currentManifest(disk, directory).manifest
+  for (const manifestPath of names.map((name) => join(directory, name))) {
+    const first = readManifest(scanLog(disk.read(manifestPath)).records)?.logNumber
+    const log = logs.find(({ number }) => number === first && number > logNumber)
+    if (log === undefined || disk.stat(log.source)?.bytes === 0) continue
+    const damage = `store: ${log.path} remains from before an older copy was unpacked here`
+    return { log, offset: 0, damage, manifestPath }
+  }
+  return undefined
 }

@@ -7,9 +7,9 @@
 import { term } from '../../base/ids.js'
 import type { BackendPosition } from '../../member/compose/backend-position.js'
 import { LIVE } from '../../store/backend/engine-names.js'
-import { adviceFor, votersOf } from './advice.js'
+import { adviceFor, UNPACK_AGAIN, votersOf } from './advice.js'
 import { memberPath } from './data-location.js'
-import { type Findings, hasOnlyImportedDatabase, reachedIndex } from './findings.js'
+import { type Findings, hasOnlyImportedDatabase, isOverlaid, reachedIndex } from './findings.js'
 import type { IntactWal } from './inspect-wal.js'
 import { membershipIn } from './known-members.js'
 import { type Failure, fail, type Plan, type PlanSettings, repair, warn } from './repairs.js'
@@ -38,9 +38,11 @@ export function planMismatch(compared: Comparison): Plan {
   if (!mayLoseEnd || isOtherHistory || hasOnlyImportedDatabase(findings))
     return shortWalFailure(compared)
   const warning = warn(
-    'the WAL ends before the backend, as in a copy of a running member; resuming from the ' +
-      'backend. Writes after backend-index, and v2 writes after last-wal-index, are not in this ' +
-      'data directory. If it is no copy, WAL files were lost: check the disk',
+    isOverlaid(findings) && !isAhead
+      ? 'an older copy was unpacked over this data directory; serving the state of that copy'
+      : 'the WAL ends before the backend, as in a copy of a running member; resuming from the ' +
+          'backend. Writes after backend-index, and v2 writes after last-wal-index, are not in ' +
+          'this data directory. If it is no copy, WAL files were lost: check the disk',
     {
       'last-wal-index': wal.lastIndex,
       'backend-index': Math.max(position.index, wal.lastIndex),
@@ -62,7 +64,9 @@ export function shortWalFailure({ findings, settings, wal, position }: Compariso
       : `the store has applied entry ${applied}`
   const problem =
     `wal: the log ends at entry ${wal.lastIndex}, but ${proof}: ` +
-    'WAL files are missing or corrupt, or this directory was copied while the member was running'
+    'WAL files are missing or corrupt, or this directory was copied while the member was ' +
+    'running, or an older copy was unpacked over it (if that was done on all members, ' +
+    `${UNPACK_AGAIN})`
   return fail('WAL_BEHIND', problem, adviceFor(findings, settings))
 }
 

@@ -87,6 +87,7 @@ function repairOf(
     case 'IN_USE':
     case 'READ_FAILED':
     case 'VERSION_TOO_NEW':
+    case 'WAL_DIVERGED':
     case 'WAL_STALE':
     case 'BACKEND_STALE':
     case 'NO_VOTER':

@@ -12,11 +12,11 @@ import { SPARE_SNAPSHOT } from '../../store/snapshot/spare-snapshot.js'
 import { walErrorTexts } from '../../store/wal/wal-error.js'
 import { ConfChange } from '../../wire/raftpb.js'
 import { etcdDatabasePath } from '../datadir/etcd-database-file.js'
-import { ROLLBACK_MARKER } from '../datadir/rollback-marker.js'
-import { adviceFor, moveAway, rescue, votersOf } from './advice.js'
+import { DIVERGENCE_MARKER, ROLLBACK_MARKER } from '../datadir/rollback-marker.js'
+import { adviceFor, divergence, moveAway, rescue, UNPACK_AGAIN, votersOf } from './advice.js'
 import { memberPath } from './data-location.js'
 import { type FileRepair, remove, setAside } from './file-repairs.js'
-import { type Findings, importsNewDatabase } from './findings.js'
+import { beginsNewCluster, type Findings, isOverlaid, pendingRollback } from './findings.js'
 import type { EngineFindings } from './inspect-backend.js'
 import { HISTORY_FILE, ownDataPaths } from './inspect-restore.js'
 import type { IntactWal } from './inspect-wal.js'
@@ -45,24 +45,28 @@ const EMPTY_BACKEND: BackendPosition = {
 
 /** A plan has repairs only if the member can start after all of them. */
 export function planRecovery(findings: Findings, settings: PlanSettings): Plan {
-  const plan = choosePlan(findings, settings)
+  const failure =
+    formatFailure(findings) ?? staleFailure(findings) ?? staleWalFailure(findings, settings)
+  if (failure !== undefined) return failure
+  const chosen = choosePlan(findings, settings)
+  const plan = markerFailure(findings, settings, chosen) ?? chosen
   if (plan.kind === 'repair') assertPlanRules(plan.repairs, findings, settings)
-  return plan
+  if (plan.kind === 'repair' || !isOverlaid(findings)) return plan
+  const problem =
+    `old and new files are mixed in ${memberPath(findings)}, because an older copy was unpacked ` +
+    `over it. To return the whole cluster to that copy, ${UNPACK_AGAIN}`
+  const text = `otherwise ${plan.advice.text}`
+  return { ...plan, problem, advice: { ...plan.advice, text } }
 }
 
 function choosePlan(findings: Findings, settings: PlanSettings): Plan {
   const { wal, backend } = findings
-  const failure =
-    formatFailure(findings) ?? staleFailure(findings) ?? staleWalFailure(findings, settings)
-  if (failure !== undefined) return failure
   if (wal.kind === 'corrupt') return fail('WAL_CORRUPT', wal.problem, adviceFor(findings, settings))
   if (wal.kind === 'missing' || (settings.bootstraps && wal.lastIndex + wal.hardState.term === 0)) {
     return backend.kind === 'missing' && findings.newestSnapshot === undefined
-      ? repair(...leftoverRepairs(findings))
+      ? repair(...leftoverRepairs(findings, settings))
       : missingWal(findings, settings)
   }
-  const rollback = rollbackFailure(findings, settings, wal)
-  if (rollback !== undefined) return rollback
   if (backend.kind === 'corrupt') return corruptBackend(findings, settings, wal, backend.problem)
   // A backend that was never live has no earlier state: its first batches are only a part of it.
   if (backend.kind === 'engine' && backend.name !== LIVE && backend.damage !== undefined) {
@@ -102,15 +106,29 @@ export function formatFailure({ format }: Pick<Findings, 'format'>): Failure | u
   return fail('VERSION_TOO_NEW', format.problem, { ...recreate, action: 'upgrade', text })
 }
 
-/** A member that has forgotten an acknowledgement could elect a leader that lacks the entry. */
-function rollbackFailure(
+/**
+ * A member that has forgotten an acknowledgement could elect a leader that lacks the entry. It
+ * starts only if it knows for whom it may vote, and needs no self-repair, during which it would
+ * vote freely.
+ */
+function markerFailure(
   findings: Findings,
   settings: PlanSettings,
-  { lastIndex }: IntactWal,
+  plan: Plan,
 ): Failure | undefined {
-  // A restore and --force-new-cluster begin a new cluster, to which nothing was acknowledged.
-  if (settings.forceNewCluster || importsNewDatabase(findings)) return undefined
-  if ((findings.rollbackIndex ?? 0) <= lastIndex) return undefined
+  const { names, rollback, rollbackIndex = 0, wal } = findings
+  if (wal.kind !== 'intact' || beginsNewCluster(findings, settings)) return undefined
+  if (names.includes(DIVERGENCE_MARKER)) {
+    const path = memberPath(findings, DIVERGENCE_MARKER)
+    const problem = `${path} shows that a leader's Raft log differed from this member's`
+    return { kind: 'fail', ...divergence(problem, settings) }
+  }
+  const { lastIndex } = wal
+  const mayStart =
+    rollback === undefined
+      ? rollbackIndex <= lastIndex
+      : plan.kind === 'repair' || pendingRollback(findings, settings) === undefined
+  if (mayStart) return undefined
   const marker = memberPath(findings, ROLLBACK_MARKER)
   const problem =
     `wal: the log ends at entry ${lastIndex}, but a leader has reported that this member ` +
@@ -273,9 +291,10 @@ function spaceRepairs({ expendable }: Findings): readonly Repair[] {
 }
 
 /** Files that describe a backend or a WAL which is gone, and would be applied to the next one. */
-function leftoverRepairs(findings: Findings): readonly Repair[] {
+function leftoverRepairs(findings: Findings, settings: PlanSettings): readonly Repair[] {
   const { backend, dataDir, names } = findings
-  const leftovers = [CORRUPTION_MARKER, ROLLBACK_MARKER]
+  const leftovers = [CORRUPTION_MARKER, DIVERGENCE_MARKER]
+  if (pendingRollback(findings, settings) === undefined) leftovers.push(ROLLBACK_MARKER)
   if (backend.kind === 'missing') leftovers.push(SPARE_SNAPSHOT)
   if (backend.kind === 'database' && backend.path === etcdDatabasePath(dataDir))
     leftovers.push(IMPORTED_DATABASE, HISTORY_FILE)
@@ -288,7 +307,7 @@ function leftoverRepairs(findings: Findings): readonly Repair[] {
 
 function backendRepairs({ findings, settings, wal }: Comparison): readonly Repair[] {
   const { backend } = findings
-  const repairs = [...leftoverRepairs(findings)]
+  const repairs = [...leftoverRepairs(findings, settings)]
   // This is no self-repair: etcd does the same, and the advice `move-away` relies on it.
   if (backend.kind === 'missing' && wal.entries.some(({ type }) => type === 'EntryNormal'))
     repairs.push(warn('there is no backend; building it from the WAL'))

@@ -1,13 +1,17 @@
 /** Startup recovery: inspect, plan, apply. The server and the simulator both start this way. */
 
+import { idToHex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { ServerConfig } from '../../config/server-config.js'
+import type { Rollback } from '../../core/raft/rollback.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import { assertMigrationFits } from '../../store/backend/migrate-backend.js'
-import { adviceFor } from './advice.js'
+import { ROLLBACK_MARKER } from '../datadir/rollback-marker.js'
+import { adviceFor, restartOrRescue } from './advice.js'
 import { applyRepairs, type RecoveryPorts } from './apply.js'
 import { applySelfRepair, type ClusterPorts, type SelfRepairContext } from './apply-self-repair.js'
-import type { Findings, LateDamage } from './findings.js'
+import { memberPath } from './data-location.js'
+import { type Findings, isOverlaid, type LateDamage, pendingRollback } from './findings.js'
 import { type InspectOptions, inspectDirectory } from './inspect.js'
 import { type DirectoryLock, lockDirectory } from './lock-directory.js'
 import { openStartPoint } from './open-start-point.js'
@@ -52,7 +56,10 @@ export async function recover(
       if (plan.kind === 'repair') {
         if (damage !== undefined)
           ports.log.warn('a failed read did not repeat; check the disk', { error: damage.problem })
-        return await applyAndOpen({ ...ports, lock }, findings, plan, beforeApply)
+        const start = await applyAndOpen({ ...ports, lock }, findings, plan, beforeApply)
+        const rollback = pendingRollback(findings, settings)
+        if (rollback !== undefined) warnOfRollback(ports, rollback)
+        return start && { ...start, rollback }
       }
       const repair = planSelfRepair(plan, findings, settings)
       if (repair.kind === 'fail') throw new RecoveryError(repair)
@@ -64,13 +71,27 @@ export async function recover(
         return planSelfRepair(now.plan, now.findings, settings).kind === repair.kind
       }
       const context = { ...ports, lock, findings, settings, failure: plan, isRetry, isStillNeeded }
-      const outcome = await applySelfRepair(context, repair)
+      // After a restore, the other members may be waiting for this one in the same way.
+      const mayResume = damage?.part === 'wal' && pendingRollback(findings, settings) !== undefined
+      const isWaitLimited = mayResume || isOverlaid(findings)
+      const outcome = await applySelfRepair({ ...context, isWaitLimited }, repair)
+      if (outcome === 'no-quorum' && !mayResume) throw new RecoveryError(plan)
       isRetry = outcome === 'failed'
-      if (outcome === 'repaired') damage = undefined
+      if (outcome === 'repaired' || outcome === 'no-quorum') damage = undefined
     } finally {
       lock.release()
     }
   }
+}
+
+function warnOfRollback(ports: RecoveryPorts, { index, leader }: Rollback): void {
+  ports.log.warn('this member was rolled back; waiting for a leader that has its lost entries', {
+    'acknowledged-index': index,
+    'last-leader-id': idToHex(leader),
+    advice:
+      'start the last leader. If it is lost, stop all members and run "etcdutl rescue". If you ' +
+      `rolled it back too, delete ${memberPath(ports, ROLLBACK_MARKER)} and restart this member`,
+  })
 }
 
 async function inspectAndPlan(
@@ -80,8 +101,10 @@ async function inspectAndPlan(
 ): Promise<Readonly<{ findings: Findings; plan: Plan }>> {
   const findings = await inspectDirectory(ports, ports.backends, options)
   const { damage } = options
-  if (damage?.part === 'wal')
-    return { findings, plan: fail('WAL_BEHIND', damage.problem, adviceFor(findings, settings)) }
+  if (damage?.part === 'wal') {
+    const advice = adviceFor(findings, settings, findings.rollback && restartOrRescue(settings))
+    return { findings, plan: fail('WAL_BEHIND', damage.problem, advice) }
+  }
   const plan = planRecovery(findings, settings)
   return { findings, plan: plan.kind === 'fail' ? plan : (lostBackendFailure(findings) ?? plan) }
 }

@@ -17,13 +17,17 @@ import { openAuditLog } from '../auth/audit-log.js'
 import { bootstrapRootAuth } from '../auth/root-password.js'
 import { createTokens } from '../auth/token-provider.js'
 import { warnOfUnprotectedV2Keys, withEnabledCallback } from '../auth/v2-auth-warning.js'
-import { entriesFrom, persistForcedCluster } from '../bootstrap/force-new-cluster.js'
+import {
+  entriesFrom,
+  persistForcedCluster,
+  recordForcedRemovals,
+} from '../bootstrap/force-new-cluster.js'
 import { warnOfForeignDirectory } from '../bootstrap/foreign-directory.js'
 import { nameToPublish, warnOfPlainUrls } from '../bootstrap/member-identity.js'
 import { publishMember } from '../bootstrap/publish-member.js'
 import { createCopyProtection } from '../datadir/copy-protection.js'
 import { retireDatabase } from '../datadir/etcd-database-file.js'
-import { rememberRollback } from '../datadir/rollback-marker.js'
+import { forgetRollback, rememberRollback } from '../datadir/rollback-marker.js'
 import { withBoundPorts } from '../listeners/bound-urls.js'
 import { allocateDescriptors } from '../listeners/descriptor-budget.js'
 import { CorruptionChecker } from '../maintenance/corruption-checker.js'
@@ -181,6 +185,7 @@ export async function startServer(server: ServerParts): Promise<void> {
     isEnding: () => startup.isAborted,
   }
   await startup.run(() => publishMember(publication))
+  if (start.rollback !== undefined) forgetRollback({ disk: nodeDisk, ...config }, server.log)
   if (config.join !== undefined && !config.permanentLearners.includes(publication.name)) {
     void promoteWhenCaughtUp({
       member,
@@ -232,6 +237,7 @@ async function leaveOldCluster(
     server.log,
     start.snapshot !== undefined,
   )
+  recordForcedRemovals(start, { disk: nodeDisk, dataDir: server.config.dataDir })
   await persistForcedCluster(start, server.log)
 }
 

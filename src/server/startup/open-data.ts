@@ -7,6 +7,7 @@ import type { StartPoint } from '../../member/compose/start-point.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { PasswordThreads } from '../../platform/passwords/password-threads.js'
 import { assertNotRemoved } from '../bootstrap/force-new-cluster.js'
+import { assertNoRunningQuorum } from '../bootstrap/forced-takeover.js'
 import {
   directoryOwnerProblem,
   type StoredIdentity,
@@ -71,6 +72,11 @@ export async function openData(context: StartupContext): Promise<OpenedData> {
       'position' in backend
         ? backend.position.membership
         : { members: knownMembership({ wal, backend }).members() }
+    if (config.forceNewCluster) {
+      // The backend of a copy may not list any member yet.
+      const logged = knownMembership({ wal, backend }).members()
+      await assertNoRunningQuorum(wal, logged, config, callOptions(context))
+    }
     identity = storedIdentity({ id: wal.id, members }, config)
     const problem = await directoryOwnerProblem(identity, config, callOptions(context))
     if (problem !== undefined) throw new Error(problem)

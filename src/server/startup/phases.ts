@@ -104,7 +104,7 @@ interface MemberHooks {
 
 /** The options for calls to other members. */
 export function callOptions(
-  { config, identities: { peer }, log }: StartupContext,
+  { config, identities: { peer }, log }: Pick<StartupContext, 'config' | 'identities' | 'log'>,
   servername?: string,
 ) {
   const named = servername === undefined ? {} : { servername }

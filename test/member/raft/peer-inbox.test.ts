@@ -33,6 +33,7 @@ beforeEach(() => {
     node: {
       term: ZERO_TERM,
       lastIndex: logIndex(0),
+      findDivergence: () => undefined,
       step: ({ type }) => {
         if (failure !== undefined) throw failure
         story.push(String(type))

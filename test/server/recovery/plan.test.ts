@@ -107,6 +107,11 @@ const catchUpFrom = (index: number) =>
 const progress = { index: 21, path: 'proof' }
 const IMPORTED = { ...database(15), path: 'd/member/imported.db' }
 const MARKED = { names: ['rolled-back'], rollbackIndex: 21 }
+const reportedIn = (ofTerm: number) => ({
+  ...MARKED,
+  rollback: { index: logIndex(21), term: term(ofTerm), leader: memberId(2n) },
+})
+const DIVERGED = { names: ['diverged'] }
 const format = { path: 'd/member/format', problem: 'bad', isNewer: false }
 
 const DEFAULTS: Findings & PlanSettings = {
@@ -238,6 +243,13 @@ test.each<[string, Partial<typeof DEFAULTS>, string]>([
   ['a snapshot file without a record', { laterSnapshots: ['later'] }, 'later'],
   ['a known rollback', { ...MARKED, wal: OF_THREE }, 'WAL_BEHIND replace-member'],
   ['a known rollback to a single member', MARKED, 'WAL_BEHIND rescue'],
+  ['a rollback whose leader is known', reportedIn(9), ''],
+  ['a rollback before the last term', reportedIn(1), 'd/member/rolled-back'],
+  [
+    'a new cluster from a diverged log',
+    { ...DIVERGED, forceNewCluster: true },
+    'd/member/diverged',
+  ],
   ['a rollback that was undone', { ...MARKED, rollbackIndex: 20 }, 'd/member/rolled-back'],
   ['a new cluster after a rollback', { ...MARKED, forceNewCluster: true }, 'd/member/rolled-back'],
   [
@@ -357,6 +369,12 @@ test.each<[string, Partial<typeof DEFAULTS>, string]>([
   ],
   ['a corrupt backend and a short WAL', { ...IN_THREE, progress }, 'BACKEND_CORRUPT --join'],
   ['a corrupt backend and a known rollback', { ...IN_THREE, ...MARKED }, 'WAL_BEHIND --join'],
+  [
+    'a corrupt backend and a restricted vote',
+    { ...IN_THREE, ...reportedIn(9) },
+    'WAL_BEHIND --join',
+  ],
+  ['a diverged log with --join', { ...IN_THREE, ...JOINS, ...DIVERGED }, 'WAL_DIVERGED'],
   ['a single member with a short WAL', { ...BROKEN, rebuild, progress }, 'BACKEND_CORRUPT'],
   ['a third repair in a day', { ...IN_THREE, repairs: repairedAt(25, 23, 1) }, 'fetch-backend'],
   ['a fourth repair in a day', { ...IN_THREE, repairs: repairedAt(23, 2, 1) }, 'TOO_MANY_REPAIRS'],

@@ -226,7 +226,7 @@ describe('a member of a cluster', () => {
     expect([await idOf(resumed), await recentRepairs(resumed)]).toEqual([id, ['0']])
   })
 
-  test('does not start again after the leader has found it rolled back', async () => {
+  test('stops when the leader finds it rolled back, and catches up from the next leader', async () => {
     const { a, b, c, contents } = await startFilled()
     const copy = join(root, 'copy')
     await a.stop()
@@ -238,7 +238,14 @@ describe('a member of a cluster', () => {
     renameSync(copy, members.dataDir('a'))
     await expect(start('a', { autoRepair: false })).rejects.toThrow(/tocommit.*\[WAL_BEHIND\]/)
     await Promise.all([b.stop(), c.stop()])
-    await expect(start('a')).rejects.toThrow(/was rolled back.*--join=.*\[WAL_BEHIND\]/)
+    const report = await run('rescue', members.dataDir('a'), members.dataDir('b'))
+    expect(JSON.stringify(report)).toMatch(/was rolled back.*too few are intact/)
+    const waiting = start('a')
+    await hasLogged('waiting for a leader that has its lost entries')
+    expect(existsSync(pathOf('a', 'rolled-back'))).toBe(true)
+    await Promise.all([start('b'), start('c')])
+    await expectContents(await waiting, contents)
+    expect(existsSync(pathOf('a', 'rolled-back'))).toBe(false)
   })
 
   test('with a corrupt WAL replaces itself when it gets the advised --join', async () => {

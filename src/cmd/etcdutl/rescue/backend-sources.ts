@@ -110,12 +110,14 @@ export function levelSources(path: string, onDamage: OnDamage): readonly Backend
   const sources: BackendSource[] = []
   try {
     const files = { disk: nodeDisk, directory: path, segmentFiles: segmentsOf(path) }
-    const { damage, engine, newest } = inspectLevelDb(files)
+    const { damage, engine, isOverlaid, newest } = inspectLevelDb(files)
     for (const each of new Set([newest, engine])) {
       sources.push(sourceOf({ kind: 'leveldb', path }, (range) => each.entries(range), onDamage))
     }
     if (damage === undefined || newest !== engine) return sources
     onDamage(damage)
+    // A salvage would combine the old and the new files.
+    if (isOverlaid) return sources
   } catch (error) {
     onDamage(problemOf(error))
   }

@@ -2,10 +2,9 @@
 import { shellWord } from '../../../base/format/shell-word.js'
 import { idToHex } from '../../../base/ids.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
+import { areDifferent } from '../../../member/raft/lost-entries.js'
 import { areDifferentHistories } from '../../../net/peer/context/history-id.js'
 import { RESTORE_TERM } from '../../../server/recovery/restore-snapshot.js'
-import { tryDecode } from '../../../store/wal/wal-records.js'
-import { openEntry } from '../../../wire/raft-envelope.js'
 import type { Entry } from '../../../wire/raftpb.js'
 import { type BackendCopy, forEachLiveRow, surveyBackend } from './backend-copy.js'
 import { checksumOf, type FoundRow, revisionText } from './segment-rows.js'
@@ -83,17 +82,6 @@ export function conflictingIndex(newer: Survivor, older: Survivor): number | und
   const positions = [...positionsOf(newer, Infinity), ...positionsOf(older, older.commit)]
   positions.sort((a, b) => a.index - b.index || b.term - a.term)
   return positions.find(({ term }, at) => term < (positions[at - 1]?.term ?? 0))?.index
-}
-
-/** `etcdutl export` may rewrite a request for an older etcd. It keeps the id or drops it. */
-function areDifferent(one: Entry, other: Entry): boolean {
-  if (Buffer.compare(one.data, other.data) === 0) return false
-  if (one.type !== 'EntryNormal' || other.type !== 'EntryNormal') return true
-  const ids = [one, other].map(({ data }) => {
-    const request = tryDecode(() => openEntry(data))
-    return request === undefined || request.kind === 'noop' ? 0n : request.id
-  })
-  return ids[0] !== ids[1] && !ids.includes(0n)
 }
 
 function positionsOf({ entries, snapshot }: Survivor, indexMax: number) {

@@ -11,6 +11,7 @@ import {
 } from '../../../net/peer/context/history-id.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
 import { importSource } from '../../../server/datadir/etcd-database-file.js'
+import { DIVERGENCE_MARKER, readRollback } from '../../../server/datadir/rollback-marker.js'
 import {
   type DataLocation,
   type DataPaths,
@@ -137,6 +138,10 @@ export async function readSurvivor(paths: DataPaths, access: StoreAccess): Promi
   const lastIndex = Math.max(wal.entries.at(-1)?.index ?? 0, wal.snapshotIndex)
   if (lastIndex > 0 && lastIndex < applied.index)
     onDamage(`the WAL ends at entry ${lastIndex}, before the backend`)
+  if ((readRollback(location).rollbackIndex ?? 0) > lastIndex)
+    onDamage(`the WAL was rolled back to entry ${lastIndex}, and lacks acknowledged entries`)
+  if (nodeDisk.stat(memberPath(location, DIVERGENCE_MARKER)) !== undefined)
+    onDamage("the Raft log differs from a leader's, so the member does not start")
   // A later leader has replaced the uncommitted entries of a WAL that does not reach its term.
   const isOutdated = (wal.entries.at(-1)?.term ?? 0) < known.term
   const entries = wal.entries.filter(({ index }) => !isOutdated || index <= wal.commit)

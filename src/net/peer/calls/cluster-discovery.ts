@@ -12,7 +12,7 @@ import {
 import type { DialOptions } from '../http/dial.js'
 import { parseDialUrl } from '../http/dial-url.js'
 import { callPeer, type PeerResponse } from '../http/peer-request.js'
-import { MEMBER_ID_HEADER } from '../protocol/peer-headers.js'
+import { FORCED_REMOVALS_HEADER, MEMBER_ID_HEADER } from '../protocol/peer-headers.js'
 
 /** These responses are small; even a cluster of 1,000 members stays far below this limit. */
 const RESPONSE_BYTES_MAX = 1024 * 1024
@@ -34,6 +34,8 @@ export interface RemoteCluster {
   readonly membersJson: string
   /** The URL that responded. */
   readonly url: string
+  /** The value of `FORCED_REMOVALS_HEADER`, if any. */
+  readonly forcedRemovals?: string | undefined
 }
 
 interface RemoteVersions {
@@ -96,7 +98,8 @@ export function fetchMembers(
     // A member that has just started knows no members yet. Accepting that would empty the caller's
     // list.
     if (members.length === 0) throw new Error('the member does not know its cluster yet')
-    return { clusterId: clusterId(id), membersJson, url }
+    const forcedRemovals = headers[FORCED_REMOVALS_HEADER]?.toString()
+    return { clusterId: clusterId(id), membersJson, url, forcedRemovals }
   }
   return firstSuccess(urls, '/members', attempt, onFailure)
 }

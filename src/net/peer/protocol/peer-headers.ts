@@ -16,3 +16,6 @@ export function peerHeaders(context: PeerContext): Record<string, string> {
     ...(context.history && { [HISTORY_HEADER]: formatHistoryId(context.history.id) }),
   }
 }
+
+/** Lists the members that the responding member has removed with `--force-new-cluster`. */
+export const FORCED_REMOVALS_HEADER = 'x-server-forced-removals'
