@@ -39,7 +39,7 @@ export type EventsOutcome =
 /**
  * Reads rows and reconstructs their events. A compaction at or below `from` has no effect, because
  * it keeps every row of its own revision. A compaction above `from` makes the read fail, because
- * rows may be missing.
+ * rows may be missing, unless `MvccStore.holdEvents` protects them.
  */
 export function readEvents(
   state: StoreState,
@@ -55,7 +55,7 @@ export function readEvents(
   const finish = (next: number, nextSub = 0): void => {
     cursor.close()
     const compactRevision = state.compactedRevision
-    if (wanted.from < compactRevision) {
+    if (!state.isWatchable(wanted.from)) {
       done({ kind: 'compacted', compactRevision: revision(compactRevision) })
     } else {
       done({

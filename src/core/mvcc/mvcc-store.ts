@@ -224,6 +224,11 @@ export class MvccStore implements RestoreTarget {
     return new CompactionHold(this.#state, at)
   }
 
+  /** Like `hold`, for the events from the newest revision on, with their previous key-values. */
+  holdEvents(): CompactionHold {
+    return new CompactionHold(this.#state, this.currentRevision - 1, true)
+  }
+
   /**
    * Revokes holds that block the next compaction and whose pace a client sets: all of them, or
    * those without progress since the last call. Their reads fail with COMPACTED. Returns their
@@ -276,7 +281,7 @@ export class MvccStore implements RestoreTarget {
   /** Reads past events. `done` is called synchronously only if nothing can be read. */
   eventsSince(wanted: EventsWanted, done: (outcome: EventsOutcome) => void): void {
     if (this.isClosed) done(STORE_CLOSED)
-    else if (wanted.from < this.#state.compactedRevision) {
+    else if (!this.#state.isWatchable(wanted.from)) {
       done({ kind: 'compacted', compactRevision: this.compactedRevision })
     } else readEvents(this.#state, wanted, done)
   }

@@ -10,9 +10,10 @@ const CHUNK_BYTES = 1024 * 1024
 export type PreviousDone = (values: readonly (Uint8Array | undefined)[] | StoreClosed) => void
 
 /** The revision that an event replaced; 0 if the key was not live, or it was compacted. */
-export function previousLink({ compactedRevision, index }: StoreState, event: StoreEvent): number {
+export function previousLink(state: StoreState, event: StoreEvent): number {
+  const { index } = state
   const before = event.modRevision - 1
-  if (event.isCreate || before < compactedRevision) return 0
+  if (event.isCreate || !state.isWatchable(before)) return 0
   const slot = index.slotOf(event.key)
   return slot === NO_SLOT ? 0 : index.visibleAt(slot, before)
 }

@@ -11,6 +11,8 @@ export const NEVER_COMPACTED = -1
 /** A reader that needs every revision above `above` to stay until it ends. */
 export interface Pin {
   readonly above: number
+  /** Whether watchers may read the events that it protects, even after their compaction. */
+  readonly keepsEvents: boolean
   /**
    * Undefined while the member sets the pace of the read. Otherwise, whether the client has read
    * since the last `revokePins`.
@@ -70,8 +72,8 @@ export class StoreState {
     return values
   }
 
-  pin(above: number): Pin {
-    const pin: Pin = { above, client: undefined }
+  pin(above: number, keepsEvents = false): Pin {
+    const pin: Pin = { above, keepsEvents, client: undefined }
     this.#pins.add(pin)
     return pin
   }
@@ -98,6 +100,13 @@ export class StoreState {
   /** Number of chunked reads in progress. */
   get pinCount(): number {
     return this.#pins.size
+  }
+
+  /** Whether watchers may read this revision and all later ones. */
+  isWatchable(main: number): boolean {
+    if (main >= this.compactedRevision) return true
+    for (const pin of this.#pins) if (pin.keepsEvents && pin.above <= main) return true
+    return false
   }
 
   /** Whether a reader still needs what a compaction at `main` removes. */

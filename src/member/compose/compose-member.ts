@@ -209,6 +209,7 @@ function composeHub(
       get isReadBudgetSpent() {
         return store().isReadBudgetSpent
       },
+      holdEvents: () => store().holdEvents(),
       prevKvs: (events, done) => store().prevKvs(events, done),
       prevKv: (event) => current().store.prevKv(event),
     },

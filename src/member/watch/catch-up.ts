@@ -109,7 +109,7 @@ export class CatchUp {
     for (const watcher of this.#watchers.behind) {
       if (near.length + cancelledCount >= countMax) break
       if (watcher.stream.isBlocked) this.#watchers.park(watcher)
-      else if (watcher.nextRevision < compactedRevision) {
+      else if (watcher.nextRevision < compactedRevision && !this.#watchers.isProtected(watcher)) {
         cancelledCount++
         watcher.stream.cancelCompacted(watcher, compactedRevision)
       } else if (this.#reading?.has(watcher) === true) continue
@@ -163,6 +163,7 @@ export class CatchUp {
     readCount: number,
   ): void {
     const generation = this.#generation
+    this.#watchers.renewHolds()
     this.#history.eventsSince(
       {
         from,
@@ -264,7 +265,7 @@ export class CatchUp {
   #cancelBelow(batch: CatchUpBatch, from: number, compactRevision: number): void {
     for (const { watchers } of batch.groups) {
       for (const watcher of watchers) {
-        if (watcher.state !== 'behind') continue
+        if (watcher.state !== 'behind' || this.#watchers.isProtected(watcher)) continue
         if (watcher.nextRevision > from && watcher.nextRevision >= compactRevision) continue
         watcher.stream.cancelCompacted(watcher, compactRevision)
       }

@@ -1,7 +1,11 @@
 import type { Revision } from '../../base/ids.js'
 import type { EventsOutcome, EventsWanted } from '../../core/mvcc/events-since.js'
 import type { PreviousDone } from '../../core/mvcc/previous-values.js'
+import type { CompactionHold } from '../../core/mvcc/range/compaction-hold.js'
 import type { StoreEvent } from '../../core/mvcc/store-event.js'
+
+/** Keeps events readable after their compaction. */
+export type EventHold = Pick<CompactionHold, 'isReadable' | 'onClientProgress' | 'release'>
 
 /** The part of `MvccStore` that watches need. */
 export interface WatchHistory {
@@ -9,6 +13,8 @@ export interface WatchHistory {
   readonly currentRevision: Revision
   /** Events below it are gone; -1 when nothing was ever compacted. */
   readonly compactedRevision: Revision
+  /** Holds the events from the newest revision on. */
+  holdEvents(): EventHold
   /**
    * Reads past events. `done` is called once, synchronously or later. The outcome is `compacted` if
    * `from` is no longer available.

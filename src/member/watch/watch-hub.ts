@@ -291,6 +291,7 @@ export class WatchHub {
     this.#revision = this.#history.currentRevision
     for (const stream of this.#streams) {
       for (const watcher of stream.watchers()) {
+        this.#watchers.release(watcher)
         if (watcher.state !== 'synced') continue
         watcher.nextRevision = Math.max(watcher.nextRevision, seen + 1)
         if (watcher.nextRevision > this.#revision) continue
@@ -389,6 +390,7 @@ export class WatchHub {
       if (watcher.nextRevision > revision) continue
       watcher.nextRevision = revision
       watchers.fallBehind(watcher, revision + 1)
+      watchers.protect(watcher, this.#history.holdEvents())
     }
     if (watchers.unsyncedCount > 0) watchers.recent.start(revision + 1)
   }
@@ -409,6 +411,7 @@ export class WatchHub {
     watcher.nextRevision = revision
     const wasKept = this.#watchers.recent.isKeeping
     this.#watchers.fallBehind(watcher, revision)
+    if (!watcher.stream.isBlocked) this.#watchers.protect(watcher, this.#history.holdEvents())
     if (!wasKept) this.#watchers.recent.add(revision, events)
   }
 

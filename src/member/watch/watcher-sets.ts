@@ -1,6 +1,7 @@
 import { invariant } from '../../base/invariant.js'
 import { IntervalMap } from '../../core/mvcc/interval-map.js'
 import type { RecentEvents } from './recent-events.js'
+import type { EventHold } from './watch-history.js'
 import type { Watcher, WatcherStream } from './watcher.js'
 
 /**
@@ -10,6 +11,8 @@ import type { Watcher, WatcherStream } from './watcher.js'
 export class WatcherSets {
   readonly #synced = new IntervalMap<Watcher>()
   readonly #behind = new Set<Watcher>()
+  /** Watchers that the member, not their client, has made unsynced. A compaction waits for them. */
+  readonly #holds = new Map<Watcher, EventHold>()
   readonly #onFirstBehind: () => void
   readonly recent: RecentEvents
   #count = 0
@@ -54,6 +57,7 @@ export class WatcherSets {
     if (watcher.state === 'closed') return false
     this.#leave(watcher)
     if (watcher.state !== 'synced') watcher.stream.unsyncedCount--
+    this.release(watcher)
     watcher.state = 'closed'
     this.#count--
     this.#stopKeepingWhenAllSynced()
@@ -63,6 +67,7 @@ export class WatcherSets {
   /** Marks the watcher as caught up. */
   sync(watcher: Watcher): void {
     this.#leave(watcher)
+    this.release(watcher)
     watcher.state = 'synced'
     watcher.stream.unsyncedCount--
     this.#synced.add(watcher.key, watcher.end, watcher)
@@ -78,6 +83,28 @@ export class WatcherSets {
     this.#leave(watcher)
     watcher.stream.unsyncedCount++
     this.#addUnsynced(watcher, keepFrom)
+  }
+
+  /** Keeps `hold` until the unsynced watcher has caught up, or its client has stopped reading. */
+  protect(watcher: Watcher, hold: EventHold): void {
+    hold.onClientProgress()
+    this.#holds.set(watcher, hold)
+  }
+
+  /** Whether the watcher's events are readable even if they are compacted. */
+  isProtected(watcher: Watcher): boolean {
+    return this.#holds.get(watcher)?.isReadable === true
+  }
+
+  /** Keeps a compaction from revoking the holds of watchers that wait for the member. */
+  renewHolds(): void {
+    for (const [{ state }, hold] of this.#holds) if (state === 'behind') hold.onClientProgress()
+  }
+
+  /** Releases the watcher's hold, if it has one. */
+  release(watcher: Watcher): void {
+    this.#holds.get(watcher)?.release()
+    this.#holds.delete(watcher)
   }
 
   /** The watcher was served but is still behind, so the others go first. */

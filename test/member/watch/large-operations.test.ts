@@ -13,7 +13,7 @@ import { TestClient } from './test-client.js'
 
 const keyOf = (at: number) => `k${String(at).padStart(6, '0')}`
 
-test('a large deletion unsyncs only the watchers of its keys, which get it whole', async () => {
+test('a large deletion unsyncs only the watchers of its keys, which get it despite a compaction', async () => {
   const { store } = await openFixture()
   const filling = store.begin()
   for (let at = 0; at < LARGE_REVISION_EVENTS; at++) {
@@ -30,7 +30,7 @@ test('a large deletion unsyncs only the watchers of its keys, which get it whole
   const client = new TestClient(hub)
   const affected = [{ key: keyOf(7) }, { key: keyOf(4990), end: keyOf(10_010) }, { key: 'put' }]
   const others = [{ key: 'k' }, { key: `${keyOf(7)}a`, end: keyOf(8) }, { key: 'q', end: '\0' }]
-  for (const range of [...affected, ...others]) client.create(range)
+  for (const range of [...affected, ...others]) client.create({ ...range, prevKv: true })
   client.take()
 
   const deleting = store.begin()
@@ -39,11 +39,18 @@ test('a large deletion unsyncs only the watchers of its keys, which get it whole
   const { revision, events } = deleting.end()
   hub.notify(revision, events)
   expect(hub.slowWatcherCount).toBe(affected.length)
+  const later = store.begin()
+  later.put(bytes('a'), bytes(''), NO_LEASE)
+  hub.notify(revision + 1, later.end().events)
+  store.compact(revision + 1)
   while (hub.slowWatcherCount > 0) {
     hub.syncSome(0)
     await new Promise(setImmediate)
   }
-  const counts = client.take().map(({ watchId, events }) => `${watchId}: ${events.length}`)
+  const responses = client.take()
+  expect(responses.find(({ events }) => events.length > 1)?.events[0]?.prevKv).toBeDefined()
+  expect(store.hold(revision).isReadable, 'the holds are released').toBe(false)
+  const counts = responses.map(({ watchId, events }) => `${watchId}: ${events.length}`)
   expect(counts.sort()).toEqual(['0: 1', '1: 5020', '2: 1'])
 })
 

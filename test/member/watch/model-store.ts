@@ -69,6 +69,11 @@ export class ModelStore implements WatchHistory {
   }
 
   /** Reads chunks of two values. */
+  /** Acts as a hold that a compaction revokes at once. */
+  holdEvents() {
+    return { isReadable: false, onClientProgress: () => undefined, release: () => undefined }
+  }
+
   prevKvs(events: readonly StoreEvent[], done: PreviousDone): void {
     const values = events.slice(0, 2).map((event) => this.previousOf(event))
     this.#pending.push(() => done(this.isClosed ? STORE_CLOSED : values))

@@ -59,6 +59,7 @@ export class WatchedStore {
         get isReadBudgetSpent() {
           return store().isReadBudgetSpent
         },
+        holdEvents: () => store().holdEvents(),
         prevKvs: (events, done) => store().prevKvs(events, done),
         prevKv: (event) => store().prevKv(event),
       },

@@ -7,11 +7,11 @@ export class CompactionHold {
   readonly #pin: Pin | undefined
 
   /** The revision must not be compacted, or must be protected by another hold. */
-  constructor(state: StoreState, revision: number) {
+  constructor(state: StoreState, revision: number, keepsEvents = false) {
     this.#state = state
     this.#revision = revision
     const isIntact = revision >= state.compactedRevision || state.isPinnedBelow(revision + 1)
-    this.#pin = isIntact ? state.pin(revision) : undefined
+    this.#pin = isIntact ? state.pin(revision, keepsEvents) : undefined
   }
 
   /** Whether the revision can be read: it is still held, or it has not been compacted. */
