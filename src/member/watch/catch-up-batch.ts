@@ -1,6 +1,7 @@
 import { invariant } from '../../base/invariant.js'
 import { IntervalMap } from '../../core/mvcc/interval-map.js'
 import type { EventField, SharedEvent } from './shared-event.js'
+import { BATCH_EVENTS_MAX } from './watch-limits.js'
 import type { Watcher } from './watcher.js'
 
 /** Unsynced watchers with the same position, range and settings. They share one response body. */
@@ -43,6 +44,7 @@ export class CatchUpBatch {
   readonly #previousInterests = new IntervalMap<CatchUpGroup>()
   #hasFullGroup = false
   #bytes = 0
+  #fieldCount = 0
   #lastRevision = 0
   #nextRevision = 0
   #current: SharedEvent | undefined = undefined
@@ -68,6 +70,7 @@ export class CatchUpBatch {
     }
     const field = this.#options.fieldOf(shared, sample.settings.wantsPrevious)
     group.fields.push(field)
+    this.#fieldCount++
     if (field.length > this.#currentBytes) this.#currentBytes = field.length
   }
 
@@ -122,7 +125,7 @@ export class CatchUpBatch {
       const { modRevision } = shared.event
       if (modRevision < this.#nextRevision) continue
       if (modRevision !== this.#lastRevision) {
-        if (this.#bytes >= this.#options.bytesMax) {
+        if (this.#isFull) {
           this.#nextRevision = modRevision
           return false
         }
@@ -132,7 +135,7 @@ export class CatchUpBatch {
       this.#takeOne(shared)
     }
     this.#nextRevision = nextRevision
-    return this.isIncomplete || (this.#bytes < this.#options.bytesMax && !this.#hasFullGroup)
+    return this.isIncomplete || (!this.#isFull && !this.#hasFullGroup)
   }
 
   /** Whether adding this event may read its previous key-value. */
@@ -143,6 +146,10 @@ export class CatchUpBatch {
   /** The revision at which the group's watchers continue. */
   nextOf(group: CatchUpGroup): number {
     return Math.max(group.nextRevision === 0 ? this.#nextRevision : group.nextRevision, group.from)
+  }
+
+  get #isFull(): boolean {
+    return this.#bytes >= this.#options.bytesMax || this.#fieldCount >= BATCH_EVENTS_MAX
   }
 
   #takeOne(shared: SharedEvent): void {

@@ -10,6 +10,7 @@ import type { WatchHistory } from './watch-history.js'
 import {
   CATCH_UP_BYTES_MAX,
   CATCH_UP_EVENTS_MAX,
+  PASSES_PER_READ_MAX,
   READS_PER_RESPONSE_MAX,
   RESPONSE_BUDGET_SHARE,
   RESPONSE_BYTES_MAX,
@@ -22,6 +23,8 @@ import type { WatcherSets } from './watcher-sets.js'
 
 /** Events whose previous key-values share one asynchronous read. */
 const PREVIOUS_CHUNK_EVENTS = 1000
+
+const watchersPerPass = (): number => threshold('watch/watchers-per-pass', WATCHERS_PER_PASS_MAX)
 
 interface CatchUpOptions {
   readonly history: WatchHistory
@@ -57,6 +60,8 @@ export class CatchUp {
   readonly #order = new CatchUpOrder()
   /** The watchers of the read in flight. */
   #reading: ReadonlySet<Watcher> | undefined
+  /** Sends the responses of that read once it has finished, one step in each pass. */
+  #sending: Iterator<void> | undefined
   /** Incremented when the MVCC store is replaced, so that reads of the old one are discarded. */
   #generation = 0
 
@@ -79,6 +84,7 @@ export class CatchUp {
 
   /** Whether `pass` should be called at once. */
   get hasWork(): boolean {
+    if (this.#sending !== undefined) return true
     return this.#watchers.behind.size > 0 && !this.isReading && !this.isPaused
   }
 
@@ -90,21 +96,24 @@ export class CatchUp {
   /** Abandons the read in flight. */
   restart(): void {
     this.#generation++
+    this.#sending = undefined
     this.#reading = undefined
   }
 
   /**
    * Serves up to WATCHERS_PER_PASS_MAX unsynced watchers from the events in memory, and starts a
-   * read of the MVCC store for as many others. Linear in the number of unsynced watchers.
+   * read of the MVCC store for others. Linear in the number of unsynced watchers.
    */
   pass(): void {
+    if (this.#sending !== undefined) {
+      this.#sendSome()
+      return
+    }
     if (this.isPaused) return
     const near: Watcher[] = []
     let far: Watcher[] = []
     const { compactedRevision } = this.#history
-    const countMax = buggify('watch/one-watcher')
-      ? 1
-      : threshold('watch/watchers-per-pass', WATCHERS_PER_PASS_MAX)
+    const countMax = buggify('watch/one-watcher') ? 1 : watchersPerPass()
     let cancelledCount = 0
     for (const watcher of this.#watchers.behind) {
       if (near.length + cancelledCount >= countMax) break
@@ -118,7 +127,8 @@ export class CatchUp {
     }
     if (!this.#maybeServeFromMemory(near) && !this.isReading) far = far.concat(near)
     if (far.length === 0) return
-    this.#readFor(this.#order.choose(far, { span: this.#revisionsMax, countMax }))
+    const limits = { span: this.#revisionsMax, countMax: countMax * PASSES_PER_READ_MAX }
+    this.#readFor(this.#order.choose(far, limits))
   }
 
   /** Returns false if the disk is too slow to read the previous key-values at once. */
@@ -130,7 +140,8 @@ export class CatchUp {
     const mustWait = (shared: SharedEvent): boolean =>
       this.#history.isReadBudgetSpent && batch.readsPrevious(shared)
     if (typeof batch.take(events, this.#revisionNow() + 1, mustWait) === 'number') return false
-    this.#serve(batch)
+    // These are the watchers of one pass, so one step serves them all.
+    this.#serve(batch).next()
     return true
   }
 
@@ -202,11 +213,13 @@ export class CatchUp {
       this.#take(batch, recent.since(from), this.#revisionNow() + 1, () => this.#endRead(batch))
       return
     }
+    // Setting up a batch costs about one read for each pass of watchers.
+    const isWorthContinuing = readCount * watchersPerPass() < (this.#reading?.size ?? 0)
     // If the unsynced watchers have closed meanwhile, there may be no events after those read.
     const mayContinue =
       recent.isKeeping &&
       readCount < threshold('watch/reads-per-response', READS_PER_RESPONSE_MAX) &&
-      !this.#isAnyWaiting(from)
+      (isWorthContinuing || !this.#isAnyWaiting(from))
     if (fromSub > 0 || mayContinue) this.#readFrom(batch, { from, fromSub }, readCount + 1)
     else this.#endRead(batch)
   }
@@ -257,9 +270,15 @@ export class CatchUp {
   }
 
   #endRead(batch: CatchUpBatch | undefined): void {
-    this.#reading = undefined
-    if (batch !== undefined) this.#serve(batch)
+    this.#sending = batch && this.#serve(batch)
+    this.#sendSome()
     if (this.hasWork) this.#onWork()
+  }
+
+  #sendSome(): void {
+    if (this.#sending?.next().done === false) return
+    this.#sending = undefined
+    this.#reading = undefined
   }
 
   #cancelBelow(batch: CatchUpBatch, from: number, compactRevision: number): void {
@@ -272,9 +291,12 @@ export class CatchUp {
     }
   }
 
-  /** Sends the batch to its watchers. Some may have closed or become blocked in the meantime. */
-  #serve(batch: CatchUpBatch): void {
-    const revision = Math.max(this.#revisionNow(), batch.nextRevision - 1)
+  /**
+   * Sends the batch to its watchers, and yields after as many as one pass serves. Some may have
+   * closed or become blocked in the meantime.
+   */
+  *#serve(batch: CatchUpBatch): Generator<void> {
+    let count = 0
     for (const group of batch.groups) {
       // The remaining watchers keep their positions.
       if (this.isPaused) return
@@ -283,6 +305,11 @@ export class CatchUp {
       if (nextRevision === group.from && nextRevision <= this.#revisionNow()) continue
       const content = group.fields.length === 0 ? undefined : contentOfFields(group.fields)
       for (const watcher of group.watchers) {
+        if (count > 0 && count % watchersPerPass() === 0) {
+          yield
+          if (this.isPaused) return
+        }
+        count++
         if (watcher.state !== 'behind' || !this.#permissions.maySee(watcher)) continue
         invariant(watcher.nextRevision === group.from, 'a watcher waits for its batch')
         if (content !== undefined) {
@@ -290,6 +317,7 @@ export class CatchUp {
             this.#watchers.park(watcher)
             continue
           }
+          const revision = Math.max(this.#revisionNow(), batch.nextRevision - 1)
           this.#delivery.sendMany(watcher, content, revision)
         }
         this.#advance(watcher, nextRevision)

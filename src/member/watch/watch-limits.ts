@@ -2,6 +2,10 @@
 
 /** Watchers served by one catch-up pass. */
 export const WATCHERS_PER_PASS_MAX = 512
+/** The watchers of this many passes share a read of the MVCC store. */
+export const PASSES_PER_READ_MAX = 16
+/** Events that one catch-up batch collects for all its responses. A revision may exceed this. */
+export const BATCH_EVENTS_MAX = 512_000
 /** Watchers whose permissions one pass rechecks after a role has changed. */
 export const RECHECKS_PER_PASS_MAX = 512
 /** Distinct revisions in one response while catching up. */
@@ -18,7 +22,7 @@ export const WAITING_BYTES_MAX = 256 * 1024 * 1024
 export const CATCH_UP_BYTES_MAX = 1024 * 1024
 /** Events in one read of the MVCC store. A larger revision is read in parts. */
 export const CATCH_UP_EVENTS_MAX = 5_000
-/** Reads of the MVCC store for one response. It gets only one while other watchers wait. */
+/** Reads of the MVCC store for one response. It gets fewer while other watchers wait. */
 export const READS_PER_RESPONSE_MAX = 100
 /** A revision with this many events would block the event loop, so watchers catch up on it. */
 export const LARGE_REVISION_EVENTS = 100_000

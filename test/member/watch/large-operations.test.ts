@@ -6,6 +6,7 @@ import { WatchHub } from '../../../src/member/watch/watch-hub.js'
 import {
   LARGE_REVISION_EVENTS,
   REMOVALS_PER_PASS_MAX,
+  WATCHERS_PER_PASS_MAX,
 } from '../../../src/member/watch/watch-limits.js'
 import { bytes, NO_LEASE, openFixture, put } from '../../store/backend/store-fixture.js'
 import { setUp } from './setup.js'
@@ -86,4 +87,19 @@ test('the watchers of closed streams are removed in batches, and get no more eve
   expect([hub.streamCount, hub.watcherCount, passCount]).toEqual([0, REMOVALS_PER_PASS_MAX + 2, 1])
   expect([hub.syncSome(0), hub.syncSome(0), hub.watcherCount]).toEqual([true, false, 0])
   expect(clients.flatMap((client) => client.take())).toEqual([])
+})
+
+test('resuming watchers share one read, and are served over several passes without a gap', () => {
+  const { hub, store, put, settle } = setUp()
+  const first = put('a', 'old')
+  const client = new TestClient(hub)
+  const count = 3 * WATCHERS_PER_PASS_MAX
+  for (let at = 0; at < count; at++) client.create({ key: 'a', from: first })
+  client.take()
+  hub.syncSome(0)
+  store.completeReads()
+  expect(hub.eventsSent).toBe(WATCHERS_PER_PASS_MAX)
+  put('a', 'new')
+  settle()
+  expect([store.reads, hub.eventsSent, hub.slowWatcherCount]).toEqual([1, 2 * count, 0])
 })
