@@ -207,7 +207,7 @@ export const idleWatches = (kind) =>
     })
   })
 
-/** An idle member releases its caches within this time, ms. */
+/** How long a member is idle before its memory is measured, ms. */
 const IDLE_MS = 12_000
 
 /** The RSS of a member at the end of a mixed load, and after it has been idle. */

@@ -6,6 +6,7 @@ import { collectGarbage } from '../../runtime/garbage-collection.js'
 import type { HeapGrowthTuner } from '../../runtime/heap-growth.js'
 import type { ServerTimers } from '../lifecycle/server-timers.js'
 import { IdleDetector } from './idle-detector.js'
+import type { MemoryGuard } from './memory-limit.js'
 
 const SAMPLE_INTERVAL_MS = 1000
 /**
@@ -20,6 +21,7 @@ interface IdleReleaseOptions {
     readonly appliedIndex: number
     dropCaches(): void
   }
+  readonly memory: Pick<MemoryGuard, 'isNearLimit'> | undefined
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly timers: Pick<ServerTimers, 'every'>
   /**
@@ -28,9 +30,13 @@ interface IdleReleaseOptions {
   readonly heapRoom: Pick<HeapGrowthTuner, 'setWorking'> | undefined
 }
 
-/** Releases memory to the system when a member becomes idle after startup or after a load. */
+/**
+ * Releases memory to the system when a load has ended near the memory limit. Elsewhere, that is not
+ * worth a pause of 100 ms or more, because a member with a light load counts as idle too.
+ */
 export function releaseMemoryWhenIdle({
   member,
+  memory,
   clock,
   timers,
   heapRoom,
@@ -53,6 +59,7 @@ export function releaseMemoryWhenIdle({
     lastUsed = used
     const begun = detector.sample({ usedMs, entryCount, entryBytes, sinceMs })
     heapRoom?.setWorking(detector.isWorking)
+    if (memory?.isNearLimit !== true) return
     // V8 shrinks the young generation if little was allocated since the last collection.
     if (begun === 'pause') collectGarbage('minor')
     if (begun !== 'rest') return

@@ -42,6 +42,8 @@ const UNCOLLECTED_HEAP_SHARE = 0.9
 const COLLECTED_HEAP_BYTES_MAX = 512 * MEBIBYTE
 /** Above this fraction of the limit, minor collections are forced. */
 const FORCED_GC_SHARE = 0.5
+/** From this share of `pressureBytes` on, releasing memory is worth a pause. */
+const NEAR_PRESSURE_SHARE = 0.8
 /** Memory is sampled immediately after traffic of this fraction of the limit. */
 const SAMPLE_TRAFFIC_SHARE = 1 / 128
 /**
@@ -143,6 +145,11 @@ export class MemoryGuard {
   /** Whether the limit is so small that V8 must save memory at the cost of CPU time. */
   get isTiny(): boolean {
     return this.#limitBytes < TINY_BYTES
+  }
+
+  /** Whether writes are rejected, or soon may be. */
+  get isNearLimit(): boolean {
+    return this.#isShort || this.#lastBytes > this.#pressureBytes * NEAR_PRESSURE_SHARE
   }
 
   get isUnderPressure(): boolean {

@@ -216,7 +216,8 @@ export async function startServer(server: ServerParts): Promise<void> {
     if (server.memory?.isTiny === true) optimizeForSize()
     const heapRoom = server.memory?.isSmall === true ? undefined : tuneHeapGrowth()
     server.closers.add('heap tuning', () => heapRoom?.setWorking(false))
-    releaseMemoryWhenIdle({ member, clock: server.clock, timers: server.timers, heapRoom })
+    const { memory, clock, timers } = server
+    releaseMemoryWhenIdle({ member, memory, clock, timers, heapRoom })
   }
   server.health.setStatus('', 'SERVING')
   // Testcontainers waits for this line of etcd's.
