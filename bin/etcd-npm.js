@@ -9,7 +9,13 @@ const launcher = join(__dirname, 'etcd')
 const execve = Reflect.get(process, 'execve')
 // The shell would drop the options of Node.js, and the channel to a parent that used `fork`.
 const isPlainStart = process.execArgv.length === 0 && process.send === undefined
-if (process.platform === 'linux' && execve !== undefined && isPlainStart && existsSync('/bin/sh')) {
+// `execve` closes inherited descriptors, as in `--config-file /dev/fd/3`.
+const namesDescriptor = [...process.argv, ...Object.values(process.env)].some((word = '') =>
+  /\/(?:dev|proc\/self)\/fd\//.test(word),
+)
+// Yarn Plug'n'Play keeps the package in a ZIP file, which the shell cannot read.
+const canUseShell = isPlainStart && !namesDescriptor && process.versions.pnp === undefined
+if (process.platform === 'linux' && execve !== undefined && canUseShell && existsSync('/bin/sh')) {
   const PATH = `${dirname(process.execPath)}:${process.env.PATH ?? '/usr/bin:/bin'}`
   execve('/bin/sh', ['sh', launcher, ...process.argv.slice(2)], { ...process.env, PATH })
 }

@@ -38,6 +38,26 @@ describe.runIf(process.platform === 'linux')('the installed etcd command', () =>
     expect(run()).toBe('execve' in process ? '131072,a b\n' : ',a b\n')
   })
 
+  test.each([
+    '"$0" --config-file=/dev/fd/3',
+    'ETCD_CONFIG_FILE=/proc/self/fd/3 "$0"',
+  ])('keeps the inherited descriptor of %s', (command) => {
+    const bundle = `console.log(require('node:fs').readlinkSync('/dev/fd/3')); process.exit()`
+    writeFileSync(join(root, 'dist/bundle/etcd.cjs'), bundle)
+    const words = ['-c', `${command} 3</dev/zero`, join(root, 'bin/etcd-npm.js')]
+    // With this setting, allocator.js does not restart the process under a memory limit.
+    const env = { PATH: process.env.PATH, MALLOC_MMAP_THRESHOLD_: '131072' }
+    expect(execFileSync('sh', words, { env, encoding: 'utf8' })).toBe('/dev/zero\n')
+  })
+
+  test("does not use the shell under Yarn Plug'n'Play", () => {
+    writeFileSync(join(root, '.pnp.cjs'), `process.versions.pnp = '3'`)
+    writeFileSync(join(root, 'bin/etcd'), `console.log('run by Node.js')`)
+    const env = { PATH: process.env.PATH, NODE_OPTIONS: '--require ./.pnp.cjs' }
+    const output = execFileSync('bin/etcd-npm.js', { cwd: root, env, encoding: 'utf8' })
+    expect(output).toBe('run by Node.js\n')
+  })
+
   test('is left unchanged in a checkout', () => {
     mkdirSync(join(root, 'src'))
     postinstall()
