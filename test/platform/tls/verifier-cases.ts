@@ -1,5 +1,6 @@
 /** For each check of the certificate verifier, a chain that only this check rejects. */
 import { generateKeyPairSync } from 'node:crypto'
+import { DerValue } from '../../../src/platform/tls/der.js'
 import { type ChainCase, chain } from './chain-cases.js'
 import {
   authority,
@@ -61,6 +62,7 @@ const mapping = (from: string, to: string) => list('551d21', sequence(oid(from),
 const [RSA, ED25519] = [rsa(1024), generateKeyPairSync('ed25519')]
 const RSA_SHA256 = sequence(oid('2a864886f70d01010b'), NULL)
 const SHA1: Parts = { algorithm: sequence(oid('2a8648ce3d0401')), hash: 'sha1' }
+const ED448 = spkiOf(generateKeyPairSync('ed448'))
 const MODULUS = '7f'.repeat(256)
 const POINT = spkiOf(SHARED_KEYS).subarray(-65)
 const LEAF = certificate('app', 'ca0')
@@ -104,6 +106,27 @@ export const VERIFIER_CASES: Readonly<Record<string, Readonly<Record<string, Cha
     'a permitted URI': permits(uri('.etcd'), uri('spiffe://u@a.etcd:1/x%20?%#y')),
     'a permitted mailbox': permits(email('a@etcd'), email('a@ETCD')),
     'a permitted mail domain': permits(email('etcd'), email('a@etcd')),
+    'a relative URI': chain(named(uri('a/b:c'))),
+    'a sibling of an excluded domain': excludes(dns('a.etcd'), dns('b.etcd')),
+    'a wildcard in another domain': excludes(dns('a.etcd'), dns('*.other')),
+    'a wildcard without a domain': excludes(dns('a'), dns('*')),
+    'data after basic constraints': leafWith('551d13', '30000500'),
+    'an unneeded Ed448 CA': sentWith(authority('x', 'x', { spki: ED448 })),
+    'a second root without the limits of the first': {
+      ...chain(),
+      anchors: [authority('ca0', 'ca0', ca(list('551d25', SERVER_AUTH))), authority('ca0')],
+    },
+    "the CA's name with another key": chain({ subject: nameOf('ca0'), spki: spkiOf(RSA) }),
+    "the CA's name and key with another host": chain({
+      subject: nameOf('ca0'),
+      ...named(dns('a')),
+    }),
+    'a policy mapped under any': chain(
+      has(policy(B)),
+      ca(policy(ANY), mapping(A, B), EXPLICIT),
+      {},
+    ),
+    'a mapping without policies': chain({}, ca(mapping(A, ANY)), {}),
     'an opaque URI': chain(named(uri('urn:a:%'))),
     'a URI with an IPv6 address': chain(named(uri('https://[::1]:2379'))),
     'a wildcard': server(dns('*.etcd'), 'A.etcd.'),
@@ -209,17 +232,38 @@ export const VERIFIER_CASES: Readonly<Record<string, Readonly<Record<string, Cha
       ca(policy(A), NO_MAPPING),
       {},
     ),
+    'an inhibited any in a CA': chain(
+      has(policy(A)),
+      ca(policy(ANY)),
+      ca(policy(ANY), EXPLICIT, NO_ANY),
+      {},
+    ),
+    'an inhibited any in a self-issued leaf': chain(
+      { subject: nameOf('ca0'), spki: spkiOf(RSA), ...has(policy(ANY)) },
+      ca(policy(A), EXPLICIT, NO_ANY),
+      {},
+    ),
     'an inhibited any': chain(has(policy(ANY)), ca(policy(A), EXPLICIT, NO_ANY), {}),
   },
   'public key': {
     short: rsaKey('7f'.repeat(128)),
-    Ed448: chain({ spki: spkiOf(generateKeyPairSync('ed448')) }),
+    Ed448: chain({ spki: ED448 }),
     'a negative modulus': rsaKey(`80${MODULUS}`),
   },
-  'malformed public key': { 'the exponent 0': rsaKey(MODULUS, '00') },
+  'malformed public key': {
+    'the exponent 0': rsaKey(MODULUS, '00'),
+    'unused bits': chain({
+      spki: sequence(sequence(oid('2b6570')), der(0x03, hex('01'), Buffer.alloc(31))),
+    }),
+  },
   'NULL parameters': { 'an RSA key': rsaKey(MODULUS, '03', []) },
   'elliptic curve': {
     secp256k1: chain({ spki: spkiOf(curve('secp256k1')) }),
+    'a curve that is no OID': keyed(
+      POINT,
+      oid('2a8648ce3d0201'),
+      der(0x04, hex('2a8648ce3d030107')),
+    ),
     compressed: ecKey(Buffer.concat([hex('02'), POINT.subarray(1, 33)])),
   },
   'failed to parse': { 'a point off its curve': ecKey(Buffer.alloc(65, 4)) },
@@ -258,6 +302,7 @@ export const VERIFIER_CASES: Readonly<Record<string, Readonly<Record<string, Cha
       [
         'x:\t',
         ':a',
+        '%',
         'x://a/%',
         'x:#%',
         'x://%@a',
@@ -289,6 +334,18 @@ export const VERIFIER_CASES: Readonly<Record<string, Readonly<Record<string, Cha
     'an authority key id': leafWith('551d23', '0500'),
     'a distribution point': leafWith('551d1f', '30063004a0020500'),
     'an access method': leafWith('2b06010505070101', '30053003020101'),
+    'a signature': sentWith(
+      sequence(
+        ...DerValue.of(LEAF)
+          .children(0x30)
+          .slice(0, 2)
+          .map(({ raw }) => raw),
+        hex('03020101'),
+      ),
+    ),
+    'an attribute type': chain({
+      subject: sequence(der(0x31, sequence(oid('2a8880808000'), hex('0c00')))),
+    }),
     'an algorithm': chain({ algorithm: sequence(NULL) }),
     'a missing element': leafWith('551d20', '30023000'),
     'a truncated element': leafWith('551d0e', '040200'),
