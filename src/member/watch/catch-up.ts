@@ -319,6 +319,8 @@ export class CatchUp {
           }
           const revision = Math.max(this.#revisionNow(), batch.nextRevision - 1)
           this.#delivery.sendMany(watcher, content, revision)
+          // Unlike a live response, this one can end before the revision in its header.
+          watcher.sentRevision = group.lastRevision
         }
         this.#advance(watcher, nextRevision)
       }

@@ -62,7 +62,7 @@ export class Watcher {
   checkedRound = 0
   /** No event was sent since the last progress notification was due. */
   isQuiet = true
-  /** The revision in the header of its last response with events; 0 before the first. */
+  /** The revision of the last event that it was sent; 0 before the first. */
   sentRevision = 0
   /** Its matching events, while a transaction with several events is being delivered. */
   matched: SharedEvent[] | undefined = undefined

@@ -5,6 +5,7 @@ import { ClientVersionCounts } from '../../../../src/api/v3/client-version-count
 import { LeaderGuard } from '../../../../src/api/v3/leader-guard.js'
 import type { ServiceContext } from '../../../../src/api/v3/method.js'
 import { watchMethods } from '../../../../src/api/v3/watch/watch-service.js'
+import { revision } from '../../../../src/base/ids.js'
 import type { RequestListener } from '../../../../src/ports/rpc.js'
 import { WatchCreateRequest, WatchRequest, WatchResponse } from '../../../../src/wire/rpc.js'
 import { setUp } from '../../../member/watch/setup.js'
@@ -12,7 +13,7 @@ import { OPEN_ACCESS } from '../open-access.js'
 import { PlayedCall } from '../played-call.js'
 
 function begin(metadata: Readonly<Record<string, string>> = {}) {
-  const { hub, put } = setUp()
+  const { hub, put, settle } = setUp()
   const auth = { isEnabled: false }
   const member = { hub, auth, isServing: true, isLearner: false, leaderId: 1n, currentRevision: 0 }
   const beforeMove: (() => void)[] = []
@@ -32,7 +33,7 @@ function begin(metadata: Readonly<Record<string, string>> = {}) {
   const listener = method.handle(call)
   const createRequest = WatchCreateRequest.create({ key: Buffer.from('a') })
   listener.onRequest(WatchRequest.create({ createRequest }))
-  return { hub, put, member, guard, call, listener, beforeMove }
+  return { hub, put, settle, member, guard, call, listener, beforeMove }
 }
 
 test('events continue after a half-close, until the client cancels', () => {
@@ -69,4 +70,19 @@ test.each([
   member.currentRevision = (call.responses[0]?.header?.revision ?? 0) + keys.length
   for (const send of beforeMove) send()
   expect(call.responses.map(({ events }) => events.length)).toEqual(sent)
+})
+
+test.each([
+  ['b', [0, 1, 0]],
+  ['c', [0, 1]],
+])('a moved watch of %s that has caught up gets progress only past its last event', (key, sent) => {
+  const { put, settle, member, call, listener, beforeMove } = begin()
+  const startRevision = revision(put('b', '1'))
+  member.currentRevision = put('c', '1')
+  const createRequest = WatchCreateRequest.create({ key: Buffer.from(key), startRevision })
+  listener.onRequest(WatchRequest.create({ createRequest }))
+  settle()
+  for (const send of beforeMove) send()
+  const responses = call.responses.filter(({ watchId }) => Number(watchId) === 1)
+  expect(responses.map(({ events }) => events.length)).toEqual(sent)
 })
