@@ -61,6 +61,7 @@ export class WatchStream {
   #isEnded = false
   #progressTimer: NodeJS.Timeout | undefined
   #awaitsProgress = false
+  #isProgressQueued = false
 
   constructor(options: WatchStreamOptions) {
     this.#options = options
@@ -93,6 +94,12 @@ export class WatchStream {
   /** Requests an `onProgress` call for an active watcher. */
   requestProgress(watcher: Watcher): void {
     this.#wantProgress.add(watcher)
+    // One request serves all watches, and makes the server check each of them.
+    if (this.#isProgressQueued) return
+    this.#isProgressQueued = true
+    void this.#sent.then(() => {
+      this.#isProgressQueued = false
+    })
     this.#send({ progressRequest: {} }).catch(() => undefined)
   }
 

@@ -1,5 +1,5 @@
 /** Tests many watches of one client, against an in-process member with a low stream limit. */
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { revision } from '../../../src/base/ids.js'
 import { Calls } from '../../../src/client/calls.js'
 import { METHODS } from '../../../src/client/methods.js'
@@ -126,6 +126,20 @@ test('a progress notification goes only to the watch that requested it', async (
   }
   await client.put('y', '')
   expect(await keysOf(two, 1)).toEqual(['y'])
+})
+
+test('concurrent progress requests of a stream are sent as one', async () => {
+  const watches = ['p', 'q', 'r'].map((key) => client.rpc.watch({ key: utf8(key) }))
+  await Promise.all(watches.map((watch) => watch.created()))
+  const encode = vi.spyOn(METHODS.watch.request, 'encode')
+  onTestFinished(() => encode.mockRestore())
+  const readers = watches.map((watch) => watch[Symbol.asyncIterator]())
+  for (const round of [1, 2]) {
+    await Promise.all(watches.map((watch) => watch.requestProgress()))
+    await Promise.all(readers.map((reader) => reader.next()))
+    expect(encode.mock.calls.filter(([request]) => request.progressRequest)).toHaveLength(round)
+  }
+  for (const watch of watches) watch.cancel()
 })
 
 test('watches beyond the per-stream limit use further streams', async () => {

@@ -35,6 +35,8 @@ export class ProgressRequest<Watch extends WatchProgress> {
   readonly #options: ProgressRequestOptions<Watch>
   /** The header of the cluster at the pending request. */
   #header: rpc.ResponseHeader | undefined
+  /** The watches that were behind at the last scan. `check` runs once for each that catches up. */
+  #behind: Watch[] = []
   #timer: NodeJS.Timeout | undefined
 
   constructor(options: ProgressRequestOptions<Watch>) {
@@ -53,18 +55,24 @@ export class ProgressRequest<Watch extends WatchProgress> {
   cancel(): void {
     clearTimeout(this.#timer)
     this.#header = undefined
+    this.#behind = []
   }
 
   /** Responds if a request is pending and all watches have reached its revision. */
   check(): void {
     const header = this.#header
     if (header === undefined) return
-    for (const watch of this.#options.watches()) if (isBehind(watch, header)) return
+    this.#behind.length = this.#behind.findLastIndex((watch) => isBehind(watch, header)) + 1
+    if (this.#behind.length === 0)
+      this.#behind = [...this.#options.watches()].filter((watch) => isBehind(watch, header))
+    if (this.#behind.length > 0) return
     this.cancel()
     this.#respond(header)
   }
 
   #attempt(count: number): void {
+    // Scan again, because a cancelled watch never catches up.
+    this.#behind = []
     this.check()
     const header = this.#header
     if (header === undefined) return
