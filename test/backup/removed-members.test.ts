@@ -97,6 +97,20 @@ test('members that replaced each other form one timeline without a shared entry'
   expect(await restore('earlier', '--to-time', firstEnd)).toContain('"revision": 4,')
 })
 
+test('a restore to a revision between two members names the snapshot that has it', async () => {
+  const { world, run, start } = setup()
+  const { cluster, first } = await start(2)
+  const successor = await replace(cluster, first)
+  await cluster.write('key', 'between')
+  await run(cluster, 1)
+  const flags = ['--to-revision', '5', '--data-dir', join(world.directory, 'restored')]
+  const restore = (path: string) => etcdutl('snapshot', 'restore', path, ...flags)
+  const { log } = await restore(join(world.backupDir, `etcd-${successor.id}`))
+  const [, snapshot = ''] = /restore (.+\.db) with/.exec(log.split('compacted').at(-1) ?? '') ?? []
+  expect(snapshot, log).toContain(successor.id)
+  expect((await restore(snapshot)).code).toBe(0)
+})
+
 test('a member of another cluster with a removed id keeps its files and its timeline', async () => {
   const { run, start, filesOf, timelines } = setup()
   const other = await start(1)

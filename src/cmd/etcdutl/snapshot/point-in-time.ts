@@ -18,6 +18,7 @@ import {
   type Point,
   pointText,
   rangesOf,
+  usableSnapshots,
 } from '../../../backup/restorable-ranges.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
 import type { Log } from '../../../ports/log.js'
@@ -146,7 +147,7 @@ function reportLoss(
   loss: string,
   { reader, timeline }: TimelineSource,
   reached: Point,
-  { acceptsDataLoss }: RestoreOptions,
+  { acceptsDataLoss, toRevision }: RestoreOptions,
   log: Log,
 ): void {
   const newer = [
@@ -168,8 +169,16 @@ function reportLoss(
   const resumes = next === undefined ? '' : `, and resume at ${pointText(next.from)}`
   const text = `${loss}: the backups end at ${pointText(reached)}${resumes}`
   if (acceptsDataLoss !== true) {
+    const later = usableSnapshots(timeline, reader.unusable).find(
+      ({ revision }) => toRevision > 0 && revision > toRevision,
+    )
+    const fromHistory =
+      later === undefined
+        ? ''
+        : `. If revision ${toRevision} was not compacted yet, restore ` +
+          `${reader.pathOf(later.store)} with the same --to-revision to get its keys`
     throw new CommandFailure(
-      `${text}. To restore revision ${reached.revision} instead, add --accept-data-loss`,
+      `${text}. To restore revision ${reached.revision} instead, add --accept-data-loss${fromHistory}`,
     )
   }
   log.warn('restoring an earlier state, as --accept-data-loss allows', { reason: text })
