@@ -149,6 +149,7 @@ export function handleAppendEntries(raft: Raft, message: RaftMessage): void {
 }
 
 export function handleHeartbeat(raft: Raft, message: RaftMessage): void {
+  raft.onLeaderHeartbeat()
   raft.log.commitTo(message.commit)
   raft.send({ type: 'MsgHeartbeatResp', to: message.from, context: message.context })
 }

@@ -73,6 +73,7 @@ export class Raft {
   /** Ticks since a leader's last heartbeat. */
   heartbeatElapsed = 0
   randomizedElectionTimeoutTicks = 0
+  #isRollbackRepaired = false
 
   constructor(config: CheckedConfig) {
     this.id = config.id
@@ -212,10 +213,21 @@ export class Raft {
     return { term: this.log.lastTerm(), index: this.log.lastIndex() }
   }
 
-  /** The configured rollback, until the log has caught up with it. */
+  /**
+   * The configured rollback, until the log has an entry of a later term. Reaching the reported
+   * entry is not enough, because the member may have acknowledged further ones.
+   */
   pendingRollback(): Rollback | undefined {
     const { rollback } = this.config
-    return rollback && isAfter(rollback, this.lastPosition()) ? rollback : undefined
+    if (rollback === undefined || this.#isRollbackRepaired) return undefined
+    return this.log.lastTerm() <= rollback.term ? rollback : undefined
+  }
+
+  /** A rollback also ends if the leader that reported it has refilled the log in the same term. */
+  onLeaderHeartbeat(): void {
+    const { rollback } = this.config
+    if (rollback?.term === this.term && !isAfter(rollback, this.lastPosition()))
+      this.#isRollbackRepaired = true
   }
 
   /** Whether this member may lead: a voter of a configuration that it knows. */

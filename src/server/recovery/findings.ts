@@ -1,6 +1,6 @@
 /** What the inspection of a data directory hands to the plan. */
 
-import { isAfter, type Rollback } from '../../core/raft/rollback.js'
+import type { Rollback } from '../../core/raft/rollback.js'
 import { IMPORTED_DATABASE } from '../../store/backend/engine-names.js'
 import type { WalPosition } from '../../store/wal/replay.js'
 import type { Entry } from '../../wire/raftpb.js'
@@ -89,9 +89,9 @@ type Forcing = Readonly<{ forceNewCluster: boolean }>
 export const beginsNewCluster = (findings: Findings, { forceNewCluster }: Forcing): boolean =>
   forceNewCluster || importsNewDatabase(findings)
 
-/** The rollback that must restrict this member's vote, because its WAL has not caught up. */
+/** The rollback that must restrict this member's vote, because its WAL has no later term. */
 export function pendingRollback(findings: Findings, settings: Forcing): Rollback | undefined {
   const { rollback, wal } = findings
   if (wal.kind !== 'intact' || beginsNewCluster(findings, settings)) return undefined
-  return rollback && isAfter(rollback, wal.entries.at(-1) ?? wal.record) ? rollback : undefined
+  return rollback && (wal.entries.at(-1) ?? wal.record).term <= rollback.term ? rollback : undefined
 }

@@ -86,3 +86,15 @@ test.each([
   node.step(append(ofTerm, 9))
   expect(node.ready().messages).toMatchObject([{ reject: true, rejectHint: hint }])
 })
+
+test.each([
+  ['a later leader, which may have more to send', 4, false],
+  ['the leader that reported it', 3, true],
+])('the vote after the reported entry has come from %s', (_, ofTerm, isGranted) => {
+  const node = createNode({ rollback: { ...ROLLBACK, index: logIndex(5) } })
+  node.step(append(ofTerm, 4, [entry(5, 3)]))
+  node.step(Message.create({ type: 'MsgHeartbeat', from: LEADER, to: SELF, term: term(ofTerm) }))
+  const last = { logTerm: term(3), index: logIndex(5) }
+  node.step(Message.create({ type: 'MsgVote', from: OTHER, to: SELF, term: term(5), ...last }))
+  expect(node.ready().messages.find(({ to }) => to === OTHER)?.reject).toBe(!isGranted)
+})
