@@ -91,7 +91,7 @@ export class Calls {
     request: Request,
     options: CallOptions,
   ): Promise<Response> {
-    if (this.#tokens !== undefined) await this.#logIn(this.#tokens, options)
+    if (this.#tokens !== undefined) await this.#logIn(request, options)
     const deadline = deadlineOf(options)
     const { untilMs, signal } = deadline
     const { network } = this.#options
@@ -103,7 +103,7 @@ export class Calls {
       const sinceMs = monotonicMs()
       try {
         if (network !== undefined) this.#tokens?.onOutage(await network.connected(deadline))
-        const token = await withDeadline(deadline, this.#tokens?.current())
+        const token = await withDeadline(deadline, this.#tokenFor(request))
         return await this.#options.channel.unary(method, request, {
           ...this.#channelOptions(options, token),
           isIdempotent: isRepeatable,
@@ -120,12 +120,17 @@ export class Calls {
     }
   }
 
+  #tokenFor(request: unknown): Promise<string> | undefined {
+    const isLocalRead = (request as { serializable?: unknown } | undefined)?.serializable === true
+    return isLocalRead ? this.#tokens?.latest() : this.#tokens?.current()
+  }
+
   /** As in etcd's client, a login has its own timeout. */
-  async #logIn(tokens: Tokens, { timeoutMs, signal }: CallOptions): Promise<void> {
+  async #logIn(request: unknown, { timeoutMs, signal }: CallOptions): Promise<void> {
     const isBounded = this.#options.loginTimeoutMs !== undefined
     try {
       const deadline = deadlineOf({ timeoutMs: isBounded ? undefined : timeoutMs, signal })
-      await withDeadline(deadline, tokens.current())
+      await withDeadline(deadline, this.#tokenFor(request))
     } catch (thrown) {
       const error = ClientError.from(thrown)
       this.#report(METHODS.authenticate.path, 0, error)
@@ -145,7 +150,7 @@ export class Calls {
       const token = await this.#streamToken(deadlineOf(bounded))
       return this.#options.channel.stream(method, {
         ...this.#channelOptions(bounded, token),
-        ...(onSilent && { onSilent }),
+        ...(onSilent && this.#options.network && { onSilent }),
       })
     }
     return streamOf(open(), () => ended.abort())

@@ -30,6 +30,7 @@ export class Tokens {
   #fetchedMs = 0
   /** When the current token arrived, if it is a simple one. */
   #simpleSinceMs: number | undefined
+  #latest: Promise<string> | undefined
 
   constructor(authenticate: () => Promise<string>) {
     this.#authenticate = authenticate
@@ -39,6 +40,11 @@ export class Tokens {
   current(): Promise<string> {
     this.#fetching ??= this.#fetch()
     return this.#fetching
+  }
+
+  /** Like `current`, but logs in only after a rejection, because a login needs a quorum. */
+  latest(): Promise<string> {
+    return this.#latest ?? this.current()
   }
 
   /** Whether the token of a stream that was opened at `openedMs` may have expired. */
@@ -58,6 +64,7 @@ export class Tokens {
    */
   isRejected(message: string, sinceMs: number): boolean {
     if (!STALE.has(message)) return false
+    this.#latest = undefined
     // Concurrent rejections cause only one login.
     if (this.#fetchedMs <= sinceMs) this.#fetching = undefined
     return true
@@ -77,6 +84,7 @@ export class Tokens {
     const fetching = this.#authenticate().then(
       (token) => {
         if (SIMPLE_TOKEN.test(token)) this.#simpleSinceMs = monotonicMs()
+        this.#latest = Promise.resolve(token)
         return token
       },
       (thrown: unknown) => {
