@@ -97,7 +97,7 @@ export interface Disk {
   list(directory: string): readonly string[]
   /** Creates a directory with its missing parents (mode 0700); succeeds when it exists. */
   makeDirectory(path: string): void
-  /** Replaces `to` when it exists and is a file or an empty directory. */
+  /** Replaces `to` if it is a closed file. On Windows, a directory must have no open file. */
   rename(from: string, to: string): void
   /** The same, off the main thread. */
   renameAsync(from: string, to: string, done: DiskDone): void

@@ -72,6 +72,8 @@ function standardSink(descriptor: 1 | 2, { lagBytes = 0 }: FileOptions): LogSink
 }
 
 function fileSink(path: string, { rotation, lagBytes = 0 }: FileOptions): LogSink {
+  // Windows would open a directory, and fail each write.
+  if (IS_WINDOWS && statPath(path)?.isDirectory()) throw new Error(`open ${path}: is a directory`)
   const target = { path, rotation }
   const direct = createFileWriter(target)
   try {

@@ -5,6 +5,7 @@ import { CopyDetector } from '../../platform/fs/copy-detector.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { RetainingDisk } from '../../platform/fs/retaining-disk.js'
 import { RetentionPolicy } from '../../platform/fs/retention-policy.js'
+import { IS_WINDOWS } from '../../platform/operating-system.js'
 import type { Clock } from '../../ports/clock.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
@@ -47,7 +48,8 @@ export function createCopyProtection(
     disk,
     backendPolicy: new RetentionPolicy(member, { detector, nowMs }),
     start: () => {
-      detector.start()
+      // Windows can neither copy LevelDB's lock file nor remove a second link to its open log.
+      if (!IS_WINDOWS) detector.start()
       timers.every(RELEASE_INTERVAL_MS, () => {
         // Poll on an idle member too: a listing is timed from the poll that detects it.
         detector.poll()

@@ -1,5 +1,5 @@
 import { availableParallelism, cpus } from 'node:os'
-import { join } from 'node:path'
+import { join, normalize } from 'node:path'
 import { goDuration } from '../../base/format/go-duration.js'
 import { idToHex } from '../../base/ids.js'
 import { GIT_SHA, PROJECT_VERSION, SERVER_VERSION } from '../../base/version.js'
@@ -82,7 +82,7 @@ export function memberFields({
  */
 export function startingFields(config: ServerConfig): LogFields {
   const memberDir = join(config.dataDir, 'member')
-  const isDedicated = config.walDir !== join(memberDir, 'wal')
+  const isDedicated = normalize(config.walDir) !== join(memberDir, 'wal')
   return {
     'etcd-version': SERVER_VERSION,
     'etcd-server-version': PROJECT_VERSION,
