@@ -18,7 +18,7 @@ const documents = [
   ...readdirSync(root).filter((name) => name.endsWith('.md')),
   ...readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
-    .map((name) => join('docs', name)),
+    .map((name) => `docs/${name.replaceAll('\\', '/')}`),
 ].map((name) => ({ name, text: readFileSync(join(root, name), 'utf8') }))
 
 /** Flags of other programs that the documents mention. */

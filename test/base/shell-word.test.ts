@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import { bytesFromText } from '../../src/base/bytes/byte-text.js'
 import { positional, shellCommand } from '../../src/base/format/shell-word.js'
 import { visibleJson, visibleText } from '../../src/base/format/visible-text.js'
+import { unixTest } from '../support/systems.js'
 
 const TEXTS = [
   ...[
@@ -24,14 +25,14 @@ const TEXTS = [
   ...["\x1b[8m'\\", '\n1', '\x7f', '\u009b2J', '\u202eabc', '\udcffa', '\u{e0001}'],
 ]
 
-test('bash reads each quoted word back', () => {
+unixTest('bash reads each quoted word back', () => {
   const line = shellCommand(TEXTS)
   expect(visibleText(line)).toBe(line)
   const output = execFileSync('bash', ['--norc', '-c', `printf '%s\\0' ${line}`])
   expect(output).toEqual(Buffer.from(bytesFromText(`${TEXTS.join('\0')}\0`)))
 })
 
-test('a shell without the dollar form still reads one word', () => {
+unixTest('a shell without the dollar form still reads one word', () => {
   const line = shellCommand(["\x1b'; echo injected; '"])
   expect(execFileSync('sh', ['-c', `set -- ${line}; echo $#`], { encoding: 'utf8' })).toBe('1\n')
 })

@@ -6,7 +6,8 @@ import { once } from 'node:events'
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect } from 'vitest'
+import { linuxTest } from '../support/systems.js'
 
 const ROOT = resolve(import.meta.dirname, '..', '..')
 const SHELL = '/bin/sh'
@@ -48,7 +49,7 @@ function launch(program: string, environment: NodeJS.ProcessEnv = {}, input?: st
   return { process: child, output: text(child.stdout), end: once(child, 'exit') }
 }
 
-test('names the member as the main process once it serves', async () => {
+linuxTest('names the member as the main process once it serves', async () => {
   const launched = launch(`echo "$$"; ${SERVES}`)
   expect(await launched.end).toEqual([0, null])
   const call = readFileSync(calls, 'utf8')
@@ -58,18 +59,18 @@ test('names the member as the main process once it serves', async () => {
   expect(Number(member)).not.toBe(launched.process.pid)
 })
 
-test('gives the member its arguments, standard input and output', async () => {
+linuxTest('gives the member its arguments, standard input and output', async () => {
   const { output, end } = launch('read -r line; echo "$1, $line"; exit 3', {}, 'a line\n')
   expect(await output).toBe('an argument, a line\n')
   expect(await end).toEqual([3, null])
 })
 
-test('exits with the signal that killed the member', async () => {
+linuxTest('exits with the signal that killed the member', async () => {
   expect(await launch('kill -s KILL $$').end).toEqual([null, 'SIGKILL'])
   expect(await launch('kill -s TERM $$').end).toEqual([null, 'SIGTERM'])
 })
 
-test('forwards signals during startup, and waits for the member to exit', async () => {
+linuxTest('forwards signals during startup, and waits for the member to exit', async () => {
   const launched = launch(
     'trap "echo in order; exit 5" TERM; echo started; while :; do sleep 0.1; done',
   )
@@ -79,7 +80,7 @@ test('forwards signals during startup, and waits for the member to exit', async 
   expect(await launched.output).toBe('started\nin order\n')
 })
 
-test.each([
+linuxTest.each([
   ['in a container', { container: 'podman' }],
   ['under a script that systemd started', { SYSTEMD_EXEC_PID: '1' }],
   ['where systemd-notify is missing', { PATH: '/nowhere' }],

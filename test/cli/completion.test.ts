@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import { completionScript, offerFor } from '../../src/cli/completion.js'
 import { candidateLines } from '../../src/cli/completion-commands.js'
 import { etcdctl } from '../../src/cmd/etcdctl/program.js'
+import { unixTest } from '../support/systems.js'
 
 const offered = (line: string) => {
   const offer = offerFor(etcdctl, line.split(' '))
@@ -27,7 +28,7 @@ test.each([
   expect(offered(line)).toEqual(words)
 })
 
-test('bash receives the candidates, quoted where needed', () => {
+unixTest('bash receives the candidates, quoted where needed', () => {
   const script = `
     etcdctl() { printf 'a b\\thelp\\nab\\t\\n'; }
     ${completionScript('etcdctl', 'bash')}

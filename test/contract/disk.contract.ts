@@ -150,9 +150,9 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
       onDisk(({ disk, root }) => {
         disk.makeDirectory(`${root}/d/e`)
         disk.makeDirectory(`${root}/d/e`)
-        for (const file of ['b', 'B', 'a']) disk.open(`${root}/d/${file}`, DURABLE).close()
+        for (const file of ['b', 'C', 'a']) disk.open(`${root}/d/${file}`, DURABLE).close()
         disk.syncDirectory(`${root}/d`)
-        expect(disk.list(`${root}/d`)).toEqual(['B', 'a', 'b', 'e'])
+        expect(disk.list(`${root}/d`)).toEqual(['C', 'a', 'b', 'e'])
         expect(disk.stat(`${root}/d`)?.kind).toBe('directory')
         disk.removeTree(`${root}/d`)
         disk.removeTree(`${root}/d`)
@@ -162,7 +162,7 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
     )
 
     test(
-      'a rename replaces a file or an empty directory, and moves what a directory holds',
+      'a rename replaces a file, and moves what a directory holds',
       onDisk(async ({ disk, root }) => {
         const file = disk.open(`${root}/a`, DURABLE)
         await written(file, 'one', 0)
@@ -172,11 +172,10 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
         file.close()
         expect(textOf(disk.read(`${root}/b`))).toBe('onetwo')
         disk.makeDirectory(`${root}/d`)
-        disk.makeDirectory(`${root}/empty`)
         disk.rename(`${root}/b`, `${root}/d/c`)
-        disk.rename(`${root}/d`, `${root}/empty`)
-        expect(disk.list(root)).toEqual(['empty'])
-        expect(textOf(disk.read(`${root}/empty/c`))).toBe('onetwo')
+        disk.rename(`${root}/d`, `${root}/moved`)
+        expect(disk.list(root)).toEqual(['moved'])
+        expect(textOf(disk.read(`${root}/moved/c`))).toBe('onetwo')
       }),
     )
 

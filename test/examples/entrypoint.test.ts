@@ -3,7 +3,8 @@
 import { spawnSync } from 'node:child_process'
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect } from 'vitest'
+import { linuxTest } from '../support/systems.js'
 
 const ROOT = resolve(import.meta.dirname, '..', '..')
 const DEFAULTS = {
@@ -34,7 +35,7 @@ function run(words: readonly string[], variables: Readonly<Record<string, string
   return { words: first, variables: Object.fromEntries(pairs), stderr }
 }
 
-test.each([
+linuxTest.each([
   [[], ''],
   [['--name', 'one'], '--name one'],
   [['etcd', '--name=one'], '--name=one'],
@@ -43,11 +44,11 @@ test.each([
   expect(run(words)).toEqual({ words: shown, variables: DEFAULTS, stderr: '' })
 })
 
-test('runs other programs unchanged', () => {
+linuxTest('runs other programs unchanged', () => {
   expect(run(['echo', 'hello', 'etcd'])).toEqual({ words: 'hello etcd', variables: {}, stderr: '' })
 })
 
-test.each([
+linuxTest.each([
   ['a flag', ['--listen-client-urls', 'http://0.0.0.0:4001'], {}],
   ['a flag in one word', ['-listen-client-urls=http://0.0.0.0:4001'], {}],
   ['a variable', [], { ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:4001' }],
@@ -61,23 +62,26 @@ test.each([
   })
 })
 
-test('listens with TLS if there is a certificate, and on a reachable peer URL if one is advertised', () => {
-  const words = ['--cert-file', 'a.pem', '--auto-tls', '--peer-auto-tls']
-  const peers = { ETCD_INITIAL_ADVERTISE_PEER_URLS: 'https://one:2380' }
-  expect(run(words, peers).variables).toEqual({
-    ...peers,
-    ETCD_ADVERTISE_CLIENT_URLS: 'https://localhost:2379',
-    ETCD_DATA_DIR: '/data/etcd',
-    ETCD_LISTEN_CLIENT_URLS: 'https://0.0.0.0:2379',
-    ETCD_LISTEN_PEER_URLS: 'https://0.0.0.0:2380',
-  })
-})
+linuxTest(
+  'listens with TLS if there is a certificate, and on a reachable peer URL if one is advertised',
+  () => {
+    const words = ['--cert-file', 'a.pem', '--auto-tls', '--peer-auto-tls']
+    const peers = { ETCD_INITIAL_ADVERTISE_PEER_URLS: 'https://one:2380' }
+    expect(run(words, peers).variables).toEqual({
+      ...peers,
+      ETCD_ADVERTISE_CLIENT_URLS: 'https://localhost:2379',
+      ETCD_DATA_DIR: '/data/etcd',
+      ETCD_LISTEN_CLIENT_URLS: 'https://0.0.0.0:2379',
+      ETCD_LISTEN_PEER_URLS: 'https://0.0.0.0:2380',
+    })
+  },
+)
 
-test('a configuration file disables all defaults', () => {
+linuxTest('a configuration file disables all defaults', () => {
   expect(run(['--config-file', 'etcd.yml']).variables).toEqual({})
 })
 
-test("the Dockerfile has the package's version", () => {
+linuxTest("the Dockerfile has the package's version", () => {
   const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
   const dockerfile = readFileSync(join(ROOT, 'examples', 'Dockerfile'), 'utf8')
   expect(dockerfile).toContain(`image.version="${version}"`)

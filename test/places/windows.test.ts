@@ -14,7 +14,7 @@ import { Etcd } from '../../src/server/etcd.js'
 import { Authority } from '../interop/support/certificates.js'
 import { endingOf } from '../interop/support/member-process.js'
 import { freePort } from '../interop/support/ports.js'
-import { CHECKOUT, NPM, type WindowsProcess, Wine } from './support/wine.js'
+import { CHECKOUT, NODE, NPM, type WindowsProcess, Wine } from './support/wine.js'
 
 vi.setConfig({ testTimeout: 1_800_000, hookTimeout: 900_000 })
 const SLOW = { timeout: 600_000, interval: 500 }
@@ -125,7 +125,7 @@ test('Ctrl+C stops a member, whose data moves between Linux and Windows', async 
   const { url, flags, dataDir } = await plan('moved')
   await swapOnLinux(dataDir, 'Linux')
   const member = await ready(
-    wine.start((log) => ['node', 'bin\\etcd', ...flags, '--log-outputs', log]),
+    wine.start((log) => [NODE, 'bin\\etcd', ...flags, '--log-outputs', log]),
   )
   expect(await clientOf(url).get('key')).toMatchObject({ value: 'Linux' })
   await clientOf(url).put('key', 'Windows')

@@ -2,8 +2,9 @@
 // Method: a channel from this thread to itself, real sockets, and a response that only the receiver
 // can send.
 import { connect, createServer, type Server, type Socket } from 'node:net'
-import { afterEach, expect, test } from 'vitest'
+import { afterEach, expect } from 'vitest'
 import { receiveSockets, SocketChannel } from '../../src/runtime/socket-transfer.js'
+import { unixTest } from '../support/systems.js'
 
 const open: { destroy(): void }[] = []
 const servers: Server[] = []
@@ -54,7 +55,7 @@ async function askThrough(
   )
 }
 
-test('each socket arrives with its id, and the receiver can respond on it', async () => {
+unixTest('each socket arrives with its id, and the receiver can respond on it', async () => {
   const line = await openLine((id, socket) => {
     if (socket === undefined || id !== 0xffff_0000 + (socket.remotePort ?? 0)) {
       socket?.end('wrong id')
@@ -68,7 +69,7 @@ test('each socket arrives with its id, and the receiver can respond on it', asyn
   expect(await askThrough(line, texts)).toEqual(texts.map((text) => `received ${text}`))
 })
 
-test('a closed channel accepts no socket, and leaves it open', async () => {
+unixTest('a closed channel accepts no socket, and leaves it open', async () => {
   const line = await openLine(() => undefined)
   line.close()
   const server = createServer()

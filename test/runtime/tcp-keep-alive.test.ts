@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, Socket } from 'node:net'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { enableKeepAlive, ProbePacer } from '../../src/runtime/tcp-keep-alive.js'
+import { linuxTest } from '../support/systems.js'
 
 afterEach(() => void vi.useRealTimers())
 
@@ -29,18 +30,21 @@ test('the pacer enables keep-alive for less than a second in every 15 s, until t
   expect(vi.getTimerCount()).toBe(0)
 })
 
-test('a dialed socket is set up once it is connected, and never with the default interval', async () => {
-  const server = createServer((accepted) => accepted.destroy()).listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1')
-  onTestFinished(() => {
-    socket.destroy()
-    server.close()
-  })
-  const hasInterval = socket.setKeepAlive.length === 4
-  const setKeepAlive = vi.spyOn(socket, 'setKeepAlive')
-  enableKeepAlive(socket)
-  expect(setKeepAlive).not.toHaveBeenCalled()
-  await once(socket, 'connect')
-  expect(setKeepAlive.mock.calls).toEqual([hasInterval ? [true, 30_000, 15_000, 10] : [false]])
-})
+linuxTest(
+  'a dialed socket is set up once it is connected, and never with the default interval',
+  async () => {
+    const server = createServer((accepted) => accepted.destroy()).listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    const socket = connect((server.address() as AddressInfo).port, '127.0.0.1')
+    onTestFinished(() => {
+      socket.destroy()
+      server.close()
+    })
+    const hasInterval = socket.setKeepAlive.length === 4
+    const setKeepAlive = vi.spyOn(socket, 'setKeepAlive')
+    enableKeepAlive(socket)
+    expect(setKeepAlive).not.toHaveBeenCalled()
+    await once(socket, 'connect')
+    expect(setKeepAlive.mock.calls).toEqual([hasInterval ? [true, 30_000, 15_000, 10] : [false]])
+  },
+)

@@ -5,6 +5,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import { cachedDataVersionTag, GCProfiler, setFlagsFromString } from 'node:v8'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { unixTest } from '../support/systems.js'
 
 async function listening() {
   const server = createServer().listen(0, '127.0.0.1')
@@ -81,7 +82,7 @@ describe.each([false, true])('with ETCD_RUNTIME_TUNING=%s', (isEnabled) => {
     expect(tuneHeapGrowth() !== undefined).toBe(isEnabled)
   })
 
-  test('a child process holds a listening socket only with tuning', async () => {
+  unixTest('a child process holds a listening socket only with tuning', async () => {
     const { BacklogKeeper } = await import('../../src/runtime/backlog-keeper.js')
     const server = await listening()
     const keeper = BacklogKeeper.hold(server)

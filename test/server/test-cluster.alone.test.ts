@@ -2,9 +2,10 @@
 // is bound to the real timers, is loaded after the timers have been faked.
 import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { dirname } from 'node:path'
+import { join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
 import { METHODS } from '../../src/client/methods.js'
+import { socketTmpdir } from '../../src/platform/sockets/local-socket.js'
 
 const load = (): typeof import('../../src/index.js') =>
   createRequire(import.meta.url)('../../dist/bundle/index.cjs')
@@ -26,7 +27,8 @@ test('a cluster starts, restarts a member and stops while time is faked', async 
   expect(lease.lost.aborted).toBe(false)
   expect(vi.getTimerCount()).toBe(0)
   const { members } = await etcd.rpc.call(METHODS.memberList, {})
-  const directory = dirname(new URL(members[0]?.peerURLs[0] ?? '').pathname)
+  const name = /etcd-test-\w+/.exec(members[0]?.peerURLs[0] ?? '')?.[0]
+  const directory = join(socketTmpdir(), String(name))
   expect(existsSync(directory)).toBe(true)
   await cluster[Symbol.asyncDispose]()
   expect(existsSync(directory)).toBe(false)

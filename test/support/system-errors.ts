@@ -19,13 +19,19 @@ export const SYSTEM_ERRORS = [
 ] as const
 export type SystemErrorName = (typeof SYSTEM_ERRORS)[number]
 
+/** On Windows, libuv has numbers of its own. It has none for EDQUOT, so that one is Linux's. */
+function errnoOf(name: keyof typeof constants.errno): number {
+  const known = [...getSystemErrorMap()].find(([, [code]]) => code === name)
+  return known?.[0] ?? -(constants.errno[name] ?? 122)
+}
+
 /** The error of an asynchronous call of node:fs. Calls that take a descriptor have no `path`. */
 export function systemError(
   name: SystemErrorName,
   syscall = 'write',
   path?: string,
 ): NodeJS.ErrnoException {
-  const errno = -constants.errno[name]
+  const errno = errnoOf(name)
   const code = getSystemErrorName(errno)
   const reason = getSystemErrorMap().get(errno)?.[1] ?? code
   const message = `${code}: ${reason}, ${syscall}${path === undefined ? '' : ` '${path}'`}`
@@ -42,7 +48,7 @@ export function socketError(
   remote?: { readonly address: string; readonly port: number },
 ): NodeJS.ErrnoException {
   const message = `${syscall} ${code}${remote ? ` ${remote.address}:${remote.port}` : ''}`
-  return Object.assign(new Error(message), { errno: -constants.errno[code], code, syscall }, remote)
+  return Object.assign(new Error(message), { errno: errnoOf(code), code, syscall }, remote)
 }
 
 /** The error of `dns.lookup`. */

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { FAMILIES, type Family } from '../../../src/api/ops/metric-families.js'
 import { Metrics } from '../../../src/api/ops/metrics.js'
+import { linuxTest } from '../../support/systems.js'
 
 const recorded = readFileSync(
   new URL('../../golden/ops/metrics-3.4.23.txt', import.meta.url),
@@ -74,7 +75,7 @@ describe('metric families', () => {
     .map((line) => line.split(' '))
     .filter(([name]) => !LEFT_OUT.test(name ?? ''))
 
-  test('include all of etcd 3.4.23, with the same types', async () => {
+  linuxTest('include all of etcd 3.4.23, with the same types', async () => {
     const shown = await new Metrics().text()
     const ours = (name: string): string | undefined =>
       typeOf(name) ?? new RegExp(`^# TYPE ${name} (.*)$`, 'm').exec(shown)?.[1]

@@ -57,7 +57,10 @@ describe('a v2 watch', () => {
   })
 
   test('gets an event that 600 watchers share', async () => {
-    const responses = await Promise.all(Array.from({ length: 600 }, () => wait('a?wait=true')))
+    const responses = []
+    // The accept queue has 128 entries on macOS, and 200 on Windows.
+    while (responses.length < 600)
+      responses.push(...(await Promise.all(Array.from({ length: 100 }, () => wait('a?wait=true')))))
     expect(server.source.current.watcherCount).toBe(600)
     set('a', 'for all')
     const texts = new Set(await Promise.all(responses.map(textOf)))

@@ -1,6 +1,7 @@
 // Goal: simulation hooks do nothing outside a simulation. Method: call buggify and mark before,
 // during and after a simulation, and search the sources for their names.
 import { readFileSync } from 'node:fs'
+import { sep } from 'node:path'
 import { afterEach, describe, expect, test } from 'vitest'
 import {
   BUGGIFY_SITES,
@@ -10,6 +11,8 @@ import {
   setSimulationSeam,
 } from '../../../src/base/fault-injection/buggify.js'
 import { sourceFiles } from '../../../tools/check/imports.js'
+
+const files = sourceFiles('src')
 
 afterEach(() => setSimulationSeam(undefined))
 
@@ -38,8 +41,8 @@ describe('simulation hooks', () => {
     ...COVERAGE_MARKS,
   ])('%s is used in the directory that it names', (name) => {
     const [directory = ''] = name.split('/')
-    const text = sourceFiles('src')
-      .filter((file) => file.includes(`/${directory}/`))
+    const text = files
+      .filter((file) => file.includes(sep + directory + sep))
       .map((file) => readFileSync(file, 'utf8'))
     expect(text.some((source) => source.includes(`'${name}'`))).toBe(true)
   })

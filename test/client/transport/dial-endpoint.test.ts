@@ -9,6 +9,7 @@ import { dial } from '../../../src/client/transport/dial-endpoint.js'
 import { parseEndpoint } from '../../../src/client/transport/endpoint.js'
 import { serverNameProblem } from '../../../src/platform/tls/server-name.js'
 import { peerCertificate } from '../../platform/tls/issuer.js'
+import { linuxTest } from '../../support/systems.js'
 
 let echo: Server
 let port: number
@@ -71,7 +72,7 @@ test('successive dials start at different addresses of the name', async () => {
   expect(tried).toEqual(['127.0.0.1', '127.0.0.2', '127.0.0.1'])
 })
 
-test('if all addresses refuse the connection, the first error is reported', async () => {
+linuxTest('if all addresses refuse the connection, the first error is reported', async () => {
   const closed = createServer().listen(0, '127.0.0.1')
   await once(closed, 'listening')
   const { port: free } = closed.address() as AddressInfo

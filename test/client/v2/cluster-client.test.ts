@@ -13,6 +13,7 @@ import {
 } from '../../../src/client/v2/cluster-client.js'
 import { defaultRoute } from '../../../src/client/v2/http-route.js'
 import { nextEvent, requestKey } from '../../../src/client/v2/keys.js'
+import { unixTest } from '../../support/systems.js'
 import { REFUSING_URL as AWAY, REFUSING_ADDRESS } from '../refusing-url.js'
 
 const servers: Server[] = []
@@ -178,7 +179,7 @@ test('requests use the proxy from the environment, where it applies', async () =
   expect(asked).toHaveLength(1)
 })
 
-test('a unix socket URL is interpreted as in etcd', async () => {
+unixTest('a unix socket URL is interpreted as in etcd', async () => {
   // Always in the working directory; the file is removed with its server.
   const name = `v2-${process.pid}.sock`
   await listen((request, response) => response.end(KEY.replace('1', request.url ?? '')), name)

@@ -1,4 +1,6 @@
 // Checks the lines that a member prints on a terminal, for each way of serving the console.
+
+import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
 import { startupSummary } from '../../../src/cmd/etcd/startup-summary.js'
 
@@ -10,7 +12,7 @@ test('names the client URLs, the console and the data directory', () => {
 etcd is ready. Press Ctrl-C to stop it.
   Client URL:      unix://m1:0, http://m1:2379
   Console:         http://m1:2379/console/
-  Data directory:  /data/m1
+  Data directory:  ${resolve('/data/m1')}
 
 `)
 })

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CommandFailure } from '../../../src/cli/command-failure.js'
 import { runEtcdctl } from '../../../src/cmd/etcdctl/program.js'
+import { IS_WINDOWS } from '../../../src/platform/operating-system.js'
 import { startMember, type TestMember } from '../../client/test-member.js'
 import { freePort } from '../../interop/support/ports.js'
 import { RecordedConsole } from './recorded-console.js'
@@ -83,7 +84,7 @@ const printed: readonly (readonly [line: string, stdout: string, stdin?: string]
   ['role revoke-permission r k --prefix', 'Permission of range [k, l) is revoked from role r\n'],
   ['role delete r', 'Role r deleted\n'],
   ['user delete ann', 'User ann deleted\n'],
-  ['lock l true', ''],
+  [IS_WINDOWS ? 'lock l cmd /c exit' : 'lock l true', ''],
   ['put k1 1', 'OK\n'],
   ['put k2 2', 'OK\n'],
   ['get k --prefix --min-mod-rev 5 --keys-only', 'k2\n\n'],

@@ -1,11 +1,12 @@
 // Goal: a context supplies the connection flags, loses to flags and variables, and is named by destructive commands.
 // Method: two members that hold different values, and a temporary home directory.
-import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { runEtcdctl } from '../../../src/cmd/etcdctl/program.js'
 import { runOnlyV2 } from '../../../src/cmd/etcdctl/v2-fallback.js'
 import { Etcd } from '../../../src/index.js'
+import { expectMode } from '../../support/systems.js'
 import { RecordedConsole } from './recorded-console.js'
 
 let home = ''
@@ -107,7 +108,7 @@ test('contexts are updated, listed and removed', async () => {
   expect((await ctl('context current')).stdout).toBe('one\n')
   await ctl('context remove one')
   expect((await ctl('context current')).stderr).toBe('Error: there is no current context\n')
-  expect(statSync(file()).mode & 0o777).toBe(0o600)
+  expectMode(file(), 0o600)
 })
 
 test.each([

@@ -1,9 +1,10 @@
 // Goal: `etcdctl shell` keeps its history, readable only by its owner and without passwords.
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { History, historyFile, isKept } from '../../../src/cmd/etcdctl/commands/shell/history.js'
+import { expectMode } from '../../support/systems.js'
 
 test.each([
   ['get /registry/secrets --prefix', true],
@@ -31,7 +32,7 @@ test('lines are kept for the next shell, readable by their owner', () => {
   for (const line of ['get a', 'get a', 'user add ann:pw', 'get b']) first.add(line)
   expect(new History(file).lines).toEqual(['get b', 'get a'])
   expect(readFileSync(file, 'utf8')).toBe('get a\nget b\n')
-  expect(statSync(file).mode & 0o777).toBe(0o600)
+  expectMode(file, 0o600)
   rmSync(home, { recursive: true })
 })
 

@@ -8,7 +8,9 @@ import { type Ending, endingOf } from '../../interop/support/member-process.js'
 
 /** The working directory of every program. */
 export const CHECKOUT = 'C:\\my prøjects\\etcd'
-export const NPM = ['node', 'C:\\node\\node_modules\\npm\\bin\\npm-cli.js'] as const
+/** Without the full path, Wine starts a helper program, which would get the signals. */
+export const NODE = 'C:\\node\\node.exe'
+export const NPM = [NODE, 'C:\\node\\node_modules\\npm\\bin\\npm-cli.js'] as const
 
 export interface WindowsProcess {
   readonly child: ChildProcess

@@ -7,8 +7,10 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { createNodeDisk, nodeDisk } from '../../../src/platform/fs/disk.js'
+import { IS_LINUX } from '../../../src/platform/operating-system.js'
 import type { DiskError } from '../../../src/ports/disk.js'
 import { systemError } from '../../support/system-errors.js'
+import { linuxTest, unixTest } from '../../support/systems.js'
 
 const newRoot = (): string => {
   mkdirSync('.tmp', { recursive: true })
@@ -26,29 +28,32 @@ describe('the real disk', () => {
 
   const hasPerl = spawnSync('perl', ['-v']).status === 0
 
-  test.skipIf(!hasPerl)('holds a lock against other processes until the file is closed', () => {
-    const path = join(root, 'a')
-    const file = nodeDisk.open(path, { create: true, isDurable: true })
-    // Another process: F_OFD_SETLK (37) on an open file of its own, as etcd does it.
-    const script =
-      'open(F, "+<", $ARGV[0]); my $lock = pack("s s x4 q q i x4", 1, 0, 0, 0, 0);' +
-      'exit(fcntl(F, 37, $lock) ? 0 : 1)'
-    const otherLocks = (): boolean => spawnSync('perl', ['-e', script, path]).status === 0
-    expect(otherLocks()).toBe(true)
-    expect(file.tryLock()).toBe('locked')
-    expect(otherLocks()).toBe(false)
-    file.close()
-    expect(otherLocks()).toBe(true)
-  })
+  test.runIf(IS_LINUX && hasPerl)(
+    'holds a lock against other processes until the file is closed',
+    () => {
+      const path = join(root, 'a')
+      const file = nodeDisk.open(path, { create: true, isDurable: true })
+      // Another process: F_OFD_SETLK (37) on an open file of its own, as etcd does it.
+      const script =
+        'open(F, "+<", $ARGV[0]); my $lock = pack("s s x4 q q i x4", 1, 0, 0, 0, 0);' +
+        'exit(fcntl(F, 37, $lock) ? 0 : 1)'
+      const otherLocks = (): boolean => spawnSync('perl', ['-e', script, path]).status === 0
+      expect(otherLocks()).toBe(true)
+      expect(file.tryLock()).toBe('locked')
+      expect(otherLocks()).toBe(false)
+      file.close()
+      expect(otherLocks()).toBe(true)
+    },
+  )
 
-  test('creates files and directories with owner-only permissions', () => {
+  unixTest('creates files and directories with owner-only permissions', () => {
     nodeDisk.makeDirectory(join(root, 'd'))
     nodeDisk.open(join(root, 'd', 'a'), { create: true, isDurable: false }).close()
     expect(statSync(join(root, 'd')).mode & 0o777).toBe(0o700)
     expect(statSync(join(root, 'd', 'a')).mode & 0o777).toBe(0o600)
   })
 
-  test('reports a full disk as NO_SPACE, in asynchronous and synchronous writes', async () => {
+  linuxTest('reports a full disk as NO_SPACE, in asynchronous and synchronous writes', async () => {
     const full = nodeDisk.open('/dev/full', { create: false, isDurable: false })
     const error = await new Promise<DiskError | undefined>((resolve) =>
       full.write(new Uint8Array(10), 0, resolve),
@@ -58,14 +63,14 @@ describe('the real disk', () => {
     full.close()
   })
 
-  test('names the operation and the path once in an error', () => {
+  unixTest('names the operation and the path once in an error', () => {
     const path = join(root, 'file', 'below')
     nodeDisk.open(join(root, 'file'), { create: true, isDurable: false }).close()
     const text = `readdir ${path}: ENOTDIR: not a directory`
     expect(() => nodeDisk.list(path)).toThrow(expect.objectContaining({ message: text }))
   })
 
-  test('has separate error codes for existing files and denied permissions', () => {
+  unixTest('has separate error codes for existing files and denied permissions', () => {
     nodeDisk.makeDirectory(join(root, 'd'))
     nodeDisk.makeDirectory(join(root, 'e', 'f'))
     const codeOf = (work: () => void): unknown => {

@@ -2,9 +2,10 @@
 // and real system errors.
 import { chownSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect } from 'vitest'
 import { failureWithOwner, ownerHint } from '../../../src/platform/fs/owner-hint.js'
 import { systemError } from '../../support/system-errors.js'
+import { unixTest } from '../../support/systems.js'
 
 mkdirSync('.tmp', { recursive: true })
 const directory = mkdtempSync('.tmp/directory-owner-')
@@ -16,7 +17,7 @@ class DiskFailure extends Error {
   readonly path = directory
 }
 
-test("the hint names the directory's owner and the process's user", () => {
+unixTest("the hint names the directory's owner and the process's user", () => {
   const me = process.getuid?.() ?? 0
   // Only root can change a directory's owner; other users test with /, which they do not own.
   const theirs = me === 0 ? join(directory, 'theirs') : '/'

@@ -69,7 +69,7 @@ test('retention ends at the limits of size, free space and time', () => {
 test('a removed file is hidden at once and unlinked later', () => {
   let isRetained = true
   const disk = new RetainingDisk(nodeDisk, { shouldRetain: () => isRetained })
-  const path = join(directory, 'old.wal')
+  const path = `${directory}/old.wal`
   writeFileSync(path, 'entries')
   disk.remove(path)
   disk.maybeRelease()
@@ -98,7 +98,7 @@ test('discarded files are unlinked in the background, in order, and retried afte
   const disk = new RetainingDisk(nodeDisk, { shouldRetain: () => false }, (error) =>
     failures.push(error),
   )
-  const [first, second] = [join(directory, '1.wal'), join(directory, '2.wal')]
+  const [first, second] = [`${directory}/1.wal`, `${directory}/2.wal`]
   // A directory cannot be unlinked.
   mkdirSync(first)
   writeFileSync(second, 'entries')

@@ -5,6 +5,7 @@ import type * as Files from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { afterAll, expect, test, vi } from 'vitest'
 import { LevelEngines } from '../../../src/platform/leveldb/level-engines.js'
+import { IS_WINDOWS } from '../../../src/platform/operating-system.js'
 import type { KeyValueEngine } from '../../../src/ports/key-value-engine.js'
 
 const synced: string[] = []
@@ -33,8 +34,8 @@ test('a synced batch also syncs older LevelDB log files', async () => {
       opened === undefined ? reject(failure) : resolve(opened),
     )
   })
-  // LevelDB removes such a log at any time.
-  symlinkSync('removed', join(parent, 'store/000001.log'))
+  // LevelDB removes such a log at any time. On Windows, a symbolic link needs a privilege.
+  if (!IS_WINDOWS) symlinkSync('removed', join(parent, 'store/000001.log'))
   writeFileSync(join(parent, 'store/000002.log'), '')
   const write = (sync: boolean): Promise<void> =>
     new Promise((resolve, reject) => {

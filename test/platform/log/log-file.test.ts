@@ -3,7 +3,7 @@
 import { mkdirSync, openSync, readdirSync, readFileSync, rmSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { afterAll, beforeEach, expect, test } from 'vitest'
+import { afterAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { LogFile, type RotationRules } from '../../../src/platform/log/log-file.js'
 
 const directory = join(import.meta.dirname, '../../../.tmp/platform-log-file')
@@ -23,8 +23,12 @@ const rules: RotationRules = {
   isLocalTime: false,
   isCompressed: false,
 }
-const create = (changes: Partial<RotationRules> = {}): LogFile =>
-  new LogFile(path, { ...rules, ...changes }, () => openSync(path, 'a'))
+function open(rotation: RotationRules | undefined): LogFile {
+  const file = new LogFile(path, rotation, () => openSync(path, 'a'))
+  onTestFinished(() => file.close())
+  return file
+}
+const create = (changes: Partial<RotationRules> = {}): LogFile => open({ ...rules, ...changes })
 
 /** Rotated file names have millisecond resolution, and must be distinct. */
 const nextMillisecond = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 5))
@@ -90,7 +94,7 @@ test('no line is lost if another process removes the file', async () => {
 })
 
 test('the file is not rotated without rotation settings', () => {
-  const file = new LogFile(path, undefined, () => openSync(path, 'a'))
+  const file = open(undefined)
   for (let n = 0; n < 3; n++) file.write(HALF)
   expect(aside()).toHaveLength(0)
 })

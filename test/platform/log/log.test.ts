@@ -4,12 +4,18 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { callSite } from '../../../src/platform/log/call-site.js'
 import { createLog, type LogOptions } from '../../../src/platform/log/log.js'
+import { IS_WINDOWS } from '../../../src/platform/operating-system.js'
 
 const directory = join(import.meta.dirname, '../../../.tmp/platform-log')
 let count = 0
 
-beforeAll(() => mkdirSync(directory, { recursive: true }))
-afterAll(() => rmSync(directory, { recursive: true, force: true }))
+const remove = (): void => rmSync(directory, { recursive: true, force: true })
+beforeAll(() => {
+  remove()
+  mkdirSync(directory, { recursive: true })
+})
+// A server log stays open until the process exits, so on Windows the next run removes it.
+if (!IS_WINDOWS) afterAll(remove)
 
 function lines(
   options: Partial<LogOptions>,
@@ -122,9 +128,10 @@ test('an output that cannot be opened is named, with the reason', () => {
   const open = (output: string) => () =>
     createLog({ level: 'info', format: 'json', outputs: [output] })
   expect(open(directory)).toThrow(
-    `couldn't open sink "${directory}": open ${directory}: is a directory`,
+    `couldn't open sink ${JSON.stringify(directory)}: open ${directory}: is a directory`,
   )
-  expect(open('/dev/null/log')).toThrow(/couldn't open sink "\/dev\/null\/log": .*/)
+  if (!IS_WINDOWS)
+    expect(open('/dev/null/log')).toThrow(/couldn't open sink "\/dev\/null\/log": .*/)
 })
 
 test('an output may be a file URL, as in etcd', () => {

@@ -1,11 +1,12 @@
 // Goal: sampling memory use survives a moment without a free file descriptor.
 // Method: a child process with a low open-file limit uses up its descriptors between two samples.
 import { execFileSync } from 'node:child_process'
-import { expect, test } from 'vitest'
+import { expect } from 'vitest'
+import { unixTest } from '../../support/systems.js'
 
 const BUILT = new URL('../../../dist/platform/process/memory-use.js', import.meta.url)
 
-test('without a free descriptor, the previous sample is returned', () => {
+unixTest('without a free descriptor, the previous sample is returned', () => {
   const program = `
     import { openSync, writeSync } from 'node:fs'
     import * as memory from ${JSON.stringify(BUILT.href)}

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { AcceptedSockets } from '../../../src/platform/sockets/accepted-sockets.js'
+import { linuxTest } from '../../support/systems.js'
 
 let client: Socket
 let socket: Socket
@@ -34,14 +35,14 @@ test('an idle socket stays open, and lingers briefly once the server has ended i
   expect([isOpenAfter(4), isOpenAfter(3)]).toEqual([true, false])
 })
 
-test('a reset is noticed while the socket is not read', async () => {
+linuxTest('a reset is noticed while the socket is not read', async () => {
   socket.unshift('unread')
   expect(isOpenAfter(2)).toBe(true)
   await once(client.resetAndDestroy(), 'close')
   expect(isOpenAfter(2)).toBe(false)
 })
 
-test('progress within one large write restarts the stall timeout', async () => {
+linuxTest('progress within one large write restarts the stall timeout', async () => {
   socket.write(Buffer.alloc(64_000_000))
   expect(isOpenAfter(100)).toBe(true)
   while (client.bytesRead < 12_000_000) await once(client, 'data')

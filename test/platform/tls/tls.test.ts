@@ -18,6 +18,7 @@ import { opensslCiphers } from '../../../src/platform/tls/openssl-ciphers.js'
 import { selfSignedCertificate } from '../../../src/platform/tls/self-signed.js'
 import { TlsIdentity, type TlsOptions } from '../../../src/platform/tls/tls.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
+import { expectMode } from '../../support/systems.js'
 
 const directory = join(import.meta.dirname, '../../../.tmp/platform-tls')
 const NOW_MS = Date.UTC(2026, 0, 1)
@@ -82,7 +83,7 @@ describe('a self-signed certificate', () => {
     const before = statSync(first.certFile).mtimeMs
     expect(await make('first', ['elsewhere'])).toEqual(first)
     expect(statSync(first.certFile).mtimeMs).toBe(before)
-    expect(statSync(first.keyFile).mode & 0o777).toBe(0o600)
+    expectMode(first.keyFile, 0o600)
   })
 })
 

@@ -15,6 +15,9 @@ export function diskError(code: DiskErrorCode, path: string): DiskError {
   return Object.assign(new Error(`${code} ${path}`), { name: 'DiskError' as const, code, path })
 }
 
+/** Recovery builds the paths that it reads with node:path, which uses backslashes on Windows. */
+const keyOf = (path: string): string => path.replaceAll('\\', '/')
+
 interface Content {
   bytes: Uint8Array
   isLocked: boolean
@@ -39,22 +42,23 @@ export class MemoryDisk implements Disk {
   }
 
   content(path: string): Content {
-    const content = this.files.get(path)
+    const content = this.files.get(keyOf(path))
     if (content === undefined) throw diskError('NOT_FOUND', path)
     return content
   }
 
   stat(path: string): DiskEntry | undefined {
-    const file = this.files.get(path)
+    const file = this.files.get(keyOf(path))
     if (file !== undefined) return { kind: 'file', bytes: file.bytes.length }
-    return this.directories.has(path) ? { kind: 'directory', bytes: 0 } : undefined
+    return this.directories.has(keyOf(path)) ? { kind: 'directory', bytes: 0 } : undefined
   }
 
   usage(): DiskUsage {
     return { freeBytes: this.freeBytes, totalBytes: 2 ** 40 }
   }
 
-  list(directory: string): readonly string[] {
+  list(given: string): readonly string[] {
+    const directory = keyOf(given)
     if (!this.directories.has(directory)) throw diskError('NOT_FOUND', directory)
     const all = [...this.files.keys(), ...this.directories]
     return all

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { page } from '../../../../src/cmd/etcdctl/output/pager.js'
+import { unixTest } from '../../../support/systems.js'
 import { RecordedConsole } from '../recorded-console.js'
 
 let directory: string
@@ -36,7 +37,7 @@ test('output that is not a terminal is never paged', async () => {
   expect(console.stdout).toBe(LONG.join(''))
 })
 
-test.each([
+unixTest.each([
   ['many lines', LONG],
   ['one line that wraps', ['x'.repeat(45)]],
 ])('output longer than the screen goes to the pager: %s', async (_, texts) => {

@@ -12,6 +12,7 @@ import { roleOutput } from '../../../../src/cmd/etcdctl/output/role.js'
 import { runEtcdctl } from '../../../../src/cmd/etcdctl/program.js'
 import { AuthRoleGetResponse } from '../../../../src/wire/rpc.js'
 import { startMember, type TestMember } from '../../../client/test-member.js'
+import { unixTest } from '../../../support/systems.js'
 import { RecordedConsole } from '../recorded-console.js'
 
 let member: TestMember
@@ -192,7 +193,7 @@ test('binary keys and values round-trip', async () => {
   expect(stdout).toContain('"Key" : "a\\xff\\x00世"\n')
 })
 
-test('watch prints the events from its revision, and runs a command for them', async () => {
+unixTest('watch prints the events from its revision, and runs a command for them', async () => {
   await ctl(['put', 'w', '1'])
   await ctl(['del', 'w'])
   const { stdout, stderr, code } = await ctl(['watch', 'w', '--rev', '4', '--', 'false'])

@@ -4,13 +4,14 @@
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, vi } from 'vitest'
 import { RetentionPolicy } from '../../../../src/platform/fs/retention-policy.js'
 import { LevelEngines } from '../../../../src/platform/leveldb/level-engines.js'
 import type { KeyValueEngine } from '../../../../src/ports/key-value-engine.js'
 import { UNUSED_RANGE, WHOLE_RANGE } from '../../../../src/store/backend/buckets.js'
 import { promised, promisedVoid } from '../../../../src/store/backend/promised.js'
 import { repairLevelDb } from '../../../server/recovery/repair-leveldb.js'
+import { unixTest } from '../../../support/systems.js'
 
 const KEY = Uint8Array.of(0x15, 1)
 const PATIENT = { timeout: 30_000 }
@@ -70,15 +71,18 @@ async function listThenWrite(): Promise<readonly string[]> {
   return listed
 }
 
-test('a copy of the listed names opens with all that was written before the listing', async () => {
-  for (const name of await listThenWrite())
-    cpSync(live(name), join(root, 'copy', 'leveldb', name), { recursive: true })
-  const copy = await open('copy')
-  expect([...(copy.get(KEY) ?? [])]).toEqual([6])
-  await promisedVoid((done) => copy.close(done))
-})
+unixTest(
+  'a copy of the listed names opens with all that was written before the listing',
+  async () => {
+    for (const name of await listThenWrite())
+      cpSync(live(name), join(root, 'copy', 'leveldb', name), { recursive: true })
+    const copy = await open('copy')
+    expect([...(copy.get(KEY) ?? [])]).toEqual([6])
+    await promisedVoid((done) => copy.close(done))
+  },
+)
 
-test('the files that a crash leaves open with everything, and are cleaned up', async () => {
+unixTest('the files that a crash leaves open with everything, and are cleaned up', async () => {
   await listThenWrite()
   cpSync(live(), join(root, 'crashed', 'leveldb'), { recursive: true })
   await promisedVoid((done) => engine.close(done))
@@ -90,7 +94,7 @@ test('the files that a crash leaves open with everything, and are cleaned up', a
   expect(extras()).toEqual([])
 })
 
-test('a removed segment stays until the copy ends, or until a defragmentation', async () => {
+unixTest('a removed segment stays until the copy ends, or until a defragmentation', async () => {
   const { segmentFiles } = engine
   const removeWhileCopying = async (id: number): Promise<void> => {
     isCopying = true
@@ -108,7 +112,7 @@ test('a removed segment stays until the copy ends, or until a defragmentation', 
   await vi.waitFor(() => expect(readdirSync(live('segments'))).toEqual([]), PATIENT)
 })
 
-test('the end of the copy frees the space without another write', async () => {
+unixTest('the end of the copy frees the space without another write', async () => {
   const listed = await listThenWrite()
   const retained = tables().length
   isCopying = false
@@ -117,7 +121,7 @@ test('the end of the copy frees the space without another write', async () => {
   expect(listed.filter((name) => name.endsWith('.log') && existsSync(live(name)))).toEqual([])
 })
 
-test('a defragmentation frees the retained files', async () => {
+unixTest('a defragmentation frees the retained files', async () => {
   await listThenWrite()
   await promisedVoid((done) => engine.compactRange(WHOLE_RANGE, done))
   expect(tables()).toHaveLength(1)
