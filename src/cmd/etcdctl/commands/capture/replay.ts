@@ -223,7 +223,13 @@ export async function runReplay(session: Session): Promise<void> {
   const speed = speedOf(session)
   const texts = textsOf(path)
   const first = await texts.next()
-  await checkCluster(session, path, parseHeader(path, first.value?.text))
+  try {
+    await checkCluster(session, path, parseHeader(path, first.value?.text))
+  } catch (error) {
+    // Closes the file.
+    await texts.return(undefined)
+    throw error
+  }
   const settings = await session.settings()
   const replay = new Replay(() => session.connectTo(settings))
   const onTruncated = (number: number): void =>

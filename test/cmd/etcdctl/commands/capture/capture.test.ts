@@ -1,6 +1,7 @@
 // Goal: requests captured on one member can be replayed on another. Method: two in-process members;
 // inspect the capture file and the second member's keys.
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -19,7 +20,7 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await Promise.all(members.map((member) => member.stop()))
-  rmSync(directory, { recursive: true })
+  await rm(directory, { recursive: true, maxRetries: 10 })
 })
 
 /** A busy machine may need seconds. */
