@@ -190,6 +190,8 @@ test('a saved snapshot and a scheduled backup can be restored', async () => {
   await clientOf(source.url).put('key', 'archived')
   const restore = [shim('etcdutl'), 'snapshot', 'restore']
   const wal = ['--wal-dir', 'D:\\restored-wal']
+  const reserved = ['--data-dir', 'C:\\other\\member\\leveldb']
+  await expect(wine.run(...restore, 'D:\\saved.db', ...reserved)).rejects.toThrow('is reserved')
   await wine.run(...restore, 'D:\\saved.db', '--data-dir', target.dataDir, ...wal)
   await serve(...target.flags, ...wal)
   expect(await clientOf(target.url).get('key')).toMatchObject({ value: 'saved' })

@@ -12,7 +12,9 @@ export function reservedPathProblem(location: {
   readonly walDir: string
 }): string | undefined {
   const { dataDir, walDir } = location
-  const inBackend = [dataDir, walDir].find((path) => BACKEND_DIRECTORY.test(resolve(path)))
+  const inBackend = [dataDir, walDir].find((path) =>
+    BACKEND_DIRECTORY.test(resolve(path).replaceAll(sep, '/')),
+  )
   if (inBackend !== undefined) {
     return `${inBackend} is reserved for the backend of a member: choose another directory`
   }
