@@ -165,10 +165,15 @@ test('make-mirror fails when the source cancels its watch', async () => {
   const source = await startMember({ bcryptCost: 4 })
   const run = async (line: string) => {
     const console = new RecordedConsole()
-    const environment = { ETCDCTL_ENDPOINTS: source.url }
+    const environment = {
+      ETCDCTL_ENDPOINTS: source.url,
+      ETCDCTL_COMMAND_TIMEOUT: '60s',
+      ETCDCTL_DIAL_TIMEOUT: '60s',
+    }
     return [await runEtcdctl(line.split(' '), { console, environment }), console.stderr]
   }
-  for (const line of ['user add root:a', 'user add ann:b', 'auth enable']) await run(line)
+  for (const line of ['user add root:a', 'user add ann:b', 'auth enable'])
+    expect(await run(line), line).toEqual([0, expect.any(String)])
   const outcome = await run(`--user ann:b make-mirror --rev 1 ${member.url}`)
   await source.stop()
   expect(outcome).toEqual([1, expect.stringContaining('Error: etcdserver: permission denied')])
