@@ -11,7 +11,7 @@ export const RELEASE_LINE = `Release: ${PROJECT_VERSION}`
  * The etcd version that this server reports in `/version`, `--version` and peer headers. It is also
  * the newest cluster version that it supports.
  */
-export const SERVER_VERSION = '3.7.4'
+export const SERVER_VERSION = '3.7.5'
 
 /**
  * The commit shown by `--version` and in the server log. Builds of this project do not record it.
