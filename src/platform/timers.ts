@@ -10,7 +10,8 @@ type Timer = NodeJS.Timeout
 
 /** Splits a delay into equal supported parts. Infinity is capped at MAX_SAFE_INTEGER. */
 function partsOf(delayMs: number): { parts: number; partMs: number } {
-  const wholeMs = Math.min(delayMs, Number.MAX_SAFE_INTEGER)
+  // Node.js prints a warning for a negative delay, such as the time until an expired deadline.
+  const wholeMs = Math.min(Math.max(delayMs, 0), Number.MAX_SAFE_INTEGER)
   const parts = Math.max(1, Math.ceil(wholeMs / TIMER_MS_MAX))
   return { parts, partMs: wholeMs / parts }
 }

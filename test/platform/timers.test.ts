@@ -54,3 +54,11 @@ test('a sleep ends when its time elapses or its signal aborts', async () => {
   expect(done).toHaveBeenCalledTimes(2)
   await sleep(60 * DAY_MS, ended.signal)
 })
+
+test('a negative delay does not reach Node.js, which would print a warning', () => {
+  const native = vi.fn()
+  vi.stubGlobal('setTimeout', native)
+  setTimeout(() => undefined, -10)
+  vi.unstubAllGlobals()
+  expect(native).toHaveBeenCalledWith(expect.any(Function), 0)
+})
