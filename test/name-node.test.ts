@@ -19,5 +19,5 @@ test.runIf(process.platform === 'linux')('the launcher calls Node.js as etcd', (
   const named = join(directory, 'node/etcd')
   const env = { ...process.env, NOTIFY_SOCKET: '' }
   expect(execFileSync('sh', [launcher], { env, encoding: 'utf8' })).toBe(`${named}\n`)
-  expect(readFileSync(launcher, 'utf8')).toContain(`start_member ${named} `)
+  expect(readFileSync(launcher, 'utf8')).toContain(`start_member '${named}' `)
 })

@@ -3,7 +3,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { constants } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join, relative, resolve } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { failureText } from '../../src/base/failure-text.js'
 import { isNoSpace, noSpaceError } from '../../src/base/no-space.js'
@@ -65,7 +65,8 @@ describe.skipIf(!canInject)('real errors', () => {
   beforeAll(() => {
     mkdirSync('.tmp', { recursive: true })
     directory = resolve(mkdtempSync('.tmp/system-error-'))
-    const library = join(directory, 'failing-calls.so')
+    // LD_PRELOAD cannot have a space, which the path of the checkout may contain.
+    const library = relative('.', join(directory, 'failing-calls.so'))
     execFileSync('cc', ['-shared', '-fPIC', '-o', library, 'test/support/failing-calls.c', '-ldl'])
     const numbers = SYSTEM_ERRORS.map((name) => String(constants.errno[name]))
     const env = { ...process.env, LD_PRELOAD: library, UV_USE_IO_URING: '0' }

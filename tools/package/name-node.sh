@@ -7,4 +7,4 @@ folder=$(cd "$1" && pwd)
 mkdir -p "$folder/node"
 ln -sf "$2" "$folder/node/etcd"
 # In bin/etcd, the lines with this prefix are run by the shell.
-sed -i "\\|^':' //;|s| node \"\$0\"| ${3:-$folder}/node/etcd \"\$0\"|" "$folder/bin/etcd"
+sed -i "\\|^':' //;|s| node \"\$0\"| '${3:-$folder}/node/etcd' \"\$0\"|" "$folder/bin/etcd"
