@@ -14,10 +14,19 @@ import { testSeed } from '../support/test-seed.mjs'
 
 const ROUNDS = 8
 const PEERS = ['etcd-3.5', 'etcd-3.6', 'etcd-3.7'] as const
-const FLAGS = ['--bcrypt-cost=4', '--election-timeout=3000']
+const FLAGS = ['--bcrypt-cost=4', '--initial-election-tick-advance=false']
 
+/** The first member leads. etcd 3.7 would ignore the cluster version that a leader of 3.5 sets. */
 async function start(...kinds: MemberKind[]): Promise<Cluster> {
-  const cluster = await Cluster.start({ name: 'mixed-encodings', kinds, flags: FLAGS })
+  const cluster = await Cluster.start({
+    name: 'mixed-encodings',
+    kinds,
+    flags: FLAGS,
+    adapt: async (planned) => ({
+      ...planned,
+      constantFlags: [`--election-timeout=${planned.kind === kinds[0] ? 2000 : 40_000}`],
+    }),
+  })
   onTestFinished(() => cluster.destroy())
   return cluster
 }
