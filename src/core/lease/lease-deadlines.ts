@@ -2,7 +2,12 @@ import type { LeaseId } from '../../base/ids.js'
 import type { LeaseCheckpoint } from '../../wire/rpc.js'
 import { FOREVER, type Lease } from './lease.js'
 import { type HeapAccess, LeaseHeap } from './lease-heap.js'
-import { PILE_UP_LEASES, REVOKE_RETRY_MS, SPREAD_LEASES_PER_SECOND } from './limits.js'
+import {
+  LEASE_TTL_MAX,
+  PILE_UP_LEASES,
+  REVOKE_RETRY_MS,
+  SPREAD_LEASES_PER_SECOND,
+} from './limits.js'
 
 const byExpiry: HeapAccess<Lease> = {
   dueMs: (lease) => lease.expiryDueMs,
@@ -182,5 +187,5 @@ function sortByRemainingTtl(leases: Iterable<Lease>): Lease[] {
 
 /** The remaining TTL that a new leader must honour, in seconds. */
 function remainingTtlOf(lease: Lease): number {
-  return lease.remainingTtl > 0 ? lease.remainingTtl : lease.ttl
+  return lease.remainingTtl > 0 ? Math.min(lease.remainingTtl, LEASE_TTL_MAX) : lease.ttl
 }

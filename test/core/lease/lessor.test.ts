@@ -226,6 +226,14 @@ describe('a new leader', () => {
 })
 
 describe('checkpoints', () => {
+  test('above the maximum TTL leave a remaining time that can be encoded', () => {
+    const lessor = new Lessor({ minimumTtl: 2 })
+    lessor.grant(id(1), 1_000, 0)
+    lessor.checkpoint(id(1), Number.MAX_SAFE_INTEGER, 0)
+    lessor.promote(5_000, 0)
+    expect(lessor.timeToLive(id(1), 0)?.remaining).toSatisfy(Number.isSafeInteger)
+  })
+
   test('are due every five minutes for leases with more than five minutes left', () => {
     const lessor = primary({ checkpoints: true })
     lessor.grant(id(1), 1_000, 0)
