@@ -1,16 +1,13 @@
 // Goal: the text formats match etcd's in cases that the transcripts do not cover. Method: examples.
 import { expect, test } from 'vitest'
 import { logIndex, memberId, term } from '../../../src/base/ids.js'
-import {
-  describeEntry,
-  describeMessage,
-  describeProgress,
-} from '../../../src/core/raft/describe.js'
+import { describeProgress } from '../../../src/core/raft/describe.js'
 import { varintSize } from '../../../src/core/raft/entry-size.js'
 import { createMessage } from '../../../src/core/raft/message.js'
 import { ReadOnlyQueue } from '../../../src/core/raft/read-only.js'
 import { Inflights } from '../../../src/core/raft/tracker/inflights.js'
 import { Progress } from '../../../src/core/raft/tracker/progress.js'
+import { describeEntry, describeMessage } from '../../support/raft-transcript.js'
 
 test('payload bytes that are not printable are escaped', () => {
   const data = Uint8Array.of(0x61, 0x0a, 0x22, 0x5c, 0x00, 0xff)

@@ -1,11 +1,6 @@
 import { ZERO_INDEX, ZERO_TERM } from '../../../base/ids.js'
 import { exhaustive, invariant } from '../../../base/invariant.js'
-import {
-  ConfChange,
-  type ConfChangeSingle,
-  ConfChangeV2,
-  type Entry,
-} from '../../../wire/raftpb.js'
+import { ConfChange, ConfChangeV2, type Entry } from '../../../wire/raftpb.js'
 
 /** Whether a change uses joint consensus, and if so how the joint configuration is left. */
 export type ChangePath = 'simple' | 'joint-auto-leave' | 'joint-explicit-leave' | 'leave-joint'
@@ -49,7 +44,7 @@ export function decodeConfChange(entry: Entry): ConfChange | ConfChangeV2 | unde
 }
 
 /** Whether the change only requests leaving the joint configuration. */
-export function wantsToLeaveJoint(change: ConfChangeV2): boolean {
+function wantsToLeaveJoint(change: ConfChangeV2): boolean {
   return change.changes.length === 0 && change.transition === 'ConfChangeTransitionAuto'
 }
 
@@ -68,19 +63,6 @@ export function pathOf(change: ConfChangeV2): ChangePath {
     default:
       return exhaustive(change.transition)
   }
-}
-
-const LETTERS = {
-  ConfChangeAddNode: 'v',
-  ConfChangeAddLearnerNode: 'l',
-  ConfChangeRemoveNode: 'r',
-  ConfChangeUpdateNode: 'u',
-  UNKNOWN: 'unknown',
-} as const satisfies Record<ConfChangeSingle['type'], string>
-
-/** Changes in the short form `v1 l2 r3 u4`: voter, learner, remove, update. */
-export function describeChanges(changes: readonly ConfChangeSingle[]): string {
-  return changes.map(({ type, nodeId }) => `${LETTERS[type]}${nodeId}`).join(' ')
 }
 
 /** A change as etcd's log lines show it. */

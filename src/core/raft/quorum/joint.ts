@@ -1,6 +1,5 @@
-import type { LogIndex, MemberId } from '../../../base/ids.js'
-import { minIndex } from '../log-position.js'
-import { majorityCommittedIndex, majorityVoteResult, type VoteResult } from './majority.js'
+import type { MemberId } from '../../../base/ids.js'
+import { majorityVoteResult, type VoteResult } from './majority.js'
 
 /**
  * Two majorities that must both agree (Raft §6). Without outgoing voters, only `incoming` counts.
@@ -8,17 +7,6 @@ import { majorityCommittedIndex, majorityVoteResult, type VoteResult } from './m
 export interface JointVoters {
   readonly incoming: ReadonlySet<MemberId>
   readonly outgoing: ReadonlySet<MemberId>
-}
-
-/** The highest index that both majorities have reached. */
-export function jointCommittedIndex(
-  voters: JointVoters,
-  acknowledged: (voter: MemberId) => LogIndex | undefined,
-): LogIndex {
-  return minIndex(
-    majorityCommittedIndex(voters.incoming, acknowledged),
-    majorityCommittedIndex(voters.outgoing, acknowledged),
-  )
 }
 
 /** Won when both are won, lost when either is lost. */

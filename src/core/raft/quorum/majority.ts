@@ -1,10 +1,9 @@
 import type { LogIndex, MemberId } from '../../../base/ids.js'
-import { ZERO_INDEX } from '../../../base/ids.js'
 
 export type VoteResult = 'pending' | 'lost' | 'won'
 
 /** The commit index of an empty set of voters, so that it never limits a joint configuration. */
-export const UNBOUNDED_INDEX = Number.POSITIVE_INFINITY as LogIndex
+const UNBOUNDED_INDEX = Number.POSITIVE_INFINITY as LogIndex
 
 /**
  * The highest index that a majority of the first `count` indexes has reached. Sorts them in place
@@ -23,16 +22,6 @@ export function majorityIndex(indexes: LogIndex[], count: number): LogIndex {
   }
   const quorum = Math.floor(count / 2) + 1
   return indexes[count - quorum] as LogIndex
-}
-
-/** The commit index of `voters`. A voter that has acknowledged nothing counts as 0. */
-export function majorityCommittedIndex(
-  voters: ReadonlySet<MemberId>,
-  acknowledged: (voter: MemberId) => LogIndex | undefined,
-): LogIndex {
-  const indexes: LogIndex[] = []
-  for (const voter of voters) indexes.push(acknowledged(voter) ?? ZERO_INDEX)
-  return majorityIndex(indexes, indexes.length)
 }
 
 /**

@@ -3,13 +3,7 @@ import {
   asConfChangeV2,
   decodeConfChange,
 } from '../../../../src/core/raft/confchange/conf-change.js'
-import {
-  describeEntry,
-  describeMessage,
-  describeProgressStatus,
-  describeReady,
-  describeRole,
-} from '../../../../src/core/raft/describe.js'
+import { describeProgressStatus } from '../../../../src/core/raft/describe.js'
 import { MemoryStorage } from '../../../../src/core/raft/memory-storage.js'
 import {
   createMessage,
@@ -23,6 +17,12 @@ import {
 import { outcomeText } from '../../../../src/core/raft/raft-outcome.js'
 import { type RaftConfig, RawNode } from '../../../../src/core/raft/raw-node.js'
 import type { ConfChange, ConfChangeV2, Entry, Snapshot } from '../../../../src/wire/raftpb.js'
+import {
+  describeEntry,
+  describeMessage,
+  describeReady,
+  describeRole,
+} from '../../../support/raft-transcript.js'
 import { isSet, membersOf, numberOf, textOf, valuesOf, wordsOf } from './arguments.js'
 import { parseChanges } from './confchange-driver.js'
 import { type Command, parseCommandLine } from './datadriven.js'

@@ -1,6 +1,7 @@
 import { type LogIndex, logIndex, type MemberId, memberId } from '../../../../src/base/ids.js'
-import { jointCommittedIndex, jointVoteResult } from '../../../../src/core/raft/quorum/joint.js'
+import { jointVoteResult } from '../../../../src/core/raft/quorum/joint.js'
 import type { VoteResult } from '../../../../src/core/raft/quorum/majority.js'
+import { jointCommittedIndex } from '../../../support/committed-index.js'
 import { valuesOf } from './arguments.js'
 import type { Command } from './datadriven.js'
 

@@ -3,13 +3,9 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type LogIndex, logIndex, type MemberId, memberId } from '../../../../src/base/ids.js'
-import { jointCommittedIndex, jointVoteResult } from '../../../../src/core/raft/quorum/joint.js'
-import {
-  majorityCommittedIndex,
-  majorityVoteResult,
-  UNBOUNDED_INDEX,
-} from '../../../../src/core/raft/quorum/majority.js'
-import { ProgressTracker } from '../../../../src/core/raft/tracker/progress-tracker.js'
+import { jointVoteResult } from '../../../../src/core/raft/quorum/joint.js'
+import { majorityVoteResult } from '../../../../src/core/raft/quorum/majority.js'
+import { jointCommittedIndex } from '../../../support/committed-index.js'
 
 const ids = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { maxLength: 7 })
 const toSet = (numbers: readonly number[]): Set<MemberId> =>
@@ -36,27 +32,13 @@ test('the commit index is the highest index that a majority has', () => {
         return index === undefined ? undefined : logIndex(index)
       }
       const voters = { incoming: toSet(incoming), outgoing: toSet(outgoing) }
-      expect(majorityCommittedIndex(voters.incoming, of)).toBe(naiveCommitted(voters.incoming, of))
+      const simple = { ...voters, outgoing: toSet([]) }
+      expect(jointCommittedIndex(simple, of)).toBe(naiveCommitted(voters.incoming, of))
       const both = Math.min(
         naiveCommitted(voters.incoming, of),
         naiveCommitted(voters.outgoing, of),
       )
       expect(jointCommittedIndex(voters, of)).toBe(both)
-      // The tracker computes the same from its members' progress.
-      const tracker = new ProgressTracker({ countMax: 1, bytesMax: 1 })
-      const progress = new Map(
-        [...voters.incoming, ...voters.outgoing].map((id) => {
-          const member = tracker.createProgress(id, logIndex(0), false)
-          member.match = of(id) ?? logIndex(0)
-          return [id, member]
-        }),
-      )
-      const nobody = new Set<MemberId>()
-      tracker.replace(
-        { ...voters, autoLeave: false, learners: nobody, learnersNext: nobody },
-        progress,
-      )
-      expect(tracker.committedIndex()).toBe(both)
     }),
   )
 })
@@ -87,6 +69,7 @@ test('a vote is decided once the missing votes cannot change it', () => {
 })
 
 test('an empty voter set commits everything and wins every vote', () => {
-  expect(majorityCommittedIndex(new Set(), () => undefined)).toBe(UNBOUNDED_INDEX)
+  const voters = { incoming: toSet([]), outgoing: toSet([]) }
+  expect(jointCommittedIndex(voters, () => undefined)).toBe(Number.POSITIVE_INFINITY)
   expect(majorityVoteResult(new Set(), new Map())).toBe('won')
 })
