@@ -50,7 +50,7 @@ export const isSameMember = (one: string, other: string): boolean =>
 export const isOwnedBy = (owner: string, id: MemberId): boolean => isSameMember(owner, idToHex(id))
 
 /** The last index of each chain of a member and of its copies, keyed by `MEMBER-CHAIN`. */
-export function chainEnds(files: BackupFiles, member: string): Readonly<Record<string, number>> {
+function chainEnds(files: BackupFiles, member: string): Readonly<Record<string, number>> {
   const ends: Record<string, number> = {}
   const add = (key: string, end: number): void => {
     ends[key] = Math.max(ends[key] ?? 0, end)

@@ -13,7 +13,7 @@ export type UnhealthyReason = keyof typeof UNHEALTHY_REASONS
 export type HealthState = 'healthy' | UnhealthyReason
 
 /** Why a server serves no clients, with the text that operators see. */
-export const INACTIVE_REASONS = {
+const INACTIVE_REASONS = {
   starting: 'the member is reading its data, joining its cluster or catching up',
   repairing: 'the member is repairing its data',
   waiting_for_quorum: 'the member has started, and knows no leader yet',

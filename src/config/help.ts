@@ -33,7 +33,7 @@ export const usageText = `Usage:
 `
 
 /** The default as help and docs show it. */
-export function shownDefault(flag: FlagDefinition): string {
+function shownDefault(flag: FlagDefinition): string {
   return `'${flag.shown ?? flag.default}'`
 }
 

@@ -2,7 +2,7 @@
 import type { MemberMetrics } from './member-metrics.js'
 
 /** The `reason` labels of `etcd_server_backup_problem`, with their descriptions. */
-export const BACKUP_PROBLEMS = {
+const BACKUP_PROBLEMS = {
   snapshot_failing: 'snapshots are failing',
   snapshot_overdue: 'a snapshot is overdue',
   archive_failing: 'the WAL archive is failing',

@@ -1,7 +1,7 @@
 /** The findings of `etcdctl doctor`. */
 
 /** `broken`: failing now. `danger`: will fail soon, or after one more failure. */
-export const SEVERITIES = ['broken', 'danger', 'advice'] as const
+const SEVERITIES = ['broken', 'danger', 'advice'] as const
 export type Severity = (typeof SEVERITIES)[number]
 
 export interface Finding {

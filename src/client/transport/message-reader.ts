@@ -2,7 +2,7 @@ import { STATUS } from '../../net/grpc/status.js'
 import { ClientError } from '../client-error.js'
 
 /** The gRPC message prefix: one byte for the compressed flag, and four for the length. */
-export const PREFIX_BYTES = 5
+const PREFIX_BYTES = 5
 
 /** A message with its prefix, as it is sent. */
 export function framed(message: Uint8Array): Buffer {

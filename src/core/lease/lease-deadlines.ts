@@ -148,12 +148,6 @@ export class LeaseDeadlines {
     }
     return due
   }
-
-  /** See `Lessor.nextExpiryInMs`. */
-  nextExpiryInMs(nowMs: number): number {
-    const lease = this.#expiries.soonest
-    return lease === undefined ? FOREVER : Math.max(lease.expiryDueMs - nowMs, 0)
-  }
 }
 
 /** Leases ordered by expiry, then by id. Cost: O(n log n). */

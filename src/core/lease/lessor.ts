@@ -277,11 +277,6 @@ export class Lessor {
     return this.#deadlines.dueCheckpoints(nowMs, max)
   }
 
-  /** Milliseconds until `expired` may return a lease; 0 = now, Infinity = none is scheduled. */
-  nextExpiryInMs(nowMs: number): number {
-    return this.#deadlines.nextExpiryInMs(nowMs)
-  }
-
   /**
    * Replaces all leases with those of bucket `lease`, and demotes the lessor. The MVCC store
    * reattaches the keys.

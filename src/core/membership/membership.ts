@@ -28,13 +28,12 @@ import {
   saveNewMember,
   saveRaftAttributes,
   saveRemoval,
-  saveRemovedId,
   saveVersion,
 } from './membership-tree.js'
-import type { MembershipRows, MembershipSinks, MembershipTree } from './sinks.js'
+import type { MembershipRows, MembershipSinks } from './sinks.js'
 
 /** Default of `--max-learners`: how many learners a cluster may have. */
-export const LEARNERS_MAX = 1
+const LEARNERS_MAX = 1
 
 /** Raft reserves the two highest ids for its storage threads. */
 const MEMBER_ID_MAX = 2n ** 64n - 3n
@@ -399,15 +398,5 @@ export class Membership {
   setDowngrade(info: DowngradeInfo, sinks: Pick<MembershipSinks, 'rows'>): void {
     this.#downgrade = info
     if (sinks.rows !== undefined) putDowngrade(sinks.rows, info)
-  }
-
-  /** Writes the membership into a tree that has none yet, by ascending id. */
-  writeTree(tree: MembershipTree): void {
-    for (const member of this.members()) {
-      saveNewMember(tree, member)
-      if (member.clientUrls.length > 0) saveAttributes(tree, member.id, member)
-    }
-    for (const id of this.removedIds()) saveRemovedId(tree, id)
-    if (this.#version !== undefined) saveVersion(tree, this.#version)
   }
 }

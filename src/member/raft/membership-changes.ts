@@ -11,7 +11,7 @@ import { CANCELLED } from './pending-proposals.js'
 import type { RaftLoop } from './raft-loop.js'
 
 /** Maximum number of pending changes; more are rejected. Raft accepts only one at a time. */
-export const CHANGES_MAX = 100
+const CHANGES_MAX = 100
 /** Election timeouts for which a change waits for a leader. */
 const LEADERLESS_TIMEOUTS = 3
 

@@ -26,7 +26,7 @@ export interface PeerOptions {
  * Logs and reports a message dropped because a send buffer is full; `channel` is etcd's name for
  * it.
  */
-export function reportDropped(
+function reportDropped(
   context: PeerContext,
   status: PeerStatus,
   message: Message,

@@ -42,7 +42,7 @@ const smallReads = new SlabAllocator()
 const NOTHING = new Uint8Array(0)
 
 /** The name of a segment's file. */
-export const segmentName = (id: number): string => `${String(id).padStart(8, '0')}.seg`
+const segmentName = (id: number): string => `${String(id).padStart(8, '0')}.seg`
 
 export interface SegmentDirectoryOptions {
   /** Default: 64 MiB, or ETCD_TEST_SEGMENT_BYTES. */

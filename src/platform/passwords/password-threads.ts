@@ -18,7 +18,7 @@ const PASSWORD_THREADS_MAX = 4
 /** How long an idle thread is kept, ms. */
 const PASSWORD_THREAD_IDLE_MS = 30_000
 /** bcrypt uses only this many UTF-8 bytes, and Go rejects longer passwords. */
-export const PASSWORD_BYTES_MAX = 72
+const PASSWORD_BYTES_MAX = 72
 
 const CLOSED: JobResult = { kind: 'failed', reason: 'closed' }
 

@@ -30,8 +30,6 @@ interface CorruptionCheckerOptions {
   readonly member: HashedMember
   readonly calls: CallOptions
   readonly log: Log
-  /** Default: RECHECK_DELAY_MS. */
-  readonly recheckDelayMs?: number
   /** Default: over HTTP, with `calls`. */
   readonly askHash?: FetchHash
   /** Runs `work` after a delay in ms. Default: setTimeout. */
@@ -288,10 +286,10 @@ export class CorruptionChecker {
   }
 
   #pause(): Promise<void> {
-    const { recheckDelayMs = RECHECK_DELAY_MS, later } = this.#options
+    const { later } = this.#options
     return new Promise((resolve) => {
-      if (later === undefined) setTimeout(resolve, recheckDelayMs)
-      else later(recheckDelayMs, resolve)
+      if (later === undefined) setTimeout(resolve, RECHECK_DELAY_MS)
+      else later(RECHECK_DELAY_MS, resolve)
     })
   }
 }

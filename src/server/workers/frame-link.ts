@@ -308,7 +308,7 @@ export class FrameLink {
 }
 
 /** Reads an unsigned 32-bit little-endian number. */
-export function readUint32(bytes: Uint8Array, at: number): number {
+function readUint32(bytes: Uint8Array, at: number): number {
   return (
     ((bytes[at] as number) |
       ((bytes[at + 1] as number) << 8) |

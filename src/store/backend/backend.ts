@@ -112,11 +112,6 @@ export class Backend {
     return this.#writer.isDirty
   }
 
-  /** Whether a batch is being written. */
-  get isWriting(): boolean {
-    return this.#writer.isWriting
-  }
-
   /** The batch has reached its limit: flush now instead of at the next interval. */
   get isFlushDue(): boolean {
     return this.#writer.isDue(this.#options)

@@ -2,7 +2,7 @@ import { keyText } from '../../base/format/key-text.js'
 import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
 
 /** The advice for a cluster in which no member can be replaced. */
-export const ONLY_MEMBER_HINT =
+const ONLY_MEMBER_HINT =
   'if it is the only member, see "Corrupt data files" in the manual before you restore a backup'
 
 /** A segment file does not hold what was written. The message says where, and how to recover. */

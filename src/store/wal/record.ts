@@ -16,7 +16,7 @@ export const RECORD_SNAPSHOT = 5
 /** Size of the length field that precedes a record. */
 export const FRAME_HEADER_BYTES = 8
 /** Frames are aligned so that a length field never spans two sectors. */
-export const FRAME_ALIGNMENT = 8
+const FRAME_ALIGNMENT = 8
 /** The unit that a disk writes atomically. A torn record lacks at least one sector. */
 export const SECTOR_BYTES = 512
 /** Size at which a segment is cut: 64 million bytes, not 64 MiB. */
@@ -27,7 +27,7 @@ invariant(
 )
 
 /** Number of padding bytes after a record of this size. */
-export const paddingOf = (recordBytes: number): number =>
+const paddingOf = (recordBytes: number): number =>
   (FRAME_ALIGNMENT - (recordBytes % FRAME_ALIGNMENT)) % FRAME_ALIGNMENT
 
 /**

@@ -101,7 +101,6 @@ describe('keep-alive', () => {
     }
     expect(lessor.timeToLive(id(1), 50_000)).toEqual({ grantedTtl: 10, remaining: 10 })
     expect(lessor.expired(59_999)).toEqual([])
-    expect(lessor.nextExpiryInMs(59_999)).toBe(1)
     expect(lessor.expired(60_000)).toEqual([1n])
     expect(lessor.renewedCount).toBe(10)
   })
@@ -164,7 +163,7 @@ describe('expiry', () => {
   test('happens only on the leader', () => {
     const lessor = new Lessor({ minimumTtl: 2 })
     lessor.grant(id(1), 2, 0)
-    expect([lessor.expired(1e12), lessor.nextExpiryInMs(0)]).toEqual([[], Number.POSITIVE_INFINITY])
+    expect(lessor.expired(1e12)).toEqual([])
     expect(lessor.timeToLive(id(1), 0)?.remaining).toBe(Number.POSITIVE_INFINITY)
     lessor.promote(1_000, 100_000)
     expect(lessor.expired(102_999)).toEqual([])

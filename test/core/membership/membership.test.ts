@@ -15,7 +15,7 @@ import {
   type Verdict,
 } from '../../../src/core/membership/membership.js'
 import { putMember, readMembershipRows } from '../../../src/core/membership/membership-rows.js'
-import { readMembershipTree } from '../../../src/core/membership/membership-tree.js'
+import { readMembershipTree, saveNewMember } from '../../../src/core/membership/membership-tree.js'
 import type {
   MembershipBucket,
   MembershipRowSource,
@@ -229,14 +229,13 @@ describe('the v2 store and backend rows', () => {
     )
   })
 
-  test('match memory after the v2 store is rewritten', () => {
-    const { membership, apply, rows, sinks } = setUp()
-    apply(add(member(C, { name: 'c', clientUrls: ['http://c:2379'] })))
+  test('match memory after changes of members, version and downgrade', () => {
+    const { membership, apply, tree, rows, sinks } = setUp()
+    apply(add(member(C)))
+    membership.setAttributes(C, { name: 'c', clientUrls: ['http://c:2379'] }, sinks)
     apply(remove(B))
     membership.setVersion({ major: 3, minor: 5, patch: 0, preRelease: '' }, sinks)
     membership.setDowngrade({ targetVersion: '3.4.0', isEnabled: true }, sinks)
-    const tree = new V2Store()
-    membership.writeTree(tree)
     expectInStep({ ...setUp(), membership, tree, rows })
     const read = readMembershipRows(rows)
     expect(read.kind === 'read' && read.downgrade).toEqual(membership.downgrade)
@@ -249,7 +248,7 @@ describe('the v2 store and backend rows', () => {
     const stored = { members: [member(A)], removed: [], version: undefined }
     const membership = new Membership({ clusterId: clusterId(1n), stored, rowIds: [A, B] })
     const tree = new V2Store()
-    membership.writeTree(tree)
+    saveNewMember(tree, member(A))
     const attributes = { name: 'a', clientUrls: [] }
     membership.setAttributes(A, attributes, { tree })
     expect(Object.keys(rows.text('members'))).toHaveLength(2)

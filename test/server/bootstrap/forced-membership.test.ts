@@ -9,7 +9,7 @@ import { counterBytes, textRow } from '../../../src/cmd/etcdutl/backend/stored-r
 import { readMemberLog } from '../../../src/cmd/etcdutl/datadir/member-files.js'
 import { writeDatabase, writeMemberLog } from '../../../src/cmd/etcdutl/datadir/write-files.js'
 import { encodeMember } from '../../../src/core/membership/cluster-member.js'
-import { Membership } from '../../../src/core/membership/membership.js'
+import { saveNewMember, saveRemoval } from '../../../src/core/membership/membership-tree.js'
 import { V2Store } from '../../../src/core/v2store/store.js'
 import { WalMetadata } from '../../../src/wire/disk-messages.js'
 import { ConfChange, ConfState, Entry, type Snapshot } from '../../../src/wire/raftpb.js'
@@ -56,8 +56,8 @@ async function directoryWith(changes: readonly Uint8Array[], snapshot?: Snapshot
 
 function snapshotAfterRemoval(): Snapshot {
   const tree = new V2Store()
-  const stored = { members: [memberOf(OTHER)], removed: [OWN], version: undefined }
-  new Membership({ clusterId: clusterId(9n), stored }).writeTree(tree)
+  for (const id of [OWN, OTHER]) saveNewMember(tree, memberOf(id))
+  saveRemoval(tree, OWN)
   const confState = ConfState.create({ voters: [OTHER] })
   return { data: tree.saveNoCopy(), metadata: { confState, index: logIndex(3), term: term(1) } }
 }

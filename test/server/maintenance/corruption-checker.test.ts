@@ -78,7 +78,12 @@ function leaderWith(peers: readonly string[]): {
   const calls = { dialTimeoutMs: 5000, timeoutMs: 5000 }
   const logger = { isDebugEnabled: false, debug: tell, info: tell, warn: tell, error: tell }
   return {
-    checker: new CorruptionChecker({ member, calls, log: logger, recheckDelayMs: 1 }),
+    checker: new CorruptionChecker({
+      member,
+      calls,
+      log: logger,
+      later: (_, work) => setTimeout(work, 1),
+    }),
     accused,
     log,
   }

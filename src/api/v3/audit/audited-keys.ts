@@ -8,7 +8,7 @@ import type { AuditedRange } from '../../../ports/audit.js'
 import type * as rpc from '../../../wire/rpc.js'
 
 /** Ranges per audit line, and bytes per key. Anything beyond is truncated. */
-export const KEYS_MAX = 32
+const KEYS_MAX = 32
 const KEY_BYTES_MAX = 1024
 /** Longest name or URL, characters. */
 const NAME_LENGTH_MAX = 128

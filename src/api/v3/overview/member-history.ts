@@ -9,7 +9,7 @@ const UNKNOWN = -1
 const INT32_MAX = 2 ** 31 - 1
 
 /** The sampled series, with the names and units of HistoryResponse. */
-export const SERIES = [
+const SERIES = [
   ...['requests', 'writeMicros', 'rangeMicros', 'fsyncMicros', 'roundTripMicros'],
   ...['storeKibibytes', 'watchers', 'leases', 'memoryKibibytes'],
 ] as const satisfies readonly (keyof HistoryResponse)[]

@@ -20,8 +20,6 @@ export interface JwtTokensOptions {
   /** Lifetime from issue, ms. Using a token does not extend it. */
   readonly ttlMs: number
   readonly clock: Pick<Clock, 'wallMs'>
-  /** Default VERIFIED_TOKENS_MAX. */
-  readonly verifiedTokensMax?: number
 }
 
 interface VerifiedToken {
@@ -106,8 +104,7 @@ export class JwtTokens implements TokenProvider {
 
   #cache(token: string, read: VerifiedToken): void {
     const [oldest] = this.#verified.keys()
-    const verifiedTokensMax = this.#options.verifiedTokensMax ?? VERIFIED_TOKENS_MAX
-    if (oldest !== undefined && this.#verified.size >= verifiedTokensMax)
+    if (oldest !== undefined && this.#verified.size >= VERIFIED_TOKENS_MAX)
       this.#verified.delete(oldest)
     this.#verified.set(token, read)
   }

@@ -21,8 +21,6 @@ interface SimpleTokensOptions {
   readonly ttlMs: number
   /** The applied index: this member knows all tokens issued up to it. */
   readonly appliedIndex: () => number
-  /** Default SIMPLE_TOKENS_MAX. */
-  readonly tokensMax?: number
 }
 
 /**
@@ -31,13 +29,11 @@ interface SimpleTokensOptions {
  */
 export class SimpleTokens implements TokenProvider {
   readonly #options: SimpleTokensOptions
-  readonly #tokensMax: number
   /** By token, least recently used first. */
   readonly #sessions = new Map<string, Session>()
 
   constructor(options: SimpleTokensOptions) {
     this.#options = options
-    this.#tokensMax = options.tokensMax ?? SIMPLE_TOKENS_MAX
   }
 
   /** Number of stored tokens, including expired ones that were not yet removed. */
@@ -80,7 +76,7 @@ export class SimpleTokens implements TokenProvider {
   authenticated(user: string, simpleToken: string): void {
     const nowMs = this.#options.clock.monotonicMs()
     for (const [token, { expiresAtMs }] of this.#sessions) {
-      if (expiresAtMs > nowMs && this.#sessions.size < this.#tokensMax) break
+      if (expiresAtMs > nowMs && this.#sessions.size < SIMPLE_TOKENS_MAX) break
       this.#sessions.delete(token)
     }
     this.#sessions.set(simpleToken, { user, expiresAtMs: nowMs + this.#options.ttlMs })

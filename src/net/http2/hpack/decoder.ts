@@ -4,7 +4,7 @@ import { decodeHuffman } from './huffman.js'
 import { STATIC_COUNT, STATIC_NAMES, STATIC_VALUES } from './static-table.js'
 
 /** Bytes that an entry counts in addition to its name and value (RFC 7541 4.1). */
-export const ENTRY_OVERHEAD_BYTES = 32
+const ENTRY_OVERHEAD_BYTES = 32
 
 /**
  * How many bytes table references may add to one block beyond its size on the wire. One byte can

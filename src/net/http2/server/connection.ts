@@ -164,11 +164,6 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     if (initialBytes.length > 0) this.#onChunk(initialBytes)
   }
 
-  /** Open streams. */
-  get streamCount(): number {
-    return this.#streams.size
-  }
-
   get socket(): Duplex {
     return this.#socket
   }

@@ -33,13 +33,6 @@ export class WatchBroadcasts {
     this.#options = options
   }
 
-  /** The number of upstream watches. */
-  get count(): number {
-    let count = 0
-    for (const group of this.#groups.values()) count += group.size
-    return count
-  }
-
   add(receiver: Receiver, target: WatchTarget): void {
     const { client, namespace, metrics } = this.#options
     const range = `${latin1FromBytes(target.key)}\0${latin1FromBytes(target.rangeEnd)}`

@@ -3,14 +3,13 @@
 import { expect, test } from 'vitest'
 import { SimpleTokens } from '../../../../src/api/v3/tokens/simple-tokens.js'
 
-function start(tokensMax?: number) {
+function start() {
   const state = { nowMs: 0, appliedIndex: 10, drawn: 0 }
   const tokens = new SimpleTokens({
     clock: { monotonicMs: () => state.nowMs },
     entropy: { below: (bound) => state.drawn++ % bound },
     ttlMs: 1000,
     appliedIndex: () => state.appliedIndex,
-    ...(tokensMax === undefined ? {} : { tokensMax }),
   })
   return { state, tokens }
 }
@@ -65,11 +64,13 @@ test('a changed user loses all tokens, others keep theirs', () => {
 })
 
 test('expired tokens are evicted, and the least recently used one at capacity', () => {
-  const { state, tokens } = start(3)
+  const { state, tokens } = start()
+  const capacity = 100_000
   for (const token of ['a.1', 'b.2', 'c.3']) tokens.authenticated('ann', token)
+  for (let count = 3; count < capacity; count++) tokens.authenticated('bob', `${count}.3`)
   tokens.read('a.1', 3)
   tokens.authenticated('ann', 'd.4')
-  expect(tokens.count).toBe(3)
+  expect(tokens.count).toBe(capacity)
   expect(tokens.read('b.2', 3)).toEqual(INVALID)
   expect(tokens.read('a.1', 3)).toEqual(caller('ann'))
   state.nowMs = 5000

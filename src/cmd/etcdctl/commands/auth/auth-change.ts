@@ -15,20 +15,18 @@ export interface Change<Request, Response> {
   readonly request: Request
   /** The success message, without a newline. */
   readonly done: string
-  /** Whether `--write-out=fields` is supported. etcd supports it for some changes only. */
-  readonly hasFields?: boolean
 }
 
 /** Sends a user or role change to the cluster and prints the result. */
 export async function makeChange<Request, Response extends WithHeader>(
   session: Session,
-  { method, codec, request, done, hasFields = true }: Change<Request, Response>,
+  { method, codec, request, done }: Change<Request, Response>,
 ): Promise<void> {
   const response = await session.call(method, request)
   session.print(
     messageOutput(codec, response, {
       simple: () => `${done}\n`,
-      ...(hasFields ? { fields: (isHex: boolean) => headerFields(response.header, isHex) } : {}),
+      fields: (isHex: boolean) => headerFields(response.header, isHex),
     }),
   )
 }

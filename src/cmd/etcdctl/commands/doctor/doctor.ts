@@ -53,7 +53,7 @@ function releaseLine(observations: readonly Observation[]): string {
 }
 
 /** The report in each output format. */
-export function reportOf(examination: Examination, findings: readonly Finding[]): Printable {
+function reportOf(examination: Examination, findings: readonly Finding[]): Printable {
   const { observations } = examination
   const unseen = uncheckedOf(examination)
   const lossSeconds = restoreLossSeconds(observations)
