@@ -19,6 +19,7 @@ import {
   withDeadline,
 } from './deadline.js'
 import { isTransient } from './error-codes.js'
+import { isLocalCall } from './local-calls.js'
 import { METHODS } from './methods.js'
 import { ATTEMPTS_MAX, backoffBefore, isIdempotent, isSafeToRetry } from './retry-policy.js'
 import { Tokens, type User } from './tokens.js'
@@ -91,7 +92,8 @@ export class Calls {
     request: Request,
     options: CallOptions,
   ): Promise<Response> {
-    if (this.#tokens !== undefined) await this.#logIn(request, options)
+    const isLocal = this.#tokens !== undefined && isLocalCall(method.path, request)
+    if (this.#tokens !== undefined) await this.#logIn(isLocal, options)
     const deadline = deadlineOf(options)
     const { untilMs, signal } = deadline
     const { network } = this.#options
@@ -103,7 +105,7 @@ export class Calls {
       const sinceMs = monotonicMs()
       try {
         if (network !== undefined) this.#tokens?.onOutage(await network.connected(deadline))
-        const token = await withDeadline(deadline, this.#tokenFor(request))
+        const token = await withDeadline(deadline, this.#tokenFor(isLocal))
         return await this.#options.channel.unary(method, request, {
           ...this.#channelOptions(options, token),
           isIdempotent: isRepeatable,
@@ -120,17 +122,16 @@ export class Calls {
     }
   }
 
-  #tokenFor(request: unknown): Promise<string> | undefined {
-    const isLocalRead = (request as { serializable?: unknown } | undefined)?.serializable === true
-    return isLocalRead ? this.#tokens?.latest() : this.#tokens?.current()
+  #tokenFor(isLocal: boolean): Promise<string> | undefined {
+    return isLocal ? this.#tokens?.latest() : this.#tokens?.current()
   }
 
   /** As in etcd's client, a login has its own timeout. */
-  async #logIn(request: unknown, { timeoutMs, signal }: CallOptions): Promise<void> {
+  async #logIn(isLocal: boolean, { timeoutMs, signal }: CallOptions): Promise<void> {
     const isBounded = this.#options.loginTimeoutMs !== undefined
     try {
       const deadline = deadlineOf({ timeoutMs: isBounded ? undefined : timeoutMs, signal })
-      await withDeadline(deadline, this.#tokenFor(request))
+      await withDeadline(deadline, this.#tokenFor(isLocal))
     } catch (thrown) {
       const error = ClientError.from(thrown)
       this.#report(METHODS.authenticate.path, 0, error)

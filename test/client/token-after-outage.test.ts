@@ -1,8 +1,9 @@
-// Goal: a serializable read needs no login, and so no quorum, after an outage of all endpoints.
+// Goal: a call that needs no quorum needs no login either, after an outage of all endpoints.
 // Method: calls over a channel that records their tokens.
 import { expect, test } from 'vitest'
 import { Calls, type CallsOptions } from '../../src/client/calls.js'
 import { METHODS } from '../../src/client/methods.js'
+import { PutRequest, RangeRequest, RequestOp } from '../../src/wire/rpc.js'
 
 test('only a call that needs a quorum logs in again', async () => {
   const used: unknown[] = []
@@ -21,7 +22,17 @@ test('only a call that needs a quorum logs in again', async () => {
   await calls.unary(METHODS.range, {}, {})
   outageMs = Number.POSITIVE_INFINITY
   await calls.unary(METHODS.range, { serializable: true }, {})
-  expect([used, loginCount]).toEqual([['t.1', 't.1'], 1])
+  await calls.unary(METHODS.status, {}, {})
+  await calls.unary(METHODS.memberList, {}, {})
+  const success = [RequestOp.create({ requestRange: RangeRequest.create({ serializable: true }) })]
+  await calls.unary(METHODS.txn, { success }, {})
+  expect([new Set(used), loginCount]).toEqual([new Set(['t.1']), 1])
   await calls.unary(METHODS.range, {}, {})
-  expect(used.at(-1)).not.toBe('t.1')
+  await calls.unary(METHODS.memberList, { linearizable: true }, {})
+  await calls.unary(
+    METHODS.txn,
+    { success, failure: [RequestOp.create({ requestPut: PutRequest.create({}) })] },
+    {},
+  )
+  expect(new Set(used).size).toBe(4)
 })
