@@ -5,12 +5,15 @@ import { readFileSync } from 'node:fs'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { errors } from '../../../src/base/errors.js'
 import { revision } from '../../../src/base/ids.js'
+import { ClientError } from '../../../src/client/client-error.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { connect, type SimpleClient } from '../../../src/client/simple-client.js'
 import type { Changes } from '../../../src/client/watch/changes.js'
 import { GrpcServer } from '../../../src/net/grpc/server.js'
 import { GrpcProxy, type GrpcProxyOptions } from '../../../src/proxy/grpc/grpc-proxy.js'
+import { MemberKv } from '../../../src/proxy/grpc/kv/kv-calls.js'
 import { WatchCreateRequest } from '../../../src/wire/rpc.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { startMember, type TestMember } from '../../client/test-member.js'
@@ -247,4 +250,26 @@ test('cached reads and shared watches follow changes of permission', async () =>
   expect(await read(app)).toMatch(/permission denied|auth store is old/)
   for (const outcome of await Promise.all(outcomes))
     expect(outcome).toMatch(/permission denied|auth store is old/)
+})
+
+test('progress requests present an expired token to the cluster only once', async () => {
+  const { client, stop } = await startProxy()
+  ends.push(stop)
+  const watch = client.rpc.watch({ key: Buffer.from('quiet') })
+  await watch.created()
+  const expired = new ClientError({ status: 16, message: errors.INVALID_AUTH_TOKEN.message })
+  const mayRead = vi.spyOn(MemberKv.prototype, 'mayRead').mockRejectedValue(expired)
+  try {
+    let responseCount = 0
+    watch.requestProgress()
+    for await (const _response of watch) {
+      responseCount += 1
+      if (responseCount === 3) break
+      watch.requestProgress()
+    }
+    const reads = mayRead.mock.calls.filter(([{ key }]) => `${Buffer.from(key)}` === 'quiet')
+    expect([responseCount, reads.length]).toEqual([3, 1])
+  } finally {
+    mayRead.mockRestore()
+  }
 })

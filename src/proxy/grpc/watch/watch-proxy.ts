@@ -146,6 +146,7 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
   /** Requests are handled in order, though each may have to wait for a member. */
   #last: Promise<void> = Promise.resolve()
   #isClosed = false
+  #isTokenExpired = false
 
   constructor(options: WatchProxyOptions, call: WatchCall) {
     this.#options = options
@@ -191,12 +192,21 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
   async #requestProgress(): Promise<void> {
     const [watch] = this.#watches.values()
     if (watch === undefined) return
-    const range = rpc.RangeRequest.create({ key: watch.key, serializable: true, countOnly: true })
     // A watch outlives its token. Without the current revision, the last known one must do.
-    const header = await this.#options.members
-      .mayRead(range, this.#caller)
-      .catch(() => watch.lastHeader)
+    const header = (await this.#currentHeader(watch.key)) ?? watch.lastHeader
     if (header !== undefined && !this.#isClosed) this.#progress.start(header)
+  }
+
+  async #currentHeader(key: Uint8Array): Promise<rpc.ResponseHeader | undefined> {
+    // A member logs a warning for each use of an expired token.
+    if (this.#isTokenExpired) return undefined
+    const range = rpc.RangeRequest.create({ key, serializable: true, countOnly: true })
+    try {
+      return await this.#options.members.mayRead(range, this.#caller)
+    } catch (error) {
+      this.#isTokenExpired = ClientError.from(error).message === errors.INVALID_AUTH_TOKEN.message
+      return undefined
+    }
   }
 
   async #create(given: rpc.WatchCreateRequest): Promise<void> {
