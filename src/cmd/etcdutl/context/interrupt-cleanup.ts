@@ -1,7 +1,9 @@
 import { rmSync } from 'node:fs'
 import { exitBySignal } from '../../../platform/process/exit-by-signal.js'
 
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+/** Under nohup, the listener of bin/nohup.js keeps the process running, so its files must stay. */
+const SIGNALS: readonly NodeJS.Signals[] =
+  process.listenerCount('SIGHUP') > 0 ? ['SIGINT', 'SIGTERM'] : ['SIGINT', 'SIGTERM', 'SIGHUP']
 /** LevelDB's threads may still be creating files when a signal arrives. */
 const REMOVE_RETRIES = 5
 
