@@ -97,18 +97,52 @@ test('members that replaced each other form one timeline without a shared entry'
   expect(await restore('earlier', '--to-time', firstEnd)).toContain('"revision": 4,')
 })
 
-test('a restore to a revision between two members names the snapshot that has it', async () => {
+/** Revision 5 is in no WAL archive that follows a snapshot. */
+async function withGap(kind: 'replaced' | 'compacted' | 'same member') {
   const { world, run, start } = setup()
-  const { cluster, first } = await start(2)
-  const successor = await replace(cluster, first)
+  const { cluster, first } = await start(2, 10)
+  first.running = undefined
+  const member = kind === 'same member' ? first : await replace(cluster, first)
   await cluster.write('key', 'between')
+  await cluster.write('key', 'later')
+  if (kind === 'same member') cluster.restart(first, cluster.lastIndex + 1)
+  if (kind === 'compacted') await cluster.compact(6)
   await run(cluster, 1)
-  const flags = ['--to-revision', '5', '--data-dir', join(world.directory, 'restored')]
-  const restore = (path: string) => etcdutl('snapshot', 'restore', path, ...flags)
-  const { log } = await restore(join(world.backupDir, `etcd-${successor.id}`))
-  const [, snapshot = ''] = /restore (.+\.db) with/.exec(log.split('compacted').at(-1) ?? '') ?? []
-  expect(snapshot, log).toContain(successor.id)
-  expect((await restore(snapshot)).code).toBe(0)
+  const dataDir = join(world.directory, 'restored')
+  const restore = (...args: readonly string[]) =>
+    etcdutl('snapshot', 'restore', ...args, '--to-revision', '5', '--data-dir', dataDir)
+  const revision = async () => {
+    const { out } = await etcdutl(
+      'snapshot',
+      'status',
+      join(dataDir, 'member/snap/db'),
+      '-w',
+      'json',
+    )
+    return JSON.parse(out).revision
+  }
+  return { path: join(world.backupDir, `etcd-${member.id}`), restore, revision }
+}
+
+test("a revision between two members is restored from the successor's snapshot", async () => {
+  const { path, restore, revision } = await withGap('replaced')
+  expect((await restore(path)).log).toContain('rolling back only the keys')
+  expect(await revision()).toBe(5)
+})
+
+test('a compacted revision between two members needs --accept-data-loss', async () => {
+  const { path, restore, revision } = await withGap('compacted')
+  expect((await restore(path)).log).toContain('add --accept-data-loss')
+  await restore(path, '--accept-data-loss')
+  expect(await revision()).toBe(4)
+})
+
+test("the error for a gap in one member's archive names the snapshot with the revision", async () => {
+  const { path, restore, revision } = await withGap('same member')
+  const { log } = await restore(path)
+  const [, snapshot = ''] = /yet, restore (.+\.db) with/.exec(log) ?? []
+  expect((await restore(snapshot)).code, log).toBe(0)
+  expect(await revision()).toBe(5)
 })
 
 test('a member of another cluster with a removed id keeps its files and its timeline', async () => {

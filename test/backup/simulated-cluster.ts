@@ -6,12 +6,19 @@ import { BackupEncoder } from '../../src/backup/backup-encoder.js'
 import { BackupScheduler } from '../../src/backup/backup-scheduler.js'
 import { LastSnapshot } from '../../src/backup/last-snapshot.js'
 import { WalArchive } from '../../src/backup/wal-archive.js'
-import { type ClusterId, logIndex, memberId, requestId, term } from '../../src/base/ids.js'
+import {
+  type ClusterId,
+  logIndex,
+  memberId,
+  type Revision,
+  requestId,
+  term,
+} from '../../src/base/ids.js'
 import { ReplayedStore } from '../../src/cmd/etcdutl/backend/replayed-store.js'
 import type { CapturedSnapshot } from '../../src/member/snapshot/snapshotter.js'
 import { InternalRaftRequest } from '../../src/wire/raft-request.js'
 import { ConfChange, ConfState, Entry, Snapshot } from '../../src/wire/raftpb.js'
-import { DeleteRangeRequest, PutRequest } from '../../src/wire/rpc.js'
+import { CompactionRequest, DeleteRangeRequest, PutRequest } from '../../src/wire/rpc.js'
 import { MemoryLog } from '../api/v2/memory-log.js'
 import { FaultyTarget } from './faulty-target.js'
 
@@ -171,6 +178,16 @@ export class SimulatedCluster {
       ...(value === undefined
         ? { deleteRange: DeleteRangeRequest.create({ key }) }
         : { put: PutRequest.create({ key, value: Buffer.from(value) }) }),
+    })
+    await this.#commit('EntryNormal', data)
+  }
+
+  async compact(revision: number): Promise<void> {
+    this.states.push(...this.states.slice(-1))
+    this.#world.serial += 1
+    const data = InternalRaftRequest.encode({
+      header: { ID: requestId(BigInt(this.#world.serial)), username: '', authRevision: 0 },
+      compaction: CompactionRequest.create({ revision: revision as Revision }),
     })
     await this.#commit('EntryNormal', data)
   }

@@ -116,3 +116,11 @@ export async function withPredecessors(
   }
   return results
 }
+
+/** Whether the files of each member lie on one side of the gap after entry `index`. */
+export const isGapBetweenMembers = ({ parts }: MergedTimeline, index: number): boolean =>
+  parts.every(
+    ({ end, logs, positions }) =>
+      end <= index ||
+      (logs.every(({ first }) => first > index) && positions.every((one) => one.index > index)),
+  )

@@ -34,6 +34,14 @@ async function leasesAt(store: StoredRows, revision: number): Promise<ReadonlySe
   return new Set(leaseOf.values())
 }
 
+/** The oldest revision that compaction has left; 0 if there was no compaction. */
+export async function oldestRevisionOf(store: StoredRows): Promise<number> {
+  return Math.max(
+    counterOf(await valueAt(store, 'meta', 'scheduledCompactRev')),
+    counterOf(await valueAt(store, 'meta', 'finishedCompactRev')),
+  )
+}
+
 /**
  * Changes that roll a backend back to an earlier revision by dropping later rows. Throws if that
  * revision was compacted.
@@ -43,10 +51,7 @@ export async function changesBackTo(
   revision: number,
   log: Log,
 ): Promise<Changes> {
-  const compacted = Math.max(
-    counterOf(await valueAt(store, 'meta', 'scheduledCompactRev')),
-    counterOf(await valueAt(store, 'meta', 'finishedCompactRev')),
-  )
+  const compacted = await oldestRevisionOf(store)
   if (revision < compacted) {
     throw new CommandFailure(
       `revision ${revision} has been compacted: the oldest available is ${compacted}`,

@@ -25,7 +25,9 @@ import type { Log } from '../../../ports/log.js'
 import type { StoreAccess } from '../backend/file-lock.js'
 import { openDatabase, openLevelDbBackend } from '../backend/open-backend.js'
 import { afterClose } from '../backend/stored-rows.js'
+import { isGapBetweenMembers } from './member-succession.js'
 import { choiceRequired, type FoundTimelines, findMergedTimelines } from './merged-timelines.js'
+import { oldestRevisionOf } from './past-revision.js'
 import type { RestoredContent, RestoreOptions } from './restore.js'
 import { type RestoreTarget, replayTimeline, type TimelineSource } from './timeline-replay.js'
 import {
@@ -125,6 +127,10 @@ export function openTimeline(
     const { base, index, revision, timeMs, nextTimeMs, v2State } = reached
     onReplayed?.({ index, revision, timeMs })
     if (!reached.isAtTarget) {
+      if (toRevision > 0 && isGapBetweenMembers(timeline, index)) {
+        const content = await openLaterSnapshot(source, reached, { toRevision, directory }, log)
+        if (content !== undefined) return content
+      }
       const loss =
         gapAfter(timeline, index, reader.unusable) ??
         (await newerUnplacedFile(reader, unplaced, reached, join(directory, 'newer.db'))) ??
@@ -141,6 +147,36 @@ export function openTimeline(
     // If all snapshots are newer than the target, their MVCC history may still reach back to it.
     return { store, v2State, toRevision: base.revision > toRevision ? toRevision : 0 }
   })
+}
+
+/** Opens the first snapshot after `reached`; undefined unless its MVCC history has the target. */
+async function openLaterSnapshot(
+  { reader, timeline }: TimelineSource,
+  reached: Point,
+  { toRevision, directory }: Readonly<{ toRevision: number; directory: string }>,
+  log: Log,
+): Promise<RestoredContent | undefined> {
+  const path = join(directory, 'later.db')
+  const later = timeline.snapshots.find(({ index }) => index > reached.index)
+  if (later === undefined || later.revision <= toRevision) return undefined
+  const position = await reader.position(later)
+  if (position === undefined || !(await reader.fetch(later.store, path))) return undefined
+  const store = await openDatabase(path)
+  let hasRevision = false
+  try {
+    hasRevision = (await oldestRevisionOf(store)) <= toRevision
+  } finally {
+    if (!hasRevision) await store.close()
+  }
+  if (!hasRevision) return undefined
+  log.warn(
+    'the revision is not in the WAL archive; rolling back only the keys of a later snapshot',
+    {
+      revision: toRevision,
+      snapshot: later.store,
+    },
+  )
+  return { store, v2State: position.data, toRevision }
 }
 
 function reportLoss(
