@@ -54,9 +54,8 @@ export function planRecovery(findings: Findings, settings: PlanSettings): Plan {
   if (plan.kind === 'repair' || !isOverlaid(findings)) return plan
   const problem =
     `old and new files are mixed in ${memberPath(findings)}, because an older copy was unpacked ` +
-    `over it. To return the whole cluster to that copy, ${UNPACK_AGAIN}`
-  const text = `otherwise ${plan.advice.text}`
-  return { ...plan, problem, advice: { ...plan.advice, text } }
+    `over it (if that was done on all members, ${UNPACK_AGAIN})`
+  return { ...plan, problem }
 }
 
 function choosePlan(findings: Findings, settings: PlanSettings): Plan {
