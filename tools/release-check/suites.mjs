@@ -38,6 +38,12 @@ const STANDARD = [
     command: `${LOW_PRIORITY} ${vitest('simulation', '--maxWorkers=1 --testTimeout=7200000')}`,
   },
   {
+    name: 'damage',
+    minutes: 36,
+    background: true,
+    command: vitest('crash', 'test/crash/corruption'),
+  },
+  {
     name: 'e2e',
     minutes: 35,
     needs: [...GO_SUITE, 'etcd-3.6', 'etcdctl-3.6'],
@@ -80,6 +86,12 @@ const STANDARD = [
     needs: ['wine', 'wineserver', 'ld', 'git'],
     command: vitest('places', 'test/places/windows.test.ts'),
   },
+  {
+    name: 'installation',
+    minutes: 10,
+    exclusive: true,
+    command: 'tools/package/install-ways.sh "$@"',
+  },
 ]
 
 /** Long variants, and suites for a release that changes what they test. */
@@ -93,7 +105,6 @@ const OPTIONAL = [
   },
   { name: 'memory-long', minutes: 20, needs: MEMORY_CGROUP, command: memory(10) },
   { name: 'fuzz-long', minutes: 20, command: fuzz(1_000_000) },
-  { name: 'damage', minutes: 36, command: vitest('crash', 'test/crash/corruption') },
   { name: 'faults-kills', minutes: 15, needs: ETCD, command: `FAULT_CLUSTERS=kills ${faults}` },
   {
     name: 'faults-versions',
@@ -173,12 +184,6 @@ const OPTIONAL = [
     name: 'mutants',
     minutes: 60,
     command: '[ $# -gt 0 ] || set -- --sample 150; node tools/check/mutants/run.mjs "$@"',
-  },
-  {
-    name: 'installation',
-    minutes: 10,
-    exclusive: true,
-    command: 'tools/package/install-ways.sh "$@"',
   },
 ]
 
