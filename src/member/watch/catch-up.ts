@@ -15,6 +15,7 @@ import {
   RESPONSE_BUDGET_SHARE,
   RESPONSE_BYTES_MAX,
   RESPONSE_BYTES_MIN,
+  STREAM_BYTES_MAX,
   WAITING_BYTES_MAX,
   WATCHERS_PER_PASS_MAX,
 } from './watch-limits.js'
@@ -146,8 +147,10 @@ export class CatchUp {
   }
 
   #begin(watchers: readonly Watcher[]): CatchUpBatch {
+    // So many watchers usually share streams. What a stream cannot take would be read again.
+    const isCrowded = watchers.length > watchersPerPass()
     const budget = Math.min(
-      RESPONSE_BYTES_MAX,
+      isCrowded ? STREAM_BYTES_MAX : RESPONSE_BYTES_MAX,
       this.#budget.bytesMax * RESPONSE_BUDGET_SHARE,
       WAITING_BYTES_MAX - this.#waitingBytes(),
     )

@@ -103,3 +103,20 @@ test('resuming watchers share one read, and are served over several passes witho
   settle()
   expect([store.reads, hub.eventsSent, hub.slowWatcherCount]).toEqual([1, 2 * count, 0])
 })
+
+test('many resuming watchers on one stream do not read the history again for each response', () => {
+  const { hub, store, put, settle } = setUp()
+  const count = 2 * WATCHERS_PER_PASS_MAX
+  const mebibytes = 16
+  const value = 'v'.repeat((mebibytes * 2 ** 20) / count)
+  for (let at = 0; at < count; at++) put(keyOf(at), value)
+  const client = new TestClient(hub)
+  for (let at = 0; at < count; at++) client.create({ key: keyOf(at), from: 1 })
+  client.isSlow = true
+  for (let nowMs = 0; hub.eventsSent < count && nowMs < 100_000; nowMs += 100) {
+    settle(nowMs)
+    client.read()
+  }
+  expect(hub.eventsSent).toBe(count)
+  expect(store.reads).toBeLessThan(3 * mebibytes)
+})

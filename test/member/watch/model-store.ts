@@ -68,12 +68,12 @@ export class ModelStore implements WatchHistory {
     return this.blockingReadsLeft <= 0
   }
 
-  /** Reads chunks of two values. */
   /** Acts as a hold that a compaction revokes at once. */
   holdEvents() {
     return { isReadable: false, onClientProgress: () => undefined, release: () => undefined }
   }
 
+  /** Reads chunks of two values. */
   prevKvs(events: readonly StoreEvent[], done: PreviousDone): void {
     const values = events.slice(0, 2).map((event) => this.previousOf(event))
     this.#pending.push(() => done(this.isClosed ? STORE_CLOSED : values))
