@@ -14,7 +14,7 @@ function run(command, args) {
     child.stdout.on('data', (chunk) => (output += chunk))
     child.stderr.on('data', (chunk) => (output += chunk))
     child.on('error', fail)
-    child.on('exit', (code) =>
+    child.on('close', (code) =>
       code === 0 ? done(output) : fail(new Error(`${command}: ${output}`)),
     )
   })
