@@ -24,6 +24,8 @@ import type { WatcherSets } from './watcher-sets.js'
 
 /** Events whose previous key-values share one asynchronous read. */
 const PREVIOUS_CHUNK_EVENTS = 1000
+/** With more watchers per stream, a batch is only as large as one stream's queue. */
+const CROWDED_WATCHERS = 16
 
 const watchersPerPass = (): number => threshold('watch/watchers-per-pass', WATCHERS_PER_PASS_MAX)
 
@@ -147,8 +149,9 @@ export class CatchUp {
   }
 
   #begin(watchers: readonly Watcher[]): CatchUpBatch {
-    // So many watchers usually share streams. What a stream cannot take would be read again.
-    const isCrowded = watchers.length > watchersPerPass()
+    // Responses that a blocked stream cannot take are discarded, and their events are read again.
+    const streamCount = new Set(watchers.map(({ stream }) => stream)).size
+    const isCrowded = watchers.length > Math.min(watchersPerPass(), CROWDED_WATCHERS * streamCount)
     const budget = Math.min(
       isCrowded ? STREAM_BYTES_MAX : RESPONSE_BYTES_MAX,
       this.#budget.bytesMax * RESPONSE_BUDGET_SHARE,

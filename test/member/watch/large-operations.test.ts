@@ -104,9 +104,8 @@ test('resuming watchers share one read, and are served over several passes witho
   expect([store.reads, hub.eventsSent, hub.slowWatcherCount]).toEqual([1, 2 * count, 0])
 })
 
-test('many resuming watchers on one stream do not read the history again for each response', () => {
+test.each([256, 1024])('%d resuming watchers on one stream rarely reread history', (count) => {
   const { hub, store, put, settle } = setUp()
-  const count = 2 * WATCHERS_PER_PASS_MAX
   const mebibytes = 16
   const value = 'v'.repeat((mebibytes * 2 ** 20) / count)
   for (let at = 0; at < count; at++) put(keyOf(at), value)
