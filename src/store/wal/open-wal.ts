@@ -4,7 +4,7 @@ import { logIndex } from '../../base/ids.js'
 import type { Disk, DiskFile } from '../../ports/disk.js'
 import { WalSnapshot } from '../../wire/disk-messages.js'
 import { Writer } from '../../wire/writer.js'
-import { alignPreallocation, PREALLOCATION_STEPS_BYTES } from './preallocator.js'
+import { alignPreallocation, INITIAL_PREALLOCATION_BYTES } from './preallocator.js'
 import { SEGMENT_BYTES } from './record.js'
 import { RecordEncoder } from './record-encoder.js'
 import {
@@ -57,7 +57,7 @@ export function createWalFiles(options: WalOptions & { readonly metadata: Uint8A
     encoder.metadata(out, metadata)
     encoder.snapshot(out, WalSnapshot.create())
     const preallocated = Math.min(
-      PREALLOCATION_STEPS_BYTES[0],
+      INITIAL_PREALLOCATION_BYTES,
       alignPreallocation(options.segmentBytes ?? SEGMENT_BYTES),
     )
     const content = new Uint8Array(Math.max(preallocated, out.position))

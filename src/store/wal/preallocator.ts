@@ -2,9 +2,8 @@ import { invariant } from '../../base/invariant.js'
 import type { DiskError, DiskFile } from '../../ports/disk.js'
 import { SECTOR_BYTES } from './record.js'
 
-const MIB = 1024 * 1024
-/** Sizes of successive preallocation steps. The last one repeats. */
-export const PREALLOCATION_STEPS_BYTES = [MIB, 4 * MIB, 16 * MIB] as const
+/** The size of a new WAL. */
+export const INITIAL_PREALLOCATION_BYTES = 1024 * 1024
 
 /**
  * Preallocated space ends at a multiple of this, so that the remainder after the last record is
@@ -22,18 +21,14 @@ export const alignPreallocation = (segmentBytes: number): number =>
 /**
  * Preallocates a segment by writing zeros ahead of the write position. A durable write into
  * preallocated space changes neither the file's length nor its block allocation, which would take a
- * quarter of its time. Preallocation grows only with use, so an idle member stays at one step. A
- * step is filled in chunks, with WAL writes in between. A failed fill is not an error: the file
- * then grows with its writes.
+ * quarter of its time. One chunk is filled for each chunk that is used, because a burst of fills
+ * would delay WAL writes on all members at once. A failed fill is not an error: the file then grows
+ * with its writes.
  */
 export class WalPreallocator {
   readonly #file: DiskFile
   readonly #limit: number
   readonly #onFilled: () => void
-  #step = 0
-  #lastBytes: number = PREALLOCATION_STEPS_BYTES[0]
-  /** End offset of the current step. */
-  #stepEnd = 0
   /** Start offset of the chunk in flight. */
   #fillStart: number | undefined
   #hasFailed = false
@@ -57,31 +52,18 @@ export class WalPreallocator {
   }
 
   /**
-   * Fills the next chunk of the current step. Starts a new step if less than half of the last one
-   * remains after `end`, the end of the finished and in-flight writes. Calls `onFilled` when the
-   * chunk is written; the caller must then request the next chunk. `hasSpace` can veto a chunk.
+   * Fills a chunk if less than one remains after `end`, the end of the finished and in-flight
+   * writes. Calls `onFilled` when the chunk is written. `hasSpace` can veto a chunk.
    */
   maybeFill(end: number, hasSpace?: () => boolean): boolean {
     if (this.isFilling || this.#hasFailed) return false
     const start = Math.max(this.#file.bytes, end)
-    if (start >= this.#stepEnd) {
-      if (start - end >= this.#lastBytes / 2 || !this.#maybeBeginStep(start)) return false
-    }
+    if (start - end >= CHUNK_BYTES || start >= this.#limit) return false
     if (hasSpace?.() === false) return false
     this.#fillStart = start
-    const chunkEnd = Math.min(alignPreallocation(start + CHUNK_BYTES), this.#stepEnd)
+    const chunkEnd = Math.min(alignPreallocation(start + CHUNK_BYTES), this.#limit)
     invariant(start < chunkEnd && chunkEnd <= this.#limit, 'a fill lies within the segment')
     this.#file.fillZeros(start, chunkEnd, (error) => this.#filled(error))
-    return true
-  }
-
-  #maybeBeginStep(start: number): boolean {
-    const step = PREALLOCATION_STEPS_BYTES[this.#step] as number
-    const stepEnd = Math.min(alignPreallocation(start + step), this.#limit)
-    if (stepEnd <= start) return false
-    this.#lastBytes = step
-    this.#stepEnd = stepEnd
-    this.#step = Math.min(this.#step + 1, PREALLOCATION_STEPS_BYTES.length - 1)
     return true
   }
 

@@ -31,7 +31,7 @@ function setup(limit = 64 * MIB) {
   return { ahead, pieces, endPiece, bytes: () => bytes }
 }
 
-test('a write waits only for the chunk that it overlaps, not for the whole step', () => {
+test('a write waits only for the chunk that it overlaps', () => {
   const { ahead, endPiece } = setup()
   expect(ahead.maybeFill(600_000)).toBe(true)
   expect([ahead.isFree(MIB), ahead.isFree(MIB + 1)]).toEqual([true, false])
@@ -42,14 +42,13 @@ test('a write waits only for the chunk that it overlaps, not for the whole step'
   expect(ahead.isFree(MIB + 300_000)).toBe(true)
 })
 
-test('a step is filled completely, and the next begins when half of it is used', () => {
-  const { ahead, pieces, endPiece, bytes } = setup()
-  while (ahead.maybeFill(MIB)) endPiece()
-  expect(bytes()).toBe(2 * MIB)
-  expect(pieces.length).toBeGreaterThan(1)
-  expect(ahead.maybeFill(MIB + 100_000)).toBe(false)
-  while (ahead.maybeFill(MIB + 600_000)) endPiece()
-  expect(bytes()).toBe(6 * MIB)
+test('small writes cause one fill at a time, and never reach the end of the file', () => {
+  const { ahead, endPiece, bytes } = setup()
+  for (let end = 0; end < 40 * MIB; end += 15_000) {
+    if (ahead.maybeFill(end)) endPiece()
+    expect(ahead.maybeFill(end)).toBe(false)
+    expect(bytes() - end).toBeGreaterThanOrEqual(MIB / 2)
+  }
 })
 
 test('no chunk ends inside a frame or beyond the limit', () => {
@@ -59,18 +58,6 @@ test('no chunk ends inside a frame or beyond the limit', () => {
     expect(bytes() % 4096).toBe(0)
   }
   expect(bytes()).toBe(2 * MIB + 4096)
-})
-
-test('steps grow up to 16 MiB, and each begins when less than half of the last is left', () => {
-  const { ahead, endPiece, bytes } = setup()
-  const ends: number[] = []
-  for (const lastMib of [1, 1, 4, 16]) {
-    const half = bytes() - (lastMib * MIB) / 2
-    expect(ahead.maybeFill(half)).toBe(false)
-    while (ahead.maybeFill(half + 1)) endPiece()
-    ends.push(bytes() / MIB)
-  }
-  expect(ends).toEqual([2, 6, 22, 38])
 })
 
 test('one chunk is in flight at a time, and preallocation stops after a failure', () => {

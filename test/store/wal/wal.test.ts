@@ -516,7 +516,7 @@ describe('segments', () => {
     await closed(wal)
   })
 
-  test('preallocated space grows in steps and stays small when idle', async () => {
+  test('preallocated space grows with use and stays small when idle', async () => {
     const { wal, disk } = createWal()
     const filledLength = async (): Promise<number> => {
       await new Promise((resolve) => setImmediate(resolve))
@@ -531,12 +531,12 @@ describe('segments', () => {
         await saved(wal, { entries: [entryAt(index, 'x'.repeat(bytes))] })
     }
     await write(40, 15_000)
-    expect(await filledLength()).toBe(2 * 1024 * 1024)
+    expect(await filledLength()).toBe(1.5 * 1024 * 1024)
     await write(80, 15_000)
-    expect(await filledLength()).toBe(6 * 1024 * 1024)
-    // Large writes trigger no further preallocation step.
+    expect(await filledLength()).toBe(2.5 * 1024 * 1024)
+    // Large writes trigger no further preallocation, so the file ends with the last record.
     await write(40, 100_000)
-    expect(await filledLength()).toBe(6 * 1024 * 1024)
+    expect((await filledLength()) - (120 * 15_000 + 40 * 100_000)).toBeLessThan(10_000)
     await closed(wal)
   })
 })
