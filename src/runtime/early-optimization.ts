@@ -1,15 +1,32 @@
 import { setFlagsFromString } from 'node:v8'
 import { isRuntimeTuningEnabled } from './tuning.js'
 
+/** A flag with its tuned value, and with V8's default. */
+type Setting = readonly [tuned: string, standard: string]
+
+/**
+ * If a collection finds many requests in flight, V8 allocates their objects in the old generation
+ * from then on. Each finished request then keeps its whole call alive until a full collection.
+ */
+const NO_PRETENURING: Setting = [
+  '--no-allocation-site-pretenuring',
+  '--allocation-site-pretenuring',
+]
 /**
  * V8 optimizes a function after some thousand calls, which takes a lightly loaded member many
  * minutes. These flags lower the threshold to a sixth, and limit inlining to halve the compiler's
  * work.
  */
-const EARLY_FLAGS = ['--interrupt-budget=10000', '--max-inlined-bytecode-size-cumulative=300']
-const DEFAULT_FLAGS = ['--interrupt-budget=67584', '--max-inlined-bytecode-size-cumulative=920']
+const SMALL_BUDGET: readonly Setting[] = [
+  ['--interrupt-budget=10000', '--interrupt-budget=67584'],
+  ['--max-inlined-bytecode-size-cumulative=300', '--max-inlined-bytecode-size-cumulative=920'],
+]
 /** V8 12 (Node.js 22) and later have no interrupt budget. */
 const HAS_INTERRUPT_BUDGET = Number.parseInt(process.versions.v8, 10) < 12
+
+const SETTINGS = [NO_PRETENURING, ...(HAS_INTERRUPT_BUDGET ? SMALL_BUDGET : [])]
+const TUNED_FLAGS = SETTINGS.map(([tuned]) => tuned)
+const DEFAULT_FLAGS = SETTINGS.map(([, standard]) => standard)
 
 let isActive = false
 
@@ -18,13 +35,13 @@ function setFlags(flags: readonly string[]): void {
 }
 
 /**
- * Makes V8 optimize functions sooner. Call it after startup: with changed flags V8 rejects the code
+ * Tunes V8's optimizer for a server. Call it after startup: with changed flags V8 rejects the code
  * cache of Node's own modules, which would add 50 ms to the start.
  */
 export function optimizeEarly(): void {
-  if (!HAS_INTERRUPT_BUDGET || !isRuntimeTuningEnabled()) return
+  if (!isRuntimeTuningEnabled()) return
   isActive = true
-  setFlags(EARLY_FLAGS)
+  setFlags(TUNED_FLAGS)
 }
 
 /** Runs `work` with V8's default flags. A code cache is valid only for the flags that made it. */
@@ -34,6 +51,6 @@ export function withDefaultV8Flags<Result>(work: () => Result): Result {
   try {
     return work()
   } finally {
-    setFlags(EARLY_FLAGS)
+    setFlags(TUNED_FLAGS)
   }
 }

@@ -56,7 +56,7 @@ describe.each([false, true])('with ETCD_RUNTIME_TUNING=%s', (isEnabled) => {
     expect(types.includes('MarkSweepCompact')).toBe(isEnabled)
   })
 
-  test('V8 optimizes early only with tuning, on Node.js 20', async () => {
+  test('the optimizer flags are set only with tuning, and can be suspended', async () => {
     const early = await import('../../src/runtime/early-optimization.js')
     const isNode20 = process.versions.node.startsWith('20.')
     // The test runner starts Node.js 20 with another budget.
@@ -64,7 +64,7 @@ describe.each([false, true])('with ETCD_RUNTIME_TUNING=%s', (isEnabled) => {
     const defaultTag = cachedDataVersionTag()
     early.optimizeEarly()
     const tag = cachedDataVersionTag()
-    expect(tag !== defaultTag).toBe(isEnabled && isNode20)
+    expect(tag !== defaultTag).toBe(isEnabled)
     expect(early.withDefaultV8Flags(cachedDataVersionTag)).toBe(defaultTag)
     expect(cachedDataVersionTag()).toBe(tag)
   })
