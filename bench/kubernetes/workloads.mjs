@@ -7,8 +7,8 @@ const CLIENTS = 8
 const SECRETS = 240
 const SECRET_BYTES = 496_000
 const EVENTS = 1500
-/** Within this time after a load, a member has released its memory. */
-const RELEASE_MS = 15_000
+/** Within this time after a load, a member has finished its background work. */
+const SETTLE_MS = 15_000
 const IDLE_MS = 60_000
 
 /** Calls `task` with each number below `count`, from several concurrent clients. */
@@ -55,7 +55,7 @@ export const WORKLOADS = [
     run: (api) => repeat(EVENTS, (number) => api('POST', `${NAMESPACE}/events`, event(number))),
   },
   // Before the Secrets, so that the daily checksum scrub has almost nothing to read.
-  { name: 'Idle for 60 s', delayMs: RELEASE_MS, run: () => sleep(IDLE_MS), isIdle: true },
+  { name: 'Idle for 60 s', delayMs: SETTLE_MS, run: () => sleep(IDLE_MS), isIdle: true },
   {
     name: 'Create Secrets',
     run: (api) => repeat(SECRETS, (number) => api('POST', `${NAMESPACE}/secrets`, secret(number))),
@@ -68,5 +68,5 @@ export const WORKLOADS = [
       ),
   },
   { name: 'Lists', run: lists },
-  { name: 'First 15 s after the load', run: () => sleep(RELEASE_MS), isIdle: true },
+  { name: 'First 15 s after the load', run: () => sleep(SETTLE_MS), isIdle: true },
 ]
