@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# etcd's own end-to-end suites, 3.4.23, 3.5.33, 3.6.17 and 3.7.5, with this project's programs in place of etcd, etcdctl and etcdutl. Prints
+# etcd's own end-to-end suites, 3.4.23, 3.5.33, 3.6.17 and 3.7.4, with this project's programs in place of etcd, etcdctl and etcdutl. Prints
 # each test with its result, and why it failed; all output stays in .tmp/e2e. A failure that e2e-known-failures.txt expects is
 # printed as XFAIL, and any other failure fails the run. Each test has a network of its own, since the
 # suites want fixed ports. Needs root, Go and curl; 3.4 also Debian's golang-etcd-server-dev, which has its suite. From
@@ -76,7 +76,7 @@ build_3.5() {
 }
 
 build_3.6() { build_in_two v3.6.17; }
-build_3.7() { build_in_two v3.7.5; }
+build_3.7() { build_in_two v3.7.4; }
 
 # Since 3.6 a suite is in two packages. Some of its tests use external addresses, which are replaced with loopback.
 build_in_two() {

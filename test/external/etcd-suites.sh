@@ -6,6 +6,7 @@ copy_suite() {
   local version=$1 source name
   shift
   source=$(go mod download -json "go.etcd.io/etcd/tests/v3@$version" | sed -n 's/^\t"Dir": "\(.*\)",$/\1/p')
+  [ -n "$source" ] || { echo "cannot download go.etcd.io/etcd/tests/v3@$version" >&2 && return 1; }
   for name in go.mod go.sum "$@"; do
     cp -r "$source/$name" .
   done
