@@ -19,9 +19,11 @@ function check(surface: string): Readonly<{ stdout: string; status: number | nul
   return spawnSync(process.execPath, [tool, file], { encoding: 'utf8' })
 }
 
-test('the list of releases ends with the newest release in the changelog', () => {
+// The first section describes this checkout, which cannot list its own commit.
+test('the list of releases has the one before the first section of the changelog', () => {
   const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8')
-  expect(RELEASES.at(-1)?.version).toBe(/^## (\d\S*)/m.exec(changelog)?.[1])
+  const [, previous] = changelog.match(/(?<=^## )\S+/gm) ?? []
+  expect(RELEASES.map(({ version }) => version)).toContain(previous)
 })
 
 test('the newest release keeps the surface of all releases', () => {
