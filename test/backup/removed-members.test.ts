@@ -1,7 +1,7 @@
 // Goal: the backups of a removed member stay in the cluster's timeline until they expire, and files
 // of another cluster or a living member are never deleted. Method: simulated clusters with equal
 // member ids write to one directory.
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { timeText } from '../../src/backup/file-names.js'
@@ -98,8 +98,8 @@ test('members that replaced each other form one timeline without a shared entry'
 })
 
 /** Revision 5 is in no WAL archive that follows a snapshot. */
-async function withGap(kind: 'replaced' | 'compacted' | 'same member') {
-  const { world, run, start } = setup()
+async function withGap(kind: 'replaced' | 'compacted' | 'corrupt' | 'same member') {
+  const { world, run, start, filesOf } = setup()
   const { cluster, first } = await start(2, 10)
   first.running = undefined
   const member = kind === 'same member' ? first : await replace(cluster, first)
@@ -108,6 +108,11 @@ async function withGap(kind: 'replaced' | 'compacted' | 'same member') {
   if (kind === 'same member') cluster.restart(first, cluster.lastIndex + 1)
   if (kind === 'compacted') await cluster.compact(6)
   await run(cluster, 1)
+  if (kind === 'corrupt') {
+    const [snapshot = ''] = filesOf(member).filter((name) => name.endsWith('.db'))
+    await run(cluster, 1)
+    truncateSync(join(world.backupDir, snapshot), 5000)
+  }
   const dataDir = join(world.directory, 'restored')
   const restore = (...args: readonly string[]) =>
     etcdutl('snapshot', 'restore', ...args, '--to-revision', '5', '--data-dir', dataDir)
@@ -126,6 +131,12 @@ async function withGap(kind: 'replaced' | 'compacted' | 'same member') {
 
 test("a revision between two members is restored from the successor's snapshot", async () => {
   const { path, restore, revision } = await withGap('replaced')
+  expect((await restore(path)).log).toContain('rolling back only the keys')
+  expect(await revision()).toBe(5)
+})
+
+test("a revision between two members survives the loss of the successor's first snapshot", async () => {
+  const { path, restore, revision } = await withGap('corrupt')
   expect((await restore(path)).log).toContain('rolling back only the keys')
   expect(await revision()).toBe(5)
 })

@@ -149,7 +149,7 @@ export function openTimeline(
   })
 }
 
-/** Opens the first snapshot after `reached`; undefined unless its MVCC history has the target. */
+/** Opens the first readable snapshot after `reached`, if its MVCC history has the target. */
 async function openLaterSnapshot(
   { reader, timeline }: TimelineSource,
   reached: Point,
@@ -157,26 +157,28 @@ async function openLaterSnapshot(
   log: Log,
 ): Promise<RestoredContent | undefined> {
   const path = join(directory, 'later.db')
-  const later = timeline.snapshots.find(({ index }) => index > reached.index)
-  if (later === undefined || later.revision <= toRevision) return undefined
-  const position = await reader.position(later)
-  if (position === undefined || !(await reader.fetch(later.store, path))) return undefined
-  const store = await openDatabase(path)
-  let hasRevision = false
-  try {
-    hasRevision = (await oldestRevisionOf(store)) <= toRevision
-  } finally {
-    if (!hasRevision) await store.close()
+  for (const later of timeline.snapshots.filter(({ index }) => index > reached.index)) {
+    if (later.revision <= toRevision) return undefined
+    const position = await reader.position(later)
+    if (position === undefined || !(await reader.fetch(later.store, path))) continue
+    const store = await openDatabase(path)
+    let hasRevision = false
+    try {
+      hasRevision = (await oldestRevisionOf(store)) <= toRevision
+    } finally {
+      if (!hasRevision) await store.close()
+    }
+    if (!hasRevision) return undefined
+    log.warn(
+      'the revision is not in the WAL archive; rolling back only the keys of a later snapshot',
+      {
+        revision: toRevision,
+        snapshot: later.store,
+      },
+    )
+    return { store, v2State: position.data, toRevision }
   }
-  if (!hasRevision) return undefined
-  log.warn(
-    'the revision is not in the WAL archive; rolling back only the keys of a later snapshot',
-    {
-      revision: toRevision,
-      snapshot: later.store,
-    },
-  )
-  return { store, v2State: position.data, toRevision }
+  return undefined
 }
 
 function reportLoss(
