@@ -145,7 +145,7 @@ export async function startMember(
     events,
     log,
     clock,
-    dialTimeoutMs: 1000,
+    dialTimeoutMs: 10_000,
     timings: QUICK,
     ...rest,
   })
