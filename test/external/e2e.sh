@@ -76,7 +76,8 @@ build_3.5() {
 }
 
 build_3.6() { build_in_two v3.6.17; }
-build_3.7() { build_in_two v3.7.4; }
+# Some tests expect the suite's own version, so it is given the one that the server reports.
+build_3.7() { build_in_two v3.7.4 -ldflags=-X=go.etcd.io/etcd/api/v3/version.Version=3.7.5; }
 
 # Since 3.6 a suite is in two packages. Some of its tests use external addresses, which are replaced with loopback.
 build_in_two() {
@@ -100,8 +101,8 @@ END
   sed -i "s/TickDuration + time.Second/TickDuration + 12*time.Second/; s/(tb.Context(), 30/(tb.Context(), 12*30/" framework/e2e/cluster.go
   sed -i 's/DialTimeout: 5 /DialTimeout: 12 * 5 /' {framework/e2e/etcdctl,e2e/utils}.go
   cp -r fixtures "$SUITE/"
-  GOFLAGS=-mod=mod go test -tags e2e -c -o "$SUITE/run-common" ./common
-  GOFLAGS=-mod=mod go test -tags e2e -c -o "$SUITE/run" ./e2e
+  GOFLAGS=-mod=mod go test "${@:2}" -tags e2e -c -o "$SUITE/run-common" ./common
+  GOFLAGS=-mod=mod go test "${@:2}" -tags e2e -c -o "$SUITE/run" ./e2e
 }
 
 if [ ! -x "$SUITE/run" ]; then
