@@ -17,6 +17,7 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
 import type { Etcd, EtcdOptions } from '../../../src/server/etcd.js'
+import { UNPACK_AGAIN } from '../../../src/server/recovery/advice.js'
 import { run } from '../../cmd/etcdutl/offline.js'
 import { sampled } from '../../support/sampled.js'
 import { testSeed } from '../../support/test-seed.mjs'
@@ -129,7 +130,11 @@ async function replaceMember({ peer, peers = [] }: Case): Promise<EtcdOptions> {
 
 /** Does the first thing that the message advises. */
 async function followAdvice({ message, paths }: Failure, given: Case): Promise<string> {
-  const advice = /etcdutl rescue|replace this member|--enable-v2=false|\bmove /.exec(message)?.[0]
+  // No case unpacks an older copy, so the step for that does not apply.
+  const applicable = message.replace(UNPACK_AGAIN, '')
+  const advice = /etcdutl rescue|replace this member|--enable-v2=false|\bmove /.exec(
+    applicable,
+  )?.[0]
   if (advice === 'etcdutl rescue') return checkRescue(given)
   if (advice === undefined) throw new Error(`no advice in: ${message}`)
   if (advice === 'move ') for (const path of paths) rmSync(path, RECURSIVE)
