@@ -10,6 +10,8 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 . test/external/etcd-suites.sh
 . test/external/e2e-known-failures.sh
+# Node.js would read this file at each of thousands of starts.
+unset NODE_EXTRA_CA_CERTS
 version=3.7
 case ${1:-} in 3.*) version=$1 && shift ;; esac
 server=$PWD/bin/etcd ctl=$PWD/bin/etcdctl utl=$PWD/bin/etcdutl pattern=. jobs=2
