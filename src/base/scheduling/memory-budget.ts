@@ -25,6 +25,8 @@ const FREE_BYTES_MULTIPLE = 2
 
 /** A use that holds less is not the one that has exhausted the budget. */
 const SHARE_MIN = 1 / 8
+/** Keeps deletes and compactions working while unread responses exceed the whole budget. */
+const PROPOSALS_SHARE_MIN = 1 / 256
 
 /** Uses that last as long as a client wants. They get less while the process is short of memory. */
 const LONG_LIVED: ReadonlySet<MemoryUse> = new Set(['connections', 'streams', 'watches', 'waiters'])
@@ -98,6 +100,7 @@ export class MemoryBudget {
   /** Whether `tryReserve` would succeed. */
   fits(use: MemoryUse, bytes: number): boolean {
     const usedBytes = this.bytesOf(use) + bytes
+    if (use === 'proposals' && usedBytes <= this.bytesMax * PROPOSALS_SHARE_MIN) return true
     if (usedBytes > FREE_BYTES_MULTIPLE * (this.bytesMax - this.#sum(TOTAL) - bytes)) return false
     if (this.#counters[PRESSURE] === 0 || !LONG_LIVED.has(use)) return true
     return usedBytes <= this.bytesMax * SHARE_UNDER_PRESSURE

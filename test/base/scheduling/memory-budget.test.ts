@@ -89,3 +89,9 @@ test('an account keeps the reservation for the bytes that it still holds', () =>
   account.release(1000)
   expect(account.isEmpty).toBe(true)
 })
+
+test('a few proposals fit even if unread output exceeds the budget', () => {
+  const budget = new MemoryBudget(256_000)
+  budget.reserve('output', 300_000)
+  expect([exhaust(budget, 'proposals'), exhaust(budget, 'watches')]).toEqual([1000, 0])
+})
