@@ -1,4 +1,6 @@
 /** Builds certificate chains, and verifies them without a handshake. */
+// Node.js 20 loses `tls.createSecureContext` if `toLegacyObject()` runs before node:tls is loaded.
+import 'node:tls'
 import { parseCertificates } from '../../../src/platform/tls/certificate-file.js'
 import { verifyPath } from '../../../src/platform/tls/certificate-path.js'
 import { serverNameProblem } from '../../../src/platform/tls/server-name.js'
