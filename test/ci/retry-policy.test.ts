@@ -24,7 +24,8 @@ beforeAll(async () => {
   const report = join(reports, 'fixture.json')
   await node(
     ...['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/ci/fixtures/vitest.config.ts'],
-    ...['--reporter=json', `--outputFile=${report}`],
+    ...['--reporter=json', `--outputFile.json=${report}`],
+    `--reporter=${join(root, 'tools/ci/unhandled-reporter.mjs')}`,
   )
   results = JSON.parse(readFileSync(report, 'utf8')).testResults[0].assertionResults
 })
@@ -62,10 +63,13 @@ test.each([
   expect(resultOf(title)?.meta).toEqual({})
 })
 
-test('the CI summary names the retried tests', async () => {
+test('the CI summary names the retried tests and the unhandled errors', async () => {
   writeFileSync(join(reports, 'steps.tsv'), 'fixture\tfailed: exit code 1\n')
   const summary = await node('tools/ci/summary.mjs', reports)
   expect(summary).toMatch(/^retried: .* > process timeout\n {4}not within 20 ms: it serves$/m)
   expect(summary).toContain('\n3 retried after a timeout\n')
-  expect(summary).toMatch(/\n2 passed, 11 failed, 0 skipped\n$/)
+  expect(summary).toMatch(
+    /^failed: .* unhandled error in test.* > stray rejection\n {4}Error: stray$/m,
+  )
+  expect(summary).toMatch(/\n3 passed, 12 failed, 0 skipped\n$/)
 })

@@ -2,7 +2,7 @@
 #   REPORTS        absolute path of the directory for outcomes, logs and vitest reports; it is emptied
 #   LIMIT_SECONDS  time limit for all steps together
 
-readonly REPORTERS=(--reporter=default --reporter=json)
+readonly REPORTERS=(--reporter=default --reporter=json --reporter=./tools/ci/unhandled-reporter.mjs)
 readonly STARTED=$SECONDS
 rm -rf "$REPORTS"
 mkdir -p "$REPORTS"

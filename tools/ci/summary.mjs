@@ -58,15 +58,24 @@ function countFile(suite, { name, status, message, assertionResults, startTime, 
     results.failed.push(withMessage(file, message || 'a beforeAll or afterAll hook failed'))
 }
 
+function countUnhandled(suite, path) {
+  if (!existsSync(path)) return
+  for (const { file, test, message } of JSON.parse(readFileSync(path, 'utf8'))) {
+    const origin = [file && relative('.', file), test].filter(Boolean).join(' > ')
+    results.failed.push(withMessage(`[${suite}] unhandled error in ${origin || 'vitest'}`, message))
+  }
+}
+
 function countReport(suite, path) {
   try {
     for (const file of JSON.parse(readFileSync(path, 'utf8')).testResults) countFile(suite, file)
+    countUnhandled(suite, `${path}.unhandled`)
   } catch (error) {
     results.failed.push(withMessage(`report of step ${suite}`, error.message))
   }
 }
 
-/** A step counts as one failure if it failed and its report, if any, shows none: lint, an unhandled error, a killed run. */
+/** A step counts as one failure if it failed and its report, if any, shows none: lint, or a killed run. */
 function countStep(directory, line) {
   const [name, outcome] = line.split('\t')
   const failedBefore = results.failed.length
