@@ -1,6 +1,7 @@
 // Goal: etcd3 (npm) works with this server. Method: a session on three members with transactions,
 // automatic lease renewal, watches across a leader failure, locks, elections and software
 // transactions.
+import { once } from 'node:events'
 import { Etcd3, type MultiRangeBuilder } from 'etcd3'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
@@ -128,9 +129,11 @@ describeWith(['daemon', 'etcdctl'], 'etcd3 of npm', () => {
   test('an election has one leader, and the next after it resigns', async () => {
     const election = client.election('node/election', 10)
     const first = election.campaign('first')
+    // A campaign makes calls until it is elected, and emits an error if the client closes first.
+    await once(first, 'elected')
     await until('first is elected', async () => (await election.leader()) === 'first')
     const second = client.election('node/election', 10).campaign('second')
-    await first.resign()
+    await Promise.all([once(second, 'elected'), first.resign()])
     await until('second is elected', async () => (await election.leader()) === 'second')
     await second.resign()
   })
