@@ -34,10 +34,12 @@ describeWith(['daemon'], 'a burst of large puts', () => {
     // Through the gateway: clients of grpc-js would share one connection, and count as one.
     // As transactions, so that the metric of received puts counts only the large ones.
     const body = JSON.stringify({ success: [{ request_put: { key: btoa('quiet') } }] })
-    const put = (): Promise<Response> =>
-      fetch(`${member.clientUrl}/v3/kv/txn`, { method: 'POST', body })
-    await (await put()).text()
-    const timer = setInterval(() => put().then((answer) => answer.text(), String), 50)
+    const put = (): Promise<string> =>
+      fetch(`${member.clientUrl}/v3/kv/txn`, { method: 'POST', body }).then((response) =>
+        response.text(),
+      )
+    await put()
+    const timer = setInterval(() => put().catch(String), 50)
     end = () => {
       clearInterval(timer)
       noisy.close()

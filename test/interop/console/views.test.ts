@@ -1,7 +1,7 @@
 // Goal: the console explains cluster problems, renders stored values, and works by keyboard, on a
 // phone and on a slow connection. Method: Chromium on the first of three members, while the others
 // are killed.
-import type { Browser, Page } from 'playwright-core'
+import type { Browser, Page, Request } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startBrowser } from '../support/clients/browser.js'
 import { Cluster } from '../support/cluster.js'
@@ -61,7 +61,7 @@ describeWith(['daemon', 'chromium'], 'the console of three members', () => {
   })
 
   test('shows its layout before its script has loaded, and is small', async () => {
-    let bytes = 0
+    const finished: Request[] = []
     const slow = await browser.newPage()
     let arrive: () => void = () => undefined
     const arrival = new Promise<void>((resolve) => {
@@ -71,15 +71,16 @@ describeWith(['daemon', 'chromium'], 'the console of three members', () => {
       await arrival
       await route.continue()
     })
-    slow.on('requestfinished', async (request) => {
-      const { responseBodySize } = await request.sizes()
-      if (request.url().includes('/console/')) bytes += responseBodySize
+    slow.on('requestfinished', (request) => {
+      if (request.url().includes('/console/')) finished.push(request)
     })
     await slow.goto(`${url()}/console/`, { waitUntil: 'commit' })
     await slow.getByText('Loading the console…').waitFor()
     expect(await slow.getByRole('link', { name: 'Maintenance' }).isVisible()).toBe(true)
     arrive()
     await slow.getByText('healthy', { exact: true }).waitFor()
+    let bytes = 0
+    for (const request of finished) bytes += (await request.sizes()).responseBodySize
     expect(bytes).toBeGreaterThan(10_000)
     expect(bytes).toBeLessThan(WIRE_BYTES_MAX)
     await slow.close()
