@@ -61,7 +61,7 @@ export class ClientVerifier {
     }
     // The linked chain nearly always suffices, but only the presented one justifies a rejection.
     const triesLinked = presentedChainLeaks() && !this.#rules.hasHadIssuerCycle()
-    const isAccepted = triesLinked && this.#verifyChain(socket, linkedChain(socket)) === undefined
+    const isAccepted = triesLinked && this.#acceptsLinkedChain(socket)
     const failure = isAccepted ? undefined : this.#verifyChain(socket, presentedChain(socket))
     if (failure !== undefined) return failure
     const reason = nameProblem(names, this.#rules)
@@ -83,12 +83,22 @@ export class ClientVerifier {
     return failure && this.#verifyChain(socket, presentedChain(socket)) && failure.reason
   }
 
+  /** OpenSSL also links trusted CAs that the client has not sent. Those are not intermediates. */
+  #acceptsLinkedChain(socket: TLSSocket): boolean {
+    const anchors = this.#rules.trust().parsed
+    const linked = linkedChain(socket)
+    const sent = linked.filter((der, at) => at === 0 || !anchors.some(({ raw }) => raw.equals(der)))
+    return this.#verifyChain(socket, linked, sent) === undefined
+  }
+
+  /** Builds a path from `candidates`, and checks all `certificates` for revocation. */
   #verifyChain(
     socket: TLSSocket,
     certificates: readonly Buffer[],
+    candidates = certificates,
   ): VerificationFailure | undefined {
     const anchors = this.#rules.trust().parsed
-    const outcome = verifyPath(certificates, { anchors, usage: 'client', nowMs: Date.now() })
+    const outcome = verifyPath(candidates, { anchors, usage: 'client', nowMs: Date.now() })
     if (outcome.kind !== 'valid') return { reason: outcome.reason, alert: ALERTS[outcome.kind] }
     const reason = this.#rules.revocationList?.problem(certificates)
     if (reason !== undefined) return { reason, alert: ALERT.certificateRevoked }

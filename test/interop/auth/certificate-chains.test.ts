@@ -14,7 +14,16 @@ import { serverNameProblem } from '../../../src/platform/tls/server-name.js'
 import { TlsIdentity } from '../../../src/platform/tls/tls.js'
 import { createRandom } from '../../crash/random.js'
 import { problemOf } from '../../platform/tls/chain-cases.js'
-import { pemOf } from '../../platform/tls/der-certificates.js'
+import {
+  authority,
+  certificate,
+  extension,
+  IS_CA,
+  oid,
+  pemOf,
+  SHARED_KEY,
+  sequence,
+} from '../../platform/tls/der-certificates.js'
 import { issue } from '../../platform/tls/issuer.js'
 import { testSeed } from '../../support/test-seed.mjs'
 import { temporaryDirectory } from '../support/cluster.js'
@@ -108,6 +117,24 @@ describeWith(['go-verifies'], 'certificate chains', () => {
     const acceptedShare = cases.filter(({ goProblem }) => goProblem === '').length / CASES
     expect(acceptedShare).toBeGreaterThan(0.15)
     expect(acceptedShare).toBeLessThan(0.85)
+  })
+
+  test('a trusted CA is an intermediate only if the client presents it', async () => {
+    // A mapping from anyPolicy is invalid, but is ignored below an intermediate without policies.
+    const extensions = [
+      IS_CA,
+      extension('551d20', sequence(sequence(oid('2a01')))),
+      extension('551d21', sequence(sequence(oid('551d2000'), oid('2a01')))),
+    ]
+    const trusted = authority('ca1', 'ca2')
+    const own = [certificate('app', 'ca0'), authority('ca0', 'ca1', { extensions })]
+    const shared = { anchors: [trusted, authority('ca2')], key: SHARED_KEY, host: '' }
+    const [long, short] = [
+      { ...shared, presented: [...own, trusted] },
+      { ...shared, presented: own },
+    ]
+    expect(goProblems([long, short])).toEqual(['', expect.stringContaining('invalid policies')])
+    expect([await isServed(long), await isServed(short)]).toEqual([true, false])
   })
 
   test('handshakes agree with Go', async () => {
