@@ -21,8 +21,10 @@ const ALERTS = {
 
 /** What an open connection needs to know of its verified chain. */
 interface VerifiedClient {
-  /** The certificates from which the chain was built, in DER. */
+  /** The certificates that are checked for revocation, in DER. */
   readonly certificates: readonly Buffer[]
+  /** The subset from which the chain was built. */
+  readonly candidates: readonly Buffer[]
   readonly commonNames: readonly string[]
   readonly firstToExpire: Pick<Certificate, 'notBeforeMs' | 'notAfterMs'>
 }
@@ -76,10 +78,10 @@ export class ClientVerifier {
     const verified = verifiedClients.get(socket)
     if (verified === undefined) return undefined
     const hasExpired = timeProblem(verified.firstToExpire, Date.now()) !== undefined
-    const { certificates } = verified
+    const { certificates, candidates } = verified
     const isRevoked = this.#rules.revocationList?.problem(certificates) !== undefined
     if (!hasExpired && !isRevoked && this.#rules.trust().sinceMs <= sinceMs) return undefined
-    const failure = this.#verifyChain(socket, certificates)
+    const failure = this.#verifyChain(socket, certificates, candidates)
     return failure && this.#verifyChain(socket, presentedChain(socket)) && failure.reason
   }
 
@@ -109,6 +111,7 @@ export class ClientVerifier {
     const commonNames = chain.map(({ commonName }) => commonName)
     verifiedClients.set(socket, {
       certificates,
+      candidates,
       commonNames,
       firstToExpire: { notBeforeMs, notAfterMs },
     })

@@ -531,3 +531,22 @@ test('a connected client can be disconnected once its CA is no longer trusted', 
     'tls: failed to verify certificate: x509: certificate signed by unknown authority',
   ])
 })
+
+test('removing a trusted intermediate CA affects only the clients that did not send it', async () => {
+  const trustedCaFile = join(directory, 'shrinking.pem')
+  writeFileSync(trustedCaFile, intermediate.cert + root.cert)
+  const sockets: TLSSocket[] = []
+  const port = await listen({ trustedCaFile }, (socket) => sockets.push(socket.resume()))
+  const client = await issue('client', {}, intermediate)
+  const closed: Promise<string>[] = []
+  // The first chain shows whether Node.js leaks memory, which decides how later ones are read.
+  for (const sent of [[intermediate], [intermediate], []]) {
+    closed.push(greeted(port, shown(client, ...sent)))
+    await expect.poll(() => sockets.length).toBe(closed.length)
+  }
+  const onlyRoot = identityWith({})
+  const reasons = sockets.map((socket) => onlyRoot.reverifyClient(socket, -1))
+  for (const socket of sockets) socket.end()
+  await Promise.all(closed)
+  expect(reasons).toEqual([undefined, undefined, expect.stringContaining('unknown authority')])
+})
