@@ -548,5 +548,7 @@ test('removing a trusted intermediate CA affects only the clients that did not s
   const reasons = sockets.map((socket) => onlyRoot.reverifyClient(socket, -1))
   for (const socket of sockets) socket.end()
   await Promise.all(closed)
-  expect(reasons).toEqual([undefined, undefined, expect.stringContaining('unknown authority')])
+  expect(reasons.pop()).toContain('unknown authority')
+  // These versions discard what a client has sent, so the other clients must reconnect.
+  if (!/^v(24\.21|26\.8)\./.test(process.version)) expect(reasons).toEqual([undefined, undefined])
 })
