@@ -36,8 +36,17 @@ export function portOwner(port: number): string | undefined {
 function holdsOne(pid: string, sockets: ReadonlySet<string>): boolean {
   try {
     const folder = `/proc/${pid}/fd`
-    return readdirSync(folder).some((name) => sockets.has(readlinkSync(`${folder}/${name}`)))
+    return readdirSync(folder).some((name) => sockets.has(targetOf(`${folder}/${name}`)))
   } catch {
     return false
+  }
+}
+
+/** The target of a descriptor's link; '' if the descriptor has been closed since it was listed. */
+function targetOf(link: string): string {
+  try {
+    return readlinkSync(link)
+  } catch {
+    return ''
   }
 }

@@ -1,5 +1,6 @@
 // Goal: a rejected setting and a failed start add a hint after etcd's error text. Method: common
 // mistakes in flags and variables, and a port that this process holds.
+import { closeSync, openSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { expect, test } from 'vitest'
 import { startHint } from '../../../src/config/hints/start-hint.js'
@@ -73,8 +74,11 @@ test('a boolean flag consumes a following true or false, but no other word', () 
 })
 
 test('a port in use is reported with the process that holds it', async () => {
+  // The lookup reuses this descriptor for its listing, which then has a closed one before the socket.
+  const earlier = openSync(process.execPath, 'r')
   const server = createServer()
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve))
+  closeSync(earlier)
   const { port } = server.address() as AddressInfo
   const error = `listen tcp 127.0.0.1:${port}: bind: address already in use`
   const last = startFailureNotices(error).at(-1)
