@@ -19,11 +19,9 @@ function check(surface: string): Readonly<{ stdout: string; status: number | nul
   return spawnSync(process.execPath, [tool, file], { encoding: 'utf8' })
 }
 
-// The first section describes this checkout, which cannot list its own commit.
-test('the list of releases has the one before the first section of the changelog', () => {
+test('the list of releases ends with the newest release in the changelog', () => {
   const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8')
-  const [, previous] = changelog.match(/(?<=^## )\S+/gm) ?? []
-  expect(RELEASES.map(({ version }) => version)).toContain(previous)
+  expect(RELEASES.at(-1)?.version).toBe(/^## (\d\S*)/m.exec(changelog)?.[1])
 })
 
 test('the newest release keeps the surface of all releases', () => {
@@ -34,6 +32,6 @@ test('the newest release keeps the surface of all releases', () => {
 
 test('losing a variable fails the check', () => {
   const { stdout, status } = check(newest.replace('\nETCD_JOIN_TOKEN\n', '\n'))
-  expect(stdout).toContain('  - ETCD_JOIN_TOKEN\n1 lines of the surface of 0.12.0 are lost')
+  expect(stdout).toContain('  - ETCD_JOIN_TOKEN\n1 lines of the surface of 0.13.0 are lost')
   expect(status).toBe(1)
 })
