@@ -70,7 +70,7 @@ export interface EtcdSettings {
    * Default `true`.
    */
   readonly autoRepair?: boolean | undefined
-  /** Maximum time before pending changes are committed to the backend (0: 100ms). Default `0s`. */
+  /** Maximum time before pending changes are committed to the backend (0: 1s). Default `0s`. */
   readonly backendBatchInterval?: number | string | undefined
   /** Maximum number of pending changes before a backend commit (0: 10000). Default `0`. */
   readonly backendBatchLimit?: number | undefined

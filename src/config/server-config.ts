@@ -153,7 +153,7 @@ function storage(settings: Settings) {
     quotaBackendBytes: quotaBytes < 0 ? undefined : quotaBytes || QUOTA_BYTES_DEFAULT,
     autoDisarmNoSpace: settings.get('auto-disarm-nospace'),
     autoRepair: settings.get('auto-repair'),
-    backendBatchIntervalMs: orDefault(settings.get('backend-batch-interval'), 100),
+    backendBatchIntervalMs: orDefault(settings.get('backend-batch-interval'), 1000),
     backendBatchChangesMax: orDefault(settings.get('backend-batch-limit'), 10_000),
     bootstrapDefragmentationBytes: MEBIBYTE * settings.get('bootstrap-defrag-threshold-megabytes'),
     stopGrpcOnDefragmentation: isGateOn(gates, 'StopGRPCServiceOnDefrag'),

@@ -244,7 +244,7 @@ test("zero and negative values have etcd's special meanings", () => {
     configOf(given([`--quota-backend-bytes=${bytes}`])).quotaBackendBytes
   expect([quota('0'), quota('-1'), quota('7')]).toEqual([2 ** 31, undefined, 7])
   expect(configOf(given([]))).toMatchObject({
-    backendBatchIntervalMs: 100,
+    backendBatchIntervalMs: 1000,
     backendBatchChangesMax: 10_000,
     compactionBatchRevisionsMax: 1000,
     compactionSleepIntervalMs: 10,

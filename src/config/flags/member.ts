@@ -167,7 +167,7 @@ export const memberFlags = [
     kind: 'duration',
     default: '0s',
     since: '3.4',
-    help: 'Maximum time before pending changes are committed to the backend (0: 100ms).',
+    help: 'Maximum time before pending changes are committed to the backend (0: 1s).',
   },
   {
     name: 'backend-batch-limit',

@@ -47,6 +47,9 @@ export class BackendMaintenance {
     every(settings.backendBatchIntervalMs, () => {
       if (runState.isStopped || exchange.isReplacing) return
       if (current.state.backend.isDirty) this.#flush()
+    })
+    every(SCRUB_CHUNK_INTERVAL_MS, () => {
+      if (runState.isStopped || exchange.isReplacing) return
       this.#maybeReclaim()
       this.#maybeScrub()
     })

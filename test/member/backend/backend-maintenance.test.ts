@@ -12,7 +12,10 @@ let nowMs: number
 let mvcc: { finishedCompactRevision: Revision }
 let background: string[]
 let maintenance: BackendMaintenance
-let endInterval: () => void
+const timers = new Map<number, () => void>()
+function endInterval(): void {
+  for (const work of timers.values()) work()
+}
 beforeEach(() => {
   story = []
   world = { isStopped: false, isReplacing: false }
@@ -33,11 +36,10 @@ beforeEach(() => {
   maintenance = new BackendMaintenance(
     optionsWith({
       runState: world,
-      settings: { backendBatchIntervalMs: 100 },
+      settings: { backendBatchIntervalMs: 1000 },
       exchange: world,
       every: (intervalMs, work) => {
-        story.push(`each ${intervalMs} ms`)
-        endInterval = work as () => void
+        timers.set(intervalMs, work as () => void)
       },
       loop: { writeDeferred: () => story.push('log') },
       clock: { monotonicMs: () => nowMs },
@@ -45,7 +47,6 @@ beforeEach(() => {
     }),
   )
   maintenance.start()
-  story.length = 0
 })
 
 test('a dirty backend is flushed at each interval, after the WAL', () => {
@@ -54,6 +55,13 @@ test('a dirty backend is flushed at each interval, after the WAL', () => {
   store.isDirty = false
   endInterval()
   expect(story).toHaveLength(2)
+})
+
+test('merges and the scrub do not wait for the flush interval', () => {
+  nowMs = 60_000
+  timers.get(100)?.()
+  expect(background).toEqual(['merge', 'scrub'])
+  expect(story).toEqual([])
 })
 
 test('nothing is flushed during a snapshot installation or after a stop', () => {
