@@ -29,6 +29,7 @@ import { FORCED_REMOVALS_HEADER, MEMBER_ID_HEADER } from '../../net/peer/protoco
 import { setTimeout } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 import { timeToLiveWithKeys } from '../../wire/lease-lists.js'
+import { WireError } from '../../wire/reader.js'
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, ResponseHeader } from '../../wire/rpc.js'
 import { backendUsageOf } from '../maintenance/nospace-disarmer.js'
 
@@ -54,7 +55,19 @@ const text = (status: number, body: string): RouteResponse => ({
 
 const PROMOTE = '/members/promote/'
 const NOT_CAUGHT_UP = text(408, 'waiting for node to catch up its applied index has timed out')
+const UNDECODABLE = text(400, 'error unmarshalling request')
 const GET_ONLY: RouteResponse = { ...text(405, 'Method Not Allowed'), allow: 'GET' }
+
+/** The revision of a hash request (0 = current); undefined if the request is invalid. */
+function parseHashRevision(body: Uint8Array): number | undefined {
+  try {
+    const { revision } = JSON.parse(new TextDecoder().decode(body)) as { revision?: unknown }
+    const at = typeof revision === 'number' ? revision : 0
+    return Number.isInteger(at) ? at : undefined
+  } catch {
+    return undefined
+  }
+}
 
 /** Serves the member overview to peers; undefined for any other path. */
 type OverviewHandler = (
@@ -182,8 +195,9 @@ export class PeerRoutes {
         return { ...(await this.#hashKv(body)), hasClusterHeaders: true }
       if (path === LEASE_BATCH_PATH) return await this.#keepAliveBatch(body)
       return await (path === '/leases' ? this.#keepAlive(body) : this.#timeToLive(body))
-    } catch {
-      return text(400, 'error unmarshalling request')
+    } catch (error) {
+      if (error instanceof WireError) return UNDECODABLE
+      throw error
     }
   }
 
@@ -267,7 +281,7 @@ export class PeerRoutes {
 
   async #timeToLive(body: Uint8Array): Promise<RouteResponse> {
     const { request } = LeaseInternalRequest.decode(body)
-    if (request === undefined) return text(400, 'error unmarshalling request')
+    if (request === undefined) return UNDECODABLE
     if (!this.#member.isLeader) return text(500, errors.NOT_PRIMARY_LESSOR.message)
     if (!(await this.#hasApplied())) return NOT_CAUGHT_UP
     await new Promise<void>((pass) => passFailpoint('beforeLookupWhenForwardLeaseTimeToLive', pass))
@@ -309,8 +323,8 @@ export class PeerRoutes {
   }
 
   #hashKv(body: Uint8Array): Promise<RouteResponse> {
-    const { revision } = JSON.parse(new TextDecoder().decode(body)) as { revision?: unknown }
-    const at = typeof revision === 'number' ? revision : 0
+    const at = parseHashRevision(body)
+    if (at === undefined) return Promise.resolve(UNDECODABLE)
     if (!this.#member.store.isHashComparable(at)) {
       // A leader skips members that are behind. A hash that may differ would look like corruption.
       return Promise.resolve(text(400, 'mvcc: required revision is a future revision'))
