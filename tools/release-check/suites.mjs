@@ -6,7 +6,7 @@
  * the others. An `exclusive` suite rebuilds dist/, and starts only when no other suite is running. An `isOptional` suite runs only
  * by name or with --all.
  */
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 
 /** The default reporter prints nothing until a file ends, which can take an hour. */
 const vitest = (project, files = '') =>
@@ -19,6 +19,11 @@ const memory = (rounds) => `export MEMORY_CGROUP=required SMALL_MEMORY_ROUNDS=${
   SMALL_MEMORY_MEBIBYTES=256 SMALL_MEMORY_VALUE_BYTES=300000 ${smallMemory}`
 const fuzz = (cases) =>
   `FUZZ_CASES=${cases} INTEROP_LONG=true ${vitest('unit', '--testTimeout=3600000 test/fuzz test/net/grpc/fuzz.test.ts test/member/tenants/tenant-model.test.ts')}`
+/** CI runs only one of these files. */
+const SLOW_INTEROP = readFileSync(
+  new URL('../../test/interop/slow-files.txt', import.meta.url),
+  'utf8',
+).replace(/\s+/g, ' ')
 const BUILD_RELEASES = 'test/external/released.sh .tmp/gobin'
 /** Linux divides CPU time among sessions first, so `nice` alone would leave a suite half of it. */
 const LOW_PRIORITY = 'echo 19 2>/dev/null >/proc/self/autogroup; nice -n 19'
@@ -55,6 +60,12 @@ const STANDARD = [
     minutes: 5,
     needs: ETCD,
     command: `${BUILD_RELEASES} && ${vitest('release', "--exclude '**/*memory*.test.ts'")}`,
+  },
+  {
+    name: 'slow-interop',
+    minutes: 10,
+    // Without `needs`, one missing program fails its own file instead of skipping all files.
+    command: `INTEROP_LONG=true INTEROP_WORKERS=\${INTEROP_WORKERS:-2} ${vitest('interop', SLOW_INTEROP)}`,
   },
   {
     name: 'faults',
