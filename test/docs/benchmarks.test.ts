@@ -44,7 +44,11 @@ describe('the generator', () => {
     date: '2000-01-01T00:00:00.000Z',
     durationSeconds: 60,
     rows: [
-      row('Fast', { ...throughput, etcd: 1000, ours: 4000 }, { ...latency, etcd: 2, ours: 1 }),
+      row(
+        'Fast',
+        { ...throughput, etcd: 1000, ours: 4000, ratioMin: 3 },
+        { ...latency, etcd: 2, ours: 1 },
+      ),
       { ...row('Slow', { ...latency, etcd: 1, ours: 4 }), etcdVersion: '3.4.0' },
       { ...row('Broken'), failure: 'timed out' },
     ],
@@ -53,13 +57,12 @@ describe('the generator', () => {
     names.map((name) => `<!-- ${name} -->\n<!-- /${name} -->\n`).join('')
   const slowLine = '| Slow (etcd 3.4.0) | p99 latency (ms) | 1 | 4 | 0.25 | 0.20 to 5.00 |'
 
-  test('reports failed rows, and lists exactly the slower cases', () => {
-    const page = benchmarksPage(sections('summary', 'results', 'slower'), result)
-    const [results, slower] = page.split('<!-- slower -->')
-    expect(results).toContain('| Fast | throughput (requests/s) | 1,000 | 4,000 | 4.00 |')
-    expect(results).toContain('"Broken" failed in this run: `timed out`')
-    expect(slower).toContain(slowLine)
-    expect(slower).not.toContain('Fast')
+  test('reports failed rows, and marks exactly the losses and the ties', () => {
+    const page = benchmarksPage(sections('summary', 'results'), result)
+    expect(page).toContain('| Workload | throughput (requests/s) | p99 latency (ms) |')
+    expect(page).toContain('| Fast | 1,000 / 4,000 (4.00) | 2 / 1 (2.00, tie) |')
+    expect(page).toContain('| Slow (etcd 3.4.0) |  | 1 / 4 (**0.25**, tie) |')
+    expect(page).toContain('"Broken" failed in this run: `timed out`')
   })
 
   test('shows the worst case in the README, and rejects a README without markers', () => {

@@ -6,14 +6,13 @@ import { type BenchmarkResult, type Comparison, comparisonsOf } from './result.j
 
 /** The workloads and metrics that the README always shows, whatever their results. */
 const HEADLINES = [
-  ['Put, 1,000 concurrent', 'throughput'],
   ['Put, 1,000 concurrent, 3 members', 'throughput'],
   ['Range, 1 key, linearizable', 'throughput'],
   ['Put, sequential, 3 members', 'p99 latency'],
 ] as const
 
 /** For each of these metrics, the README also shows the worst case in which etcd is better. */
-const WORST_CASE_METRICS = ['throughput', 'p99 latency', 'RSS']
+const WORST_CASE_METRICS = ['throughput', 'p99 latency', 'startup time', 'RSS']
 
 function replaceSection(text: string, name: string, content: string): string {
   const [open, close] = [`<!-- ${name} -->\n`, `<!-- /${name} -->`]
@@ -54,6 +53,30 @@ const slowerCases = (comparisons: readonly Comparison[]): Comparison[] =>
 const describeRun = ({ versions, machine, date }: BenchmarkResult): string =>
   `etcd-server ${versions.product} on Node.js ${versions.node} and etcd ${versions.etcd}, measured on ${date.slice(0, 10)} on ${machine.cores} CPU cores (${machine.cpu}) with ${machine.memoryGiB} GiB of memory and ${machine.os}.`
 
+function cell({ etcd, ours, ratio, ratioMin, ratioMax }: Comparison): string {
+  const isTie = ratioMin !== null && ratioMax !== null && ratioMin <= 1 && ratioMax >= 1
+  const shown = ratio < 1 ? `**${ratioText(ratio)}**` : ratioText(ratio)
+  return `${amount(etcd)} / ${amount(ours)} (${shown}${isTie ? ', tie' : ''})`
+}
+
+/** One row per workload, and one column per metric. */
+function workloadTable(comparisons: readonly Comparison[]): string {
+  const metricOf = ({ name, unit }: Comparison): string => `${name} (${unit})`
+  const metrics = [...new Set(comparisons.map(metricOf))]
+  const lines = [...new Set(comparisons.map(({ workload }) => workload))].map((workload) => {
+    const cells = metrics.map((metric) => {
+      const found = comparisons.find((one) => one.workload === workload && metricOf(one) === metric)
+      return found === undefined ? '' : cell(found)
+    })
+    return `| ${workload} | ${cells.join(' | ')} |`
+  })
+  return [
+    `| Workload | ${metrics.join(' | ')} |`,
+    `|---|${'--:|'.repeat(metrics.length)}`,
+    ...lines,
+  ].join('\n')
+}
+
 function groupSection(result: BenchmarkResult, group: string): string {
   const rows = result.rows.filter((row) => row.group === group)
   const comparisons = rows.flatMap((row) => comparisonsOf(result, row))
@@ -62,21 +85,19 @@ function groupSection(result: BenchmarkResult, group: string): string {
     .map(({ name, failure }) => `The workload "${name}" failed in this run: \`${failure}\`.`)
   return [
     `### ${group}`,
-    ...(comparisons.length > 0 ? [table(comparisons)] : []),
+    ...(comparisons.length > 0 ? [workloadTable(comparisons)] : []),
     ...failures,
   ].join('\n\n')
 }
 
 export function benchmarksPage(page: string, result: BenchmarkResult): string {
   const groups = [...new Set(result.rows.map(({ group }) => group))]
-  const slower = slowerCases(allComparisons(result))
   const sections = {
     summary: [
       `The results compare ${describeRun(result)} The run took ${amount(Math.round(result.durationSeconds / 6) / 10)} minutes.`,
-      '![Bar chart of the ratio to etcd for each workload, on a log scale. The tables under Results have the same values.](../images/benchmarks.svg)',
+      '![Bar chart of the ratio to etcd for each workload, on a log scale. The tables below have the same values.](../images/benchmarks.svg)',
     ].join('\n\n'),
     results: groups.map((group) => groupSection(result, group)).join('\n\n'),
-    slower: slower.length > 0 ? table(slower) : 'No ratio was below 1 in this run.',
   }
   return Object.entries(sections).reduce(
     (text, [name, content]) => replaceSection(text, name, content),
