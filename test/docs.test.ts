@@ -101,6 +101,8 @@ const OF_OTHER_PROGRAMS = new Set([
     'build-arg',
     'timeout',
   ],
+  // start-stop-daemon
+  ...['exec', 'pidfile', 'startas'],
   // age
   'decrypt',
   // kubeadm, ctr, docker build
