@@ -1,6 +1,6 @@
 // Goal: the offline commands work on our own data directories. Method: an in-process member.
 
-import { chownSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { chownSync, cpSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -8,6 +8,7 @@ import { runV2 } from '../../../src/cmd/etcdctl/v2/run.js'
 import { openDatabase } from '../../../src/cmd/etcdutl/backend/open-backend.js'
 import { textRow, valueAt } from '../../../src/cmd/etcdutl/backend/stored-rows.js'
 import { changeBackend } from '../../../src/cmd/etcdutl/backend/writable-backend.js'
+import { readMemberLog } from '../../../src/cmd/etcdutl/datadir/member-files.js'
 import { runUtl } from '../../../src/cmd/etcdutl/etcdutl-main.js'
 import { type Bucket, engineKey } from '../../../src/store/backend/buckets.js'
 import { promisedVoid } from '../../../src/store/backend/promised.js'
@@ -63,6 +64,23 @@ test('etcdctl backup warns that it omits v3 keys, unless --with-v3 is given', as
   expect(await backup(join(directory, 'old'))).toEqual([0, true])
   expect(await backup(join(directory, 'old-v2'), '--with-v3=false')).toEqual([0, false])
   expect(await backup(join(directory, 'old-v3'), '--with-v3')).toEqual([0, false])
+})
+
+test('a backup of a member that was killed before a flush commits its last write', async () => {
+  const [live, killed, to] = [
+    join(directory, 'live'),
+    join(directory, 'killed'),
+    join(directory, 'to'),
+  ]
+  const running = await startMember({ dataDir: live, backendBatchInterval: '1h' })
+  await running.restart()
+  await fetch(`${running.url}/v3/kv/put`, { method: 'POST', body: '{"key":"aw=="}' })
+  cpSync(live, killed, { recursive: true })
+  await running.stop()
+  expect((await run('backup', '--data-dir', killed, '--backup-dir', to, '--with-v3'))[0]).toBe(0)
+  const [snapDir, walDir] = [join(to, 'member/snap'), join(to, 'member/wal')]
+  const { hardState, entries } = readMemberLog({ snapDir, walDir, log: new MemoryLog() })
+  expect(hardState.commit).toBe(entries.at(-1)?.index)
 })
 
 test('migrate changes the storage version, and logs it', async () => {

@@ -125,14 +125,6 @@ function clearOutput(backupDir: string): void {
 }
 
 /**
- * The index up to which the WAL counts as committed when the backend is not opened. Members of this
- * project write the commit index only with later entries, so all entries count: the last ones may
- * have been acknowledged.
- */
-const committedWithoutStore = (dataDir: string): number =>
-  hasLevelDbBackend(dataDir) ? Number.MAX_SAFE_INTEGER : 0
-
-/**
  * Copies a member's data to a directory for `etcd --force-new-cluster`. A LevelDB backend is
  * converted to etcd's format. v2 keys are in the WAL and snapshots, so the member may keep running
  * if v3 data is not included.
@@ -146,11 +138,11 @@ export async function backUp(options: BackupOptions, access: StoreAccess): Promi
     const snapDir = snapPath(dataDir)
     const read = readMemberLog({ snapDir, walDir: options.walDir, log })
     const applied =
-      store === undefined
-        ? committedWithoutStore(dataDir)
-        : counterOf(await valueAt(store, 'meta', 'consistent_index'))
+      store === undefined ? 0 : counterOf(await valueAt(store, 'meta', 'consistent_index'))
     if (store !== undefined) assertStoreFits(read, applied)
-    const hardState = provenState(read, applied)
+    // This server writes the commit index only with later entries, and flushes its backend later
+    // too. All entries count as committed, because the last ones may have been acknowledged.
+    const hardState = provenState(read, hasLevelDbBackend(dataDir) ? Infinity : applied)
     const member = placeholder()
     const changes = storeChanges(member)
     const kept: Pick<StoredRows, 'buckets' | 'rows'> = store ?? { buckets: [], rows: () => [] }
