@@ -50,6 +50,8 @@ export class BackendMaintenance {
     })
     every(SCRUB_CHUNK_INTERVAL_MS, () => {
       if (runState.isStopped || exchange.isReplacing) return
+      // A compaction fills batches without applying entries.
+      if (current.state.backend.isFlushDue) this.#flush()
       this.#maybeReclaim()
       this.#maybeScrub()
     })

@@ -102,7 +102,7 @@ export class BatchWriter {
 
   /** Whether there is anything that a flush would write. */
   get isDirty(): boolean {
-    const isChanged = !this.changes.isEmpty || this.#small.isChanged
+    const isChanged = !this.changes.isEmpty || this.#small.changeCount > 0
     return isChanged || this.#index > this.#writtenIndex
   }
 
@@ -113,7 +113,7 @@ export class BatchWriter {
 
   /** Whether the changes since the last flush fill a batch, and a flush would not have to wait. */
   isDue({ batchBytesMax, batchChangesMax }: BatchLimits): boolean {
-    const { count } = this.changes
+    const count = this.changes.count + this.#small.changeCount
     if (count === 0 || this.#isWriting) return false
     const isFull = count >= batchChangesMax || this.#collectedBytes >= batchBytesMax
     return isFull || buggify('backend/flush-due')

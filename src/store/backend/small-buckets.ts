@@ -28,13 +28,16 @@ export class SmallBuckets {
   #changes: Changes<Uint8Array | DeferredBytes> = new Map()
   #inFlight: Changes = new Map()
   #changedBytes = 0
-  /** Whether there are changes that are in no batch yet. Read-only outside this class. */
-  isChanged = false
   /** Size of the buckets that have been read. Read-only outside this class. */
   bytes = 0
 
   constructor(engine: KeyValueEngine) {
     this.#engine = engine
+  }
+
+  /** Number of changed keys that are in no batch yet. */
+  get changeCount(): number {
+    return this.#changes.size
   }
 
   /** Size of the changes that are in no batch yet. */
@@ -68,7 +71,6 @@ export class SmallBuckets {
     const name = latin1FromBytes(full)
     const replaced = this.#changes.get(name)
     this.#changes.set(name, value)
-    this.isChanged = true
     this.#changedBytes +=
       (value?.length ?? 0) + (replaced === undefined ? key.length : -replaced.length)
   }
@@ -137,7 +139,6 @@ export class SmallBuckets {
       this.#inFlight.set(name, value)
     }
     this.#changes = new Map()
-    this.isChanged = false
     this.#changedBytes = 0
   }
 

@@ -26,7 +26,8 @@ test('--backend-batch-limit and --backend-batch-interval trigger backend commits
   const slow = await startWith(['--backend-batch-interval=1h', '--backend-batch-limit=20'])
   const before = await figure(slow, commits)
   await slow.client.put('k', 'v')
-  await new Promise((done) => setTimeout(done, 250))
+  // Longer than the default interval.
+  await new Promise((done) => setTimeout(done, 1500))
   expect(await figure(slow, commits)).toBe(before)
   for (let at = 0; at < 20; at++) await slow.client.put('k', 'v')
   await expect.poll(() => figure(slow, commits)).toBeGreaterThan(before)

@@ -64,6 +64,12 @@ test('merges and the scrub do not wait for the flush interval', () => {
   expect(story).toEqual([])
 })
 
+test('a batch that a compaction has filled does not wait for the flush interval', () => {
+  store.isFlushDue = true
+  timers.get(100)?.()
+  expect(story).toEqual(['log', 'store'])
+})
+
 test('nothing is flushed during a snapshot installation or after a stop', () => {
   world.isReplacing = true
   endInterval()

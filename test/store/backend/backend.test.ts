@@ -72,6 +72,14 @@ describe('flush', () => {
     expect(backend.pendingBytes).toBe(0)
   })
 
+  test('is due after 10,000 changes of leases, without any row', async () => {
+    const { backend } = await openFixture()
+    for (let at = 0; at < 9_999; at++) backend.put('lease', bytes(String(at)), bytes('1'))
+    expect(backend.isFlushDue).toBe(false)
+    backend.put('lease', bytes('last'), bytes('1'))
+    expect(backend.isFlushDue).toBe(true)
+  })
+
   test('a power loss drops only whole trailing batches, and the log is replayed from the consistent index', async () => {
     await fc.assert(
       fc.asyncProperty(
