@@ -99,7 +99,7 @@ function endReading() {
 
 /** Writes the code cache of each file that was loaded without one. */
 function keepCompiled() {
-  // Under load the daemon changes a V8 flag, and the next start would reject such a cache.
+  // With little memory the daemon changes V8 flags, and the next start would reject such a cache.
   if (withDefaultV8Flags(cachedDataVersionTag) !== tagAtStart) return
   for (const [file, { script, hash }] of scripts) {
     if (cached.has(file)) continue

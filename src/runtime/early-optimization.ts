@@ -25,13 +25,18 @@ const SMALL_BUDGET: readonly Setting[] = [
 const HAS_INTERRUPT_BUDGET = Number.parseInt(process.versions.v8, 10) < 12
 
 const SETTINGS = [NO_PRETENURING, ...(HAS_INTERRUPT_BUDGET ? SMALL_BUDGET : [])]
-const TUNED_FLAGS = SETTINGS.map(([tuned]) => tuned)
-const DEFAULT_FLAGS = SETTINGS.map(([, standard]) => standard)
 
-let isActive = false
+/** The flags that have been tuned: the current value of each, by its default. */
+const tunedFlags = new Map<string, string>()
 
-function setFlags(flags: readonly string[]): void {
+function setFlags(flags: Iterable<string>): void {
   for (const flag of flags) setFlagsFromString(flag)
+}
+
+/** Sets a V8 flag in a way that `withDefaultV8Flags` can undo. */
+export function tuneV8Flag([tuned, standard]: Setting): void {
+  tunedFlags.set(standard, tuned)
+  setFlagsFromString(tuned)
 }
 
 /**
@@ -40,17 +45,15 @@ function setFlags(flags: readonly string[]): void {
  */
 export function optimizeEarly(): void {
   if (!isRuntimeTuningEnabled()) return
-  isActive = true
-  setFlags(TUNED_FLAGS)
+  for (const setting of SETTINGS) tuneV8Flag(setting)
 }
 
 /** Runs `work` with V8's default flags. A code cache is valid only for the flags that made it. */
 export function withDefaultV8Flags<Result>(work: () => Result): Result {
-  if (!isActive) return work()
-  setFlags(DEFAULT_FLAGS)
+  setFlags(tunedFlags.keys())
   try {
     return work()
   } finally {
-    setFlags(TUNED_FLAGS)
+    setFlags(tunedFlags.values())
   }
 }

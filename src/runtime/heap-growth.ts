@@ -1,5 +1,6 @@
 import { constants, PerformanceObserver, performance } from 'node:perf_hooks'
-import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { getHeapStatistics } from 'node:v8'
+import { tuneV8Flag } from './early-optimization.js'
 import { isRuntimeTuningEnabled } from './tuning.js'
 
 /** Full collections less than this far apart count as frequent. */
@@ -10,6 +11,12 @@ const HEADROOM_BYTES = 72 * 1024 ** 2
 const GROWTH_PERCENT_MAX = 500
 /** From this utilization on, a burst counts as load before `setWorking` reports it. */
 const BURST_UTILIZATION_MIN = 0.5
+/**
+ * Under a light load, V8 leaves a small heap so little headroom that it collects all of it every few
+ * seconds. With much more than this, V8's memory reducer runs instead, and pauses for longer.
+ */
+const LIGHT_LOAD_PERCENT = 100
+const FLAG = '--heap-growing-percent'
 /** Leaves the choice to V8. */
 const V8_DEFAULT = 0
 
@@ -20,15 +27,17 @@ interface HeapGrowthTunerOptions {
 }
 
 /**
- * Makes full collections rarer under a load of large values. V8 starts one when heap and buffers
- * have grown by about the size of the heap. With a heap of 15 MB that is every 40 values of 128
- * KiB, and each collection takes 30 ms of CPU time.
+ * Makes full collections of a small heap rarer. V8 starts one when heap and buffers have grown by
+ * about the size of the heap. With a heap of 15 MB that is every 40 values of 128 KiB, and each
+ * collection takes 30 ms of CPU time.
  */
 export class HeapGrowthTuner {
   readonly #options: HeapGrowthTunerOptions
   #lastMs = Number.NEGATIVE_INFINITY
   #percent = V8_DEFAULT
   #isWorking = false
+  /** Whether the current load has caused frequent collections. */
+  #isFrequent = false
 
   constructor(options: HeapGrowthTunerOptions) {
     this.#options = options
@@ -38,18 +47,21 @@ export class HeapGrowthTuner {
   onCollected(atMs: number, utilization = 0): void {
     // V8 collects an idle heap several times in a row.
     if (!this.#isWorking && utilization < BURST_UTILIZATION_MIN) return
-    const isFrequent = atMs - this.#lastMs < FREQUENT_MS
+    this.#isFrequent ||= atMs - this.#lastMs < FREQUENT_MS
     this.#lastMs = atMs
-    if (!isFrequent && this.#percent === V8_DEFAULT) return
+    if (!this.#isFrequent) return
     const percent = Math.round((100 * HEADROOM_BYTES) / this.#options.heapBytes())
     // V8 already gives a large heap this much headroom.
     this.#set(percent < 100 ? V8_DEFAULT : Math.min(percent, GROWTH_PERCENT_MAX))
   }
 
-  /** Whether the member is under load. An idle heap gets no extra headroom. */
+  /** Whether the member has more than a light load. Call it periodically. */
   setWorking(isWorking: boolean): void {
     this.#isWorking = isWorking
-    if (!isWorking) this.#set(V8_DEFAULT)
+    this.#isFrequent &&= isWorking
+    if (this.#isFrequent) return
+    const isLight = !isWorking && this.#options.heapBytes() <= HEADROOM_BYTES
+    this.#set(isLight ? LIGHT_LOAD_PERCENT : V8_DEFAULT)
   }
 
   #set(percent: number): void {
@@ -64,7 +76,7 @@ export function tuneHeapGrowth(): HeapGrowthTuner | undefined {
   if (!isRuntimeTuningEnabled()) return undefined
   const tuner = new HeapGrowthTuner({
     heapBytes: () => getHeapStatistics().used_heap_size,
-    setGrowth: (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
+    setGrowth: (percent) => tuneV8Flag([`${FLAG}=${percent}`, `${FLAG}=${V8_DEFAULT}`]),
   })
   let previous = performance.eventLoopUtilization()
   new PerformanceObserver((list) => {

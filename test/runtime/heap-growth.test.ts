@@ -1,5 +1,5 @@
-// Goal: a small heap gets more headroom only while it is collected often. Method: simulated
-// collection times.
+// Goal: a small heap gets more headroom under a light load, and while it is collected often.
+// Method: simulated collection times.
 import { expect, test } from 'vitest'
 import { HeapGrowthTuner } from '../../src/runtime/heap-growth.js'
 
@@ -20,8 +20,16 @@ function setup(mebibytes: number) {
 test('rare collections change nothing', () => {
   const { percents, room, collectAt } = setup(18)
   collectAt(0, 1000, 5000)
-  room.setWorking(false)
+  room.setWorking(true)
   expect(percents).toEqual([])
+})
+
+test('under a light load, only a small heap may double', () => {
+  const { heap, percents, room } = setup(25)
+  for (const isWorking of [false, false, true, false]) room.setWorking(isWorking)
+  heap.mebibytes = 500
+  room.setWorking(false)
+  expect(percents).toEqual([100, 0, 100, 0])
 })
 
 test('frequent collections add headroom, until the load ends', () => {
@@ -30,16 +38,17 @@ test('frequent collections add headroom, until the load ends', () => {
   expect(percents).toEqual([400])
   room.setWorking(false)
   collectAt(6500, 7000, 7500)
-  expect(percents).toEqual([400, 0])
+  expect(percents).toEqual([400, 100])
 })
 
 test('a burst adds headroom before it is reported as load', () => {
   const { percents, room } = setup(18)
   room.setWorking(false)
   for (const atMs of [0, 200]) room.onCollected(atMs, 0.1)
-  expect(percents).toEqual([])
+  expect(percents).toEqual([100])
   for (const atMs of [400, 600]) room.onCollected(atMs, 0.9)
-  expect(percents).toEqual([400])
+  room.setWorking(true)
+  expect(percents).toEqual([100, 400])
 })
 
 test('the growth percentage falls as the heap grows', () => {

@@ -82,6 +82,15 @@ describe.each([false, true])('with ETCD_RUNTIME_TUNING=%s', (isEnabled) => {
     expect(tuneHeapGrowth() !== undefined).toBe(isEnabled)
   })
 
+  test('a flag that is tuned later is suspended too', async () => {
+    const early = await import('../../src/runtime/early-optimization.js')
+    const standard = '--heap-growing-percent=0'
+    onTestFinished(() => setFlagsFromString(standard))
+    const defaultTag = cachedDataVersionTag()
+    early.tuneV8Flag(['--heap-growing-percent=100', standard])
+    expect(early.withDefaultV8Flags(cachedDataVersionTag)).toBe(defaultTag)
+  })
+
   unixTest('a child process holds a listening socket only with tuning', async () => {
     const { BacklogKeeper } = await import('../../src/runtime/backlog-keeper.js')
     const server = await listening()

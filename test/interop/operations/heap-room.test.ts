@@ -9,6 +9,7 @@ import { describeWith } from '../support/requirements.js'
 
 const VALUE = 'v'.repeat(128 * 1024)
 const ROUNDS_MAX = 500
+const LIGHT_LOAD_PERCENT = 100
 const REPORTER = `import v8 from 'node:v8'
   const set = v8.setFlagsFromString
   v8.setFlagsFromString = (flag) => (console.error(flag), set(flag))`
@@ -29,10 +30,14 @@ describeWith(['daemon'], 'the heap of a member', () => {
     const percents = (): number[] =>
       Array.from(member.log().matchAll(/--heap-growing-percent=(\d+)/g), ([, text]) => Number(text))
     const client = new V3Client(member.clientUrl)
-    for (let round = 0; round < ROUNDS_MAX && percents().length === 0; round++)
+    for (
+      let round = 0;
+      round < ROUNDS_MAX && Math.max(...percents()) <= LIGHT_LOAD_PERCENT;
+      round++
+    )
       await Promise.all(Array.from({ length: 16 }, () => client.put('large', VALUE, 60_000)))
     client.close()
-    expect(percents()[0]).toBeGreaterThanOrEqual(100)
-    await expect.poll(() => percents().at(-1), { timeout: 30_000 }).toBe(0)
+    expect(Math.max(...percents())).toBeGreaterThan(LIGHT_LOAD_PERCENT)
+    await expect.poll(() => percents().at(-1), { timeout: 30_000 }).toBe(LIGHT_LOAD_PERCENT)
   })
 })
