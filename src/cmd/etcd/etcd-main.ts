@@ -4,10 +4,11 @@ import { parseServerConfig } from '../../config/parse-config.js'
 import { detectDefaultHost } from '../../config/sources/default-host.js'
 import { installNativeCrc32c } from '../../platform/native-crc32c.js'
 import { installNativeLatin1 } from '../../platform/native-latin1.js'
+import { exitOnSignalsAsPid1 } from '../../platform/process/pid-1-signals.js'
 import { sizeThreadPool } from '../../platform/process/thread-pool.js'
 import { disableRuntimeTuning } from '../../runtime/tuning.js'
 import { logNotices, openLog } from './open-log.js'
-import { printOutcome } from './process-exit.js'
+import { exitAsPid1, printOutcome } from './process-exit.js'
 import { findCommand } from './sub-commands.js'
 
 // For the launcher, which knows when startup is over and when it uses the code cache.
@@ -20,6 +21,8 @@ const readText = (path: string): string => readFileSync(path, 'utf8')
 
 /** The entry point of the `etcd` command. `argv` excludes the program name. */
 export async function main(argv: readonly string[]): Promise<void> {
+  // An interrupted migration must not report success.
+  exitOnSignalsAsPid1(argv[0] === 'migrate-v2' ? undefined : exitAsPid1)
   sizeThreadPool(process.env)
   installNativeCrc32c()
   installNativeLatin1()

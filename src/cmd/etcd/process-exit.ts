@@ -65,18 +65,10 @@ type Execve = (file: string, words: readonly string[], env: NodeJS.ProcessEnv) =
  * blocked for half a minute resolving the name of a member that is gone. `execve` ends them at
  * once.
  */
-function exitAsPid1(): never {
+export function exitAsPid1(): never {
   const { execve } = process as { readonly execve?: Execve }
   if (execve !== undefined && existsSync(TRUE_PROGRAM)) execve(TRUE_PROGRAM, [TRUE_PROGRAM], {})
   return process.exit(0)
-}
-
-/**
- * Lets signals terminate PID 1 during startup. Other processes have a default action for signals,
- * but PID 1 ignores those that it has no handler for.
- */
-export function exitOnEarlySignals(pid = process.pid): void {
-  if (pid === 1) for (const signal of SIGNALS) process.once(signal, exitAsPid1)
 }
 
 /**
@@ -84,8 +76,9 @@ export function exitOnEarlySignals(pid = process.pid): void {
  */
 export function stopOnSignals(stop: () => Promise<void>, log: ProcessLog): void {
   for (const signal of SIGNALS) {
-    process.off(signal, exitAsPid1)
     process.once(signal, () => {
+      // A repeated signal does not cut short the shutdown of PID 1.
+      if (process.pid === 1) process.on(signal, () => undefined)
       log.info('received signal; shutting down', {
         signal: signal === 'SIGTERM' ? 'terminated' : 'interrupt',
       })

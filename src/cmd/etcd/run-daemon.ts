@@ -7,7 +7,7 @@ import { installFailpoints } from '../../platform/failpoint-server.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { failureWithOwner } from '../../platform/fs/owner-hint.js'
 import type { ProcessLog } from '../../platform/log/log.js'
-import { takeRootPassword } from '../../server/auth/root-password.js'
+import { checkMissingPassword, takeRootPassword } from '../../server/auth/root-password.js'
 import { assertDataIsObsolete } from '../../server/bootstrap/forced-takeover.js'
 import {
   type DataDirectoryKind,
@@ -20,7 +20,7 @@ import { callOptions } from '../../server/startup/phases.js'
 import { createIdentities } from '../../server/tls/identities.js'
 import { withHealthSocket } from './health-socket.js'
 import { logNotices } from './open-log.js'
-import { exitOnEarlySignals, exitOnUncaughtErrors, stopOnSignals } from './process-exit.js'
+import { exitOnUncaughtErrors, stopOnSignals } from './process-exit.js'
 import { proxyFallback, shouldFallBackToProxy, startFailure } from './start-failure.js'
 import { printStartupSummary } from './startup-summary.js'
 import { notifySystemd } from './systemd.js'
@@ -33,7 +33,6 @@ const OTHERS = 0o077
 /** Runs a member or a proxy until the process exits. */
 export async function runDaemon(config: ServerConfig, log: ProcessLog): Promise<void> {
   exitOnUncaughtErrors(log)
-  exitOnEarlySignals()
   try {
     await installFailpoints(process.env)
   } catch (error) {
@@ -81,7 +80,7 @@ async function serve(
     return
   }
   try {
-    await serveAsMember(config, log)
+    await serveAsMember(config, kind, log)
   } catch (error) {
     if (kind !== 'empty' || !shouldFallBackToProxy(error, config)) throw error
     logNotices(log, proxyFallback(error))
@@ -96,7 +95,11 @@ async function serveAsProxy(config: ServerConfig, log: ProcessLog): Promise<void
   stopOnSignals(() => proxy.stop(), log)
 }
 
-async function serveAsMember(config: ServerConfig, log: ProcessLog): Promise<void> {
+async function serveAsMember(
+  config: ServerConfig,
+  kind: DataDirectoryKind,
+  log: ProcessLog,
+): Promise<void> {
   let server: EtcdServer | undefined
   const metrics = new Metrics()
   metrics.onScrape(() => {
@@ -106,6 +109,10 @@ async function serveAsMember(config: ServerConfig, log: ProcessLog): Promise<voi
   })
   const served = withHealthSocket(config, process.env)
   const rootPassword = takeRootPassword(process.env)
+  if (rootPassword === undefined) {
+    const isNewCluster = kind === 'empty' && config.initialClusterState === 'new'
+    checkMissingPassword(process.env, isNewCluster, log)
+  }
   server = await startOrRejoin({
     config,
     log,

@@ -2,6 +2,7 @@
 
 import { ProcessConsole } from '../../cli/console.js'
 import { stripQuotes } from '../../cli/strip-quotes.js'
+import { exitOnSignalsAsPid1 } from '../../platform/process/pid-1-signals.js'
 import { runEtcdctl } from './program.js'
 import { rawArguments } from './raw-argv.js'
 import type { RunOptions } from './session/run.js'
@@ -11,6 +12,7 @@ const runFallback: RunOptions['runFallback'] = async (words, environment) =>
   (await import('./v2-fallback.js')).runOnlyV2(words, environment)
 
 export async function main(words: readonly string[]): Promise<number> {
+  exitOnSignalsAsPid1()
   const { ETCDCTL_API: given = '', ...environment } = process.env
   const api = stripQuotes(given).trim()
   if (api === '2') return (await import('./v2/run.js')).runV2(words, environment)

@@ -7,6 +7,7 @@ import { UsageError } from '../../cli/flag-parser.js'
 import { isVersionFlag, parseCommandLine, usageErrorText, withHelp } from '../../cli/parse.js'
 import { usageText } from '../../cli/usage.js'
 import { installNativeCrc32c } from '../../platform/native-crc32c.js'
+import { exitOnSignalsAsPid1 } from '../../platform/process/pid-1-signals.js'
 import { etcdutl } from './commands.js'
 import type { Run, Terminal } from './context/command-context.js'
 import { consoleLog } from './context/console-log.js'
@@ -21,6 +22,7 @@ export async function runUtl(
     terminal.out(`${RELEASE_LINE}\n`)
     return code
   }
+  exitOnSignalsAsPid1()
   const asked = parseCommandLine(withHelp(etcdutl), words)
   const { deprecated, use } = commandAt(asked.commandPath)
   if (deprecated !== undefined) {

@@ -26,7 +26,8 @@ export function ownerHint(path: string, reason: string | undefined): string {
   const { uid, gid } = found.stats
   if (uid === user) return ''
   const owner = `${found.path} belongs to user ${uid}, group ${gid}`
-  return ` (${owner}; this process runs as user ${user}, group ${process.getgid?.()})`
+  const advice = `change the owner, or start a container with --user ${uid}`
+  return ` (${owner}; this process runs as user ${user}, group ${process.getgid?.()}; ${advice})`
 }
 
 /** The message of an error, with `ownerHint` appended if access to a path was denied. */

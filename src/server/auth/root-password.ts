@@ -1,3 +1,4 @@
+import { stripQuotes } from '../../cli/strip-quotes.js'
 import { METHODS } from '../../client/methods.js'
 import type { ClientChannel } from '../../net/grpc/client-channel.js'
 import { readPasswordFile } from '../../platform/fs/text-file.js'
@@ -35,6 +36,24 @@ export function takeRootPassword(environment: NodeJS.ProcessEnv): string | undef
     `${VARIABLE} is empty: give the password of the user root, or ${NO_AUTH_VARIABLE}=yes to ` +
       'run without authentication',
   )
+}
+
+/**
+ * For a start without a root password: throws if ALLOW_NONE_AUTHENTICATION forbids that. An
+ * existing cluster may have authentication enabled and must stay available, so it gets a warning.
+ */
+export function checkMissingPassword(
+  environment: NodeJS.ProcessEnv,
+  isNewCluster: boolean,
+  log: Log,
+): void {
+  const value = stripQuotes(environment[NO_AUTH_VARIABLE] ?? '').trim()
+  if (value === '' || YES.test(value)) return
+  const problem =
+    `${NO_AUTH_VARIABLE}=${value} needs a root password: set ${VARIABLE}, or ` +
+    `${NO_AUTH_VARIABLE}=yes to run without authentication`
+  if (isNewCluster) throw new Error(problem)
+  log.warn('clients need no password unless authentication is already enabled', { problem })
 }
 
 interface RootAuthOptions {

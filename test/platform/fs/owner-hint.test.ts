@@ -28,6 +28,7 @@ unixTest("the hint names the directory's owner and the process's user", () => {
   const owner = me === 0 ? 12345 : 0
   expect(hint).toContain(`${theirs} belongs to user ${owner}, group ${owner}`)
   expect(hint).toContain(`this process runs as user ${me}`)
+  expect(hint).toMatch(/belongs to user (\d+),.* --user \1\)$/)
   expect(ownerHint(theirs, 'ENOSPC')).toBe('')
   expect(ownerHint(directory, 'EACCES')).toBe('')
   const cause = systemError('EACCES', 'mkdir', path)

@@ -8,7 +8,11 @@ import { connect } from '../../../src/client/index.js'
 import { withHealthSocket } from '../../../src/cmd/etcd/health-socket.js'
 import { parseServerConfig } from '../../../src/config/parse-config.js'
 import type { ClientChannel } from '../../../src/net/grpc/client-channel.js'
-import { bootstrapRootAuth, takeRootPassword } from '../../../src/server/auth/root-password.js'
+import {
+  bootstrapRootAuth,
+  checkMissingPassword,
+  takeRootPassword,
+} from '../../../src/server/auth/root-password.js'
 import type * as Server from '../../../src/server/etcd-server.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 
@@ -81,6 +85,16 @@ test('an empty password is rejected unless ALLOW_NONE_AUTHENTICATION is set', ()
   expect(() => takeRootPassword({ ETCD_ROOT_PASSWORD: '' })).toThrow('ETCD_ROOT_PASSWORD is empty')
   const open = { ETCD_ROOT_PASSWORD: '', ALLOW_NONE_AUTHENTICATION: 'yes' }
   expect(takeRootPassword(open)).toBeUndefined()
+})
+
+test('ALLOW_NONE_AUTHENTICATION=no stops a new cluster, and warns in an existing one', () => {
+  const check = (value: string | undefined, isNewCluster: boolean) =>
+    checkMissingPassword({ ALLOW_NONE_AUTHENTICATION: value }, isNewCluster, log)
+  lines.length = 0
+  for (const value of [undefined, '', 'yes', '"yes"', 'True']) check(value, true)
+  expect(() => check('no', true)).toThrow('set ETCD_ROOT_PASSWORD')
+  check('no', false)
+  expect(lines).toEqual([expect.stringContaining('set ETCD_ROOT_PASSWORD')])
 })
 
 test.each([
