@@ -9,7 +9,7 @@ COPY . .
 ARG PACKAGES=
 # The files of the release archive, with its Node.js.
 RUN npm run archive -- --unpacked --out /out --packages ${PACKAGES} \
-  && mv /out/* /opt/etcd-server && cp examples/image/* /opt/etcd-server/
+  && mv /out/* /opt/etcd-server && install -m 755 examples/image/* /opt/etcd-server/
 
 FROM debian:13-slim AS programs
 LABEL org.opencontainers.image.title="etcd-server" \
@@ -29,6 +29,9 @@ CMD ["etcd"]
 FROM programs
 # /data belongs to group 0, which is the group of a container that runs as an arbitrary UID.
 RUN useradd --uid 1000 --create-home node && mkdir -m 770 /data && chown 1000:0 /data
+# The data paths of other etcd images. A new volume inherits their mode, so any user can write to it.
+RUN install -d -m 1777 /var/lib/etcd /etcd-data /bitnami/etcd /bitnami/etcd/data \
+  && for program in etcd etcdctl etcdutl; do ln -sf /opt/etcd-server/launcher /usr/local/bin/$program; done
 # The user node. Kubernetes needs a numeric UID to verify runAsNonRoot.
 USER 1000:1000
 VOLUME /data

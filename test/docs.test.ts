@@ -105,8 +105,8 @@ const OF_OTHER_PROGRAMS = new Set([
   ...['exec', 'pidfile', 'startas'],
   // age
   'decrypt',
-  // kubeadm, ctr, docker build
-  ...['config', 'control-plane', 'mount', 'target'],
+  // kubeadm, ctr, docker
+  ...['config', 'control-plane', 'entrypoint', 'mount', 'target'],
   // apt-get, and the runner of etcd's end-to-end suite
   ...['no-install-recommends', 'run', 'server', 'ctl'],
   // npm run release-check

@@ -25,7 +25,12 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }))
 /** The arguments and variables that etcd got, or the output of another program. */
 function run(words: readonly string[], variables: Readonly<Record<string, string>> = {}) {
   const entrypoint = join(ROOT, 'examples', 'image', 'entrypoint')
-  const env = { PATH: `${directory}:${process.env.PATH}`, ...variables }
+  // The default data directory depends on the machine's mounts; image-volumes.test.ts covers it.
+  const env = {
+    PATH: `${directory}:${process.env.PATH}`,
+    ETCD_DATA_DIR: '/data/etcd',
+    ...variables,
+  }
   const { stdout, stderr } = spawnSync(entrypoint, words, { env, encoding: 'utf8' })
   const [first = '', ...rest] = stdout.trimEnd().split('\n')
   const pairs = rest.map((line) => [
@@ -78,7 +83,9 @@ linuxTest(
 )
 
 linuxTest('a configuration file disables all defaults', () => {
-  expect(run(['--config-file', 'etcd.yml']).variables).toEqual({})
+  expect(run(['--config-file', 'etcd.yml'], { ETCD_DATA_DIR: '' }).variables).toEqual({
+    ETCD_DATA_DIR: '',
+  })
 })
 
 linuxTest("the Dockerfile has the package's version", () => {
