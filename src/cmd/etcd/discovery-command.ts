@@ -10,7 +10,7 @@ import { KeysUpstream } from '../../discovery/keys-upstream.js'
 import { parseServiceFlags, type ServiceFlags } from '../../discovery/service-flags.js'
 import { parseDialUrl } from '../../net/peer/http/dial-url.js'
 import { createLog, type ProcessLog } from '../../platform/log/log.js'
-import { readPem } from '../../platform/tls/pem-files.js'
+import { readPemForOpenssl } from '../../platform/tls/pem-files.js'
 import { EtcdServer } from '../../server/etcd-server.js'
 import { bindError } from '../../server/listeners/bind.js'
 import { exitOnUncaughtErrors, printOutcome, stopOnSignals } from './process-exit.js'
@@ -47,7 +47,8 @@ async function startMember(flags: ServiceFlags, log: ProcessLog): Promise<EtcdSe
   })
 }
 
-const given = (file: string): string | undefined => (file === '' ? undefined : readPem(file))
+const given = (file: string): string | undefined =>
+  file === '' ? undefined : readPemForOpenssl(file)
 
 function upstreamOf(flags: ServiceFlags): KeysUpstream {
   if (flags.members.length === 0) return new KeysUpstream([parseDialUrl(flags.listenClientUrl)])

@@ -17,7 +17,7 @@ import type { ConnectionTargets } from '../../platform/sockets/protocol-detectio
 import { systemEntropy } from '../../platform/system.js'
 import { connectTls } from '../../platform/tls/connect-tls.js'
 import { outgoingTls } from '../../platform/tls/outgoing-tls.js'
-import { readPem } from '../../platform/tls/pem-files.js'
+import { readPemForOpenssl } from '../../platform/tls/pem-files.js'
 import { selfSignedCertificate } from '../../platform/tls/self-signed.js'
 import { TlsIdentity, type TlsVersion } from '../../platform/tls/tls.js'
 import { GrpcProxy } from '../../proxy/grpc/grpc-proxy.js'
@@ -44,7 +44,7 @@ const hasUpstreamTls = (values: FlagValues): boolean =>
 /** Members treat a certificate's CN as a user name, so clients would act as the proxy's user. */
 function rejectCertificateWithCn(file: string): void {
   if (file === '') return
-  const { subject } = new X509Certificate(readPem(file))
+  const { subject } = new X509Certificate(readPemForOpenssl(file))
   if (/^CN=./m.test(subject ?? '')) throw new Error(`cert has non empty Common Name (CN): ${file}`)
 }
 

@@ -4,6 +4,7 @@ import type { Log } from '../../ports/log.js'
 import { decodePem } from '../fs/text-file.js'
 import { withoutCas } from './connect-tls.js'
 import { opensslCiphers } from './openssl-ciphers.js'
+import { pemForOpenssl } from './pem.js'
 import { type CertificatePair, ReloadedPair } from './reloaded-pair.js'
 import { systemCas } from './system-cas.js'
 import { secureVersion, type TlsVersion } from './tls.js'
@@ -29,7 +30,7 @@ interface OutgoingTlsOptions {
 
 /** JavaScript callers may pass other forms that Node.js accepts, such as an array. */
 const normalized = (pem: string | Buffer): string =>
-  typeof pem === 'string' || isBytes(pem) ? decodePem(pem) : pem
+  typeof pem === 'string' || isBytes(pem) ? pemForOpenssl(decodePem(pem)) : pem
 
 /** The options for `connectTls` from PEM data. Without `ca`, the system's CAs are trusted. */
 export function outgoingPem(pem: {

@@ -3,7 +3,7 @@ import { readFileSync, statSync } from 'node:fs'
 import { isError } from '../../base/any-realm.js'
 import { systemReason } from '../../base/system-error.js'
 import { decodePem } from '../fs/text-file.js'
-import { pemBlocks } from './pem.js'
+import { pemBlocks, pemForOpenssl } from './pem.js'
 
 /** The error for a file that cannot be opened, with etcd's message. */
 export function openError(path: string, cause: unknown): Error {
@@ -23,6 +23,9 @@ export function readPath(path: string): Buffer {
 
 /** Reads a PEM file and normalizes its encoding and whitespace. Throws as `readPath` does. */
 export const readPem = (path: string): string => decodePem(readPath(path))
+
+/** Like `readPem`, for a certificate chain or a key that is passed to OpenSSL. */
+export const readPemForOpenssl = (path: string): string => pemForOpenssl(readPem(path))
 
 /** Changes when the file was written or replaced. Throws as `readPath` does. */
 export function fileStamp(path: string): string {

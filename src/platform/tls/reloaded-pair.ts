@@ -1,8 +1,9 @@
 import { createSecureContext } from 'node:tls'
 import { failureText } from '../../base/failure-text.js'
 import type { Log } from '../../ports/log.js'
-import { unusableCertificates, warnOfUnusable } from './certificate-file.js'
+import { certificateBlocks, unusableCertificates, warnOfUnusable } from './certificate-file.js'
 import { opensslCiphers } from './openssl-ciphers.js'
+import { pemForOpenssl } from './pem.js'
 import { assertCompletePem, assertPair, fileStamp, readPem } from './pem-files.js'
 
 /** A certificate chain and its key, both in PEM. */
@@ -77,20 +78,19 @@ export class ReloadedPair {
   }
 
   #read(): CertificatePair {
-    const pair = { cert: this.#certificate.content, key: this.#key.content }
+    const [cert, key] = [this.#certificate.content, this.#key.content]
+    const pair = { cert: pemForOpenssl(cert), key: pemForOpenssl(key) }
     assertPair(pair.cert, pair.key)
     if (this.#current !== undefined) {
-      assertCompletePem(this.#certificate.path, pair.cert)
-      assertCompletePem(this.#key.path, pair.key)
+      assertCompletePem(this.#certificate.path, cert)
+      assertCompletePem(this.#key.path, key)
+      if (certificateBlocks(cert).some(({ der }) => der === undefined))
+        throw new Error(`${this.#certificate.path} has a corrupt certificate`)
     }
     // `assertPair` parses only the first certificate. OpenSSL parses the rest of the chain too.
     createSecureContext({ ...pair, ciphers: opensslCiphers([]) })
     if (this.#log !== undefined)
-      warnOfUnusable(
-        this.#log,
-        this.#certificate.path,
-        unusableCertificates(pair.cert, 'presented'),
-      )
+      warnOfUnusable(this.#log, this.#certificate.path, unusableCertificates(cert, 'presented'))
     return pair
   }
 

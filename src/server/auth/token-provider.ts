@@ -10,6 +10,7 @@ import { parseDurationMs } from '../../cli/go-value.js'
 import type { AuthTokenConfig } from '../../config/sections/auth-token.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import { decodePem } from '../../platform/fs/text-file.js'
+import { pemForOpenssl } from '../../platform/tls/pem.js'
 import { readPath } from '../../platform/tls/pem-files.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
@@ -125,7 +126,7 @@ function keyFrom(
 
 function readKey(read: (pem: string) => KeyObject, pem: Buffer, method: string): KeyObject {
   try {
-    return read(decodePem(pem))
+    return read(pemForOpenssl(decodePem(pem)))
   } catch (cause) {
     throw new Error(`auth: the key for ${method} is not a PEM key`, { cause })
   }

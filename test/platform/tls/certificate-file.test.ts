@@ -48,6 +48,8 @@ test.each<[string, boolean, number, string]>([
   ['among text and keys', true, 0, `# a\n${SHARED_KEY}text\n${PEM}more`],
   ['with an indented body', true, 0, PEM.replace(/^[^-]/gm, ' \t$&')],
   ['after an incomplete block', true, 1, `${PEM.slice(0, 99)}\n${PEM}`],
+  ['with a header', true, 0, PEM.replace('\n', '\nComment: a\n\n')],
+  ['with a header after a blank line', false, 1, PEM.replace('\n', '\n\nComment: a\n')],
   ['labelled TRUSTED', true, 0, labelled('TRUSTED')],
   ['labelled X509', true, 0, labelled('X509')],
   ['trusted for clients', true, 0, trusted(sequence(CLIENT_AUTH))],

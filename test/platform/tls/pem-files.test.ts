@@ -1,11 +1,14 @@
-// Goal: invalid certificates, keys and pairs are rejected with Go's messages. Method: swapped and
-// missing files of the kind that --auto-tls creates.
-import { generateKeyPairSync } from 'node:crypto'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+// Goal: certificates and keys load as in Go, or fail with Go's messages. Method: edited, swapped
+// and missing files of the kind that --auto-tls creates.
+
+import { createPrivateKey, generateKeyPairSync } from 'node:crypto'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { outgoingPem } from '../../../src/platform/tls/outgoing-tls.js'
 import { assertPair, fileStamp, readPath } from '../../../src/platform/tls/pem-files.js'
+import { ReloadedPair } from '../../../src/platform/tls/reloaded-pair.js'
 import { selfSignedCertificate } from '../../../src/platform/tls/self-signed.js'
 
 const base = fileURLToPath(new URL('../../../.tmp/', import.meta.url))
@@ -70,4 +73,35 @@ test('a missing file gives the error of Go', () => {
   const text = `open ${missing}: no such file or directory`
   expect(() => readPath(missing)).toThrow(text)
   expect(() => fileStamp(missing)).toThrow(text)
+})
+
+function savePair(pair: { cert: string; key: string }): ReloadedPair {
+  writeFileSync(join(directory, 'chain'), pair.cert)
+  writeFileSync(join(directory, 'key'), pair.key)
+  return new ReloadedPair(join(directory, 'chain'), join(directory, 'key'))
+}
+
+const malformed = (pem: string): string => pem.replace('\n', '\n#')
+
+test.each<[string, (pem: string) => string]>([
+  ['blank lines', (pem) => pem.replaceAll('\n', '\n\n')],
+  ['headers', (pem) => pem.replace('\n', '\nComment: a\nOwner: b\n\n')],
+  ['a header without a blank line', (pem) => pem.replace('\n', '\nComment: a\n')],
+  ['a malformed block first', (pem) => malformed(pem) + pem],
+  ['an unusual key label', (pem) => pem.replace(/(EC )?PRIVATE/g, 'ECDSA PRIVATE')],
+  ['the label of another key type', (pem) => pem.replace(/(EC )?PRIVATE/g, 'RSA PRIVATE')],
+])('a pair with %s loads', (_, edit) => {
+  for (const type of ['pkcs8', 'sec1'] as const) {
+    const encoded = createPrivateKey(key).export({ type, format: 'pem' }).toString()
+    const pair = { cert: edit(cert), key: edit(encoded) }
+    expect(savePair(pair).current().cert.trimStart()).toBe(cert)
+    expect(() => outgoingPem({ ...pair, ca: '' })).not.toThrow()
+  }
+})
+
+test('a chain with a malformed block does not replace a good one', () => {
+  const pair = savePair({ cert: cert + cert, key })
+  const good = pair.current()
+  savePair({ cert: cert + malformed(cert), key })
+  expect(pair.current()).toBe(good)
 })

@@ -7,7 +7,7 @@ import { parseDialUrl } from '../../../net/peer/http/dial-url.js'
 import { connectTls } from '../../../platform/tls/connect-tls.js'
 import { opensslCiphers } from '../../../platform/tls/openssl-ciphers.js'
 import { linkedChain } from '../../../platform/tls/peer-chain.js'
-import { readPem } from '../../../platform/tls/pem-files.js'
+import { readPemForOpenssl } from '../../../platform/tls/pem-files.js'
 
 /** Maximum response length in characters. A typical metrics response has a few hundred thousand. */
 const TEXT_MAX = 32 * 1024 * 1024
@@ -55,7 +55,8 @@ export function fetchFromMember(
   const scheme = tls === undefined ? 'http' : 'https'
   const url = parseDialUrl(/^https?:\/\//.test(endpoint) ? endpoint : `${scheme}://${endpoint}`)
   if (url.problem !== undefined) return Promise.reject(new Error(url.problem))
-  const read = (file = ''): string | undefined => (file === '' ? undefined : readPem(file))
+  const read = (file = ''): string | undefined =>
+    file === '' ? undefined : readPemForOpenssl(file)
   const files = { ca: read(tls?.caFile), cert: read(tls?.certFile), key: read(tls?.keyFile) }
   const options = { ...files, rejectUnauthorized: tls?.skipVerify !== true, timeout: timeoutMs }
   // Loaded on first use, to keep the start of etcdctl fast.
