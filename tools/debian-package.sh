@@ -29,7 +29,7 @@ node -e '
     return Object.keys({ ...dependencies, ...optionalDependencies })
   }
   const bundled = ["fastify", "level", "light-my-request", "pino", "prom-client"]
-  const needed = new Set(["classic-level", ...dependenciesOf(root).filter((name) => !bundled.includes(name))])
+  const needed = new Set(dependenciesOf(root).filter((name) => !bundled.includes(name)))
   for (const name of needed) {
     if (!existsSync(`${folder}/${name}`)) continue // It is nested in its dependent.
     for (const other of dependenciesOf(`${folder}/${name}`)) needed.add(other)
