@@ -9,6 +9,15 @@ import type { Settings } from './settings.js'
  */
 export type DetectHost = () => string | undefined
 
+/** Empty if a sandbox forbids AF_NETLINK sockets. etcd then detects no host either. */
+function readInterfaces(): ReturnType<typeof networkInterfaces> {
+  try {
+    return networkInterfaces()
+  } catch {
+    return {}
+  }
+}
+
 /** Address of the interface of the default route, from the routing table of Linux. */
 export function detectDefaultHost(readFile: (path: string) => string): string | undefined {
   let table: string
@@ -21,7 +30,7 @@ export function detectDefaultHost(readFile: (path: string) => string): string | 
   for (const line of table.split('\n').slice(1)) {
     const [name = '', destination, , , , , , mask] = line.split('\t')
     if (destination !== '00000000' || mask !== '00000000') continue
-    const found = networkInterfaces()[name]?.find((address) => address.family === 'IPv4')
+    const found = readInterfaces()[name]?.find((address) => address.family === 'IPv4')
     if (found !== undefined) return found.address
   }
   return undefined
