@@ -1,6 +1,7 @@
 import { on } from 'node:events'
-import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
+import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads'
 import { builtProgram } from '../platform/built-program.js'
+import { startWorker } from '../platform/start-worker.js'
 
 /** One file to encrypt or decrypt. Its chunks pass through `port`, followed by null. */
 export interface AgeJob {
@@ -66,7 +67,7 @@ export class AgeThread {
 
   #start(): RunningWorker {
     if (this.#running?.exit.aborted === false) return this.#running
-    const worker = new Worker(builtProgram('age-worker'))
+    const worker = startWorker(builtProgram('age-worker'))
     const exit = new AbortController()
     const fail = (reason: string): void => exit.abort(new Error(`the age thread ${reason}`))
     worker.on('error', (error) => fail(`failed: ${error.message}`))

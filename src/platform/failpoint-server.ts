@@ -1,5 +1,5 @@
 import { writeSync } from 'node:fs'
-import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
+import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import {
   armFailpoint,
   enableFailpoints,
@@ -11,6 +11,7 @@ import {
   handleFailpointRequest,
   parseAssignments,
 } from './failpoint-api.js'
+import { startWorker } from './start-worker.js'
 import { setTimeout } from './timers.js'
 
 const STANDARD_OUTPUT = 1
@@ -122,7 +123,7 @@ async function serve(address: string, program: URL): Promise<FailpointServer> {
   const { port1: requests, port2 } = new MessageChannel()
   const bodyBytesMax = FAILPOINT_BODY_BYTES_MAX
   const workerData: FailpointThreadData = { host, port, bodyBytesMax, wakeup, requests: port2 }
-  const worker = new Worker(program, { workerData, transferList: [port2] })
+  const worker = startWorker(program, { workerData, transferList: [port2] })
   const status = await new Promise<FailpointThreadStatus>((resolve, reject) => {
     worker.once('message', resolve)
     worker.once('error', reject)

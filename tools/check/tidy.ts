@@ -72,6 +72,11 @@ const CODE_RULES: readonly Rule[] = [
     appliesTo: (path) => path !== 'base/any-realm.ts',
   },
   {
+    pattern: /\bnew Worker\(/,
+    instead: 'platform/start-worker.ts',
+    appliesTo: (path) => path !== 'platform/start-worker.ts',
+  },
+  {
     // platform/ may not import net/.
     pattern: /\.writeHead\(/,
     instead: 'the response functions of net/http1',

@@ -1,5 +1,6 @@
-import { Worker } from 'node:worker_threads'
+import type { Worker } from 'node:worker_threads'
 import { builtProgram } from '../built-program.js'
+import { startWorker } from '../start-worker.js'
 import type { FileTarget, FileWriter } from './file-writer.js'
 import type { LogSink } from './log-sink.js'
 
@@ -59,6 +60,10 @@ export class ThreadedFileSink implements LogSink {
     this.#starting = setImmediate(() => this.#start()).unref()
   }
 
+  get failure(): string | undefined {
+    return this.#failure
+  }
+
   write(bytes: Uint8Array): number {
     const { direct, lagBytes } = this.#options
     if (!this.#isReady) return direct.write(bytes)
@@ -97,7 +102,7 @@ export class ThreadedFileSink implements LogSink {
     const resourceLimits = { maxYoungGenerationSizeMb: 1 }
     try {
       const { program = builtProgram('log-worker') } = this.#options
-      this.#worker = new Worker(program, { workerData, resourceLimits })
+      this.#worker = startWorker(program, { workerData, resourceLimits })
     } catch {
       // At the limit of threads or descriptors, a log that can block is better than none.
       return

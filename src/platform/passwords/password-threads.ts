@@ -5,10 +5,11 @@
  */
 
 import { availableParallelism } from 'node:os'
-import { Worker } from 'node:worker_threads'
+import type { Worker } from 'node:worker_threads'
 import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { CheckOutcome, HashOutcome, PasswordCaller, Passwords } from '../../ports/passwords.js'
 import { builtProgram } from '../built-program.js'
+import { startWorker } from '../start-worker.js'
 import { setTimeout } from '../timers.js'
 import { PasswordCache } from './password-cache.js'
 import { type JobResult, PasswordQueue, type SharedJob } from './password-queue.js'
@@ -44,7 +45,7 @@ class Thread {
   idleTimer: NodeJS.Timeout | undefined
 
   constructor(program: URL) {
-    this.worker = new Worker(program)
+    this.worker = startWorker(program)
   }
 }
 

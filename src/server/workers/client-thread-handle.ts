@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
-import { MessageChannel, Worker } from 'node:worker_threads'
+import { MessageChannel, type Worker } from 'node:worker_threads'
 import type { CallMemory } from '../../net/grpc/call-memory.js'
+import { startWorker } from '../../platform/start-worker.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import { SocketChannel } from '../../runtime/socket-transfer.js'
 import { CallDispatcher } from './call-dispatcher.js'
@@ -105,7 +106,7 @@ export class ClientThreadHandle {
       sockets: this.#sockets.address,
     }
     try {
-      this.#worker = new Worker(program, { workerData: channels, transferList: [wakeupPort] })
+      this.#worker = startWorker(program, { workerData: channels, transferList: [wakeupPort] })
     } catch (error) {
       this.#release()
       throw error
