@@ -45,7 +45,12 @@ export class EtcdServer {
       currentMember: () => this.#runningMember(),
       inactiveReason: () => this.#inactiveReason(),
     }
-    this.#opsSource = createEarlyOpsSource(probed, metrics, log)
+    this.#opsSource = {
+      ...createEarlyOpsSource(probed, metrics, log),
+      isAuditBlocked: config.audit.blocksOnFailure
+        ? () => this.#parts.clientPort.isAuditBlocked
+        : undefined,
+    }
     this.#metricsPort = new MetricsPort({ config, log, source: this.#opsSource })
     this.#lifecycle = new ServerLifecycle({
       createRun: (abort, damage) => this.#createRun(abort, damage),

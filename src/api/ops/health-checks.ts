@@ -16,6 +16,8 @@ export interface HealthSource {
   hasLeader(): boolean
   healthState(): HealthState | InactiveReason
   isLearner(): boolean
+  /** Undefined unless requests depend on the audit log. */
+  readonly isAuditBlocked?: (() => boolean) | undefined
   /** Reports why `/health` failed, with etcd's log message. */
   onUnhealthy(line: string, fields?: Readonly<Record<string, string>>): void
   /** One check of `livez` or `readyz` has run. */
@@ -94,13 +96,19 @@ const nonLearner: Check = {
   name: 'non_learner',
   run: async (source) => (source.isLearner() ? 'not supported for learner' : undefined),
 }
+const auditLog: Check = {
+  name: 'audit_log',
+  run: async (source) => (source.isAuditBlocked?.() ? 'audit log cannot be written' : undefined),
+}
 
 export const LIVEZ_CHECKS: readonly Check[] = [readCheck('serializable')]
-export const READYZ_CHECKS: readonly Check[] = [
+/** etcd's checks, and one for an audit log that can block requests. */
+export const readyzChecks = (source: HealthSource): readonly Check[] => [
   dataCorruption,
   readCheck('serializable'),
   readCheck('linearizable'),
   nonLearner,
+  ...(source.isAuditBlocked === undefined ? [] : [auditLog]),
 ]
 
 /** Runs the checks and builds the body of `/livez` or `/readyz`: `ok`, or one line per check. */

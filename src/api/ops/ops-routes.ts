@@ -10,7 +10,7 @@ import {
   checkHealth,
   type HealthSource,
   LIVEZ_CHECKS,
-  READYZ_CHECKS,
+  readyzChecks,
   runChecks,
 } from './health-checks.js'
 
@@ -88,7 +88,7 @@ export function registerHealthRoutes(app: FastifyInstance, source: OpsSource): v
   })
   for (const [endpoint, checks] of [
     ['livez', LIVEZ_CHECKS],
-    ['readyz', READYZ_CHECKS],
+    ['readyz', readyzChecks(source)],
   ] as const) {
     const root = `/${endpoint}`
     getOnly(app, root, (request, reply) => {

@@ -1,6 +1,8 @@
 export interface LogSink {
   /** Whether this is the process's standard error. */
   readonly isStderr: boolean
+  /** Why bytes that were accepted cannot be written, if that is known. */
+  readonly failure?: string | undefined
   /**
    * Writes without blocking and returns the number of bytes accepted, 0 if the output is full.
    * Throws system errors, including `EAGAIN`, which also means full.

@@ -2,6 +2,7 @@ import type { Metrics } from '../../api/ops/metrics.js'
 import type { AuditConfig } from '../../config/server-config.js'
 import { LogOutput } from '../../platform/log/log-output.js'
 import { openLogSink } from '../../platform/log/open-log-sink.js'
+import { setInterval } from '../../platform/timers.js'
 import type { AuditEntry, AuditSink } from '../../ports/audit.js'
 import type { Log } from '../../ports/log.js'
 
@@ -10,6 +11,9 @@ const QUEUED_BYTES_MAX = 64 * 1024
 
 /** Calls are also rejected once responses have waited this long without any line being written. */
 const STALL_MS = 3000
+
+/** How often a blocking audit log is checked. It also limits the rate of the warnings. */
+const CHECK_MS = 1000
 
 /** Lines are written in batches, which saves a thread switch per call. */
 const LAG_BYTES = 32 * 1024
@@ -73,13 +77,30 @@ export function openAuditLog(
       respond()
     })
   }
+  let isReported = false
+  const checkBlocked = (): boolean => {
+    const isStalled = heldCount > 0 && performance.now() - progressMs > STALL_MS
+    const isBlocked = isStalled || output.waitingBytes > QUEUED_BYTES_MAX
+    if (isBlocked && !isReported) {
+      isReported = true
+      const error = sink.failure ?? 'the destination accepts no data'
+      log.warn('failed to write the audit log; rejecting requests', { 'audit-log': name, error })
+    }
+    return isBlocked
+  }
+  const poll = (): void => {
+    if (checkBlocked() || !isReported) return
+    isReported = false
+    log.warn('audit log writes have resumed; accepting requests', { 'audit-log': name })
+  }
+  const timer = blocksOnFailure ? setInterval(poll, CHECK_MS).unref() : undefined
   return {
     write,
     get isBlocked() {
-      if (heldCount > 0 && performance.now() - progressMs > STALL_MS) return true
-      return blocksOnFailure && output.waitingBytes > QUEUED_BYTES_MAX
+      return blocksOnFailure && checkBlocked()
     },
     flush: () => {
+      clearInterval(timer)
       output.flush()
       sink.close?.()
     },

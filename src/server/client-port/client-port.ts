@@ -108,6 +108,7 @@ export class ClientPort {
   /** Undefined if the main thread serves all connections. */
   #threads: ClientThreads | undefined
   #member: Member | undefined
+  #audit: AuditLog | undefined
   #grpc: GrpcServer | undefined
   #channel: MemoryChannel | undefined
   #gateway: Gateway | undefined
@@ -176,6 +177,11 @@ export class ClientPort {
     return this.#v2?.isOpen === true
   }
 
+  /** Whether requests are rejected because the audit log cannot be written. */
+  get isAuditBlocked(): boolean {
+    return this.#audit?.isBlocked === true
+  }
+
   get #all(): readonly UrlListeners[] {
     return [this.#main, this.#httpOnly]
   }
@@ -200,6 +206,7 @@ export class ClientPort {
   async serve(service: ClientService): Promise<void> {
     const { config, log } = this.#options
     this.#member = service.member
+    this.#audit = service.audit
     this.#responseBudget = new ResponseMemoryBudget(
       (memoryLimit(config.memoryLimitBytes) ?? totalmem()) * RESPONSE_MEMORY_SHARE,
       this.#options.memoryBudget,
@@ -351,6 +358,7 @@ export class ClientPort {
       openAnswers: this.#openAnswers,
       budget: this.#options.memoryBudget,
       source: Object.assign(createOpsSource(service.member, metrics, log), {
+        isAuditBlocked: config.audit.blocksOnFailure ? () => this.isAuditBlocked : undefined,
         mayReadTenants: tenantMetricsAccess(service, config.clientTls.certAuth),
       }),
     })

@@ -1,8 +1,10 @@
 // Goal: flags control the client port's responses, logging and blocking. Method: query members with
 // one flag each, over HTTP and in-process.
-import { readFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { closeSync, constants, openSync, readFileSync, readSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { freePort } from '../../interop/support/ports.js'
 import { createDirectory, startWith } from './running.js'
 
 const statusOf = async (url: string, init?: RequestInit): Promise<number> =>
@@ -95,4 +97,29 @@ test('--audit-log-on-failure=block writes each line before the response', async 
     }
   }
   await Promise.all(Array.from({ length: 8 }, caller))
+})
+
+test('a stalled audit pipe shows in the server log and in /readyz until it is read', async () => {
+  const path = join(createDirectory(), 'pipe')
+  execFileSync('mkfifo', [path])
+  const pipe = openSync(path, constants.O_RDWR | constants.O_NONBLOCK)
+  onTestFinished(() => closeSync(pipe))
+  const metricsUrl = `http://127.0.0.1:${await freePort()}`
+  const { client, line, url } = await startWith([
+    `--audit-log=${path}`,
+    '--audit-log-on-failure=block',
+    `--listen-metrics-urls=${metricsUrl}`,
+  ])
+  const filler = Buffer.alloc(2 ** 21)
+  writeSync(pipe, filler)
+  const put = client.put('k', 'v')
+  await line('failed to write the audit log; rejecting requests')
+  for (const base of [url, metricsUrl]) {
+    expect(await (await fetch(`${base}/readyz`)).text()).toContain('[-]audit_log failed')
+    expect(await statusOf(`${base}/livez`)).toBe(200)
+  }
+  readSync(pipe, filler)
+  await put
+  await line('audit log writes have resumed; accepting requests')
+  expect(await statusOf(`${url}/readyz`)).toBe(200)
 })
