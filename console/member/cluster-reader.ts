@@ -83,7 +83,8 @@ async function readHealth(calls: MemberClient, signal?: AbortSignal): Promise<st
   }
 }
 
-async function readMetrics(
+/** Undefined if the member serves no metrics. */
+export async function readMetrics(
   calls: MemberClient,
   signal?: AbortSignal,
 ): Promise<MemberMetrics | undefined> {

@@ -65,8 +65,9 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
           h(
             'p',
             {},
-            'Every client will need a user name and password. Other clients are rejected immediately.',
+            'Every v3 client will need a user name and password. Other v3 clients are rejected immediately.',
           ),
+          h('p', {}, 'This does not protect the v2 API, which --enable-v2=false disables.'),
         ],
         fields: [{ ...PASSWORD, label: 'Password for the root user', isOptional: hasRoot, hint }],
         action: 'Enable',

@@ -1,3 +1,4 @@
+import { hasUnprotectedV2, UNPROTECTED_V2_WARNING } from '../../../src/diagnosis/check-v2-access.js'
 import { countOf } from '../../data/format-numbers.js'
 import { rangeText } from '../../data/keys/key-range.js'
 import {
@@ -6,6 +7,7 @@ import {
   readAuth,
   type UserEntry,
 } from '../../member/auth-reader.js'
+import { readMetrics } from '../../member/cluster-reader.js'
 import { button, h, row, table } from '../../page/elements.js'
 import { emptyBox, fill, type View, type ViewOptions } from '../../page/view.js'
 import { authDialogs } from './auth-dialogs.js'
@@ -22,9 +24,10 @@ export function createUsersView(options: ViewOptions): View {
       region,
       load: async () => {
         const state = await readAuth(options.page.calls)
+        const metrics = await readMetrics(options.page.calls).catch(() => undefined)
         const dialogs = authDialogs({ page: options.page, state, onDone: load })
         return [
-          switchCard(state, dialogs),
+          switchCard(state, dialogs, hasUnprotectedV2(metrics)),
           usersCard(state, dialogs),
           rolesCard(state, dialogs),
           tenantSettingsCard({ page: options.page, state, onDone: load }),
@@ -37,7 +40,11 @@ export function createUsersView(options: ViewOptions): View {
   return { element: h('div', {}, h('h1', {}, 'Users'), region), show: () => undefined }
 }
 
-function switchCard({ isEnabled: isOn }: AuthState, dialogs: Dialogs): HTMLElement {
+function switchCard(
+  { isEnabled: isOn }: AuthState,
+  dialogs: Dialogs,
+  isV2Open: boolean,
+): HTMLElement {
   return h(
     'section',
     { class: 'card' },
@@ -51,9 +58,10 @@ function switchCard({ isEnabled: isOn }: AuthState, dialogs: Dialogs): HTMLEleme
       'p',
       {},
       isOn
-        ? 'Every request needs a user, whose roles determine its permissions. The role root has all permissions.'
+        ? 'Access to v3 keys needs a user, whose roles determine its permissions. The role root has all permissions.'
         : 'Everyone who can connect may read and change everything.',
     ),
+    isV2Open && h('p', {}, h('strong', {}, 'Warning: '), UNPROTECTED_V2_WARNING),
     isOn
       ? button('Disable…', dialogs.turnOff, { class: 'danger' })
       : button('Enable…', dialogs.turnOn, { class: 'primary' }),

@@ -35,6 +35,8 @@ import type { V2Source } from './source.js'
 
 interface AuthStoreOptions {
   readonly source: V2Source
+  /** Used while v2 authentication is disabled, when anyone can add users and roles. */
+  readonly proposeAnonymously?: V2Source['propose']
   readonly passwords: Passwords
   readonly log: Log
 }
@@ -68,7 +70,10 @@ export class AuthStore {
     this.#source = options.source
     this.#passwords = options.passwords
     this.#log = options.log
-    this.#tree = new AuthTree(options.source)
+    const { source, proposeAnonymously } = options
+    this.#tree = new AuthTree(source, (...call) =>
+      this.isEnabled || !proposeAnonymously ? source.propose(...call) : proposeAnonymously(...call),
+    )
   }
 
   /** Whether v2 authentication is enabled. Costs one comparison if there never was a user. */

@@ -36,9 +36,11 @@ function nodeValue(event: V2Event): string {
 
 export class AuthTree {
   readonly #source: V2Source
+  readonly #send: V2Source['propose']
   #isPrepared = false
 
-  constructor(source: V2Source) {
+  constructor(source: V2Source, propose: V2Source['propose']) {
+    this.#send = propose
     this.#source = source
   }
 
@@ -163,7 +165,7 @@ export class AuthTree {
           reject(new AuthFailure({ kind: 'store', error: outcome.result.error }))
         } else reject(AuthFailure.internal('received response with no Event/Watcher'))
       }
-      this.#source.propose(V2Request.create(operation), done, client)
+      this.#send(V2Request.create(operation), done, client)
     })
   }
 }

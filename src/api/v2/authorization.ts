@@ -77,6 +77,18 @@ export class Access {
     return this.#store.isEnabled
   }
 
+  /** Whether a caller without a user can write any key. */
+  get allowsAnonymousWrites(): boolean {
+    if (!this.isEnforced) return true
+    return (maybe(() => this.#store.role(GUEST_ROLE_NAME))?.permissions.write?.length ?? 0) > 0
+  }
+
+  /** Whether a request that was allowed runs without a user. */
+  isAnonymous(requester: Requester): boolean {
+    if (!this.isEnforced) return true
+    return requester.authorization === '' && this.#byCertificate(requester).kind !== 'user'
+  }
+
   /** Whether the caller may change members, users and roles. `path` is for the server log. */
   async mayAdminister(requester: Requester, path: string): Promise<Verdict> {
     if (!this.isEnforced) return 'allowed'

@@ -1,4 +1,5 @@
 /** Routes all of /v2 on Node's request and response objects, from within fastify or before it. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { HttpAccess } from '../../base/net/http-access.js'
 import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
@@ -17,6 +18,7 @@ import {
 } from '../../net/http1/response/send.js'
 import type { Log } from '../../ports/log.js'
 import type { Passwords } from '../../ports/passwords.js'
+import { proposeWithinQuota } from './anonymous-quota.js'
 import { AUDIT_BLOCKED, V2Audit, type V2AuditOptions } from './audit.js'
 import { AUTH_PREFIX, AuthHandler } from './auth-handler.js'
 import { AuthStore } from './auth-store.js'
@@ -43,6 +45,8 @@ export interface V2HandlerOptions {
   readonly metrics?: KeyMetrics | undefined
   /** For watches and large responses. Default: unlimited. */
   readonly memoryBudget?: MemoryBudget | undefined
+  /** See `proposeWithinQuota`. Default: no limit. */
+  readonly anonymousBytesMax?: () => number
   /** `undefined` disables audit logging. */
   readonly audit?: V2AuditOptions | undefined
 }
@@ -63,15 +67,20 @@ export class V2Handler {
       certificateNames,
       metrics,
       memoryBudget = new MemoryBudget(),
+      anonymousBytesMax = () => Number.POSITIVE_INFINITY,
     } = options
     const audit = options.audit && new V2Audit(options.audit)
     const onNamed = audit?.named.bind(audit)
-    const store = new AuthStore({ source, passwords, log })
+    const proposeAnonymously = proposeWithinQuota(source, anonymousBytesMax)
+    const store = new AuthStore({ source, proposeAnonymously, passwords, log })
     const access = new Access({ store, log, certificateNames, onNamed })
     this.#source = source
     this.#access = access
     this.#audit = audit
-    this.#keys = new KeysHandler(source, access, memoryBudget, { metrics, audit })
+    this.#keys = new KeysHandler(source, proposeAnonymously, access, memoryBudget, {
+      metrics,
+      audit,
+    })
     this.#members = new MembersHandler(source, access)
     this.#auth = new AuthHandler({ source, store, access, log })
   }
@@ -84,6 +93,11 @@ export class V2Handler {
   /** Whether v2 authentication is disabled, so that every caller may use all keys. */
   get isOpen(): boolean {
     return !this.#access.isEnforced
+  }
+
+  /** Whether v2 keys can be written without a user, although v3 authentication is enabled. */
+  get isUnprotected(): boolean {
+    return this.#source.isV3AuthEnabled() && this.#access.allowsAnonymousWrites
   }
 
   /** Number of open watches. */

@@ -47,6 +47,7 @@ interface Exchange {
 export class KeysHandler implements PrefixRoute {
   readonly prefix = KEYS_PREFIX
   readonly #source: V2Source
+  readonly #proposeAnonymously: V2Source['propose']
   readonly #access: Access
   readonly #budget: MemoryBudget
   readonly #clusterHeader: HeaderList
@@ -60,6 +61,7 @@ export class KeysHandler implements PrefixRoute {
 
   constructor(
     source: V2Source,
+    proposeAnonymously: V2Source['propose'],
     access: Access,
     budget: MemoryBudget,
     observers: { readonly metrics?: KeyMetrics | undefined; readonly audit?: V2Audit | undefined },
@@ -67,6 +69,7 @@ export class KeysHandler implements PrefixRoute {
     this.#metrics = observers.metrics
     this.#audit = observers.audit
     this.#source = source
+    this.#proposeAnonymously = proposeAnonymously
     this.#access = access
     this.#budget = budget
     this.#clusterHeader = ['X-Etcd-Cluster-Id', source.clusterIdText]
@@ -242,7 +245,9 @@ export class KeysHandler implements PrefixRoute {
       if (outcome.kind === 'applied') this.#sendResult(exchange, outcome.result, noValueOnSuccess)
       else this.#fail(exchange, outcome.reason)
     }
-    this.#source.propose(canProposeAsIs ? operation : markForMixedCluster(operation), done, client)
+    const proposed = canProposeAsIs ? operation : markForMixedCluster(operation)
+    if (this.#access.isAnonymous(exchange.reply)) this.#proposeAnonymously(proposed, done, client)
+    else this.#source.propose(proposed, done, client)
   }
 
   #sendResult(exchange: Exchange, result: V2ApplyResult, noValueOnSuccess: boolean): void {

@@ -57,12 +57,11 @@ export class TreeNode {
     this.#isPlain = undefined
   }
 
-  /** Reuses this node for a newly created file at the same path. The tree sets its expiry. */
-  recreate(index: number, value: string): void {
+  /** Reuses this node for a new file at the same path. The tree sets its value and expiry. */
+  recreate(index: number): void {
     invariant(this.children === undefined, 'only a file is replaced by a file')
     this.createdIndex = index
     this.modifiedIndex = index
-    this.value = value
   }
 
   get isDirectory(): boolean {

@@ -96,6 +96,24 @@ export class V2Store {
     return this.#tree.heap.size > 0
   }
 
+  /** Approximate memory of all nodes. */
+  get treeBytes(): number {
+    return this.#tree.bytes
+  }
+
+  /** The length of the keys and values that the event history has recorded. Cost: its events. */
+  historyBytes(): number {
+    let bytes = 0
+    for (const event of this.#hub.history.state().events) {
+      if (event === undefined) continue
+      const { node, prevNode } = event
+      // A previous value is usually shared with an earlier event, and a refreshed one always is.
+      const valueBytes = Math.max(node.value?.length ?? 0, prevNode?.value?.length ?? 0)
+      bytes += node.key.length + (event.refresh ? 0 : valueBytes)
+    }
+    return bytes
+  }
+
   /** Gets a node with its children, or all descendants if recursive. Errors: 100, 104. */
   get(options: GetOptions): V2Result {
     const found = this.#tree.find(cleanPath(options.path), this.#index)
@@ -412,7 +430,8 @@ export class V2Store {
     const prevNode = file.view(nowMs, options.path)
     this.#index++
     this.#noteChange(file.path)
-    file.recreate(this.#index, refresh ? file.value : options.value)
+    file.recreate(this.#index)
+    if (!refresh) this.#tree.setValue(file, options.value)
     this.#tree.setExpiry(file, toNewNodeExpiry(options.expirationNs))
     return this.#publish({
       action: 'set',
@@ -429,7 +448,7 @@ export class V2Store {
     this.#index++
     this.#noteChange(node.path)
     if (!node.isDirectory) {
-      if (options.refresh !== true) node.value = options.value
+      if (options.refresh !== true) this.#tree.setValue(node, options.value)
       node.modifiedIndex = this.#index
     }
     this.#tree.setExpiry(node, toExpiry(options.expirationNs))

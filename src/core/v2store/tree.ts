@@ -11,18 +11,30 @@ export type Found =
 
 const failed = (error: V2Error): Found => ({ kind: 'error', error })
 
+/** Approximate memory of a node without its strings. */
+export const NODE_BYTES = 256
+
+const bytesOf = ({ path, value }: TreeNode): number => NODE_BYTES + path.length + value.length
+
 export class Tree {
   readonly root: TreeNode
   readonly heap = new TtlHeap()
+  #bytes = 0
 
   /** Takes ownership of the nodes under `root`. Cost: all nodes. */
   constructor(root: TreeNode) {
     this.root = root
     const rest = [root]
     for (let node = rest.pop(); node !== undefined; node = rest.pop()) {
+      this.#bytes += bytesOf(node)
       if (node.expiry !== undefined) this.heap.push(node)
       for (const child of node.children?.values() ?? []) rest.push(child)
     }
+  }
+
+  /** Approximate memory of all nodes. */
+  get bytes(): number {
+    return this.#bytes
   }
 
   /** A tree with a root and the given directories in it, all with index 0. */
@@ -36,7 +48,7 @@ export class Tree {
   ensureNamespace(path: string): void {
     const name = nameOf(path)
     if (this.root.children?.has(name) === true) return
-    this.root.adopt(name, new TreeNode({ path, createdIndex: 0, isDirectory: true }))
+    this.add(this.root, new TreeNode({ path, createdIndex: 0, isDirectory: true }))
   }
 
   /**
@@ -78,7 +90,7 @@ export class Tree {
           createdIndex: index + 1,
           isDirectory: true,
         })
-        node.adopt(name, made)
+        this.add(node, made)
         node = made
       } else if (child.isDirectory) {
         node = child
@@ -89,10 +101,16 @@ export class Tree {
     return { kind: 'node', node }
   }
 
-  /** Adds a new node to `parent`, replacing any child of the same name. */
+  /** Adds a new node to `parent`, which has no child of that name. */
   add(parent: TreeNode, node: TreeNode): void {
     parent.adopt(nameOf(node.path), node)
+    this.#bytes += bytesOf(node)
     if (node.expiry !== undefined) this.heap.push(node)
+  }
+
+  setValue(file: TreeNode, value: string): void {
+    this.#bytes += value.length - file.value.length
+    file.value = value
   }
 
   /** Sets the expiry of `node`; `undefined` makes it permanent. */
@@ -115,6 +133,7 @@ export class Tree {
     for (const removed of order.reverse()) {
       removed.parent?.children?.delete(nameOf(removed.path))
       removed.parent = undefined
+      this.#bytes -= bytesOf(removed)
       onRemoved?.(removed.path)
       this.heap.maybeRemove(removed)
     }

@@ -36,7 +36,7 @@ import type { ConnectionLimits } from '../listeners/descriptor-budget.js'
 import { warnOfLimits } from '../listeners/limit-warning.js'
 import type { Services } from '../listeners/listener.js'
 import { UrlListeners } from '../listeners/url-listeners.js'
-import { cacheSizes, memoryLimit } from '../memory/memory-limit.js'
+import { cacheSizes, type MemoryGuard, memoryLimit } from '../memory/memory-limit.js'
 import type { AppendTraffic } from '../metrics/append-traffic.js'
 import { createOpsSource } from '../metrics/ops-source.js'
 import { feedMetrics, RpcCounts } from '../metrics/server-metrics.js'
@@ -85,6 +85,7 @@ interface ClientService {
   readonly audit: AuditLog | undefined
   readonly tracing: Tracing | undefined
   readonly overview: OverviewSource
+  readonly memory: MemoryGuard | undefined
   /** Runs before any client is served, with access to the API. */
   readonly beforeServing: (channel: MemoryChannel) => Promise<void>
 }
@@ -350,6 +351,9 @@ export class ClientPort {
   async #createHttp(service: ClientService): Promise<ClientHttp> {
     const { config, log, metrics } = this.#options
     this.#v2 = config.enableV2 ? this.#createV2(service) : undefined
+    metrics.onScrape(() =>
+      metrics.set('etcd_server_v2_unprotected', this.#v2?.isUnprotected ? 1 : 0),
+    )
     const pages = await createClientHttp({
       config,
       log,
@@ -366,7 +370,7 @@ export class ClientPort {
     return pages
   }
 
-  #createV2({ member, audit }: ClientService): V2Handler {
+  #createV2({ member, audit, memory }: ClientService): V2Handler {
     const { config, log, metrics, traffic, clock } = this.#options
     const source = createMemberSource({
       member,
@@ -384,6 +388,7 @@ export class ClientPort {
       certificateNames: config.clientTls.certAuth ? verifiedNames : undefined,
       metrics: v2RequestMetrics(metrics),
       memoryBudget: this.#options.memoryBudget,
+      anonymousBytesMax: () => memory?.anonymousV2BytesMax ?? Number.POSITIVE_INFINITY,
       audit: audit && {
         level: config.audit.level,
         certificateNames: verifiedNames,

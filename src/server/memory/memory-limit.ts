@@ -18,6 +18,8 @@ const BUDGET_SHARE = 1 / 3
 const BUDGET_HEAP_SHARE = 3 / 4
 const BUDGET_BYTES_MIN = 16 * MEBIBYTE
 const RAFT_LOG_SHARE = 1 / 16
+const ANONYMOUS_V2_SHARE = 1 / 8
+const ANONYMOUS_V2_NEAR_LIMIT_SHARE = 1 / 64
 /** The fraction of the limit that stays free of data. */
 const HEADROOM_SHARE = 0.15
 /**
@@ -150,6 +152,12 @@ export class MemoryGuard {
   /** Whether writes are rejected, or soon may be. */
   get isNearLimit(): boolean {
     return this.#isShort || this.#lastBytes > this.#pressureBytes * NEAR_PRESSURE_SHARE
+  }
+
+  /** The quota of anonymous v2 writes while v3 authentication is enabled. */
+  get anonymousV2BytesMax(): number {
+    const share = this.isNearLimit ? ANONYMOUS_V2_NEAR_LIMIT_SHARE : ANONYMOUS_V2_SHARE
+    return Math.min(this.#limitBytes, this.#heapBytesMax) * share
   }
 
   get isUnderPressure(): boolean {

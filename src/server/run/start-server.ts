@@ -209,7 +209,7 @@ export async function startServer(server: ServerParts): Promise<void> {
     )
   }
   const parts = { member, guard, identities, tokens, audit, tracing, overview, beforeServing }
-  await server.clientPort.serve(parts)
+  await server.clientPort.serve({ ...parts, memory: server.memory })
   startup.throwIfAborted()
   if (member.auth.isEnabled) maybeWarnOfV2(server)
   if (server.isAlone) {

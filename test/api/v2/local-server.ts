@@ -26,7 +26,7 @@ export interface LocalServer {
  * called.
  */
 export async function createLocalServer(
-  options: Pick<V2HandlerOptions, 'audit' | 'memoryBudget'> = {},
+  options: Pick<V2HandlerOptions, 'anonymousBytesMax' | 'audit' | 'memoryBudget'> = {},
 ): Promise<LocalServer> {
   const access = createHttpAccess({ corsOrigins: [], hostWhitelist: [], isSecure: false })
   const source = new LocalSource()

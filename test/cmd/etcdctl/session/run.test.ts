@@ -159,7 +159,7 @@ test.each([
 })
 
 test("a rejected login fails each command with code 2 and the server's message", async () => {
-  const alone = await startMember()
+  const alone = await startMember({ enableV2: false })
   const variables = { ETCDCTL_ENDPOINTS: alone.url }
   for (const words of ['user add root --no-password', 'auth enable']) {
     expect(await ctl(words.split(' '), '', variables)).toMatchObject({ stderr: '', code: 0 })
