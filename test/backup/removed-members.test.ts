@@ -78,6 +78,17 @@ test.each([
   expect(filesOf(first)).toEqual(before)
 })
 
+test('expired backups are kept if two data directories have the removed id', async () => {
+  const { run, start, filesOf } = setup()
+  const other = await start(1)
+  const { cluster, first } = await start(2)
+  const before = [other.first, first].map(filesOf)
+  await cluster.remove(first, 'requested')
+  cluster.addMember(plain, RETENTION)
+  await run(cluster, RETENTION + 1)
+  expect([other.first, first].map(filesOf)).toEqual(before)
+})
+
 test('members that replaced each other form one timeline without a shared entry', async () => {
   const { world, run, start, timelines } = setup()
   const { cluster, first } = await start(2)
