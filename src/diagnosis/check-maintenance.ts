@@ -1,5 +1,6 @@
-/** Checks the CORRUPT alarm, file descriptors, backups and downgrades. */
+/** Checks data consistency, file descriptors, backups and downgrades. */
 import { positional, shellCommand } from '../base/format/shell-word.js'
+import { idToHex } from '../base/ids.js'
 import { quorumOf } from '../core/membership/reconfiguration.js'
 import { backupProblemsOf } from './backup-problems.js'
 import { type Examination, isUp, isVoter, listed, type Observation } from './examination.js'
@@ -13,10 +14,27 @@ const BACKUP_DAYS = 2
 /** The fraction of the file descriptor limit at which a finding is reported. */
 const DESCRIPTORS = 0.8
 
+/** A hash does not show which member is right, so the remedy discards nothing. */
+function checkDataDifference(examination: Examination): readonly Finding[] {
+  const { dataDifference, observations, nowMs } = examination
+  if (dataDifference === undefined) return []
+  const what = `Members have diverged, so reads depend on the endpoint: ${dataDifference}.`
+  const remedy =
+    'do not restart or replace a member yet, because the majority may be wrong. Stop the ' +
+    'clients, save each member\'s data, and follow "Repair a diverged cluster" in the manual'
+  const commands = observations
+    .filter((one) => isUp(one) && isVoter(one))
+    .map((one) => {
+      const file = `${idToHex(one.member.ID)}-${nowMs}.db`
+      return etcdctl(examination, ['snapshot', 'save', file], { at: [one] })
+    })
+  return [{ severity: 'broken', about: 'cluster', what, remedy, commands }]
+}
+
 function checkCorruption(examination: Examination): readonly Finding[] {
   const { alarms, observations } = examination
   const ids = alarms.flatMap(({ alarm, memberID }) => (alarm === 'CORRUPT' ? [memberID] : []))
-  if (ids.length === 0) return []
+  if (ids.length === 0) return checkDataDifference(examination)
   const corrupt = observations.filter(({ member }) => ids.includes(member.ID))
   const sound = observations.filter((one) => !corrupt.includes(one) && isVoter(one) && isUp(one))
   const about = listed(corrupt.map(({ name }) => name)) || 'cluster'

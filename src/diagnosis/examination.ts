@@ -64,6 +64,8 @@ export interface OtherCluster {
 export interface Examination {
   readonly observations: readonly Observation[]
   readonly alarms: readonly AlarmMember[]
+  /** How the members' data differs, as a clause. The console polls, so it does not compare. */
+  readonly dataDifference?: string | undefined
   /** The largest prefixes. Only surveyed if space is short. */
   readonly prefixes: readonly PrefixSize[]
   /** The estimated backend space of all live keys. Undefined if they were not surveyed. */

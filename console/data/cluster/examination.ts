@@ -120,7 +120,7 @@ function examinationOf(report: ClusterReport): Examination {
         : [
             `Version, lag and space of ${silent}: etcd and older versions do not report them to the console.`,
           ]),
-      'Client URLs, and space by prefix: only “etcdctl doctor” checks them.',
+      'Client URLs, data consistency, and space by prefix: only “etcdctl doctor” checks them.',
     ],
     nowMs,
     connection: { endpoints: [], flags: user === undefined ? [] : ['--user', user] },

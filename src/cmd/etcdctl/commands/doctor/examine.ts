@@ -32,6 +32,7 @@ import { reasonOf } from '../../session/each-endpoint.js'
 import { metricsToken } from '../../session/metrics-token.js'
 import type { Session } from '../../session/session.js'
 import { clientCertificateEnd, serverCertificateEnds } from './certificates.js'
+import { compareData } from './compare-data.js'
 import { areSeparate, type ClusterView, otherClustersOf } from './other-clusters.js'
 import { type Survey, surveyPrefixes } from './prefix-survey.js'
 
@@ -88,7 +89,8 @@ class Examiner {
   }
 
   async examine(): Promise<Examination> {
-    const { endpoints, tls } = await this.#session.settings()
+    const settings = await this.#session.settings()
+    const { endpoints, tls } = settings
     const given = await this.#withStartTimes(
       await Promise.all(endpoints.map((endpoint) => this.#status(endpoint))),
     )
@@ -109,15 +111,19 @@ class Examiner {
         this.#unseen.push(`The endpoint ${endpoint}: ${failure}.`)
     }
     const survey = isSpaceShort(observations) ? await this.#survey(observations) : undefined
+    // Each member gets its own login: etcd 3.4 and 3.5 reject each other's tokens.
+    const connect = (url: string): EtcdClient => this.#connect({ ...settings, endpoints: [url] })
+    const { dataDifference, unseen } = await compareData(observations, connect, this.#timeoutMs)
     return {
       observations,
+      dataDifference,
       alarms: alarmsOf(observations),
       prefixes: survey?.prefixes ?? [],
       liveBytes: survey?.liveBytes,
       otherClusters: otherClustersOf(reference, [...this.#views.values()]),
       clientCertificateEndMs: clientCertificateEnd(tls),
       connection: await connectionOf(this.#session),
-      unseen: this.#unseen,
+      unseen: [...this.#unseen, ...unseen],
       nowMs: Date.now(),
     }
   }
