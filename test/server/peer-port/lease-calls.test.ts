@@ -69,3 +69,9 @@ test('the connections of concurrent calls are reused', async () => {
   }
   expect(counts.connections).toBe(20)
 })
+
+test('a connection to a member that is not the leader is not reused', async () => {
+  const { counts, renew } = await setup(false)
+  for (const _ of [1, 2, 3]) await renew([3n])
+  expect(counts.connections).toBe(3)
+})

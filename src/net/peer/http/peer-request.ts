@@ -82,9 +82,13 @@ export function callPeer(
       retry.then(resolve, reject)
     })
     outgoing.on('response', (response) => {
+      const { socket, statusCode: status = 0, headers } = response
       readWhole(response, call.responseBytesMax).then((content) => {
         cancelTimeout()
-        resolve({ status: response.statusCode ?? 0, headers: response.headers, body: content })
+        // The connection may lead to another member that has taken over the address, so the next
+        // call must resolve the name again. Status 404 is the usual response for an expired lease.
+        if (status >= 400 && status !== 404) socket.destroy()
+        resolve({ status, headers, body: content })
       }, fail)
     })
   })
