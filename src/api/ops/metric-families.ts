@@ -268,6 +268,10 @@ export const FAMILIES = {
     0.001,
     14,
   ),
+  etcd_debugging_server_alarms: gauge(
+    '1 for each active alarm in the cluster, 0 once it is disarmed.',
+    ['server_id', 'alarm_type'],
+  ),
   etcd_debugging_server_lease_expired_total: counter('The total number of expired leases.'),
   etcd_debugging_auth_revision: gauge('The current revision of auth store.'),
   os_fd_used: gauge('The number of used file descriptors.'),

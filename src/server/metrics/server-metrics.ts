@@ -2,7 +2,7 @@ import type { Metrics } from '../../api/ops/metrics.js'
 import type { PlainHistogram } from '../../api/ops/plain-histogram.js'
 import { errors } from '../../base/errors.js'
 import { UNHEALTHY_REASONS } from '../../base/health-state.js'
-import { idToHex } from '../../base/ids.js'
+import { idToHex, NO_MEMBER } from '../../base/ids.js'
 import { GRPC_CODES } from '../../base/net/grpc-codes.js'
 import { PROJECT_VERSION, SERVER_VERSION } from '../../base/version.js'
 import { shortVersion } from '../../core/membership/cluster-version.js'
@@ -205,6 +205,18 @@ function writeKnownPeers(metrics: Metrics, { id, membership }: Member): void {
   for (const peer of membership.members()) metrics.set(name, 1, labels(peer.id))
 }
 
+/** As in etcd, the series of a disarmed alarm stays, with the value 0. */
+function alarmMetricsWriter(metrics: Metrics, member: Member): () => void {
+  let active: readonly Record<string, string>[] = []
+  return () => {
+    for (const labels of active) metrics.set('etcd_debugging_server_alarms', 0, labels)
+    active = member.alarms
+      .list(NO_MEMBER, 'NONE')
+      .map(({ memberId, kind }) => ({ server_id: idToHex(memberId), alarm_type: kind }))
+    for (const labels of active) metrics.set('etcd_debugging_server_alarms', 1, labels)
+  }
+}
+
 /** Registers the metrics that are read from the member at each scrape. */
 export function feedMetrics(
   metrics: Metrics,
@@ -225,6 +237,7 @@ export function feedMetrics(
   metrics.set('etcd_server_heartbeat_interval_seconds', settings.tickMs / 1000)
   metrics.set('etcd_server_election_timeout_seconds', settings.electionTimeoutMs / 1000)
   metrics.set('etcd_server_leader_priority', settings.leaderPriority)
+  metrics.onScrape(alarmMetricsWriter(metrics, member))
   let exportedVersion = ''
   metrics.onScrape(() => {
     const { store, hub, backend, counts, state } = member
