@@ -13,11 +13,12 @@ const CHECK = {
   response: HealthCheckResponse,
 }
 
-test('defragmentation, the health state and shutdown each cause NOT_SERVING', async () => {
+test('defragmentation, the health state, a learner role and shutdown each cause NOT_SERVING', async () => {
   const health = new HealthService()
   const channel = new MemoryChannel({ methods: health.methods })
   const listeners: (() => void)[] = []
   const member = {
+    isLearner: false,
     health: {
       state: 'healthy' as HealthState,
       shouldRedirect: true,
@@ -38,6 +39,10 @@ test('defragmentation, the health state and shutdown each cause NOT_SERVING', as
   expect(await statusWhen('disk_stalled')).toBe('NOT_SERVING')
   member.health.shouldRedirect = false
   expect(await statusWhen('no_leader')).toBe('SERVING')
+  member.isLearner = true
+  expect(await statusWhen('healthy')).toBe('NOT_SERVING')
+  member.isLearner = false
+  expect(await statusWhen('healthy')).toBe('SERVING')
   health.setStatus('', 'NOT_SERVING')
   expect(await statusWhen('healthy')).toBe('NOT_SERVING')
 })
