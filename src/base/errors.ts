@@ -94,7 +94,7 @@ export const errors = {
   NO_LEADER: transient('etcdserver: no leader', 14),
   NOT_LEADER: permanent('etcdserver: not leader', 9),
   LEADER_CHANGED: transient('etcdserver: leader changed', 14),
-  NOT_CAPABLE: transient('etcdserver: not capable', 14),
+  NOT_CAPABLE: transient('etcdserver: not capable', 9),
   STOPPED: transient('etcdserver: server stopped', 14),
   TIMEOUT: transient('etcdserver: request timed out', 14),
   TIMEOUT_LEADER_FAILURE: transient(
@@ -121,7 +121,7 @@ export const errors = {
   INVALID_DOWNGRADE_TARGET: permanent('etcdserver: invalid downgrade target version', 3),
   CLUSTER_VERSION_UNAVAILABLE: transient(
     'etcdserver: cluster version not found during downgrade',
-    14,
+    9,
   ),
   DOWNGRADE_IN_PROGRESS: permanent('etcdserver: cluster has a downgrade job in progress', 9),
   NO_INFLIGHT_DOWNGRADE: permanent('etcdserver: no inflight downgrade job', 9),

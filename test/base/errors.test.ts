@@ -25,9 +25,7 @@ const BESIDE_THE_TABLE: readonly ErrorCode[] = [
 
 /** Statuses that differ from the table of etcd 3.7. */
 const OTHER_STATUSES = {
-  // As in etcd 3.5.
-  'etcdserver: cluster version not found during downgrade': 'Unavailable',
-  'etcdserver: not capable': 'Unavailable',
+  // As in etcd 3.5. Later Go clients get the status of their own version.
   'etcdserver: rpc not supported for learner': 'Unavailable',
   // etcd sends these without the status of its table.
   'etcdserver: re-configuration failed due to not enough started members': 'Unknown',

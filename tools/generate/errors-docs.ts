@@ -14,7 +14,7 @@ It is not a list of every message that you can encounter. It omits:
 - Errors of the gRPC transport and of the [JSON gateway](json-gateway.md), such as an oversized message or invalid JSON.
 - Messages specific to one method or endpoint: the cancel reasons of watches, and errors of \`RangeStream\`, the Lock and Election services, and \`/v2/members\`.`
 
-const V3 = `A client receives the message and the gRPC status. The messages in this table are identical to etcd's, because client libraries match on them. The name is not sent, but the [Node.js client](../develop/client.md#errors-and-retries) provides it as \`error.code\`.
+const V3 = `A client receives the message and the gRPC status. The messages in this table are identical to etcd's, because client libraries match on them. The name is not sent, but the [Node.js client](../develop/client.md#errors-and-retries) provides it as \`error.code\`. etcd's Go client gets [another status](compatibility.md#statuses-and-retries) in some cases, so that it retries.
 
 "Transient" means that the same request may succeed later. It does not mean that the request had no effect: a write that timed out may still be applied. See [Guarantees](../concepts/guarantees.md) before you retry writes.`
 

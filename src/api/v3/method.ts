@@ -1,4 +1,4 @@
-import { DaemonError, type ErrorCode, errors } from '../../base/errors.js'
+import { DaemonError, type ErrorCode } from '../../base/errors.js'
 import { STATUS } from '../../net/grpc/status.js'
 import type {
   ClientStreamMethod,
@@ -24,16 +24,11 @@ import {
   mayBeNewToken,
   recheckWhenCaughtUp,
 } from './call-checks.js'
+import { failureOf, failureOfProposal, failureWithoutEffect } from './failures.js'
 import type { ProposalOutcome } from './served-member.js'
 import type { ServiceContext } from './service-context.js'
 
-export type { ServiceContext }
-
-/** The gRPC status of a catalogued error. `text` overrides its message. */
-export function failureOf(code: ErrorCode, text?: string): RpcFailure {
-  const { grpc, message } = errors[code]
-  return { status: grpc as GrpcStatus, message: text ?? message }
-}
+export { failureOf, type ServiceContext }
 
 /** The gRPC status of any thrown value. Its cause is not sent to the client. */
 export function failureOfThrown(thrown: unknown): RpcFailure {
@@ -47,7 +42,7 @@ export function replyWithOutcome<Init extends object>(
   call: UnaryCall<Init>,
 ): (outcome: ProposalOutcome) => void {
   return (outcome) => {
-    if (outcome.kind === 'failed') call.fail(failureOf(outcome.code, outcome.message))
+    if (outcome.kind === 'failed') call.fail(failureOfProposal(call, outcome))
     else {
       const header = context.member.header(outcome.revision)
       call.reply({ ...outcome.response, header } as unknown as Init)
@@ -58,14 +53,6 @@ export function replyWithOutcome<Init extends object>(
 /** A deep copy that shares no bytes with the transport's buffers. */
 const copyOf = <Request>(codec: Codec<Request, unknown>, request: Request): Request =>
   codec.decode(codec.encode(request))
-
-/** Returns a callback that continues with an authorized caller, or fails the call. */
-const continueOrFail =
-  (call: Pick<UnaryCall<unknown>, 'fail'>, proceed: (caller: Caller) => void) =>
-  (caller: Caller | ErrorCode): void => {
-    if (typeof caller === 'string') call.fail(failureOf(caller))
-    else proceed(caller)
-  }
 
 /**
  * etcd 3.7 cannot decode such a request, so its members would panic on a Raft entry that holds one.
@@ -110,8 +97,11 @@ export function unary<Request, Response>(
   const hasInvalidString = path === LOGIN_PATH ? undefined : invalidStringCheck(codecs.request)
   const retryWhenCaughtUp = (call: UnaryCall<Response>, encoded: Uint8Array): void => {
     const request = codecs.request.decode(encoded)
-    const proceed = (caller: Caller): void => handle(request, call, encoded, caller)
-    recheckWhenCaughtUp(context, checked, call, { request, settle: continueOrFail(call, proceed) })
+    const settle = (caller: Caller | ErrorCode): void => {
+      if (typeof caller === 'string') call.fail(failureWithoutEffect(call, caller))
+      else handle(request, call, encoded, caller)
+    }
+    recheckWhenCaughtUp(context, checked, call, { request, settle })
   }
   return {
     kind: 'unary',
@@ -129,7 +119,7 @@ export function unary<Request, Response>(
       const caller = checkCall(context, checked, call, request)
       if (typeof caller !== 'string') handle(request, call, bytes, caller)
       else if (mayBeNewToken(context, call, caller)) retryWhenCaughtUp(call, bytes.slice())
-      else call.fail(failureOf(caller))
+      else call.fail(failureWithoutEffect(call, caller))
     },
   } as RpcMethod
 }
@@ -191,7 +181,8 @@ export function serverStream<Request, Response>(
       if (typeof caller !== 'string') handle(request, call)
       else if (mayBeNewToken(context, call, caller)) {
         const copy = copyOf(codecs.request, request)
-        const settle = continueOrFail(call, () => handle(copy, call))
+        const settle = (again: Caller | ErrorCode): void =>
+          typeof again === 'string' ? call.fail(failureOf(again)) : handle(copy, call)
         recheckWhenCaughtUp(context, checked, call, { request: copy, settle })
       } else call.fail(failureOf(caller))
     },

@@ -17,10 +17,10 @@ import type { Backend } from '../../store/backend/backend.js'
 import type { Operation } from '../../wire/raft-envelope.js'
 import type { PutRequest, ResponseHeader, TxnRequest, WatchRequest } from '../../wire/rpc.js'
 
-type Failed = { readonly kind: 'failed'; readonly code: ErrorCode; readonly message?: string }
+type Failed = Extract<ApplyOutcome, { readonly kind: 'failed' }>
 
 /** The result of applying a proposal, or a failure after which it may or may not be applied. */
-export type ProposalOutcome = ApplyOutcome | Failed
+export type ProposalOutcome = ApplyOutcome
 
 /** The result of a membership change. */
 export type MembershipOutcome = { readonly kind: 'changed' } | Failed

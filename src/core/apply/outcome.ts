@@ -18,4 +18,6 @@ export type ApplyOutcome =
       readonly code: ErrorCode
       /** A more specific message than the one in the error catalogue. */
       readonly message?: string
+      /** The proposal timed out before Raft accepted it, so it can never be applied. */
+      readonly isUnsubmitted?: boolean
     }

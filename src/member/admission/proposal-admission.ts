@@ -379,6 +379,7 @@ export class ProposalAdmission {
     if (this.#changes.areOpen) this.#changes.submit(nowMs)
     this.#liftFences()
     if (this.#queue.count === 0) return
+    // A proposal that has timed out must not be submitted later: its client may be retrying it.
     const isWanted = ({ id, client }: Proposal): boolean =>
       proposals.get(id) !== undefined && !isCallerGone(client)
     for (const proposal of this.#queue.drop(isWanted)) this.#cancel(proposal)

@@ -140,7 +140,10 @@ export class PendingProposals {
     for (let slot = this.#oldest; slot !== undefined; slot = this.#oldest) {
       const { proposal } = slot
       if (proposal.deadlineMs > nowMs) return
-      this.settle(proposal.id, { kind: 'failed', code: codeOf(proposal) })
+      // A membership change has no offset even after Raft has accepted it.
+      const isUnsubmitted = proposal.operation !== undefined && proposal.offset === undefined
+      const failed = { kind: 'failed', code: codeOf(proposal) } as const
+      this.settle(proposal.id, isUnsubmitted ? { ...failed, isUnsubmitted } : failed)
     }
   }
 

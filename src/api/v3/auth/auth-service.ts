@@ -2,6 +2,7 @@ import { type AuthRequest, applyAuthRequest } from '../../../core/apply/auth-req
 import type { RpcMethod } from '../../../ports/rpc.js'
 import type { Codec } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
+import { failureWithoutEffect } from '../failures.js'
 import { failureOf, replyWithOutcome, type ServiceContext, unary } from '../method.js'
 import { authenticateMethod } from './authenticate.js'
 import { passwordMethods } from './password-methods.js'
@@ -47,7 +48,7 @@ function readMethod<Request, Response extends object>(
     member.linearize((failure) => {
       const refusal = failure ?? checkPermission(context, call, requested)
       const result = refusal ?? applyAuthRequest(member.auth, requested, () => 0)
-      if (typeof result === 'string') call.fail(failureOf(result))
+      if (typeof result === 'string') call.fail(failureWithoutEffect(call, result))
       else {
         const header = member.header(member.currentRevision)
         call.reply({ ...result, header } as unknown as Response)

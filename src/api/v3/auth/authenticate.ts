@@ -1,4 +1,5 @@
 /** Auth.Authenticate: exchanges a password for a token. */
+
 import { isCallerGone } from '../../../base/caller-gone.js'
 import type { ErrorCode } from '../../../base/errors.js'
 import { ANONYMOUS } from '../../../core/auth/authorise.js'
@@ -8,6 +9,7 @@ import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import { InternalAuthenticateRequest } from '../../../wire/raft-request.js'
 import * as rpc from '../../../wire/rpc.js'
+import { failureOfProposal, failureWithoutEffect } from '../failures.js'
 import { failureOf, type ServiceContext, unary } from '../method.js'
 import type { Attempt } from './login-throttle.js'
 
@@ -50,7 +52,7 @@ export function authenticateMethod(context: ServiceContext): RpcMethod {
     ({ name, password }, call: Call) =>
       linearizeWithRetry(context, call, (failure) => {
         if (failure === undefined) admit(context, { name, password }, call)
-        else call.fail(failureOf(failure))
+        else call.fail(failureWithoutEffect(call, failure))
       }),
   )
 }
@@ -140,7 +142,7 @@ function authenticate(
           if (failure === undefined) authenticate(context, credentials, call, attemptsLeft - 1)
           else call.fail(failureOf(failure))
         })
-      else if (outcome.kind === 'failed') call.fail(failureOf(outcome.code))
+      else if (outcome.kind === 'failed') call.fail(failureOfProposal(call, outcome))
       else if (current === revision) {
         const { token: simple } = outcome.response as { readonly token: string }
         const issued = tokens.issue({ username: name, authRevision: current }, simple)

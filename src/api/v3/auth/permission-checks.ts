@@ -1,9 +1,11 @@
 /** Permission checks that handlers make while they serve a call. */
+
 import { isCallerGone } from '../../../base/caller-gone.js'
 import type { ErrorCode } from '../../../base/errors.js'
 import { ANONYMOUS, type Caller, type GuardedRequest } from '../../../core/auth/authorise.js'
 import type { CallContext, UnaryCall } from '../../../ports/rpc.js'
 import { type OperationRequest, openOperation } from '../../../wire/raft-envelope.js'
+import { failureWithoutEffect } from '../failures.js'
 import { failureOf, type ServiceContext } from '../method.js'
 import type { ProposalOutcome } from '../served-member.js'
 
@@ -98,7 +100,7 @@ export function whenAllowed(
     }
     const now = failure ?? context.access.authenticate(call)
     if (typeof now === 'string') {
-      call.fail(failureOf(now))
+      call.fail(failureWithoutEffect(call, now))
       return
     }
     const refusal = member.authorise(now, openOperation(operation, kept))

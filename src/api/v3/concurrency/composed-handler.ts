@@ -21,7 +21,9 @@ export function failureOfWork({ onError }: ServiceContext, error: unknown): RpcF
     return failureOfHandler(error, (thrown) => onError?.(thrown))
   }
   const { status, message } = error
-  return { status: status === STATUS.CANCELLED ? status : STATUS.UNKNOWN, message }
+  // Go's client retries after DEADLINE_EXCEEDED. A waiter then finds its key, if it has put one.
+  const isKept = status === STATUS.CANCELLED || status === STATUS.DEADLINE_EXCEEDED
+  return { status: isKept ? status : STATUS.UNKNOWN, message }
 }
 
 /** Creates the handler of a unary method that is implemented by other calls. */

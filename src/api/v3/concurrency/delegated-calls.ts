@@ -1,3 +1,4 @@
+import type { ErrorCode } from '../../../base/errors.js'
 import type { LeaseId, Revision } from '../../../base/ids.js'
 import type { MemoryCallOptions } from '../../../net/grpc/memory-call.js'
 import type { CalledMethod, MemoryChannel } from '../../../net/grpc/memory-channel.js'
@@ -6,9 +7,16 @@ import { STATUS } from '../../../net/grpc/status.js'
 import type { CallContext } from '../../../ports/rpc.js'
 import type { Codec, Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
+import { failureWithoutEffect, outageCodeOf } from '../failures.js'
 
-/** Metadata that identifies the caller, and marks its certificate as a gateway's. */
-const IDENTITY = ['token', 'authorization', 'grpcgateway-accept'] as const
+/** Metadata that identifies the caller and its library, and marks its certificate as a gateway's. */
+const IDENTITY = [
+  'token',
+  'authorization',
+  'grpcgateway-accept',
+  'client-api-version',
+  'user-agent',
+] as const
 /** TTL of the lease granted to a caller that has none, as in etcd's sessions. */
 const TTL_SECONDS = 60
 
@@ -61,8 +69,28 @@ export class DelegatedCalls {
     this.#cancelled.signal.addEventListener('abort', work, { once: true })
   }
 
-  range(request: RangeInit): Promise<rpc.RangeResponse> {
-    return this.#channel.unary(RANGE, request, this.#cancellable())
+  /** A read that is the whole work of the client's call, which may therefore be retried. */
+  async rangeOnce(request: RangeInit): Promise<rpc.RangeResponse> {
+    const result = await this.#tryRange(request)
+    if (typeof result === 'string') throw new RpcError(failureWithoutEffect(this.#call, result))
+    return result
+  }
+
+  /** A waiter's read. Like its watch, it outlasts an outage, until the client's call ends. */
+  async range(request: RangeInit): Promise<rpc.RangeResponse> {
+    for (;;) {
+      const result = await this.#tryRange(request)
+      if (typeof result !== 'string') return result
+    }
+  }
+
+  /** Resolves to an error code after the request timeout or a leader change. */
+  #tryRange(request: RangeInit): Promise<rpc.RangeResponse | ErrorCode> {
+    return this.#channel.unary(RANGE, request, this.#cancellable()).catch((error: unknown) => {
+      const code = error instanceof RpcError ? outageCodeOf(error) : undefined
+      if (code === undefined) throw error
+      return code
+    })
   }
 
   /** A write that is cancelled with the client's call. */

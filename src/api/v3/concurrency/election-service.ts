@@ -173,7 +173,7 @@ export function electionMethods(
       '/v3electionpb.Election/Leader',
       { request: pb.LeaderRequest, response: pb.LeaderResponse },
       composedHandler(context, channel, pb.LeaderRequest, async (calls, { name }) => {
-        const { header, kvs } = await calls.range(firstOf(name))
+        const { header, kvs } = await calls.rangeOnce(firstOf(name))
         return kvs[0] === undefined ? throwUnknown('election: no leader') : { header, kv: kvs[0] }
       }),
     ),

@@ -19,6 +19,7 @@ import {
   type RequestedWrite,
   whenAllowed,
 } from '../auth/permission-checks.js'
+import { failureWithoutEffect } from '../failures.js'
 import { failureOf, replyWithOutcome, type ServiceContext, unary } from '../method.js'
 import type { ProposalOutcome } from '../served-member.js'
 import { asChunkedMessage } from './chunked-message.js'
@@ -50,7 +51,7 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
           return
         }
         if (!request.serializable && member.isLearner) {
-          call.fail(failureOf('LEARNER_RPC_NOT_SUPPORTED'))
+          call.fail(failureWithoutEffect(call, 'LEARNER_RPC_NOT_SUPPORTED'))
           return
         }
         const requested = { request, query: queryOf(request), call, startedMs: member.nowMs() }
@@ -208,7 +209,7 @@ function serveTxn(
   }
   const onLinearized = (failure: ErrorCode | undefined): void => {
     if (failure === undefined) serveReadOnlyTxn(context, call, copy)
-    else call.fail(failureOf(failure))
+    else call.fail(failureWithoutEffect(call, failure))
   }
   const operationCount = copy.compare.length + copy.success.length + copy.failure.length
   const retainedBytes = change.encoded.length + operationCount * DECODED_OPERATION_BYTES

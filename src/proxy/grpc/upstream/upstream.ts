@@ -1,3 +1,4 @@
+import { isGoClient } from '../../../base/net/go-client.js'
 import type { CallOptions } from '../../../client/calls.js'
 import { type ClientOptions, EtcdClient } from '../../../client/client.js'
 import { ClientError } from '../../../client/client-error.js'
@@ -52,6 +53,9 @@ export function optionsOf(caller: Caller): CallOptions {
     const value = caller?.metadata(key)
     if (value !== undefined) metadata[key] = value
   }
+  // Members choose some statuses so that Go's client retries.
+  if (caller !== undefined && isGoClient(caller))
+    metadata['user-agent'] = caller.metadata('user-agent') ?? ''
   const ending = new AbortController()
   caller?.onCancel?.(() => ending.abort())
   const deadlineMs = caller?.deadlineMs ?? Number.POSITIVE_INFINITY
