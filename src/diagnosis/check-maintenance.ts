@@ -45,8 +45,8 @@ function checkCorruption(examination: Examination): readonly Finding[] {
     corrupt.length > 0 && sound.length < quorumOf(observations.filter(isVoter).length)
   if (ids.some((id) => id === 0n) || isUndecided) {
     const remedy =
-      'no majority is known to be intact: compare the members with this command, then create a ' +
-      'new cluster from the member that you trust with "etcdutl rescue", or restore a backup'
+      'no majority is known to be intact: compare the members with this command, then follow ' +
+      '"Repair a diverged cluster" in the manual'
     return [{ ...finding, remedy, commands: [compareHashes] }]
   }
   if (corrupt.length === 0) {
@@ -54,15 +54,20 @@ function checkCorruption(examination: Examination): readonly Finding[] {
     return [{ ...finding, remedy, commands: [etcdctl(examination, ['alarm', 'disarm'])] }]
   }
   const rest = { ...examination, observations: sound }
+  const first =
+    'the majority may be wrong, so first save and compare the data as in "Repair a diverged ' +
+    'cluster" in the manual. If the majority is right,'
   // The procedure of docs/operate/disaster-recovery.md. etcd neither fetches nor sends a backend.
   if (corrupt.every(hasExtensions) && sound.some(hasExtensions)) {
     const remedy =
-      'stop the member, move member/leveldb and any member/imported.db out of its data ' +
+      `${first} stop the member, move member/leveldb and any member/imported.db out of its data ` +
       'directory, and start it; it then rebuilds or fetches its backend. Run "etcdctl alarm ' +
       'disarm" once this command shows equal hashes'
     return [{ ...finding, remedy, commands: [compareHashes] }]
   }
-  const remedy = `remove the corrupt member and disarm the alarm; then ${howToAddMember(rest)}`
+  const remedy =
+    `${first} remove the corrupt member, disarm the alarm, and move the member's data directory ` +
+    `away; then ${howToAddMember(rest)}`
   const commands = [
     ...corrupt.map((one) => removeMember(rest, one)),
     etcdctl(rest, ['alarm', 'disarm']),

@@ -129,13 +129,13 @@ function absenceOf(observation: Observation, examination: Examination): Finding 
   if (join !== undefined) {
     // The procedure of docs/operate/membership.md.
     const remedy =
-      `${restart}. Only if its data is lost, start it with an empty data directory and ` +
+      `${restart}. Only if its data is lost, move away what is left, and start it with ` +
       `--initial-cluster-state=existing ${join}; it then replaces the old member`
     return { severity: 'broken', about, what, remedy }
   }
   const remedy =
-    `${restart}. Only if its data is lost, remove it with this command; then ` +
-    howToAddMember(examination)
+    `${restart}. Only if its data is lost, move away what is left, and remove it with this ` +
+    `command; then ${howToAddMember(examination)}`
   return { severity: 'broken', about, what, remedy, commands: removal }
 }
 

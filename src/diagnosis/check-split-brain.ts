@@ -37,7 +37,8 @@ function checkClusters({ observations, otherClusters = [] }: Examination): reado
     'the first.'
   const remedy =
     'if an endpoint is wrong, correct it here and in your clients. Otherwise decide which data ' +
-    'to keep, stop the members of the other cluster, and add them again with empty data directories'
+    'to keep, stop the members of the other cluster, move their data directories away, and add ' +
+    'them again'
   return [{ severity: 'broken', about: 'cluster', what, remedy }]
 }
 
@@ -72,12 +73,14 @@ function checkHistories(examination: Examination): readonly Finding[] {
       'twice, or not all members were restored from one backup.'
     const finding = { severity: 'broken', about: observation.name, what } as const
     if (!observations.some(hasLeader)) {
-      const remedy = 'decide which data to keep, and restore all members from one snapshot of it'
+      const remedy =
+        'decide which data to keep, restore all members from one snapshot of it, and keep their ' +
+        'old data directories'
       return [{ ...finding, remedy }]
     }
     const remedy =
-      'unless you need its data, stop it and remove it with this command; then ' +
-      howToAddMember(examination, observation)
+      'unless you need its data, stop it, move its data directory away, and remove it with ' +
+      `this command; then ${howToAddMember(examination, observation)}`
     return [{ ...finding, remedy, commands: [removeMember(examination, observation)] }]
   })
 }

@@ -78,7 +78,11 @@ function alarmsCard({ page, state, reload }: CardOptions): HTMLElement | undefin
   })
   return card(
     'Alarms',
-    h('p', {}, 'NOSPACE: delete keys and compact, then disarm. CORRUPT: replace the member first.'),
+    h(
+      'p',
+      {},
+      'NOSPACE: delete keys and compact, then disarm. CORRUPT: first follow the finding on the Cluster page.',
+    ),
     ...rows,
   )
 }

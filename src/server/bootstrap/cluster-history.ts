@@ -118,7 +118,7 @@ export class ClusterHistory implements LocalHistory {
       'local-history-id': formatHistoryId(this.#id),
       ...(peerHistory && { 'remote-history-id': formatHistoryId(peerHistory) }),
       cause: 'the cluster was bootstrapped twice, or not all members were restored from one backup',
-      advice: 'stop the members with the unwanted data, and replace them with empty members',
+      advice: 'stop the members with the unwanted data, move that data away, and replace them',
     })
   }
 

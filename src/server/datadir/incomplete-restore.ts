@@ -4,7 +4,7 @@ import type { Disk } from '../../ports/disk.js'
 /** The name under which `etcdutl` builds a data directory's content until it is complete. */
 export const UNFINISHED = 'unfinished'
 
-const REMEDY = 'run that command again, or remove the directory'
+const REMEDY = 'run that command again, or move the directory away'
 
 /**
  * Returns an error message if an `etcdutl` command did not finish writing the data directory, and

@@ -40,5 +40,6 @@ export function checkForMisplacedData(
   const problem = `data directory ${dataDir} has no member data, but ${found.join(', ')} has`
   const remedy = 'point --data-dir at that directory, or move its member subdirectory up'
   if (forceNewCluster) throw new Error(`${problem}: ${remedy}`)
-  log.warn(`${problem}; starting a new member`, { advice: remedy })
+  const advice = `stop this member and move ${join(dataDir, 'member')} away; then ${remedy}`
+  log.warn(`${problem}; starting a new member`, { advice })
 }

@@ -318,6 +318,6 @@ function goalOf(
     adviceWithoutSource:
       'start another member. If none has intact data, stop all members, then ' +
       localAdvice(findings, settings).text,
-    adviceWithoutSpace: `free disk space, or delete the corrupt ${memberPath(context, LIVE)}`,
+    adviceWithoutSpace: `free disk space, or move ${memberPath(context, LIVE)} to another disk`,
   }
 }

@@ -214,7 +214,7 @@ function missingWal(findings: Findings, settings: PlanSettings): Failure {
     `${memberPath(findings)}: the WAL was removed, or is in another directory (--wal-dir)` +
     (isWalApart(findings) ? ', or its disk is not mounted' : '') +
     (isEtcds ? ', or a restore was interrupted' : '') +
-    '. If you emptied snap and wal to start without data, also remove ' +
+    '. If you emptied snap and wal to start without data, also set aside ' +
     `${[...(isEtcds ? [database] : []), ...own, ...snapshots].join(', ')}; to rejoin a cluster ` +
     'without data, a member also needs --join, or member remove and member add'
   const advice: Failure['advice'] = hasBackend

@@ -52,7 +52,7 @@ test('a directory with both member and proxy data is rejected', () => {
 test('the output of an interrupted etcdutl command is rejected', () => {
   expect(() => kindOf('cut-off', 'unfinished/member/snap')).toThrow('is incomplete: a restore')
   expect(() => kindOf('of-earlier-version', 'member/snap')).toThrow(
-    'of an earlier version left behind when it was interrupted: run that command again, or remove',
+    'of an earlier version left behind when it was interrupted: run that command again, or move',
   )
 })
 

@@ -208,7 +208,7 @@ test('after snap and wal were emptied, the error names everything else', async (
   for (const name of ['snap', 'wal']) rmSync(data.path(name), RECURSIVE)
   const { code, message } = await failedStart(data)
   expect(code).toBe('WAL_MISSING')
-  for (const path of /also remove (.*?);/.exec(message)?.[1]?.split(', ') ?? [])
+  for (const path of /also set aside (.*?);/.exec(message)?.[1]?.split(', ') ?? [])
     rmSync(path, RECURSIVE)
   expect(readdirSync(data.path()).filter((name) => name !== 'reserve')).toEqual(['format'])
   expect(await data.run(valuesOf('a'))).toEqual([undefined])

@@ -295,8 +295,8 @@ class StreamAttempt implements FrameSink, ResponseSink {
     status.isForeign = true
     context.log.warn(
       'the peer belongs to a different cluster: use the same --initial-cluster and ' +
-        '--initial-cluster-token on both, then remove the data directory of the ' +
-        'misconfigured member and restart it',
+        '--initial-cluster-token on both, then move away the data directory of the ' +
+        'misconfigured member, which may be either one, and restart it',
       ids,
     )
   }
