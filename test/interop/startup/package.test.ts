@@ -2,7 +2,15 @@
 // empty directory without install scripts; a member is started from there, queried through both
 // APIs, and stopped by SIGTERM.
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -53,6 +61,18 @@ describeWith(['daemon'], 'the packed package', () => {
   test('exits when the npx process that started it gets a signal', () => {
     const { stdout } = run(directory, process.execPath, useInstalled, directory, 'npx', 'etcd')
     expect(stdout).toBe('put, get, etcdctl, v2 and SIGTERM are right\n')
+  })
+
+  test('has every file that its manual links to', () => {
+    const installed = join(directory, 'node_modules/etcd-server')
+    const links = readdirSync(installed, { recursive: true, encoding: 'utf8' })
+      .filter((page) => page.endsWith('.md') && !page.startsWith('node_modules'))
+      .flatMap((page) => {
+        const text = readFileSync(join(installed, page), 'utf8')
+        return [...text.matchAll(/\]\((?![a-z]+:)([^)#\s]+)/g)].map(([, to = '']) => ({ page, to }))
+      })
+    expect(links.length).toBeGreaterThan(100)
+    expect(links.filter(({ page, to }) => !existsSync(join(installed, page, '..', to)))).toEqual([])
   })
 
   test('has etcdctl for both APIs', () => {
