@@ -9,7 +9,7 @@ import { basename, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { examplesOf, ROOT } from './examples.js'
 
-const PAGES = ['docs/develop/client.md', 'docs/develop/embedding.md']
+const PAGES = ['README.md', 'docs/develop/client.md', 'docs/develop/embedding.md']
 
 const SETTINGS = {
   strict: true,

@@ -75,6 +75,21 @@ You can give a setting in three ways:
 - As an environment variable, such as \`ETCD_NAME\`. It is an error if a flag and its variable have different values.
 - As a key in the YAML file named by \`--config-file\`. With a configuration file, all other flags and variables are ignored.
 
+For example, \`etcd --config-file etcd.yml\` starts a single member with TLS for clients from this file. Several URLs are one comma-separated string, not a YAML list.
+
+\`\`\`yaml
+name: m1
+data-dir: /var/lib/etcd/default
+listen-client-urls: https://10.0.0.1:2379,https://127.0.0.1:2379
+advertise-client-urls: https://10.0.0.1:2379
+enable-v2: false
+auto-compaction-mode: periodic
+auto-compaction-retention: 1h
+client-transport-security:
+  cert-file: /etc/etcd/member.crt
+  key-file: /etc/etcd/member.key
+\`\`\`
+
 In the tables below, a file key with a dot stands for nested maps: \`socket-options.reuse-port\` is the key \`reuse-port\` under \`socket-options\`. An empty cell means that the setting has no such variable or key.
 
 Quotes around the value of an environment variable are removed, because \`docker run --env-file\` passes them through. Data, WAL and backup directories and passwords keep their quotes. A path or URL with quotes or spaces around it causes a warning.

@@ -112,7 +112,7 @@ export function readmeWithBenchmarks(readme: string, result: BenchmarkResult): s
   )
   const slower = slowerCases(all)
   const worst = WORST_CASE_METRICS.flatMap((name) => slower.find((one) => one.name === name) ?? [])
-  const caption = `The table compares ${describeRun(result)} A ratio above 1 means that etcd-server is better. Values are medians of alternating rounds, and the range has the lowest and the highest ratio of a round.`
+  const caption = `The table compares ${describeRun(result)} Values are medians of alternating rounds, and a ratio above 1 means that etcd-server is better.`
   return replaceSection(
     readme,
     'benchmarks',
