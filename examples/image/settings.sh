@@ -3,7 +3,7 @@
 # read_settings ARGUMENT...: stores one VARIABLE=VALUE line for each variable and then each flag.
 read_settings() {
   given_settings=$(
-    env | grep '^ETCD_' || true
+    env | grep -a '^ETCD_' || true
     while [ $# -gt 0 ]; do
       case $1 in
         -*=*) printf '%s\n' "$1" ;;

@@ -29,6 +29,7 @@ describeWith(['unshare'], "the image's data directory", () => {
   test.each([
     ['', 'entrypoint', '/ /data/etcd'],
     ['', 'etcd', '/ /var/lib/etcd/default.etcd'],
+    ['ln -s etcd image/renamed', 'renamed', '/ /var/lib/etcd/default.etcd'],
     ['volume /data', 'etcd', '/ /data/etcd'],
     ['volume /bitnami', 'entrypoint', '/ /bitnami/etcd/data'],
     ['volume /var/lib/etcd', 'entrypoint -name=a --name b', '/ /var/lib/etcd/b.etcd'],
