@@ -14,7 +14,9 @@ export const ENTRY_POINTS: Readonly<Record<string, string>> = {
 
 const INTRODUCTION = `This page lists everything that the package exports to Node.js programs, with TypeScript signatures. For an introduction with examples, see the guides to the [client](../develop/client.md) and to [embedding a member](../develop/embedding.md).
 
-An export marked "type only" can be imported with \`import type\`. Instances of such a class are returned by other methods; you do not construct them.`
+An export marked "type only" can be imported with \`import type\`. Instances of such a class are returned by other methods; you do not construct them.
+
+Only what this page lists is stable. The type declarations also show internal members, which may change in any release.`
 
 const SUPPORTING = `These types appear in the signatures above, but cannot be imported by name. Request and response types, such as \`WatchResponse\`, are the messages of the [gRPC API](grpc-api.md) with field names in camelCase.`
 
@@ -34,7 +36,9 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   'EtcdClient.endpoints': 'The current endpoints.',
   'EtcdClient.setEndpoints': 'Replaces the endpoints.',
   'KeepAlive.[Symbol.asyncIterator]': 'Yields the responses to renewals.',
+  KeepAliveOptions: 'Options of `EtcdClient.keepAlive`.',
   'Lease.id': 'The ID of the lease.',
+  ListOptions: 'Options of `SimpleClient.list` and `SimpleClient.scan`.',
   'Lock.release': 'Releases the lock, so that the next waiter acquires it.',
   LockOptions: 'Options of `SimpleClient.lock` and `SimpleClient.tryLock`.',
   LogFields: 'The structured fields of a log line.',
@@ -42,12 +46,16 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   Operation: 'One operation of a transaction.',
   overGrpcJs:
     'Wraps a `@grpc/grpc-js` client for the option `transport`, so that calls use its interceptors, HTTP proxies and tracing.',
+  PutOptions: 'Options of `SimpleClient.put`.',
+  ReadOptions: 'Options of `SimpleClient.get` and `SimpleClient.count`.',
   'SimpleClient.constructor': 'Creates a client, as `connect` does.',
   'SimpleClient.count': 'Counts keys without transferring them.',
   SimpleClientOptions: 'Options of `connect`.',
   TransactOptions: 'Options of `SimpleClient.transact`.',
   Transaction: 'The argument of `SimpleClient.txn`.',
   TransactionResult: 'The result of `SimpleClient.txn`.',
+  WatchKeysOptions: 'Options of `SimpleClient.watch`.',
+  WatchOptions: 'Options of `EtcdClient.watch`.',
 }
 
 /** The members for callers, in classes whose other public members serve the client itself. */
