@@ -1,4 +1,5 @@
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { PassThrough, type Readable } from 'node:stream'
 
 /** A loopback relay between a client and a member, which can disconnect them. */
 export interface TcpRelay {
@@ -14,7 +15,15 @@ export interface TcpRelay {
   readonly stop: () => Promise<void>
 }
 
-export async function startTcpRelay(memberUrl: string): Promise<TcpRelay> {
+function delayed(socket: Socket, delayMs: number): Readable {
+  if (delayMs === 0) return socket
+  const late = new PassThrough()
+  socket.on('data', (chunk) => setTimeout(() => late.write(chunk), delayMs))
+  socket.on('end', () => setTimeout(() => late.end(), delayMs))
+  return late
+}
+
+export async function startTcpRelay(memberUrl: string, roundTripMs = 0): Promise<TcpRelay> {
   let target = new URL(memberUrl)
   const sockets = new Set<Socket>()
   const clients = new Set<Socket>()
@@ -29,8 +38,12 @@ export async function startTcpRelay(memberUrl: string): Promise<TcpRelay> {
     keep(outer)
     clients.add(inner)
     inner.on('close', () => clients.delete(inner))
-    inner.pipe(outer).on('close', () => inner.destroy())
-    outer.pipe(inner).on('close', () => outer.destroy())
+    delayed(inner, roundTripMs / 2)
+      .pipe(outer)
+      .on('close', () => inner.destroy())
+    delayed(outer, roundTripMs / 2)
+      .pipe(inner)
+      .on('close', () => outer.destroy())
   })
   const listen = (at: number): Promise<void> =>
     new Promise((resolve) => server.listen(at, '127.0.0.1', resolve))

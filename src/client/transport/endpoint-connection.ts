@@ -139,7 +139,8 @@ export class Connection {
 
   async #connect(): Promise<void> {
     const { tls, attemptTimeoutMs } = this.#options
-    const untilMs = monotonicMs() + attemptTimeoutMs
+    const startMs = monotonicMs()
+    const untilMs = startMs + attemptTimeoutMs
     const { signal } = this.#closing
     const attempt = { timeoutMs: attemptTimeoutMs, failures: this.#failedAttempts }
     const socket = await dial(this.endpoint, { tls, signal, ...attempt })
@@ -156,7 +157,8 @@ export class Connection {
     this.#readyAtMs = monotonicMs()
     this.#wasHeld = this.#readyAtMs - dialedMs >= HELD_MS_MIN
     this.#keepAlive(session)
-    if (this.#options.checksLiveness === true) this.#checkLiveness(session, socket)
+    if (this.#options.checksLiveness === true)
+      this.#checkLiveness(session, socket, this.#readyAtMs - startMs)
     this.#onChange()
   }
 
@@ -238,12 +240,12 @@ export class Connection {
     this.#onChange()
   }
 
-  #checkLiveness(session: ClientSession, socket: Socket): void {
+  #checkLiveness(session: ClientSession, socket: Socket, connectMs: number): void {
     const onExpired = (): void => {
       this.#lose(session)
       session.close()
     }
-    const liveness = new Liveness({ session, onChange: this.#onChange, onExpired })
+    const liveness = new Liveness({ session, connectMs, onChange: this.#onChange, onExpired })
     socket.on('data', () => liveness.onData())
     socket.on('close', () => liveness.close())
     this.#liveness = liveness

@@ -4,7 +4,10 @@ import { monotonicMs, setTimeout } from '../../platform/timers.js'
 /** Time without data before a probe. A request sets the minimum, and each probe doubles it. */
 const QUIET_MS_MIN = 400
 const QUIET_MS_MAX = 6000
+/** A probe times out after this time plus two round trips. */
 const PROBE_TIMEOUT_MS = 1000
+/** A shorter round trip is not measured again. */
+const SLOW_ROUND_TRIP_MS = 100
 /** A silent session is replaced after this time, because TCP may take minutes to recover. */
 const SILENT_MS_MAX = 10_000
 
@@ -18,6 +21,8 @@ type State = 'idle' | 'waiting' | 'probing' | 'silent' | 'closed'
 
 export interface LivenessOptions {
   readonly session: Pick<ClientSession, 'probe' | 'streamCount'>
+  /** The time that connecting took, as a first estimate of the round trip. */
+  readonly connectMs: number
   /** `isSilent` has changed. */
   readonly onChange: () => void
   /** The session has been silent for so long that a new one should be tried. */
@@ -33,12 +38,14 @@ export class Liveness {
   #state: State = 'idle'
   #quietSinceMs = 0
   #quietMs = QUIET_MS_MIN
+  #roundTripMs = 0
   /** Outlasts the call, so that calls with a short timeout lead to a probe too. */
   #expectsData = false
   #timer: NodeJS.Timeout | undefined
 
   constructor(options: LivenessOptions) {
     this.#options = options
+    this.#onRoundTrip(options.connectMs)
   }
 
   get isSilent(): boolean {
@@ -75,9 +82,21 @@ export class Liveness {
 
   #probe(): void {
     this.#quietMs = Math.min(this.#quietMs * 2, QUIET_MS_MAX)
+    const timeoutMs = Math.min(PROBE_TIMEOUT_MS + 2 * this.#roundTripMs, SILENT_MS_MAX)
     // If this process was blocked, the acknowledgement is read only after the timers have run.
-    this.#enter('probing', () => setImmediate(() => this.#onProbeTimeout()), PROBE_TIMEOUT_MS)
-    this.#options.session.probe()
+    this.#enter('probing', () => setImmediate(() => this.#onProbeTimeout()), timeoutMs)
+    this.#measure()
+  }
+
+  #measure(): void {
+    const sentMs = monotonicMs()
+    this.#options.session.probe(() => this.#onRoundTrip(monotonicMs() - sentMs))
+  }
+
+  #onRoundTrip(ms: number): void {
+    // A second sample tells a slow link from a server that had paused.
+    if (ms > Math.max(SLOW_ROUND_TRIP_MS, 2 * this.#roundTripMs)) this.#measure()
+    this.#roundTripMs = Math.ceil(ms)
   }
 
   #onProbeTimeout(): void {

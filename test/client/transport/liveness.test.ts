@@ -11,7 +11,12 @@ afterEach(() => vi.useRealTimers())
 function afterRequest(streamCount: number) {
   vi.useFakeTimers()
   const [probe, onChange, onExpired] = [vi.fn(), vi.fn(), vi.fn()]
-  const liveness = new Liveness({ session: { streamCount, probe }, onChange, onExpired })
+  const liveness = new Liveness({
+    session: { streamCount, probe },
+    connectMs: 0,
+    onChange,
+    onExpired,
+  })
   liveness.onRequest()
   return { liveness, probe, onChange, onExpired }
 }
@@ -36,6 +41,43 @@ test('a session that stays silent is replaced', () => {
   const { onExpired } = afterRequest(1)
   vi.advanceTimersByTime(60_000)
   expect(onExpired).toHaveBeenCalledOnce()
+})
+
+function overLink(connectMs: number, roundTripMs: number) {
+  vi.useFakeTimers()
+  const link = { roundTripMs, silences: 0 }
+  const probe = (onAck: () => void): void =>
+    void setTimeout(() => {
+      onAck()
+      liveness.onData()
+    }, link.roundTripMs)
+  const onChange = (): void => {
+    if (liveness.isSilent) link.silences += 1
+  }
+  const session = { streamCount: 1, probe }
+  const liveness: Liveness = new Liveness({ session, connectMs, onChange, onExpired: vi.fn() })
+  liveness.onRequest()
+  return { link, liveness }
+}
+
+test.each([
+  ['is slow from the start is never silent', 1600, 1600, 0],
+  ['becomes slow is silent once', 1, 5000, 1],
+])('a link that %s', (_title, connectMs, roundTripMs, silences) => {
+  const { link } = overLink(connectMs, roundTripMs)
+  vi.advanceTimersByTime(120_000)
+  expect(link.silences).toBe(silences)
+})
+
+test('a pause of the server does not delay the detection of the next one', () => {
+  const { link, liveness } = overLink(1, 5000)
+  vi.advanceTimersByTime(5000)
+  link.roundTripMs = 1
+  vi.advanceTimersByTime(500)
+  link.roundTripMs = 5000
+  liveness.onRequest()
+  vi.advanceTimersByTime(1500)
+  expect(link.silences).toBe(2)
 })
 
 test('reads and watches leave a frozen endpoint, and a write is not repeated', async () => {

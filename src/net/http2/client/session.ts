@@ -61,6 +61,8 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
    */
   readonly #pending = new Map<ClientStream, Uint8Array>()
   readonly #pings: (() => void)[] = []
+  /** One entry per unacknowledged SETTINGS frame, starting with that of the preface. */
+  readonly #settingsAcks: (() => void)[] = [() => undefined]
   #state: 'connecting' | 'ready' | 'draining' | 'closed' = 'connecting'
   #hasAnswered = false
   #streamsMax = Number.POSITIVE_INFINITY
@@ -125,7 +127,8 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
    * Sends an empty SETTINGS frame, which the server must acknowledge. Frequent PINGs would make a
    * gRPC server close the connection.
    */
-  probe(): void {
+  probe(onAck: () => void): void {
+    this.#settingsAcks.push(onAck)
     this.#sender.settings([])
     this.#sender.flush()
   }
@@ -200,6 +203,7 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
         break
       case FRAME.SETTINGS:
         if ((flags & FLAG.ACK) === 0) this.#onSettings(bytes, start, end)
+        else this.#settingsAcks.shift()?.()
         break
       case FRAME.PING:
         assertSize(end - start === 8)
