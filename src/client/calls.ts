@@ -7,6 +7,7 @@ import type {
   ClientChannel,
   ClientStream,
 } from '../net/grpc/client-channel.js'
+import { STATUS } from '../net/grpc/status.js'
 import { monotonicMs, sleep } from '../platform/timers.js'
 import type { Log } from '../ports/log.js'
 import { ClientError } from './client-error.js'
@@ -18,9 +19,9 @@ import {
   joinSignals,
   withDeadline,
 } from './deadline.js'
-import { isTransient } from './error-codes.js'
 import { isLocalCall } from './local-calls.js'
 import { METHODS } from './methods.js'
+import { isTransient, recoveryOf } from './recovery.js'
 import { ATTEMPTS_MAX, backoffBefore, isIdempotent, isSafeToRetry } from './retry-policy.js'
 import { Tokens, type User } from './tokens.js'
 
@@ -71,6 +72,10 @@ export class Calls {
     return this.#options.closing
   }
 
+  get endpointCount(): number {
+    return this.#options.endpoints().length
+  }
+
   /** One request, one response. Rejects with a ClientError. */
   async unary<Request, Response>(
     method: CalledMethod<Request, Response>,
@@ -99,7 +104,7 @@ export class Calls {
     const { network } = this.#options
     const isRepeatable = options.isIdempotent ?? isIdempotent(method.path, request)
     for (let attempt = 0; ; attempt += 1) {
-      const servers = this.#options.endpoints().length
+      const servers = this.endpointCount
       const backoffMs = backoffBefore(attempt, servers)
       if (backoffMs > 0) await sleep(Math.min(backoffMs, untilMs - monotonicMs()), signal)
       const sinceMs = monotonicMs()
@@ -116,7 +121,7 @@ export class Calls {
         this.#report(method.path, attempt, error)
         const isSafe =
           this.isTokenRejected(error.message, sinceMs, options) ||
-          isSafeToRetry(isRepeatable, error, servers)
+          isSafeToRetry(isRepeatable, error, servers, untilMs - monotonicMs())
         if (!isSafe || attempt + 1 >= ATTEMPTS_MAX) throw error
       }
     }
@@ -135,7 +140,8 @@ export class Calls {
     } catch (thrown) {
       const error = ClientError.from(thrown)
       this.#report(METHODS.authenticate.path, 0, error)
-      throw error
+      // The attempts of the call repeat the login on the other endpoints.
+      if (error.code !== 'LEARNER_RPC_NOT_SUPPORTED' || this.endpointCount < 2) throw error
     }
   }
 
@@ -169,6 +175,20 @@ export class Calls {
       // A login times out while the cluster has no leader yet. Watches and leases must try again.
       throw new ClientError({ ...error, message: error.message, isUnsent: true }, error)
     }
+  }
+
+  /** Whether to reopen a stream that failed. Until it `isEstablished`, overload is reported. */
+  reopensAfter(error: ClientError, isEstablished: boolean): boolean {
+    const { status, message, code, isUnsent, isLogin } = error
+    if (isUnsent || status === STATUS.UNAVAILABLE || status === STATUS.INTERNAL) return true
+    if (code === 'LEARNER_RPC_NOT_SUPPORTED') return this.endpointCount > 1
+    return isEstablished && !isLogin && recoveryOf(message, status) === 'retry'
+  }
+
+  /** Makes the next stream log in again. False if the client has no password. */
+  maybeExpireToken(): boolean {
+    this.#tokens?.expire()
+    return this.#tokens !== undefined
   }
 
   /** Whether a call that started at `sinceMs` should be retried with a new token. */

@@ -30,11 +30,3 @@ export function codeOf({ status, message }: RpcFailure): string {
   const statusName = GRPC_CODES[status] ?? 'Unknown'
   return CODES.get(message) ?? statusName.replace(/([a-z])([A-Z])/g, '$1_$2').toUpperCase()
 }
-
-/** Whether a call failed because of an outage or overload, which may end by itself. */
-export const isTransient = ({ status, message }: RpcFailure): boolean =>
-  status === STATUS.DEADLINE_EXCEEDED ||
-  status === STATUS.UNAVAILABLE ||
-  message === errors.TOO_MANY_REQUESTS.message ||
-  // etcd reports some timeouts with the status UNKNOWN.
-  message === 'context deadline exceeded'

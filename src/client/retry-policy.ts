@@ -16,6 +16,8 @@ export const ATTEMPTS_MAX = 100
 /** Backoff after each round of attempts over a quorum of the servers. */
 const BACKOFF_MS = 25
 const JITTER = 0.1
+/** A timeout this close to the deadline of the call counts as that deadline. */
+const DEADLINE_MARGIN_MS = 100
 
 const idempotentMethods: readonly CalledMethod<never, unknown>[] = [
   METHODS.range,
@@ -46,11 +48,15 @@ export function isIdempotent(path: string, request: unknown): boolean {
 /** Whether a retry may succeed, and cannot repeat the effect of the failed attempt. */
 export function isSafeToRetry(
   isRepeatable: boolean,
-  { status, message, isUnsent }: ClientError,
+  { status, message, isUnsent, isLogin }: ClientError,
   serverCount: number,
+  leftMs: number,
 ): boolean {
   // The other endpoints may be voters.
   if (message === errors.LEARNER_RPC_NOT_SUPPORTED.message) return serverCount > 1
+  // The server's own timeout, as without a leader. etcd and proxies may have passed a write on.
+  if (status === STATUS.DEADLINE_EXCEEDED)
+    return isRepeatable && !isLogin && leftMs > DEADLINE_MARGIN_MS
   return status === STATUS.UNAVAILABLE && (isUnsent || isRepeatable)
 }
 

@@ -1,6 +1,7 @@
 import { errors } from '../base/errors.js'
 import { monotonicMs } from '../platform/timers.js'
 import { ClientError } from './client-error.js'
+import { recoveryOf } from './recovery.js'
 
 export interface User {
   readonly name: string
@@ -14,14 +15,6 @@ const FRESH_MS = 60_000
 
 /** A token of `--auth-token=simple`, which ends in the Raft log index of its login. */
 const SIMPLE_TOKEN = /^\w+\.\d+$/
-
-/** The errors after which a new token is needed. */
-const STALE: ReadonlySet<string> = new Set([
-  errors.INVALID_AUTH_TOKEN.message,
-  errors.AUTH_OLD_REVISION.message,
-  // The server treated the call as unauthenticated.
-  errors.USER_EMPTY.message,
-])
 
 /** A user's auth token. It is fetched on first use, and again when a server rejects it. */
 export class Tokens {
@@ -52,6 +45,11 @@ export class Tokens {
     return monotonicMs() - openedMs > FRESH_MS
   }
 
+  /** Makes `current` and `fresh` log in again. */
+  expire(): void {
+    this.#fetching = undefined
+  }
+
   /** A recently fetched token. */
   fresh(): Promise<string> {
     if (this.mayHaveExpired(this.#fetchedMs)) this.#fetching = undefined
@@ -63,7 +61,7 @@ export class Tokens {
    * fetches a new one.
    */
   isRejected(message: string, sinceMs: number): boolean {
-    if (!STALE.has(message)) return false
+    if (recoveryOf(message) !== 'login') return false
     this.#latest = undefined
     // Concurrent rejections cause only one login.
     if (this.#fetchedMs <= sinceMs) this.#fetching = undefined

@@ -78,6 +78,15 @@ test.each([
   expect(calls).toHaveLength(count)
 })
 
+test("after the server's own timeout, a read is retried and a write is not", async () => {
+  const late = fail(4, 'context deadline exceeded')
+  const { calls, endpoint } = await serve({ range: [late, succeed], put: [late, succeed] })
+  const client = clientOf([endpoint])
+  await client.call(METHODS.range, { key }, { timeoutMs: 60_000 })
+  await expect(client.call(METHODS.put, { key })).rejects.toMatchObject({ status: 4 })
+  expect(calls).toEqual(['range -', 'range -', 'put -'])
+})
+
 test('a rejected read is not retried', async () => {
   const refused = fail(11, 'etcdserver: mvcc: required revision has been compacted')
   const { calls, endpoint } = await serve({ range: [refused] })

@@ -18,11 +18,15 @@ const REQUEST_OPTIONS = ['signal', 'timeoutMs']
 const WARNINGS_MAX = 100
 const warned = new Set<string>()
 
+/** Emits a process warning. */
+export const warn = (message: string): void =>
+  process.emitWarning(message, { type: 'EtcdClientWarning' })
+
 /** Emits a process warning, once per message. */
 export function warnOnce(message: string): void {
   if (warned.has(message) || warned.size >= WARNINGS_MAX) return
   warned.add(message)
-  process.emitWarning(message, { type: 'EtcdClientWarning' })
+  warn(message)
 }
 
 /** Throws a TypeError unless `options` is an object of options. */

@@ -2,9 +2,10 @@ import { sleep } from '../../platform/timers.js'
 import type { CoreClient } from '../client.js'
 import { ClientError } from '../client-error.js'
 import { deadlineOf, onDeadline, withDeadline } from '../deadline.js'
-import { CLIENT_FAILURES, isTransient } from '../error-codes.js'
+import { CLIENT_FAILURES } from '../error-codes.js'
 import { Lease } from '../lease/lease.js'
 import { METHODS } from '../methods.js'
+import { isTransient } from '../recovery.js'
 import { keyOf, leaveQueue, untilEvent, type WaitOptions } from './waiter-queue.js'
 
 /** Delay before a retry in the background. */

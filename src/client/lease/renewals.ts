@@ -20,9 +20,6 @@ const SHORT_REOPEN_DELAY_MS = 10
 /** Response timeout of a one-time renewal. */
 const ONCE_TIMEOUT_MS = 3000
 
-/** Statuses after which a retry may succeed. */
-const TRANSIENT: readonly number[] = [STATUS.CANCELLED, STATUS.INTERNAL, STATUS.UNAVAILABLE]
-
 /** The owner of a lease that is being renewed. */
 export interface Holder {
   readonly lease: LeaseId
@@ -151,7 +148,7 @@ export class Renewals {
       this.#refuse([...this.#holders], error)
       return false
     }
-    if (error.isUnsent || TRANSIENT.includes(error.status)) return true
+    if (error.status === STATUS.CANCELLED || this.#calls.reopensAfter(error, true)) return true
     // Responses arrive in order, so the rejected request is the oldest one.
     const [oldest] = this.#pending.values()
     this.#refuse([...(oldest?.holders ?? [])], error)

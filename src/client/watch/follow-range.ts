@@ -1,21 +1,18 @@
-import { STATUS } from '../../net/grpc/status.js'
 import { sleep } from '../../platform/timers.js'
 import type { Event, KeyValue } from '../../wire/mvccpb.js'
 import { RangeRequest } from '../../wire/rpc.js'
 import type { CoreClient } from '../client.js'
 import { ClientError } from '../client-error.js'
 import { deadlineOf, withDeadline } from '../deadline.js'
-import { isTransient } from '../error-codes.js'
 import type { Bounds } from '../keys.js'
 import { pages } from '../reads.js'
+import { recoveryOf } from '../recovery.js'
 import { cancellationError } from './changes.js'
 import { FAILOVER, type Watch } from './watch.js'
 
 /** Bounds of the exponential backoff before the keys are listed again. */
 const BACKOFF_MS_MIN = 100
 const BACKOFF_MS_MAX = 2000
-/** The codes which mean that the store lacks the revision of the watch or of a page. */
-const OUTDATED = ['COMPACTED', 'FUTURE_REVISION', 'STORE_RESET']
 
 export interface RangeFollower {
   readonly client: CoreClient
@@ -53,9 +50,8 @@ export async function followRange(follower: RangeFollower): Promise<void> {
     } catch (thrown) {
       const error = ClientError.from(thrown)
       if (signal.aborted) return
-      // A server or a proxy that shuts down may cancel or reset a call.
-      const isCutOff = error.code === 'CANCELED' || error.status === STATUS.INTERNAL
-      if (!isTransient(error) && !isCutOff && !OUTDATED.includes(error.code)) throw error
+      // The watch or the call has already logged in again if it could.
+      if (['login', 'end'].includes(recoveryOf(error.message, error.status))) throw error
       follower.onRetry(error)
     } finally {
       watch.cancel()

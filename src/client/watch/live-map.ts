@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import { failureText } from '../../base/failure-text.js'
 import type { Event, KeyValue } from '../../wire/mvccpb.js'
-import { type RequestOptions, requestOptions, warnOnce } from '../arguments/options.js'
+import { type RequestOptions, requestOptions, warn, warnOnce } from '../arguments/options.js'
 import { toBounds } from '../arguments/selectors.js'
 import { ClientError } from '../client-error.js'
 import { anySignal, CANCELLED } from '../deadline.js'
@@ -69,6 +69,9 @@ export class LiveMap<Value = string> implements Iterable<[string, Value]> {
       }
       const map = new LiveMap(scope.namespace, decode)
       const end = (failure?: unknown): void => {
+        // A program that only reads the map would not notice.
+        if (failure !== undefined && map.#watch !== undefined)
+          warn(`liveMap() no longer follows "${textOf(bounds.key)}": ${failureText(failure)}`)
         map.#failure = failure
         map.close()
         reject(failure ?? new ClientError(CANCELLED))

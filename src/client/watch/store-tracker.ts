@@ -19,30 +19,21 @@ export class StoreTracker {
   /** The highest revision that any member has reported. */
   #highest = revision(0)
   #isChecking = false
-  /** Whether the watch had no events to receive since the last progress response. */
-  #isQuiet = false
+  /** A progress response up to this revision may be older than the watch, and so not cover it. */
+  #staleUntil = 0
   #quietUntil = 0
 
   constructor(options: StoreTrackerOptions) {
     this.#options = options
   }
 
-  /**
-   * The revision up to which the watch has missed nothing, by the responses to progress requests.
-   * etcd before 3.4.25 and 3.5.8 responds before it has sent all events. A response therefore
-   * counts only for a quiet watch, which relies on it only to pass a compaction.
-   */
+  /** The revision up to which the watch has missed nothing, by the progress responses. */
   get quietUntil(): number {
     return this.#quietUntil
   }
 
-  /** Takes any response. `next` is the watch's next revision. May call `onReset` at once. */
-  observe({ header, events, created }: WatchResponse, next: Revision): void {
-    if (created) this.#isQuiet = next === 0 || next > (header?.revision ?? next)
-    if (events.length > 0) {
-      this.#isQuiet = false
-      this.#quietUntil = 0
-    }
+  /** Takes any response. May call `onReset` at once. */
+  observe({ header, events }: WatchResponse): void {
     // A gRPC proxy makes up some headers, which have no cluster id.
     if (header === undefined || header.clusterId === 0n) return
     this.#clusterId ||= header.clusterId
@@ -51,10 +42,15 @@ export class StoreTracker {
     else if (events.length === 0) void this.#check()
   }
 
+  /** In etcd, a create response can overtake the responses to earlier progress requests. */
+  onCreated({ header }: WatchResponse, followsProgressRequest: boolean): void {
+    this.#staleUntil = followsProgressRequest ? (header?.revision ?? 0) : 0
+  }
+
   /** Takes the response to a progress request, after `observe`. */
   onProgress({ header }: WatchResponse): void {
-    if (this.#isQuiet) this.#quietUntil = Math.max(this.#quietUntil, header?.revision ?? 0)
-    this.#isQuiet = true
+    const at = header?.revision ?? 0
+    if (at > this.#staleUntil) this.#quietUntil = Math.max(this.#quietUntil, at)
   }
 
   stop(): void {

@@ -1,12 +1,14 @@
 import { errors } from '../../base/errors.js'
 import type { Revision } from '../../base/ids.js'
 import { STATUS } from '../../net/grpc/status.js'
-import { setTimeout } from '../../platform/timers.js'
+import { monotonicMs, setTimeout } from '../../platform/timers.js'
 import type { WatchResponse } from '../../wire/rpc.js'
 import type { Calls } from '../calls.js'
 import { bareReason, ClientError } from '../client-error.js'
 import { METHODS } from '../methods.js'
+import { recoveryOf } from '../recovery.js'
 import type { StreamMetadata } from '../shared-by-metadata.js'
+import { checkProgressSupport } from './progress-support.js'
 import { type Watcher, WatchStream } from './watch-stream.js'
 
 /** Bounds of the exponential backoff before a stream is reopened. */
@@ -16,12 +18,6 @@ const BACKOFF_MS_MAX = 1000
 const WATCHES_PER_STREAM_MAX = 10_000
 /** Timeout of the read that checks a revision. */
 const CHECK_TIMEOUT_MS = 5000
-
-/** Whether resuming on another stream is pointless, by the rules of etcd's client. */
-const isFinal = ({ status, message, isUnsent }: ClientError): boolean =>
-  message === errors.NO_LEADER.message ||
-  status === STATUS.CANCELLED ||
-  (!isUnsent && status !== STATUS.UNAVAILABLE && status !== STATUS.INTERNAL)
 
 /**
  * Multiplexes the watches with equal metadata over one stream, because servers limit the streams
@@ -36,6 +32,8 @@ export class WatchGroup {
   /** Watchers that wait for the next stream. */
   readonly #waiting = new Set<Watcher>()
   readonly #checks = new Map<Revision, Promise<boolean | undefined>>()
+  /** When a watcher was denied, while it is being retried with a new token. */
+  readonly #deniedMs = new WeakMap<Watcher, number>()
   #reopening: NodeJS.Timeout | undefined
   #backoffMs = BACKOFF_MS_MIN
 
@@ -99,8 +97,9 @@ export class WatchGroup {
   }
 
   #assign(watcher: Watcher): void {
-    const hasCapacity = ({ size }: WatchStream): boolean => size < this.#watchesPerStreamMax
-    const stream = [...this.#streams].find(hasCapacity) ?? this.#open()
+    const isSuitable = ({ size, openedMs }: WatchStream): boolean =>
+      size < this.#watchesPerStreamMax && openedMs >= (this.#deniedMs.get(watcher) ?? 0)
+    const stream = [...this.#streams].find(isSuitable) ?? this.#open()
     this.#streamOf.set(watcher, stream)
     stream.add(watcher)
   }
@@ -110,32 +109,58 @@ export class WatchGroup {
       stream: this.#calls.stream(METHODS.watch, this.#metadata, (hasAlternative) =>
         hasAlternative ? stream.end() : stream.interrupt(),
       ),
-      retriesElsewhere: (response) => this.#isRefusedToken(stream, response),
+      maybeRetry: (watcher, response) => this.#maybeRetry(stream, watcher, response),
+      checkProgressSupport: (id) => checkProgressSupport(this.#calls, this.#metadata, id),
       onEnd: (remaining, error) => this.#onEnd(stream, remaining, error),
     })
     this.#streams.add(stream)
     return stream
   }
 
-  /** Whether a watch was rejected because the token of its stream has expired. */
-  #isRefusedToken({ openedMs }: WatchStream, { cancelReason }: WatchResponse): boolean {
-    const reason = bareReason(cancelReason)
-    if (this.#calls.isTokenRejected(reason, openedMs, this.#metadata)) return true
-    // etcd 3.4 reports an expired token as a permission error.
-    return reason === errors.PERMISSION_DENIED.message && this.#calls.hasOldToken(openedMs)
+  #maybeRetry(stream: WatchStream, watcher: Watcher, response: WatchResponse): boolean {
+    const reason = bareReason(response.cancelReason)
+    // etcd 3.4 reports a missing or expired token as a permission error.
+    const isDenied = response.created && reason === errors.PERMISSION_DENIED.message
+    if (
+      this.#calls.isTokenRejected(reason, stream.openedMs, this.#metadata) ||
+      (isDenied && this.#calls.hasOldToken(stream.openedMs))
+    ) {
+      stream.end()
+      return true
+    }
+    if (!watcher.tracksStore) return false
+    if (isDenied) {
+      // The denial may be real, so one attempt on a new stream leaves the other watches alone.
+      if (this.#deniedMs.has(watcher) || !this.#calls.maybeExpireToken()) return false
+      this.#deniedMs.set(watcher, monotonicMs())
+    } else if (!watcher.wasEstablished || recoveryOf(reason) !== 'retry') return false
+    this.#backoffMs = isDenied ? BACKOFF_MS_MIN : BACKOFF_MS_MAX
+    this.remove(watcher)
+    this.#retryLater(watcher)
+    return true
   }
 
   #onEnd(stream: WatchStream, remaining: readonly Watcher[], error: ClientError | undefined): void {
     this.#streams.delete(stream)
     for (const watcher of remaining) this.#streamOf.delete(watcher)
-    const isLeaderless = error?.message === errors.NO_LEADER.message
+    if (error?.status === STATUS.RESOURCE_EXHAUSTED) this.#backoffMs = BACKOFF_MS_MAX
     for (const watcher of remaining) {
-      const resumes = error === undefined || !isFinal(error) || (isLeaderless && watcher.failsOver)
-      if (resumes) {
-        this.#waiting.add(watcher)
-        watcher.onInterrupted()
-      } else watcher.onFailed(error)
+      this.#deniedMs.delete(watcher)
+      if (error === undefined || this.#resumes(stream, watcher, error)) this.#retryLater(watcher)
+      else watcher.onFailed(error)
     }
+  }
+
+  #resumes({ openedMs }: WatchStream, watcher: Watcher, error: ClientError): boolean {
+    if (error.code === 'NO_LEADER') return watcher.failsOver
+    if (this.#calls.isTokenRejected(error.message, openedMs, this.#metadata)) return true
+    if (error.status === STATUS.CANCELLED) return false
+    return this.#calls.reopensAfter(error, watcher.wasEstablished)
+  }
+
+  #retryLater(watcher: Watcher): void {
+    this.#waiting.add(watcher)
+    watcher.onInterrupted()
     if (this.#waiting.size === 0 || this.#reopening !== undefined) return
     this.#reopening = setTimeout(() => this.#reopen(), this.#backoffMs)
     this.#backoffMs = Math.min(this.#backoffMs * 2, BACKOFF_MS_MAX)
@@ -149,7 +174,11 @@ export class WatchGroup {
   }
 
   /** A watch was established, which resets the backoff. */
-  onWatching(): void {
+  onWatching(watcher: Watcher): void {
     this.#backoffMs = BACKOFF_MS_MIN
+    // If a new token has helped, the older streams have an invalid one.
+    const deniedMs = this.#deniedMs.get(watcher) ?? 0
+    this.#deniedMs.delete(watcher)
+    for (const stream of this.#streams) if (stream.openedMs < deniedMs) stream.end()
   }
 }

@@ -19,10 +19,12 @@ export interface Watcher {
   readonly failsOver: boolean
   /** Whether the watch wants periodic `onProgress` calls. */
   readonly tracksStore: boolean
+  /** Whether a server has ever created the watch. */
+  readonly wasEstablished: boolean
   /** The stream broke, or its server stopped responding. */
   onInterrupted(): void
   /** The server created the watch, or rejected it. */
-  onCreated(response: WatchResponse): void
+  onCreated(response: WatchResponse, followsProgressRequest: boolean): void
   onResponse(response: WatchResponse): void
   /** Reports the revision up to which all events of all watches were sent. */
   onProgress(response: WatchResponse): void
@@ -32,8 +34,10 @@ export interface Watcher {
 
 export interface WatchStreamOptions {
   readonly stream: ClientStream<Encodable<typeof WatchRequest>, WatchResponse>
-  /** Called when the server rejects a watch. True if the owner retries it on another stream. */
-  readonly retriesElsewhere: (response: WatchResponse) => boolean
+  /** Called when the server rejects or cancels a watch. True if the owner retries it. */
+  readonly maybeRetry: (watcher: Watcher, response: WatchResponse) => boolean
+  /** Whether the member's progress responses are reliable. Undefined if that is still unknown. */
+  readonly checkProgressSupport: (memberId: bigint) => Promise<boolean | undefined>
   /**
    * Called after the last call to a watcher. `remaining` are the watchers that were on the stream.
    */
@@ -60,7 +64,10 @@ export class WatchStream {
   #sent: Promise<unknown> = Promise.resolve()
   #isEnded = false
   #progressTimer: NodeJS.Timeout | undefined
-  #awaitsProgress = false
+  #memberId = 0n
+  #supportsProgress: boolean | undefined
+  #pollCount = 0
+  #hasRequestedProgress = false
   #isProgressQueued = false
 
   constructor(options: WatchStreamOptions) {
@@ -75,7 +82,7 @@ export class WatchStream {
 
   add(watcher: Watcher): void {
     if (watcher.tracksStore)
-      this.#progressTimer ??= setInterval(() => this.#pollProgress(), PROGRESS_INTERVAL_MS)
+      this.#progressTimer ??= setInterval(() => void this.#pollProgress(), PROGRESS_INTERVAL_MS)
     this.#waiting.add(watcher)
     this.#sendCreates()
   }
@@ -94,6 +101,7 @@ export class WatchStream {
   /** Requests an `onProgress` call for an active watcher. */
   requestProgress(watcher: Watcher): void {
     this.#wantProgress.add(watcher)
+    this.#hasRequestedProgress = true
     // One request serves all watches, and makes the server check each of them.
     if (this.#isProgressQueued) return
     this.#isProgressQueued = true
@@ -108,13 +116,16 @@ export class WatchStream {
     for (const watcher of [...this.#watching.values()]) watcher.onInterrupted()
   }
 
-  #pollProgress(): void {
-    // etcd's gRPC proxy never responds, and logs an error for each request.
-    if (this.#watching.size === 0 || (this.#awaitsProgress && !this.#acceptsClientIds)) return
-    this.#awaitsProgress = true
+  async #pollProgress(): Promise<void> {
+    // A proxy reports the version of a member, and that of an early etcd 3.4 crashes on a request.
+    if (this.#watching.size === 0 || this.#acceptsClientIds !== true) return
+    this.#pollCount += 1
+    // A check that has no result is repeated with an exponential backoff.
+    if (Number.isInteger(Math.log2(this.#pollCount)))
+      this.#supportsProgress ??= await this.#options.checkProgressSupport(this.#memberId)
+    if (this.#supportsProgress !== true || this.#isEnded) return
     for (const watcher of this.#watching.values())
-      if (watcher.tracksStore) this.#wantProgress.add(watcher)
-    this.#send({ progressRequest: {} }).catch(() => undefined)
+      if (watcher.tracksStore) this.requestProgress(watcher)
   }
 
   /** Closes the stream. No further events are delivered. */
@@ -172,7 +183,6 @@ export class WatchStream {
     const { watchId, created, canceled } = response
     if (created) this.#onCreateResponse(response)
     else if (watchId === ALL_WATCHES && !canceled) {
-      this.#awaitsProgress = false
       const requesters = [...this.#wantProgress]
       this.#wantProgress.clear()
       for (const watcher of requesters) watcher.onProgress(response)
@@ -180,6 +190,7 @@ export class WatchStream {
       const watcher = this.#watching.get(watchId)
       if (watcher === undefined) return
       if (canceled) {
+        if (this.#options.maybeRetry(watcher, response)) return
         this.#watching.delete(watchId)
         this.#watchIds.delete(watcher)
         // A server keeps a compacted watch, and ignores progress requests until it is cancelled.
@@ -196,22 +207,19 @@ export class WatchStream {
     const [oldest = watchId] = this.#creating.keys()
     const number = isOurs ? watchId : oldest
     if (isOurs || !canceled) this.#acceptsClientIds = isOurs
-    if (canceled && this.#options.retriesElsewhere(response)) {
-      this.end()
-      return
-    }
+    this.#memberId ||= response.header?.memberId ?? 0n
     const watcher = this.#creating.get(number)
     this.#creating.delete(number)
     if (watcher === undefined) {
       if (!canceled) this.#cancel(watchId)
-    } else {
+    } else if (!canceled || !this.#options.maybeRetry(watcher, response)) {
       if (canceled) this.#watchIds.delete(watcher)
       else {
         this.#watchIds.set(watcher, watchId)
         this.#watching.set(watchId, watcher)
       }
-      watcher.onCreated(response)
+      watcher.onCreated(response, this.#hasRequestedProgress)
     }
-    this.#sendCreates()
+    if (!this.#isEnded) this.#sendCreates()
   }
 }

@@ -53,6 +53,7 @@ const sizeOf = ({ events }: WatchResponse): number =>
 export class Watch implements AsyncIterable<WatchResponse>, Watcher {
   readonly failsOver: boolean
   readonly tracksStore: boolean
+  wasEstablished = false
   readonly #tracker: StoreTracker | undefined
   readonly #group: WatchGroup
   readonly #request: WatchCreateRequest
@@ -173,14 +174,16 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
     return { ...this.#request, startRevision: this.#next }
   }
 
-  onCreated(response: WatchResponse): void {
+  onCreated(response: WatchResponse, followsProgressRequest = false): void {
     if (!this.#accepts(response)) return
     if (response.canceled) {
       this.#finish()
       this.#push(response)
     } else {
       this.#state = 'watching'
-      this.#group.onWatching()
+      this.wasEstablished = true
+      this.#tracker?.onCreated(response, followsProgressRequest)
+      this.#group.onWatching(this)
       this.#fragments = []
       // From here on no event is missed, even if the stream breaks before the first one.
       if (this.#next === 0) this.#next = revision((response.header?.revision ?? 0) + 1)
@@ -216,7 +219,7 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
   /** False if the response shows a reset, or a compaction that has removed none of our events. */
   #accepts(response: WatchResponse): boolean {
     if (this.#tracker === undefined) return true
-    this.#tracker.observe(response, this.#next)
+    this.#tracker.observe(response)
     if (this.#state === 'finished') return false
     const { compactRevision } = response
     if (compactRevision <= this.#next || compactRevision > this.#tracker.quietUntil + 1) return true

@@ -89,7 +89,9 @@ test('with auto-sync, a client outlives its initial endpoints', async () => {
   await expect.poll(() => map.get('synced')).toBe('yes')
 })
 
-test('a map fails when it may no longer read its keys', async () => {
+test('a map fails and warns when it may no longer read its keys', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  onTestFinished(() => warn.mockRestore())
   const { rpc } = direct
   for (const name of ['root', 'ann']) await rpc.call(METHODS.userAdd, { name, password: 'secret' })
   await rpc.call(METHODS.userGrantRole, { user: 'root', role: 'root' })
@@ -100,4 +102,7 @@ test('a map fails when it may no longer read its keys', async () => {
   await rpc.call(METHODS.authEnable, {})
   await relay.setOpen(true)
   await expect(changes.next()).rejects.toMatchObject({ code: 'PERMISSION_DENIED' })
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([
+    'liveMap() no longer follows "a": etcdserver: permission denied',
+  ])
 })

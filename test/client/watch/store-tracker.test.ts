@@ -4,6 +4,8 @@ import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from
 import { revision } from '../../../src/base/ids.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { connect } from '../../../src/client/simple-client.js'
+import { StoreTracker } from '../../../src/client/watch/store-tracker.js'
+import { ResponseHeader, WatchResponse } from '../../../src/wire/rpc.js'
 import { startTcpRelay } from '../tcp-relay.js'
 import { CALL_TIMEOUT_MS, startMember, type TestMember } from '../test-member.js'
 
@@ -47,9 +49,10 @@ test.each([
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
   const { relay, client, outcome } = await watching()
   for (let count = 0; count < 3; count++) await client.put('other', '')
+  const onProgress = vi.spyOn(StoreTracker.prototype, 'onProgress')
+  onTestFinished(() => onProgress.mockRestore())
   vi.advanceTimersByTime(4000)
-  // This response follows the progress notification on the same stream.
-  await client.watch('barrier').ready()
+  await expect.poll(() => onProgress.mock.calls.length).toBeGreaterThan(0)
   await relay.setOpen(false)
   const writer = direct('main')
   if (misses) await writer.put('key', 'missed')
@@ -57,6 +60,17 @@ test.each([
   await writer.put('key', 'new')
   await relay.setOpen(true)
   expect(await outcome).toBe(expected)
+})
+
+test('a progress response that may be older than the watch does not count', () => {
+  const at = (number: number) =>
+    WatchResponse.create({ header: ResponseHeader.create({ revision: revision(number) }) })
+  const tracker = new StoreTracker({ hasReached: async () => true, onReset: vi.fn() })
+  tracker.onCreated(at(9), true)
+  for (const number of [8, 9]) tracker.onProgress(at(number))
+  expect(tracker.quietUntil).toBe(0)
+  tracker.onProgress(at(10))
+  expect(tracker.quietUntil).toBe(10)
 })
 
 test.each(['behind', 'foreign'] as const)('a store that is %s is a reset', async (name) => {

@@ -10,6 +10,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startMember, type TestMember } from '../../client/test-member.js'
 import { examplesOf } from '../../docs/examples.js'
 import { ROOT } from '../support/member-process.js'
+import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
 
 const EXAMPLE_ADDRESS = '127.0.0.1:2379'
@@ -17,7 +18,13 @@ const EXAMPLE_ADDRESS = '127.0.0.1:2379'
 describeWith(['daemon'], 'the client manual', () => {
   let member: TestMember
   beforeAll(async () => {
-    member = await startMember()
+    const peerUrl = `http://127.0.0.1:${await freePort()}`
+    member = await startMember({
+      name: 'default',
+      listenPeerUrls: [peerUrl],
+      initialAdvertisePeerUrls: [peerUrl],
+      initialCluster: `default=${peerUrl}`,
+    })
   })
   afterAll(() => member.stop())
 

@@ -8,10 +8,15 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { ClientError, connect, METHODS } from 'etcd-server/client'
 
-const STEP_MS_MAX = 60_000
-const settings = { endpoints: process.argv.slice(2), user: 'root', password: 'secret' }
-const etcd = connect({ ...settings, timeoutMs: 2000 })
-const other = connect({ ...settings, timeoutMs: 2000, autoSyncIntervalMs: 5000 })
+const roundTripMs = Number(process.argv[2])
+/** What a slow link adds to each timeout. */
+const slackMs = 5 * roundTripMs
+const STEP_MS_MAX = 60_000 + 10 * slackMs
+const endpoints = process.argv.slice(3)
+const settings = { endpoints, user: 'root', password: 'secret', timeoutMs: 2000 + slackMs }
+const etcd = connect(settings)
+// The advertised URLs would bypass the slow link.
+const other = connect(roundTripMs > 0 ? settings : { ...settings, autoSyncIntervalMs: 5000 })
 const patient = { timeoutMs: STEP_MS_MAX }
 let lastFailure
 
@@ -42,7 +47,7 @@ async function write() {
 async function watch(client) {
   const state = { values: new Set(), revision: 0, code: undefined }
   const changes = client.watch('data/a')
-  await changes.ready()
+  await changes.ready(patient)
   const follow = async () => {
     for await (const { value, entry, revision } of changes) {
       assert.equal(entry.version, state.values.size + 1, 'an event was lost or repeated')
@@ -59,7 +64,7 @@ async function watch(client) {
 }
 const watches = [await watch(etcd), await watch(other)]
 
-const map = await etcd.json().liveMap({ prefix: 'data/' }, { timeoutMs: 10_000 })
+const map = await etcd.json().liveMap({ prefix: 'data/' }, { timeoutMs: 10_000 + slackMs })
 const replayed = new Map()
 async function replay() {
   for await (const changes of map.changes()) {
@@ -77,7 +82,7 @@ const replaying = replay()
 let holder
 let lockCount = 0
 async function hold(client, options) {
-  const lock = await client.lock('lock', { ...options, timeoutMs: 3000 })
+  const lock = await client.lock('lock', { ...options, timeoutMs: 3000 + 2 * slackMs })
   assert(holder === undefined || holder.lost.aborted, 'two callers hold the lock')
   holder = lock
   await sleep(30)
@@ -94,7 +99,7 @@ const TASKS = [
   () => hold(etcd, { lease }),
   () => hold(etcd, { lease }),
   () => hold(other, { lease: otherLease }),
-  () => hold(other, { ttlSeconds: 3 }),
+  () => hold(other, { ttlSeconds: 3 + Math.ceil(slackMs / 1000) }),
 ]
 let isRunning = false
 let loops = []

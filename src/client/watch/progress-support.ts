@@ -1,0 +1,34 @@
+import { parseVersion } from '../../core/membership/cluster-version.js'
+import type { Calls } from '../calls.js'
+import { METHODS } from '../methods.js'
+import type { StreamMetadata } from '../shared-by-metadata.js'
+
+const STATUS_TIMEOUT_MS = 10_000
+
+/**
+ * Before etcd 3.4.25 and 3.5.8, the response to a progress request can overtake events. That fix
+ * was completed in 3.4.31 and 3.5.13, which Kubernetes requires too.
+ */
+export function hasReliableProgress(version: string): boolean {
+  const { major = 0, minor = 0, patch = 0, preRelease } = parseVersion(version) ?? {}
+  if (major !== 3) return major > 3
+  if (minor === 4) return patch >= 31
+  if (minor === 5) return patch >= 13
+  return minor > 6 || (minor === 6 && preRelease === '')
+}
+
+/** Whether a member's progress responses are reliable. Undefined if it did not respond. */
+export function checkProgressSupport(
+  calls: Calls,
+  metadata: StreamMetadata,
+  memberId: bigint,
+): Promise<boolean | undefined> {
+  // Calls are distributed round-robin, so these reach every endpoint.
+  const checks = Array.from({ length: Math.max(1, calls.endpointCount) }, async () => {
+    const options = { ...metadata, timeoutMs: STATUS_TIMEOUT_MS }
+    const { header, version } = await calls.unary(METHODS.status, {}, options)
+    if (header?.memberId !== memberId) throw new Error('another member responded')
+    return hasReliableProgress(version)
+  })
+  return Promise.any(checks).catch(() => undefined)
+}

@@ -1,0 +1,66 @@
+// Goal: progress is requested only from a member whose responses are reliable. Method: a channel to
+// a real member, which replaces the version or the member id in its status, or the watch ids.
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { connect } from '../../../src/client/simple-client.js'
+import { hasReliableProgress } from '../../../src/client/watch/progress-support.js'
+import type { WatchRequest } from '../../../src/wire/rpc.js'
+import { startMember, type TestMember } from '../test-member.js'
+
+let member: TestMember
+beforeAll(async () => {
+  member = await startMember()
+})
+afterEach(() => vi.useRealTimers())
+afterAll(() => member.stop())
+
+test('the versions with reliable progress responses', () => {
+  const reliable = ['3.4.31', '3.5.13', '3.6.0', '3.7.5', '3.10.0', '4.0.0']
+  const others = ['', '2.3.8', '3.3.99', '3.4.30', '3.5.12', '3.6.0-alpha.0']
+  expect([...others, ...reliable].filter(hasReliableProgress)).toEqual(reliable)
+})
+
+const OLD = { version: '3.4.23' }
+const OTHER = { header: { memberId: 1n } }
+
+test.each([
+  ['a new member', [{}], false, 4, 1],
+  ['an old member', [OLD], false, 0, 1],
+  ['an old member alongside a new one', [OTHER, OLD], false, 0, 2],
+  ['a new member alongside an old one', [{ ...OTHER, ...OLD }, {}], false, 4, 2],
+  ['a member whose status is unknown', [OTHER], false, 0, 3],
+  ['a proxy before a new member', [{}], true, 0, 0],
+])('four polls of %s', async (_title, statuses, isProxy, requestCount, statusCount) => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+  const { rpc } = member.etcd().client()
+  const calls: Promise<unknown>[] = []
+  let requested = 0
+  const client = connect({
+    endpoints: statuses.map(() => member.url),
+    transport: {
+      unary: (method, request) => {
+        const changes = statuses[calls.length % statuses.length]
+        const call = rpc.call(method, request).then((response) => ({ ...response, ...changes }))
+        calls.push(call)
+        return call
+      },
+      stream: (method) => {
+        const stream = rpc.stream(method)
+        const send: typeof stream.send = (request) => {
+          const { createRequest, progressRequest } = request as WatchRequest
+          if (progressRequest) requested += 1
+          if (isProxy && createRequest) Object.assign(createRequest, { watchId: 0 })
+          return stream.send(request)
+        }
+        return { ...stream, send }
+      },
+    },
+  })
+  onTestFinished(() => client.close())
+  await client.watch('key').ready()
+  for (let poll = 0; poll < 4; poll++) {
+    await vi.advanceTimersByTimeAsync(4000)
+    await Promise.all(calls)
+    await client.watch('barrier').ready()
+  }
+  expect([requested, calls.length]).toEqual([requestCount, statusCount])
+})
