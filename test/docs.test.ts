@@ -37,6 +37,7 @@ const OF_OTHER_PROGRAMS = new Set([
   'foreground-scripts',
   ...[
     'ignore-scripts',
+    'allow-git',
     'ignore-engines',
     'arch',
     'all',

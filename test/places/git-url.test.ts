@@ -23,7 +23,7 @@ test('a global installation from a git URL runs', { timeout: TIMEOUT_MS }, () =>
   git('-c', 'user.name=test', '-c', 'user.email=test@example.com', 'commit', '-qm', 'Test')
 
   const flags = ['--global', '--prefix', prefix, '--ignore-scripts=false', '--prefer-offline']
-  run('npm', 'install', ...flags, '--no-audit', `git+file://${repository}`)
+  run('npm', 'install', ...flags, '--allow-git=all', '--no-audit', `git+file://${repository}`)
 
   const installed = join(prefix, 'lib/node_modules/etcd-server')
   expect(lstatSync(installed).isDirectory()).toBe(true)

@@ -39,14 +39,14 @@ for version in "${versions[@]}"; do
   way npm "$npm \"\$package\"" node_modules/.bin/etcd
   way npm-no-scripts "$npm --ignore-scripts \"\$package\"" node_modules/.bin/etcd
   way npx "$npm \"\$package\"" npx etcd
-  way git "$npm \"git+file://\$work/clone\"" node_modules/.bin/etcd
+  way git "$npm --allow-git=all \"git+file://\$work/clone\"" node_modules/.bin/etcd
   way pnpm 'pnpm add --silent "$package"' node_modules/.bin/etcd
   # Yarn 1 picks the newest version of a dependency of fastify, which declares Node.js 22 but works with 20.
   engines=''
   [[ $version != 20.* ]] || engines=--ignore-engines
   way yarn "yarn add --silent --no-progress $engines \"\$package\"" node_modules/.bin/etcd
   way global "$npm --global --prefix . \"\$package\" && ln -s lib/node_modules node_modules" bin/etcd
-  way global-git "$npm --global --prefix . \"git+file://\$work/clone\" && ln -s lib/node_modules node_modules" bin/etcd
+  way global-git "$npm --allow-git=all --global --prefix . \"git+file://\$work/clone\" && ln -s lib/node_modules node_modules" bin/etcd
   export PATH=$path_before
 done
 exit "$failed"
