@@ -7,6 +7,7 @@ import {
   formatVersion,
   parseVersion,
   storageVersionOf,
+  takesV3Entries,
   type Version,
 } from './cluster-version.js'
 import type { StoredMembership } from './membership-tree.js'
@@ -59,6 +60,15 @@ function readDowngrade(text: string): DowngradeInfo | undefined {
   const target: unknown = json.get('target-version') ?? ''
   if (typeof target !== 'string') return undefined
   return { targetVersion: target, isEnabled: json.get('enabled') === true }
+}
+
+/**
+ * Whether a row of bucket cluster records a downgrade to 3.4 or earlier. A file for etcd must omit
+ * it: those versions never complete the downgrade, and 3.5 does not start while it is recorded.
+ */
+export function isDowngradeTo34(key: Uint8Array, value: Uint8Array): boolean {
+  const info = toText(key) === DOWNGRADE_KEY ? readDowngrade(toText(value)) : undefined
+  return info?.isEnabled === true && !takesV3Entries(parseVersion(info.targetVersion))
 }
 
 type ReadRowsResult =

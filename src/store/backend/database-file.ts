@@ -1,3 +1,4 @@
+import { isDowngradeTo34 } from '../../core/membership/membership-rows.js'
 import type { DatabaseFile } from '../../ports/key-value-engine.js'
 import type { BoltEntry } from '../bolt/bolt-file.js'
 import { type BucketSource, planDatabase } from '../bolt/database-writer.js'
@@ -21,10 +22,15 @@ export async function createDatabaseFile(
       await new Promise<void>((resolve) => defer(resolve))
     }
   }
+  async function* clusterRows(): AsyncGenerator<readonly BoltEntry[]> {
+    for await (const batch of view.entries('cluster'))
+      yield batch.filter(({ key, value }) => !isDowngradeTo34(key, value))
+  }
   const liveBytes = view.segments.reduce((sum, { segment }) => sum + segment.liveBytes, 0)
   // The plan needs the values of a bucket that is small enough to be inline.
   const canPlanBySizes = liveBytes > INLINE_BYTES_MAX
   const sources = BUCKETS.map((name): BucketSource => {
+    if (name === 'cluster') return { name, rows: clusterRows }
     const source = { name, rows: () => view.entries(name, { isTransient: true }) }
     return name === 'key' && canPlanBySizes ? { ...source, sizes } : source
   })

@@ -17,6 +17,7 @@ import { nodeDisk } from '../../../src/platform/fs/disk.js'
 import type { RecoveryError } from '../../../src/server/recovery/recovery-error.js'
 import { run, savedDatabase } from '../../cmd/etcdutl/offline.js'
 import { countUp, DirectoryUnderTest, valuesOf } from '../directory-under-test.js'
+import { purgeWalOf } from './purge-wal.js'
 
 const RECURSIVE = { recursive: true }
 
@@ -94,9 +95,7 @@ test('a shutdown waits for a snapshot file that is being saved', async () => {
 
 test('a temporarily missing segment causes no data loss', async () => {
   const data = await filled()
-  // The WAL of an export begins at the newest snapshot, as a purged WAL does.
-  await run('export', data.dataDir, '--to', join(data.root, 'exported'))
-  replace(data.path('wal'), join(data.root, 'exported/member/wal'))
+  await purgeWalOf(data.dataDir)
   const [segment, away] = [data.path('leveldb/segments/00000002.seg'), join(data.root, 'away')]
   renameSync(segment, away)
   const before = fingerprint(data)

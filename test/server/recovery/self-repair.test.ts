@@ -22,6 +22,7 @@ import { BackendView } from '../../../src/store/backend/backend-view.js'
 import { engineKey, WHOLE_RANGE } from '../../../src/store/backend/buckets.js'
 import { run } from '../../cmd/etcdutl/offline.js'
 import { call, contentsOf, Members } from '../../crash/corruption/members.js'
+import { purgeWalOf } from './purge-wal.js'
 
 vi.setConfig({ testTimeout: 120_000 })
 
@@ -93,12 +94,7 @@ const corruptWal = (name: string) => {
   flip(path)
 }
 
-/** The WAL of an export begins at the newest snapshot, as a purged WAL does. */
-async function purgeWal(name: string): Promise<void> {
-  await run('export', members.dataDir(name), '--to', join(root, 'exported'))
-  rmSync(pathOf(name, 'wal'), RECURSIVE)
-  cpSync(join(root, 'exported/member/wal'), pathOf(name, 'wal'), RECURSIVE)
-}
+const purgeWal = (name: string): Promise<void> => purgeWalOf(members.dataDir(name))
 
 /** Reads all rows from their files. The member stops before it responds. */
 async function findCorruption(member: Etcd): Promise<void> {

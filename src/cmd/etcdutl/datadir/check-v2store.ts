@@ -1,11 +1,10 @@
 import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
 import { clusterRequestOf } from '../../../core/v2store/apply-request.js'
-import { V2Store } from '../../../core/v2store/store.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
 import { openEntry } from '../../../wire/raft-envelope.js'
 import type { Entry } from '../../../wire/raftpb.js'
-import { readMemberLog } from './member-files.js'
+import { type ReadLog, readMemberLog, v2StoreOf } from './member-files.js'
 
 const IN_STORE = 'detected custom content in v2store'
 const IN_LOG = 'detected custom v2 content in WAL records'
@@ -28,15 +27,12 @@ export function checkV2Content(paths: {
     throw goFailure('open', paths.walDir, { code: 'ENOENT' })
   }
   if (!nodeDisk.list(paths.walDir).some((name) => name.endsWith('.wal'))) return
-  const { snapshot, entries } = readMemberLog(paths)
-  const tree = new V2Store()
-  if (snapshot !== undefined) {
-    const recovered = tree.recover(snapshot.data)
-    if (recovered.kind === 'unreadable') {
-      throw new CommandFailure(`failed to recover v2store from snapshot: ${recovered.reason}`)
-    }
-  }
-  const isInStore = !tree.holdsOnlyClusterData
+  assertNoV2Content(readMemberLog(paths))
+}
+
+/** Like `checkV2Content`, for a snapshot and entries in memory. */
+export function assertNoV2Content({ snapshot, entries }: ReadLog): void {
+  const isInStore = !v2StoreOf(snapshot).holdsOnlyClusterData
   const isInLog = entries.some(isCustom)
   if (isInStore && isInLog) throw new CommandFailure(IN_BOTH)
   if (isInStore) throw new CommandFailure(IN_STORE)

@@ -8,6 +8,8 @@ import {
   parseVersion,
   type Version,
 } from '../../../core/membership/cluster-version.js'
+import { isDowngradeTo34 } from '../../../core/membership/membership-rows.js'
+import { readBackendPosition } from '../../../member/compose/backend-position.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
 import { WalMetadata } from '../../../wire/disk-messages.js'
@@ -23,12 +25,12 @@ import { storageVersionChange } from '../backend/storage-version.js'
 import {
   type BucketChange,
   changedBuckets,
-  counterOf,
   type StoredRows,
   textRow,
   valueAt,
 } from '../backend/stored-rows.js'
-import { checkV2Content } from './check-v2store.js'
+import { assertNoV2Content } from './check-v2store.js'
+import { compactLog } from './compact-log.js'
 import { LoweredLog } from './lower-version.js'
 import { assertStoreFits, provenState, readMemberLog } from './member-files.js'
 import { assertOutputNamed, removeIncomplete } from './new-directory.js'
@@ -65,7 +67,10 @@ async function changesFor(
   const stored = await valueAt(store, 'cluster', 'clusterVersion')
   const cluster = stored === undefined ? undefined : parseVersion(new TextDecoder().decode(stored))
   if (cluster !== undefined && compareVersions(cluster, own) <= 0) {
-    return new Map([['meta', storageVersionChange(cluster)]])
+    return new Map<string, BucketChange>([
+      ['cluster', { keeps: (key, value) => !isDowngradeTo34(key, value) }],
+      ['meta', storageVersionChange(cluster)],
+    ])
   }
   const puts = [textRow('clusterVersion', formatVersion(own))]
   return new Map<string, BucketChange>([
@@ -76,7 +81,7 @@ async function changesFor(
 
 /**
  * Converts a data directory of this project to etcd's format. The result is the same member of the
- * same cluster, with its WAL, keys, revisions, leases, users and v2 keys. The source is not
+ * same cluster, with its vote, keys, revisions, leases, users and v2 keys. The source is not
  * modified. The member must be stopped, and only one of the two directories may be used afterwards.
  */
 export async function exportDirectory(options: ExportOptions, log: Log): Promise<Exported> {
@@ -90,22 +95,24 @@ export async function exportDirectory(options: ExportOptions, log: Log): Promise
   assertFree(to)
   assertFree(options.toWalDir)
   const snapDir = snapPath(dataDir)
-  if (version === '3.6' || version === '3.7') checkV2Content({ snapDir, walDir, log })
   const store = await openLevelDbBackend(dataDir, log, walDir)
   try {
-    const read = readMemberLog({ snapDir, walDir, log })
-    const applied = counterOf(await valueAt(store, 'meta', 'consistent_index'))
-    assertStoreFits(read, applied)
+    const whole = readMemberLog({ snapDir, walDir, log })
+    const position = await readBackendPosition((bucket) => store.rows(bucket))
+    assertStoreFits(whole, position.index)
+    const read = compactLog(whole, position)
+    if (version === '3.6' || version === '3.7') assertNoV2Content(read)
     const own = parseVersion(`${version}.0`)
     invariant(own !== undefined, 'every supported target version can be parsed')
     const changes = await changesFor(store, own)
     const lowered = new LoweredLog(own)
+    const entries = read.entries.map((entry) => lowered.entry(entry))
     const { snapshot } = read
     const paths = { dataDir: to, walDir: options.toWalDir, log }
     await writeDataDirectory(paths, changedBuckets(store, changes), () => ({
       metadata: read.metadata,
-      hardState: provenState(read, applied),
-      entries: read.entries.map((entry) => lowered.entry(entry)),
+      hardState: provenState(read, position.index),
+      entries,
       snapshot: snapshot === undefined ? undefined : lowered.snapshot(snapshot),
     }))
     const { revision, rows } = await statusOf(store)

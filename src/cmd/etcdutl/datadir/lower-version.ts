@@ -1,4 +1,5 @@
 import { CLUSTER_VERSION_PATH, memberAttributesPath } from '../../../base/v2/paths.js'
+import { CommandFailure } from '../../../cli/command-failure.js'
 import { encodeAttributes } from '../../../core/membership/cluster-member.js'
 import {
   compareVersions,
@@ -48,6 +49,7 @@ export class LoweredLog {
     return lowered === text ? snapshot : { ...snapshot, data: new TextEncoder().encode(lowered) }
   }
 
+  /** Throws if the entry has no equivalent in that version. */
   entry(entry: Entry): Entry {
     if (entry.type !== 'EntryNormal' || entry.data.length === 0) return entry
     const data = this.#contentFor(openEntry(entry.data))
@@ -84,6 +86,17 @@ export class LoweredLog {
       case 'downgradeInfoSet':
         // etcd does not start during a downgrade to a version other than its own.
         return takesV3 && !this.#isLater(opened.request.ver) ? undefined : new Uint8Array(0)
+      case 'authStatus':
+        return takesV3 ? undefined : new Uint8Array(0)
+      case 'authUserAdd':
+      case 'authUserChangePassword':
+        if (takesV3 || opened.request.hashedPassword === '') return undefined
+        throw new CommandFailure(
+          'the WAL has a password change that the backend has not applied, and etcd 3.4 would ' +
+            'set an empty password: if no member runs etcd yet, start all members again, stop ' +
+            'them gracefully once they are healthy, and repeat every export; otherwise replace ' +
+            'this member with an empty one',
+        )
       default:
         return undefined
     }

@@ -1,6 +1,7 @@
 import { dirname } from 'node:path'
 import { logIndex, ZERO_INDEX } from '../../../base/ids.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
+import { V2Store } from '../../../core/v2store/store.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
 import { replaceOr, rescue } from '../../../server/recovery/advice.js'
@@ -12,7 +13,7 @@ import { WalMetadata } from '../../../wire/disk-messages.js'
 import type { Entry, HardState, Snapshot } from '../../../wire/raftpb.js'
 
 /** The content of a member's WAL from its newest snapshot on. */
-interface ReadLog {
+export interface ReadLog {
   readonly metadata: Uint8Array
   readonly hardState: HardState
   readonly entries: readonly Entry[]
@@ -52,6 +53,14 @@ export function readMemberLog(paths: {
     entries,
     snapshot: snapshot && wholeSnapshot(snapshot),
   }
+}
+
+/** The v2 store of a snapshot; empty without one. Throws if it is unreadable. */
+export function v2StoreOf(snapshot: Snapshot | undefined): V2Store {
+  const tree = new V2Store()
+  const recovered = snapshot?.data.length ? tree.recover(snapshot.data) : undefined
+  if (recovered?.kind !== 'unreadable') return tree
+  throw new CommandFailure(`failed to recover v2store from snapshot: ${recovered.reason}`)
 }
 
 /**
