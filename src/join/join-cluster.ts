@@ -30,7 +30,7 @@ export interface ClusterCalls {
   view(): Promise<RunningCluster>
   /** The member list from the peer URLs, which need no credentials. Undefined if none responds. */
   viewOfPeers(peerUrls: readonly string[]): Promise<RunningCluster | undefined>
-  /** Whether a process responds as this member. */
+  /** Whether a process responds as this member, to this process or to the cluster. */
   isAlive(member: ClusterMember): Promise<boolean>
   /** Why the cluster is incompatible with this member; undefined if it is compatible. */
   incompatibility(others: readonly ClusterMember[]): Promise<string | undefined>

@@ -2,6 +2,7 @@
 import type { ClusterId } from '../base/ids.js'
 import type { ClientTls } from '../client/transport/tls.js'
 import type { ClusterMember } from '../core/membership/cluster-member.js'
+import type { SilenceReport } from '../core/membership/dead-members.js'
 import type { CalledMethod } from '../net/grpc/client-channel.js'
 import type { RemoteCluster, UrlFailure } from '../net/peer/calls/cluster-discovery.js'
 
@@ -30,6 +31,17 @@ export interface JoinPorts {
   ) => Promise<RemoteCluster | undefined>
   /** The bootstrap status at a peer URL; undefined if there is none or the request fails. */
   readonly fetchStatus: (url: string, timeoutMs: number) => Promise<string | undefined>
+  /** A member's contact with its peers. `silent`: no response. `unable`: it runs etcd. */
+  readonly fetchSilences: (
+    urls: readonly string[],
+    timeoutMs: number,
+  ) => Promise<SilenceReport | 'silent' | 'unable'>
+  /** `/metrics` at a client URL; undefined if the request fails. */
+  readonly fetchMetrics: (
+    url: string,
+    tls: ClientTls | undefined,
+    timeoutMs: number,
+  ) => Promise<string | undefined>
   readonly connect: (
     endpoint: string,
     tls: ClientTls | undefined,

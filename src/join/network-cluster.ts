@@ -1,6 +1,6 @@
 /** Implements the calls of a joining member over the network, with etcd's standard RPCs. */
 import { errors } from '../base/errors.js'
-import { type ClusterId, idToHex, type MemberId } from '../base/ids.js'
+import { idToHex, type MemberId } from '../base/ids.js'
 import { ClientError } from '../client/client-error.js'
 import { METHODS } from '../client/methods.js'
 import type { ClientTls } from '../client/transport/tls.js'
@@ -10,6 +10,7 @@ import type { Member, ResponseHeader } from '../wire/rpc.js'
 import type { ClusterCalls, MemberSlot, RunningCluster } from './join-cluster.js'
 import { type CredentialKind, failureOfCall, JoinFailure } from './join-failure.js'
 import type { JoinClient, JoinLogin, JoinPorts } from './join-ports.js'
+import type { MemberContact } from './member-contact.js'
 
 /** Timeout of a query to one member, ms. */
 const QUERY_TIMEOUT_MS = 4000
@@ -32,6 +33,7 @@ export interface NetworkClusterOptions {
   /** The TLS options for a client endpoint; undefined = plaintext. */
   readonly tlsOf: (endpoint: string) => ClientTls | undefined
   readonly ports: Pick<JoinPorts, 'connect' | 'fetchMembers'>
+  readonly contact: Pick<MemberContact, 'isInContact'>
   /** Whether the cluster version of these members is compatible with this one. */
   readonly mayJoin: (others: readonly ClusterMember[]) => Promise<boolean>
 }
@@ -61,7 +63,7 @@ export class NetworkCluster implements ClusterCalls {
   readonly #clients = new Map<string, JoinClient>()
   /** Endpoints that responded to the last query. */
   #responding: readonly string[] = []
-  #clusterId: ClusterId | undefined
+  #lastView: RunningCluster | undefined
 
   constructor(options: NetworkClusterOptions) {
     this.#options = options
@@ -90,8 +92,8 @@ export class NetworkCluster implements ClusterCalls {
       throw new JoinFailure('refuse', `--join leads to two clusters: ${one}, ${other}`)
     }
     this.#responding = seen.map(({ endpoint }) => endpoint)
-    this.#clusterId = first.clusterId
-    return seen.find(({ hasQuorum }) => hasQuorum) ?? first
+    this.#lastView = seen.find(({ hasQuorum }) => hasQuorum) ?? first
+    return this.#lastView
   }
 
   async viewOfPeers(peerUrls: readonly string[]): Promise<RunningCluster | undefined> {
@@ -100,11 +102,16 @@ export class NetworkCluster implements ClusterCalls {
     return members && { clusterId: remote.clusterId, members, hasQuorum: true }
   }
 
-  async isAlive({ id, peerUrls, clientUrls }: ClusterMember): Promise<boolean> {
+  async isAlive(member: ClusterMember): Promise<boolean> {
+    if (await this.#responds(member)) return true
+    return this.#options.contact.isInContact(member.id, this.#lastView?.members ?? [])
+  }
+
+  async #responds({ id, peerUrls, clientUrls }: ClusterMember): Promise<boolean> {
     // This process may already listen on these URLs, but it does not respond as a member yet.
     const found = await this.viewOfPeers(peerUrls)
     if (found !== undefined)
-      return this.#clusterId === undefined || found.clusterId === this.#clusterId
+      return this.#lastView === undefined || found.clusterId === this.#lastView.clusterId
     const elsewhere = clientUrls.filter((url) => !this.#options.ownClientUrls.includes(url))
     const ids = await Promise.all(elsewhere.map((url) => this.#idAt(url)))
     return ids.includes(id)

@@ -27,6 +27,7 @@ import {
   writeBootstrapMarker,
   writeJoinMarker,
 } from './marker-files.js'
+import { MemberContact } from './member-contact.js'
 import { NetworkCluster, type NetworkClusterOptions } from './network-cluster.js'
 import type { PeerCaller } from './peer-callers.js'
 
@@ -140,6 +141,7 @@ function clusterOf(start: JoinContext): NetworkCluster {
     tlsOf: (endpoint) => clientTlsFor(endpoint, config),
     ...credentialsOf(join, config.name),
     ports,
+    contact: new MemberContact(config, ports),
     ownClientUrls: urlTexts(config.advertiseClientUrls),
     mayJoin: async (others) => {
       rejectLoopbackPeerUrls(config.initialAdvertisePeerUrls, others)

@@ -28,6 +28,7 @@ test.each([
     peerUrlOf: (address) => address,
     tlsOf: () => undefined,
     ports: networkJoinPorts({ dialTimeoutMs: 2000, timeoutMs: 2000 }, async () => true),
+    contact: { isInContact: async () => false },
     mayJoin: async () => true,
   })
   onTestFinished(async () => {

@@ -6,6 +6,9 @@ import { urlTexts } from '../../config/urls/server-url.js'
 import { type ClusterMember, parseMembers } from '../../core/membership/cluster-member.js'
 import { quorumOf } from '../../core/membership/reconfiguration.js'
 import { isAfter } from '../../core/raft/rollback.js'
+import type { JoinPorts } from '../../join/join-ports.js'
+import { MemberContact, redialMs } from '../../join/member-contact.js'
+import type { PeerCaller } from '../../join/peer-callers.js'
 import { isWalApart } from '../../join/removed-member-data.js'
 import { type CallOptions, fetchMembers } from '../../net/peer/calls/cluster-discovery.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
@@ -16,6 +19,10 @@ import { forcedRemovalOf } from './forced-removals.js'
 
 /** Timeout for each peer URL, ms. The members are queried concurrently, and some may be lost. */
 const QUERY_TIMEOUT_MS = 2000
+/** The same once a member is known to run, so that a busy quorum does not count as lost. */
+const RETRY_TIMEOUT_MS = 10_000
+/** Members redial ten times per second. */
+const DIAL_POLL_MS = 250
 
 /** The response of a running member of this cluster. */
 interface PeerView {
@@ -28,8 +35,9 @@ async function queryPeers(
   { clusterId }: IntactWal,
   peers: readonly ClusterMember[],
   calls: CallOptions,
+  timeoutMs = QUERY_TIMEOUT_MS,
 ): Promise<readonly PeerView[]> {
-  const options = { ...calls, timeoutMs: QUERY_TIMEOUT_MS }
+  const options = { ...calls, timeoutMs }
   const responses = await Promise.all(peers.map(({ peerUrls }) => fetchMembers(peerUrls, options)))
   return responses.flatMap((response) => {
     if (response?.clusterId !== clusterId) return []
@@ -38,36 +46,64 @@ async function queryPeers(
   })
 }
 
+/** The responding voters, if they are a quorum, and the members that do not respond. */
+function runningQuorum(
+  views: readonly PeerView[],
+): Readonly<Record<'running' | 'silent', readonly ClusterMember[]>> | undefined {
+  const isRunning = ({ peerUrls }: ClusterMember): boolean =>
+    views.some(({ url }) => peerUrls.includes(url))
+  for (const { members } of views) {
+    const voters = members.filter(({ isLearner }) => !isLearner)
+    const running = voters.filter(isRunning)
+    if (running.length >= quorumOf(voters.length))
+      return { running, silent: members.filter((one) => !isRunning(one)) }
+  }
+  return undefined
+}
+
+interface TakeoverContext extends Pick<JoinPorts, 'sleep' | 'monotonicMs'> {
+  readonly config: ServerConfig
+  readonly calls: CallOptions
+  readonly peerCallers: () => readonly PeerCaller[]
+}
+
 /**
  * Throws if a quorum of the old cluster is running and would contact this process, which would
- * report them as removed. A copy at another address cannot disturb them.
+ * report them as removed. A copy that they do not dial cannot disturb them, whatever its flags.
  */
 export async function assertNoRunningQuorum(
   wal: IntactWal,
   members: readonly ClusterMember[],
-  config: ServerConfig,
-  calls: CallOptions,
+  { config, calls, peerCallers, ...clock }: TakeoverContext,
 ): Promise<void> {
+  if (members.length < 2) return
+  const isDialed = (): boolean => peerCallers().some(({ clusterId }) => clusterId === wal.clusterId)
+  let quorum = runningQuorum(await queryPeers(wal, members, calls))
+  if (quorum === undefined) await clock.sleep(DIAL_POLL_MS)
+  if (isDialed()) quorum ??= runningQuorum(await queryPeers(wal, members, calls, RETRY_TIMEOUT_MS))
+  const { running = [], silent = [] } = quorum ?? {}
+  if (silent.length === 0) return
+  const { networkJoinPorts } = await import('../../join/network-join.js')
+  const ports = { ...networkJoinPorts(calls, async () => false), ...clock }
+  const deadlineMs = clock.monotonicMs() + redialMs(config)
   const ownUrls = urlTexts(config.initialAdvertisePeerUrls)
-  const isHere = ({ peerUrls }: ClusterMember): boolean =>
-    peerUrls.some((url) => ownUrls.includes(url))
-  if (members.length < 2 || !members.some(isHere)) return
-  const views = await queryPeers(wal, members, calls)
-  const isRunning = ({ peerUrls }: ClusterMember): boolean =>
-    views.some(({ url }) => peerUrls.includes(url))
-  for (const view of views) {
-    // If the address responds, it belongs to the original, and this is a clone with its flags.
-    if (!view.members.some((one) => isHere(one) && !isRunning(one))) continue
-    const voters = view.members.filter(({ isLearner }) => !isLearner)
-    const running = voters.filter(isRunning)
-    if (running.length < quorumOf(voters.length)) continue
-    throw new Error(
-      `--force-new-cluster cannot be used on ${config.dataDir}: a quorum of its cluster is ` +
-        `running (${running.flatMap(({ peerUrls }) => peerUrls).join(', ')}), and may have newer ` +
-        'data. To keep that data, start without the flag; if this directory is an old copy, ' +
-        `${REPLACE_MEMBER_HINT}. To discard that data, stop those members first`,
-    )
+  const own = silent.find(({ peerUrls }) => peerUrls.some((url) => ownUrls.includes(url)))
+  const contact = new MemberContact(config, ports)
+  // They would dial the address of a missing member as soon as DNS or a firewall lets them.
+  let isMissing = own !== undefined
+  while (!isDialed() && clock.monotonicMs() < deadlineMs) {
+    if (own !== undefined) isMissing = !(await contact.isInContact(own.id, running))
+    await clock.sleep(DIAL_POLL_MS)
   }
+  if (!isDialed() && !isMissing) return
+  throw new Error(
+    `--force-new-cluster cannot be used on ${config.dataDir}: a quorum of its cluster is ` +
+      `running (${running.flatMap(({ peerUrls }) => peerUrls).join(', ')}), expects a member at ` +
+      'this address, and may have newer data. To run a separate copy, keep the flag and use ' +
+      'other peer URLs (--listen-peer-urls, --initial-advertise-peer-urls). To return this ' +
+      'member to its cluster, start without the flag; if this directory is an old copy, ' +
+      `${REPLACE_MEMBER_HINT}. To discard the newer data, stop those members first`,
+  )
 }
 
 /**

@@ -6,6 +6,7 @@ import { ZERO_INDEX } from '../../base/ids.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { PasswordThreads } from '../../platform/passwords/password-threads.js'
+import { monotonicMs, sleep } from '../../platform/timers.js'
 import { assertNotRemoved } from '../bootstrap/force-new-cluster.js'
 import { assertNoRunningQuorum } from '../bootstrap/forced-takeover.js'
 import {
@@ -75,7 +76,13 @@ export async function openData(context: StartupContext): Promise<OpenedData> {
     if (config.forceNewCluster) {
       // The backend of a copy may not list any member yet.
       const logged = knownMembership({ wal, backend }).members()
-      await assertNoRunningQuorum(wal, logged, config, callOptions(context))
+      await assertNoRunningQuorum(wal, logged, {
+        config,
+        calls: callOptions(context),
+        peerCallers: context.peerCallers,
+        monotonicMs,
+        sleep: (ms) => context.startup.run(() => sleep(ms)),
+      })
     }
     identity = storedIdentity({ id: wal.id, members }, config)
     const problem = await directoryOwnerProblem(identity, config, callOptions(context))

@@ -1,6 +1,7 @@
 import { clusterId } from '../../../src/base/ids.js'
 import { ClientError } from '../../../src/client/client-error.js'
 import { encodeMembers } from '../../../src/core/membership/cluster-member.js'
+import type { SilenceReport } from '../../../src/core/membership/dead-members.js'
 import type { JoinClient, JoinPorts } from '../../../src/join/join-ports.js'
 import type { RemoteCluster } from '../../../src/net/peer/calls/cluster-discovery.js'
 import type { Cluster } from '../cluster.js'
@@ -93,6 +94,13 @@ export function simulatedJoinPorts(
       )
       return status instanceof ClientError ? undefined : status
     },
+    fetchSilences: async ([url = ''], timeoutMs) => {
+      const report = await request<SilenceReport>(url, timeoutMs, ({ node }, respond) =>
+        respond(node.member?.silenceReport() ?? REFUSED),
+      )
+      return report instanceof ClientError ? 'silent' : report
+    },
+    fetchMetrics: async () => undefined,
     connect,
     mayJoin: async () => true,
     drawClusterId: () => clusterId((BigInt(prng.word()) << 32n) | BigInt(prng.word()) | 1n),
