@@ -55,8 +55,8 @@ export function bootstrapProblem(
   return (
     `${here} as ${idToHex(remote.clusterId)}, and this member would bootstrap ` +
     `${idToHex(membership.clusterId)}: give all members the same --initial-cluster and ` +
-    '--initial-cluster-token, and move away the data directories of those that started with other ' +
-    `values; a new cluster at these addresses needs an --initial-cluster-token of its own`
+    '--initial-cluster-token, and move away the data directories of those that started with ' +
+    `other values; a new cluster at these addresses needs an --initial-cluster-token of its own`
   )
 }
 

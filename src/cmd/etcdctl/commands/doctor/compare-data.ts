@@ -1,5 +1,6 @@
 /** Compares the members' keys by their hashes at one revision. */
 import { errors } from '../../../../base/errors.js'
+import { revision as toRevision } from '../../../../base/ids.js'
 import type { EtcdClient } from '../../../../client/client.js'
 import { METHODS } from '../../../../client/methods.js'
 import { LAG_ENTRIES } from '../../../../diagnosis/check-members.js'
@@ -67,10 +68,10 @@ async function findDifference(
       if (isIdle) return `after the same Raft log entry, the revision is ${byMember(revisions)}`
       continue
     }
-    const revision = Math.min(...revisions)
+    const revision = toRevision(Math.min(...revisions))
     try {
-      // If the newest revision is compacted, members hash it alike only when it is requested as 0.
-      const responses = await callAll(METHODS.hashKV, { revision: isIdle ? 0 : revision })
+      // If the newest revision is compacted, members hash it alike only if the request names none.
+      const responses = await callAll(METHODS.hashKV, isIdle ? {} : { revision })
       if (isIdle && responses.some((one) => revisionOf(one) !== revision)) continue
       const compacted = responses.map(({ compactRevision }): number => compactRevision)
       if (!areEqual(compacted)) continue
