@@ -8,7 +8,7 @@ import { ROOT } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 
 const UNSHARE = ['--mount', ...(process.getuid?.() === 0 ? [] : ['--map-root-user'])]
-/** As under Docker, /data is an anonymous volume, and / is not writable. */
+/** As under Docker, /data is an anonymous volume, and only root can write to /. */
 const SCRIPT = `
   mkdir root; mount -t tmpfs none root; cd root
   for path in usr bin lib lib64 etc dev proc; do
@@ -21,8 +21,9 @@ const SCRIPT = `
   mkdir -p $anonymous data var/lib/etcd; mount --bind $anonymous data
   cp -r "$0/examples/image" image; mkdir image/bin; ln -s launcher image/etcd
   printf '#!/bin/sh\\necho "$PWD $ETCD_DATA_DIR"' >image/bin/etcd; chmod +x image/bin/etcd
+  ln -s launcher image/etcdctl; ln -s etcd image/bin/etcdctl
   eval "$1"
-  mount -o remount,bind,ro "$PWD"; exec chroot . sh -c "$2" 2>&1`
+  mount -o "remount,bind,\${root:-ro}" "$PWD"; exec chroot . sh -c "$2" 2>&1`
 const CONFIGURED = 'entrypoint --config-file /a.yml'
 
 describeWith(['unshare'], "the image's data directory", () => {
@@ -50,6 +51,11 @@ describeWith(['unshare'], "the image's data directory", () => {
     ['data /a; config "data-dir:\\r\\n  a # b\\r"', CONFIGURED, '/'],
     ['data /a; config "data-dir: >-\\n  a"', CONFIGURED, '/'],
     [`data /a.etcd; config '{"name":"a","data-dir":""}'`, CONFIGURED, '/'],
+    [`data /data a; config '{"name":"a #1","data-dir":"/data/a"}'`, CONFIGURED, '/'],
+    ['root=rw', 'etcd --data-dir=', '/'],
+    ['root=rw; volume /var/lib/etcd', 'etcdctl snapshot save a.db; exit', '/'],
+    ['root=rw; volume /var/lib/etcd', 'exec etcdctl snapshot save a.db', '/var/lib/etcd'],
+    ['', 'etcdctl snapshot save a.db; exit', '/var/lib/etcd'],
     ['volume /bitnami; config "name: a"', CONFIGURED, /Add "data-dir: \/bitnami\/etcd\/data"/],
   ])('[%s] %s gives %s', (setup, command, expected) => {
     const cwd = temporaryDirectory('image')
