@@ -28,6 +28,9 @@ type Rules = readonly (Rule | undefined)[]
 /** The start and end offsets of values in the input, as consecutive pairs. */
 type Spans = number[]
 
+/** The fields of a message. The parts of a split message field are merged as they are read. */
+type Values = Map<Rule, Spans | Values>
+
 const LENGTH_DELIMITED = 2
 const VARINT_BYTES_MAX = 10
 const DELIMITED: readonly Rule['scalar'][] = ['bytes', 'string', 'text', 'message']
@@ -59,7 +62,7 @@ export function canonicalEncoder(schema: Schema): (encoded: Uint8Array) => Uint8
   return (encoded) => {
     if (isCanonical(rules, new Reader(encoded), encoded.length)) return encoded
     const rewriter = new Rewriter(encoded)
-    rewriter.prependMessage(rules, [0, encoded.length])
+    rewriter.prependMessage(rewriter.collect(rules, 0, encoded.length))
     return rewriter.result
   }
 }
@@ -115,18 +118,15 @@ class Rewriter {
     return this.#output.subarray(this.#output.length - this.#length)
   }
 
-  /** Merges the `parts` of one message. */
-  prependMessage(rules: Rules, parts: Spans): void {
-    const values = new Map<Rule, Spans>()
-    for (let at = 0; at < parts.length; at += 2)
-      this.#collect(rules, parts[at] ?? 0, parts[at + 1] ?? 0, values)
-    for (const [rule, spans] of [...values].sort(([a], [b]) => b.tag - a.tag)) {
-      if (rule.presence !== 'repeated') this.#prependField(rule, spans)
-      else while (spans.length > 0) this.#prependField(rule, spans.splice(-2))
+  prependMessage(values: Values): void {
+    for (const [rule, value] of [...values].sort(([a], [b]) => b.tag - a.tag)) {
+      if (value instanceof Map || rule.presence !== 'repeated') this.#prependField(rule, value)
+      else while (value.length > 0) this.#prependField(rule, value.splice(-2))
     }
   }
 
-  #collect(rules: Rules, start: number, end: number, values: Map<Rule, Spans>): void {
+  /** Merges the fields between two offsets into `values`. */
+  collect(rules: Rules, start: number, end: number, values: Values = new Map()): Values {
     const reader = this.#reader
     reader.position = start
     while (reader.position < end) {
@@ -135,19 +135,32 @@ class Rewriter {
       const afterTag = reader.position
       if (rule === undefined || !isDelimited(rule)) {
         reader.skip(tag, end)
-        if (rule !== undefined) addValue(values, rule, afterTag, reader.position)
+        if (rule !== undefined) this.#add(values, rule, afterTag, reader.position)
       } else {
-        const length = reader.length(end)
-        addValue(values, rule, reader.position, reader.position + length)
-        reader.position += length
+        const valueEnd = reader.length(end) + reader.position
+        this.#add(values, rule, reader.position, valueEnd)
+        reader.position = valueEnd
       }
     }
+    return values
   }
 
-  #prependField(rule: Rule, spans: Spans): void {
-    const [start = 0, end = 0] = spans
+  /** A later scalar replaces an earlier one, and a member of a oneof replaces the other members. */
+  #add(values: Values, rule: Rule, start: number, end: number): void {
+    const earlier = values.get(rule)
+    if (earlier === undefined && rule.oneof !== undefined)
+      for (const other of values.keys()) if (other.oneof === rule.oneof) values.delete(other)
+    const isRepeated = rule.presence === 'repeated'
+    if (isRepeated && Array.isArray(earlier)) earlier.push(start, end)
+    else if (isRepeated || rule.nested === undefined) values.set(rule, [start, end])
+    else values.set(rule, this.collect(rule.nested, start, end, earlier as Values | undefined))
+  }
+
+  #prependField(rule: Rule, value: Spans | Values): void {
+    const [start = 0, end = 0] = value instanceof Map ? [] : value
     const lengthBefore = this.#length
-    if (rule.nested !== undefined) this.prependMessage(rule.nested, spans)
+    if (value instanceof Map) this.prependMessage(value)
+    else if (rule.nested !== undefined) this.prependMessage(this.collect(rule.nested, start, end))
     else if (isDelimited(rule)) this.#prepend(this.#reader.bytesIn.subarray(start, end))
     const number = isDelimited(rule)
       ? BigInt(this.#length - lengthBefore)
@@ -177,16 +190,4 @@ class Rewriter {
     this.#output.set(bytes, this.#output.length - length)
     this.#length = length
   }
-}
-
-/** A later scalar replaces an earlier one, and a member of a oneof replaces the other members. */
-function addValue(values: Map<Rule, Spans>, rule: Rule, start: number, end: number): void {
-  const earlier = values.get(rule)
-  if (earlier !== undefined && (rule.nested !== undefined || rule.presence === 'repeated')) {
-    earlier.push(start, end)
-    return
-  }
-  if (rule.oneof !== undefined)
-    for (const other of values.keys()) if (other.oneof === rule.oneof) values.delete(other)
-  values.set(rule, [start, end])
 }
