@@ -15,6 +15,7 @@ import { CHUNK_KVS_MAX, ChunkReader } from './chunk-reader.js'
 import { lengthOf } from './chunked-message.js'
 import { fieldPrefix, rangeInParts } from './large-range.js'
 import { collectRange } from './range-collector.js'
+import { ValueSlot } from './value-slot.js'
 
 type Call = StreamCall<Encodable<typeof rpc.RangeStreamResponse>>
 
@@ -149,7 +150,13 @@ function sendInKeyOrder(
 ): void {
   const { member, responseBudget } = context
   const permissions = permissionSnapshot(member)
-  const reader = new ChunkReader(cursor, responseBudget, clientOf(context, call))
+  const client = clientOf(context, call)
+  const reader = new ChunkReader(cursor, responseBudget, client)
+  const slot = new ValueSlot(responseBudget)
+  const close = (): void => {
+    cursor.close()
+    slot.release()
+  }
   let returned = 0
   /** Key-values that may be the last ones, and then belong in the last message. */
   let unsent: readonly Uint8Array[] = []
@@ -157,16 +164,17 @@ function sendInKeyOrder(
   const next = (): void => {
     if (isReading) return
     isReading = true
-    reader.next(onChunk, returned === 0 ? threshold('range/first-kvs', FIRST_KVS) : CHUNK_KVS_MAX)
+    const kvsMax = returned === 0 ? threshold('range/first-kvs', FIRST_KVS) : CHUNK_KVS_MAX
+    slot.acquire(client, () => reader.next(onChunk, kvsMax))
   }
   const onChunk = (chunk: RangeChunk | RpcFailure): void => {
     isReading = false
     if ('status' in chunk || call.isCancelled || permissions.haveChanged()) {
-      cursor.close()
+      close()
       call.fail('status' in chunk ? chunk : failureOf('AUTH_OLD_REVISION'))
       return
     }
-    responseBudget.sendSlots.onProgress()
+    responseBudget.onProgress()
     returned += chunk.kvs.length
     const parts = [unsent, chunk.kvs].filter((kvs) => kvs.length > 0)
     unsent = chunk.isFull ? [] : (parts.pop() ?? [])
@@ -176,16 +184,24 @@ function sendInKeyOrder(
     if (parts.length > 0) cursor.hold.release()
     if (chunk.isEnd) end()
     else if (canSendMore) next()
-    else call.onDrain(next)
+    else {
+      slot.maybeKeep(call)
+      call.onDrain(next)
+    }
   }
   const end = (): void => {
     cursor.close()
     const { count } = cursor
     const header = member.header(revision(cursor.revision))
     const more = !request.countOnly && count > returned
-    call.send({ rangeResponse: { header, kvs: asKeyValues(unsent), more, count } })
-    call.end()
+    const finish = (): void => {
+      slot.release()
+      call.end()
+    }
+    const rangeResponse = { header, kvs: asKeyValues(unsent), more, count }
+    if (!call.send({ rangeResponse }) && slot.maybeKeep(call)) call.onDrain(finish)
+    else finish()
   }
-  call.onCancel(() => cursor.close())
+  call.onCancel(close)
   next()
 }

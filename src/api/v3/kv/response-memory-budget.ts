@@ -16,6 +16,8 @@ const BYTES_PER_CHUNK_SLOT = 1024 * 1024
 /** A response that is being sent holds a full send queue and one chunk at most. */
 const BYTES_PER_SEND_SLOT = 512 * 1024
 const SEND_SLOTS_MIN = 32
+/** Values of the default maximum size then fill half of the budget. */
+const BYTES_PER_VALUE_SLOT = 3 * 1024 * 1024
 
 /** The event loop and the monotonic clock. Default: those of the process. */
 interface ResponseTiming {
@@ -32,6 +34,8 @@ export class ResponseMemoryBudget {
   readonly scheduler: ResponseScheduler
   readonly chunkSlots: ChunkSlots
   readonly sendSlots: SendSlots
+  /** See `ValueSlot`. */
+  readonly valueSlots: SendSlots
   readonly #memory: MemoryBudget
   #bytes = 0
   /** Number of responses that are read from the MVCC store while they are sent. */
@@ -52,6 +56,14 @@ export class ResponseMemoryBudget {
     const sendCount = Math.max(SEND_SLOTS_MIN, Math.floor(memory.bytesMax / BYTES_PER_SEND_SLOT))
     const onRejected = (): void => memory.recordRejection('output')
     this.sendSlots = new SendSlots(threshold('range/send-slots', sendCount), onRejected, loop)
+    const valueCount = Math.ceil(memory.bytesMax / BYTES_PER_VALUE_SLOT)
+    this.valueSlots = new SendSlots(valueCount, () => undefined, loop)
+  }
+
+  /** Records that the client of a RangeStream has read. */
+  onProgress(): void {
+    this.sendSlots.onProgress()
+    this.valueSlots.onProgress()
   }
 
   /** Returns false, and counts a rejection, if unread responses have exhausted their share. */

@@ -9,7 +9,9 @@ import { ResponseMemoryBudget } from '../../../../src/api/v3/kv/response-memory-
 import type { ServiceContext } from '../../../../src/api/v3/method.js'
 import { bytesFromLatin1 } from '../../../../src/base/bytes/latin1.js'
 import { revision } from '../../../../src/base/ids.js'
+import { MemoryBudget } from '../../../../src/base/scheduling/memory-budget.js'
 import type { MvccStore } from '../../../../src/core/mvcc/mvcc-store.js'
+import { eventLoopScheduler } from '../../../../src/platform/system.js'
 import { RangeRequest, RangeStreamResponse } from '../../../../src/wire/rpc.js'
 import { closed, openFixture, put, remove } from '../../../store/backend/store-fixture.js'
 import { worksUntil } from '../local-member.js'
@@ -24,6 +26,7 @@ class SlowCall {
   readonly parts: RangeStreamResponse[] = []
   ending = ''
   isCancelled = false
+  queuedBytes = 0
   #onDrain: (() => void) | undefined
 
   send(response: Parameters<typeof RangeStreamResponse.encode>[0]): boolean {
@@ -32,6 +35,7 @@ class SlowCall {
   sendEncoded(encoded: readonly Uint8Array[]): boolean {
     const part = RangeStreamResponse.decode(Buffer.concat(encoded))
     this.parts.push(part)
+    this.queuedBytes += Buffer.concat(encoded).length
     for (const { key } of part.rangeResponse?.kvs ?? []) this.keys.push(Buffer.from(key).toString())
     return false
   }
@@ -52,6 +56,7 @@ class SlowCall {
   async read(): Promise<void> {
     const resume = this.#onDrain
     this.#onDrain = undefined
+    if (resume !== undefined) this.queuedBytes = 0
     resume?.()
     await worksUntil('the stream waits', () => this.#onDrain !== undefined || this.ending !== '')
   }
@@ -68,17 +73,18 @@ async function filled(valueAt: (at: number) => string = () => 'value', count = K
   return fixture
 }
 
-async function begin(
+function open(
   { store }: { store: MvccStore },
   more: Parameters<typeof RangeRequest.create>[0] = {},
-): Promise<SlowCall> {
+  responseBudget = new ResponseMemoryBudget(1e7),
+): SlowCall {
   const auth = { isEnabled: false, revision: 1 }
   const member = { store, auth, isServing: true, leaderId: 1n, isLearner: false, header: headerAt }
   const context = {
     member,
     access: OPEN_ACCESS,
     clientRequests: new ClientVersionCounts(),
-    responseBudget: new ResponseMemoryBudget(1e7),
+    responseBudget,
   } as unknown as ServiceContext
   const call = new SlowCall()
   const range = { key: bytesFromLatin1('key'), rangeEnd: bytesFromLatin1('kez') }
@@ -86,6 +92,11 @@ async function begin(
     handle: (request: RangeRequest, call: unknown) => void
   }
   handle(RangeRequest.create({ ...range, serializable: true, ...more }), call)
+  return call
+}
+
+async function begin(...given: Parameters<typeof open>): Promise<SlowCall> {
+  const call = open(...given)
   await call.read()
   return call
 }
@@ -184,4 +195,27 @@ test('sort orders other than ascending by key are rejected', async () => {
     const refused = await begin(fixture, more)
     expect(refused.ending).toBe('RangeStream does not support custom sort orders')
   }
+})
+
+test.each([
+  'reads',
+  'stalls',
+])('a stream waits while a large value fills the value slots, until its client %s', async (does) => {
+  const fixture = await filled(() => 'v'.repeat(600_000), 1)
+  const timers = new Set<() => void>()
+  const later = (_ms: number, work: () => void) => {
+    timers.add(work)
+    return () => void timers.delete(work)
+  }
+  const loop = { ...eventLoopScheduler, later }
+  const budget = new ResponseMemoryBudget(1e7, new MemoryBudget(3e6), { loop })
+  const first = await begin(fixture, {}, budget)
+  const second = open(fixture, {}, budget)
+  // A later stream with another budget overtakes it.
+  await (await begin(fixture)).readAll()
+  expect([first.keys.length, second.keys.length]).toEqual([1, 0])
+  if (does === 'reads') await first.readAll()
+  else for (const work of [...timers]) work()
+  await second.readAll()
+  expect([second.keys.length, second.ending]).toEqual([1, 'ended'])
 })
