@@ -220,12 +220,22 @@ function composeHub(
     entropy: ports.entropy,
     progressIntervalMs: settings.progressIntervalMs,
     fragmentBytes: settings.fragmentBytes,
-    onWork: () => scheduler.soon(syncWatchers),
+    onWork: () => syncSoon(),
     ...(ports.observer && { times: { clock, observer: ports.observer } }),
   })
   isComposed = true
   const sync = (): void => {
-    if (current().isServing && hub.syncSome(clock.monotonicMs())) scheduler.soon(syncWatchers)
+    if (current().isServing && hub.syncSome(clock.monotonicMs())) syncSoon()
+  }
+  let isSyncDue = false
+  /** Otherwise each tick during a long catch-up would add a pass to every event-loop iteration. */
+  const syncSoon = (): void => {
+    if (isSyncDue) return
+    isSyncDue = true
+    scheduler.soon(() => {
+      isSyncDue = false
+      syncWatchers()
+    })
   }
   // One pass serves both the watchers whose streams were blocked and the unsynced watchers.
   const line = new FailpointQueue()

@@ -1,35 +1,25 @@
-import type { IntervalMap } from '../../core/mvcc/interval-map.js'
 import { lowerBound } from '../../core/mvcc/key-index/key-tree.js'
 import type { StoreEvents } from '../../core/mvcc/store-event.js'
 import type { Watcher, WatcherStream } from './watcher.js'
 
 /**
- * The synced watchers whose range has a key that these events change. A bulk deletion costs one
- * binary search for each watcher, instead of one lookup for each key.
+ * The synced watchers whose range has a key that these events change. It takes binary searches for
+ * each watcher, because a lookup for each key would cost watchers times keys.
  */
-export function affectedWatchers(
-  events: StoreEvents,
-  synced: IntervalMap<Watcher>,
-  streams: Iterable<WatcherStream>,
-): Set<Watcher> {
-  const affected = new Set<Watcher>()
-  const add = (watcher: Watcher): void => void affected.add(watcher)
+export function affectedWatchers(events: StoreEvents, streams: Iterable<WatcherStream>): Watcher[] {
+  const singleKeys: string[] = []
+  const lists: (readonly string[])[] = [singleKeys]
   for (const part of events.parts ?? events) {
-    if (!('keys' in part)) {
-      synced.forEachMatch(part.key, add)
-      continue
-    }
-    for (const stream of streams) {
-      for (const watcher of stream.watchers()) {
-        if (watcher.state === 'synced' && coversAny(watcher, part.keys)) add(watcher)
-      }
-    }
+    if ('keys' in part) lists.push(part.keys)
+    else singleKeys.push(part.key)
   }
-  return affected
+  singleKeys.sort()
+  const isAffected = (watcher: Watcher): boolean =>
+    watcher.state === 'synced' && lists.some((keys) => coversAny(watcher, keys))
+  return [...streams].flatMap((stream) => [...stream.watchers()].filter(isAffected))
 }
 
-function coversAny({ key, end }: Watcher, sortedKeys: readonly string[]): boolean {
-  const first = sortedKeys[lowerBound(sortedKeys, key)]
-  if (first === undefined) return false
-  return end === '' ? first === key : end === '\0' || first < end
+function coversAny(watcher: Watcher, sortedKeys: readonly string[]): boolean {
+  const first = sortedKeys[lowerBound(sortedKeys, watcher.key)]
+  return first !== undefined && watcher.covers(first)
 }

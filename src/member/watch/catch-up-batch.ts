@@ -1,13 +1,20 @@
+import { threshold } from '../../base/fault-injection/buggify.js'
 import { invariant } from '../../base/invariant.js'
 import { IntervalMap } from '../../core/mvcc/interval-map.js'
+import { RevisionTail } from './revision-tail.js'
 import type { EventField, SharedEvent } from './shared-event.js'
 import { BATCH_EVENTS_MAX } from './watch-limits.js'
 import type { Watcher } from './watcher.js'
 
+/** With more groups, the rest of a revision that overfills the batch is listed only once. */
+const FEW_GROUPS = 8
+/** A revision of this size fills a stream's send queue by itself. */
+const LARGE_REVISION_BYTES = 256 * 1024
+
 /** Unsynced watchers with the same position, range and settings. They share one response body. */
 class CatchUpGroup {
   readonly watchers: Watcher[]
-  /** Events as fields of a response, in order. */
+  /** Events as fields of a response, in order, without those of the batch's tail. */
   readonly fields: EventField[] = []
   /** The watchers' next revision when the batch began. */
   readonly from: number
@@ -27,6 +34,8 @@ interface CatchUpBatchOptions {
   readonly revisionsMax: number
   /** Maximum total size of the events, each counted once. A single revision may exceed it. */
   readonly bytesMax: number
+  /** Maximum size of one revision's events; see `isOversized`. */
+  readonly revisionBytesMax: number
   readonly fieldOf: (shared: SharedEvent, wantsPrevious: boolean) => EventField
 }
 
@@ -42,7 +51,12 @@ export class CatchUpBatch {
   readonly #interests = new IntervalMap<CatchUpGroup>()
   /** The groups that want prev_kv. */
   readonly #previousInterests = new IntervalMap<CatchUpGroup>()
+  readonly #fieldsMax = threshold('watch/batch-events', BATCH_EVENTS_MAX)
+  readonly #largeBytes = threshold('watch/large-revision-bytes', LARGE_REVISION_BYTES)
+  readonly tail = new RevisionTail()
+  hasLargeRevision = false
   #hasFullGroup = false
+  #revisionBytes = 0
   #bytes = 0
   #fieldCount = 0
   #lastRevision = 0
@@ -57,17 +71,7 @@ export class CatchUpBatch {
     const { modRevision } = event
     if (group.nextRevision !== 0 || modRevision < group.from) return
     const [sample] = group.watchers as [Watcher]
-    if (!sample.accepts(event)) return
-    if (modRevision !== group.lastRevision) {
-      const { revisionsMax } = this.#options
-      if (group.revisionCount === revisionsMax) {
-        group.nextRevision = modRevision
-        return
-      }
-      group.revisionCount++
-      if (group.revisionCount === revisionsMax) this.#hasFullGroup = true
-      group.lastRevision = modRevision
-    }
+    if (!sample.accepts(event) || !this.#maybeEnter(group, modRevision)) return
     const field = this.#options.fieldOf(shared, sample.settings.wantsPrevious)
     group.fields.push(field)
     this.#fieldCount++
@@ -106,6 +110,11 @@ export class CatchUpBatch {
     return this.#lastRevision !== 0 && this.#lastRevision >= this.#nextRevision
   }
 
+  /** Whether the batch has ended within a revision that does not fit. It must not be sent then. */
+  get isOversized(): boolean {
+    return this.#revisionBytes > this.#options.revisionBytesMax
+  }
+
   /**
    * Adds the events from the batch's position on, in order: all below `nextRevision`, and possibly
    * the first ones of that revision. Returns false when the batch should be sent.
@@ -130,9 +139,11 @@ export class CatchUpBatch {
           return false
         }
         this.#lastRevision = modRevision
+        this.#revisionBytes = 0
       }
       if (mustWait?.(shared) === true) return at
       this.#takeOne(shared)
+      if (this.isOversized) return false
     }
     this.#nextRevision = nextRevision
     return this.isIncomplete || (!this.#isFull && !this.#hasFullGroup)
@@ -143,20 +154,54 @@ export class CatchUpBatch {
     return shared.lacksPrevious && this.#previousInterests.matches(shared.event.key)
   }
 
-  /** The revision at which the group's watchers continue. */
+  /** All events of the group. Build one such list at a time: together they may not fit. */
+  fieldsOf(group: CatchUpGroup): readonly EventField[] {
+    const revision = this.#lastRevision
+    if (group.nextRevision !== 0 || revision < group.from) return group.fields
+    const rest = this.tail.fieldsFor(group.watchers[0] as Watcher)
+    return rest.length > 0 && this.#maybeEnter(group, revision)
+      ? group.fields.concat(rest)
+      : group.fields
+  }
+
+  /** The revision at which the group's watchers continue. Call `fieldsOf` first. */
   nextOf(group: CatchUpGroup): number {
     return Math.max(group.nextRevision === 0 ? this.#nextRevision : group.nextRevision, group.from)
   }
 
   get #isFull(): boolean {
-    return this.#bytes >= this.#options.bytesMax || this.#fieldCount >= BATCH_EVENTS_MAX
+    return this.#bytes >= this.#options.bytesMax || this.#fieldCount >= this.#fieldsMax
+  }
+
+  /** Counts the revision for the group's response. Returns false if that response is full. */
+  #maybeEnter(group: CatchUpGroup, revision: number): boolean {
+    if (revision === group.lastRevision) return true
+    const { revisionsMax } = this.#options
+    if (group.revisionCount === revisionsMax) {
+      group.nextRevision = revision
+      return false
+    }
+    if (++group.revisionCount === revisionsMax) this.#hasFullGroup = true
+    group.lastRevision = revision
+    return true
   }
 
   #takeOne(shared: SharedEvent): void {
     this.#current = shared
     this.#currentBytes = 0
-    this.#interests.forEachMatch(shared.event.key, this.#collect)
+    const { key, type } = shared.event
+    const hasCapacity = this.#fieldCount < this.#fieldsMax
+    if (hasCapacity || this.#groups.size <= threshold('watch/few-groups', FEW_GROUPS))
+      this.#interests.forEachMatch(key, this.#collect)
+    else if (this.#interests.matches(key)) {
+      const { fieldOf } = this.#options
+      const previous = fieldOf(shared, this.#previousInterests.matches(key))
+      this.tail.add(key, { type, plain: fieldOf(shared, false), previous })
+      this.#currentBytes = previous.length
+    }
     this.#bytes += this.#currentBytes
+    this.#revisionBytes += this.#currentBytes
+    this.hasLargeRevision ||= this.#revisionBytes >= this.#largeBytes
   }
 }
 

@@ -3,18 +3,21 @@ import { invariant } from '../../base/invariant.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { CatchUpBatch } from './catch-up-batch.js'
 import { CatchUpOrder } from './catch-up-order.js'
-import { contentOfFields, type EventDelivery } from './event-delivery.js'
+import { contentOfFields, type EventContent, type EventDelivery } from './event-delivery.js'
 import type { PermissionRecheck } from './permission-recheck.js'
 import { SharedEvent } from './shared-event.js'
 import type { WatchHistory } from './watch-history.js'
 import {
   CATCH_UP_BYTES_MAX,
   CATCH_UP_EVENTS_MAX,
+  PASS_BYTES_MAX,
   PASSES_PER_READ_MAX,
   READS_PER_RESPONSE_MAX,
   RESPONSE_BUDGET_SHARE,
   RESPONSE_BYTES_MAX,
   RESPONSE_BYTES_MIN,
+  REVISION_BUDGET_SHARE,
+  REVISION_BYTES_MIN,
   STREAM_BYTES_MAX,
   WAITING_BYTES_MAX,
   WATCHERS_PER_PASS_MAX,
@@ -26,6 +29,9 @@ import type { WatcherSets } from './watcher-sets.js'
 const PREVIOUS_CHUNK_EVENTS = 1000
 /** With more watchers per stream, a batch is only as large as one stream's queue. */
 const CROWDED_WATCHERS = 16
+const OVERSIZED =
+  'etcdserver: the events of one revision do not fit into the memory budget; ' +
+  'watch fewer keys, omit prev_kv, or raise --memory-limit'
 
 const watchersPerPass = (): number => threshold('watch/watchers-per-pass', WATCHERS_PER_PASS_MAX)
 
@@ -63,14 +69,19 @@ export class CatchUp {
   readonly #order = new CatchUpOrder()
   /** The watchers of the read in flight. */
   #reading: ReadonlySet<Watcher> | undefined
-  /** Sends the responses of that read once it has finished, one step in each pass. */
-  #sending: Iterator<void> | undefined
+  /** The batches that are being sent, one step in each pass. No other batch begins meanwhile. */
+  #sending: Iterator<void>[] = []
+  /** A batch with a large revision, kept for watchers that wait for their stream or for memory. */
+  #kept: CatchUpBatch | undefined
+  readonly #revisionBytesMax: number
   /** Incremented when the MVCC store is replaced, so that reads of the old one are discarded. */
   #generation = 0
 
   constructor(options: CatchUpOptions) {
     this.#history = options.history
     this.#budget = options.budget
+    const shareBytes = options.budget.bytesMax * REVISION_BUDGET_SHARE
+    this.#revisionBytesMax = Math.max(REVISION_BYTES_MIN, shareBytes)
     this.#watchers = options.watchers
     this.#delivery = options.delivery
     this.#permissions = options.permissions
@@ -87,7 +98,7 @@ export class CatchUp {
 
   /** Whether `pass` should be called at once. */
   get hasWork(): boolean {
-    if (this.#sending !== undefined) return true
+    if (this.#sending.length > 0) return true
     return this.#watchers.behind.size > 0 && !this.isReading && !this.isPaused
   }
 
@@ -99,8 +110,14 @@ export class CatchUp {
   /** Abandons the read in flight. */
   restart(): void {
     this.#generation++
-    this.#sending = undefined
+    this.#sending = []
     this.#reading = undefined
+    this.#kept = undefined
+  }
+
+  /** Frees the kept batch once no watcher can need it. No further pass may follow. */
+  onWatcherRemoved(): void {
+    if (this.#watchers.unsyncedCount === 0) this.#kept = undefined
   }
 
   /**
@@ -108,11 +125,14 @@ export class CatchUp {
    * read of the MVCC store for others. Linear in the number of unsynced watchers.
    */
   pass(): void {
-    if (this.#sending !== undefined) {
-      this.#sendSome()
+    this.#watchers.renewHolds()
+    const steps = this.#sending.shift()
+    if (steps !== undefined) {
+      this.#sendSome(steps)
       return
     }
-    if (this.isPaused) return
+    if (this.#kept !== undefined) this.#sendSome(this.#serve(this.#kept))
+    if (this.isPaused || this.#sending.length > 0) return
     const near: Watcher[] = []
     let far: Watcher[] = []
     const { compactedRevision } = this.#history
@@ -131,10 +151,16 @@ export class CatchUp {
     if (!this.#maybeServeFromMemory(near) && !this.isReading) far = far.concat(near)
     if (far.length === 0) return
     const limits = { span: this.#revisionsMax, countMax: countMax * PASSES_PER_READ_MAX }
-    this.#readFor(this.#order.choose(far, limits))
+    const chosen = this.#order.choose(far, limits)
+    // This batch may replace the kept one, so it also serves the watchers that wait for that one.
+    const from = lowestRevision(chosen)
+    const waiting = unservedOf(this.#kept).filter(
+      ({ nextRevision }) => nextRevision >= from && nextRevision < from + limits.span,
+    )
+    this.#readFor([...new Set([...chosen, ...waiting])].slice(0, limits.countMax))
   }
 
-  /** Returns false if the disk is too slow to read the previous key-values at once. */
+  /** Returns false if the previous key-values are too slow or too large to read at once. */
   #maybeServeFromMemory(watchers: readonly Watcher[]): boolean {
     if (watchers.length === 0) return true
     mark('watch/from-memory')
@@ -143,8 +169,8 @@ export class CatchUp {
     const mustWait = (shared: SharedEvent): boolean =>
       this.#history.isReadBudgetSpent && batch.readsPrevious(shared)
     if (typeof batch.take(events, this.#revisionNow() + 1, mustWait) === 'number') return false
-    // These are the watchers of one pass, so one step serves them all.
-    this.#serve(batch).next()
+    if (batch.isOversized) return false
+    this.#sendSome(this.#serve(batch))
     return true
   }
 
@@ -160,6 +186,7 @@ export class CatchUp {
     return new CatchUpBatch(watchers, {
       revisionsMax: this.#revisionsMax,
       bytesMax: Math.max(RESPONSE_BYTES_MIN, budget),
+      revisionBytesMax: this.#revisionBytesMax,
       fieldOf: (shared, wantsPrevious) => this.#delivery.fieldOf(shared, wantsPrevious),
     })
   }
@@ -254,6 +281,7 @@ export class CatchUp {
       (isSlow || this.#history.isReadBudgetSpent) && batch.readsPrevious(shared)
     const resume = (start: number): void => {
       const taken = batch.take(events, nextRevision, mustWait, start)
+      if (batch.hasLargeRevision) this.#kept = undefined
       if (taken === true) next()
       else if (taken === false) this.#endRead(batch)
       else readPrevious(taken)
@@ -276,15 +304,32 @@ export class CatchUp {
   }
 
   #endRead(batch: CatchUpBatch | undefined): void {
-    this.#sending = batch && this.#serve(batch)
-    this.#sendSome()
+    if (batch?.isOversized === true) this.#sending.push(this.#shrink(batch))
+    else {
+      if (batch !== undefined) this.#sendSome(this.#serve(batch))
+      this.#reading = undefined
+    }
     if (this.hasWork) this.#onWork()
   }
 
-  #sendSome(): void {
-    if (this.#sending?.next().done === false) return
-    this.#sending = undefined
-    this.#reading = undefined
+  #sendSome(steps: Iterator<void>): void {
+    if (steps.next().done === false) this.#sending.push(steps)
+  }
+
+  /** Cancels the watchers that need most of an oversized batch, or else reads for half of them. */
+  *#shrink(batch: CatchUpBatch): Generator<void> {
+    const { length: countBefore } = unservedOf(batch)
+    for (const group of batch.groups) {
+      yield
+      const bytes = batch.fieldsOf(group).reduce((sum, { length }) => sum + length, 0)
+      if (2 * bytes <= this.#revisionBytesMax) continue
+      this.#budget.recordRejection('output')
+      for (const watcher of group.watchers)
+        if (isWaitingAt(watcher, group.from)) watcher.stream.cancelWithReason(watcher, OVERSIZED)
+    }
+    const rest = unservedOf(batch)
+    if (rest.length < Math.max(2, countBefore)) this.#reading = undefined
+    else this.#readFor(rest.slice(0, rest.length >> 1))
   }
 
   #cancelBelow(batch: CatchUpBatch, from: number, compactRevision: number): void {
@@ -302,35 +347,43 @@ export class CatchUp {
    * closed or become blocked in the meantime.
    */
   *#serve(batch: CatchUpBatch): Generator<void> {
+    const bytesMax = threshold('watch/pass-bytes', PASS_BYTES_MAX)
     let count = 0
+    let bytes = 0
+    if (batch.hasLargeRevision) this.#kept = batch
     for (const group of batch.groups) {
-      // The remaining watchers keep their positions.
-      if (this.isPaused) return
-      const nextRevision = batch.nextOf(group)
       // A group that the batch has not reached keeps its turn.
-      if (nextRevision === group.from && nextRevision <= this.#revisionNow()) continue
-      const content = group.fields.length === 0 ? undefined : contentOfFields(group.fields)
+      if (batch.nextOf(group) === group.from && group.from <= this.#revisionNow()) continue
+      let content: EventContent | undefined
       for (const watcher of group.watchers) {
-        if (count > 0 && count % watchersPerPass() === 0) {
+        if (count >= watchersPerPass() || bytes >= bytesMax) {
           yield
-          if (this.isPaused) return
+          count = 0
+          bytes = 0
+        }
+        if (watcher.state !== 'behind' || watcher.nextRevision !== group.from) continue
+        // The remaining watchers keep their positions.
+        if (this.isPaused) return
+        if (watcher.stream.isBlocked && (group.fields.length > 0 || batch.hasLargeRevision)) {
+          this.#watchers.park(watcher)
+          continue
         }
         count++
-        if (watcher.state !== 'behind' || !this.#permissions.maySee(watcher)) continue
-        invariant(watcher.nextRevision === group.from, 'a watcher waits for its batch')
-        if (content !== undefined) {
-          if (watcher.stream.isBlocked) {
-            this.#watchers.park(watcher)
-            continue
-          }
+        if (!this.#permissions.maySee(watcher)) continue
+        if (content === undefined) bytes += batch.tail.scannedCount
+        content ??= contentOfFields(batch.fieldsOf(group))
+        if (content.bytes > 0) {
+          if (watcher.stream.isBlocked) continue
           const revision = Math.max(this.#revisionNow(), batch.nextRevision - 1)
           this.#delivery.sendMany(watcher, content, revision)
+          bytes += content.bytes
           // Unlike a live response, this one can end before the revision in its header.
           watcher.sentRevision = group.lastRevision
         }
-        this.#advance(watcher, nextRevision)
+        this.#advance(watcher, batch.nextOf(group))
       }
     }
+    if (unservedOf(this.#kept).length === 0) this.#kept = undefined
   }
 
   #advance(watcher: Watcher, nextRevision: number): void {
@@ -339,6 +392,15 @@ export class CatchUp {
     else this.#watchers.moveToBack(watcher)
   }
 }
+
+const isWaitingAt = ({ state, nextRevision }: Watcher, revision: number): boolean =>
+  nextRevision === revision && (state === 'behind' || state === 'parked')
+
+/** The watchers of a batch that have not moved since it began. */
+const unservedOf = (batch: CatchUpBatch | undefined): Watcher[] =>
+  [...(batch?.groups ?? [])].flatMap(({ watchers, from }) =>
+    watchers.filter((watcher) => isWaitingAt(watcher, from)),
+  )
 
 function lowestRevision(watchers: readonly Watcher[]): number {
   let lowest = Number.POSITIVE_INFINITY

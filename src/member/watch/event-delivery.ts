@@ -1,9 +1,10 @@
 import { isBytes } from '../../base/any-realm.js'
 import { joinBytes } from '../../base/bytes/join-bytes.js'
+import { ownedBytes } from '../../base/bytes/owned-bytes.js'
 import { threshold } from '../../base/fault-injection/buggify.js'
 import type { StoreEvent } from '../../core/mvcc/store-event.js'
 import type { ResponseEncoder } from './response-encoder.js'
-import { type EventField, partsOf, type SharedEvent } from './shared-event.js'
+import type { EventField, SharedEvent } from './shared-event.js'
 import type { Watcher } from './watcher.js'
 
 /**
@@ -15,12 +16,19 @@ const SLOT_COUNT = 2 * SHARED_IDS
 /** Fields are concatenated into one part up to this total size and this mean size. */
 const JOINED_BYTES_MAX = 1024 * 1024
 const JOINED_MEAN_BYTES_MAX = 4096
+/** Parts of a smaller mean size are always concatenated: queuing them costs more than a copy. */
+const QUEUED_MEAN_BYTES_MIN = 256
+
+/** The longest merged part that starts with each event. Responses that overlap share it. */
+const mergedParts = new WeakMap<Uint8Array, Uint8Array>()
 
 /** Encoded events: as single `fields` for fragmenting, and as fewer `parts` for sending. */
 export interface EventContent {
   readonly fields: readonly EventField[]
   readonly parts: readonly Uint8Array[]
   readonly bytes: number
+  /** Its fragments, by their size limit, which depends on the length of a watcher's header. */
+  fragments?: Map<number, readonly EventContent[]>
 }
 
 /** Sends events to watchers, sharing the encoded bytes wherever they are identical. */
@@ -98,32 +106,21 @@ export class EventDelivery {
     const head = this.#encoder.head(revision, watcher.id, false)
     const isBig = head.length + bytes >= this.#fragmentBytes
     if (isBig && fields.length > 1 && watcher.settings.wantsFragments) {
-      this.#sendFragments(watcher, fields, revision)
+      this.#sendFragments(watcher, content, revision)
     } else {
       watcher.stream.send([head, ...parts], fields.length)
     }
   }
 
-  /**
-   * Fragments as etcd does: each holds as many events as stay below the size limit, but at least
-   * one. All but the last have `fragment` set.
-   */
-  #sendFragments(watcher: Watcher, fields: readonly EventField[], revision: number): void {
-    const head = this.#encoder.head(revision, watcher.id, true)
-    let at = 0
-    while (at < fields.length) {
-      const parts = [head]
-      const first = at
-      let bytes = head.length
-      while (at < fields.length) {
-        const field = fields[at] as EventField
-        if (at > first && bytes + field.length >= this.#fragmentBytes) break
-        parts.push(...partsOf(field))
-        bytes += field.length
-        at++
-      }
-      if (at === fields.length) parts[0] = this.#encoder.head(revision, watcher.id, false)
-      watcher.stream.send(parts, at - first)
+  /** All fragments but the last have `fragment` set. */
+  #sendFragments(watcher: Watcher, content: EventContent, revision: number): void {
+    const bytesMax = this.#fragmentBytes - this.#encoder.head(revision, watcher.id, true).length
+    content.fragments ??= new Map()
+    const fragments = content.fragments.get(bytesMax) ?? fragmentsOf(content.fields, bytesMax)
+    content.fragments.set(bytesMax, fragments)
+    for (const fragment of fragments) {
+      const head = this.#encoder.head(revision, watcher.id, fragment !== fragments.at(-1))
+      watcher.stream.send([head, ...fragment.parts], fragment.fields.length)
     }
   }
 
@@ -155,6 +152,37 @@ export class EventDelivery {
   }
 }
 
+/** As in etcd, each fragment holds as many events as stay below the limit, but at least one. */
+function fragmentsOf(fields: readonly EventField[], bytesMax: number): EventContent[] {
+  const starts: number[] = []
+  let bytes = Number.POSITIVE_INFINITY
+  fields.forEach(({ length }, at) => {
+    bytes += length
+    if (bytes < bytesMax) return
+    starts.push(at)
+    bytes = length
+  })
+  return starts.map((start, at) => contentOfFields(fields.slice(start, starts[at + 1])))
+}
+
+/** Replaces each run of parts that are adjacent in a slab with one part. */
+function mergeAdjacent(parts: readonly Uint8Array[]): Uint8Array[] {
+  const merged: Uint8Array[] = []
+  for (let at = 0; at < parts.length; ) {
+    const first = parts[at++] as Uint8Array
+    const { buffer, byteOffset } = first
+    let { length } = first
+    while (parts[at]?.byteOffset === byteOffset + length && parts[at]?.buffer === buffer)
+      length += (parts[at++] as Uint8Array).length
+    const known = length === first.length ? first : (mergedParts.get(first) ?? first)
+    const part =
+      known.length === length ? known : ownedBytes(new Uint8Array(buffer, byteOffset, length))
+    if (length > known.length) mergedParts.set(first, part)
+    merged.push(part)
+  }
+  return merged
+}
+
 /** Wraps events that are already encoded. */
 export function contentOfFields(fields: readonly EventField[]): EventContent {
   const parts: Uint8Array[] = []
@@ -171,5 +199,7 @@ export function contentOfFields(fields: readonly EventField[]): EventContent {
         threshold('watch/joined-bytes', JOINED_BYTES_MAX),
         fields.length * JOINED_MEAN_BYTES_MAX,
       )
-  return { fields, parts: isSmall ? [joinBytes(parts)] : parts, bytes }
+  const merged = isSmall || fields.length === 1 ? parts : mergeAdjacent(parts)
+  const isScattered = bytes < (merged.length - 1) * QUEUED_MEAN_BYTES_MIN
+  return { fields, parts: isSmall || isScattered ? [joinBytes(merged)] : merged, bytes }
 }

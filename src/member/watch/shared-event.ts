@@ -1,4 +1,3 @@
-import { isBytes } from '../../base/any-realm.js'
 import { ownedBytes } from '../../base/bytes/owned-bytes.js'
 import { kvBytes, type StoreEvent } from '../../core/mvcc/store-event.js'
 import { varintSize } from '../../core/raft/entry-size.js'
@@ -16,13 +15,12 @@ const FRAMING_BYTES_MAX = 32
 /** A key-value of at least this size is cheaper to send as a part of its own than to copy. */
 const REFERENCED_BYTES_MIN = 16 * 1024
 
+/** Each encoding has its own slabs, so that the events of a response are adjacent in memory. */
 const slabs = new SlabWriter()
+const slabsWithPrevious = new SlabWriter()
 
 /** An event as a field of WatchResponse. A large one consists of parts, to avoid copying them. */
 export type EventField = Uint8Array | Readonly<{ parts: readonly Uint8Array[]; length: number }>
-
-export const partsOf = (field: EventField): readonly Uint8Array[] =>
-  isBytes(field) ? [field] : field.parts
 
 /** Reads the key-value that an event replaced. */
 type ReadPrevious = (event: StoreEvent) => Uint8Array | undefined
@@ -72,14 +70,15 @@ function encodeInParts(event: StoreEvent, previous: Uint8Array | undefined): Eve
 function encode(event: StoreEvent, previous: Uint8Array | undefined): EventField {
   if (event.large !== undefined || event.kv.length >= REFERENCED_BYTES_MIN)
     return encodeInParts(event, previous)
-  const writer = slabs.begin(event.kv.length + (previous?.length ?? 0) + FRAMING_BYTES_MAX)
+  const target = previous === undefined ? slabs : slabsWithPrevious
+  const writer = target.begin(event.kv.length + (previous?.length ?? 0) + FRAMING_BYTES_MAX)
   writePrefix(writer, event, previous)
   writer.raw(event.kv)
   if (previous !== undefined) {
     writeFieldPrefix(writer, PREV_KV_TAG, previous.length)
     writer.raw(previous)
   }
-  return slabs.end()
+  return target.end()
 }
 
 /** Writes everything that precedes the bytes of the event's key-value. */

@@ -13,11 +13,15 @@ import { ResponseEncoder, type ResponseOrigin } from './response-encoder.js'
 import { SharedEvent } from './shared-event.js'
 import type { WatchHistory } from './watch-history.js'
 import {
+  BATCH_EVENTS_MAX,
   BLOCKED_RETRY_MS,
+  EXHAUSTED_BYTES_MAX,
   FRAGMENT_BYTES,
   LARGE_REVISION_EVENTS,
+  LIVE_BYTES_MAX,
   PROGRESS_INTERVAL_MS,
   REMOVALS_PER_PASS_MAX,
+  RESPONSE_BUDGET_SHARE,
   REVISIONS_PER_RESPONSE_MAX,
   STREAM_BYTES_MAX,
   STREAM_RESPONSES_MAX,
@@ -91,11 +95,15 @@ export class WatchHub {
   /** The watchers that match the transaction in `notify`, in order. */
   readonly #touched: Watcher[] = []
   #current: SharedEvent | undefined = undefined
+  /** What that transaction may still take before its watchers are left to the catch-up. */
+  #matchesLeft = 0
+  #previousBytesLeft = 0
   readonly #touch = (watcher: Watcher): void => {
     this.#touched.push(watcher)
   }
   readonly #collect = (watcher: Watcher): void => {
     const shared = this.#current as SharedEvent
+    this.#matchesLeft--
     if (!watcher.accepts(shared.event)) return
     if (watcher.matched === undefined) {
       watcher.matched = [shared]
@@ -353,30 +361,44 @@ export class WatchHub {
 
   #notifySeveral(revision: number, events: StoreEvents): void {
     const all = Array.from(events, (event) => new SharedEvent(event))
-    if (this.#watchers.recent.isKeeping) this.#watchers.recent.add(revision, all)
+    this.#matchesLeft = threshold('watch/batch-events', BATCH_EVENTS_MAX)
     for (const shared of all) {
+      if (this.#matchesLeft < 0) break
       this.#current = shared
       this.#watchers.synced.forEachMatch(shared.event.key, this.#collect)
     }
     this.#current = undefined
     const touched = this.#touched
+    if (this.#matchesLeft < 0) {
+      for (const watcher of touched.splice(0)) watcher.matched = undefined
+      this.#notifyLarge(revision, events)
+      return
+    }
+    if (this.#watchers.recent.isKeeping) this.#watchers.recent.add(revision, all)
+    this.#previousBytesLeft = this.#budget.bytesMax * RESPONSE_BUDGET_SHARE
+    let bytesLeft = threshold('watch/live-bytes', LIVE_BYTES_MAX)
     /** The content for watchers that match every event, without and with prev_kv. */
     const whole: (EventContent | undefined)[] = [undefined, undefined]
     for (const watcher of touched) {
       const matched = watcher.matched as SharedEvent[]
       watcher.matched = undefined
       if (watcher.nextRevision > revision || !this.#permissions.maySee(watcher)) continue
-      if (watcher.stream.isBlocked || !this.#maybeReadPrevious(watcher, matched)) {
+      if (watcher.stream.isBlocked || bytesLeft < 0 || !this.#maybeReadPrevious(watcher, matched)) {
         this.#missed(watcher, revision, all)
         continue
       }
-      watcher.nextRevision = revision + 1
       const { wantsPrevious } = watcher.settings
       const slot = wantsPrevious ? 1 : 0
       const isWhole = matched.length === all.length
       const content =
         (isWhole ? whole[slot] : undefined) ?? this.#delivery.contentOf(matched, wantsPrevious)
       if (isWhole) whole[slot] = content
+      bytesLeft -= content.bytes
+      if (content.bytes > EXHAUSTED_BYTES_MAX && this.#budget.isExhausted('output')) {
+        this.#missed(watcher, revision, all)
+        continue
+      }
+      watcher.nextRevision = revision + 1
       this.#delivery.sendMany(watcher, content, revision)
     }
     touched.length = 0
@@ -386,7 +408,7 @@ export class WatchHub {
   #notifyLarge(revision: number, events: StoreEvents): void {
     const watchers = this.#watchers
     watchers.recent.stop()
-    for (const watcher of affectedWatchers(events, watchers.synced, this.#streams)) {
+    for (const watcher of affectedWatchers(events, this.#streams)) {
       if (watcher.nextRevision > revision) continue
       watcher.nextRevision = revision
       watchers.fallBehind(watcher, revision + 1)
@@ -395,13 +417,13 @@ export class WatchHub {
     if (watchers.unsyncedCount > 0) watchers.recent.start(revision + 1)
   }
 
-  /** Reads the previous key-values that a watcher needs. Returns false if the disk is too slow. */
+  /** Reads the previous key-values that a watcher needs, unless they are too slow or too large. */
   #maybeReadPrevious(watcher: Watcher, events: readonly SharedEvent[]): boolean {
     if (!watcher.settings.wantsPrevious) return true
     for (const shared of events) {
       if (!shared.lacksPrevious) continue
-      if (this.#history.isReadBudgetSpent) return false
-      this.#delivery.fieldOf(shared, true)
+      if (this.#history.isReadBudgetSpent || this.#previousBytesLeft < 0) return false
+      this.#previousBytesLeft -= this.#delivery.fieldOf(shared, true).length
     }
     return true
   }
@@ -431,6 +453,7 @@ export class WatchHub {
 
   #remove(watcher: Watcher): void {
     if (!this.#watchers.maybeRemove(watcher)) return
+    this.#catchUp.onWatcherRemoved()
     this.#budget.release('watches', watchBytes(watcher.key, watcher.end))
     this.#limits?.countWatch(watcher.key, watcher.end, -1)
     if (watcher.settings.wantsProgress) this.#progress.remove(watcher.stream)

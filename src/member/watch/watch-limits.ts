@@ -4,8 +4,14 @@
 export const WATCHERS_PER_PASS_MAX = 512
 /** The watchers of this many passes share a read of the MVCC store. */
 export const PASSES_PER_READ_MAX = 16
-/** Events that one catch-up batch collects for all its responses. A revision may exceed this. */
+/** References to events that all responses of a catch-up batch, or of a live revision, collect. */
 export const BATCH_EVENTS_MAX = 512_000
+/** Bytes of responses after which a catch-up pass ends. */
+export const PASS_BYTES_MAX = 8 * 1024 * 1024
+/** Bytes of responses while a revision is applied. Its remaining watchers catch up on it. */
+export const LIVE_BYTES_MAX = 64 * 1024 * 1024
+/** A larger response with several events waits while output has exhausted the memory budget. */
+export const EXHAUSTED_BYTES_MAX = 16 * 1024
 /** Watchers whose permissions one pass rechecks after a role has changed. */
 export const RECHECKS_PER_PASS_MAX = 512
 /** Distinct revisions in one response while catching up. */
@@ -42,6 +48,9 @@ export const WATCH_BYTES = 640
 export const COMPACTED_ID_BYTES = 64
 /** The fraction of the memory budget that one catch-up response may take. */
 export const RESPONSE_BUDGET_SHARE = 1 / 16
+/** The fraction that the events of one revision may take, and the least that they may take. */
+export const REVISION_BUDGET_SHARE = 2 / 3
+export const REVISION_BYTES_MIN = 8 * 1024 * 1024
 /** Default interval between a watcher's progress notifications, before up to 10% jitter. */
 export const PROGRESS_INTERVAL_MS = 600_000
 /** The shortest interval that can be configured. */

@@ -147,11 +147,13 @@ export class WatchStream {
    */
   recheck(watcher: Watcher): boolean {
     const cancelReason = this.#mayGoOn?.(watcher.key, watcher.end)
-    if (cancelReason === undefined) return true
+    if (cancelReason !== undefined) this.cancelWithReason(watcher, cancelReason)
+    return cancelReason === undefined
+  }
+
+  cancelWithReason(watcher: Watcher, cancelReason: string): void {
     this.#drop(watcher)
-    const response = { watchId: watcher.id, canceled: true, cancelReason }
-    this.#sendControl(this.#host.revision(), response)
-    return false
+    this.#sendControl(this.#host.revision(), { watchId: watcher.id, canceled: true, cancelReason })
   }
 
   /** Cancels a watch whose next revision was compacted. */

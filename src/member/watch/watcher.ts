@@ -37,6 +37,7 @@ export interface WatcherStream {
   watchers(): Iterable<Watcher>
   send(parts: readonly Uint8Array[], eventCount: number): void
   sendProgress(watchId: number): void
+  cancelWithReason(watcher: Watcher, cancelReason: string): void
   cancelCompacted(watcher: Watcher, compactRevision: number): void
   recheck(watcher: Watcher): boolean
   park(watcher: Watcher): void
@@ -96,8 +97,14 @@ export class Watcher {
     return this.state === 'synced' && revision >= this.startRevision
   }
 
+  /** Whether its range includes the key. */
+  covers(key: string): boolean {
+    const { end } = this
+    return end === '' ? key === this.key : key >= this.key && (end === '\0' || key < end)
+  }
+
   /** Whether its filters let the event through. */
-  accepts(event: StoreEvent): boolean {
+  accepts(event: Pick<StoreEvent, 'type'>): boolean {
     return event.type === 'PUT' ? !this.settings.noPut : !this.settings.noDelete
   }
 }

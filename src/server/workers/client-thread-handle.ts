@@ -140,6 +140,7 @@ export class ClientThreadHandle {
     const link = new FrameLink({
       incoming: this.#incoming,
       outgoing: this.#outgoing,
+      budget: memory?.budget,
       wakeup: portWakeup(this.#wakeup.port1),
       onFrame: (header, bytes, start, end) => {
         if (dispatcher.onFrame(header, bytes, start, end)) return

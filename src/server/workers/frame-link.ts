@@ -1,5 +1,6 @@
 import { ownedBytes } from '../../base/bytes/owned-bytes.js'
 import { invariant } from '../../base/invariant.js'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { Writer } from '../../wire/writer.js'
 import type { RingReader, RingWriter } from './ring-buffer.js'
 
@@ -44,6 +45,8 @@ interface FrameLinkOptions {
   readonly outgoing: RingWriter
   readonly wakeup: Wakeup
   readonly onFrame: FrameReceiver
+  /** Counts `waitingBytes` as output. */
+  readonly budget?: MemoryBudget | undefined
 }
 
 const resolved = Promise.resolve()
@@ -58,6 +61,7 @@ export class FrameLink {
   readonly #outgoing: RingWriter
   readonly #wakeup: Wakeup
   readonly #onFrame: FrameReceiver
+  readonly #budget: MemoryBudget | undefined
   readonly #writer = new Writer(2 * FLUSH_BYTES)
   readonly #header = { kind: 0, tag: 0, flags: 0, id: 0, number: 0 }
   #waiting: Uint8Array[] = []
@@ -80,7 +84,8 @@ export class FrameLink {
   }
   readonly #resume = (): void => this.#onWakeup()
 
-  constructor({ incoming, outgoing, wakeup, onFrame }: FrameLinkOptions) {
+  constructor({ incoming, outgoing, wakeup, onFrame, budget }: FrameLinkOptions) {
+    this.#budget = budget
     this.#incoming = incoming
     this.#outgoing = outgoing
     this.#wakeup = wakeup
@@ -107,6 +112,7 @@ export class FrameLink {
   close(): void {
     this.#isClosed = true
     this.#waiting = []
+    this.#budget?.release('output', this.#waitingBytes)
     this.#waitingBytes = 0
     this.#partial = undefined
   }
@@ -200,6 +206,7 @@ export class FrameLink {
       const owned = ownedBytes(rest)
       this.#waiting.push(owned)
       this.#waitingBytes += owned.length
+      this.#budget?.reserve('output', owned.length)
       // Without a copy, the queue has taken over the buffer.
       if (owned === rest) writer.buffer = new Uint8Array(2 * FLUSH_BYTES)
       writer.reset()
@@ -215,6 +222,7 @@ export class FrameLink {
       if (bytes === undefined) break
       const sent = this.#outgoing.write(bytes, 0, bytes.length)
       this.#waitingBytes -= sent
+      this.#budget?.release('output', sent)
       if (sent === bytes.length) {
         at++
         continue

@@ -34,7 +34,12 @@ const EVENTS = store.all.map((event) => new SharedEvent(event))
 function batchOf(watchers: readonly Watcher[], revisionsMax = 9, bytesMax = 999) {
   const fieldOf = ({ event }: SharedEvent, wantsPrevious: boolean) =>
     new Uint8Array(wantsPrevious ? 30 : 10).fill(event.modRevision)
-  const batch = new CatchUpBatch(watchers, { revisionsMax, bytesMax, fieldOf })
+  const batch = new CatchUpBatch(watchers, {
+    revisionsMax,
+    bytesMax,
+    revisionBytesMax: 999,
+    fieldOf,
+  })
   /** For each group, the revisions of its events and its next revision. */
   const shown = () =>
     [...batch.groups].map(

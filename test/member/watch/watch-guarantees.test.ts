@@ -4,7 +4,8 @@
  * every client reads all, and what it got must keep the guarantees.
  */
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { setSimulationSeam } from '../../../src/base/fault-injection/buggify.js'
 import { setUp } from './setup.js'
 import { type CreateOptions, TestClient } from './test-client.js'
 import { checkGuarantees } from './watch-guarantees.js'
@@ -147,7 +148,22 @@ function play(commands: readonly Command[]): void {
   expect([hub.watcherCount, hub.streamCount, hub.pendingEventCount]).toEqual([0, 0, 0])
 }
 
-test('watches keep their guarantees under random histories', () => {
+/** With these, a revision of a few events is delivered like a large one. */
+const SMALL_LIMITS = {
+  'watch/batch-events': 2,
+  'watch/few-groups': 0,
+  'watch/joined-bytes': 1,
+  'watch/large-revision-bytes': 30,
+  'watch/live-bytes': 1,
+  'watch/pass-bytes': 50,
+}
+
+test.each<[string, Record<string, number>]>([
+  ['default', {}],
+  ['small', SMALL_LIMITS],
+])('watches keep their guarantees under random histories, with %s limits', (_name, limits) => {
+  setSimulationSeam({ buggify: () => false, mark: () => {}, threshold: (name) => limits[name] })
+  onTestFinished(() => setSimulationSeam(undefined))
   fc.assert(fc.property(fc.array(command, { maxLength: 150, size: 'max' }), play), {
     numRuns: Number(process.env.WATCH_RUNS ?? 200),
   })

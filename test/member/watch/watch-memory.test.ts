@@ -1,6 +1,7 @@
 // Goal: watches reserve memory until they end, and catching up waits for unread output. Method: a hub with a small budget.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { MemoryBudget, memoryRejection } from '../../../src/base/scheduling/memory-budget.js'
+import { WatchResponse } from '../../../src/wire/rpc.js'
 import { setUp } from './setup.js'
 import { TestClient } from './test-client.js'
 
@@ -31,4 +32,58 @@ test('catching up pauses while unread output has exhausted the budget, and loses
   budget.release('output', 90_000)
   settle()
   expect(client.take().flatMap(({ events }) => events)).toHaveLength(2)
+})
+
+const keyOf = (at: number): string => `k${String(at).padStart(4, '0')}`
+const changes = (count: number, value: string | undefined) =>
+  Array.from({ length: count }, (_, at) => ({ key: keyOf(at), value }))
+
+test('watchers of different ranges share a few parts of a large revision', () => {
+  const { hub, commit, settle } = setUp()
+  const sent: (readonly Uint8Array[])[] = []
+  for (let at = 0; at < 150; at++) {
+    const client = new TestClient(hub)
+    client.create({ key: keyOf(at), end: keyOf(4000 - at) })
+    client.sendEncoded = (parts) => sent.push(parts) > 0
+  }
+  commit(...changes(4000, 'v'.repeat(1000)))
+  settle()
+  expect(sent).toHaveLength(150)
+  expect(Math.max(...sent.map(({ length }) => length))).toBeLessThan(25)
+  // Each has its own first and last part.
+  expect(new Set(sent.flat()).size).toBeLessThan(2 * 150 + 25)
+  expect(WatchResponse.decode(Buffer.concat(sent[100] ?? [])).events).toHaveLength(3800)
+})
+
+test('the watchers of a slow stream share one read of a large revision', () => {
+  const { hub, commit, settle, store } = setUp()
+  const from = commit(...changes(3, 'v'.repeat(100_000)))
+  const reads = vi.spyOn(store, 'eventsSince')
+  const client = new TestClient(hub, { limit: 1000 })
+  for (let at = 0; at < 5; at++) client.create({ key: 'k', end: 'l', from })
+  client.take()
+  client.isSlow = true
+  for (let at = 0; at < 5; at++) {
+    settle()
+    client.read()
+    expect(client.take().map(({ watchId, events }) => [watchId, events.length])).toEqual([[at, 3]])
+  }
+  expect(reads).toHaveBeenCalledOnce()
+})
+
+test('a revision that does not fit cancels only the watchers that need too much of it', () => {
+  const { hub, commit, settle } = setUp({ budget: new MemoryBudget(1e6) })
+  commit(...changes(12, 'v'.repeat(1e6)))
+  const narrow = [0, 3, 6, 9].map((at) => ({ key: keyOf(at), end: keyOf(at + 3), prevKv: true }))
+  const clients = [{ prevKv: true }, {}, ...narrow].map((options) => {
+    const client = new TestClient(hub)
+    client.create({ key: 'k', end: 'l', ...options })
+    client.take()
+    return client
+  })
+  commit(...changes(12, undefined))
+  settle()
+  const seen = clients.flatMap((client) => client.take())
+  expect(seen.map(({ events }) => events.length)).toEqual([0, 12, 3, 3, 3, 3])
+  expect(seen[0]?.cancelReason).toContain('do not fit into the memory budget')
 })
