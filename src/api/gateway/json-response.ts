@@ -197,6 +197,20 @@ export class ChunkedJsonEncoder {
   }
 }
 
+const CHUNK_BYTES = 32 * 1024
+
+/** Like `messageText`, in chunks of whole fields. */
+export function* chunkedText(table: MessageTable, bytes: Uint8Array): Generator<string> {
+  const encoder = new ChunkedJsonEncoder(table)
+  const reader = new Reader(bytes)
+  for (let start = 0; start < bytes.length; start = reader.position) {
+    const end = Math.min(start + CHUNK_BYTES, bytes.length)
+    while (reader.position < end) reader.skip(reader.tag(), bytes.length)
+    yield encoder.add(bytes.subarray(start, reader.position))
+  }
+  yield encoder.end()
+}
+
 /** The offset of the first field that extends beyond `end`, or `end`. The reader does not move. */
 function endOfWholeFields({ fields }: OpenMessage, reader: Reader, end: number): number {
   const start = reader.position

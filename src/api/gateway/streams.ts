@@ -11,7 +11,7 @@ import type { CalledMethod, MemoryChannel, MemoryStream } from '../../net/grpc/m
 import { RpcError } from '../../net/grpc/rpc-error.js'
 import { CHUNK_OVERHEAD_BYTES, memoryOf } from '../../net/http1/request/request-memory.js'
 import { destroyOnHalfClose } from '../../net/http1/response/half-close.js'
-import { holdOutput } from '../../net/http1/response/held-output.js'
+import { closeIfStalled, holdOutput } from '../../net/http1/response/held-output.js'
 import { beginResponse, type HeaderList, JSON_TYPE } from '../../net/http1/response/send.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import { callOptionsOf } from './call-options.js'
@@ -19,10 +19,16 @@ import type { CallSlots } from './call-slots.js'
 import { httpStatusOf, SUCCESS_HEADERS, streamFailure } from './error-responses.js'
 import { JsonError, JsonReader, JsonTruncated, UNEXPECTED_EOF } from './json-parser.js'
 import { encodeNextShared, type MessageTable } from './json-request.js'
+import { chunkedText, messageText } from './json-response.js'
 import type { OpenCalls } from './open-calls.js'
 
 /** The promises and generators of a stream, and its call, bytes. */
 const STREAM_BYTES = 24 * 1024
+/** A larger response is converted in chunks, as fast as its client reads. */
+const WHOLE_BYTES_MAX = 256 * 1024
+
+/** All streams together convert one chunk per event-loop iteration. */
+let lastChunk: Promise<unknown> = Promise.resolve()
 
 interface StreamedCall {
   readonly budget: MemoryBudget
@@ -57,7 +63,7 @@ export async function serveStream(options: StreamedCall): Promise<void> {
 }
 
 async function relay(options: StreamedCall): Promise<void> {
-  const { budget, openCalls, channel, slots, method, called, request, response, headers } = options
+  const { openCalls, channel, slots, method, called, request, response, headers } = options
   const given = callOptionsOf(request)
   const requests = requestsOf(request, method.request, options.requestCharactersMax)
   const isBidirectional = method.kind === 'bidi-stream'
@@ -66,7 +72,8 @@ async function relay(options: StreamedCall): Promise<void> {
   if (response.destroyed) return
   const signal = openCalls.begin(response)
   const callOptions = await slots.acquire(request.socket, given)
-  const stream = channel.stream(called, { ...callOptions, signal, countsOutput: true })
+  const encoded = { ...called, response: { decode: (bytes: Uint8Array) => bytes } }
+  const stream = channel.stream(encoded, { ...callOptions, signal, countsOutput: true })
   const hasRequest = first.done !== true
   if (hasRequest) void stream.send(first.value)
   else if (!isBidirectional) void stream.send(new Uint8Array())
@@ -82,7 +89,7 @@ async function relay(options: StreamedCall): Promise<void> {
   const contentHeaders =
     hasRequest || !isBidirectional ? SUCCESS_HEADERS : ['Content-Type', JSON_TYPE]
   const baseHeaders = [...headers, ...contentHeaders]
-  await writeResponses(stream, response, baseHeaders, budget).finally(() => slots.release())
+  await writeResponses(stream, baseHeaders, options).finally(() => slots.release())
 }
 
 /**
@@ -90,7 +97,7 @@ async function relay(options: StreamedCall): Promise<void> {
  */
 async function forward(
   requests: AsyncGenerator<Uint8Array, void, void>,
-  stream: MemoryStream<Uint8Array, string>,
+  stream: MemoryStream<Uint8Array, Uint8Array>,
   onError: (error: unknown) => void,
 ): Promise<void> {
   try {
@@ -105,21 +112,23 @@ async function forward(
 const isConnectionError = (error: unknown): boolean => isError(error) && 'code' in error
 
 async function writeResponses(
-  stream: MemoryStream<Uint8Array, string>,
-  response: ServerResponse,
+  stream: MemoryStream<Uint8Array, Uint8Array>,
   headers: HeaderList,
-  budget: MemoryBudget,
+  options: StreamedCall,
 ): Promise<void> {
+  const { budget, method, response } = options
   const begin = (status: number): void => {
     if (response.headersSent) return
     beginResponse(response, status, headers)
   }
   try {
-    for await (const text of stream.responses) {
+    for await (const bytes of stream.responses) {
       begin(200)
-      if (response.write(`{"result":${text}}\n`)) continue
-      holdOutput(budget, response)
-      await drained(response)
+      if (bytes.length > WHOLE_BYTES_MAX) await writeInChunks(bytes, options)
+      else if (!response.write(`{"result":${messageText(method.response, bytes)}}\n`)) {
+        holdOutput(budget, response)
+        await drained(response)
+      }
     }
     begin(200)
     response.end()
@@ -129,6 +138,22 @@ async function writeResponses(
     begin(httpStatusOf(error.status))
     response.end(streamFailure(error))
   }
+}
+
+/** The call keeps `bytes` reserved meanwhile, which also covers a chunk of ordinary size. */
+async function writeInChunks(bytes: Uint8Array, options: StreamedCall): Promise<void> {
+  const { budget, method, response } = options
+  response.write('{"result":')
+  for (const text of chunkedText(method.response, bytes)) {
+    if (!response.write(text)) {
+      if (text.length > WHOLE_BYTES_MAX) holdOutput(budget, response)
+      await drained(response).finally(closeIfStalled(budget, response))
+    }
+    if (response.destroyed) return
+    lastChunk = lastChunk.then(() => new Promise((resolve) => setImmediate(resolve)))
+    await lastChunk
+  }
+  response.write('}\n')
 }
 
 /** Resolves once the response has drained or closed. */

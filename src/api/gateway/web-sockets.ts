@@ -14,6 +14,8 @@ const GATEWAY_PATH = /^\/v3(?:beta)?\/([^?#]*)/
 /** Methods with a request stream; all others take a single request. */
 const CLIENT_STREAMING_PATHS: ReadonlySet<string> = new Set(['watch', 'lease/keepalive'])
 const NEWLINE = 10
+/** A longer line is sent in several frames, so that it gets backpressure. */
+const FRAME_BYTES = 256 * 1024
 const TOKEN_PROTOCOL = 'Bearer'
 /**
  * The console's subprotocol, passed on as the header of the same name. It leaves `Authorization` to
@@ -120,10 +122,10 @@ function innerHeaders(request: IncomingMessage, maySendCookies: boolean): Record
 /** Sends each line of the response as a text message; pauses it while the socket is congested. */
 function sendLines(response: IncomingMessage, webSocket: WebSocket, socket: Duplex): void {
   let parts: Buffer[] = []
-  const sendLine = (end: Buffer): void => {
+  const sendLine = (end: Buffer, fin = true): void => {
     const line = parts.length === 0 ? end : Buffer.concat([...parts, end])
     parts = []
-    if (line.length > 0 && socket.writable) webSocket.send(line, { binary: false })
+    if (line.length > 0 && socket.writable) webSocket.send(line, { binary: false, fin })
   }
   socket.on('drain', () => response.resume())
   response.on('data', (chunk: Buffer) => {
@@ -132,6 +134,8 @@ function sendLines(response: IncomingMessage, webSocket: WebSocket, socket: Dupl
       sendLine(chunk.subarray(start, at))
       start = at + 1
     }
+    if (parts.reduce((sum, { length }) => sum + length, 0) > FRAME_BYTES)
+      sendLine(Buffer.alloc(0), false)
     if (start < chunk.length) parts.push(chunk.subarray(start))
     if (socket.writableNeedDrain) response.pause()
   })

@@ -188,8 +188,9 @@ export class MemoryCall extends ServerCall {
   #maybeDrop(parts: readonly Uint8Array[]): boolean {
     if (this.#isDropping) return true
     if (!this.isOutputExhausted) return false
-    if (parts.reduce((sum, part) => sum + part.length, 0) <= EXHAUSTED_RESPONSE_BYTES_MAX)
-      return false
+    // The fragments of a response arrive together, and are about as large as the first one.
+    const bytesMax = EXHAUSTED_RESPONSE_BYTES_MAX + this.#outputBytes
+    if (parts.reduce((sum, part) => sum + part.length, 0) <= bytesMax) return false
     this.#isDropping = true
     this.host.memory?.budget.recordRejection('output')
     // A handler does not expect its cancel listener to run while it sends.

@@ -2,7 +2,7 @@
 // Method: serveWebSocket in front of an HTTP server whose requests the test reads and responds to.
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { WebSocket } from 'ws'
@@ -97,4 +97,15 @@ test('a slow client stalls the response, and then gets all of it without a close
   client.resume()
   const [status] = await once(client, 'close')
   expect({ received, status }).toEqual({ received: sent, status: 1006 })
+})
+
+test('a long line is sent before it ends, and arrives as one message', async () => {
+  const client = new WebSocket(url)
+  await once(client, 'open')
+  const [, response] = await call
+  for (let count = 0; count < 10; count++) response.write(LINE)
+  await until(() => (socket as Socket).bytesWritten > LINE.length)
+  response.write('\n')
+  expect((await once(client, 'message'))[0]).toHaveLength(10 * LINE.length)
+  client.terminate()
 })

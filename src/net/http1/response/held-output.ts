@@ -9,6 +9,18 @@ const STALL_MS_WHEN_EXHAUSTED = 3000
 /** The bytes that are reserved for each stream with buffered output. */
 const held = new WeakMap<Writable, { bytes: number }>()
 
+function closeIfExhausted(budget: MemoryBudget, out: Writable): void {
+  if (!budget.isExhausted('output')) return
+  budget.recordRejection('output')
+  out.destroy()
+}
+
+/** Closes the connection if it stalls while the budget is exhausted, until the result is called. */
+export function closeIfStalled(budget: MemoryBudget, out: Writable): () => void {
+  const timer = setInterval(closeIfExhausted, STALL_MS_WHEN_EXHAUSTED, budget, out).unref()
+  return () => clearInterval(timer)
+}
+
 /**
  * Accounts for the output that a socket or a response has buffered, until it drains. Call it after
  * a write. If the budget for output is exhausted, the connection is closed instead.
@@ -16,12 +28,7 @@ const held = new WeakMap<Writable, { bytes: number }>()
 export function holdOutput(budget: MemoryBudget, out: Writable): void {
   const bytes = out.writableLength
   if (bytes <= UNCOUNTED_BYTES || out.destroyed || !out.writableNeedDrain) return
-  const closeIfExhausted = (): void => {
-    if (!budget.isExhausted('output')) return
-    budget.recordRejection('output')
-    out.destroy()
-  }
-  closeIfExhausted()
+  closeIfExhausted(budget, out)
   if (out.destroyed) return
   const earlier = held.get(out)
   const reservation = earlier ?? { bytes: 0 }
@@ -30,9 +37,9 @@ export function holdOutput(budget: MemoryBudget, out: Writable): void {
   reservation.bytes = bytes
   if (earlier !== undefined) return
   held.set(out, reservation)
-  const timer = setInterval(closeIfExhausted, STALL_MS_WHEN_EXHAUSTED).unref()
+  const stopChecks = closeIfStalled(budget, out)
   const release = (): void => {
-    clearInterval(timer)
+    stopChecks()
     out.off('drain', release).off('close', release)
     held.delete(out)
     budget.release('output', reservation.bytes)
