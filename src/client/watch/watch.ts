@@ -68,6 +68,7 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
   #state: 'starting' | 'watching' | 'paused' | 'finished' = 'starting'
   #wantsProgress = false
   #resumes = true
+  #resetTracker: StoreTracker | undefined
   /** The error that ended the watch. Earlier responses are delivered first. */
   #failure: ClientError | undefined
   #isCancelled = false
@@ -156,6 +157,13 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
     }
   }
 
+  /** For the gRPC proxy: reports a reset of the store, without the effects of `tracksStore`. */
+  onStoreReset(onReset: () => void): void {
+    const hasReached = (at: Revision) => this.#group.hasReached(at, this.#request.key)
+    this.#resetTracker = new StoreTracker({ hasReached, onReset })
+    this.#releases.push(() => this.#resetTracker?.stop())
+  }
+
   /** Makes the loop end when the established watch is interrupted. */
   disableResume(): void {
     this.#resumes = false
@@ -190,6 +198,7 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
       if (this.#wantsProgress) this.#group.requestProgress(this)
     }
     this.#onCreated(response)
+    this.#resetTracker?.observe(response)
   }
 
   onResponse(response: WatchResponse): void {
@@ -243,6 +252,7 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
   }
 
   #push(response: WatchResponse): void {
+    this.#resetTracker?.observe(response)
     this.#unread.push(response)
     this.#unreadBytes += sizeOf(response)
     this.#wake?.()

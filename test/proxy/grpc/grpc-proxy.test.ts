@@ -1,8 +1,10 @@
 // Goal: shared watches, leases and cached keys stay correct when a member is lost. Method: an
 // in-process member and proxy, with real clients.
 import { createHmac } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { type AddressInfo, createServer, type Server } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { errors } from '../../../src/base/errors.js'
@@ -16,7 +18,7 @@ import { GrpcProxy, type GrpcProxyOptions } from '../../../src/proxy/grpc/grpc-p
 import { MemberKv } from '../../../src/proxy/grpc/kv/kv-calls.js'
 import { WatchCreateRequest } from '../../../src/wire/rpc.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
-import { startMember, type TestMember } from '../../client/test-member.js'
+import { CALL_TIMEOUT_MS, startMember, type TestMember } from '../../client/test-member.js'
 
 let member: TestMember
 let direct: SimpleClient
@@ -99,6 +101,54 @@ test('a watch from a compacted revision fails with a compaction error', async ()
   await direct.rpc.call(METHODS.compact, { revision: revision(await direct.put('old', '2')) })
   const watch = client.watch('old', { fromRevision })
   await expect(valuesOf(watch, 1)).rejects.toThrow('compacted')
+})
+
+test.each([2, -1])('a watch from revision %i cancels no valid watch of its key', async (start) => {
+  const { client, endpoints, stop } = await startProxy()
+  const other = connect({ endpoints })
+  ends.push(stop, () => other.close())
+  await Promise.all([client, other].map((one) => one.put('unwatched', '')))
+  const compactedAt = revision(await direct.put('unwatched', ''))
+  await direct.rpc.call(METHODS.compact, { revision: compactedAt })
+  const key = Buffer.from('shared')
+  // Both are created at once, so the second one finds the upstream watch of the first.
+  const [stale, valid] = [client, other].map((one, at) => {
+    const stream = one.rpc.stream(METHODS.watch)
+    const startRevision = at === 0 ? (start as typeof compactedAt) : compactedAt
+    void stream.send({ createRequest: WatchCreateRequest.create({ key, startRevision }) })
+    return stream.responses
+  })
+  for await (const { canceled } of stale ?? []) if (canceled) break
+  await direct.put('shared', 'v')
+  const seen: unknown[] = []
+  for await (const { created, canceled, events } of valid ?? [])
+    if (seen.push(canceled ? 'canceled' : created || events.length) === 2 || canceled) break
+  expect(seen).toEqual([true, 1])
+})
+
+test('a restore reaches the watches and live maps behind the proxy, and a restart does not', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'etcd-proxy-'))
+  const dataDir = join(directory, 'live')
+  const own = await startMember({ dataDir })
+  const { client, stop } = await startProxy({ cluster: { endpoints: [own.url] } })
+  ends.push(async () => rmSync(directory, { recursive: true }), own.stop, stop)
+  const options = { timeoutMs: CALL_TIMEOUT_MS }
+  await client.put('mode', 'saved', options)
+  const map = await client.liveMap({ prefix: 'mode' }, options)
+  const watch = client.watch('mode')
+  await watch.ready()
+  const ending = valuesOf(watch, 9).catch((error: ClientError) => error.code)
+  await own.restart(async () => cpSync(dataDir, join(directory, 'saved'), { recursive: true }))
+  await client.get('mode', options)
+  await client.put('mode', 'lost', options)
+  await vi.waitUntil(() => map.get('mode') === 'lost', CALL_TIMEOUT_MS)
+  expect(await Promise.race([ending, 'running'])).toBe('running')
+  await own.restart(async () => {
+    rmSync(dataDir, { recursive: true })
+    renameSync(join(directory, 'saved'), dataDir)
+  })
+  await vi.waitUntil(() => map.get('mode') === 'saved', 20_000)
+  expect(await ending).toBe('STORE_RESET')
 })
 
 test('leases are renewed through the proxy across a restart, and an unknown lease has TTL 0', async () => {

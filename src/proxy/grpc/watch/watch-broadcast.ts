@@ -7,6 +7,7 @@ import type { Event } from '../../../wire/mvccpb.js'
 import * as rpc from '../../../wire/rpc.js'
 import type { KeyNamespace } from '../upstream/key-namespace.js'
 import { type Caller, userOf } from '../upstream/upstream.js'
+import { SharedEvents } from './shared-events.js'
 
 /** The watch id of the response to a progress request. */
 const ALL_WATCHES = -1
@@ -15,7 +16,10 @@ const ALL_WATCHES = -1
 export interface Receiver {
   /** The minimum revision of the next event; 0 = events after the watch is created. */
   readonly nextRevision: number
-  receive(response: rpc.WatchResponse): void
+  /** The events are valid only during the call. */
+  receive(response: rpc.WatchResponse, events?: SharedEvents): void
+  /** The cluster was restored, so the position of this watch means nothing any more. */
+  onRestore(): void
   /** A member responded to a progress request: all events up to this revision were received. */
   onProgress(revision: number): void
 }
@@ -30,8 +34,8 @@ interface BroadcastOptions {
   readonly caller: Caller
   /** Called after a response was delivered to all receivers. */
   readonly onResponse: (broadcast: WatchBroadcast) => void
-  /** The watch has ended. */
-  readonly onEnd: (broadcast: WatchBroadcast) => void
+  /** The watch has ended. `unaffected` are the receivers that need another upstream watch. */
+  readonly onEnd: (broadcast: WatchBroadcast, unaffected: Receiver[]) => void
 }
 
 /**
@@ -68,7 +72,7 @@ export class WatchBroadcast {
   maybeAdd(receiver: Receiver): boolean {
     const { nextRevision } = receiver
     const isBehind = this.#nextRevision > nextRevision
-    if (isBehind || (this.#nextRevision === 0 && nextRevision !== 0)) return false
+    if (isBehind || (this.#nextRevision <= 0 && nextRevision !== this.#nextRevision)) return false
     this.receivers.add(receiver)
     if (this.#created !== undefined) receiver.receive(this.#created)
     return true
@@ -82,6 +86,9 @@ export class WatchBroadcast {
     // Clients cannot leave an unhealthy member themselves: a new watch would join this one.
     const movable = client.endpoints.length > 1 ? { [MAY_MOVE_HEADER]: 'true' } : {}
     this.#watch = client.watch(wanted, { metadata: { ...userOf(caller).metadata, ...movable } })
+    this.#watch.onStoreReset(() => {
+      for (const receiver of this.receivers) receiver.onRestore()
+    })
     void this.#follow(this.#watch)
   }
 
@@ -106,7 +113,11 @@ export class WatchBroadcast {
     try {
       const created = await watch.created()
       if (!created.canceled) this.#receive(created)
-      for await (const response of watch) this.#receive(response)
+      for await (const response of watch) {
+        this.#receive(response)
+        // The suspended loop retains the response until the next one, which may never come.
+        Object.assign(response, { events: [] })
+      }
     } catch (error) {
       const cancelReason = ClientError.from(error).message
       this.#receive(rpc.WatchResponse.create({ canceled: true, cancelReason }))
@@ -125,6 +136,7 @@ export class WatchBroadcast {
       ? outer.events
       : outer.events.map((event) => namespace.innerEvent(event))
     const response = { ...outer, events }
+    const from = Math.max(0, this.#nextRevision)
     const at = outer.header?.revision ?? 0
     // A watch that starts in the past keeps its start until the first event. While it catches up,
     // the revision in a response's header is ahead of its events.
@@ -132,10 +144,18 @@ export class WatchBroadcast {
     if (last !== undefined) this.#nextRevision = last + 1
     else if (!outer.created || this.#nextRevision === 0) this.#nextRevision = at + 1
     if (outer.created) this.#created = response
-    for (const receiver of this.receivers) receiver.receive(response)
+    const shared = new SharedEvents(events)
+    const unaffected: Receiver[] = []
+    const { compactRevision } = outer
+    for (const receiver of this.receivers) {
+      const { nextRevision } = receiver
+      // A receiver may have joined a watch whose earlier start turns out to be compacted.
+      if (compactRevision > from && nextRevision >= compactRevision) unaffected.push(receiver)
+      else receiver.receive(response, shared)
+    }
     if (outer.canceled) {
       this.stop()
-      onEnd(this)
+      onEnd(this, unaffected)
     } else onResponse(this)
   }
 }

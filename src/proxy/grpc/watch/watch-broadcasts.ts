@@ -56,7 +56,12 @@ export class WatchBroadcasts {
         if (one.receivers.size > 1) metrics.responsesShared(one.receivers.size - 1)
         this.#merge(one, name)
       },
-      onEnd: (one) => this.#drop(one, name),
+      onEnd: (one, unaffected) => {
+        const moved = unaffected.filter((other) => this.#subscriptions.has(other))
+        this.#drop(one, name)
+        moved.sort((a, b) => a.nextRevision - b.nextRevision)
+        for (const other of moved) this.add(other, target)
+      },
     })
     group.add(broadcast)
     this.#subscriptions.set(receiver, { broadcast, name })

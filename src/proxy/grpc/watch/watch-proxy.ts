@@ -3,15 +3,16 @@ import { errors } from '../../../base/errors.js'
 import { failureText } from '../../../base/failure-text.js'
 import { revision } from '../../../base/ids.js'
 import { ClientError } from '../../../client/client-error.js'
+import { STATUS } from '../../../net/grpc/status.js'
 import { bidiStreamMethod } from '../../../net/grpc/typed-methods.js'
 import type { GrpcStatus, RequestListener, RpcMethod, StreamCall } from '../../../ports/rpc.js'
 import type { Codec, Encodable } from '../../../wire/codec.js'
-import type { Event } from '../../../wire/mvccpb.js'
 import * as rpc from '../../../wire/rpc.js'
 import type { MemberKv } from '../kv/kv-calls.js'
 import type { LeaderWatch } from '../upstream/leader-watch.js'
 import { type Caller, callerOfStream } from '../upstream/upstream.js'
 import { ProgressRequest, type WatchProgress } from './progress-request.js'
+import type { SharedEvents } from './shared-events.js'
 import type { Receiver } from './watch-broadcast.js'
 import type { WatchBroadcasts } from './watch-broadcasts.js'
 
@@ -19,10 +20,10 @@ import type { WatchBroadcasts } from './watch-broadcasts.js'
 const WATCHES_PER_STREAM_MAX = 16_384
 /** Maximum bytes queued for a slow client; beyond that its stream is closed. */
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024
+/** Larger events count as this many bytes when a stream queues them for a further watch. */
+const REPEATED_BYTES_MAX = 4096
 /** Maximum requests queued on one stream while an earlier one is checked. */
 const WAITING_REQUESTS_MAX = 4096
-/** The gRPC status code UNKNOWN. */
-const UNKNOWN = 2
 /** The watch id in the response to a rejected create request. */
 const NO_WATCH_ID = -1
 
@@ -35,8 +36,8 @@ export interface WatchProxyOptions {
   readonly leader: LeaderWatch
 }
 
-const isFiltered = (filters: readonly string[], event: Event): boolean =>
-  filters.includes(event.type === 'DELETE' ? 'NODELETE' : 'NOPUT')
+/** Sends a response, with `events` as its already encoded events. */
+type Send = (response: rpc.WatchResponse, events?: Uint8Array) => void
 
 /**
  * One client watch. Filters the shared responses for the events that it asked for and has not
@@ -45,9 +46,11 @@ const isFiltered = (filters: readonly string[], event: Event): boolean =>
 class ProxiedWatch implements Receiver, WatchProgress {
   readonly id: number
   readonly #request: rpc.WatchCreateRequest
-  readonly #send: (response: rpc.WatchResponse) => void
+  readonly #send: Send
   readonly #onSynced: () => void
+  readonly onRestore: () => void
   #nextRevision: number
+  #isCreated = false
   #syncedRevision = 0
   #eventRevision = 0
   #header: rpc.ResponseHeader | undefined
@@ -55,13 +58,13 @@ class ProxiedWatch implements Receiver, WatchProgress {
   constructor(
     id: number,
     request: rpc.WatchCreateRequest,
-    send: (response: rpc.WatchResponse) => void,
-    onSynced: () => void,
+    { send, onSynced, onRestore }: Readonly<{ send: Send; onSynced(): void; onRestore(): void }>,
   ) {
     this.id = id
     this.#request = request
     this.#send = send
     this.#onSynced = onSynced
+    this.onRestore = onRestore
     this.#nextRevision = request.startRevision
   }
 
@@ -95,37 +98,37 @@ class ProxiedWatch implements Receiver, WatchProgress {
     this.#onSynced()
   }
 
-  receive(response: rpc.WatchResponse): void {
-    this.#forward(response)
+  receive(response: rpc.WatchResponse, events?: SharedEvents): void {
+    // A watch that has moved to another upstream watch is not created twice.
+    if (response.created && this.#isCreated) {
+      if (response.canceled) this.#forward({ ...response, created: false })
+      return
+    }
+    this.#isCreated = true
+    this.#forward(response, events)
     const isFromNow = response.created && !response.canceled && this.startRevision === 0
     if (isFromNow) this.onProgress(response.header?.revision ?? 0)
     // The header of a response with events may be ahead of them, while the watch is catching up.
     this.onProgress(response.events.at(-1)?.kv?.modRevision ?? 0)
   }
 
-  #forward(response: rpc.WatchResponse): void {
+  #forward(response: rpc.WatchResponse, shared?: SharedEvents): void {
     const at = response.header?.revision ?? 0
     const { created, canceled } = response
     const isProgress = !created && !canceled && response.events.length === 0
+    if (isProgress) this.#nextRevision = Math.max(this.#nextRevision, at + 1)
     // A watch that begins in the future may share an earlier one: it gets no progress before its
     // start.
     const hasStarted = at >= this.#request.startRevision
     if (isProgress && !(this.#request.progressNotify && hasStarted)) return
     if (this.#nextRevision === 0) this.#nextRevision = at + 1
-    const events: Event[] = []
-    let last = 0
-    for (const event of response.events) {
-      const changed = event.kv?.modRevision ?? 0
-      if (changed < this.#nextRevision) continue
-      last = changed
-      if (isFiltered(this.#request.filters, event)) continue
-      events.push(this.#request.prevKv ? event : { ...event, prevKv: undefined })
-    }
+    const events = shared?.select(this.#request, this.#nextRevision)
+    const last = response.events.at(-1)?.kv?.modRevision ?? 0
     if (last >= this.#nextRevision) this.#nextRevision = last + 1
-    if (events.length === 0 && !isProgress && !created && !canceled) return
+    if (events === undefined && !isProgress && !created && !canceled) return
     this.#header = response.header
-    this.#eventRevision = events.at(-1)?.kv?.modRevision ?? this.#eventRevision
-    this.#send({ ...response, events, watchId: this.id, fragment: false })
+    this.#eventRevision = events?.lastRevision ?? this.#eventRevision
+    this.#send({ ...response, events: [], watchId: this.id, fragment: false }, events?.bytes)
   }
 }
 
@@ -141,6 +144,9 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     ask: (watch) => this.#options.broadcasts.requestProgress(watch),
     send: (response) => this.#send(response),
   })
+  /** The memory that the queued responses take at most, and the buffers that it includes. */
+  #heldBytes = 0
+  readonly #counted = new WeakSet<ArrayBufferLike>()
   #nextId = 0
   #waiting = 0
   /** Requests are handled in order, though each may have to wait for a member. */
@@ -171,7 +177,7 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
       .then(() => this.#handle(kept))
       .catch((error: unknown) => {
         this.#close()
-        this.#call.fail({ status: UNKNOWN, message: failureText(error) })
+        this.#call.fail({ status: STATUS.UNKNOWN, message: failureText(error) })
       })
       .finally(() => {
         this.#waiting -= 1
@@ -230,11 +236,16 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
       this.#send(rejected(`etcdserver: a stream holds at most ${WATCHES_PER_STREAM_MAX} watches`))
       return
     }
-    const send = (response: rpc.WatchResponse): void => {
-      this.#send(response)
+    const send: Send = (response, events) => {
+      this.#send(response, events)
       if (response.canceled) this.#watches.delete(watch.id)
     }
-    const watch = new ProxiedWatch(this.#nextId, request, send, () => this.#progress.check())
+    const watch = new ProxiedWatch(this.#nextId, request, {
+      send,
+      onSynced: () => this.#progress.check(),
+      // The client reconnects, and sees what it would see on a restored member.
+      onRestore: () => this.#fail('the cluster was restored or replaced', STATUS.UNAVAILABLE),
+    })
     this.#nextId += 1
     this.#watches.set(watch.id, watch)
     const { key: from, rangeEnd } = request
@@ -261,15 +272,22 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     this.#send(rpc.WatchResponse.create({ header, watchId: id, canceled: true }))
   }
 
-  #send(response: rpc.WatchResponse): void {
+  #send(response: rpc.WatchResponse, events?: Uint8Array): void {
     if (this.#isClosed) return
-    this.#call.send(response)
-    if (this.#call.queuedBytes > QUEUED_BYTES_MAX) this.#fail('the client does not read')
+    const head = rpc.WatchResponse.encode(response)
+    this.#call.sendEncoded(events === undefined ? [head] : [head, events])
+    let bytes = head.length + (events?.length ?? 0)
+    if (events !== undefined && events.length > REPEATED_BYTES_MAX) {
+      if (this.#counted.has(events.buffer)) bytes = REPEATED_BYTES_MAX
+      this.#counted.add(events.buffer)
+    }
+    this.#heldBytes = Math.min(this.#heldBytes + bytes, this.#call.queuedBytes)
+    if (this.#heldBytes > QUEUED_BYTES_MAX) this.#fail('the client does not read')
   }
 
-  #fail(message: string): void {
+  #fail(message: string, status: GrpcStatus = STATUS.RESOURCE_EXHAUSTED): void {
     this.#close()
-    this.#call.fail({ status: 8, message })
+    this.#call.fail({ status, message })
   }
 
   #close(): void {

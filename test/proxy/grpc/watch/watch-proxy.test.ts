@@ -33,6 +33,7 @@ class PlayedWatch {
   created(): Promise<rpc.WatchResponse> {
     return this.#created
   }
+  onStoreReset(): void {}
   cancel(): void {
     this.isCancelled = true
     this.#responses.end()

@@ -1,0 +1,48 @@
+import type { Event } from '../../../wire/mvccpb.js'
+import * as rpc from '../../../wire/rpc.js'
+import { Writer } from '../../../wire/writer.js'
+
+/** Encoded events, and the offset at which each of their revisions starts. */
+type Encoding = Readonly<{ bytes: Uint8Array; revisions: number[]; offsets: number[] }>
+
+/** The events of an upstream response, encoded once for all watches with equal options. */
+export class SharedEvents {
+  readonly #events: readonly Event[]
+  readonly #encodings = new Map<number, Encoding>()
+
+  constructor(events: readonly Event[]) {
+    this.#events = events
+  }
+
+  /** The requested events from a revision on, as fields of a response; undefined if none. */
+  select(
+    { filters, prevKv }: rpc.WatchCreateRequest,
+    from: number,
+  ): Readonly<{ bytes: Uint8Array; lastRevision: number }> | undefined {
+    const omits = { PUT: filters.includes('NOPUT'), DELETE: filters.includes('NODELETE') }
+    const options = Number(omits.PUT) + 2 * Number(omits.DELETE) + 4 * Number(prevKv)
+    const encoding = this.#encodings.get(options) ?? this.#encode(omits, prevKv)
+    this.#encodings.set(options, encoding)
+    const { bytes, revisions, offsets } = encoding
+    const first = revisions.findIndex((revision) => revision >= from)
+    if (first < 0) return undefined
+    return { bytes: bytes.subarray(offsets[first]), lastRevision: revisions.at(-1) ?? 0 }
+  }
+
+  #encode(omits: Readonly<Record<string, boolean>>, wantsPrevious: boolean): Encoding {
+    const writer = new Writer(256)
+    const revisions: number[] = []
+    const offsets: number[] = []
+    for (const event of this.#events) {
+      if (omits[event.type] === true) continue
+      const revision = event.kv?.modRevision ?? 0
+      if (revision !== revisions.at(-1)) {
+        revisions.push(revision)
+        offsets.push(writer.position)
+      }
+      const events = [wantsPrevious ? event : { ...event, prevKv: undefined }]
+      rpc.WatchResponse.write({ events }, writer)
+    }
+    return { bytes: writer.view(), revisions, offsets }
+  }
+}
