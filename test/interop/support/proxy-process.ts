@@ -11,6 +11,8 @@ export interface ProxyOptions {
   readonly directory: string
   /** The arguments after the program name. */
   readonly args: readonly string[]
+  /** A command that runs the program, such as that of a cgroup. */
+  readonly within?: readonly string[]
 }
 
 /** A proxy of any sort as a child process, of ours or of the machine's etcd. */
@@ -32,8 +34,9 @@ export class ProxyProcess {
   }
 
   start(): void {
-    const { kind, directory, args } = this.#options
-    this.#child = spawnLogged([...programOf(kind), ...args], { log: this.#logFile, cwd: directory })
+    const { kind, directory, args, within = [] } = this.#options
+    const command = [...within, ...programOf(kind), ...args]
+    this.#child = spawnLogged(command, { log: this.#logFile, cwd: directory })
   }
 
   /** Starts it and waits for this in its log. */
