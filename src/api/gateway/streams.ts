@@ -30,6 +30,10 @@ const WHOLE_BYTES_MAX = 256 * 1024
 /** All streams together convert one chunk per event-loop iteration. */
 let lastChunk: Promise<unknown> = Promise.resolve()
 
+/** Emptied once it is written, because a waiting loop retains its last item. */
+type Message = { bytes: Uint8Array }
+const WRITTEN = new Uint8Array(0)
+
 interface StreamedCall {
   readonly budget: MemoryBudget
   readonly channel: MemoryChannel
@@ -72,7 +76,7 @@ async function relay(options: StreamedCall): Promise<void> {
   if (response.destroyed) return
   const signal = openCalls.begin(response)
   const callOptions = await slots.acquire(request.socket, given)
-  const encoded = { ...called, response: { decode: (bytes: Uint8Array) => bytes } }
+  const encoded = { ...called, response: { decode: (bytes: Uint8Array) => ({ bytes }) } }
   const stream = channel.stream(encoded, { ...callOptions, signal, countsOutput: true })
   const hasRequest = first.done !== true
   if (hasRequest) void stream.send(first.value)
@@ -97,7 +101,7 @@ async function relay(options: StreamedCall): Promise<void> {
  */
 async function forward(
   requests: AsyncGenerator<Uint8Array, void, void>,
-  stream: MemoryStream<Uint8Array, Uint8Array>,
+  stream: MemoryStream<Uint8Array, Message>,
   onError: (error: unknown) => void,
 ): Promise<void> {
   try {
@@ -112,23 +116,20 @@ async function forward(
 const isConnectionError = (error: unknown): boolean => isError(error) && 'code' in error
 
 async function writeResponses(
-  stream: MemoryStream<Uint8Array, Uint8Array>,
+  stream: MemoryStream<Uint8Array, Message>,
   headers: HeaderList,
   options: StreamedCall,
 ): Promise<void> {
-  const { budget, method, response } = options
+  const { response } = options
   const begin = (status: number): void => {
     if (response.headersSent) return
     beginResponse(response, status, headers)
   }
   try {
-    for await (const bytes of stream.responses) {
+    for await (const message of stream.responses) {
       begin(200)
-      if (bytes.length > WHOLE_BYTES_MAX) await writeInChunks(bytes, options)
-      else if (!response.write(`{"result":${messageText(method.response, bytes)}}\n`)) {
-        holdOutput(budget, response)
-        await drained(response)
-      }
+      await writeMessage(message, options)
+      message.bytes = WRITTEN
     }
     begin(200)
     response.end()
@@ -141,8 +142,13 @@ async function writeResponses(
 }
 
 /** The call keeps `bytes` reserved meanwhile, which also covers a chunk of ordinary size. */
-async function writeInChunks(bytes: Uint8Array, options: StreamedCall): Promise<void> {
+async function writeMessage({ bytes }: Message, options: StreamedCall): Promise<void> {
   const { budget, method, response } = options
+  if (bytes.length <= WHOLE_BYTES_MAX) {
+    if (response.write(`{"result":${messageText(method.response, bytes)}}\n`)) return
+    holdOutput(budget, response)
+    return drained(response)
+  }
   response.write('{"result":')
   for (const text of chunkedText(method.response, bytes)) {
     if (!response.write(text)) {

@@ -114,9 +114,10 @@ async function* responsesOf<Response>(
 ): AsyncGenerator<Response, void, void> {
   try {
     for (;;) {
-      const response = await call.read()
-      if (response === undefined) return
-      yield codec.decode(response)
+      // A variable of the generator would retain the bytes until the next response arrives.
+      const next = await call.read().then((bytes) => bytes && { response: codec.decode(bytes) })
+      if (next === undefined) return
+      yield next.response
     }
   } finally {
     call.cancel()
