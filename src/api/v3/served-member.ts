@@ -47,6 +47,8 @@ interface OpenWatches {
   watchers(): Iterable<{
     readonly id: number
     readonly sentRevision: number
+    readonly key: string
+    readonly end: string
     isSyncedAt(revision: number): boolean
   }>
   /** Notifies a synced watch that it has every event up to the current revision. */
@@ -141,7 +143,12 @@ export interface ServedMember {
     request?: TxnRequest,
   ): void
   readonly hub: {
-    open(options: { readonly sink: WatchResponses } & Partial<WatchPermissions>): OpenWatches
+    open(
+      options: {
+        readonly sink: WatchResponses
+        readonly beforeRecheck?: (revision: number) => void
+      } & Partial<WatchPermissions>,
+    ): OpenWatches
   }
 
   // Leases.

@@ -281,6 +281,7 @@ export class WatchHub {
    * cancelled. The first batch is checked now, the rest by `syncSome`.
    */
   recheck(): void {
+    for (const stream of this.#streams) stream.beforeRecheck?.(this.#revision)
     const wasRunning = this.#permissions.isRunning
     this.#permissions.begin()
     if (wasRunning) return

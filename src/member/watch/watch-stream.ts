@@ -40,6 +40,8 @@ export interface WatchStreamOptions {
   readonly mayWatch?: ((key: string, end: string) => string | undefined) | undefined
   /** Authorizes an existing watch again, for `recheck`. By default every watch continues. */
   readonly mayGoOn?: ((key: string, end: string) => string | undefined) | undefined
+  /** Called before the watches are authorized again, with the revision that was delivered last. */
+  readonly beforeRecheck?: ((revision: number) => void) | undefined
 }
 
 const EMPTY_RANGE = 'mvcc: watcher range is empty'
@@ -47,6 +49,7 @@ const DUPLICATE_ID = 'mvcc: duplicate watch ID provided on the WatchStream'
 
 /** The watches of one gRPC stream. Handles its requests and writes the responses to the sink. */
 export class WatchStream {
+  readonly beforeRecheck: WatchStreamOptions['beforeRecheck']
   readonly #host: WatchHost
   readonly #sink: WatchSink
   readonly #mayWatch: WatchStreamOptions['mayWatch']
@@ -79,6 +82,7 @@ export class WatchStream {
     this.#sink = options.sink
     this.#mayWatch = options.mayWatch
     this.#mayGoOn = options.mayGoOn
+    this.beforeRecheck = options.beforeRecheck
     options.sink.onDrain(() => this.#unblock())
   }
 

@@ -1,6 +1,6 @@
 import { bytesFromLatin1 } from '../../../base/bytes/latin1.js'
 import { type ErrorCode, errors } from '../../../base/errors.js'
-import type { GuardedRequest } from '../../../core/auth/authorise.js'
+import type { Caller, GuardedRequest } from '../../../core/auth/authorise.js'
 import { keyRange } from '../../../core/auth/key-ranges.js'
 import type { CallContext, RpcFailure, StreamCall } from '../../../ports/rpc.js'
 import type { WatchCreateRequest } from '../../../wire/rpc.js'
@@ -35,21 +35,38 @@ const watchOf = (key: string, end: string): GuardedRequest => ({
 export function watchPermissions(
   { access, member }: Pick<ServiceContext, 'access' | 'member'>,
   call: CallContext,
-): WatchPermissions {
+): WatchPermissions & { maybeIdentify(): boolean } {
   let username = ''
   let { auth } = member
   let account: number | undefined
+  let hasUncheckedWatches = false
+  const remember = (caller: Caller): void => {
+    username = caller.username
+    auth = member.auth
+    account = auth.accountOf(username)
+  }
   return {
+    /**
+     * Authenticates the caller of watches that are older than authentication itself, usually by its
+     * certificate. Returns false if there are none.
+     */
+    maybeIdentify: () => {
+      if (!member.auth.isEnabled || !hasUncheckedWatches) return false
+      hasUncheckedWatches = false
+      const caller = access.authenticate(call)
+      if (typeof caller !== 'string') remember(caller)
+      return true
+    },
     mayWatch: (key, end) => {
-      if (!member.auth.isEnabled) return undefined
+      if (!member.auth.isEnabled) {
+        hasUncheckedWatches = username === ''
+        return undefined
+      }
       const caller = access.authenticate(call)
       if (typeof caller === 'string') return reasonOf(caller)
       const refusal = member.authorise(caller, watchOf(key, end))
-      if (refusal !== undefined) return reasonOf(refusal)
-      username = caller.username
-      auth = member.auth
-      account = auth.accountOf(username)
-      return undefined
+      if (refusal === undefined) remember(caller)
+      return reasonOf(refusal)
     },
     // Called for many thousands of watches when a role changes.
     mayGoOn: (key, end) => {

@@ -1,4 +1,6 @@
-import type { RpcMethod } from '../../../ports/rpc.js'
+import { isGoClient } from '../../../base/net/go-client.js'
+import { STATUS } from '../../../net/grpc/status.js'
+import type { RpcFailure, RpcMethod } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
 import type { LeaderGuard } from '../leader-guard.js'
@@ -13,28 +15,37 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
       '/etcdserverpb.Watch/Watch',
       { request: rpc.WatchRequest, response: rpc.WatchResponse },
       (call) => {
-        const stream = context.member.hub.open({ sink: call, ...watchPermissions(context, call) })
-        const release = guard.watch(call, () => {
+        const { maybeIdentify, ...permissions } = watchPermissions(context, call)
+        const fail = (failure: RpcFailure): void => {
+          release()
           stream.close()
-          call.fail(failureOf('NO_LEADER'))
-        })
-        context.movableStreams?.addWatch(call, () => {
-          const revision = context.member.currentRevision
+          call.fail(failure)
+        }
+        const prepareResume = (revision: number): void => {
           // etcd's 3.4 client resumes at the notified revision, and would get its events again.
           for (const watcher of stream.watchers())
             if (watcher.isSyncedAt(revision) && watcher.sentRevision < revision)
               stream.sendProgress(watcher.id)
-        })
+        }
+        // A client with a password has no token until authentication is enabled, and can send one
+        // only on a new stream. Go's client opens that after UNAVAILABLE, and resumes its watches.
+        const beforeRecheck = (revision: number): void => {
+          if (!maybeIdentify() || !isGoClient(call)) return
+          const watchers = [...stream.watchers()]
+          if (watchers.every(({ key, end }) => permissions.mayGoOn(key, end) === undefined)) return
+          prepareResume(revision)
+          fail({ ...failureOf('USER_EMPTY'), status: STATUS.UNAVAILABLE })
+        }
+        const stream = context.member.hub.open({ sink: call, beforeRecheck, ...permissions })
+        const release = guard.watch(call, () => fail(failureOf('NO_LEADER')))
+        context.movableStreams?.addWatch(call, () => prepareResume(context.member.currentRevision))
         call.onCancel(() => {
           release()
           stream.close()
         })
         return {
           onRequest: (request) => {
-            if (stream.onRequest(request) === 'taken') return
-            release()
-            stream.close()
-            call.fail(failureOf('TOO_MANY_REQUESTS'))
+            if (stream.onRequest(request) !== 'taken') fail(failureOf('TOO_MANY_REQUESTS'))
           },
           // As in etcd, events continue after a half-close, until the client cancels.
           onRequestsEnd: () => undefined,

@@ -2,6 +2,7 @@ import { latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { errors } from '../../../base/errors.js'
 import { failureText } from '../../../base/failure-text.js'
 import { revision } from '../../../base/ids.js'
+import { isGoClient } from '../../../base/net/go-client.js'
 import { ClientError } from '../../../client/client-error.js'
 import { STATUS } from '../../../net/grpc/status.js'
 import { bidiStreamMethod } from '../../../net/grpc/typed-methods.js'
@@ -237,6 +238,10 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
       return
     }
     const send: Send = (response, events) => {
+      const { message } = errors.USER_EMPTY
+      // Authentication was enabled. Go's client logs in and resumes on a new stream.
+      if (response.canceled && response.cancelReason.endsWith(message) && isGoClient(this.#call))
+        this.#fail(message, STATUS.UNAVAILABLE)
       this.#send(response, events)
       if (response.canceled) this.#watches.delete(watch.id)
     }
