@@ -71,7 +71,7 @@ const places = {
   fish: '/usr/bin/fish',
 } as const
 
-export type Requirement = keyof typeof places | `etcd-${ReleasedKind}`
+export type Requirement = keyof typeof places | `etcd-${ReleasedKind}` | `clientv3-calls-${string}`
 
 /** The path of a requirement; '' if it is not found. */
 export const placeOf = (need: Requirement): string =>
