@@ -1,4 +1,4 @@
-// Goal: a call that survives an outage on etcd survives it here, except where docs/operate/member-health.md says otherwise.
+// Goal: a call that survives an outage on etcd survives it here, except where docs/reference/compatibility.md says otherwise.
 // Method: the same outage of a follower in a cluster of each program. Each cell of the table has a client of its own, which makes
 // three calls, so that round robin sends one to each endpoint. No call is retried or resumed.
 import { expect, onTestFinished, test } from 'vitest'
