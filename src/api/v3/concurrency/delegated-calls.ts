@@ -9,7 +9,7 @@ import type { Codec, Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
 import { failureWithoutEffect, outageCodeOf } from '../failures.js'
 
-/** Metadata that identifies the caller and its library, and marks its certificate as a gateway's. */
+/** Metadata that identifies the caller and its library, and marks a gateway's certificate. */
 const IDENTITY = [
   'token',
   'authorization',
