@@ -18,7 +18,8 @@ const BUDGET_SHARE = 1 / 3
 const BUDGET_HEAP_SHARE = 3 / 4
 const BUDGET_BYTES_MIN = 16 * MEBIBYTE
 const RAFT_LOG_SHARE = 1 / 16
-const ANONYMOUS_V2_SHARE = 1 / 8
+/** Large, because programs may rely on the open v2 API. The second share protects v3 writes. */
+const ANONYMOUS_V2_SHARE = 1 / 3
 const ANONYMOUS_V2_NEAR_LIMIT_SHARE = 1 / 64
 /** The fraction of the limit that stays free of data. */
 const HEADROOM_SHARE = 0.15

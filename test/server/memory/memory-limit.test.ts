@@ -9,6 +9,7 @@ import {
   pressureBytes,
   raftLogBytesMax,
 } from '../../../src/server/memory/memory-limit.js'
+import { MemoryLog } from '../../api/v2/memory-log.js'
 
 const MIB = 1024 ** 2
 
@@ -64,4 +65,9 @@ test('the guard samples immediately after a large request', () => {
   const log = { isDebugEnabled: false, debug() {}, info() {}, warn() {}, error() {} }
   const guard = new MemoryGuard(16 * MIB, log)
   expect([guard.shouldReject(1000), guard.shouldReject(MIB)]).toEqual([false, true])
+})
+
+test('with 512 MiB, the anonymous v2 quota holds a full history of 100 kB values', () => {
+  const guard = new MemoryGuard(512 * MIB, new MemoryLog())
+  expect(guard.anonymousV2BytesMax).toBeGreaterThan(1000 * 100_000)
 })
