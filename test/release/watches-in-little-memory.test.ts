@@ -22,7 +22,9 @@ const LIMIT_BYTES = 512 * 1024 ** 2
 const KEYS = 40_000
 const WATCHERS = 1000
 /** Where each watcher's events are converted separately, a thousand would take minutes. */
-const CONVERTED_WATCHERS = Number(process.env.CONVERTED_WATCHERS ?? 100)
+const CONVERTED_WATCHERS = Number(
+  process.env.CONVERTED_WATCHERS ?? (process.env.SAMPLE_CASES === 'true' ? 25 : 100),
+)
 const KEYS_PER_TXN = 125
 
 const DIMENSIONS = {
