@@ -8,6 +8,7 @@ import { idToHex, type MemberId } from '../../../base/ids.js'
 import type { Caller } from '../../../core/auth/authorise.js'
 import { type Invite, inviteOf, isExpired, removalUserPrefix } from '../../../core/auth/invite.js'
 import type { ClusterMember } from '../../../core/membership/cluster-member.js'
+import { takesV3Entries } from '../../../core/membership/cluster-version.js'
 import type { CallOrigin } from '../../../ports/rpc.js'
 import { AuthUserAddRequest, AuthUserDeleteRequest } from '../../../wire/rpc.js'
 import type { MembershipOutcome, ProposalOutcome, ServedMember } from '../served-member.js'
@@ -140,6 +141,8 @@ export function addInvited(
     return
   }
   const restoreInvite = (): void => {
+    // etcd 3.4 ignores the hash, and would give the invite an empty password.
+    if (!takesV3Entries(member.membership.version)) return
     const hashedPassword = Buffer.from(user.passwordHash).toString('base64')
     const again = AuthUserAddRequest.encode({
       name: username,

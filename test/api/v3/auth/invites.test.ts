@@ -1,7 +1,8 @@
 // Goal: an invite admits one new member and grants nothing else. Method: calls to an in-memory
 // member with the user name in metadata.
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { inviteUser } from '../../../../src/core/auth/invite.js'
+import { parseVersion } from '../../../../src/core/membership/cluster-version.js'
 import * as rpc from '../../../../src/wire/rpc.js'
 import { until } from '../../../interop/support/until.js'
 import { called, type LocalMember, startLocalMember, worksUntil } from '../local-member.js'
@@ -66,6 +67,18 @@ test('only one of two concurrent uses of an invite succeeds', async () => {
 test('an invite stays valid if adding the member fails', async () => {
   expect(await add('http://m0:2380')).toBe('etcdserver: Peer URLs already exists')
   expect(await add('http://m2:2380')).toBe('done')
+})
+
+test.each([
+  ['3.5.0', true],
+  ['3.4.0', false],
+])('at cluster version %s, an invite that was consumed in vain is restored: %s', async (version, isRestored) => {
+  vi.spyOn(local.member.membership, 'version', 'get').mockReturnValue(parseVersion(version))
+  // As if another member took the URL after the first check.
+  vi.spyOn(local.member.members, 'refusalToAdd').mockReturnValueOnce(undefined)
+  expect(await add('http://m0:2380')).toBe('etcdserver: Peer URLs already exists')
+  await ask('lease', { TTL: 60 })
+  expect(local.member.auth.user(INVITE) !== undefined).toBe(isRestored)
 })
 
 test('an invite grants no other permission', async () => {
