@@ -1,5 +1,6 @@
 import { parseVersion } from '../../core/membership/cluster-version.js'
 import type { Calls } from '../calls.js'
+import { ClientError } from '../client-error.js'
 import { METHODS } from '../methods.js'
 import type { StreamMetadata } from '../shared-by-metadata.js'
 
@@ -31,4 +32,25 @@ export function checkProgressSupport(
     return hasReliableProgress(version)
   })
   return Promise.any(checks).catch(() => undefined)
+}
+
+/**
+ * The same for a gRPC proxy. Those of etcd ignore a progress request or crash, and are recognized
+ * by their lack of RangeStream. Ours may use any member, so the cluster's version counts.
+ */
+export async function checkProxyProgressSupport(
+  calls: Calls,
+  metadata: StreamMetadata,
+): Promise<boolean | undefined> {
+  const options = { ...metadata, timeoutMs: STATUS_TIMEOUT_MS }
+  const probes = Array.from({ length: Math.max(1, calls.endpointCount) }, () => {
+    const stream = calls.stream(METHODS.rangeStream, options)
+    void stream.send({}).then(() => stream.end(), ClientError.from)
+    return stream.responses.next().then(stream.cancel, (error) => ClientError.from(error).code)
+  })
+  const codes = await Promise.all(probes)
+  if (codes.includes('UNIMPLEMENTED')) return false
+  if (codes.some((code) => code !== 'EMPTY_KEY')) return undefined
+  const status = await calls.unary(METHODS.status, {}, options).catch(() => undefined)
+  return status && hasReliableProgress(status.storageVersion)
 }

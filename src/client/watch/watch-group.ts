@@ -8,7 +8,7 @@ import { bareReason, ClientError } from '../client-error.js'
 import { METHODS } from '../methods.js'
 import { recoveryOf } from '../recovery.js'
 import type { StreamMetadata } from '../shared-by-metadata.js'
-import { checkProgressSupport } from './progress-support.js'
+import { checkProgressSupport, checkProxyProgressSupport } from './progress-support.js'
 import { type Watcher, WatchStream } from './watch-stream.js'
 
 /** Bounds of the exponential backoff before a stream is reopened. */
@@ -111,6 +111,7 @@ export class WatchGroup {
       ),
       maybeRetry: (watcher, response) => this.#maybeRetry(stream, watcher, response),
       checkProgressSupport: (id) => checkProgressSupport(this.#calls, this.#metadata, id),
+      checkProxyProgressSupport: () => checkProxyProgressSupport(this.#calls, this.#metadata),
       onEnd: (remaining, error) => this.#onEnd(stream, remaining, error),
     })
     this.#streams.add(stream)

@@ -38,6 +38,7 @@ export interface WatchStreamOptions {
   readonly maybeRetry: (watcher: Watcher, response: WatchResponse) => boolean
   /** Whether the member's progress responses are reliable. Undefined if that is still unknown. */
   readonly checkProgressSupport: (memberId: bigint) => Promise<boolean | undefined>
+  readonly checkProxyProgressSupport: () => Promise<boolean | undefined>
   /**
    * Called after the last call to a watcher. `remaining` are the watchers that were on the stream.
    */
@@ -117,12 +118,13 @@ export class WatchStream {
   }
 
   async #pollProgress(): Promise<void> {
-    // A proxy reports the version of a member, and that of an early etcd 3.4 crashes on a request.
-    if (this.#watching.size === 0 || this.#acceptsClientIds !== true) return
+    if (this.#watching.size === 0) return
     this.#pollCount += 1
     // A check that has no result is repeated with an exponential backoff.
     if (Number.isInteger(Math.log2(this.#pollCount)))
-      this.#supportsProgress ??= await this.#options.checkProgressSupport(this.#memberId)
+      this.#supportsProgress ??= this.#acceptsClientIds
+        ? await this.#options.checkProgressSupport(this.#memberId)
+        : await this.#options.checkProxyProgressSupport()
     if (this.#supportsProgress !== true || this.#isEnded) return
     for (const watcher of this.#watching.values())
       if (watcher.tracksStore) this.requestProgress(watcher)

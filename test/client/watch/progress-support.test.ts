@@ -23,17 +23,21 @@ const OLD = { version: '3.4.23' }
 const OTHER = { header: { memberId: 1n } }
 
 test.each([
-  ['a new member', [{}], false, 4, 1],
-  ['an old member', [OLD], false, 0, 1],
-  ['an old member alongside a new one', [OTHER, OLD], false, 0, 2],
-  ['a new member alongside an old one', [{ ...OTHER, ...OLD }, {}], false, 4, 2],
-  ['a member whose status is unknown', [OTHER], false, 0, 3],
-  ['a proxy before a new member', [{}], true, 0, 0],
-])('four polls of %s', async (_title, statuses, isProxy, requestCount, statusCount) => {
+  ['a new member', [{}], [], 4, 1],
+  ['an old member', [OLD], [], 0, 1],
+  ['an old member alongside a new one', [OTHER, OLD], [], 0, 2],
+  ['a new member alongside an old one', [{ ...OTHER, ...OLD }, {}], [], 4, 2],
+  ['a member whose status is unknown', [OTHER], [], 0, 3],
+  ["etcd's proxy", [{}], ['etcd'], 0, 0],
+  ["our proxy alongside etcd's", [{}, {}], ['ours', 'etcd'], 0, 0],
+  ['our proxy before new members', [OTHER], ['ours'], 4, 1],
+  ['our proxy before a mixed cluster', [{ storageVersion: '3.5.0' }], ['ours'], 0, 1],
+])('four polls of %s', async (_title, statuses, proxies, requestCount, statusCount) => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
   const { rpc } = member.etcd().client()
   const calls: Promise<unknown>[] = []
   let requested = 0
+  let probeCount = 0
   const client = connect({
     endpoints: statuses.map(() => member.url),
     transport: {
@@ -44,11 +48,12 @@ test.each([
         return call
       },
       stream: (method) => {
-        const stream = rpc.stream(method)
+        const isMissing = method.path.endsWith('/RangeStream') && proxies[probeCount++] === 'etcd'
+        const stream = rpc.stream(isMissing ? { ...method, path: `${method.path}Missing` } : method)
         const send: typeof stream.send = (request) => {
           const { createRequest, progressRequest } = request as WatchRequest
           if (progressRequest) requested += 1
-          if (isProxy && createRequest) Object.assign(createRequest, { watchId: 0 })
+          if (proxies.length > 0 && createRequest) Object.assign(createRequest, { watchId: 0 })
           return stream.send(request)
         }
         return { ...stream, send }
