@@ -29,6 +29,7 @@ interface BroadcastOptions {
   readonly namespace: KeyNamespace
   readonly key: Uint8Array
   readonly rangeEnd: Uint8Array
+  readonly prevKv: boolean
   readonly nextRevision: number
   /** Its user must have permission to read the keys. */
   readonly caller: Caller
@@ -79,10 +80,10 @@ export class WatchBroadcast {
   }
 
   start(): void {
-    const { client, namespace, key, rangeEnd, caller } = this.#options
+    const { client, namespace, key, rangeEnd, prevKv, caller } = this.#options
     const range = namespace.outerRange({ key, rangeEnd })
     const startRevision = revision(this.#nextRevision)
-    const wanted = { ...range, startRevision, progressNotify: true, prevKv: true }
+    const wanted = { ...range, startRevision, progressNotify: true, prevKv }
     // Clients cannot leave an unhealthy member themselves: a new watch would join this one.
     const movable = client.endpoints.length > 1 ? { [MAY_MOVE_HEADER]: 'true' } : {}
     this.#watch = client.watch(wanted, { metadata: { ...userOf(caller).metadata, ...movable } })

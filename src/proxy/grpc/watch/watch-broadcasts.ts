@@ -11,6 +11,8 @@ const MERGED_RECEIVERS_MAX = 5
 interface WatchTarget {
   readonly key: Uint8Array
   readonly rangeEnd: Uint8Array
+  /** Not requested for everyone: a member cancels a watch whose previous values do not fit. */
+  readonly prevKv: boolean
   readonly caller: Caller
 }
 
@@ -20,7 +22,7 @@ interface WatchBroadcastsOptions {
   readonly metrics: ProxyMetrics
 }
 
-/** All upstream watches. Clients that watch the same range as the same user share one. */
+/** All upstream watches. Clients that watch the same target as the same user share one. */
 export class WatchBroadcasts {
   readonly #options: WatchBroadcastsOptions
   readonly #groups = new Map<string, Set<WatchBroadcast>>()
@@ -36,7 +38,8 @@ export class WatchBroadcasts {
   add(receiver: Receiver, target: WatchTarget): void {
     const { client, namespace, metrics } = this.#options
     const range = `${latin1FromBytes(target.key)}\0${latin1FromBytes(target.rangeEnd)}`
-    const name = `${target.caller?.metadata('token') ?? ''}\0${target.key.length}\0${range}`
+    const token = target.caller?.metadata('token') ?? ''
+    const name = `${token}\0${target.prevKv}\0${target.key.length}\0${range}`
     const group = this.#groups.get(name) ?? new Set()
     this.#groups.set(name, group)
     for (const broadcast of group) {

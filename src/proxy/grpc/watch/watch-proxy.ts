@@ -253,8 +253,8 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     })
     this.#nextId += 1
     this.#watches.set(watch.id, watch)
-    const { key: from, rangeEnd } = request
-    this.#options.broadcasts.add(watch, { key: from, rangeEnd, caller: this.#caller })
+    const { key: from, rangeEnd, prevKv } = request
+    this.#options.broadcasts.add(watch, { key: from, rangeEnd, prevKv, caller: this.#caller })
   }
 
   /** Why the client may not watch this range; undefined = it may. */

@@ -1,6 +1,6 @@
 // Goal: watches through the proxy continue after a half-close, as on a member. Method: call the
 // proxy's handler with a fake client and cluster.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { revision } from '../../../../src/base/ids.js'
 import type { EtcdClient } from '../../../../src/client/client.js'
 import { Feed } from '../../../../src/client/lease/feed.js'
@@ -53,9 +53,10 @@ class PlayedWatch {
 /** A watch of `a` through the proxy, which the cluster confirms at revision 5. */
 async function watch(init: Parameters<typeof rpc.WatchCreateRequest.create>[0] = {}) {
   const stream = new PlayedWatch()
+  const upstream = vi.fn((_request: { prevKv: boolean }) => stream)
   const options = {
     broadcasts: new WatchBroadcasts({
-      client: { endpoints: [], watch: () => stream } as unknown as EtcdClient,
+      client: { endpoints: [], watch: upstream } as unknown as EtcdClient,
       namespace: new KeyNamespace(new Uint8Array(0)),
       metrics: { watchersShared: () => undefined, responsesShared: () => undefined } as never,
     }),
@@ -71,7 +72,7 @@ async function watch(init: Parameters<typeof rpc.WatchCreateRequest.create>[0] =
   listener.onRequest(rpc.WatchRequest.create({ createRequest }))
   await turn()
   await stream.respond(5, { created: true })
-  return { call, listener, stream }
+  return { call, listener, stream, upstream }
 }
 
 test('events continue after a half-close, and a cancel closes the upstream stream', async () => {
@@ -90,4 +91,16 @@ test('a watch from a future revision gets no progress notification before that r
   const { call, stream } = await watch({ startRevision: revision(8), progressNotify: true })
   for (const at of [6, 7, 8]) await stream.respond(at, {})
   expect(call.responses.map(({ header }) => header?.revision)).toEqual([5, 8])
+})
+
+test('previous values are requested only for the watches that want them', async () => {
+  const { listener, upstream } = await watch()
+  upstream.mockReturnValue(new PlayedWatch())
+  for (const prevKv of [false, true, true]) {
+    const init = { key: Buffer.from('a'), startRevision: revision(6), prevKv }
+    const createRequest = rpc.WatchCreateRequest.create(init)
+    listener.onRequest(rpc.WatchRequest.create({ createRequest }))
+  }
+  await turn()
+  expect(upstream.mock.calls.map(([{ prevKv }]) => prevKv)).toEqual([false, true])
 })
