@@ -4,6 +4,8 @@ import type { ResponseMemoryBudget } from './response-memory-budget.js'
 
 /** Interval at which a large value's progress is checked, ms. */
 const PROGRESS_CHECK_MS = 1000
+/** A stalled client would otherwise delay other streams for as long as it stays connected. */
+const IDLE_CHECKS_MAX = 10
 
 /**
  * A send slot covers ordinary chunks, but any chunk may turn out to be one much larger value. A
@@ -34,7 +36,7 @@ export class ValueSlot {
   /** Keeps the slot while the call has queued more than its send slot covers. */
   maybeKeep(call: Pick<StreamCall<never>, 'queuedBytes'>): boolean {
     const isLarge = call.queuedBytes > 2 * CHUNK_BYTES
-    if (isLarge) this.#checkProgress(call, call.queuedBytes)
+    if (isLarge) this.#checkProgress(call)
     else this.release()
     return isLarge
   }
@@ -44,10 +46,14 @@ export class ValueSlot {
     this.#release?.()
   }
 
-  #checkProgress(call: Pick<StreamCall<never>, 'queuedBytes'>, bytesBefore: number): void {
+  #checkProgress(call: Pick<StreamCall<never>, 'queuedBytes'>, checksLeft = IDLE_CHECKS_MAX): void {
+    const bytesBefore = call.queuedBytes
     this.#cancelCheck = this.#budget.valueSlots.loop.later(PROGRESS_CHECK_MS, () => {
-      if (call.queuedBytes < bytesBefore) this.#budget.onProgress()
-      this.#checkProgress(call, call.queuedBytes)
+      if (call.queuedBytes < bytesBefore) {
+        this.#budget.onProgress()
+        this.#checkProgress(call)
+      } else if (checksLeft > 1) this.#checkProgress(call, checksLeft - 1)
+      else this.release()
     })
   }
 }

@@ -200,6 +200,7 @@ test('sort orders other than ascending by key are rejected', async () => {
 test.each([
   'reads',
   'stalls',
+  'stalls while others read',
 ])('a stream waits while a large value fills the value slots, until its client %s', async (does) => {
   const fixture = await filled(() => 'v'.repeat(600_000), 1)
   const timers = new Set<() => void>()
@@ -215,7 +216,12 @@ test.each([
   await (await begin(fixture)).readAll()
   expect([first.keys.length, second.keys.length]).toEqual([1, 0])
   if (does === 'reads') await first.readAll()
-  else for (const work of [...timers]) work()
+  else if (does === 'stalls') for (const work of [...timers]) work()
+  else
+    for (let seconds = 0; seconds < 10; seconds++) {
+      budget.onProgress()
+      for (const work of [...timers]) if (timers.delete(work)) work()
+    }
   await second.readAll()
   expect([second.keys.length, second.ending]).toEqual([1, 'ended'])
 })
