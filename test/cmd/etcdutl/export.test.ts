@@ -1,6 +1,6 @@
 // Goal: an export leaves etcd no applied entry to replay and no downgrade that it cannot complete.
 // Method: an in-process member. test/interop/storage/after-export.test.ts continues with etcd.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -117,4 +117,21 @@ test.each([
     await store.close()
     expect(row !== undefined, path).toBe(isKept)
   }
+})
+
+test.each([
+  ['kv/put', { key: 'aw==' }, true],
+  ['cluster/member/add', { peerURLs: ['unix://second:0'] }, false],
+])('only a sole voter commits its unflushed entries: %s', async (path, body, isCommitted) => {
+  await member.stop()
+  member = await startMember({ dataDir, backendBatchInterval: '1h' })
+  const killed = join(directory, 'killed')
+  cpSync(dataDir, killed, { recursive: true })
+  await call('POST', `/v3/${path}`, body)
+  cpSync(walPath(dataDir), walPath(killed), { recursive: true })
+  dataDir = killed
+  const { hardState, entries } = logOf(await exportFor('3.5'))
+  expect(hardState.commit).toBe(
+    isCommitted ? entries.at(-1)?.index : logOf(killed).hardState.commit,
+  )
 })

@@ -108,10 +108,15 @@ export async function exportDirectory(options: ExportOptions, log: Log): Promise
     const lowered = new LoweredLog(own)
     const entries = read.entries.map((entry) => lowered.entry(entry))
     const { snapshot } = read
+    // A sole voter has committed all its entries, even if it was killed before it recorded that.
+    const isSoleVoter =
+      snapshot?.metadata.confState.voters.length === 1 &&
+      snapshot.metadata.confState.voters[0] === WalMetadata.decode(read.metadata).NodeID &&
+      entries.every(({ type }) => type === 'EntryNormal')
     const paths = { dataDir: to, walDir: options.toWalDir, log }
     await writeDataDirectory(paths, changedBuckets(store, changes), () => ({
       metadata: read.metadata,
-      hardState: provenState(read, position.index),
+      hardState: provenState(read, isSoleVoter ? Infinity : position.index),
       entries,
       snapshot: snapshot === undefined ? undefined : lowered.snapshot(snapshot),
     }))
