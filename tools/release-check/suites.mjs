@@ -80,6 +80,12 @@ const STANDARD = [
     needs: MEMORY_CGROUP,
     command: `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('release', 'test/release/floods-in-little-memory.test.ts')}`,
   },
+  {
+    name: 'watches',
+    minutes: 12,
+    needs: MEMORY_CGROUP,
+    command: `MEMORY_CGROUP=required ${vitest('release', 'test/release/watches-in-little-memory.test.ts')}`,
+  },
   { name: 'fuzz', minutes: 1, command: fuzz(200_000) },
   {
     name: 'arm64',
