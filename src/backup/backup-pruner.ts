@@ -88,7 +88,7 @@ export class BackupPruner {
     const reason = await reasonToKeep(removed, { ...inventory, member, signal, target })
     if (reason !== undefined) {
       this.#keptMembers.add(removed.member)
-      const advice = 'delete these files yourself, unless another cluster wrote them'
+      const advice = 'move these files to another location, unless another cluster wrote them'
       log.warn('keeping the backups of a removed member', { ...fields, reason, advice })
       return
     }
