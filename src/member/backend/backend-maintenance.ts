@@ -47,12 +47,12 @@ export class BackendMaintenance {
     every(settings.backendBatchIntervalMs, () => {
       if (runState.isStopped || exchange.isReplacing) return
       if (current.state.backend.isDirty) this.#flush()
+      this.#maybeReclaim()
     })
     every(SCRUB_CHUNK_INTERVAL_MS, () => {
       if (runState.isStopped || exchange.isReplacing) return
       // A compaction fills batches without applying entries.
       if (current.state.backend.isFlushDue) this.#flush()
-      this.#maybeReclaim()
       this.#maybeScrub()
     })
   }

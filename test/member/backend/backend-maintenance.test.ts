@@ -57,10 +57,10 @@ test('a dirty backend is flushed at each interval, after the WAL', () => {
   expect(story).toHaveLength(2)
 })
 
-test('merges and the scrub do not wait for the flush interval', () => {
+test('the scrub does not wait for the flush interval, unlike merges, which flush', () => {
   nowMs = 60_000
   timers.get(100)?.()
-  expect(background).toEqual(['merge', 'scrub'])
+  expect(background).toEqual(['scrub'])
   expect(story).toEqual([])
 })
 
