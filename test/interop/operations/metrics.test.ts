@@ -17,7 +17,8 @@ const SESSION = [
   ['get', 'k'],
   ['del', 'k'],
   ['lease', 'grant', '100'],
-  ['compact', '3'],
+  // A physical compaction also flushes the backend.
+  ['compact', '--physical', '3'],
   ['endpoint', 'status'],
 ] as const
 
