@@ -191,8 +191,11 @@ export class PeerRoutes {
     }
     const body = Buffer.concat(chunks)
     try {
-      if (path === '/members/hashkv')
-        return { ...(await this.#hashKv(body)), hasClusterHeaders: true }
+      if (path === '/members/hashkv') {
+        const at = parseHashRevision(body)
+        if (at === undefined) return UNDECODABLE
+        return { ...(await this.#hashKv(at)), hasClusterHeaders: true }
+      }
       if (path === LEASE_BATCH_PATH) return await this.#keepAliveBatch(body)
       return await (path === '/leases' ? this.#keepAlive(body) : this.#timeToLive(body))
     } catch (error) {
@@ -322,9 +325,7 @@ export class PeerRoutes {
     })
   }
 
-  #hashKv(body: Uint8Array): Promise<RouteResponse> {
-    const at = parseHashRevision(body)
-    if (at === undefined) return Promise.resolve(UNDECODABLE)
+  #hashKv(at: number): Promise<RouteResponse> {
     if (!this.#member.store.isHashComparable(at)) {
       // A leader skips members that are behind. A hash that may differ would look like corruption.
       return Promise.resolve(text(400, 'mvcc: required revision is a future revision'))
