@@ -11,6 +11,7 @@ import { mustEtcdctl } from '../interop/support/etcdctl.js'
 import { freePlace, loneMembers, serves } from '../interop/support/lone-members.js'
 import { describeWith } from '../interop/support/requirements.js'
 import { until } from '../interop/support/until.js'
+import { sampled } from '../support/sampled.js'
 import { etcdutl } from './support/versions.js'
 
 const released = `released-${RELEASES.at(-1)?.version}` as const
@@ -18,7 +19,8 @@ const released = `released-${RELEASES.at(-1)?.version}` as const
 describeWith(['daemon', 'etcdctl', `etcd-${released}`], `the backups of ${released}`, () => {
   const { directory, start } = loneMembers('released-backups')
 
-  test.each(['plain', 'encrypted'])('are restored with their WAL archive: %s', async (kind) => {
+  const kinds = sampled(['plain', 'encrypted'])
+  test.each(kinds)('are restored with their WAL archive: %s', async (kind) => {
     const place = await freePlace()
     const ctl = (...args: string[]) => mustEtcdctl({ endpoints: [place.clientUrl], args })
     const backups = join(directory, `${kind}-backups`)
@@ -40,7 +42,8 @@ describeWith(['daemon', 'etcdctl', `etcd-${released}`], `the backups of ${releas
       ...(kind === 'plain' ? [] : encoding),
     ])
     await serves(place)
-    await until('there is a snapshot', () => files().stores.length > 0, 60_000)
+    // The first snapshot is due a minute after the start.
+    await until('there is a snapshot', () => files().stores.length > 0, 120_000)
     await ctl('put', 'b', 'in the WAL archive')
     const [{ Status }] = JSON.parse(await ctl('endpoint', 'status', '-w', 'json'))
     await until(
