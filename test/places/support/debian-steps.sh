@@ -16,7 +16,7 @@ etcdctl put greeting hello >/dev/null
 echo '# of the administrator' >>/etc/default/etcd
 apt-get install -y /srv/given/*.deb >/srv/install.log 2>&1 || tail -n 5 /srv/install.log
 report 'after the installation' "$(systemctl is-active etcd), $(value)"
-report 'alert rules' "$(dpkg -L etcd-server-node | grep alerts.yml)"
+report 'alert rules' "$(dpkg -L etcd-server-node | grep prometheus-alerts.yml)"
 report 'who may report' "$(systemctl show -P NotifyAccess etcd)"
 report 'found by pidof' "$([ "$(pidof etcd)" = "$(main_pid)" ] && echo yes)"
 
