@@ -13,7 +13,7 @@ import { createSecureServer } from '../../../src/platform/tls/secure-server.js'
 import { serverNameProblem } from '../../../src/platform/tls/server-name.js'
 import { TlsIdentity } from '../../../src/platform/tls/tls.js'
 import { createRandom } from '../../crash/random.js'
-import { problemOf } from '../../platform/tls/chain-cases.js'
+import { pathOf, problemOf } from '../../platform/tls/chain-cases.js'
 import {
   authority,
   certificate,
@@ -36,6 +36,19 @@ const HANDSHAKES = CASES / 10
 /** The side that presents a hierarchy allows whatever OpenSSL can do. */
 const ciphers = 'DEFAULT:@SECLEVEL=0'
 
+/**
+ * Whether Go reached its limit of signature checks, which says nothing about validity. If it has
+ * found invalid chains by then, it reports those instead, but accepts a valid chain on its own.
+ */
+function hasGoGivenUp(hierarchy: Hierarchy, goProblem: string): boolean {
+  if (goProblem.includes('attempts limit reached')) return true
+  if (!/no valid chains|incompatible key usage|sign for this name/.test(goProblem)) return false
+  const outcome = pathOf(hierarchy)
+  if (outcome.kind !== 'valid') return false
+  const presented = outcome.chain.slice(0, -1).map(({ raw }) => raw)
+  return presented.length > 0 && goProblems([{ ...hierarchy, presented }])[0] === ''
+}
+
 describeWith(['go-verifies'], 'certificate chains', () => {
   const directory = temporaryDirectory('certificate-chains')
   const [certFile = '', keyFile = '', trustedCaFile = ''] = ['cert', 'key', 'ca'].map((name) =>
@@ -49,8 +62,7 @@ describeWith(['go-verifies'], 'certificate chains', () => {
     const problems = goProblems(hierarchies)
     cases = hierarchies
       .map((hierarchy, at) => ({ ...hierarchy, goProblem: problems[at] as string }))
-      // Go has given up on these, which says nothing about their validity.
-      .filter(({ goProblem }) => !goProblem.includes('attempts limit reached'))
+      .filter((one) => !hasGoGivenUp(one, one.goProblem))
     const { cert, key } = await issue('server', {})
     writeFileSync(certFile, cert)
     writeFileSync(keyFile, key)

@@ -29,12 +29,16 @@ export function chain(leaf: Parts = {}, ...cas: readonly Parts[]): ChainCase {
   }
 }
 
+export function pathOf(given: ChainCase) {
+  const anchors = parseCertificates(anchorsPem(given))
+  const usage = given.host === '' ? 'client' : 'server'
+  return verifyPath(given.presented, { anchors, usage, nowMs: Date.now() })
+}
+
 /** Why we reject the chain; '' if it is accepted. */
 export function problemOf(given: ChainCase): string {
-  const { presented, host } = given
-  const anchors = parseCertificates(anchorsPem(given))
-  const usage = host === '' ? 'client' : 'server'
-  const outcome = verifyPath(presented, { anchors, usage, nowMs: Date.now() })
+  const { host } = given
+  const outcome = pathOf(given)
   if (outcome.kind !== 'valid') return outcome.reason
   const [leaf] = outcome.chain
   if (host === '' || leaf === undefined) return ''
