@@ -54,7 +54,13 @@ describeWith(['unshare'], "the image's data directory", () => {
     [`data /data a; config '{"name":"a #1","data-dir":"/data/a"}'`, CONFIGURED, '/'],
     ['root=rw', 'etcd --data-dir=', '/'],
     ['root=rw; volume /var/lib/etcd', 'etcdctl snapshot save a.db; exit', '/'],
-    ['root=rw; volume /var/lib/etcd', 'exec etcdctl snapshot save a.db', '/var/lib/etcd'],
+    ['root=rw; volume /var/lib/etcd', 'exec etcdctl snapshot save a.db', '/'],
+    ['root=rw; volume /var/lib/etcd', 'unshare -pf etcdctl snapshot save a.db', '/var/lib/etcd'],
+    [
+      'root=rw; volume /var/lib/etcd; touch var/lib/etcd/a.db',
+      'exec etcdctl snapshot save a.db',
+      '/var/lib/etcd',
+    ],
     ['', 'etcdctl snapshot save a.db; exit', '/var/lib/etcd'],
     ['volume /bitnami; config "name: a"', CONFIGURED, /Add "data-dir: \/bitnami\/etcd\/data"/],
   ])('[%s] %s gives %s', (setup, command, expected) => {
