@@ -1,10 +1,12 @@
+import { errors } from '../../base/errors.js'
 import { ClientError } from '../../client/client-error.js'
+import { STATUS } from '../../net/grpc/status.js'
 import { serverStreamMethod, unaryMethod } from '../../net/grpc/typed-methods.js'
 import type { RpcMethod, StreamCall } from '../../ports/rpc.js'
 import * as rpc from '../../wire/rpc.js'
 import type { KeyNamespace } from './upstream/key-namespace.js'
 import { rawMessage } from './upstream/raw-message.js'
-import { optionsOf, rawMethod, type Upstream } from './upstream/upstream.js'
+import { callFailure, optionsOf, rawMethod, type Upstream } from './upstream/upstream.js'
 
 const UNARY: readonly string[] = [
   ...['LeaseGrant', 'LeaseRevoke', 'LeaseLeases'].map((name) => `/etcdserverpb.Lease/${name}`),
@@ -54,62 +56,51 @@ const UNCHANGED: Rewriting = { request: (encoded) => encoded, response: (encoded
 /** Forwards RangeStream to the members, without caching. */
 export function passRangeStream(upstream: Upstream, namespace: KeyNamespace): RpcMethod {
   const { RangeRequest, RangeStreamResponse } = rpc
-  const inNamespace: Rewriting = {
+  return passServerStream(upstream, '/etcdserverpb.KV/RangeStream', {
     request: (encoded) => {
+      // Our client recognizes this proxy by this error, also if the members lack RangeStream.
+      if (encoded.length === 0) throw callFailure(STATUS.INVALID_ARGUMENT, errors.EMPTY_KEY.message)
+      if (namespace.isEmpty) return encoded
       const request = RangeRequest.decode(encoded)
       // Members must reject an empty key, which the prefix would hide.
       return request.key.length === 0 ? encoded : RangeRequest.encode(namespace.outerRange(request))
     },
     response: (encoded) => {
+      if (namespace.isEmpty) return encoded
       const { rangeResponse } = RangeStreamResponse.decode(encoded)
       const inner = rangeResponse && namespace.innerRange(rangeResponse)
       return RangeStreamResponse.encode({ rangeResponse: inner })
     },
-  }
-  const rewriting = namespace.isEmpty ? UNCHANGED : inNamespace
-  return passServerStream(upstream, '/etcdserverpb.KV/RangeStream', rewriting)
+  })
 }
 
-function passServerStream(
-  upstream: Upstream,
-  path: string,
-  rewriting: Rewriting = UNCHANGED,
-): RpcMethod {
+function passServerStream({ client }: Upstream, path: string, rewriting = UNCHANGED): RpcMethod {
+  const forward = async (encoded: Uint8Array, call: StreamCall<Uint8Array>): Promise<void> => {
+    const request = rewriting.request(encoded)
+    let onDrain = (): void => undefined
+    call.onDrain(() => onDrain())
+    const stream = client.stream(rawMethod(path), optionsOf(call))
+    // If the request cannot be sent, the responses end with the reason.
+    void stream.send(request).then(() => stream.end(), ClientError.from)
+    for await (const message of stream.responses) {
+      if (call.send(rewriting.response(message))) continue
+      // Backpressure: stop reading from the member until the client has caught up.
+      await new Promise<void>((resolve) => {
+        onDrain = resolve
+      })
+    }
+  }
   return serverStreamMethod<Uint8Array, Uint8Array>({
     path,
     request: rawMessage,
     response: rawMessage,
     handle: (request, call) => {
-      const sent = rewriting.request(Uint8Array.from(request))
-      forwardResponses(upstream, { path, request: sent, response: rewriting.response }, call).then(
+      forward(Uint8Array.from(request), call).then(
         () => call.end(),
         (error) => call.fail(ClientError.from(error)),
       )
     },
   })
-}
-
-async function forwardResponses(
-  { client }: Upstream,
-  {
-    path,
-    request,
-    response,
-  }: Readonly<{ path: string; request: Uint8Array }> & Pick<Rewriting, 'response'>,
-  call: StreamCall<Uint8Array>,
-): Promise<void> {
-  let onDrain = (): void => undefined
-  call.onDrain(() => onDrain())
-  const stream = client.stream(rawMethod(path), optionsOf(call))
-  // If the request cannot be sent, the responses end with the reason.
-  void stream.send(request).then(() => stream.end(), ClientError.from)
-  for await (const message of stream.responses) {
-    if (call.send(response(message))) continue
-    // Backpressure: stop reading from the member until the client has caught up.
-    await new Promise<void>((resolve) => {
-      onDrain = resolve
-    })
-  }
 }
 
 /** All methods that are forwarded unchanged. */

@@ -233,6 +233,25 @@ test('RangeStream works through the proxy, within its namespace', async () => {
   await expect(keysFrom('')).rejects.toThrow('key is not provided')
 })
 
+test('our client can recognize the proxy even if the members lack RangeStream', async () => {
+  const old = new GrpcServer({ methods: [] })
+  const server = createServer((socket) => old.handleConnection(socket))
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  const endpoints = [`127.0.0.1:${(server.address() as AddressInfo).port}`]
+  const { client, stop } = await startProxy({ cluster: { endpoints } })
+  const codeFor = async (key: string): Promise<unknown> => {
+    const stream = client.rpc.stream(METHODS.rangeStream)
+    await stream.send({ key: Buffer.from(key) })
+    await stream.end()
+    return stream.responses.next().catch((error) => error.code)
+  }
+  const codes = [await codeFor(''), await codeFor('key')]
+  await stop()
+  old.close()
+  server.close()
+  expect(codes).toEqual(['EMPTY_KEY', 'UNIMPLEMENTED'])
+})
+
 test('a progress request gets the revision that all watches of the stream have reached', async () => {
   const { client, stop } = await startProxy()
   ends.push(stop)
