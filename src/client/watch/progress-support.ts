@@ -1,3 +1,4 @@
+import { errors } from '../../base/errors.js'
 import { parseVersion } from '../../core/membership/cluster-version.js'
 import type { Calls } from '../calls.js'
 import { ClientError } from '../client-error.js'
@@ -31,7 +32,9 @@ export function checkProgressSupport(
     if (header?.memberId !== memberId) throw new Error('another member responded')
     return hasReliableProgress(version)
   })
-  return Promise.any(checks).catch(() => undefined)
+  // Early releases of etcd 3.6 report their status only to root. No unreliable version denies it.
+  const isDenied = ({ message }: Error): boolean => message === errors.PERMISSION_DENIED.message
+  return Promise.any(checks).catch((all: AggregateError) => all.errors.every(isDenied) || undefined)
 }
 
 /**

@@ -1,6 +1,7 @@
 // Goal: progress is requested only from a member whose responses are reliable. Method: a channel to
 // a real member, which replaces the version or the member id in its status, or the watch ids.
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { errors } from '../../../src/base/errors.js'
 import { connect } from '../../../src/client/simple-client.js'
 import { hasReliableProgress } from '../../../src/client/watch/progress-support.js'
 import type { WatchRequest } from '../../../src/wire/rpc.js'
@@ -21,6 +22,8 @@ test('the versions with reliable progress responses', () => {
 
 const OLD = { version: '3.4.23' }
 const OTHER = { header: { memberId: 1n } }
+/** etcd 3.6.0 rejects the status request of every user without the role root. */
+const DENIED = { status: errors.PERMISSION_DENIED.grpc, message: errors.PERMISSION_DENIED.message }
 
 test.each([
   ['a new member', [{}], [], 4, 1],
@@ -28,6 +31,8 @@ test.each([
   ['an old member alongside a new one', [OTHER, OLD], [], 0, 2],
   ['a new member alongside an old one', [{ ...OTHER, ...OLD }, {}], [], 4, 2],
   ['a member whose status is unknown', [OTHER], [], 0, 3],
+  ['members that deny their status', [DENIED, DENIED], [], 4, 2],
+  ['a denied status alongside an unknown one', [DENIED, OTHER], [], 0, 6],
   ["etcd's proxy", [{}], ['etcd'], 0, 0],
   ["our proxy alongside etcd's", [{}, {}], ['ours', 'etcd'], 0, 0],
   ['our proxy before new members', [OTHER], ['ours'], 4, 1],
@@ -45,7 +50,7 @@ test.each([
         const changes = statuses[calls.length % statuses.length]
         const call = rpc.call(method, request).then((response) => ({ ...response, ...changes }))
         calls.push(call)
-        return call
+        return changes === DENIED ? Promise.reject(DENIED) : call
       },
       stream: (method) => {
         const isMissing = method.path.endsWith('/RangeStream') && proxies[probeCount++] === 'etcd'
