@@ -135,3 +135,14 @@ test.each([
     isCommitted ? entries.at(-1)?.index : logOf(killed).hardState.commit,
   )
 })
+
+test('a sole voter commits its entries even if it has never flushed', async () => {
+  await member.stop()
+  const live = join(directory, 'new')
+  member = await startMember({ dataDir: live, backendBatchInterval: '1h' })
+  await call('POST', '/v3/kv/put', { key: 'aw==' })
+  dataDir = join(directory, 'killed')
+  cpSync(live, dataDir, { recursive: true })
+  const { hardState, entries } = logOf(await exportFor('3.5'))
+  expect(hardState.commit).toBe(entries.at(-1)?.index)
+})

@@ -13,6 +13,7 @@ import { readBackendPosition } from '../../../member/compose/backend-position.js
 import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
 import { WalMetadata } from '../../../wire/disk-messages.js'
+import { ConfChange } from '../../../wire/raftpb.js'
 import type { EtcdVersion } from '../backend/etcd-versions.js'
 import {
   databasePath,
@@ -107,21 +108,20 @@ export async function exportDirectory(options: ExportOptions, log: Log): Promise
     const changes = await changesFor(store, own)
     const lowered = new LoweredLog(own)
     const entries = read.entries.map((entry) => lowered.entry(entry))
-    const { snapshot } = read
+    const { NodeID, ClusterID } = WalMetadata.decode(read.metadata)
+    const confChanges = entries.filter(({ type }) => type !== 'EntryNormal')
+    const changedIds = confChanges.map(({ data }) => ConfChange.decode(data).nodeId)
+    const voters = read.snapshot?.metadata.confState.voters ?? []
     // A sole voter has committed all its entries, even if it was killed before it recorded that.
-    const isSoleVoter =
-      snapshot?.metadata.confState.voters.length === 1 &&
-      snapshot.metadata.confState.voters[0] === WalMetadata.decode(read.metadata).NodeID &&
-      entries.every(({ type }) => type === 'EntryNormal')
+    const isSoleVoter = [...voters, ...changedIds].every((id) => id === NodeID)
     const paths = { dataDir: to, walDir: options.toWalDir, log }
     await writeDataDirectory(paths, changedBuckets(store, changes), () => ({
       metadata: read.metadata,
       hardState: provenState(read, isSoleVoter ? Infinity : position.index),
       entries,
-      snapshot: snapshot === undefined ? undefined : lowered.snapshot(snapshot),
+      snapshot: read.snapshot && lowered.snapshot(read.snapshot),
     }))
     const { revision, rows } = await statusOf(store)
-    const { NodeID, ClusterID } = WalMetadata.decode(read.metadata)
     return { memberId: idToHex(NodeID), clusterId: idToHex(ClusterID), revision, rows }
   } finally {
     await store.close()
