@@ -15,9 +15,9 @@ export interface Pin {
   readonly keepsEvents: boolean
   /**
    * Undefined while the member sets the pace of the read. Otherwise, whether the client has read
-   * since the last `revokePins`.
+   * since the last `revokePins`, or is waiting for the member.
    */
-  client: 'active' | 'idle' | undefined
+  client: 'active' | 'idle' | 'waiting' | undefined
 }
 
 /** State shared by the parts of the MVCC store. Internal to src/core/mvcc. */
@@ -92,7 +92,7 @@ export class StoreState {
     for (const pin of this.#pins) {
       if (pin.client === undefined || pin.above >= main) continue
       if (which === 'all' || pin.client === 'idle') this.#pins.delete(pin)
-      else pin.client = 'idle'
+      else if (pin.client === 'active') pin.client = 'idle'
     }
     return before - this.#pins.size
   }

@@ -125,7 +125,6 @@ export class CatchUp {
    * read of the MVCC store for others. Linear in the number of unsynced watchers.
    */
   pass(): void {
-    this.#watchers.renewHolds()
     const steps = this.#sending.shift()
     if (steps !== undefined) {
       this.#sendSome(steps)
@@ -207,7 +206,6 @@ export class CatchUp {
     readCount: number,
   ): void {
     const generation = this.#generation
-    this.#watchers.renewHolds()
     this.#history.eventsSince(
       {
         from,

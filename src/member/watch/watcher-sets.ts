@@ -87,18 +87,13 @@ export class WatcherSets {
 
   /** Keeps `hold` until the unsynced watcher has caught up, or its client has stopped reading. */
   protect(watcher: Watcher, hold: EventHold): void {
-    hold.onClientProgress()
+    hold.onClientProgress(watcher.stream.isBlocked ? 'active' : 'waiting')
     this.#holds.set(watcher, hold)
   }
 
   /** Whether the watcher's events are readable even if they are compacted. */
   isProtected(watcher: Watcher): boolean {
     return this.#holds.get(watcher)?.isReadable === true
-  }
-
-  /** Keeps a compaction from revoking the holds of watchers that wait for the member. */
-  renewHolds(): void {
-    for (const [{ state }, hold] of this.#holds) if (state === 'behind') hold.onClientProgress()
   }
 
   /** Releases the watcher's hold, if it has one. */
@@ -149,6 +144,7 @@ export class WatcherSets {
 
   /** Parks or queues an unsynced watcher that is in no collection. */
   #parkOrQueue(watcher: Watcher): void {
+    this.#holds.get(watcher)?.onClientProgress(watcher.stream.isBlocked ? 'active' : 'waiting')
     if (watcher.stream.isBlocked) {
       watcher.state = 'parked'
       watcher.stream.park(watcher)

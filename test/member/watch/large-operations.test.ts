@@ -15,7 +15,7 @@ import { TestClient } from './test-client.js'
 const keyOf = (at: number) => `k${String(at).padStart(6, '0')}`
 
 test('a large deletion unsyncs only the watchers of its keys, which get it despite a compaction', async () => {
-  const { store } = await openFixture()
+  const { store } = await openFixture({ hashesCompactions: false })
   const filling = store.begin()
   for (let at = 0; at < LARGE_REVISION_EVENTS; at++) {
     filling.put(bytes(keyOf(at)), bytes(''), NO_LEASE)
@@ -33,17 +33,26 @@ test('a large deletion unsyncs only the watchers of its keys, which get it despi
   const others = [{ key: 'k' }, { key: `${keyOf(7)}a`, end: keyOf(8) }, { key: 'q', end: '\0' }]
   for (const range of [...affected, ...others]) client.create({ ...range, prevKv: true })
   client.take()
+  const stalled = new TestClient(hub, { limit: 1 })
+  stalled.create({ key: 'put' })
 
   const deleting = store.begin()
   deleting.deleteRange('k', 'l')
   deleting.put(bytes('put'), bytes(''), NO_LEASE)
   const { revision, events } = deleting.end()
   hub.notify(revision, events)
-  expect(hub.slowWatcherCount).toBe(affected.length)
+  expect(hub.slowWatcherCount).toBe(affected.length + 1)
   const later = store.begin()
   later.put(bytes('a'), bytes(''), NO_LEASE)
   hub.notify(revision + 1, later.end().events)
   store.compact(revision + 1)
+  const revokeIdle = (): number => store.revokeHolds('idle') + store.revokeHolds('idle')
+  expect(revokeIdle(), 'watchers that wait for a slow member are not idle').toBe(0)
+  stalled.isSlow = true
+  stalled.create({ key: 'other' })
+  hub.syncSome(0)
+  expect(revokeIdle()).toBe(1)
+  stalled.stream.close()
   while (hub.slowWatcherCount > 0) {
     hub.syncSome(0)
     await new Promise(setImmediate)

@@ -22,10 +22,11 @@ export class CompactionHold {
 
   /**
    * Records that the read has advanced, and that its client sets the pace. From the first call on,
-   * a waiting compaction may revoke the hold; see `MvccStore.revokeHolds`.
+   * a waiting compaction may revoke the hold; see `MvccStore.revokeHolds`. A client that is
+   * `waiting` for the member never counts as idle.
    */
-  onClientProgress(): void {
-    if (this.#pin !== undefined) this.#pin.client = 'active'
+  onClientProgress(client: 'active' | 'waiting' = 'active'): void {
+    if (this.#pin !== undefined) this.#pin.client = client
   }
 
   /** Unblocks compaction. Reads can continue until the revision is compacted. Idempotent. */
