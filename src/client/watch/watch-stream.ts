@@ -196,7 +196,7 @@ export class WatchStream {
         this.#watching.delete(watchId)
         this.#watchIds.delete(watcher)
         // A server keeps a compacted watch, and ignores progress requests until it is cancelled.
-        if (this.#progressTimer !== undefined && response.compactRevision > 0) this.#cancel(watchId)
+        if (response.compactRevision > 0) this.#cancel(watchId)
       }
       watcher.onResponse(response)
     }

@@ -273,6 +273,10 @@ test('a progress request gets the revision that all watches of the stream have r
   await direct.put('q', '1')
   expect((await responses.next()).value).toMatchObject({ watchId: 1, events: [{}] })
   const last = await direct.put('elsewhere', '2')
+  // A compacted watch shares the upstream stream, and must not block its progress responses.
+  await direct.rpc.call(METHODS.compact, { revision: revision(last) })
+  for await (const { canceled } of client.rpc.watch({ key: Buffer.from('r'), startRevision }))
+    expect(canceled).toBe(true)
   expect(await progress()).toMatchObject({ watchId: -1, header: { revision: last }, events: [] })
   stream.cancel()
 })
