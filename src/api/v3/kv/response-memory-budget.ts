@@ -16,8 +16,9 @@ const BYTES_PER_CHUNK_SLOT = 1024 * 1024
 /** A response that is being sent holds a full send queue and one chunk at most. */
 const BYTES_PER_SEND_SLOT = 512 * 1024
 const SEND_SLOTS_MIN = 32
-/** Values of the default maximum size then fill half of the budget. */
-const BYTES_PER_VALUE_SLOT = 3 * 1024 * 1024
+/** Values of the default maximum size in all value slots fit into this share of the budget. */
+const VALUE_SLOTS_SHARE = 1 / 5
+const BYTES_PER_VALUE_SLOT = 8 * 1024 * 1024
 
 /** The event loop and the monotonic clock. Default: those of the process. */
 interface ResponseTiming {
@@ -71,6 +72,11 @@ export class ResponseMemoryBudget {
     if (!this.#memory.isExhausted('output')) return true
     this.#memory.recordRejection('output')
     return false
+  }
+
+  /** Whether the capacity that is left for unread output covers only the value slots. */
+  get isOutputScarce(): boolean {
+    return !this.#memory.fits('output', this.#memory.bytesMax * VALUE_SLOTS_SHARE)
   }
 
   /** Whether the member's budget is exceeded. */

@@ -9,7 +9,7 @@ const IDLE_CHECKS_MAX = 10
 
 /**
  * A send slot covers ordinary chunks, but any chunk may turn out to be one much larger value. A
- * stream therefore reads in one of fewer value slots, and keeps it until such a value is sent.
+ * stream therefore reads in one of fewer value slots, and may keep it until such a value is sent.
  */
 export class ValueSlot {
   readonly #budget: ResponseMemoryBudget
@@ -33,27 +33,25 @@ export class ValueSlot {
       })
   }
 
-  /** Keeps the slot while the call has queued more than its send slot covers. */
-  maybeKeep(call: Pick<StreamCall<never>, 'queuedBytes'>): boolean {
-    const isLarge = call.queuedBytes > 2 * CHUNK_BYTES
-    if (isLarge) this.#checkProgress(call)
-    else this.release()
-    return isLarge
+  /** Keeps the slot while memory is scarce, if the call queued more than its send slot covers. */
+  maybeKeep(call: Pick<StreamCall<never>, 'queuedBytes'>, checksLeft = IDLE_CHECKS_MAX): boolean {
+    const { queuedBytes } = call
+    const isLarge = queuedBytes > 2 * CHUNK_BYTES || this.#cancelCheck !== undefined
+    if (!isLarge || checksLeft === 0 || !this.#budget.isOutputScarce) {
+      this.release()
+      return false
+    }
+    this.#cancelCheck = this.#budget.valueSlots.loop.later(PROGRESS_CHECK_MS, () => {
+      const hasRead = call.queuedBytes < queuedBytes
+      if (hasRead) this.#budget.onProgress()
+      this.maybeKeep(call, hasRead ? IDLE_CHECKS_MAX : checksLeft - 1)
+    })
+    return true
   }
 
   release(): void {
     this.#cancelCheck?.()
+    this.#cancelCheck = undefined
     this.#release?.()
-  }
-
-  #checkProgress(call: Pick<StreamCall<never>, 'queuedBytes'>, checksLeft = IDLE_CHECKS_MAX): void {
-    const bytesBefore = call.queuedBytes
-    this.#cancelCheck = this.#budget.valueSlots.loop.later(PROGRESS_CHECK_MS, () => {
-      if (call.queuedBytes < bytesBefore) {
-        this.#budget.onProgress()
-        this.#checkProgress(call)
-      } else if (checksLeft > 1) this.#checkProgress(call, checksLeft - 1)
-      else this.release()
-    })
   }
 }

@@ -209,7 +209,11 @@ test.each([
     return () => void timers.delete(work)
   }
   const loop = { ...eventLoopScheduler, later }
-  const budget = new ResponseMemoryBudget(1e7, new MemoryBudget(3e6), { loop })
+  const memory = new MemoryBudget(3e6)
+  const budget = new ResponseMemoryBudget(1e7, memory, { loop })
+  // While memory is plentiful, a stalled stream delays no other.
+  await begin(fixture, {}, budget)
+  memory.reserve('output', 1.5e6)
   const first = await begin(fixture, {}, budget)
   const second = open(fixture, {}, budget)
   // A later stream with another budget overtakes it.
