@@ -1,3 +1,5 @@
+import { interceptedCall } from '../../api/v3/observed-call.js'
+import { STATUS } from '../../net/grpc/status.js'
 import type {
   CallContext,
   GrpcStatus,
@@ -8,9 +10,6 @@ import type {
 } from '../../ports/rpc.js'
 import type { Attributes } from '../../wire/otlp.js'
 import type { RequestSpans, Span } from './request-spans.js'
-import { TracedCall } from './traced-call.js'
-
-const INTERNAL: GrpcStatus = 13
 
 /** The span attributes that etcd sends, which come from OpenTelemetry's gRPC instrumentation. */
 function attributesOf(path: string, { remoteAddress }: CallContext): Attributes {
@@ -42,10 +41,16 @@ export function tracedMethods(methods: readonly RpcMethod[], spans: RequestSpans
         isEnded = true
         spans.endCall(span, attributes, status, message)
       }
+      const traced = interceptedCall(call as AnyCall, (failure, _response, respond) => {
+        respond?.()
+        if (respond !== undefined) end(failure?.status ?? STATUS.OK, failure?.message ?? '')
+        else if (performance.now() < call.deadlineMs) end(STATUS.CANCELLED, 'context canceled')
+        else end(STATUS.DEADLINE_EXCEEDED, 'context deadline exceeded')
+      })
       try {
-        return spans.within(span, () => work(new TracedCall(call, end)))
+        return spans.within(span, () => work(traced))
       } catch (error) {
-        end(INTERNAL, 'the handler failed')
+        end(STATUS.INTERNAL, 'the handler failed')
         throw error
       }
     }
