@@ -72,6 +72,8 @@ export interface StreamCall<Response> extends CallContext {
    * that bytes shared by many calls are encoded once. The parts must not change afterwards.
    */
   sendEncoded(parts: readonly Uint8Array[]): boolean
+  /** Whether `sendEncoded` queues large parts without copying them. */
+  readonly isZeroCopy?: boolean
   /** Bytes queued and not yet given to the socket. */
   readonly queuedBytes: number
   /**

@@ -10,6 +10,8 @@ import type { Watcher } from './watcher.js'
 const FEW_GROUPS = 8
 /** A revision of this size fills a stream's send queue by itself. */
 const LARGE_REVISION_BYTES = 256 * 1024
+/** An allowance for the objects and the garbage of one event. */
+const EVENT_OVERHEAD_BYTES = 512
 
 /** Unsynced watchers with the same position, range and settings. They share one response body. */
 class CatchUpGroup {
@@ -34,7 +36,7 @@ interface CatchUpBatchOptions {
   readonly revisionsMax: number
   /** Maximum total size of the events, each counted once. A single revision may exceed it. */
   readonly bytesMax: number
-  /** Maximum size of one revision's events; see `isOversized`. */
+  /** Maximum memory of one revision's events; see `isOversized`. */
   readonly revisionBytesMax: number
   readonly fieldOf: (shared: SharedEvent, wantsPrevious: boolean) => EventField
 }
@@ -54,9 +56,11 @@ export class CatchUpBatch {
   readonly #fieldsMax = threshold('watch/batch-events', BATCH_EVENTS_MAX)
   readonly #largeBytes = threshold('watch/large-revision-bytes', LARGE_REVISION_BYTES)
   readonly tail = new RevisionTail()
+  readonly isZeroCopy: boolean
   hasLargeRevision = false
   #hasFullGroup = false
   #revisionBytes = 0
+  #revisionMemory = 0
   #bytes = 0
   #fieldCount = 0
   #lastRevision = 0
@@ -80,6 +84,7 @@ export class CatchUpBatch {
 
   constructor(watchers: readonly Watcher[], options: CatchUpBatchOptions) {
     this.#options = options
+    this.isZeroCopy = watchers.every(({ stream }) => stream.isZeroCopy)
     for (const watcher of watchers) {
       const name = groupName(watcher)
       const group = this.#groups.get(name)
@@ -112,7 +117,12 @@ export class CatchUpBatch {
 
   /** Whether the batch has ended within a revision that does not fit. It must not be sent then. */
   get isOversized(): boolean {
-    return this.#revisionBytes > this.#options.revisionBytesMax
+    return this.#revisionMemory > this.#options.revisionBytesMax
+  }
+
+  /** Estimates the memory that an event takes while it is sent. */
+  memoryOf(bytes: number): number {
+    return bytes + (this.isZeroCopy ? Math.min(bytes, EVENT_OVERHEAD_BYTES) : bytes)
   }
 
   /**
@@ -140,6 +150,7 @@ export class CatchUpBatch {
         }
         this.#lastRevision = modRevision
         this.#revisionBytes = 0
+        this.#revisionMemory = 0
       }
       if (mustWait?.(shared) === true) return at
       this.#takeOne(shared)
@@ -201,6 +212,7 @@ export class CatchUpBatch {
     }
     this.#bytes += this.#currentBytes
     this.#revisionBytes += this.#currentBytes
+    this.#revisionMemory += this.memoryOf(this.#currentBytes)
     this.hasLargeRevision ||= this.#revisionBytes >= this.#largeBytes
   }
 }

@@ -319,11 +319,17 @@ export class CatchUp {
     const { length: countBefore } = unservedOf(batch)
     for (const group of batch.groups) {
       yield
-      const bytes = batch.fieldsOf(group).reduce((sum, { length }) => sum + length, 0)
+      const bytes = batch
+        .fieldsOf(group)
+        .reduce((sum, { length }) => sum + batch.memoryOf(length), 0)
       if (2 * bytes <= this.#revisionBytesMax) continue
-      this.#budget.recordRejection('output')
-      for (const watcher of group.watchers)
-        if (isWaitingAt(watcher, group.from)) watcher.stream.cancelWithReason(watcher, OVERSIZED)
+      for (const watcher of group.watchers) {
+        // The events may fit once no other watcher needs a copy.
+        if (watcher.stream.isZeroCopy && !batch.isZeroCopy) continue
+        if (!isWaitingAt(watcher, group.from)) continue
+        this.#budget.recordRejection('output')
+        watcher.stream.cancelWithReason(watcher, OVERSIZED)
+      }
     }
     const rest = unservedOf(batch)
     if (rest.length < Math.max(2, countBefore)) this.#reading = undefined

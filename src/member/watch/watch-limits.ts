@@ -48,9 +48,9 @@ export const WATCH_BYTES = 640
 export const COMPACTED_ID_BYTES = 64
 /** The fraction of the memory budget that one catch-up response may take. */
 export const RESPONSE_BUDGET_SHARE = 1 / 16
-/** The fraction that the events of one revision may take, and the least that they may take. */
-export const REVISION_BUDGET_SHARE = 2 / 3
-export const REVISION_BYTES_MIN = 8 * 1024 * 1024
+/** The fraction that a revision's events may take with their copy, and the least they may take. */
+export const REVISION_BUDGET_SHARE = 4 / 3
+export const REVISION_BYTES_MIN = 16 * 1024 * 1024
 /** Default interval between a watcher's progress notifications, before up to 10% jitter. */
 export const PROGRESS_INTERVAL_MS = 600_000
 /** The shortest interval that can be configured. */

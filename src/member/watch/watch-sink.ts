@@ -8,6 +8,8 @@ export interface WatchSink {
    * Returns false to signal backpressure; the response is queued regardless.
    */
   sendEncoded(parts: readonly Uint8Array[]): boolean
+  /** Whether large parts are queued without a copy. */
+  readonly isZeroCopy?: boolean
   /** Bytes queued for the client. */
   readonly queuedBytes: number
   /** `listener` runs each time the queue has emptied after `sendEncoded` returned false. */

@@ -50,6 +50,7 @@ const DUPLICATE_ID = 'mvcc: duplicate watch ID provided on the WatchStream'
 /** The watches of one gRPC stream. Handles its requests and writes the responses to the sink. */
 export class WatchStream {
   readonly beforeRecheck: WatchStreamOptions['beforeRecheck']
+  readonly isZeroCopy: boolean
   readonly #host: WatchHost
   readonly #sink: WatchSink
   readonly #mayWatch: WatchStreamOptions['mayWatch']
@@ -80,6 +81,7 @@ export class WatchStream {
   constructor(host: WatchHost, options: WatchStreamOptions) {
     this.#host = host
     this.#sink = options.sink
+    this.isZeroCopy = options.sink.isZeroCopy === true
     this.#mayWatch = options.mayWatch
     this.#mayGoOn = options.mayGoOn
     this.beforeRecheck = options.beforeRecheck

@@ -25,6 +25,7 @@ export interface WatcherSettings {
 export interface WatcherStream {
   /** The client has to read before more is sent. */
   readonly isBlocked: boolean
+  readonly isZeroCopy: boolean
   /** Number of unsynced watchers; maintained by `WatcherSets`. */
   unsyncedCount: number
   /**

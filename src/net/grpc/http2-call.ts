@@ -148,6 +148,10 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     if (this.#checkSendLimit(length, bytesMax)) host.observer?.sent(method, length)
   }
 
+  get isZeroCopy(): boolean {
+    return this.headers.encoding !== 'gzip'
+  }
+
   protected writeEncoded(parts: readonly Uint8Array[]): void {
     let length = 0
     for (const part of parts) length += part.length

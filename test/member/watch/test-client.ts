@@ -24,6 +24,7 @@ export class TestClient implements WatchSink {
   /** The bytes of each response, in their original chunks. */
   readonly parts: (readonly Uint8Array[])[] = []
   readonly stream: WatchStream
+  readonly isZeroCopy: boolean
   isSlow = false
   queuedBytes = 0
   /** The number of queued bytes at which the sink reports that it is full. */
@@ -34,9 +35,13 @@ export class TestClient implements WatchSink {
 
   constructor(
     hub: WatchHub,
-    options: { limit?: number } & Pick<WatchStreamOptions, 'mayWatch' | 'mayGoOn'> = {},
+    options: { limit?: number; isZeroCopy?: boolean } & Pick<
+      WatchStreamOptions,
+      'mayWatch' | 'mayGoOn'
+    > = {},
   ) {
     this.limit = options.limit ?? 1_000_000_000
+    this.isZeroCopy = options.isZeroCopy ?? false
     const { mayWatch, mayGoOn } = options
     this.stream = hub.open({ sink: this, mayWatch, mayGoOn })
   }

@@ -75,8 +75,8 @@ test('a revision that does not fit cancels only the watchers that need too much 
   const { hub, commit, settle } = setUp({ budget: new MemoryBudget(1e6) })
   commit(...changes(12, 'v'.repeat(1e6)))
   const narrow = [0, 3, 6, 9].map((at) => ({ key: keyOf(at), end: keyOf(at + 3), prevKv: true }))
-  const clients = [{ prevKv: true }, {}, ...narrow].map((options) => {
-    const client = new TestClient(hub)
+  const clients = [{ prevKv: true }, { prevKv: true }, {}, ...narrow].map((options, at) => {
+    const client = new TestClient(hub, { isZeroCopy: at === 1 })
     client.create({ key: 'k', end: 'l', ...options })
     client.take()
     return client
@@ -84,6 +84,6 @@ test('a revision that does not fit cancels only the watchers that need too much 
   commit(...changes(12, undefined))
   settle()
   const seen = clients.flatMap((client) => client.take())
-  expect(seen.map(({ events }) => events.length)).toEqual([0, 12, 3, 3, 3, 3])
+  expect(seen.map(({ events }) => events.length)).toEqual([0, 12, 12, 3, 3, 3, 3])
   expect(seen[0]?.cancelReason).toContain('do not fit into the memory budget')
 })
