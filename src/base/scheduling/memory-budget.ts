@@ -102,7 +102,7 @@ export class MemoryBudget {
     const usedBytes = this.bytesOf(use) + bytes
     if (use === 'proposals' && usedBytes <= this.bytesMax * PROPOSALS_SHARE_MIN) return true
     if (usedBytes > FREE_BYTES_MULTIPLE * (this.bytesMax - this.#sum(TOTAL) - bytes)) return false
-    if (this.#counters[PRESSURE] === 0 || !LONG_LIVED.has(use)) return true
+    if (!this.isUnderPressure || !LONG_LIVED.has(use)) return true
     return usedBytes <= this.bytesMax * SHARE_UNDER_PRESSURE
   }
 
@@ -144,7 +144,11 @@ export class MemoryBudget {
     this.onGarbage?.(bytes)
   }
 
-  /** Sets whether the process as a whole is near its memory limit. */
+  /** Whether the process as a whole is near its memory limit. */
+  get isUnderPressure(): boolean {
+    return this.#counters[PRESSURE] !== 0
+  }
+
   setPressure(isUnderPressure: boolean): void {
     this.#counters[PRESSURE] = isUnderPressure ? 1 : 0
   }

@@ -11,7 +11,7 @@ const FEW_GROUPS = 8
 /** A revision of this size fills a stream's send queue by itself. */
 const LARGE_REVISION_BYTES = 256 * 1024
 /** An allowance for the objects and the garbage of one event. */
-const EVENT_OVERHEAD_BYTES = 512
+export const EVENT_OVERHEAD_BYTES = 512
 
 /** Unsynced watchers with the same position, range and settings. They share one response body. */
 class CatchUpGroup {
@@ -36,7 +36,6 @@ interface CatchUpBatchOptions {
   readonly revisionsMax: number
   /** Maximum total size of the events, each counted once. A single revision may exceed it. */
   readonly bytesMax: number
-  /** Maximum memory of one revision's events; see `isOversized`. */
   readonly revisionBytesMax: number
   readonly fieldOf: (shared: SharedEvent, wantsPrevious: boolean) => EventField
 }
@@ -57,6 +56,8 @@ export class CatchUpBatch {
   readonly #largeBytes = threshold('watch/large-revision-bytes', LARGE_REVISION_BYTES)
   readonly tail = new RevisionTail()
   readonly isZeroCopy: boolean
+  /** Maximum memory of one revision's events; see `isOversized`. */
+  revisionBytesMax: number
   hasLargeRevision = false
   #hasFullGroup = false
   #revisionBytes = 0
@@ -84,6 +85,7 @@ export class CatchUpBatch {
 
   constructor(watchers: readonly Watcher[], options: CatchUpBatchOptions) {
     this.#options = options
+    this.revisionBytesMax = options.revisionBytesMax
     this.isZeroCopy = watchers.every(({ stream }) => stream.isZeroCopy)
     for (const watcher of watchers) {
       const name = groupName(watcher)
@@ -117,7 +119,7 @@ export class CatchUpBatch {
 
   /** Whether the batch has ended within a revision that does not fit. It must not be sent then. */
   get isOversized(): boolean {
-    return this.#revisionMemory > this.#options.revisionBytesMax
+    return this.#revisionMemory > this.revisionBytesMax
   }
 
   /** Estimates the memory that an event takes while it is sent. */

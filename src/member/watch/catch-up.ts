@@ -1,7 +1,7 @@
 import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { invariant } from '../../base/invariant.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
-import { CatchUpBatch } from './catch-up-batch.js'
+import { CatchUpBatch, EVENT_OVERHEAD_BYTES } from './catch-up-batch.js'
 import { CatchUpOrder } from './catch-up-order.js'
 import { contentOfFields, type EventContent, type EventDelivery } from './event-delivery.js'
 import type { PermissionRecheck } from './permission-recheck.js'
@@ -18,6 +18,7 @@ import {
   RESPONSE_BYTES_MIN,
   REVISION_BUDGET_SHARE,
   REVISION_BYTES_MIN,
+  REVISION_SHARE_UNDER_PRESSURE,
   STREAM_BYTES_MAX,
   WAITING_BYTES_MAX,
   WATCHERS_PER_PASS_MAX,
@@ -73,15 +74,12 @@ export class CatchUp {
   #sending: Iterator<void>[] = []
   /** A batch with a large revision, kept for watchers that wait for their stream or for memory. */
   #kept: CatchUpBatch | undefined
-  readonly #revisionBytesMax: number
   /** Incremented when the MVCC store is replaced, so that reads of the old one are discarded. */
   #generation = 0
 
   constructor(options: CatchUpOptions) {
     this.#history = options.history
     this.#budget = options.budget
-    const shareBytes = options.budget.bytesMax * REVISION_BUDGET_SHARE
-    this.#revisionBytesMax = Math.max(REVISION_BYTES_MIN, shareBytes)
     this.#watchers = options.watchers
     this.#delivery = options.delivery
     this.#permissions = options.permissions
@@ -171,6 +169,11 @@ export class CatchUp {
     if (batch.isOversized) return false
     this.#sendSome(this.#serve(batch))
     return true
+  }
+
+  get #revisionBytesMax(): number {
+    const bytes = Math.max(REVISION_BYTES_MIN, this.#budget.bytesMax * REVISION_BUDGET_SHARE)
+    return this.#budget.isUnderPressure ? bytes * REVISION_SHARE_UNDER_PRESSURE : bytes
   }
 
   #begin(watchers: readonly Watcher[]): CatchUpBatch {
@@ -277,7 +280,9 @@ export class CatchUp {
     let isSlow = false
     const mustWait = (shared: SharedEvent): boolean =>
       (isSlow || this.#history.isReadBudgetSpent) && batch.readsPrevious(shared)
+    if (batch.hasLargeRevision) this.#budget.recordGarbage(events.length * EVENT_OVERHEAD_BYTES)
     const resume = (start: number): void => {
+      batch.revisionBytesMax = this.#revisionBytesMax
       const taken = batch.take(events, nextRevision, mustWait, start)
       if (batch.hasLargeRevision) this.#kept = undefined
       if (taken === true) next()
@@ -322,7 +327,7 @@ export class CatchUp {
       const bytes = batch
         .fieldsOf(group)
         .reduce((sum, { length }) => sum + batch.memoryOf(length), 0)
-      if (2 * bytes <= this.#revisionBytesMax) continue
+      if (2 * bytes <= batch.revisionBytesMax) continue
       for (const watcher of group.watchers) {
         // The events may fit once no other watcher needs a copy.
         if (watcher.stream.isZeroCopy && !batch.isZeroCopy) continue

@@ -51,6 +51,8 @@ export const RESPONSE_BUDGET_SHARE = 1 / 16
 /** The fraction that a revision's events may take with their copy, and the least they may take. */
 export const REVISION_BUDGET_SHARE = 4 / 3
 export const REVISION_BYTES_MIN = 16 * 1024 * 1024
+/** What remains of that limit while the process is short of memory. It fits into the headroom. */
+export const REVISION_SHARE_UNDER_PRESSURE = 1 / 4
 /** Default interval between a watcher's progress notifications, before up to 10% jitter. */
 export const PROGRESS_INTERVAL_MS = 600_000
 /** The shortest interval that can be configured. */

@@ -17,7 +17,10 @@ export function watchMemory(
   const limitBytes = memoryLimit(server.config.memoryLimitBytes)
   const guard = new MemoryGuard(limitBytes, server.log)
   server.memory = guard
-  budget.onGarbage = (bytes) => guard.recordTraffic(bytes)
+  budget.onGarbage = (bytes) => {
+    guard.recordTraffic(bytes)
+    budget.setPressure(guard.isUnderPressure)
+  }
   server.timers.every(MEMORY_SAMPLE_MS, () => {
     guard.sample()
     budget.setPressure(guard.isUnderPressure)

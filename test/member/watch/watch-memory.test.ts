@@ -71,6 +71,22 @@ test('the watchers of a slow stream share one read of a large revision', () => {
   expect(reads).toHaveBeenCalledOnce()
 })
 
+test('near the memory limit, a smaller revision cancels its watcher', () => {
+  const budget = new MemoryBudget(1e6)
+  const { hub, commit, settle } = setUp({ budget })
+  const counts = [true, false].map((isUnderPressure) => {
+    commit(...changes(6, 'v'.repeat(1e6)))
+    const client = new TestClient(hub)
+    client.create({ key: 'k', end: 'l', prevKv: true })
+    client.take()
+    budget.setPressure(isUnderPressure)
+    commit(...changes(6, undefined))
+    settle()
+    return client.take().map(({ events }) => events.length)
+  })
+  expect(counts).toEqual([[0], [6]])
+})
+
 test('a revision that does not fit cancels only the watchers that need too much of it', () => {
   const { hub, commit, settle } = setUp({ budget: new MemoryBudget(1e6) })
   commit(...changes(12, 'v'.repeat(1e6)))
