@@ -182,7 +182,9 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
       const words = ['export', member.dataDir, '--to', to]
       const child = spawn(process.execPath, [join(ROOT, 'bin/etcdutl'), ...words])
       const ended = endingOf(child)
-      await until('it has begun', async () => existsSync(to) || child.exitCode !== null)
+      // A kill before the first file leaves an empty directory, as if the command had never run.
+      const hasBegun = () => existsSync(to) && readdirSync(to).length > 0
+      await until('it has begun', async () => hasBegun() || child.exitCode !== null)
       await pause(below(200))
       child.kill('SIGKILL')
       await ended
