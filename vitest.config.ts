@@ -75,36 +75,47 @@ const INTEGRATION = [
   'test/server/**/*.test.ts',
 ]
 
+/** The slowest unit tests. With them, `npm test` would take more than two minutes on two slow cores. */
+const SLOW = [
+  'test/api/gateway/json-gateway.test.ts',
+  'test/api/v2/{fast-path,waits}.test.ts',
+  'test/api/v3/kv/{deferred-response,range}.test.ts',
+  'test/ci/**/*.test.ts',
+  'test/client/**/*.test.ts',
+  'test/cmd/etcdctl/*/**/*.test.ts',
+  'test/cmd/etcdctl/{commands,tenant,v2-fallback}.test.ts',
+  'test/core/v2store/frozen-store.test.ts',
+  'test/member/watch/{catch-up-responses,large-operations,over-the-engine}.test.ts',
+  'test/net/grpc/server-call.test.ts',
+  'test/net/peer/peer-transport.test.ts',
+  'test/store/backend/{corrupt-rows,database-file,segment-maintenance}.test.ts',
+]
+
+/** A project whose files share a few processes. */
+const sharingProcesses = (name: string, include: string[], exclude: string[] = []) =>
+  withBuiltModules({
+    test: {
+      ...node,
+      name,
+      execArgv: optimiseLater,
+      include,
+      exclude: [...exclude, ALONE],
+      isolate: false,
+      maxWorkers,
+    },
+  })
+
 /**
- * `unit`, `alone` and `integration` need only Node and npm; `interop`, `simulation` and `crash` are what .ci/run adds.
+ * `unit`, `slow`, `alone` and `integration` need only Node and npm; `interop`, `simulation` and `crash` are what .ci/run adds.
  * The files of `unit` share a few processes, since loading all modules again costs more than most tests. A file
  * that mocks modules or inspects its whole process is named `*.alone.test.ts` and has a process of its own.
  */
 export default defineConfig({
   test: {
     projects: [
-      withBuiltModules({
-        test: {
-          ...node,
-          name: 'unit',
-          execArgv: optimiseLater,
-          include: ['test/**/*.test.ts'],
-          exclude: [...otherSuites, ...INTEGRATION, ALONE],
-          isolate: false,
-          maxWorkers,
-        },
-      }),
-      withBuiltModules({
-        test: {
-          ...node,
-          name: 'integration',
-          execArgv: optimiseLater,
-          include: INTEGRATION,
-          exclude: [ALONE],
-          isolate: false,
-          maxWorkers,
-        },
-      }),
+      sharingProcesses('unit', ['test/**/*.test.ts'], [...otherSuites, ...INTEGRATION, ...SLOW]),
+      sharingProcesses('slow', SLOW),
+      sharingProcesses('integration', INTEGRATION),
       withBuiltModules({
         test: {
           ...node,

@@ -46,4 +46,4 @@ jobs:
         # PowerShell would remove the `--`.
         shell: bash
       - run: node test/places/support/embedded-members.cjs
-      - run: npm test
+      - run: npm test -- --project slow

@@ -214,6 +214,6 @@ test('a Unix socket is rejected with the reason', async () => {
   )
 })
 
-test('npm test passes', async () => {
-  expect(await wine.run(...NPM, 'test')).toContain('passed')
+test('npm test passes, with the slow unit tests', async () => {
+  expect(await wine.run(...NPM, 'test', '--', '--project', 'slow')).toContain('passed')
 })
