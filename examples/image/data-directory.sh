@@ -65,7 +65,12 @@ select_data_directory() {
     for path in $ETCD_IMAGE_HOME /etcd-data; do
       [ ! -e "$path/member" ] || fail "$path has a member's data, but no data directory is set. Set ETCD_DATA_DIR=$path, or another directory for a new member."
     done
+    # Members that can use etcd's default in / may share /data, so they leave out IMAGE_DATA.
+    [ "$fallback" != "$preferred" ] || shift
     if on_volume "$preferred"; then candidates=$preferred; else candidates=$(matching on_volume "$@"); fi
+    if [ -z "$candidates" ] && on_volume $IMAGE_DATA; then
+      echo "etcd: warning: $fallback is not on a volume. To keep a new member's data, set ETCD_DATA_DIR to a directory in /data." >&2
+    fi
   fi
   [ "$(printf '%s\n' "$candidates" | wc -l)" = 1 ] ||
     fail "cannot choose between the data directories $(listed "$candidates"). Set ETCD_DATA_DIR to one of them."

@@ -71,6 +71,15 @@ describe.skipIf(!canRun)('the image under Docker', () => {
   ])('an upgrade keeps the data: %s', (line) =>
     expectDataKept(line.replace('$IMAGE', OLD.image), line))
 
+  test('root members that bypass the entry point can share /data', async () => {
+    const line = '-v shared:/data --user 0 --entrypoint etcd $IMAGE'
+    await start(`${line} --name one`)
+    await write()
+    await sh('docker rename member one')
+    await start(`${line} --name two`)
+    expect(await read()).toBe('')
+  })
+
   test('an upgrade keeps the anonymous volume, and warns about the unused one', async () => {
     const variable = '-e ALLOW_NONE_AUTHENTICATION=no'
     await start(`-v unused:/bitnami/etcd ${variable} ${OLD.image}`)
