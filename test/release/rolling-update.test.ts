@@ -53,12 +53,11 @@ async function replaceAll(
 
 const versions = RELEASES.map(({ version }) => version)
 const since37 = versions.filter((version) => isAtLeast(version, '0.4.0'))
-/** The releases that implement etcd 3.5, the older ones that implement 3.7, and the last three. */
-const groups = [
-  versions.filter((version) => !since37.includes(version)),
-  since37.slice(0, -3).slice(-3),
-  since37.slice(-3),
-]
+/** The releases that implement etcd 3.5, and then the others in threes, ending with the last three. */
+const groups = [versions.filter((version) => !since37.includes(version))]
+for (let end = since37.length % 3 || 3; end <= since37.length; end += 3) {
+  groups.push(since37.slice(Math.max(0, end - 3), end))
+}
 
 // A sample has only the latest releases. The others take three times as long.
 for (const group of [...sampled(groups.slice(0, -1), 0), ...groups.slice(-1)]) {
