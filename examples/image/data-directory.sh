@@ -43,6 +43,10 @@ default_directory() (
   printf '%s\n' "${name:-default}.etcd"
 )
 
+warn_not_on_volume() {
+  echo "etcd: warning: $1 is not on a volume. To use the volume for $IMAGE_DATA, set the data directory." >&2
+}
+
 # select_data_directory PREFERRED FALLBACK: exports ETCD_DATA_DIR, or exits if the choice is unclear.
 # PREFERRED is where existing containers of this image have their data, so data there always wins.
 # Next come data at another image's path, an empty volume, and FALLBACK.
@@ -57,6 +61,8 @@ select_data_directory() {
   fi
   [ ! -f $BITNAMI_CONFIG ] || fail "this image does not read $BITNAMI_CONFIG by default. Set ETCD_CONFIG_FILE to that path."
 
+  # Members that can use etcd's default in / may share /data with others, so they skip IMAGE_DATA.
+  [ "$fallback" != "/$relative" ] || shift
   candidates=$(matching has_data "$@")
   if [ -n "$candidates" ]; then
     candidates=$(matching on_volume "$preferred" && printf %s "$candidates")
@@ -65,15 +71,11 @@ select_data_directory() {
     for path in $ETCD_IMAGE_HOME /etcd-data; do
       [ ! -e "$path/member" ] || fail "$path has a member's data, but no data directory is set. Set ETCD_DATA_DIR=$path, or another directory for a new member."
     done
-    # Members that can use etcd's default in / may share /data, so they leave out IMAGE_DATA.
-    [ "$fallback" != "$preferred" ] || shift
     if on_volume "$preferred"; then candidates=$preferred; else candidates=$(matching on_volume "$@"); fi
-    if [ -z "$candidates" ] && on_volume $IMAGE_DATA; then
-      echo "etcd: warning: $fallback is not on a volume. To keep a new member's data, set ETCD_DATA_DIR to a directory in /data." >&2
-    fi
   fi
   [ "$(printf '%s\n' "$candidates" | wc -l)" = 1 ] ||
     fail "cannot choose between the data directories $(listed "$candidates"). Set ETCD_DATA_DIR to one of them."
+  if [ -z "$candidates" ] && on_volume $IMAGE_DATA; then warn_not_on_volume "$fallback"; fi
   export ETCD_DATA_DIR="${candidates:-$fallback}"
 }
 
