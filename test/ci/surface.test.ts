@@ -32,6 +32,6 @@ test('the newest release keeps the surface of all releases', () => {
 
 test('losing a variable fails the check', () => {
   const { stdout, status } = check(newest.replace('\nETCD_JOIN_TOKEN\n', '\n'))
-  expect(stdout).toContain('  - ETCD_JOIN_TOKEN\n1 lines of the surface of 0.13.0 are lost')
+  expect(stdout).toContain('  - ETCD_JOIN_TOKEN\n1 lines of the surface of 0.14.0 are lost')
   expect(status).toBe(1)
 })
