@@ -160,7 +160,8 @@ async function check(route: Route, combination: Combination): Promise<void> {
   const isConverted =
     route === 'gateway' || (route === 'proxy' && combination.ranges === 'different ranges')
   const count = isConverted ? CONVERTED_WATCHERS : WATCHERS
-  const watches = watchesOf(combination, { kvs, count, deletedAt: await advance(client, count) })
+  const deletedAt = await advance(client, count)
+  const watches = watchesOf(combination, { kvs, count, deletedAt })
   const change = (): Promise<unknown> =>
     combination.change === 'lease'
       ? client.rpc.call(METHODS.leaseRevoke, { ID })
@@ -169,8 +170,26 @@ async function check(route: Route, combination: Combination): Promise<void> {
   if (combination.start !== 'current') await change()
   const problems = new Set<string>()
   const read = route === 'gateway' ? readOverGateway : readOverGrpc
-  for (const some of combination.streams === 'one stream' ? [watches] : watches.map((one) => [one]))
-    ends.push(read(url, some, (problem) => problems.add(problem)))
+  // The proxy closes a stream that is 64 MiB behind. Unless all its watches share their events,
+  // that depends on the reader's speed. The unfinished watches then resume on separate streams.
+  const mayOverflow = route === 'proxy' && (isConverted || combination.start === 'many revisions')
+  const resumed = watchesOf({ ...combination, start: 'one revision' }, { kvs, count, deletedAt })
+  const open = (some: readonly ExpectedWatch[]): void => {
+    const close = read(url, some, (problem) => {
+      if (!mayOverflow || some.length === 1 || problem !== 'the client does not read') {
+        problems.add(problem)
+        return
+      }
+      for (const [at, watch] of resumed.entries()) {
+        if (watches[at]?.missing.length === 0) continue
+        watches[at] = watch
+        open([watch])
+      }
+    })
+    ends.push(close)
+  }
+  if (combination.streams === 'one stream') open([...watches])
+  else for (const watch of watches) open([watch])
   if (combination.start === 'current') await allCreated(watches).then(change)
   while (problems.size === 0 && watches.some(({ missing }) => missing.length > 0)) {
     await client.put('other', '')
