@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { join, resolve } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
-import { testSeed } from './support/test-seed.mjs'
+import { releaseSeed, testSeed } from './support/test-seed.mjs'
 
 const root = resolve(import.meta.dirname, '..')
 mkdirSync(join(root, '.tmp'), { recursive: true })
@@ -38,6 +38,13 @@ test('a tarball has a seed of its own, also inside another repository', () => {
   expect(Number.isInteger(seed)).toBe(true)
   expect(testSeed({}, unpacked('1.0.0'))).toBe(seed)
   expect(testSeed({}, unpacked('1.0.1'))).not.toBe(seed)
+})
+
+test('the seed of a release depends on its version, and not on the commit', () => {
+  const seed = releaseSeed(checkOut(unpacked('1.0.0'), '455f570e'))
+  expect(testSeed({ TEST_SEED: String(seed) })).toBe(seed)
+  expect(releaseSeed(checkOut(unpacked('1.0.0'), 'ffffffff'))).toBe(seed)
+  expect(releaseSeed(unpacked('1.0.1'))).not.toBe(seed)
 })
 
 test('TEST_SEED overrides the commit', () => {

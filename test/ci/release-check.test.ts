@@ -1,9 +1,9 @@
-// Goal: `npm run release-check` runs each suite once, resumes after an interruption, and leaves no process behind. Method: the
-// runner gets a table of stand-in commands.
-import { spawn } from 'node:child_process'
+// Goal: `npm run release-check` runs each suite once, passes only with results for the shipped code, resumes after an
+// interruption, and leaves no process behind. Method: the runner gets a table of stand-in commands, in a repository of its own.
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { isRunning } from './is-running.js'
 
@@ -23,7 +23,14 @@ function prepare(...suites: readonly object[]) {
   mkdirSync(join(root, '.tmp'), { recursive: true })
   const cwd = mkdtempSync(join(root, '.tmp/release-check-'))
   onTestFinished(() => rmSync(cwd, { recursive: true }))
-  writeFileSync(join(cwd, 'main.mjs'), PROGRAM)
+  function write(name: string, text: string): void {
+    mkdirSync(dirname(join(cwd, name)), { recursive: true })
+    writeFileSync(join(cwd, name), text)
+  }
+  const git = (...args: readonly string[]) => execFileSync('git', args, { cwd, stdio: 'ignore' })
+  git('init')
+  write('main.mjs', PROGRAM)
+  write('.gitignore', ['*.log', 'state.json', 'ran', 'pid', 'next', 'soaked'].join('\n'))
   const read = (name: string): string =>
     existsSync(join(cwd, name)) ? readFileSync(join(cwd, name), 'utf8').trim() : ''
   function start(...words: readonly string[]) {
@@ -39,7 +46,7 @@ function prepare(...suites: readonly object[]) {
     return { runner, result }
   }
   const run = (...words: readonly string[]) => start(...words).result
-  return { start, run, read, ran: () => read('ran').replaceAll('\n', ' ') }
+  return { start, run, read, write, git, ran: () => read('ran').replaceAll('\n', ' ') }
 }
 
 describe.runIf(process.platform === 'linux')('release-check', () => {
@@ -50,14 +57,59 @@ describe.runIf(process.platform === 'linux')('release-check', () => {
       suite('good'),
     )
     const first = await run()
-    expect(first).toMatchObject({ last: '1 passed, 1 failed, 1 skipped', code: 1 })
-    expect(first.output).toMatch(/^absent +skipped +needs no-such-program, \/no\/such\/file$/m)
+    expect(first).toMatchObject({ last: '1 passed, 2 failed, 0 skipped', code: 1 })
+    expect(first.output).toMatch(/^absent +failed +needs no-such-program, \/no\/such\/file$/m)
     expect(first.output).toMatch(/^bad +failed +[\d.]+ +([\da-f]{7}\S*|unknown) +exited with 3/m)
     expect(read('bad.log')).toBe('why')
     expect(await run()).toMatchObject({ last: first.last, code: 1 })
-    expect(await run('good', 'absent')).toMatchObject({ code: 0 })
+    expect(await run('good')).toMatchObject({ code: 0 })
     await run('--restart')
     expect(ran()).toBe('bad good good bad good')
+  })
+
+  test('fails if a standard or a named suite cannot run, or has no result', async () => {
+    const needs = ['no-such-program']
+    const standard = prepare(suite('good'), suite('absent', 'true', { needs }))
+    expect(await standard.run()).toMatchObject({ last: '1 passed, 1 failed, 0 skipped', code: 1 })
+    const { run } = prepare(suite('good'), suite('absent', 'true', { needs, isOptional: true }))
+    expect(await run('--list')).toMatchObject({ code: 1 })
+    expect(await run('--all')).toMatchObject({ last: '1 passed, 0 failed, 1 skipped', code: 0 })
+    expect(await run('--list')).toMatchObject({ code: 0 })
+    expect(await run('absent')).toMatchObject({ code: 1 })
+  })
+
+  test.each([
+    'src/main.ts',
+    'bin/etcd',
+    'examples/image/entrypoint',
+    'tools/package/archive.mjs',
+    'package-lock.json',
+  ])('discards a result after a change to %s', async (path) => {
+    const { run, write, ran } = prepare(suite('good'))
+    write(path, 'before')
+    await run()
+    write(path, 'edited')
+    const stale = await run('--list')
+    expect(stale.code).toBe(1)
+    expect(stale.output).toMatch(/^good +failed +the shipped code has changed since /m)
+    expect(await run()).toMatchObject({ code: 0 })
+    expect(ran()).toBe('good good')
+  })
+
+  test('keeps a result after a change to tests or pages, and after staging the code', async () => {
+    const { run, write, git, ran } = prepare(suite('good'))
+    write('src/main.ts', 'code')
+    await run()
+    git('add', 'src')
+    for (const path of ['test/main.test.ts', 'docs/man/etcd.1', 'README.md', '.ci/run'])
+      write(path, 'new')
+    expect(await run()).toMatchObject({ code: 0 })
+    expect(ran()).toBe('good')
+  })
+
+  test('fails if the shipped code changes during the run', async () => {
+    const { run } = prepare(suite('editor', 'echo edited >package.json'), suite('later'))
+    expect(await run()).toMatchObject({ last: '0 passed, 2 failed, 0 skipped', code: 1 })
   })
 
   test('runs an optional suite only by name or with --all', async () => {
@@ -77,7 +129,7 @@ describe.runIf(process.platform === 'linux')('release-check', () => {
     const { run, read } = prepare(suite('one', 'printf "<%s>" "$@"'), suite('two'))
     expect(await run('one', '--', '--list', 'a b')).toMatchObject({ code: 0 })
     expect(read('one-partial.log')).toBe('<--list><a b>')
-    expect(await run('--list')).toMatchObject({ last: '0 passed, 0 failed, 2 skipped' })
+    expect(await run('--list')).toMatchObject({ last: '0 passed, 2 failed, 0 skipped' })
     expect(await run('one', 'two', '--', 'x')).toMatchObject({ code: 2 })
     expect(await run('three')).toMatchObject({ code: 2 })
   })

@@ -3,3 +3,6 @@
  * repository. Throws if `TEST_SEED` is not an integer from 0 to 2^31 - 1.
  */
 export function testSeed(env?: Readonly<Record<string, string | undefined>>, root?: string): number
+
+/** A seed that depends only on the version in the package.json of `root`. */
+export function releaseSeed(root?: string): number

@@ -10,6 +10,7 @@ import { join, resolve } from 'node:path'
 /** Seven hex digits give 28 bits: a test can add an offset and stay within a 32-bit integer. */
 const HEX_DIGITS = 7
 const SEED_MAX = 2 ** 31 - 1
+const ROOT = resolve(import.meta.dirname, '../..')
 
 /** The commit that is checked out in `root`; undefined without a repository or without git. */
 function commitOf(root) {
@@ -24,7 +25,13 @@ const hashOfPackage = (root) =>
     .update(readFileSync(join(root, 'package.json')))
     .digest('hex')
 
-export function testSeed(env = process.env, root = resolve(import.meta.dirname, '../..')) {
+/** The seed of the release check. It depends only on the version, so that a fix does not draw new cases. */
+export function releaseSeed(root = ROOT) {
+  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  return Number.parseInt(createHash('sha1').update(version).digest('hex').slice(0, HEX_DIGITS), 16)
+}
+
+export function testSeed(env = process.env, root = ROOT) {
   const given = env.TEST_SEED ?? ''
   if (given === '')
     return Number.parseInt((commitOf(root) ?? hashOfPackage(root)).slice(0, HEX_DIGITS), 16)

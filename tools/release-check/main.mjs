@@ -1,5 +1,6 @@
 /** `npm run release-check`: runs the suites that are too long for CI. */
 import { delimiter, resolve } from 'node:path'
+import { releaseSeed } from '../../test/support/test-seed.mjs'
 import { releaseCheck } from './runner.mjs'
 import { SUITES } from './suites.mjs'
 
@@ -9,6 +10,7 @@ env.PATH = [resolve('.tmp/gobin'), resolve('node_modules/.bin'), env.PATH].join(
 // A test whose requirement is missing then fails instead of being skipped.
 env.CI = 'true'
 env.NO_COLOR = '1'
+env.TEST_SEED ||= String(releaseSeed())
 // Debian's Python has grpcio and the etcd clients.
 env.PYTHON ??= '/usr/bin/python3'
 

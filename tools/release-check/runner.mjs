@@ -3,13 +3,14 @@ import { spawn, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { runInProcessGroup } from './process-group.mjs'
+import { hashShippedCode } from './shipped-code.mjs'
 
-const USAGE = `usage: npm run release-check                          run every standard suite that has no result yet
+const USAGE = `usage: npm run release-check                          run every standard suite that has no result for this code
        npm run release-check -- --all                 the same, and the optional suites too
        npm run release-check -- SUITE...              run these suites again
        npm run release-check -- SUITE -- ARGUMENT...  run a suite with its own arguments, and save no result
        npm run release-check -- --restart             discard all results first
-       npm run release-check -- --list                print the suites and their results, and run nothing`
+       npm run release-check -- --list                print and judge the results, and run nothing`
 
 function isPresent(need) {
   if (need === 'root') return process.getuid() === 0
@@ -42,7 +43,7 @@ function updateState(file, change) {
 }
 
 /** Resolves to the suite's result, or to undefined if it was interrupted. */
-async function runSuite({ name, command, minutes }, { args, logFile, showsOutput, signal }) {
+async function runSuite({ name, command, minutes }, { args, code, logFile, showsOutput, signal }) {
   const commit = currentCommit()
   const startedMs = Date.now()
   console.log(`${name}: started, takes about ${minutes} min, output in ${logFile}`)
@@ -58,16 +59,19 @@ async function runSuite({ name, command, minutes }, { args, logFile, showsOutput
   const outcome = exit === 0 ? 'passed' : 'failed'
   console.log(`${name}: ${outcome}`)
   const note = exit === 0 ? '' : `exited with ${exit}; see ${logFile}`
-  return { outcome, seconds: Math.round((Date.now() - startedMs) / 1000), commit, note }
+  return { outcome, seconds: Math.round((Date.now() - startedMs) / 1000), commit, code, note }
 }
 
-/** Prints the table, and returns the number of failed suites. */
-function printTable(suites, results) {
+/** Prints the table, and returns the exit code. Only an optional suite that is not in `names` may be skipped. */
+function printTable(suites, results, names) {
+  const code = hashShippedCode()
   const rows = suites.map((suite) => {
     const result = results[suite.name]
-    if (result === undefined) {
-      const note = skipReason(suite) ?? `not run yet; takes about ${suite.minutes} min`
-      return [suite.name, 'skipped', '', '', note]
+    if (result?.code !== code) {
+      const state = result ? `the shipped code has changed since ${result.commit}` : 'not run yet'
+      const note = skipReason(suite) ?? `${state}; takes about ${suite.minutes} min`
+      const isRequired = !suite.isOptional || names.includes(suite.name)
+      return [suite.name, isRequired ? 'failed' : 'skipped', '', '', note]
     }
     const { outcome, seconds, commit, note } = result
     return [suite.name, outcome, (seconds / 60).toFixed(1), commit, note]
@@ -80,7 +84,7 @@ function printTable(suites, results) {
   }
   const count = (outcome) => rows.filter((row) => row[1] === outcome).length
   console.log(`${count('passed')} passed, ${count('failed')} failed, ${count('skipped')} skipped`)
-  return count('failed')
+  return count('failed') === 0 ? 0 : 1
 }
 
 function parseArguments(words, suites) {
@@ -107,10 +111,7 @@ export async function releaseCheck(allSuites, directory, words) {
     names.length > 0 ? names.includes(name) : has('--all') || !isOptional,
   )
   const stateFile = join(directory, 'state.json')
-  if (has('--list')) {
-    printTable(suites, readState(stateFile).results)
-    return 0
-  }
+  if (has('--list')) return printTable(suites, readState(stateFile).results, names)
 
   fs.mkdirSync(directory, { recursive: true })
   if (has('--restart')) fs.rmSync(stateFile, { force: true })
@@ -128,12 +129,14 @@ export async function releaseCheck(allSuites, directory, words) {
   const { signal } = interruption
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => interruption.abort())
   const running = []
+  // dist/ was built from this code. After an edit during the run, no later result counts for the edited code.
+  const code = hashShippedCode()
   for (const suite of suites) {
-    if (suite.name in results() || skipReason(suite) !== undefined) continue
+    if (results()[suite.name]?.code === code || skipReason(suite) !== undefined) continue
     if (suite.exclusive) await Promise.all(running)
     if (signal.aborted) break
     const logFile = join(directory, `${suite.name}${isPartial ? '-partial' : ''}.log`)
-    const run = runSuite(suite, { args, logFile, showsOutput: suites.length === 1, signal })
+    const run = runSuite(suite, { args, code, logFile, showsOutput: suites.length === 1, signal })
     const saved = run.then((result) => {
       if (result) update((state) => Object.assign(state.results, { [suite.name]: result }))
     })
@@ -144,7 +147,6 @@ export async function releaseCheck(allSuites, directory, words) {
 
   if (signal.aborted) console.log('Interrupted. Repeat the command to resume.')
   else update((state) => delete state.unfinished)
-  const failed = printTable(suites, results())
-  if (signal.aborted) return 130
-  return failed === 0 ? 0 : 1
+  const exitCode = printTable(suites, results(), names)
+  return signal.aborted ? 130 : exitCode
 }
