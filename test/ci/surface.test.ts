@@ -7,6 +7,9 @@ import { expect, onTestFinished, test } from 'vitest'
 import { RELEASES } from '../../tools/check/releases.mjs'
 
 const root = resolve(import.meta.dirname, '../..')
+/** Before this release, only some are pinned. */
+const ALL_PINNED_SINCE = '0.10.3'
+const NUMERIC = { numeric: true }
 const newest = readFileSync(RELEASES.at(-1)?.surface ?? '', 'utf8')
 
 function check(surface: string): Readonly<{ stdout: string; status: number | null }> {
@@ -19,9 +22,14 @@ function check(surface: string): Readonly<{ stdout: string; status: number | nul
   return spawnSync(process.execPath, [tool, file], { encoding: 'utf8' })
 }
 
-test('the list of releases ends with the newest release in the changelog', () => {
+// The first section describes this checkout. It cannot name its own commit, and a pin would compare it with itself.
+test('every release is pinned, except for the first section of the changelog', () => {
   const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8')
-  expect(RELEASES.at(-1)?.version).toBe(/^## (\d\S*)/m.exec(changelog)?.[1])
+  const [, ...earlier] = changelog.match(/(?<=^## )\S+/gm) ?? []
+  const pinned = RELEASES.map(({ version }) => version).reverse()
+  const sinceAllArePinned = (versions: readonly string[]) =>
+    versions.filter((version) => version.localeCompare(ALL_PINNED_SINCE, 'en', NUMERIC) >= 0)
+  expect(sinceAllArePinned(pinned)).toEqual(sinceAllArePinned(earlier))
 })
 
 test('the newest release keeps the surface of all releases', () => {
@@ -32,6 +40,7 @@ test('the newest release keeps the surface of all releases', () => {
 
 test('losing a variable fails the check', () => {
   const { stdout, status } = check(newest.replace('\nETCD_JOIN_TOKEN\n', '\n'))
-  expect(stdout).toContain('  - ETCD_JOIN_TOKEN\n1 lines of the surface of 0.14.0 are lost')
+  const version = RELEASES.at(-1)?.version
+  expect(stdout).toContain(`  - ETCD_JOIN_TOKEN\n1 lines of the surface of ${version} are lost`)
   expect(status).toBe(1)
 })
