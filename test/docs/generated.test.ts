@@ -7,7 +7,6 @@ import { clientPage, ENTRY_POINTS } from '../../tools/generate/client-docs.js'
 import { configurationDocument } from '../../tools/generate/config-docs.js'
 import { errorsPage } from '../../tools/generate/errors-docs.js'
 import { etcdctlPage } from '../../tools/generate/etcdctl-docs.js'
-import { COMMON_FIELDS, DESCRIPTIONS } from '../../tools/generate/grpc-descriptions.js'
 import { grpcPage } from '../../tools/generate/grpc-docs.js'
 import { manPages } from '../../tools/generate/man-pages.js'
 import { expectGolden } from '../config/golden.js'
@@ -22,11 +21,6 @@ describe('the API references', () => {
 
   test('client-api.md is up to date', () => {
     expectGolden('docs/reference/client-api.md', client)
-  })
-
-  test('every gRPC description is used', () => {
-    const all = [...Object.values(DESCRIPTIONS), ...Object.values(COMMON_FIELDS)]
-    expect(all.filter((text) => !grpc.includes(text))).toEqual([])
   })
 
   test('every entry point of the package is covered', () => {

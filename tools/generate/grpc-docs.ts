@@ -1,8 +1,7 @@
-/** Generates docs/reference/grpc-api.md from proto/ and the routes of the JSON gateway. */
+/** Generates docs/reference/grpc-api.md from proto/, its comments and the JSON gateway's routes. */
 import { join } from 'node:path'
 import protobuf from 'protobufjs'
 import { METHOD_OF_PATH } from '../../src/api/gateway/paths.js'
-import { COMMON_FIELDS, DESCRIPTIONS } from './grpc-descriptions.js'
 import { cell, generatedNotice, paragraphs, table } from './markdown.js'
 
 const FILES = [
@@ -13,9 +12,17 @@ const FILES = [
   'etcd/server/capturepb/capture.proto',
 ]
 
+/** The comments have no links, because they also appear in generated clients. */
+const LINKED_TERMS: Readonly<Record<string, string>> = {
+  'key range': '#key-ranges',
+  'request metadata': '#request-metadata',
+  'backend size': '../operate/maintenance.md#backend-size',
+  'storage version': 'etcdutl.md#storage-version',
+}
+
 const INTRODUCTION = `This page lists the services, methods and messages of the v3 API, which members serve over gRPC on their client URLs. The API is that of etcd 3.7, with two additional services: \`Overview\` and \`Capture\`.
 
-The \`.proto\` files are in the \`proto/\` directory of the package. Most methods are also available over HTTP through the [JSON gateway](json-gateway.md). See [Data model](../concepts/data-model.md) for revisions, leases and watches, and [Errors](errors.md) for status codes.
+The \`.proto\` files are in the \`proto/\` directory of the package, with the descriptions of this page as comments. Most methods are also available over HTTP through the [JSON gateway](json-gateway.md). See [Data model](../concepts/data-model.md) for revisions, leases and watches, and [Errors](errors.md) for status codes.
 
 ## Key ranges
 
@@ -65,16 +72,16 @@ const link = (object: protobuf.ReflectionObject): string =>
 const oneLine = (comment: string | null | undefined): string =>
   (comment ?? '').replaceAll('\n', ' ')
 
-const optionalDescription = (object: protobuf.ReflectionObject): string =>
-  DESCRIPTIONS[shortName(object)] ?? oneLine(object.comment)
+const optionalDescription = ({ comment }: protobuf.ReflectionObject): string =>
+  Object.entries(LINKED_TERMS).reduce(
+    (text, [term, target]) => text.replace(term, `[${term}](${target})`),
+    oneLine(comment),
+  )
 
-/** Throws if a service, method or field has no description, so that new ones get one. */
+/** Throws if a service, method or field has no comment, so that new ones get one. */
 function description(object: protobuf.ReflectionObject): string {
-  const common = object instanceof protobuf.Field ? COMMON_FIELDS[object.name] : undefined
-  const text = optionalDescription(object) || common
-  if (text === undefined) {
-    throw new Error(`describe ${shortName(object)} in tools/generate/grpc-descriptions.ts`)
-  }
+  const text = optionalDescription(object)
+  if (text === '') throw new Error(`add a comment to ${shortName(object)} in proto/`)
   return text
 }
 
