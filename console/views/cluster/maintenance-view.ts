@@ -115,7 +115,8 @@ function snapshotCard({ page, signal, state }: CardOptions): HTMLElement {
     h(
       'p',
       {},
-      'A snapshot contains this member’s keys, leases, users and roles. Restore it with ',
+      'A snapshot contains this member’s v3 keys, leases, users and roles, but no v2 keys. ',
+      'Restore it with ',
       h('code', {}, 'etcdutl snapshot restore'),
       '.',
     ),
