@@ -42,6 +42,7 @@ type Done = (failure: ErrorCode | undefined) => void
 
 /** The watches of one Watch stream. */
 interface OpenWatches {
+  readonly watcherCount: number
   /** Returns 'overflow' if the client keeps sending requests without reading the responses. */
   onRequest(request: WatchRequest): 'taken' | 'overflow'
   watchers(): Iterable<{
@@ -147,6 +148,8 @@ export interface ServedMember {
       options: {
         readonly sink: WatchResponses
         readonly beforeRecheck?: (revision: number) => void
+        readonly needsCompactRevision?: boolean
+        readonly onCanceled?: (reason: string | undefined, isCompacted: boolean) => void
       } & Partial<WatchPermissions>,
     ): OpenWatches
   }

@@ -217,6 +217,7 @@ function composeHub(
     memberId: start.id,
     term: () => current().term,
     budget: ports.memoryBudget,
+    log: ports.log,
     entropy: ports.entropy,
     progressIntervalMs: settings.progressIntervalMs,
     fragmentBytes: settings.fragmentBytes,

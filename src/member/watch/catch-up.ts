@@ -1,6 +1,7 @@
 import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { invariant } from '../../base/invariant.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
+import type { Log } from '../../ports/log.js'
 import { CatchUpBatch, EVENT_OVERHEAD_BYTES } from './catch-up-batch.js'
 import { CatchUpOrder } from './catch-up-order.js'
 import { contentOfFields, type EventContent, type EventDelivery } from './event-delivery.js'
@@ -40,6 +41,7 @@ interface CatchUpOptions {
   readonly history: WatchHistory
   /** Catching up pauses while queued output has exhausted it. */
   readonly budget: MemoryBudget
+  readonly log: Log | undefined
   readonly watchers: WatcherSets
   readonly delivery: EventDelivery
   readonly permissions: Pick<PermissionRecheck, 'maySee'>
@@ -60,6 +62,7 @@ interface CatchUpOptions {
 export class CatchUp {
   readonly #history: WatchHistory
   readonly #budget: MemoryBudget
+  readonly #log: Log | undefined
   readonly #watchers: WatcherSets
   readonly #delivery: EventDelivery
   readonly #permissions: Pick<PermissionRecheck, 'maySee'>
@@ -80,6 +83,7 @@ export class CatchUp {
   constructor(options: CatchUpOptions) {
     this.#history = options.history
     this.#budget = options.budget
+    this.#log = options.log
     this.#watchers = options.watchers
     this.#delivery = options.delivery
     this.#permissions = options.permissions
@@ -322,6 +326,7 @@ export class CatchUp {
   /** Cancels the watchers that need most of an oversized batch, or else reads for half of them. */
   *#shrink(batch: CatchUpBatch): Generator<void> {
     const { length: countBefore } = unservedOf(batch)
+    let revision = 0
     for (const group of batch.groups) {
       yield
       const bytes = batch
@@ -333,9 +338,13 @@ export class CatchUp {
         if (watcher.stream.isZeroCopy && !batch.isZeroCopy) continue
         if (!isWaitingAt(watcher, group.from)) continue
         this.#budget.recordRejection('output')
-        watcher.stream.cancelWithReason(watcher, OVERSIZED)
+        // Most clients ignore the reason. After a compaction, their applications list again.
+        revision = group.lastRevision
+        watcher.stream.cancelWithReason(watcher, OVERSIZED, revision + 1)
       }
     }
+    if (revision > 0)
+      this.#log?.warn('cancelled watches of an oversized revision', { revision, reason: OVERSIZED })
     const rest = unservedOf(batch)
     if (rest.length < Math.max(2, countBefore)) this.#reading = undefined
     else this.#readFor(rest.slice(0, rest.length >> 1))

@@ -3,6 +3,7 @@ import { invariant } from '../../base/invariant.js'
 import { MemoryBudget, memoryRejection } from '../../base/scheduling/memory-budget.js'
 import type { StoreEvent, StoreEvents } from '../../core/mvcc/store-event.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
+import type { Log } from '../../ports/log.js'
 import { affectedWatchers } from './affected-watchers.js'
 import { CatchUp } from './catch-up.js'
 import { type EventContent, EventDelivery } from './event-delivery.js'
@@ -45,6 +46,7 @@ export interface WatchHubOptions extends ResponseOrigin {
   readonly history: WatchHistory
   /** Default: unlimited. */
   readonly budget?: MemoryBudget | undefined
+  readonly log?: Log
   /** For the jitter of progress notifications. */
   readonly entropy: Entropy
   /** Default PROGRESS_INTERVAL_MS; raised to PROGRESS_INTERVAL_MS_MIN. */
@@ -139,6 +141,7 @@ export class WatchHub {
     this.#catchUp = new CatchUp({
       history,
       budget,
+      log: options.log,
       watchers: this.#watchers,
       delivery: this.#delivery,
       permissions: this.#permissions,

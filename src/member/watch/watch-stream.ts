@@ -42,6 +42,10 @@ export interface WatchStreamOptions {
   readonly mayGoOn?: ((key: string, end: string) => string | undefined) | undefined
   /** Called before the watches are authorized again, with the revision that was delivered last. */
   readonly beforeRecheck?: ((revision: number) => void) | undefined
+  /** Whether a watch that loses its permission reports its next revision as compacted. */
+  readonly needsCompactRevision?: boolean | undefined
+  /** Called after each response that cancels or rejects a watch. It may close the stream. */
+  readonly onCanceled?: ((reason: string | undefined, isCompacted: boolean) => void) | undefined
 }
 
 const EMPTY_RANGE = 'mvcc: watcher range is empty'
@@ -55,6 +59,8 @@ export class WatchStream {
   readonly #sink: WatchSink
   readonly #mayWatch: WatchStreamOptions['mayWatch']
   readonly #mayGoOn: WatchStreamOptions['mayGoOn']
+  readonly #needsCompactRevision: boolean
+  readonly #onCanceled: WatchStreamOptions['onCanceled']
   readonly #watchers = new Map<number, Watcher>()
   /**
    * Ids of watches that were cancelled by a compaction, until the client cancels them too. As in
@@ -84,6 +90,8 @@ export class WatchStream {
     this.isZeroCopy = options.sink.isZeroCopy === true
     this.#mayWatch = options.mayWatch
     this.#mayGoOn = options.mayGoOn
+    this.#needsCompactRevision = options.needsCompactRevision === true
+    this.#onCanceled = options.onCanceled
     this.beforeRecheck = options.beforeRecheck
     options.sink.onDrain(() => this.#unblock())
   }
@@ -153,13 +161,18 @@ export class WatchStream {
    */
   recheck(watcher: Watcher): boolean {
     const cancelReason = this.#mayGoOn?.(watcher.key, watcher.end)
-    if (cancelReason !== undefined) this.cancelWithReason(watcher, cancelReason)
+    const compactRevision = this.#needsCompactRevision ? watcher.nextRevision : 0
+    if (cancelReason !== undefined) this.cancelWithReason(watcher, cancelReason, compactRevision)
     return cancelReason === undefined
   }
 
-  cancelWithReason(watcher: Watcher, cancelReason: string): void {
+  cancelWithReason(watcher: Watcher, cancelReason: string, compactRevision: number): void {
     this.#drop(watcher)
-    this.#sendControl(this.#host.revision(), { watchId: watcher.id, canceled: true, cancelReason })
+    const response = { watchId: watcher.id, canceled: true, cancelReason }
+    this.#sendControl(this.#host.revision(), {
+      ...response,
+      compactRevision: compactRevision as never,
+    })
   }
 
   /** Cancels a watch whose next revision was compacted. */
@@ -249,7 +262,9 @@ export class WatchStream {
     this.#controlBytes += encoded.length
     failpoint('beforeSendWatchResponse')
     const hasRoom = this.#sink.sendEncoded([encoded])
-    if (hasRoom || this.#isBlocked) return
+    if (response.canceled === true)
+      this.#onCanceled?.(response.cancelReason, (response.compactRevision ?? 0) > 0)
+    if (hasRoom || this.#isBlocked || this.#isClosed) return
     this.#isBlocked = true
     this.#host.onBlocked(this)
   }

@@ -38,7 +38,7 @@ export interface WatcherStream {
   watchers(): Iterable<Watcher>
   send(parts: readonly Uint8Array[], eventCount: number): void
   sendProgress(watchId: number): void
-  cancelWithReason(watcher: Watcher, cancelReason: string): void
+  cancelWithReason(watcher: Watcher, cancelReason: string, compactRevision: number): void
   cancelCompacted(watcher: Watcher, compactRevision: number): void
   recheck(watcher: Watcher): boolean
   park(watcher: Watcher): void

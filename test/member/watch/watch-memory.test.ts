@@ -88,7 +88,8 @@ test('near the memory limit, a smaller revision cancels its watcher', () => {
 })
 
 test('a revision that does not fit cancels only the watchers that need too much of it', () => {
-  const { hub, commit, settle } = setUp({ budget: new MemoryBudget(1e6) })
+  const warn = vi.fn()
+  const { hub, commit, settle } = setUp({ budget: new MemoryBudget(1e6), log: { warn } as never })
   commit(...changes(12, 'v'.repeat(1e6)))
   const narrow = [0, 3, 6, 9].map((at) => ({ key: keyOf(at), end: keyOf(at + 3), prevKv: true }))
   const clients = [{ prevKv: true }, { prevKv: true }, {}, ...narrow].map((options, at) => {
@@ -97,9 +98,12 @@ test('a revision that does not fit cancels only the watchers that need too much 
     client.take()
     return client
   })
-  commit(...changes(12, undefined))
+  const revision = commit(...changes(12, undefined))
   settle()
   const seen = clients.flatMap((client) => client.take())
   expect(seen.map(({ events }) => events.length)).toEqual([0, 12, 12, 3, 3, 3, 3])
-  expect(seen[0]?.cancelReason).toContain('do not fit into the memory budget')
+  const reason = seen[0]?.cancelReason
+  expect(reason).toContain('do not fit into the memory budget')
+  expect(seen[0]?.compactRevision).toBe(revision + 1)
+  expect(warn.mock.calls).toEqual([[expect.any(String), { revision, reason }]])
 })

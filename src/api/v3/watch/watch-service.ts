@@ -1,4 +1,6 @@
 import { isGoClient } from '../../../base/net/go-client.js'
+import { isPythonClient } from '../../../base/net/python-client.js'
+import { MemoryCall } from '../../../net/grpc/memory-call.js'
 import { STATUS } from '../../../net/grpc/status.js'
 import type { RpcFailure, RpcMethod } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
@@ -21,6 +23,12 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
           stream.close()
           call.fail(failure)
         }
+        // Some clients of the JSON gateway ignore `canceled`, and would wait for events forever.
+        let cancellation: RpcFailure | undefined
+        let mayEnd = false
+        const maybeEnd = (): void => {
+          if (mayEnd && cancellation !== undefined && stream.watcherCount === 0) fail(cancellation)
+        }
         const prepareResume = (revision: number): void => {
           // etcd's 3.4 client resumes at the notified revision, and would get its events again.
           for (const watcher of stream.watchers())
@@ -36,7 +44,16 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
           prepareResume(revision)
           fail({ ...failureOf('USER_EMPTY'), status: STATUS.UNAVAILABLE })
         }
-        const stream = context.member.hub.open({ sink: call, beforeRecheck, ...permissions })
+        const stream = context.member.hub.open({
+          sink: call,
+          beforeRecheck,
+          needsCompactRevision: isPythonClient(call),
+          onCanceled: (reason, isCompacted) => {
+            cancellation = failureOf(isCompacted ? 'COMPACTED' : 'WATCH_CANCELED', reason)
+            maybeEnd()
+          },
+          ...permissions,
+        })
         const release = guard.watch(call, () => fail(failureOf('NO_LEADER')))
         context.movableStreams?.addWatch(call, () => prepareResume(context.member.currentRevision))
         call.onCancel(() => {
@@ -48,7 +65,10 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
             if (stream.onRequest(request) !== 'taken') fail(failureOf('TOO_MANY_REQUESTS'))
           },
           // As in etcd, events continue after a half-close, until the client cancels.
-          onRequestsEnd: () => undefined,
+          onRequestsEnd: () => {
+            mayEnd = call instanceof MemoryCall
+            maybeEnd()
+          },
         }
       },
     ),

@@ -14,7 +14,7 @@ import { PlayedCall } from '../played-call.js'
 
 function begin(metadata: Readonly<Record<string, string>> = {}) {
   const { hub, put, settle } = setUp()
-  const auth = { isEnabled: false }
+  const auth = { isEnabled: false, accountOf: () => undefined }
   const member = { hub, auth, isServing: true, isLearner: false, leaderId: 1n, currentRevision: 0 }
   const beforeMove: (() => void)[] = []
   const movableStreams = { addWatch: (_: unknown, send: () => void) => beforeMove.push(send) }
@@ -44,6 +44,20 @@ test('events continue after a half-close, until the client cancels', () => {
   expect([call.ending, call.responses.map(({ events }) => events.length)]).toEqual(['', [0, 1, 1]])
   call.cancel()
   expect([hub.watcherCount, hub.streamCount]).toEqual([0, 0])
+})
+
+test.each([
+  ['grpc-python/1.51.1 grpc-c/29.0.0', true],
+  ['grpc-java-netty/1.70.0', false],
+])('for %s, a lost permission has a compact revision: %s', (agent, isCompacted) => {
+  const { hub, put, member, call, listener } = begin({ 'user-agent': agent })
+  listener.onRequestsEnd()
+  const next = put('a', '1') + 1
+  member.auth.isEnabled = true
+  hub.recheck()
+  const compactRevision = isCompacted ? next : 0
+  expect(call.responses.at(-1)).toMatchObject({ canceled: true, compactRevision })
+  expect(call.ending).toBe('')
 })
 
 test('a half-closed stream that requires a leader still fails when the leader is lost', () => {
