@@ -1,3 +1,4 @@
+import type { ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { invariant } from '../base/invariant.js'
 
@@ -13,4 +14,16 @@ export function takeParserListener(
   invariant(listener !== undefined, 'an HTTP server has a connection listener')
   socket.off(event, listener)
   return listener
+}
+
+/**
+ * Writes to a response without chunked framing, so that the caller decides where chunks end. By
+ * itself, Node.js makes a chunk of each write, or in newer versions of all writes of one tick.
+ */
+export function writeUnframed(response: ServerResponse, text: string): boolean {
+  const { chunkedEncoding } = response
+  response.chunkedEncoding = false
+  const canTakeMore = response.write(text)
+  response.chunkedEncoding = chunkedEncoding
+  return canTakeMore
 }

@@ -14,6 +14,7 @@ import { destroyOnHalfClose } from '../../net/http1/response/half-close.js'
 import { closeIfStalled, holdOutput } from '../../net/http1/response/held-output.js'
 import { beginResponse, type HeaderList, JSON_TYPE } from '../../net/http1/response/send.js'
 import type { RpcMethod } from '../../ports/rpc.js'
+import { writeUnframed } from '../../runtime/http-internals.js'
 import { callOptionsOf } from './call-options.js'
 import type { CallSlots } from './call-slots.js'
 import { httpStatusOf, SUCCESS_HEADERS, streamFailure } from './error-responses.js'
@@ -21,6 +22,7 @@ import { JsonError, JsonReader, JsonTruncated, UNEXPECTED_EOF } from './json-par
 import { encodeNextShared, type MessageTable } from './json-request.js'
 import { chunkedText, messageText } from './json-response.js'
 import type { OpenCalls } from './open-calls.js'
+import { lineSizes } from './web-socket-lines.js'
 
 /** The promises and generators of a stream, and its call, bytes. */
 const STREAM_BYTES = 24 * 1024
@@ -141,25 +143,48 @@ async function writeResponses(
   }
 }
 
-/** The call keeps `bytes` reserved meanwhile, which also covers a chunk of ordinary size. */
+/**
+ * Writes one line as one HTTP chunk, because some clients parse each chunk as JSON. The call keeps
+ * `bytes` reserved meanwhile, which also covers a converted part of ordinary size.
+ */
 async function writeMessage({ bytes }: Message, options: StreamedCall): Promise<void> {
   const { budget, method, response } = options
+  const chunkEnd = response.chunkedEncoding ? '\r\n' : ''
   if (bytes.length <= WHOLE_BYTES_MAX) {
-    if (response.write(`{"result":${messageText(method.response, bytes)}}\n`)) return
+    const line = `{"result":${messageText(method.response, bytes)}}\n`
+    if (writeUnframed(response, beginLine(Buffer.byteLength(line), options) + line + chunkEnd))
+      return
     holdOutput(budget, response)
     return drained(response)
   }
-  response.write('{"result":')
+  // The header needs the length. Converting twice avoids holding the whole text.
+  let lineBytes = '{"result":}\n'.length
   for (const text of chunkedText(method.response, bytes)) {
-    if (!response.write(text)) {
+    lineBytes += Buffer.byteLength(text)
+    await nextIteration()
+    if (response.destroyed) return
+  }
+  writeUnframed(response, `${beginLine(lineBytes, options)}{"result":`)
+  for (const text of chunkedText(method.response, bytes)) {
+    if (!writeUnframed(response, text)) {
       if (text.length > WHOLE_BYTES_MAX) holdOutput(budget, response)
       await drained(response).finally(closeIfStalled(budget, response))
     }
     if (response.destroyed) return
-    lastChunk = lastChunk.then(() => new Promise((resolve) => setImmediate(resolve)))
-    await lastChunk
+    await nextIteration()
   }
-  response.write('}\n')
+  writeUnframed(response, `}\n${chunkEnd}`)
+}
+
+/** Announces a line to its WebSocket, if any, and returns its chunk header. HTTP/1.0 has none. */
+function beginLine(bytes: number, { request, response }: StreamedCall): string {
+  lineSizes.get(request.socket)?.push(bytes - '\n'.length)
+  return response.chunkedEncoding ? `${bytes.toString(16)}\r\n` : ''
+}
+
+function nextIteration(): Promise<unknown> {
+  lastChunk = lastChunk.then(() => new Promise((resolve) => setImmediate(resolve)))
+  return lastChunk
 }
 
 /** Resolves once the response has drained or closed. */

@@ -4,18 +4,20 @@
  */
 import { type IncomingMessage, request as sendRequest } from 'node:http'
 import type { Duplex } from 'node:stream'
-import type { WebSocket } from 'ws'
-import { acceptWebSocket, endWebSocket, type WebSocketUpgrade } from '../../net/http1/web-socket.js'
+import {
+  acceptWebSocket,
+  endWebSocket,
+  type ServerWebSocket,
+  type WebSocketUpgrade,
+} from '../../net/http1/web-socket.js'
 import { MemorySocket, type SocketOrigin } from '../../net/http2/memory-socket.js'
 import { setInterval } from '../../platform/timers.js'
 import { METHOD_OF_PATH } from './paths.js'
+import { lineSizes, sendLines } from './web-socket-lines.js'
 
 const GATEWAY_PATH = /^\/v3(?:beta)?\/([^?#]*)/
 /** Methods with a request stream; all others take a single request. */
 const CLIENT_STREAMING_PATHS: ReadonlySet<string> = new Set(['watch', 'lease/keepalive'])
-const NEWLINE = 10
-/** A longer line is sent in several frames, so that it gets backpressure. */
-const FRAME_BYTES = 256 * 1024
 const TOKEN_PROTOCOL = 'Bearer'
 /**
  * The console's subprotocol, passed on as the header of the same name. It leaves `Authorization` to
@@ -46,7 +48,11 @@ export function serveWebSocket(call: WebSocketCall): void {
 }
 
 /** Connects the WebSocket to an in-memory POST request to the same URL. */
-function relay(webSocket: WebSocket, call: WebSocketCall, headers: Record<string, string>): void {
+function relay(
+  webSocket: ServerWebSocket,
+  call: WebSocketCall,
+  headers: Record<string, string>,
+): void {
   const { request, socket } = call
   const pair = MemorySocket.createPair(socket as SocketOrigin)
   const inner = sendRequest({
@@ -78,8 +84,10 @@ function relay(webSocket: WebSocket, call: WebSocketCall, headers: Record<string
   for (const event of ['end', 'finish', 'close']) socket.once(event, cancel)
   inner.on('drain', () => webSocket.resume())
   inner.on('error', end)
+  const sizes: number[] = []
+  lineSizes.set(pair.server, sizes)
   inner.on('response', (response) => {
-    sendLines(response, webSocket, socket)
+    sendLines(response, sizes, webSocket, call)
     response.on('end', end)
     response.on('error', end)
   })
@@ -117,27 +125,4 @@ function innerHeaders(request: IncomingMessage, maySendCookies: boolean): Record
     ...(consoleToken !== undefined && { [CONSOLE_PROTOCOL]: consoleToken }),
     ...(authorization !== undefined && { authorization }),
   }
-}
-
-/** Sends each line of the response as a text message; pauses it while the socket is congested. */
-function sendLines(response: IncomingMessage, webSocket: WebSocket, socket: Duplex): void {
-  let parts: Buffer[] = []
-  const sendLine = (end: Buffer, fin = true): void => {
-    const line = parts.length === 0 ? end : Buffer.concat([...parts, end])
-    parts = []
-    if (line.length > 0 && socket.writable) webSocket.send(line, { binary: false, fin })
-  }
-  socket.on('drain', () => response.resume())
-  response.on('data', (chunk: Buffer) => {
-    let start = 0
-    for (let at = chunk.indexOf(NEWLINE); at >= 0; at = chunk.indexOf(NEWLINE, start)) {
-      sendLine(chunk.subarray(start, at))
-      start = at + 1
-    }
-    if (parts.reduce((sum, { length }) => sum + length, 0) > FRAME_BYTES)
-      sendLine(Buffer.alloc(0), false)
-    if (start < chunk.length) parts.push(chunk.subarray(start))
-    if (socket.writableNeedDrain) response.pause()
-  })
-  response.on('end', () => sendLine(Buffer.alloc(0)))
 }

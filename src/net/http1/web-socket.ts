@@ -15,6 +15,8 @@ const OUT_OF_MEMORY = 'etcdserver: too many requests: the memory budget for requ
 const WEB_SOCKET_BYTES = 32 * 1024
 /** The header and the mask of a client's control frame, bytes. */
 const CONTROL_HEADER_BYTES = 6
+/** A final text frame, and the 64 bits of its length. */
+const LONG_TEXT_HEADER = Uint8Array.of(0x81, 127, 0, 0, 0, 0, 0, 0, 0, 0)
 /** Frames of one message. Each takes memory, however short it is. */
 const FRAGMENTS_MAX = 4096
 /** `ws` keeps its message size limit in a signed 32-bit integer. */
@@ -33,18 +35,46 @@ export interface WebSocketUpgrade {
   readonly messageBytesMax: number
 }
 
+/** A WebSocket that can send a frame whose payload is written in parts. */
+export interface ServerWebSocket extends Ws.WebSocket {
+  /** Writes the header for more than 65,535 bytes. Control frames then wait for `endFrame`. */
+  beginTextFrame(socket: Duplex, bytes: number): void
+  endFrame(): void
+}
+
 let library: Pick<typeof Ws, 'WebSocketServer' | 'WebSocket'> | undefined
 
 /** Loads `ws` for the first WebSocket, so that other members do not pay for it at startup. */
 function loadLibrary(): NonNullable<typeof library> {
   const { WebSocket, WebSocketServer } = createRequire(import.meta.url)('ws') as typeof Ws
-  /** Replies with status 1000 to a close frame without a status, which browsers send by default. */
-  class NormallyClosing extends WebSocket {
+  class Adjusted extends WebSocket implements ServerWebSocket {
+    /** The control frames that wait for the end of a text frame. `ws` limits unsent pongs. */
+    #deferred: (() => void)[] | undefined
+    beginTextFrame(socket: Duplex, bytes: number): void {
+      const header = Buffer.from(LONG_TEXT_HEADER)
+      header.writeBigUInt64BE(BigInt(bytes), 2)
+      socket.write(header)
+      this.#deferred = []
+    }
+    endFrame(): void {
+      const deferred = this.#deferred ?? []
+      this.#deferred = undefined
+      for (const send of deferred) send()
+    }
+    override ping(): void {
+      if (this.#deferred === undefined) super.ping()
+    }
+    override pong(...parameters: Parameters<Ws.WebSocket['pong']>): void {
+      if (this.#deferred === undefined) super.pong(...parameters)
+      else this.#deferred.push(() => super.pong(...parameters))
+    }
+    /** Replies with status 1000 to a close frame without a status, as browsers send by default. */
     override close(code = NORMAL_CLOSURE, reason?: string | Buffer): void {
-      super.close(code, reason)
+      if (this.#deferred === undefined) super.close(code, reason)
+      else this.#deferred.push(() => super.close(code, reason))
     }
   }
-  return { WebSocketServer, WebSocket: NormallyClosing as typeof WebSocket }
+  return { WebSocketServer, WebSocket: Adjusted as typeof WebSocket }
 }
 
 /**
@@ -54,7 +84,7 @@ function loadLibrary(): NonNullable<typeof library> {
 export function acceptWebSocket(
   { request, socket, head, messageBytesMax }: WebSocketUpgrade,
   protocol: string | undefined,
-  onOpen: (webSocket: Ws.WebSocket) => void,
+  onOpen: (webSocket: ServerWebSocket) => void,
 ): void {
   const account = memoryOf(request)?.account
   const reject = (): void => void socket.end(BAD_REQUEST)
@@ -77,7 +107,8 @@ export function acceptWebSocket(
     skipUTF8Validation: true,
   })
   server.on('wsClientError', reject)
-  server.handleUpgrade(request, socket, head, (webSocket) => {
+  server.handleUpgrade(request, socket, head, (opened) => {
+    const webSocket = opened as ServerWebSocket
     // `ws` has already sent the close frame for a protocol error.
     webSocket.on('error', () => undefined)
     if (account === undefined) onOpen(webSocket)

@@ -1,27 +1,38 @@
 // Goal: a WebSocket enforces its size limit, closes with the right status, applies backpressure and cancels its call.
 // Method: serveWebSocket in front of an HTTP server whose requests the test reads and responds to.
 import { once } from 'node:events'
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { WebSocket } from 'ws'
+import { lineSizes } from '../../../src/api/gateway/web-socket-lines.js'
 import { serveWebSocket } from '../../../src/api/gateway/web-sockets.js'
+import { MemoryAccount } from '../../../src/base/scheduling/memory-account.js'
+import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
+import { RequestMemory } from '../../../src/net/http1/request/request-memory.js'
 import { OPCODE, WebSocketClient } from '../../interop/support/clients/web-socket.js'
 
 const MESSAGE_BYTES_MAX = 100_000
 const LINE = 'x'.repeat(MESSAGE_BYTES_MAX)
 let server: Server
 let url = ''
+let budget: MemoryBudget
 /** The server's side of the WebSocket, and the call behind it. */
 let socket: Duplex
 let call: Promise<[IncomingMessage, ServerResponse]>
 
 beforeEach(async () => {
+  budget = new MemoryBudget()
   const inner = createServer()
   call = once(inner, 'request') as typeof call
   server = createServer().on('upgrade', (request, upgraded, head) => {
     socket = upgraded
+    new RequestMemory(
+      new MemoryAccount(budget, 'requests'),
+      new ServerResponse(request),
+      () => undefined,
+    )
     const serve = (connection: Duplex) => inner.emit('connection', connection)
     const messageBytesMax = MESSAGE_BYTES_MAX
     serveWebSocket({ request, socket, head, messageBytesMax, maySendCookies: false, serve })
@@ -99,13 +110,49 @@ test('a slow client stalls the response, and then gets all of it without a close
   expect({ received, status }).toEqual({ received: sent, status: 1006 })
 })
 
-test('a long line is sent before it ends, and arrives as one message', async () => {
+/** Sends the first half of a line of 1 MB, whose size is known. Returns how to send the rest. */
+async function beginLongLine(): Promise<() => void> {
+  const [request, response] = await call
+  lineSizes.get(request.socket)?.push(10 * LINE.length)
+  response.write(LINE.repeat(5))
+  await until(() => (socket as Socket).bytesWritten > 5 * LINE.length)
+  return () => void response.write(`${LINE.repeat(5)}\nnext\n`)
+}
+
+test('a long line is sent before it ends, as one frame that a pong does not interrupt', async () => {
+  const client = await WebSocketClient.open(url)
+  const finish = await beginLongLine()
+  client.frame(OPCODE.ping, Buffer.from('ping'))
+  await once(socket, 'data')
+  finish()
+  await expect.poll(() => client.texts).toEqual([LINE.repeat(10), 'next'])
+  expect(client.pongs).toEqual(['ping'])
+})
+
+test('a close frame follows the line that is being sent', async () => {
+  const client = await WebSocketClient.open(url)
+  const finish = await beginLongLine()
+  client.frame(OPCODE.close, Buffer.from([3, 233]))
+  await once(socket, 'data')
+  finish()
+  await until(() => client.isEnded)
+  expect([client.texts, client.closedWith]).toEqual([[LINE.repeat(10)], 1001])
+})
+
+test.each([
+  ['one frame', 100e6, true],
+  ['fragmented if it does not fit', 4e6, false],
+])('a long line of unknown size is %s', async (_what, budgetBytes, isWhole) => {
+  budget = new MemoryBudget(budgetBytes)
   const client = new WebSocket(url)
-  await once(client, 'open')
+  const received = once(client, 'message')
   const [, response] = await call
-  for (let count = 0; count < 10; count++) response.write(LINE)
-  await until(() => (socket as Socket).bytesWritten > LINE.length)
-  response.write('\n')
-  expect((await once(client, 'message'))[0]).toHaveLength(10 * LINE.length)
-  client.terminate()
+  const write = vi.spyOn(socket, 'write')
+  for (let count = 0; count < 10; count++) await new Promise((done) => response.write(LINE, done))
+  response.end()
+  expect(String((await received)[0])).toBe(LINE.repeat(10))
+  // The first byte of a frame has the FIN bit and the opcode.
+  expect(write.mock.calls[0]?.[0][0]).toBe(isWhole ? 0x81 : 0x01)
+  await once(socket, 'close')
+  expect(budget.bytesOf('output')).toBe(0)
 })
