@@ -26,11 +26,11 @@ export interface Http2Limits {
    * 10,000.
    */
   readonly headerCountMax: number
-  /** Output queued for a blocked socket before reading from it pauses. Default 256 KiB. */
+  /** Output buffered by a blocked socket before reading from it pauses. Default 256 KiB. */
   readonly outputBacklogBytesMax: number
   /**
    * Bytes queued on all streams by flow control before new requests are rejected, on a server
-   * without a memory budget. Default 64 MiB.
+   * without a memory budget. If the socket is blocked, reading pauses instead. Default 64 MiB.
    */
   readonly queuedBytesMax: number
   /**

@@ -429,7 +429,7 @@ describe('slow readers', () => {
   })
 
   test('a client that reads nothing is paused, and eventually disconnected', async () => {
-    await start({ stallTimeoutMs: 30_000, outputBacklogBytesMax: 100_000, pingsMax: 1e9 })
+    await start({ stallTimeoutMs: 30_000, queuedBytesMax: 1_000_000, pingsMax: 1e9 })
     const client = RawClient.open(server.port, [4, 0x7fff_ffff])
     client.send(frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(0x7000_0000)))
     await client.sync()
@@ -456,8 +456,21 @@ describe('slow readers', () => {
     client.close()
   })
 
+  test('a request is read while a large response is queued', async () => {
+    await start()
+    const client = RawClient.open(server.port, [4, 0x7fff_ffff])
+    client.send(frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(0x7000_0000)))
+    await client.sync()
+    client.socket.pause()
+    client.send(headers(1, END, request('/size/32000000')))
+    await expect.poll(() => [...server.connections][0]?.socket.writableNeedDrain).toBe(true)
+    client.send(headers(3))
+    await expect.poll(() => server.state.requests.length).toBe(2)
+    client.close()
+  })
+
   test('a client that resumes reading gets all responses', async () => {
-    await start({ outputBacklogBytesMax: 100_000 })
+    await start({ outputBacklogBytesMax: 50_000 })
     const client = RawClient.open(server.port, [4, 0x7fff_ffff])
     client.send(frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(0x7000_0000)))
     await client.sync()

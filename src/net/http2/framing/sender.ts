@@ -48,6 +48,8 @@ export interface SenderOptions {
   readonly queue: FlushQueue
   readonly owner: SenderOwner
   readonly outputBacklogBytesMax: number
+  /** Bytes that all streams may queue before reading pauses, without `output`. Default: 0. */
+  readonly queuedBytesMax?: number
   /** The sender counts its frames here. */
   readonly traffic: TrafficCounters
   /** Accounts for the queues of the streams. Default: they are not counted. */
@@ -297,13 +299,14 @@ export class Sender implements Flushable {
 
   /**
    * While the socket is the bottleneck, input from the client only causes more output, so reading
-   * pauses when the backlog exceeds the limit. DATA that only waits for flow control does not pause
-   * reading.
+   * pauses when the backlog exceeds the limit. Queued DATA counts only once it takes much memory,
+   * so that small requests are served between large responses.
    */
   #checkBacklog(): void {
-    const { socket, owner, outputBacklogBytesMax } = this.#options
+    const { socket, owner, outputBacklogBytesMax, queuedBytesMax = 0 } = this.#options
     if (this.#isOverBacklog || !this.isBlocked) return
-    if (socket.writableLength + this.queuedBytes <= outputBacklogBytesMax) return
+    const isMuch = this.queuedBytes > (this.output?.connectionBytesMax ?? queuedBytesMax)
+    if (socket.writableLength + (isMuch ? this.queuedBytes : 0) <= outputBacklogBytesMax) return
     this.#isOverBacklog = true
     owner.onBacklog(true)
   }

@@ -120,6 +120,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
       queue: options.flushQueue,
       owner: this,
       outputBacklogBytesMax: limits.outputBacklogBytesMax,
+      queuedBytesMax: limits.queuedBytesMax,
       traffic: this.#traffic,
       output: options.output,
     })
