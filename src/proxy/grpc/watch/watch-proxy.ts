@@ -3,6 +3,7 @@ import { errors } from '../../../base/errors.js'
 import { failureText } from '../../../base/failure-text.js'
 import { revision } from '../../../base/ids.js'
 import { isGoClient } from '../../../base/net/go-client.js'
+import { isPythonClient } from '../../../base/net/python-client.js'
 import { ClientError } from '../../../client/client-error.js'
 import { STATUS } from '../../../net/grpc/status.js'
 import { bidiStreamMethod } from '../../../net/grpc/typed-methods.js'
@@ -19,7 +20,7 @@ import type { WatchBroadcasts } from './watch-broadcasts.js'
 
 /** Maximum watches per client stream. */
 const WATCHES_PER_STREAM_MAX = 16_384
-/** Maximum bytes queued for a slow client; beyond that its stream is closed. */
+/** Maximum bytes queued for a client, besides the largest response; more close its stream. */
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024
 /** Larger events count as this many bytes when a stream queues them for a further watch. */
 const REPEATED_BYTES_MAX = 4096
@@ -147,6 +148,8 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
   })
   /** The memory that the queued responses take at most, and the buffers that it includes. */
   #heldBytes = 0
+  /** At least the size of the largest queued response. Even a fast client has to queue it. */
+  #largestBytes = 0
   readonly #counted = new WeakSet<ArrayBufferLike>()
   #nextId = 0
   #waiting = 0
@@ -242,7 +245,10 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
       // Authentication was enabled. Go's client logs in and resumes on a new stream.
       if (response.canceled && response.cancelReason.endsWith(message) && isGoClient(this.#call))
         this.#fail(message, STATUS.UNAVAILABLE)
-      this.#send(response, events)
+      if (response.canceled && !response.created && isPythonClient(this.#call)) {
+        const compactRevision = response.compactRevision || revision(watch.nextRevision)
+        this.#send({ ...response, compactRevision })
+      } else this.#send(response, events)
       if (response.canceled) this.#watches.delete(watch.id)
     }
     const watch = new ProxiedWatch(this.#nextId, request, {
@@ -280,14 +286,17 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
   #send(response: rpc.WatchResponse, events?: Uint8Array): void {
     if (this.#isClosed) return
     const head = rpc.WatchResponse.encode(response)
-    this.#call.sendEncoded(events === undefined ? [head] : [head, events])
     let bytes = head.length + (events?.length ?? 0)
     if (events !== undefined && events.length > REPEATED_BYTES_MAX) {
       if (this.#counted.has(events.buffer)) bytes = REPEATED_BYTES_MAX
       this.#counted.add(events.buffer)
     }
-    this.#heldBytes = Math.min(this.#heldBytes + bytes, this.#call.queuedBytes)
-    if (this.#heldBytes > QUEUED_BYTES_MAX) this.#fail('the client does not read')
+    const unreadBytes = Math.min(this.#heldBytes, this.#call.queuedBytes)
+    this.#heldBytes = unreadBytes + bytes
+    this.#largestBytes = Math.max(Math.min(this.#largestBytes, unreadBytes), bytes)
+    if (this.#heldBytes - this.#largestBytes > QUEUED_BYTES_MAX)
+      this.#fail('the client does not read')
+    else this.#call.sendEncoded(events === undefined ? [head] : [head, events])
   }
 
   #fail(message: string, status: GrpcStatus = STATUS.RESOURCE_EXHAUSTED): void {

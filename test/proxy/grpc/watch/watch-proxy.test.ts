@@ -51,7 +51,7 @@ class PlayedWatch {
 }
 
 /** A watch of `a` through the proxy, which the cluster confirms at revision 5. */
-async function watch(init: Parameters<typeof rpc.WatchCreateRequest.create>[0] = {}) {
+async function watch(init: Parameters<typeof rpc.WatchCreateRequest.create>[0] = {}, agent = '') {
   const stream = new PlayedWatch()
   const upstream = vi.fn((_request: { prevKv: boolean }) => stream)
   const options = {
@@ -66,7 +66,7 @@ async function watch(init: Parameters<typeof rpc.WatchCreateRequest.create>[0] =
   const method = watchProxyMethod(options) as unknown as {
     handle: (call: unknown) => RequestListener<rpc.WatchRequest>
   }
-  const call = new PlayedCall(rpc.WatchResponse)
+  const call = new PlayedCall(rpc.WatchResponse, { 'user-agent': agent })
   const listener = method.handle(call)
   const createRequest = rpc.WatchCreateRequest.create({ ...init, key: Buffer.from('a') })
   listener.onRequest(rpc.WatchRequest.create({ createRequest }))
@@ -103,4 +103,26 @@ test('previous values are requested only for the watches that want them', async 
   }
   await turn()
   expect(upstream.mock.calls.map(([{ prevKv }]) => prevKv)).toEqual([false, true])
+})
+
+test("a cancellation has a compact revision for Python's clients", async () => {
+  const { call, stream } = await watch({}, 'grpc-python/1.51.1')
+  await stream.respond(9, { canceled: true, cancelReason: 'etcdserver: permission denied' })
+  expect(call.responses.at(-1)).toMatchObject({ canceled: true, compactRevision: 6 })
+})
+
+test('the limit on unread responses does not count the largest one', async () => {
+  const { call, stream } = await watch()
+  const sent: number[] = []
+  call.sendEncoded = (parts) => {
+    const bytes = parts.reduce((sum, { length }) => sum + length, 0)
+    Object.assign(call, { queuedBytes: call.queuedBytes + bytes })
+    return sent.push(bytes >> 20) > 0
+  }
+  for (const [at, mebibytes] of [65, 0, 63, 1].entries()) {
+    const value = new Uint8Array(mebibytes << 20)
+    const kv = KeyValue.create({ key: Buffer.from('a'), modRevision: revision(6 + at), value })
+    await stream.respond(6 + at, { events: [Event.create({ kv })] })
+  }
+  expect([sent, call.ending]).toEqual([[65, 0, 63], '8 the client does not read'])
 })
