@@ -9,6 +9,12 @@ import { rawMessage } from './raw-message.js'
 /** Client metadata that is forwarded to members: auth token, leader requirement and API version. */
 const PASSED_METADATA = ['token', 'hasleader', 'client-api-version'] as const
 
+/**
+ * How long a forwarded request outlasts its caller's deadline, ms. Timers can fire early, and Go's
+ * client repeats a write that gets DEADLINE_EXCEEDED while it has time left.
+ */
+const DEADLINE_SLACK_MS = 50
+
 export const callFailure = (status: GrpcStatus, message: string): ClientError =>
   new ClientError({ status, message })
 
@@ -61,7 +67,7 @@ export function optionsOf(caller: Caller): CallOptions {
   const deadlineMs = caller?.deadlineMs ?? Number.POSITIVE_INFINITY
   const options = { metadata, signal: ending.signal }
   if (deadlineMs === Number.POSITIVE_INFINITY) return options
-  return { ...options, timeoutMs: deadlineMs - performance.now() }
+  return { ...options, timeoutMs: deadlineMs + DEADLINE_SLACK_MS - performance.now() }
 }
 
 export const rawMethod = (path: string): CalledMethod<Uint8Array, Uint8Array> => ({
