@@ -43,6 +43,15 @@ export function failureWithoutEffect(call: Call, code: ErrorCode): RpcFailure {
   return isSince36 ? { ...failure, status: STATUS.FAILED_PRECONDITION } : failure
 }
 
+/**
+ * The failure of a read that Go's client does not retry with etcd. A timeout invites a retry only
+ * if the call has a deadline, because the client would otherwise block for the whole outage.
+ */
+export function failureOfRead(call: CallContext, code: ErrorCode): RpcFailure {
+  const isBounded = code === 'LEADER_CHANGED' || call.deadlineMs !== Number.POSITIVE_INFINITY
+  return isBounded ? failureWithoutEffect(call, code) : failureOf(code)
+}
+
 /** The failure of a write. Its status invites a retry only if Raft never accepted the proposal. */
 export const failureOfProposal = (
   call: Call,

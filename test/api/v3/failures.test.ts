@@ -3,6 +3,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { failureWithoutEffect } from '../../../src/api/v3/failures.js'
 import { bytesFromText as bytes } from '../../../src/base/bytes/byte-text.js'
+import { errors } from '../../../src/base/errors.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { RangeRequest, RequestOp, WatchCreateRequest } from '../../../src/wire/rpc.js'
 import { LeaderRequest, LeaderResponse } from '../../../src/wire/v3electionpb.js'
@@ -39,24 +40,28 @@ test('the statuses of a learner and of a timeout depend on the client', () => {
 })
 
 test.each([
-  [GO, [14, 4, 4, 4, 4]],
-  [OURS, [14, 14, 14, 14, 2]],
-])('reads that time out for %j', async (metadata, statuses) => {
-  vi.spyOn(local.member, 'linearize').mockImplementation((done) => done('TIMEOUT'))
+  ['TIMEOUT', { metadata: GO, timeoutMs: 60_000 }, [14, 4, 4, 4, 4]],
+  // As with etcd, the transaction and `Leader` fail instead of blocking.
+  ['TIMEOUT', { metadata: GO }, [14, 14, 4, 4, 2]],
+  ['LEADER_CHANGED', { metadata: GO }, [14, 4, 4, 4, 4]],
+  ['TIMEOUT', { metadata: OURS, timeoutMs: 60_000 }, [14, 14, 14, 14, 2]],
+  ['TIMEOUT', { metadata: OURS }, [14, 14, 14, 14, 2]],
+] as const)('reads that fail with %s for %j', async (code, options, statuses) => {
+  vi.spyOn(local.member, 'linearize').mockImplementation((done) => done(code))
   const { channel } = local
   const calls = [
-    channel.unary(METHODS.range, { key: name }, { metadata }),
+    channel.unary(METHODS.range, { key: name }, options),
     channel.unary(
       METHODS.txn,
       { success: [RequestOp.create({ requestRange: RangeRequest.create({ key: name }) })] },
-      { metadata },
+      options,
     ),
-    channel.unary(METHODS.authStatus, {}, { metadata }),
-    channel.unary(METHODS.authenticate, {}, { metadata }),
-    channel.unary(LEADER, { name }, { metadata }),
+    channel.unary(METHODS.authStatus, {}, options),
+    channel.unary(METHODS.authenticate, {}, options),
+    channel.unary(LEADER, { name }, options),
   ]
   expect(await Promise.all(calls.map((call) => call.catch((error) => error)))).toMatchObject(
-    statuses.map((status) => ({ status, message: 'etcdserver: request timed out' })),
+    statuses.map((status) => ({ status, message: errors[code].message })),
   )
 })
 

@@ -7,7 +7,7 @@ import { STATUS } from '../../../net/grpc/status.js'
 import type { CallContext } from '../../../ports/rpc.js'
 import type { Codec, Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
-import { failureWithoutEffect, outageCodeOf } from '../failures.js'
+import { failureOfRead, outageCodeOf } from '../failures.js'
 
 /** Metadata that identifies the caller and its library, and marks a gateway's certificate. */
 const IDENTITY = [
@@ -72,7 +72,7 @@ export class DelegatedCalls {
   /** A read that is the whole work of the client's call, which may therefore be retried. */
   async rangeOnce(request: RangeInit): Promise<rpc.RangeResponse> {
     const result = await this.#tryRange(request)
-    if (typeof result === 'string') throw new RpcError(failureWithoutEffect(this.#call, result))
+    if (typeof result === 'string') throw new RpcError(failureOfRead(this.#call, result))
     return result
   }
 

@@ -19,7 +19,7 @@ import {
   type RequestedWrite,
   whenAllowed,
 } from '../auth/permission-checks.js'
-import { failureWithoutEffect } from '../failures.js'
+import { failureOfRead, failureWithoutEffect } from '../failures.js'
 import { failureOf, replyWithOutcome, type ServiceContext, unary } from '../method.js'
 import type { ProposalOutcome } from '../served-member.js'
 import { asChunkedMessage } from './chunked-message.js'
@@ -209,7 +209,7 @@ function serveTxn(
   }
   const onLinearized = (failure: ErrorCode | undefined): void => {
     if (failure === undefined) serveReadOnlyTxn(context, call, copy)
-    else call.fail(failureWithoutEffect(call, failure))
+    else call.fail(failureOfRead(call, failure))
   }
   const operationCount = copy.compare.length + copy.success.length + copy.failure.length
   const retainedBytes = change.encoded.length + operationCount * DECODED_OPERATION_BYTES
