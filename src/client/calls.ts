@@ -25,6 +25,8 @@ import { isTransient, recoveryOf } from './recovery.js'
 import { ATTEMPTS_MAX, backoffBefore, isIdempotent, isSafeToRetry } from './retry-policy.js'
 import { Tokens, type User } from './tokens.js'
 
+const TOKEN_CHECK_TIMEOUT_MS = 5000
+
 export interface CallOptions extends ClientCallOptions {
   /** Fail the call or the stream if the server has no leader. Default: false. */
   readonly requireLeader?: boolean
@@ -56,6 +58,7 @@ export interface CallsOptions {
 export class Calls {
   readonly #options: CallsOptions
   readonly #tokens: Tokens | undefined
+  #tokenCheck: Promise<unknown> | undefined
 
   constructor(options: CallsOptions) {
     this.#options = options
@@ -165,6 +168,7 @@ export class Calls {
 
   async #streamToken(deadline: Deadline): Promise<string | undefined> {
     if (this.#tokens === undefined) return undefined
+    if (this.#tokenCheck !== undefined) await withDeadline(deadline, this.#tokenCheck)
     const { network } = this.#options
     if (network !== undefined) this.#tokens.onOutage(await network.connected(deadline))
     try {
@@ -185,10 +189,21 @@ export class Calls {
     return isEstablished && !isLogin && recoveryOf(message, status) === 'retry'
   }
 
-  /** Makes the next stream log in again. False if the client has no password. */
-  maybeExpireToken(): boolean {
-    this.#tokens?.expire()
-    return this.#tokens !== undefined
+  /**
+   * Tests the token by reading `key` at each endpoint, which causes a login only if a member
+   * rejects the token. New streams wait for that. False if the client has no password.
+   */
+  maybeCheckToken(key: Uint8Array): boolean {
+    if (this.#tokens === undefined) return false
+    const request = { key, serializable: true, countOnly: true }
+    const read = (): Promise<unknown> =>
+      this.unary(METHODS.range, request, { timeoutMs: TOKEN_CHECK_TIMEOUT_MS })
+    this.#tokenCheck ??= Promise.allSettled(
+      Array.from({ length: Math.max(1, this.endpointCount) }, read),
+    ).finally(() => {
+      this.#tokenCheck = undefined
+    })
+    return true
   }
 
   /** Whether a call that started at `sinceMs` should be retried with a new token. */

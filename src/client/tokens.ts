@@ -45,11 +45,6 @@ export class Tokens {
     return monotonicMs() - openedMs > FRESH_MS
   }
 
-  /** Makes `current` and `fresh` log in again. */
-  expire(): void {
-    this.#fetching = undefined
-  }
-
   /** A recently fetched token. */
   fresh(): Promise<string> {
     if (this.mayHaveExpired(this.#fetchedMs)) this.#fetching = undefined

@@ -32,7 +32,7 @@ export class WatchGroup {
   /** Watchers that wait for the next stream. */
   readonly #waiting = new Set<Watcher>()
   readonly #checks = new Map<Revision, Promise<boolean | undefined>>()
-  /** When a watcher was denied, while it is being retried with a new token. */
+  /** When a watcher was denied, while it is being retried with a checked token. */
   readonly #deniedMs = new WeakMap<Watcher, number>()
   #reopening: NodeJS.Timeout | undefined
   #backoffMs = BACKOFF_MS_MIN
@@ -132,7 +132,8 @@ export class WatchGroup {
     if (!watcher.tracksStore) return false
     if (isDenied) {
       // The denial may be real, so one attempt on a new stream leaves the other watches alone.
-      if (this.#deniedMs.has(watcher) || !this.#calls.maybeExpireToken()) return false
+      if (this.#deniedMs.has(watcher) || !this.#calls.maybeCheckToken(watcher.wanted.key))
+        return false
       this.#deniedMs.set(watcher, monotonicMs())
     } else if (!watcher.wasEstablished || recoveryOf(reason) !== 'retry') return false
     this.#backoffMs = isDenied ? BACKOFF_MS_MIN : BACKOFF_MS_MAX
@@ -177,7 +178,7 @@ export class WatchGroup {
   /** A watch was established, which resets the backoff. */
   onWatching(watcher: Watcher): void {
     this.#backoffMs = BACKOFF_MS_MIN
-    // If a new token has helped, the older streams have an invalid one.
+    // If the retry has helped, the older streams have an invalid token.
     const deniedMs = this.#deniedMs.get(watcher) ?? 0
     this.#deniedMs.delete(watcher)
     for (const stream of this.#streams) if (stream.openedMs < deniedMs) stream.end()
