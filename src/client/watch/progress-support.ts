@@ -28,9 +28,11 @@ export function checkProgressSupport(
   // Calls are distributed round-robin, so these reach every endpoint.
   const checks = Array.from({ length: Math.max(1, calls.endpointCount) }, async () => {
     const options = { ...metadata, timeoutMs: STATUS_TIMEOUT_MS }
-    const { header, version } = await calls.unary(METHODS.status, {}, options)
-    if (header?.memberId !== memberId) throw new Error('another member responded')
-    return hasReliableProgress(version)
+    const { header, version, storageVersion } = await calls.unary(METHODS.status, {}, options)
+    if (header?.memberId === memberId) return hasReliableProgress(version)
+    // A load balancer may never pick that member, but no member is older than the storage version.
+    if (hasReliableProgress(storageVersion)) return true
+    throw new Error('another member responded')
   })
   // Early releases of etcd 3.6 report their status only to root. No unreliable version denies it.
   const isDenied = ({ message }: Error): boolean => message === errors.PERMISSION_DENIED.message

@@ -21,7 +21,9 @@ test('the versions with reliable progress responses', () => {
 })
 
 const OLD = { version: '3.4.23' }
-const OTHER = { header: { memberId: 1n } }
+const OTHER = { header: { memberId: 1n }, storageVersion: '' }
+/** The storage version of any member shows that none is older. */
+const OTHER_OF_NEW_CLUSTER = { ...OTHER, storageVersion: '3.6.0' }
 /** etcd 3.6.0 rejects the status request of every user without the role root. */
 const DENIED = { status: errors.PERMISSION_DENIED.grpc, message: errors.PERMISSION_DENIED.message }
 
@@ -31,11 +33,13 @@ test.each([
   ['an old member alongside a new one', [OTHER, OLD], [], 0, 2],
   ['a new member alongside an old one', [{ ...OTHER, ...OLD }, {}], [], 4, 2],
   ['a member whose status is unknown', [OTHER], [], 0, 3],
+  ['a balancer that picks another member of a new cluster', [OTHER_OF_NEW_CLUSTER], [], 4, 1],
+  ['the same in a mixed cluster', [{ ...OTHER, storageVersion: '3.5.0' }], [], 0, 3],
   ['members that deny their status', [DENIED, DENIED], [], 4, 2],
   ['a denied status alongside an unknown one', [DENIED, OTHER], [], 0, 6],
   ["etcd's proxy", [{}], ['etcd'], 0, 0],
   ["our proxy alongside etcd's", [{}, {}], ['ours', 'etcd'], 0, 0],
-  ['our proxy before new members', [OTHER], ['ours'], 4, 1],
+  ['our proxy before new members', [OTHER_OF_NEW_CLUSTER], ['ours'], 4, 1],
   ['our proxy before a mixed cluster', [{ storageVersion: '3.5.0' }], ['ours'], 0, 1],
 ])('four polls of %s', async (_title, statuses, proxies, requestCount, statusCount) => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
