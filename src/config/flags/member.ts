@@ -103,6 +103,7 @@ export const memberFlags = [
   {
     name: 'memory-limit',
     kind: 'integer',
+    unit: 'bytes',
     own: '0.2.0',
     default: '0',
     help:

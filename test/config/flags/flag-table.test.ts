@@ -74,6 +74,35 @@ describe('command line, environment and file mean the same', () => {
   })
 })
 
+describe('every size in bytes accepts a unit', () => {
+  // Not chosen by `unit`, which is what a row may lack.
+  const sizes = settable.filter(
+    ({ name, kind, help = '' }) =>
+      ['integer', 'unsigned', 'uint32'].includes(kind) && /\bbytes\b/.test(`${name} ${help}`),
+  )
+
+  test('the name or the description of a flag identifies it as a size', () => {
+    expect(sizes).toEqual(settable.filter(({ unit }) => unit === 'bytes'))
+    expect(sizes.map(({ name }) => name)).toContain('memory-limit')
+  })
+
+  test.each(sizes)('$name', (flag) => {
+    for (const text of ['512MiB', '512Mi', '5.36870912e+08', '536870912']) {
+      const line = new Settings('command-line')
+      parseCommandLine([`--${flag.name}`, text], line)
+      const variable = new Settings('command-line')
+      applyEnvironment(variable, { [environmentName(flag.name)]: text })
+      const file = new Settings('file')
+      applyConfigFile(`${flag.name}: ${text}`, file)
+      for (const settings of [line, variable, file])
+        expect(settings.get(flag.name), text).toBe(512 * 2 ** 20)
+    }
+    expect(given([`--${flag.name}=512MB`])).toMatchObject({
+      stderr: expect.stringContaining('write 512MiB'),
+    })
+  })
+})
+
 /** The texts of the one warning about settings without effect; empty when there is none. */
 function warned(argv: readonly string[]): readonly string[] {
   const outcome = given(argv)
