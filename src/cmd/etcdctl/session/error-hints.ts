@@ -42,6 +42,8 @@ export interface LastAttempt {
   readonly attempt: string
   /** The endpoints at which it failed, or all of them if that is unknown. */
   readonly endpoints: readonly string[]
+  /** Whether endpoints without a scheme use TLS. */
+  readonly hasTlsOptions?: boolean
 }
 
 const findHint = (hints: Hints, message: string): string | undefined =>
@@ -52,14 +54,22 @@ const withScheme = (scheme: string, endpoints: readonly string[]): string =>
   endpoints.map((one) => `${scheme}://${one.replace(/^[a-z]+:\/\//i, '')}`).join(',')
 
 /** A hint about the connection, if the last attempt shows what is wrong. */
-function connectionHint({ attempt, endpoints }: LastAttempt): string | undefined {
+function connectionHint({ attempt, endpoints, hasTlsOptions }: LastAttempt): string | undefined {
   const where = endpoints.join(', ')
   const refusal = /connection refused|no such file/.exec(attempt)?.[0]
   if (refusal !== undefined) {
     const others = 'Start one with `etcd`, or select another with --endpoints.'
     return `No member listens at ${where} (${refusal}). ${others}`
   }
-  if (/error reading server preface/.test(attempt)) {
+  const alert = /remote error: tls: ([a-z ]*certificate[a-z ]*)/.exec(attempt)?.[1]
+  if (alert !== undefined) {
+    const fix = 'pass --cert=FILE --key=FILE'
+    return `${where} requires a client certificate that it trusts (${alert}): ${fix}`
+  }
+  const isPlaintext = endpoints.every((one) =>
+    hasTlsOptions === true ? /^http:/i.test(one) : !/^(?:https|unixs):/i.test(one),
+  )
+  if (isPlaintext && /error reading server preface: (?!i\/o timeout)/.test(attempt)) {
     const secure = `--endpoints=${withScheme('https', endpoints)} --cacert=FILE`
     return `${where} closed the plaintext connection. If it uses TLS, use https: ${secure}`
   }
@@ -81,9 +91,6 @@ function connectionHint({ attempt, endpoints }: LastAttempt): string | undefined
       `${where} accepted the connection but did not respond in time; the cluster may have no ` +
       `leader. ${RUN_DOCTOR}`
     )
-  }
-  if (/certificate required|bad certificate/.test(attempt)) {
-    return `${where} requires a client certificate: pass --cert=FILE --key=FILE`
   }
   return undefined
 }

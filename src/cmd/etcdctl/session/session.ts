@@ -160,7 +160,8 @@ export class Session {
     const warn = (message: string, { endpoints: failed, ...fields }: LogFields = {}): void => {
       const { error = '' } = fields
       const endpoints = failed?.toString().split(',') ?? [settings.endpoints ?? []].flat()
-      this.#lastAttempt = { attempt: String(error), endpoints }
+      const hasTlsOptions = settings.tls !== undefined
+      this.#lastAttempt = { attempt: String(error), endpoints, hasTlsOptions }
       if (isQuiet || this.console.isTerminal) return
       this.log('warn', message, { logger: 'etcd-client', ...fields })
     }
