@@ -11,7 +11,7 @@ import type { RequestFields } from '../http2/request-fields.js'
 import type { Http2Application } from '../http2/server/application.js'
 import { Http2Connection, type LimitViolation } from '../http2/server/connection.js'
 import type { Http2Stream, StreamConsumer } from '../http2/stream.js'
-import { outOfMemory } from './call-failures.js'
+import { DEADLINE_EXCEEDED, outOfMemory } from './call-failures.js'
 import type { CallConnection, CallHost } from './call-host.js'
 import {
   type CallMemory,
@@ -304,7 +304,9 @@ class GrpcConnection implements Http2Application<RequestHeaders>, CallConnection
     const isUnary = method.kind === 'unary'
     const account = isUnary ? this.requests : this.#streams
     const bytes = (isUnary ? UNARY_CALL_BYTES : STREAMING_CALL_BYTES) + fieldBytes(headers.fields)
-    call.start(stream.tryCharge(account, bytes) ? undefined : outOfMemory(account.use))
+    // Older Go clients send the retry of a write even if its deadline has just passed.
+    if (headers.timeoutMs <= 0) call.start(DEADLINE_EXCEEDED)
+    else call.start(stream.tryCharge(account, bytes) ? undefined : outOfMemory(account.use))
     return call
   }
 

@@ -262,6 +262,15 @@ describe.each([
     expect(calls[0]?.deadlineMs).toBeLessThan(Number.POSITIVE_INFINITY)
   })
 
+  // Older versions of gRPC for Go send the retry of a write although its deadline has passed.
+  test('a call without any time left does not reach its handler', async () => {
+    const stream = transport.open(UNARY, 0)
+    await stream.send({ text: 'late' })
+    await stream.end()
+    await expect(readAll(stream)).rejects.toMatchObject({ status: 4 })
+    expect([events, statuses]).toEqual([[], [4]])
+  })
+
   test('a half-close follows the requests, and the handler can still respond', async () => {
     const [stream, call] = await begin(BIDI)
     await stream.send({ text: 'second' })
