@@ -24,9 +24,9 @@ unquoted_setting() { setting "$1" | sed -E "s/^([\"'])(.*)\\1\$/\\2/"; }
 # the key occurs at most once and has a simple value, so that no caller acts on a misread file.
 file_setting() (
   [ -f "$1" ] && [ -r "$1" ] || exit 1
-  # Drops YAML comments, quotes and blank lines, and appends indented lines to their predecessor.
-  found=$(sed -E "/^[{]/!s/(^|\\s)#.*//; s/[\"'\\r]//g; /^\\s*\$/d" "$1" | sed -zE 's/\n[ \t]+/ /g' |
-    tr -d '\000' | grep -aioE "(^|[^a-z-])$2 *:[^,}]*") || exit 0
+  # Drops YAML comments, quotes and blank lines, and joins each value's continuation lines.
+  found=$(sed -E "/^[{]/!s/(^|\\s)#.*//; s/[\"'\\r]//g; /^\\s*\$/d; s/^\\s+([a-z0-9-]+ *:(\\s|\$))/\\1/" "$1" |
+    sed -zE 's/\n[ \t]+/ /g' | tr -d '\000' | grep -aioE "(^|[^a-z-])$2 *:[^,}]*") || exit 0
   found=$(printf %s "${found#*:}" | sed -E 's/^\s+|\s+$//g')
   case $found in *[!A-Za-z0-9_./-]* | null) exit 1 ;; esac
   printf '%s\n' "$found"

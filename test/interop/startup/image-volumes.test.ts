@@ -14,17 +14,24 @@ const SCRIPT = `
   for path in usr bin lib lib64 etc dev proc; do
     if [ -d /$path ]; then mkdir $path; mount --rbind /$path $path; fi
   done
-  volume() { mkdir -p ".$1"; mount -t tmpfs -o "\${2:-rw}" none ".$1"; }
+  volume() { mkdir -p ".$1" "../volumes$1"; mount --bind -o "\${2:-rw}" "../volumes$1" ".$1"; }
+  tmpfs() { mkdir -p ".$1"; mount -t tmpfs none ".$1"; }
   data() { volume "$1"; mkdir -p ".$1/$2/member"; }
-  config() { printf "$1\\n" >a.yml; }
+  config() { printf -- "$1\\n" >a.yml; }
   anonymous=../${'a'.repeat(64)}/_data
   mkdir -p $anonymous data var/lib/etcd; mount --bind $anonymous data
   cp -r "$0/examples/image" image; mkdir image/bin; ln -s launcher image/etcd
-  printf '#!/bin/sh\\necho "$PWD $ETCD_DATA_DIR"' >image/bin/etcd; chmod +x image/bin/etcd
-  ln -s launcher image/etcdctl; ln -s etcd image/bin/etcdctl
+  printf '#!/bin/sh\\necho "$PWD" $ETCD_DATA_DIR $ETCDCTL_CERT\\n[ -z "$SHOW" ] || echo "$@"' >image/bin/etcd
+  chmod +x image/bin/etcd
+  for tool in etcdctl etcdutl; do ln -s launcher image/$tool; ln -s etcd image/bin/$tool; done
   eval "$1"
   mount -o "remount,bind,\${root:-ro}" "$PWD"; exec chroot . sh -c "$2" 2>&1`
 const CONFIGURED = 'entrypoint --config-file /a.yml'
+const HOME = '/var/lib/etcd'
+const ROOT_WITH_HOME = 'root=rw; volume /var/lib/etcd'
+/** Runs a tool as process 1, and shows the arguments that it gets. */
+const AS_COMMAND = 'SHOW=yes unshare -pf'
+const MISSES = /^etcd: warning: \/a.db is not on your volume.* -w \/var\/lib\/etcd .*\n\/$/
 
 describeWith(['unshare'], "the image's data directory", () => {
   test.each([
@@ -37,31 +44,31 @@ describeWith(['unshare'], "the image's data directory", () => {
     ['volume /var/lib/etcd ro', 'entrypoint', '/ /data/etcd'],
     ['volume /data; volume /bitnami', 'entrypoint', '/ /data/etcd'],
     ['volume /var/lib/etcd; data /bitnami etcd/data', 'entrypoint', '/ /bitnami/etcd/data'],
-    ['volume /var/lib/etcd; volume /bitnami', 'entrypoint', /cannot choose/],
+    ['volume /var/lib/etcd; volume /bitnami', 'entrypoint', /ambiguous/],
     ['volume /var/lib/etcd; volume /bitnami', 'entrypoint --version', '/ /data/etcd'],
-    ['volume /data; data /bitnami etcd/data', 'entrypoint', /cannot choose/],
+    ['volume /data; data /bitnami etcd/data', 'entrypoint', /ambiguous/],
     ['data /data etcd; data /bitnami etcd/data', 'entrypoint', /warning.*\n\/ \/data\/etcd$/],
-    ['data /var/lib/etcd', 'entrypoint', /Set ETCD_DATA_DIR=\/var\/lib\/etcd,/],
+    ['data /var/lib/etcd', 'entrypoint', /set ETCD_DATA_DIR to \/var\/lib\/etcd\./],
     ['install -D /dev/null opt/bitnami/etcd/conf/etcd.yaml', 'entrypoint', /Set ETCD_CONFIG_FILE/],
     ['', 'etcd --data-dir data/a', '/'],
     ['', 'etcd --data-dir a', '/var/lib/etcd'],
     ['volume /var/lib/etcd', 'etcd --data-dir data', '/var/lib/etcd'],
-    ['volume /var/lib/etcd; mkdir data/member', 'etcd --data-dir data', '/'],
+    ['volume /var/lib/etcd; mkdir data/member', 'etcd --data-dir data', /warning.*\n\/$/s],
     ['config "# data-dir: /a\\ndata-dir:\\n\\nname: a"', CONFIGURED, '/var/lib/etcd'],
     ['data /a; config "data-dir:\\r\\n  a # b\\r"', CONFIGURED, '/'],
     ['data /a; config "data-dir: >-\\n  a"', CONFIGURED, '/'],
     [`data /a.etcd; config '{"name":"a","data-dir":""}'`, CONFIGURED, '/'],
     [`data /data a; config '{"name":"a #1","data-dir":"/data/a"}'`, CONFIGURED, '/'],
     ['root=rw', 'etcd --data-dir=', '/'],
-    ['root=rw; volume /data', 'etcd --name a', /warning: \/a.etcd is not on a volume.*\n\/$/],
+    ['root=rw; volume /data', 'etcd --name a', /warning: \/a.etcd is not on your volume.*\n\/$/s],
     ['root=rw; volume /data; volume /var/lib/etcd', 'etcd', '/ /var/lib/etcd/default.etcd'],
     ['root=rw; volume /data', 'entrypoint', '/ /data/etcd'],
-    ['root=rw; data /data etcd', 'etcd', /warning.*\n\/$/],
-    ['root=rw; data /data etcd; volume /a.etcd', 'etcd --name a', '/'],
-    ['root=rw; volume /data; config "name: a"', CONFIGURED, /warning.*\n\/$/],
-    ['volume /data; config "name: a"', CONFIGURED, /Add "data-dir: \/data\/etcd"/],
-    ['root=rw; volume /var/lib/etcd', 'etcdctl snapshot save a.db; exit', '/'],
-    ['root=rw; volume /var/lib/etcd', 'exec etcdctl snapshot save a.db', '/'],
+    ['root=rw; data /data etcd', 'etcd', /cannot start.*set ETCD_DATA_DIR to \/data\/etcd\./s],
+    ['root=rw; data /data etcd; data /a.etcd', 'etcd --name a', /\/data\/etcd is not used.*\n\/$/],
+    ['root=rw; volume /data; config "name: a"', CONFIGURED, /warning.*\n\/$/s],
+    ['volume /data; config "name: a"', CONFIGURED, /set data-dir in \/a.yml to \/data\/etcd\.$/],
+    ['root=rw; volume /var/lib/etcd', 'etcdctl snapshot save a.db; exit', MISSES],
+    ['root=rw; volume /var/lib/etcd', 'exec etcdctl snapshot save a.db', MISSES],
     ['root=rw; volume /var/lib/etcd', 'unshare -pf etcdctl snapshot save a.db', '/var/lib/etcd'],
     [
       'root=rw; volume /var/lib/etcd; touch var/lib/etcd/a.db',
@@ -69,8 +76,87 @@ describeWith(['unshare'], "the image's data directory", () => {
       '/var/lib/etcd',
     ],
     ['', 'etcdctl snapshot save a.db; exit', '/var/lib/etcd'],
-    ['volume /bitnami; config "name: a"', CONFIGURED, /Add "data-dir: \/bitnami\/etcd\/data"/],
-  ])('[%s] %s gives %s', (setup, command, expected) => {
+    [
+      'volume /bitnami; config "name: a"',
+      CONFIGURED,
+      /data-dir in \/a.yml to \/bitnami\/etcd\/data/,
+    ],
+    ['data /bitnami etcd/data; data /data etcd', 'entrypoint --data-dir /a', '/'],
+    ['data /bitnami etcd/data', `ETCD_DATA_DIR='"/a"' etcd`, '/ "/a"'],
+    ['data /var/lib/etcd "a *"', 'etcd --data-dir "a *"', HOME],
+    ['', 'entrypoint; entrypoint', '/ /data/etcd\n/ /data/etcd'],
+    ['mkdir -p data/etcd/member; volume /bitnami', 'entrypoint; entrypoint', /warning.*warning/s],
+    [
+      'mkdir -p data/etcd/member bitnami',
+      'entrypoint; mount --bind /data/etcd/member /bitnami; entrypoint',
+      /cannot start, because \/data\/etcd is not on the new volume at \/bitnami\./,
+    ],
+    ['tmpfs /var/lib/etcd', 'entrypoint', '/ /data/etcd'],
+    ['tmpfs /work', 'cd /work; entrypoint', '/work /data/etcd'],
+    ['tmpfs /var/lib/etcd', 'KUBERNETES_SERVICE_HOST=a entrypoint', `/ ${HOME}/default.etcd`],
+    ['tmpfs /a; mkdir a/b; mount --bind a/b var/lib/etcd', 'entrypoint', `/ ${HOME}/default.etcd`],
+    ['tmpfs /default.etcd', 'etcd', '/'],
+    ['root=rw; data /var/lib/etcd a; config "---\\n  data-dir: a\\n  name: b"', CONFIGURED, HOME],
+    [`${ROOT_WITH_HOME}; config "data-dir: >-\\n  a"`, CONFIGURED, /cannot read data-dir.*\n\/$/],
+    [ROOT_WITH_HOME, 'SHOW=yes ETCD_WAL_DIR=a etcd', /\n--wal-dir=\/var\/lib\/etcd\/a$/],
+    [`${ROOT_WITH_HOME}; volume /a`, 'SHOW=yes etcd --wal-dir a', /^[^\n]*\n--wal-dir a$/],
+    ['root=rw; volume /data', 'entrypoint --wal-dir a', /warning: \/a is not on your volume/],
+    ['volume /data', 'etcd --name a; etcd --name a', '/ /data/etcd\n/ /data/etcd'],
+    ['volume /data', 'etcd --name a; etcd --name b', /to the member a\..* to \/data\/b.etcd\.$/s],
+    [
+      'volume /data',
+      'etcd --name a; rmdir /data/etcd; etcd --name b',
+      '/ /data/etcd\n/ /data/etcd',
+    ],
+    ['volume /data', 'etcd --name "$(uname -n)"; etcd --name b', '/ /data/etcd\n/ /data/etcd'],
+    [
+      `${ROOT_WITH_HOME}; volume /mnt`,
+      `${AS_COMMAND} etcdctl put snapshot mnt`,
+      /put snapshot mnt$/,
+    ],
+    ['data /data etcd', 'etcd --name a; etcd --name b', '/ /data/etcd\n/ /data/etcd'],
+    [
+      'volume /data',
+      `${AS_COMMAND} etcdutl snapshot restore --help`,
+      /^[^\n]*\nsnapshot restore --help$/,
+    ],
+    ['mkdir root', 'etcdctl --user root snapshot save a.db; exit', HOME],
+    ['', 'etcdutl snapshot restore --skip-hash-check data/a.db --data-dir /a; exit', '/'],
+    [
+      `${ROOT_WITH_HOME}; mkdir root; touch var/lib/etcd/a.db`,
+      'exec etcdctl --user root snapshot save a.db',
+      MISSES,
+    ],
+    ['volume /data', `${AS_COMMAND} etcdutl snapshot restore /data/a.db`, /Add --data-dir[^\n]*$/],
+    [
+      'volume /data',
+      'etcdutl snapshot restore /data/a.db; exit',
+      /-w \/data .*\n\/var\/lib\/etcd$/,
+    ],
+    ...[
+      ['etcdctl', '--user root snapshot save a.db'],
+      ['etcdctl', '--cert=mnt/a snapshot save a.db', '--cert=/mnt/a snapshot save a.db'],
+      ['etcdctl', 'snapshot save mnt/a.db', 'snapshot save /mnt/a.db'],
+      ['etcdctl', 'backup --data-dir /a --backup-dir data'],
+      ['etcdutl', 'snapshot restore a.db --name mnt --data-dir data'],
+      ['etcdutl', 'snapshot restore mnt/a.db', 'snapshot restore /mnt/a.db'],
+      [
+        'etcdutl',
+        'snapshot restore s3://a/b --data-dir mnt',
+        'snapshot restore s3://a/b --data-dir /mnt',
+      ],
+      ['etcdutl', 'snapshot restore a --name b', 'snapshot restore a --name b --data-dir=/b.etcd'],
+    ].map(([tool, given, passed = given]): [string, string, string] => [
+      `${ROOT_WITH_HOME}; mkdir root; volume /mnt; volume /b.etcd`,
+      `${AS_COMMAND} ${tool} ${given}`,
+      `${HOME}\n${passed}`,
+    ]),
+    [
+      `${ROOT_WITH_HOME}; touch a.pem`,
+      'ETCDCTL_CERT=a.pem unshare -pf etcdctl snapshot save a.db',
+      `${HOME} /a.pem`,
+    ],
+  ])('[%s] %s gives %o', (setup, command, expected) => {
     const cwd = temporaryDirectory('image')
     onTestFinished(() => rmSync(cwd, { recursive: true }))
     const env = { PATH: '/image:/usr/sbin:/usr/bin:/bin' }

@@ -1,5 +1,5 @@
-// Goal: a setup for another etcd image, or for 0.13.0, serves the same data with this image, or
-// stops and names the change to make. Method: run the setups under a private Docker daemon.
+// Goal: a setup for another etcd image, or for an earlier release, serves the same data with this
+// image, or prints steps that keep the data. Method: run the setups under a private Docker daemon.
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
@@ -18,9 +18,12 @@ import {
   write,
   writeWithEtcd,
 } from './docker.js'
+import { followSteps } from './follow-steps.js'
 
 /** The last release whose image ignored the volumes of other images. */
 const OLD = { image: 'etcd-server:0.13.0', commit: '442d9d5f' }
+/** The first release whose image used them. */
+const SELECTING = { image: 'etcd-server:0.14.0', commit: 'e9708f15' }
 const DAEMON = '"$HERE/daemon.sh" "$STATE"'
 const URLS = '--listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://0.0.0.0:2379'
 const canRun = process.getuid?.() === 0 && existsSync(onPath('dockerd'))
@@ -33,10 +36,33 @@ async function expectDataKept(first: string, second: string): Promise<void> {
   expect(await read()).toBe('yes')
 }
 
+/** Follows the steps for a directory, and checks that the data then outlives its container. */
+async function expectStepsWork(directory: string, line: string, value = 'yes'): Promise<void> {
+  const changed = await followSteps(directory, line)
+  await start(changed)
+  expect(await read()).toBe(value)
+  expect(await logs()).not.toContain('is not on your volume')
+  await sh('docker exec member etcdctl put kept later; docker rm -fv member')
+  await start(changed)
+  expect(await read()).toBe('later')
+}
+
+/** Replaces a container that has the key as `compose up` does, which keeps the anonymous volume. */
+async function replace(first: string, second: string): Promise<void> {
+  await start(first)
+  await write()
+  await sh(`docker stop member; docker rename member old
+    docker run -d --name member --health-interval 1s --volumes-from old ${second}; docker rm old`)
+}
+
+const untilStopped = (): Promise<boolean> =>
+  untilReady('the member stops', async () => (await logs()).includes('etcd: cannot start'))
+
 describe.skipIf(!canRun)('the image under Docker', () => {
   beforeAll(async () => {
     mkdirSync(WORK, { recursive: true })
-    await sh(`${DAEMON} start; ${DAEMON} build ${OLD.image} ${OLD.commit}`)
+    await sh(`${DAEMON} start`)
+    for (const { image, commit } of [OLD, SELECTING]) await sh(`${DAEMON} build ${image} ${commit}`)
     if (process.env.DOCKER_TEST_IMAGE === undefined) await sh(`${DAEMON} build $IMAGE`)
   }, 1_800_000)
   beforeEach(async () => {
@@ -57,6 +83,8 @@ describe.skipIf(!canRun)('the image under Docker', () => {
     '-v new:/bitnami/etcd -e ALLOW_NONE_AUTHENTICATION=yes $IMAGE',
     '-v new:/bitnami $IMAGE sh -c etcd',
     "-v new:/data $IMAGE sh -c 'etcd --name one'",
+    "-v new:/data $IMAGE sh -c 'etcd --name $(hostname)'",
+    '-v new:/var/lib/etcd --user 0 $IMAGE --wal-dir wal',
   ])('a new volume outlives its container: %s', (line) => expectDataKept(line, line))
 
   test.each([
@@ -70,6 +98,126 @@ describe.skipIf(!canRun)('the image under Docker', () => {
     '-v old:/default.etcd -v other:/data --user 0 --entrypoint etcd $IMAGE',
   ])('an upgrade keeps the data: %s', (line) =>
     expectDataKept(line.replace('$IMAGE', OLD.image), line))
+
+  test.each([
+    '-v old:/var/lib/etcd $IMAGE',
+    '-v old:/bitnami/etcd --user 0 --entrypoint etcd $IMAGE',
+    "-v old:/data $IMAGE sh -c 'etcd --name one'",
+    '-v old:/var/lib/etcd -v other:/data $IMAGE --data-dir mine --wal-dir wal',
+  ])('an upgrade from 0.14.0 keeps the data: %s', (line) =>
+    expectDataKept(line.replace('$IMAGE', SELECTING.image), line))
+
+  test.each([
+    '--tmpfs /var/lib/etcd',
+    '--tmpfs /work -w /work',
+  ])('a restart keeps the data beside %s', async (options) => {
+    await start(`${options} $IMAGE`)
+    await write()
+    await sh('docker restart member')
+    await untilHealthy()
+    expect(await read()).toBe('yes')
+  })
+
+  test("a file with indented settings selects etcd's data", async () => {
+    await writeWithEtcd('store/mine')
+    await sh(`printf '  data-dir: mine\\n  name: default\\n' >a.yml`)
+    await start(
+      `--user 0 -v "$PWD/store:/var/lib/etcd" -v "$PWD/a.yml:/a.yml" $IMAGE --config-file /a.yml`,
+    )
+    expect(await read()).toBe('yes')
+  })
+
+  describe('the steps of a warning keep the data', () => {
+    test.each([
+      ['/data/etcd', '--restart always -v store:/bitnami/etcd $IMAGE'],
+      ['/data/etcd', '-v "$PWD/of-root:/bitnami" $IMAGE --wal-dir /data/wal'],
+      ['/data/mine', '-v store:/var/lib/etcd $IMAGE --data-dir data/mine'],
+    ])('in %s after an upgrade from 0.13.0: %s', async (directory, line) => {
+      await replace(line.replace('$IMAGE', OLD.image), line)
+      await untilHealthy()
+      await sh('docker restart member')
+      await untilHealthy()
+      expect(await read()).toBe('yes')
+      await expectStepsWork(directory, line)
+    })
+
+    test.each([
+      ['/default.etcd', '--rm -v store:/data --user 0 --entrypoint etcd $IMAGE'],
+      [
+        '/one.etcd',
+        '-v store:/data -v "$PWD/named.yml:/a.yml" --user 0 $IMAGE --config-file /a.yml',
+      ],
+      ['/data/etcd', '-v store:/data --user 0 $IMAGE --wal-dir wal'],
+      ['/data/etcd', '-v store:/etcd-data --read-only $IMAGE'],
+    ])('in %s: %s', async (directory, line) => {
+      await start(line)
+      await write()
+      await expectStepsWork(directory, line.replace('--rm ', ''))
+    })
+
+    test('of a container that was killed', async () => {
+      const line = '-v store:/data --user 0 --entrypoint etcd $IMAGE --name one'
+      await start(line)
+      await write()
+      await sh('docker kill member')
+      await expectStepsWork('/one.etcd', line)
+    })
+
+    test('in a pod', async () => {
+      const line =
+        '-e KUBERNETES_SERVICE_HOST=a -v store:/data --user 0 --entrypoint etcd $IMAGE --name one'
+      await start(line)
+      await write()
+      await expectStepsWork('/one.etcd', line)
+    })
+  })
+
+  describe('the steps of a member that stops keep the data', () => {
+    test.each([
+      ['$IMAGE', '--restart always -v store:/var/lib/etcd $IMAGE'],
+      [
+        '-v store:/data --entrypoint etcd $IMAGE',
+        '-v store:/data --user 0 --entrypoint etcd $IMAGE',
+      ],
+      ['$IMAGE', '--user 0 --entrypoint etcd $IMAGE'],
+      [
+        '-v store:/data $IMAGE',
+        '-v store:/data -v "$PWD/named.yml:/a.yml" $IMAGE --config-file /a.yml',
+      ],
+    ])('after a change from %s to %s', async (first, second) => {
+      await replace(first, second)
+      await untilStopped()
+      await expectStepsWork('/data/etcd', second)
+    })
+
+    test.each([
+      ['/var/lib/etcd/default.etcd', 'newer'],
+      ['/data/etcd', 'yes'],
+    ])('in %s, after a trial restore in the container', async (directory, value) => {
+      const line = '-v store:/var/lib/etcd $IMAGE'
+      await start(line)
+      await write()
+      await sh(`docker exec member sh -ec 'etcdctl snapshot save /tmp/a.db
+        etcdutl snapshot restore /tmp/a.db --data-dir /data/etcd; etcdctl put kept newer'
+        docker restart member`)
+      await untilStopped()
+      await expectStepsWork(directory, line, value)
+    })
+
+    test('of two members that share /data', async () => {
+      const line = (name: string) => `-v store:/data --entrypoint etcd $IMAGE --name ${name}`
+      await start(line('one'))
+      await write()
+      await sh(
+        `docker stop member; docker rename member one; docker run -d --name member ${line('two')}`,
+      )
+      await untilStopped()
+      await expectStepsWork('new', line('two'), '')
+      await sh('docker rm -f member; docker rename one member; docker start member')
+      await untilHealthy()
+      expect(await read()).toBe('yes')
+    })
+  })
 
   test('root members that bypass the entry point can share /data', async () => {
     const line = '-v shared:/data --user 0 --entrypoint etcd $IMAGE'
@@ -87,7 +235,7 @@ describe.skipIf(!canRun)('the image under Docker', () => {
     await sh('docker stop member; docker rename member old')
     await start(`--volumes-from old ${variable} $IMAGE`)
     expect(await read()).toBe('yes')
-    expect(await logs()).toContain('not the volume for /bitnami/etcd/data')
+    expect(await logs()).toContain('/data/etcd is not on your volume')
     expect(await logs()).toContain('set ETCD_ROOT_PASSWORD')
   })
 
@@ -104,7 +252,10 @@ describe.skipIf(!canRun)('the image under Docker', () => {
   })
 
   test.each([
-    ['-v one:/var/lib/etcd -v two:/bitnami/etcd $IMAGE', 'Set ETCD_DATA_DIR'],
+    [
+      '-v one:/var/lib/etcd -v two:/bitnami/etcd $IMAGE',
+      'set ETCD_DATA_DIR to /var/lib/etcd/default.etcd',
+    ],
     ['-v "$PWD/new:/etcd-data" $IMAGE --data-dir /etcd-data', '--user 0'],
     ['-v "$PWD/new:/var/lib/etcd" $IMAGE --data-dir relative', '--user 0'],
     ['-e ALLOW_NONE_AUTHENTICATION=no $IMAGE', 'set ETCD_ROOT_PASSWORD'],
@@ -149,6 +300,43 @@ describe.skipIf(!canRun)('the image under Docker', () => {
       etcdutl snapshot restore snap.db --data-dir restored; etcdctl snapshot save data/snap.db'`)
     expect(await sh('docker exec member ls /var/lib/etcd')).toBe('restored\nsnap.db')
     expect(await sh('docker exec member ls /data')).toBe('etcd\nsnap.db')
+  })
+
+  test.each([
+    '--user 0',
+    '--init',
+  ])('a job with %s saves and restores on the volume', async (option) => {
+    const volume = '-v store:/var/lib/etcd'
+    const job = `docker run --rm ${option} ${volume} --network container:member $IMAGE`
+    await start('$IMAGE')
+    await write()
+    await sh(`${job} etcdctl --user root --password secret snapshot save a.db
+      ${job} etcdutl snapshot restore a.db --data-dir data; docker rm -fv member`)
+    await start(`${option} ${volume} $IMAGE --data-dir data`)
+    expect(await read()).toBe('yes')
+  })
+
+  test("a script's snapshot reaches the volume with the option that the warning names", async () => {
+    await start('$IMAGE')
+    const job = (options: string, script: string) =>
+      sh(
+        `docker run --rm --user 0 -v store:/var/lib/etcd --network container:member ${options} $IMAGE sh -ec '${script}' 2>&1`,
+      )
+    const warning = await job('', 'etcdctl snapshot save a.db; test -f /a.db')
+    const option = /pass (-w \S+) to Docker/.exec(warning)?.[1] ?? ''
+    expect(await job(option, 'etcdctl snapshot save a.db; test -f a.db')).not.toContain('warning')
+    expect(await job('', 'ls /var/lib/etcd')).toBe('a.db')
+  })
+
+  test('a restore beside a volume at /data asks for a directory on that volume', async () => {
+    await start('-v store:/data $IMAGE')
+    await write()
+    await sh('docker exec member etcdctl snapshot save /data/a.db; docker rm -f member')
+    const line = '-v store:/data $IMAGE etcdutl snapshot restore /data/a.db'
+    expect(await failure(line)).toContain('Add --data-dir with a path in /data.')
+    await sh(`docker run --rm ${line} --data-dir /data/restored`)
+    await start('-v store:/data $IMAGE --data-dir /data/restored')
+    expect(await read()).toBe('yes')
   })
 
   test('restores into a volume at /default.etcd', async () => {
