@@ -12,6 +12,8 @@ const FEW_GROUPS = 8
 const LARGE_REVISION_BYTES = 256 * 1024
 /** An allowance for the objects and the garbage of one event. */
 export const EVENT_OVERHEAD_BYTES = 512
+/** What one event keeps on the heap however small it is: its view, and its slots in lists. */
+const EVENT_OBJECT_BYTES = 200
 
 /** Unsynced watchers with the same position, range and settings. They share one response body. */
 class CatchUpGroup {
@@ -58,10 +60,13 @@ export class CatchUpBatch {
   readonly isZeroCopy: boolean
   /** Maximum memory of one revision's events; see `isOversized`. */
   revisionBytesMax: number
+  /** Whether the events' objects count too, because they must fit into the headroom. */
+  isUnderPressure = false
   hasLargeRevision = false
   #hasFullGroup = false
   #revisionBytes = 0
   #revisionMemory = 0
+  #revisionEvents = 0
   #bytes = 0
   #fieldCount = 0
   #lastRevision = 0
@@ -119,7 +124,12 @@ export class CatchUpBatch {
 
   /** Whether the batch has ended within a revision that does not fit. It must not be sent then. */
   get isOversized(): boolean {
-    return this.#revisionMemory > this.revisionBytesMax
+    return this.#revisionMemory + this.objectBytesOf(this.#revisionEvents) > this.revisionBytesMax
+  }
+
+  /** What this many events count in addition to `memoryOf`. */
+  objectBytesOf(eventCount: number): number {
+    return this.isUnderPressure ? eventCount * EVENT_OBJECT_BYTES : 0
   }
 
   /** Estimates the memory that an event takes while it is sent. */
@@ -153,6 +163,7 @@ export class CatchUpBatch {
         this.#lastRevision = modRevision
         this.#revisionBytes = 0
         this.#revisionMemory = 0
+        this.#revisionEvents = 0
       }
       if (mustWait?.(shared) === true) return at
       this.#takeOne(shared)
@@ -215,6 +226,7 @@ export class CatchUpBatch {
     this.#bytes += this.#currentBytes
     this.#revisionBytes += this.#currentBytes
     this.#revisionMemory += this.memoryOf(this.#currentBytes)
+    if (this.#currentBytes > 0) this.#revisionEvents++
     this.hasLargeRevision ||= this.#revisionBytes >= this.#largeBytes
   }
 }

@@ -287,6 +287,7 @@ export class CatchUp {
     if (batch.hasLargeRevision) this.#budget.recordGarbage(events.length * EVENT_OVERHEAD_BYTES)
     const resume = (start: number): void => {
       batch.revisionBytesMax = this.#revisionBytesMax
+      batch.isUnderPressure = this.#budget.isUnderPressure
       const taken = batch.take(events, nextRevision, mustWait, start)
       if (batch.hasLargeRevision) this.#kept = undefined
       if (taken === true) next()
@@ -331,7 +332,7 @@ export class CatchUp {
       yield
       const bytes = batch
         .fieldsOf(group)
-        .reduce((sum, { length }) => sum + batch.memoryOf(length), 0)
+        .reduce((sum, { length }) => sum + batch.memoryOf(length) + batch.objectBytesOf(1), 0)
       if (2 * bytes <= batch.revisionBytesMax) continue
       for (const watcher of group.watchers) {
         // The events may fit once no other watcher needs a copy.

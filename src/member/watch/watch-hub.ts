@@ -6,6 +6,7 @@ import type { Clock, Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
 import { affectedWatchers } from './affected-watchers.js'
 import { CatchUp } from './catch-up.js'
+import { EVENT_OVERHEAD_BYTES } from './catch-up-batch.js'
 import { type EventContent, EventDelivery } from './event-delivery.js'
 import { PermissionRecheck } from './permission-recheck.js'
 import { ProgressSchedule } from './progress-schedule.js'
@@ -19,6 +20,7 @@ import {
   EXHAUSTED_BYTES_MAX,
   FRAGMENT_BYTES,
   LARGE_REVISION_EVENTS,
+  LIVE_BUDGET_SHARE,
   LIVE_BYTES_MAX,
   PROGRESS_INTERVAL_MS,
   REMOVALS_PER_PASS_MAX,
@@ -242,7 +244,9 @@ export class WatchHub {
     invariant(events.length > 0, 'a transaction that changes nothing has no revision')
     this.#revision = revision
     if (this.#watchers.synced.count === 0 && !this.#watchers.recent.isKeeping) return
-    if (events.length >= threshold('watch/large-revision-events', LARGE_REVISION_EVENTS)) {
+    const largeCount = threshold('watch/large-revision-events', LARGE_REVISION_EVENTS)
+    const fittingCount = (this.#budget.bytesMax * LIVE_BUDGET_SHARE) / EVENT_OVERHEAD_BYTES
+    if (events.length >= Math.min(largeCount, fittingCount)) {
       this.#notifyLarge(revision, events)
       return
     }

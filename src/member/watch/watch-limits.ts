@@ -32,6 +32,8 @@ export const CATCH_UP_EVENTS_MAX = 5_000
 export const READS_PER_RESPONSE_MAX = 100
 /** A revision with this many events would block the event loop, so watchers catch up on it. */
 export const LARGE_REVISION_EVENTS = 100_000
+/** Watchers also catch up on a revision whose objects take this fraction of the memory budget. */
+export const LIVE_BUDGET_SHARE = 1 / 4
 /** Watchers of closed streams that are removed between two passes. */
 export const REMOVALS_PER_PASS_MAX = 5_000
 /** Polling interval for blocked streams, in addition to their drain event, ms. */

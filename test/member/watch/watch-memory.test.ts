@@ -71,20 +71,23 @@ test('the watchers of a slow stream share one read of a large revision', () => {
   expect(reads).toHaveBeenCalledOnce()
 })
 
-test('near the memory limit, a smaller revision cancels its watcher', () => {
+test.each([
+  ['large values', 6, 1e6],
+  ['many small events', 20_000, 1],
+])('near the memory limit, a revision of %s cancels its watcher', (_what, count, valueBytes) => {
   const budget = new MemoryBudget(1e6)
   const { hub, commit, settle } = setUp({ budget })
   const counts = [true, false].map((isUnderPressure) => {
-    commit(...changes(6, 'v'.repeat(1e6)))
+    commit(...changes(count, 'v'.repeat(valueBytes)))
     const client = new TestClient(hub)
     client.create({ key: 'k', end: 'l', prevKv: true })
     client.take()
     budget.setPressure(isUnderPressure)
-    commit(...changes(6, undefined))
+    commit(...changes(count, undefined))
     settle()
     return client.take().map(({ events }) => events.length)
   })
-  expect(counts).toEqual([[0], [6]])
+  expect(counts).toEqual([[0], [count]])
 })
 
 test('a revision that does not fit cancels only the watchers that need too much of it', () => {
@@ -106,4 +109,15 @@ test('a revision that does not fit cancels only the watchers that need too much 
   expect(reason).toContain('do not fit into the memory budget')
   expect(seen[0]?.compactRevision).toBe(revision + 1)
   expect(warn.mock.calls).toEqual([[expect.any(String), { revision, reason }]])
+})
+
+test('a revision whose objects may not fit is left to the catch-up, which reads it in parts', () => {
+  const { hub, commit, settle } = setUp({ budget: new MemoryBudget(1e6) })
+  const client = new TestClient(hub)
+  client.create({ key: 'k', end: 'l' })
+  client.take()
+  commit(...changes(500, 'v'))
+  expect(client.take()).toEqual([])
+  settle()
+  expect(client.take().map(({ events }) => events.length)).toEqual([500])
 })
