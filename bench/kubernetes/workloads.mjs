@@ -1,8 +1,8 @@
-/** The workloads of the Kubernetes benchmark, in the order in which they run. Each one takes a client of the API. */
+/** The bursts of the Kubernetes benchmark, in the order in which they run. Each one takes a client of the API. */
 import { randomBytes } from 'node:crypto'
 import { sleep } from '../lib/servers.mjs'
 
-const NAMESPACE = '/api/v1/namespaces/default'
+export const NAMESPACE = '/api/v1/namespaces/default'
 const CLIENTS = 8
 const SECRETS = 240
 const SECRET_BYTES = 496_000
@@ -12,7 +12,7 @@ const SETTLE_MS = 15_000
 const IDLE_MS = 60_000
 
 /** Calls `task` with each number below `count`, from several concurrent clients. */
-async function repeat(count, task) {
+export async function repeat(count, task) {
   let next = 0
   const client = async () => {
     while (next < count) await task(next++)
@@ -26,7 +26,7 @@ const secret = (number) => ({
   data: { release: randomBytes(SECRET_BYTES).toString('base64') },
 })
 
-const event = (number) => ({
+export const event = (number) => ({
   metadata: { name: `event-${number}` },
   involvedObject: { kind: 'Pod', namespace: 'default', name: `pod-${number}` },
   type: 'Normal',
