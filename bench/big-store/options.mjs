@@ -8,8 +8,8 @@ export const options = parseCommandLine({
   positionals: {
     scenarios: {
       type: 'string',
-      choices: ['sizes', 'list', 'store', 'scale'],
-      default: ['sizes', 'list', 'store'],
+      choices: ['sizes', 'list', 'list-latency', 'store', 'scale'],
+      default: ['sizes', 'list', 'list-latency', 'store'],
       describe: 'the scenarios to run, each on a new cluster',
     },
   },

@@ -39,13 +39,14 @@ function checkDiskSpace(directory) {
 /** `etcd` and `ours` hold the results of each round. */
 function printResults(scenario, { etcd, ours }) {
   const steps = new Map([...etcd, ...ours].flat().map((result) => [result.name, result]))
-  const rows = [...steps.values()].map(({ name, unit }) => {
+  const rows = [...steps.values()].map(({ name, unit, value }) => {
     const cellsOf = (field, digits) => {
       const valueIn = (results) => results.find((result) => result.name === name)?.[field]
       return comparisonCells(etcd.map(valueIn), ours.map(valueIn), digits)
     }
     const [cpu, disk] = [cellsOf('cpuSeconds', 2), cellsOf('writtenMB', 0)]
-    return [`${name} (${unit})`, ...cellsOf('value', 0), ...[cpu, disk].map(pairOf)]
+    const values = cellsOf('value', value < 100 ? 1 : 0)
+    return [`${name} (${unit})`, ...values, ...[cpu, disk].map(pairOf)]
   })
   printTable([scenario, 'etcd', 'ours', 'Ratio', 'Range', 'CPU s', 'MB written'], rows)
 }

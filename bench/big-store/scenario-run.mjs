@@ -15,6 +15,7 @@ export const valueBytesOf = (scenario) =>
   ({
     sizes: 4 * options.putMebibytes * 2 ** 20,
     list: 10_000_000,
+    'list-latency': 10_000_000,
     store: 1.5 * options.objects * OBJECT_BYTES,
     scale: options.gigabytes * 1e9,
   })[scenario]
@@ -78,7 +79,7 @@ export class ScenarioRun {
       return
     }
     await this.#load(this.#scenario)
-    if (this.#scenario !== 'list') await this.#restart()
+    if (!this.#scenario.startsWith('list')) await this.#restart()
   }
 
   async #createMember() {

@@ -28,6 +28,7 @@ var (
 var workloads = map[string]func(*v3.Client){
 	"sizes":         putSizes,
 	"list":          listSmallValues,
+	"list-latency":  measureLatencyDuringLists,
 	"store":         storeLifecycle,
 	"scale-fill":    fillWithHistory,
 	"scale-save":    saveSnapshot,
