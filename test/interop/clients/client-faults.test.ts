@@ -24,8 +24,8 @@ import { pause } from '../support/until.js'
 const NAME = 'client-faults'
 /** The kind of the members, and the round trip between them and the client in ms. */
 const CASES = [
+  ['ours', 0] as const,
   ...sampled([
-    ['ours', 0],
     ['etcd-3.7', 0],
     ['etcd', 0],
   ]),
