@@ -211,6 +211,26 @@ export function* chunkedText(table: MessageTable, bytes: Uint8Array): Generator<
   yield encoder.end()
 }
 
+/** Set while `chunkSizes` converts a chunk: the bytes of base64 that were left out. */
+let omittedBytes: number | undefined
+
+/** The sizes of the chunks of `chunkedText` in UTF-8. It does not encode keys and values. */
+export function* chunkSizes(table: MessageTable, bytes: Uint8Array): Generator<number> {
+  const chunks = chunkedText(table, bytes)
+  for (;;) {
+    let size: number
+    try {
+      omittedBytes = 0
+      const { done, value } = chunks.next()
+      if (done) return
+      size = Buffer.byteLength(value) + omittedBytes
+    } finally {
+      omittedBytes = undefined
+    }
+    yield size
+  }
+}
+
 /** The offset of the first field that extends beyond `end`, or `end`. The reader does not move. */
 function endOfWholeFields({ fields }: OpenMessage, reader: Reader, end: number): number {
   const start = reader.position
@@ -241,6 +261,10 @@ function valueText(known: ResponseField, reader: Reader, end: number): string {
       const length = reader.length(end)
       const start = reader.position
       reader.position += length
+      if (omittedBytes !== undefined && length > 0) {
+        omittedBytes += 4 * Math.ceil(length / 3) - 1
+        return '"="'
+      }
       return `"${encodeBase64(reader.bytesIn, start, reader.position)}"`
     }
     case 'string':

@@ -20,7 +20,7 @@ import type { CallSlots } from './call-slots.js'
 import { httpStatusOf, SUCCESS_HEADERS, streamFailure } from './error-responses.js'
 import { JsonError, JsonReader, JsonTruncated, UNEXPECTED_EOF } from './json-parser.js'
 import { encodeNextShared, type MessageTable } from './json-request.js'
-import { chunkedText, messageText } from './json-response.js'
+import { chunkedText, chunkSizes, messageText } from './json-response.js'
 import type { OpenCalls } from './open-calls.js'
 import { lineSizes } from './web-socket-lines.js'
 
@@ -157,10 +157,10 @@ async function writeMessage({ bytes }: Message, options: StreamedCall): Promise<
     holdOutput(budget, response)
     return drained(response)
   }
-  // The header needs the length. Converting twice avoids holding the whole text.
+  // The header needs the length. Measuring first avoids holding the whole text.
   let lineBytes = '{"result":}\n'.length
-  for (const text of chunkedText(method.response, bytes)) {
-    lineBytes += Buffer.byteLength(text)
+  for (const size of chunkSizes(method.response, bytes)) {
+    lineBytes += size
     await nextIteration()
     if (response.destroyed) return
   }
