@@ -56,10 +56,12 @@ async function expectRejectedBy(version: string, stopped: MemberProcess): Promis
   expect(existsSync(to)).toBe(false)
 }
 
-const recent = RELEASES.filter(({ surface }) => surface).map(({ version }) => version)
-const old = RELEASES.filter(({ surface }) => !surface).map(({ version }) => version)
+const versions = RELEASES.map(({ version }) => version)
+/** The releases that CI builds: the last one of data format 1, and the two newest. */
+const always = ['0.9.0', ...versions.slice(-2)]
+const others = versions.filter((version) => !always.includes(version))
 
-for (const version of [...sampled(old, 0), ...recent]) {
+for (const version of [...sampled(others, 0), ...always]) {
   const released = `released-${version}` as const
 
   describeWith(['daemon', 'etcdctl', `etcd-${released}`], `a data directory of ${version}`, () => {

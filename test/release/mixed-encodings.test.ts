@@ -4,6 +4,7 @@ import { Client, credentials } from '@grpc/grpc-js'
 import { Etcd3 } from 'etcd3'
 import { expect, onTestFinished, test } from 'vitest'
 import * as rpc from '../../src/wire/rpc.js'
+import { RELEASES } from '../../tools/check/releases.mjs'
 import { createRandom } from '../crash/random.js'
 import { Cluster } from '../interop/support/cluster.js'
 import type { MemberKind, MemberProcess } from '../interop/support/member-process.js'
@@ -65,9 +66,13 @@ async function stateOf(member: MemberProcess) {
   return { revision: header?.revision, kvs, users, roles, permissions, authRevision, leaseIds }
 }
 
-describeWith(['daemon', 'etcdctl', ...PEERS, 'etcd-released-0.12.0'], 'a mixed cluster', () => {
+/** 0.12.0 is the last release that proposed requests as they were encoded. CI does not build it. */
+const version = process.env.SAMPLE_CASES === 'true' ? RELEASES.at(-1)?.version : '0.12.0'
+const released = `released-${version}` as const
+
+describeWith(['daemon', 'etcdctl', ...PEERS, `etcd-${released}`], 'a mixed cluster', () => {
   test('applies unusual encodings as etcd 3.7 does, on every member', async () => {
-    const cluster = await start('ours', ...PEERS, 'released-0.12.0')
+    const cluster = await start('ours', ...PEERS, released)
     const reference = (await start('etcd-3.7')).member('etcd-3.71')
     const senders = [cluster.member('ours1'), reference].map(senderTo)
     const random = createRandom(testSeed())

@@ -52,15 +52,15 @@ async function replaceAll(
 }
 
 const versions = RELEASES.map(({ version }) => version)
-const since37 = versions.filter((version) => isAtLeast(version, '0.4.0'))
-/** The releases that implement etcd 3.5, and then the others in threes, ending with the last three. */
-const groups = [versions.filter((version) => !since37.includes(version))]
+const since37 = versions.slice(0, -2).filter((version) => isAtLeast(version, '0.4.0'))
+/** All but the two newest releases: those that implement etcd 3.5, and then the others in threes. */
+const groups = [versions.filter((version) => !isAtLeast(version, '0.4.0'))]
 for (let end = since37.length % 3 || 3; end <= since37.length; end += 3) {
   groups.push(since37.slice(Math.max(0, end - 3), end))
 }
 
-// A sample has only the latest releases. The others take three times as long.
-for (const group of [...sampled(groups.slice(0, -1), 0), ...groups.slice(-1)]) {
+// A sample has only the two newest releases.
+for (const group of [...sampled(groups, 0), versions.slice(-2)]) {
   const kinds = [0, 1, 2].map((at) => `released-${group[at % group.length]}` as const)
   const needs = kinds.map((kind) => `etcd-${kind}` as const)
 
