@@ -214,6 +214,7 @@ test('a Unix socket is rejected with the reason', async () => {
   )
 })
 
-test('npm test passes, with the slow unit tests', async () => {
-  expect(await wine.run(...NPM, 'test', '--', '--project', 'slow')).toContain('passed')
+test('npm test passes for the code that depends on the operating system', async () => {
+  const directories = ['test/platform', 'test/bin', 'test/runtime']
+  expect(await wine.run(...NPM, 'test', '--', ...directories)).toContain('passed')
 })
