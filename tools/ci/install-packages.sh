@@ -11,7 +11,7 @@ as_root apt-get update -q &&
     python3-etcd python3-etcd3 python3-etcd3gw python3-grpcio nghttp2-client wrk ruby-foreman util-linux \
     procps curl vip-manager patroni postgresql-15 iproute2 \
     faketime e2fsprogs mount dnsmasq-base etcd-discovery openssl nginx haproxy prometheus \
-    age tmux zsh fish systemd-container mmdebstrap libatomic1 shellcheck gcc libc6-dev \
+    age tmux zsh fish libatomic1 shellcheck gcc libc6-dev \
     $(command -v mvn >/dev/null || echo maven default-jdk-headless)
 code=$?
 

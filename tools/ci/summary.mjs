@@ -12,7 +12,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 
 /** CI installs everything that these suites need, so a skipped test in them is a failure. */
-const SUITES_WITHOUT_SKIPS = /^(interop|client-threads|crash|places)/
+const SUITES_WITHOUT_SKIPS = /^(interop|client-threads|crash)/
 /** Marks the tests that are omitted (test/support/omitted.ts). */
 const FULL_RUN_ONLY = '(full run only)'
 const LISTED_MAX = 30

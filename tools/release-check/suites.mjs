@@ -3,7 +3,7 @@
  *
  * `command` is a bash command, in which "$@" stands for the suite's own arguments. `minutes` is a rough duration on 2 vCPUs.
  * `needs` lists `root`, programs on the PATH, and paths. A `background` suite mostly waits or has a low priority, and runs alongside
- * the others. An `exclusive` suite rebuilds dist/, and starts only when no other suite is running. An `isOptional` suite runs only
+ * the others. An `exclusive` suite starts only when no other suite is running. An `isOptional` suite runs only
  * by name or with --all.
  */
 import { existsSync, readFileSync } from 'node:fs'
@@ -34,20 +34,8 @@ const CGROUP_V2 = '/sys/fs/cgroup/cgroup.subtree_control'
 const MEMORY_CGROUP = ['root', existsSync(CGROUP_V2) ? CGROUP_V2 : '/sys/fs/cgroup/memory']
 const CONTAINERS = ['root', 'podman', 'runc', 'iptables', 'mmdebstrap']
 
-/** The suites of every release. Together they must fit into two hours. */
-const STANDARD = [
-  {
-    name: 'simulation',
-    minutes: 11,
-    background: true,
-    command: `${LOW_PRIORITY} ${vitest('simulation', '--maxWorkers=1 --testTimeout=7200000')}`,
-  },
-  {
-    name: 'damage',
-    minutes: 36,
-    background: true,
-    command: vitest('crash', 'test/crash/corruption'),
-  },
+/** Standard suites that run alone, because they have deadlines or rebuild dist/. */
+const EXCLUSIVE = [
   {
     name: 'e2e',
     minutes: 35,
@@ -55,18 +43,6 @@ const STANDARD = [
     command: 'test/external/e2e.sh "$@"',
   },
   { name: 'robustness', minutes: 4, needs: GO_SUITE, command: 'test/external/robustness.sh "$@"' },
-  {
-    name: 'upgrades',
-    minutes: 5,
-    needs: ETCD,
-    command: `${BUILD_RELEASES} && ${vitest('release', "--exclude '**/*memory*.test.ts'")}`,
-  },
-  {
-    name: 'slow-interop',
-    minutes: 10,
-    // Without `needs`, one missing program fails its own file instead of skipping all files.
-    command: `INTEROP_LONG=true INTEROP_WORKERS=\${INTEROP_WORKERS:-2} ${vitest('interop', SLOW_INTEROP)}`,
-  },
   {
     name: 'faults',
     minutes: 10,
@@ -82,10 +58,66 @@ const STANDARD = [
   },
   {
     name: 'watches',
-    minutes: 12,
+    minutes: 4,
     needs: MEMORY_CGROUP,
     command: `MEMORY_CGROUP=required ${vitest('release', 'test/release/watches-in-little-memory.test.ts')}`,
   },
+  {
+    name: 'installation',
+    minutes: 10,
+    command: 'tools/package/install-ways.sh "$@"',
+  },
+  {
+    name: 'packages',
+    minutes: 5,
+    needs: ['root', 'systemd-nspawn', 'mmdebstrap', '/usr/bin/etcd'],
+    command: vitest('places', 'test/places/{archive,git-url,debian-package}.test.ts'),
+  },
+]
+
+/** The other standard suites. With those above, they must fit into about two hours. */
+const SHARED = [
+  {
+    name: 'simulation',
+    minutes: 11,
+    background: true,
+    command: `${LOW_PRIORITY} ${vitest('simulation', '--maxWorkers=1 --testTimeout=7200000')}`,
+  },
+  {
+    name: 'damage',
+    minutes: 36,
+    background: true,
+    command: vitest('crash', 'test/crash/corruption'),
+  },
+  {
+    name: 'upgrades',
+    minutes: 5,
+    needs: ETCD,
+    command: `${BUILD_RELEASES} && ${vitest('release', "--exclude '**/*memory*.test.ts'")}`,
+  },
+  {
+    name: 'slow-interop',
+    minutes: 10,
+    // Without `needs`, one missing program fails its own file instead of skipping all files.
+    command: `INTEROP_LONG=true INTEROP_WORKERS=\${INTEROP_WORKERS:-2} ${vitest('interop', SLOW_INTEROP)}`,
+  },
+  {
+    name: 'docker',
+    minutes: 15,
+    needs: [
+      'root',
+      'dockerd',
+      '/usr/bin/docker',
+      'docker-compose',
+      'ip',
+      'iptables',
+      'mmdebstrap',
+      '/usr/bin/etcd',
+      '/usr/bin/etcdctl',
+    ],
+    command: vitest('places', 'test/places/docker'),
+  },
+  { name: 'unit', minutes: 2, command: vitest('unit', '--project slow --project alone') },
   { name: 'fuzz', minutes: 1, command: fuzz(200_000) },
   {
     name: 'arm64',
@@ -99,15 +131,9 @@ const STANDARD = [
   },
   {
     name: 'windows',
-    minutes: 10,
+    minutes: 4,
     needs: ['wine', 'wineserver', 'ld', 'git'],
     command: vitest('places', 'test/places/windows.test.ts'),
-  },
-  {
-    name: 'installation',
-    minutes: 10,
-    exclusive: true,
-    command: 'tools/package/install-ways.sh "$@"',
   },
 ]
 
@@ -180,22 +206,6 @@ const OPTIONAL = [
     command: vitest('places', "--exclude '**/{arm64,docker,windows}.test.ts'"),
   },
   {
-    name: 'docker',
-    minutes: 15,
-    needs: [
-      'root',
-      'dockerd',
-      '/usr/bin/docker',
-      'docker-compose',
-      'ip',
-      'iptables',
-      'mmdebstrap',
-      '/usr/bin/etcd',
-      '/usr/bin/etcdctl',
-    ],
-    command: vitest('places', 'test/places/docker'),
-  },
-  {
     name: 'kubernetes',
     minutes: 60,
     needs: [...CONTAINERS, 'nft', 'micromamba', 'go', 'helm', 'helm-3', 'etcd-3.6'],
@@ -220,4 +230,8 @@ const OPTIONAL = [
   },
 ]
 
-export const SUITES = [...STANDARD, ...OPTIONAL.map((suite) => ({ ...suite, isOptional: true }))]
+export const SUITES = [
+  ...EXCLUSIVE.map((suite) => ({ ...suite, exclusive: true })),
+  ...SHARED,
+  ...OPTIONAL.map((suite) => ({ ...suite, isOptional: true })),
+]
