@@ -34,20 +34,27 @@ const DIMENSIONS = {
   options: ['plain', 'prev_kv', 'filters', 'fragments', 'mixed options'],
   change: ['deletion', 'lease'],
 } as const
-type Route = 'gRPC' | 'client threads' | 'gateway' | 'proxy'
+const ROUTES = ['gRPC', 'client threads', 'gateway', 'proxy'] as const
+type Route = (typeof ROUTES)[number]
 
-/** All starts, streams and ranges. The seed rotates the options and the change through them. */
-const COMBINATIONS = DIMENSIONS.start
-  .flatMap((start) =>
-    DIMENSIONS.streams.flatMap((streams) =>
-      DIMENSIONS.ranges.map((ranges) => ({ start, streams, ranges })),
-    ),
-  )
-  .map((shape, at) => ({
-    ...shape,
-    options: DIMENSIONS.options[(at + testSeed()) % 5],
-    change: DIMENSIONS.change[Math.floor((at + testSeed()) / 5) % 2],
-  }))
+/**
+ * Each route with each start. The seed rotates the other dimensions, so that a run has every value,
+ * and every pair of streams and ranges with each start.
+ */
+const COMBINATIONS = ROUTES.flatMap((route, routeAt) =>
+  DIMENSIONS.start.map((start, startAt) => {
+    const shape = routeAt + startAt + testSeed()
+    const at = routeAt * DIMENSIONS.start.length + startAt + testSeed()
+    return {
+      route,
+      start,
+      streams: DIMENSIONS.streams[shape % 2],
+      ranges: DIMENSIONS.ranges[Math.floor(shape / 2) % 2],
+      options: DIMENSIONS.options[at % 5],
+      change: DIMENSIONS.change[Math.floor(at / 5) % 2],
+    }
+  }),
+)
 type Combination = (typeof COMBINATIONS)[number]
 
 const keyOf = (at: number): Buffer => Buffer.from(`m/${String(at).padStart(38, '0')}`)
@@ -150,7 +157,8 @@ function watchesOf(
 const allCreated = (watches: readonly ExpectedWatch[]): Promise<boolean> =>
   vi.waitUntil(() => watches.every(({ isCreated }) => isCreated), 120_000)
 
-async function check(route: Route, combination: Combination): Promise<void> {
+async function check(combination: Combination): Promise<void> {
+  const { route } = combination
   const { client, url } = await start(route)
   const { ID } = await client.rpc.call(METHODS.leaseGrant, { TTL: 3600 })
   // From here on, revisions take two bytes, so all events have the same size.
@@ -211,11 +219,10 @@ describeWith(['daemon'], why === undefined ? 'watches' : `watches (${why})`, () 
   })
   logsOnFailure(() => cluster)
 
-  const casesOf = (...routes: Route[]) =>
-    routes.flatMap((route) => COMBINATIONS.map((combination) => ({ route, ...combination })))
-  const others = casesOf('client threads', 'gateway', 'proxy')
-  for (const one of [...sampled(casesOf('gRPC')), ...sampled(others)])
-    test.skipIf(why !== undefined)(Object.values(one).join(', '), () => check(one.route, one))
+  const direct = COMBINATIONS.filter(({ route }) => route === 'gRPC')
+  const others = COMBINATIONS.filter(({ route }) => route !== 'gRPC')
+  for (const one of [...sampled(direct), ...sampled(others)])
+    test.skipIf(why !== undefined)(Object.values(one).join(', '), () => check(one))
 
   for (const valueBytes of sampled([8000], 0))
     test.skipIf(why !== undefined)('previous values that do not fit cancel a watch', async () => {
@@ -223,11 +230,12 @@ describeWith(['daemon'], why === undefined ? 'watches' : `watches (${why})`, () 
       await fill(client, { value: Buffer.alloc(valueBytes) })
       const watches = [true, false].map((prevKv) => client.rpc.watch({ ...ALL, prevKv }))
       await Promise.all(watches.map((watch) => watch.created()))
-      await client.rpc.call(METHODS.deleteRange, ALL)
+      const { header } = await client.rpc.call(METHODS.deleteRange, ALL)
       const [large, small] = await Promise.all(
         watches.map((watch) => watch[Symbol.asyncIterator]().next()),
       )
       expect(large?.value?.cancelReason).toContain('do not fit into the memory budget')
+      expect(large?.value?.compactRevision).toBe((header?.revision ?? 0) + 1)
       expect(small?.value?.events.length).toBe(KEYS)
     })
 })
