@@ -118,6 +118,15 @@ describe.skipIf(!canRun)('the image under Docker', () => {
     expect(await read()).toBe('yes')
   })
 
+  test('a rollback to 0.13.0 keeps the data with the directory that the log names', async () => {
+    await start('-v store:/var/lib/etcd $IMAGE')
+    await write()
+    const directory = /"data-dir":"([^"]+)"/.exec(await logs())?.[1]
+    await sh('docker rm -fv member')
+    await start(`-v store:/var/lib/etcd -e ETCD_DATA_DIR=${directory} ${OLD.image}`)
+    expect(await read()).toBe('yes')
+  })
+
   test("a file with indented settings selects etcd's data", async () => {
     await writeWithEtcd('store/mine')
     await sh(`printf '  data-dir: mine\\n  name: default\\n' >a.yml`)
