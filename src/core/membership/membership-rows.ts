@@ -15,6 +15,8 @@ import type { MembershipRowSource, MembershipRows } from './sinks.js'
 
 const VERSION_KEY = 'clusterVersion'
 const DOWNGRADE_KEY = 'downgrade'
+/** Where a file for etcd has the record of a downgrade to 3.4. etcd ignores this key. */
+const HIDDEN_DOWNGRADE_KEY = 'downgrade34'
 /** The key in bucket `meta` that holds the etcd version of the storage format. */
 export const STORAGE_VERSION_KEY = 'storageVersion'
 
@@ -62,13 +64,43 @@ function readDowngrade(text: string): DowngradeInfo | undefined {
   return { targetVersion: target, isEnabled: json.get('enabled') === true }
 }
 
-/**
- * Whether a row of bucket cluster records a downgrade to 3.4 or earlier. A file for etcd must omit
- * it: those versions never complete the downgrade, and 3.5 does not start while it is recorded.
- */
-export function isDowngradeTo34(key: Uint8Array, value: Uint8Array): boolean {
+type Row = Readonly<{ key: Uint8Array; value: Uint8Array }>
+
+/** Whether a row of bucket cluster records a downgrade to 3.4 or earlier. */
+export function isDowngradeTo34({ key, value }: Row): boolean {
   const info = toText(key) === DOWNGRADE_KEY ? readDowngrade(toText(value)) : undefined
   return info?.isEnabled === true && !takesV3Entries(parseVersion(info.targetVersion))
+}
+
+/**
+ * The rows of bucket cluster for a file of etcd, with a downgrade to 3.4 under the hidden key. etcd
+ * 3.4 never completes a downgrade, and 3.5 does not start while it is recorded. The record must
+ * survive: a member that returns without it would raise the cluster version whenever it leads.
+ */
+export function hideDowngrade(rows: readonly Row[]): readonly Row[] {
+  const record = rows.find(isDowngradeTo34)
+  if (record === undefined) return rows
+  return rows
+    .filter(({ key }) => toText(key) !== HIDDEN_DOWNGRADE_KEY)
+    .map((row) => (row === record ? { key: toBytes(HIDDEN_DOWNGRADE_KEY), value: row.value } : row))
+}
+
+/**
+ * Reverses `hideDowngrade` in the backend, and returns the downgrade. A hidden record is obsolete,
+ * and is left alone, once etcd has raised the cluster version or recorded another downgrade.
+ */
+export function revealDowngrade(
+  cluster: readonly Row[],
+  version: Version | undefined,
+  rows: MembershipRows,
+): DowngradeInfo | undefined {
+  const find = (name: string): Row | undefined => cluster.find(({ key }) => toText(key) === name)
+  const hidden = find(HIDDEN_DOWNGRADE_KEY)
+  if (hidden === undefined || find(DOWNGRADE_KEY) !== undefined || takesV3Entries(version))
+    return undefined
+  rows.delete('cluster', HIDDEN_DOWNGRADE_KEY)
+  rows.put('cluster', DOWNGRADE_KEY, hidden.value)
+  return readDowngrade(toText(hidden.value))
 }
 
 type ReadRowsResult =

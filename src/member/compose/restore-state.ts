@@ -20,6 +20,7 @@ import { Membership } from '../../core/membership/membership.js'
 import {
   putStorageVersion,
   readMembershipRows,
+  revealDowngrade,
   STORAGE_VERSION_KEY,
   storageVersionText,
 } from '../../core/membership/membership-rows.js'
@@ -152,6 +153,7 @@ async function restoredMembership(
     if (unsupported !== undefined) throw new Error(`${unsupported.problem}; ${unsupported.hint}`)
     syncStorageVersion(backend, membershipRows, version)
   }
+  const revealed = revealDowngrade(clusterRows, version, membershipRows)
   const idsIn = async (bucket: MembershipBucket): Promise<readonly MemberId[]> =>
     (await readBucket(backend, bucket))
       .map(({ key }) => parseHexId(latin1FromBytes(key)))
@@ -162,7 +164,7 @@ async function restoredMembership(
     stored: tree.stored,
     rowIds: await idsIn('members'),
     removedRowIds: await idsIn('members_removed'),
-    downgrade: rows.kind === 'read' ? rows.downgrade : undefined,
+    downgrade: revealed ?? (rows.kind === 'read' ? rows.downgrade : undefined),
     learnersMax: options.settings.learnersMax,
   })
 }

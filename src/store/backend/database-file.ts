@@ -1,4 +1,4 @@
-import { isDowngradeTo34 } from '../../core/membership/membership-rows.js'
+import { hideDowngrade } from '../../core/membership/membership-rows.js'
 import type { DatabaseFile } from '../../ports/key-value-engine.js'
 import type { BoltEntry } from '../bolt/bolt-file.js'
 import { type BucketSource, planDatabase } from '../bolt/database-writer.js'
@@ -23,8 +23,9 @@ export async function createDatabaseFile(
     }
   }
   async function* clusterRows(): AsyncGenerator<readonly BoltEntry[]> {
-    for await (const batch of view.entries('cluster'))
-      yield batch.filter(({ key, value }) => !isDowngradeTo34(key, value))
+    const rows: BoltEntry[] = []
+    for await (const batch of view.entries('cluster')) rows.push(...batch)
+    yield hideDowngrade(rows)
   }
   const liveBytes = view.segments.reduce((sum, { segment }) => sum + segment.liveBytes, 0)
   // The plan needs the values of a bucket that is small enough to be inline.

@@ -11,10 +11,11 @@ import {
   snapPath,
   walPath,
 } from '../../../src/cmd/etcdutl/backend/open-backend.js'
-import { valueAt } from '../../../src/cmd/etcdutl/backend/stored-rows.js'
+import { textRow } from '../../../src/cmd/etcdutl/backend/stored-rows.js'
 import { exportDirectory } from '../../../src/cmd/etcdutl/datadir/export.js'
 import { LoweredLog } from '../../../src/cmd/etcdutl/datadir/lower-version.js'
 import { readMemberLog } from '../../../src/cmd/etcdutl/datadir/member-files.js'
+import { hideDowngrade } from '../../../src/core/membership/membership-rows.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { CALL_TIMEOUT_MS, startMember, type TestMember } from '../../client/test-member.js'
 
@@ -98,9 +99,9 @@ test('a hashed password is exported for 3.4 in the backend, but never as an entr
 })
 
 test.each([
-  ['3.5', ['3.6', '3.5'], true],
-  ['3.4', ['3.6', '3.5', '3.4'], false],
-] as const)('files record a downgrade to %s only if etcd completes it', async (target, steps, isKept) => {
+  ['3.5', 'downgrade', ['3.6', '3.5']],
+  ['3.4', 'downgrade34', ['3.6', '3.5', '3.4']],
+] as const)('files record a downgrade to %s under the key %s', async (target, key, steps) => {
   for (const version of steps) {
     await call('POST', '/v3/maintenance/downgrade', { action: 'ENABLE', version })
     await untilAt(version)
@@ -111,12 +112,24 @@ test.each([
     saved,
     Buffer.concat(lines.map((line) => Buffer.from(JSON.parse(line).result.blob, 'base64'))),
   )
-  for (const path of [saved, databasePath(await exportFor(target))]) {
+  const to = await exportFor(target)
+  for (const path of [saved, databasePath(to)]) {
     const store = await openDatabase(path)
-    const row = await valueAt(store, 'cluster', 'downgrade')
+    const keys: string[] = []
+    for await (const row of store.rows('cluster')) keys.push(Buffer.from(row.key).toString())
     await store.close()
-    expect(row !== undefined, path).toBe(isKept)
+    expect(keys, path).toEqual(['clusterVersion', key])
   }
+  await member.stop()
+  member = await startMember({ dataDir: to })
+  const { downgradeInfo } = JSON.parse(await call('POST', '/v3/maintenance/status', {}))
+  expect(downgradeInfo).toEqual({ enabled: true, targetVersion: `${target}.0` })
+})
+
+test('a new downgrade to 3.4 replaces an obsolete hidden record', () => {
+  const record = '{"target-version":"3.4.0","enabled":true}'
+  const rows = [textRow('downgrade', record), textRow('downgrade34', 'obsolete')]
+  expect(hideDowngrade(rows)).toEqual([textRow('downgrade34', record)])
 })
 
 test.each([

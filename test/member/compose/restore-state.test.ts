@@ -43,6 +43,7 @@ const storeWith = async (
   bucket: Bucket,
   key: Uint8Array,
   value: Uint8Array,
+  others: Readonly<Record<string, string>> = {},
 ): Promise<SimulatedEngines> => {
   const engines = new SimulatedEngines(defer)
   const { store, backend } = await openFixture({ engines })
@@ -52,6 +53,8 @@ const storeWith = async (
   const engine = await openNamed(engines, LIVE)
   const batch = engine.batch()
   batch.put(engineKey(bucket, key), value)
+  for (const [name, text] of Object.entries(others))
+    batch.put(engineKey(bucket, bytes(name)), bytes(text))
   await completed((done) => batch.write({ sync: true }, done))
   await completed((done) => engine.close(done))
   return engines
@@ -97,6 +100,21 @@ test.each([
   const { backend } = await restored(engines)
   const stored = backend.rows.getMeta('storageVersion')
   expect(stored && new TextDecoder().decode(stored)).toBe(expected)
+})
+
+const TO_34 = '{"target-version":"3.4.0","enabled":true}'
+const CANCELLED = '{"target-version":"","enabled":false}'
+
+test.each([
+  [{ clusterVersion: '3.4.0' }, true, [TO_34, undefined]],
+  [{ clusterVersion: '3.5.0' }, false, [undefined, TO_34]],
+  [{ clusterVersion: '3.4.0', downgrade: CANCELLED }, false, [CANCELLED, TO_34]],
+])('with the rows %j, a hidden downgrade to 3.4 resumes: %s', async (rows, isEnabled, expected) => {
+  const engines = await storeWith('cluster', bytes('downgrade34'), bytes(TO_34), rows)
+  const { backend, membership } = await restored(engines)
+  expect(membership.downgrade.isEnabled).toBe(isEnabled)
+  const stored = ['downgrade', 'downgrade34'].map((key) => backend.get('cluster', bytes(key)))
+  expect(stored.map((value) => value && new TextDecoder().decode(value))).toEqual(expected)
 })
 
 // As in etcd; up to 3.5 this requires a flag.

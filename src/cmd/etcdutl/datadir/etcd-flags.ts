@@ -39,6 +39,7 @@ export function etcdFlagAdvice({ version, dataDir, walDir, databaseBytes }: Expo
   if (walDir === '') toRemove.push('--wal-dir (the WAL is now in the data directory)')
   return [
     `The database has ${humanSize(databaseBytes)}. With a lower quota, etcd raises the NOSPACE alarm.`,
+    'With --config-file, etcd ignores flags: change the keys of that file instead.',
     'Set these flags:',
     ...toSet.map((flag) => `  ${flag}`),
     `Remove these flags, which do not work with etcd ${version}:`,

@@ -8,10 +8,11 @@ import {
   parseVersion,
   type Version,
 } from '../../../core/membership/cluster-version.js'
-import { isDowngradeTo34 } from '../../../core/membership/membership-rows.js'
+import { hideDowngrade, isDowngradeTo34 } from '../../../core/membership/membership-rows.js'
 import { readBackendPosition } from '../../../member/compose/backend-position.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
+import type { BoltEntry } from '../../../store/bolt/bolt-file.js'
 import { WalMetadata } from '../../../wire/disk-messages.js'
 import { ConfChange } from '../../../wire/raftpb.js'
 import type { EtcdVersion } from '../backend/etcd-versions.js'
@@ -52,6 +53,8 @@ export interface Exported {
   readonly clusterId: string
   readonly revision: number
   readonly rows: number
+  /** Entries that the member does not know to be committed, but that may be acknowledged. */
+  readonly uncommittedCount: number
 }
 
 function assertFree(directory: string): void {
@@ -67,13 +70,16 @@ async function changesFor(
 ): Promise<ReadonlyMap<string, BucketChange>> {
   const stored = await valueAt(store, 'cluster', 'clusterVersion')
   const cluster = stored === undefined ? undefined : parseVersion(new TextDecoder().decode(stored))
+  const rows: BoltEntry[] = []
+  for await (const row of store.rows('cluster')) rows.push(row)
   if (cluster !== undefined && compareVersions(cluster, own) <= 0) {
     return new Map<string, BucketChange>([
-      ['cluster', { keeps: (key, value) => !isDowngradeTo34(key, value) }],
+      ['cluster', { isEmptied: true, puts: hideDowngrade(rows) }],
       ['meta', storageVersionChange(cluster)],
     ])
   }
-  const puts = [textRow('clusterVersion', formatVersion(own))]
+  const record = hideDowngrade(rows.filter(isDowngradeTo34))
+  const puts = [textRow('clusterVersion', formatVersion(own)), ...record]
   return new Map<string, BucketChange>([
     ['cluster', { isEmptied: true, puts }],
     ['meta', storageVersionChange(own)],
@@ -114,15 +120,18 @@ export async function exportDirectory(options: ExportOptions, log: Log): Promise
     const voters = read.snapshot?.metadata.confState.voters ?? []
     // A sole voter has committed all its entries, even if it was killed before it recorded that.
     const isSoleVoter = [...voters, ...changedIds].every((id) => id === NodeID)
+    const hardState = provenState(read, isSoleVoter ? Infinity : position.index)
+    const uncommittedCount = entries.filter(({ index }) => index > hardState.commit).length
     const paths = { dataDir: to, walDir: options.toWalDir, log }
     await writeDataDirectory(paths, changedBuckets(store, changes), () => ({
       metadata: read.metadata,
-      hardState: provenState(read, isSoleVoter ? Infinity : position.index),
+      hardState,
       entries,
       snapshot: read.snapshot && lowered.snapshot(read.snapshot),
     }))
     const { revision, rows } = await statusOf(store)
-    return { memberId: idToHex(NodeID), clusterId: idToHex(ClusterID), revision, rows }
+    const ids = { memberId: idToHex(NodeID), clusterId: idToHex(ClusterID) }
+    return { ...ids, revision, rows, uncommittedCount }
   } finally {
     await store.close()
   }

@@ -94,8 +94,9 @@ export class LoweredLog {
         throw new CommandFailure(
           'the WAL has a password change that the backend has not applied, and etcd 3.4 would ' +
             'set an empty password: if no member runs etcd yet, start all members again, stop ' +
-            'them gracefully once they are healthy, and repeat every export; otherwise replace ' +
-            'this member with an empty one',
+            'them gracefully once they are healthy, and repeat every export; if the quorum is ' +
+            'lost for good, do that with this member alone and --force-new-cluster; otherwise ' +
+            'replace this member with an empty one',
         )
       default:
         return undefined

@@ -91,6 +91,18 @@ export async function exportTo(
         databaseBytes: statSync(databasePath(to)).size,
       }),
   )
+  if (done.uncommittedCount === 0) return
+  const written = [to, values.text('to-wal-dir')].filter((path) => path !== '').join(' and ')
+  terminal.err(
+    `\nWarning: the export has uncommitted Raft entries (${done.uncommittedCount}), which may be ` +
+      'acknowledged writes.\nA quorum of the cluster keeps such writes, but --force-new-cluster ' +
+      'of etcd discards them.\nIf the quorum is lost for good, do not start etcd yet:\n' +
+      `  1. Delete ${written}.\n` +
+      `  2. Start this server on ${dataDir} with the flags of this member and ` +
+      '--force-new-cluster\n     (with --config-file: force-new-cluster: true).\n' +
+      '  3. Once it is healthy, stop it with SIGTERM, and remove that setting.\n' +
+      '  4. Repeat this export, and start etcd on it.\n',
+  )
 }
 
 export async function downgrade({ values }: ParsedArgs, tools: CommandContext): Promise<void> {
