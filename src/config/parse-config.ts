@@ -17,6 +17,7 @@ import { applyConfigFile, type InvalidValue } from './sources/config-file.js'
 import { applyDefaultHost, type DetectHost } from './sources/default-host.js'
 import { applyDeprecatedFlags } from './sources/deprecated-flags.js'
 import { applyEnvironment, type Environment } from './sources/environment.js'
+import { ignoredSourceNotices } from './sources/ignored-sources.js'
 import { applyLegacyAddresses } from './sources/legacy-addresses.js'
 import { type Notice, notice } from './sources/notice.js'
 import { Settings } from './sources/settings.js'
@@ -178,6 +179,7 @@ function parseFile(
   readFile: ReadFile,
   detectHost: DetectHost,
   running: Notice,
+  ignored: (file: Settings) => readonly Notice[],
 ): ConfigOutcome {
   const refuse = (error: string): ConfigOutcome => ({
     kind: 'refuse',
@@ -212,7 +214,7 @@ function parseFile(
       const unknown = read.unknownKeys.map((key) =>
         notice('warn', 'unrecognized key in the configuration file', { path, key }),
       )
-      const loaded = [notice('info', message, { path }), ...unknown]
+      const loaded = [notice('info', message, { path }), ...unknown, ...ignored(settings)]
       return conclude({ settings, detectHost, first: [], running, loaded })
     }
   }
@@ -257,7 +259,8 @@ export function parseServerConfig(
     return { kind: 'print', stdout: versionText(), stderr: '', exitCode: 0 }
   }
   const path = settings.get('config-file') || stripQuotes(environment.ETCD_CONFIG_FILE ?? '')
-  if (path !== '') return parseFile(path, readFile, detectHost, running)
+  const ignored = (file: Settings) => ignoredSourceNotices(file, settings, environment)
+  if (path !== '') return parseFile(path, readFile, detectHost, running, ignored)
   const read = applyEnvironment(settings, environment)
   switch (read.kind) {
     case 'conflict':

@@ -4,8 +4,8 @@ import type { MemberMetrics } from './member-metrics.js'
 
 const what = 'v3 authentication does not protect the v2 API: anyone can write v2 keys.'
 const remedy =
-  'restart every member with --enable-v2=false, or enable v2 authentication and revoke the ' +
-  'permissions of the role guest'
+  'restart every member with --enable-v2=false (with --config-file: enable-v2: false), or ' +
+  'enable v2 authentication and revoke the permissions of the role guest'
 
 /** The finding as one paragraph, for the places where authentication is enabled. */
 export const UNPROTECTED_V2_WARNING = `${what} To prevent that, ${remedy}.`

@@ -67,7 +67,12 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
             {},
             'Every v3 client will need a user name and password. Other v3 clients are rejected immediately.',
           ),
-          h('p', {}, 'This does not protect the v2 API, which --enable-v2=false disables.'),
+          h(
+            'p',
+            {},
+            'This does not protect the v2 API, which --enable-v2=false disables ',
+            '(with --config-file: enable-v2: false).',
+          ),
         ],
         fields: [{ ...PASSWORD, label: 'Password for the root user', isOptional: hasRoot, hint }],
         action: 'Enable',

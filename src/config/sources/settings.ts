@@ -156,6 +156,11 @@ export class Settings {
     return parsed.kind === 'value' && isSameValue(parsed.value, this.#values.get(flag.name))
   }
 
+  /** Whether `other` has the same value for the flag. */
+  agrees(flag: FlagDefinition, other: Settings): boolean {
+    return isSameValue(this.valueOf(flag), other.valueOf(flag))
+  }
+
   /** Stores a value that was read for exactly this flag. */
   set(flag: FlagDefinition, read: FlagValue): void {
     this.#values.set(flag.name, read)

@@ -32,8 +32,8 @@ export function planLostSnapshot(compared: Comparison): Plan {
     const keep =
       advice.action === 'replace-member' ? advice.text : 'restore a backup of the v2 keys'
     const text =
-      'if the v2 API was never used, or its data may be lost, start once with --enable-v2=false. ' +
-      `Otherwise put the file back, or ${keep}`
+      'if the v2 API was never used, or its data may be lost, start once with --enable-v2=false ' +
+      `(with --config-file: enable-v2: false). Otherwise put the file back, or ${keep}`
     const loss = 'The v3 data is complete, but only that file has the v2 keys and v2 users'
     return fail('SNAPSHOT_MISSING', `${missing}. ${loss}`, {
       action: 'disable-v2',

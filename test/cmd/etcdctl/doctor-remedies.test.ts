@@ -97,7 +97,7 @@ test('with authentication enabled, tenants are checked and the open v2 API is re
   expect(await operator.ctl('auth', 'enable')).toMatchObject({
     code: 0,
     stdout: 'Authentication Enabled\n',
-    stderr: expect.stringMatching(/^Warning: .*--enable-v2=false.*\n$/),
+    stderr: expect.stringMatching(/^Warning: .*--enable-v2=false.*enable-v2: false.*\n$/),
   })
   const root = new Operator(['--endpoints', member.url, '--user', 'root:secret'])
   expect(await root.finding(/are rejected/)).toMatchObject({ about: 'tenant team' })

@@ -49,7 +49,9 @@ test('if v2 data may be lost, startup requires --enable-v2=false once, and warns
   const data = await exported('3.5', putV2)
   for (const file of data.snapshotFiles()) writeFileSync(file, 'corrupt')
   for (const _attempt of [1, 2])
-    await expect(data.run(getV2)).rejects.toThrow('start once with --enable-v2=false')
+    await expect(data.run(getV2)).rejects.toThrow(
+      'start once with --enable-v2=false (with --config-file: enable-v2: false)',
+    )
   const again = await run('check', 'v2store', '--data-dir', data.dataDir)
   expect(again.err).toContain('is missing or corrupt: start the member once')
   expect(await data.run(valuesOf('a'), { enableV2: false })).toEqual(['12'])
