@@ -80,8 +80,8 @@ async function returnToOurs(etcd: MemberProcess): Promise<MemberProcess> {
   return ours
 }
 
-/** Restores all members from one snapshot, and starts etcd on the first. */
-async function restoreAll(version: Version): Promise<MemberProcess> {
+/** Restores all members from one snapshot. The downgrade must then lower the version again. */
+async function restoreAll(version: Version): Promise<void> {
   const file = join(cluster.directory, 'snapshot.db')
   await cluster.ctl(['snapshot', 'save', file], { at: await cluster.leader() })
   for (const member of cluster.members) {
@@ -93,16 +93,14 @@ async function restoreAll(version: Version): Promise<MemberProcess> {
       ...['--initial-advertise-peer-urls', member.options.peerUrl],
     )
   }
-  const [etcd] = cluster.members.map((one, at) => startAs(at === 0 ? kindOf(version) : 'ours', one))
-  if (etcd === undefined) throw new Error('no member')
+  for (const member of cluster.members) member.start()
   await cluster.healthy()
   await untilAt(version)
-  return etcd
 }
 
 async function firstAttempt(version: Version, source: Source): Promise<MemberProcess> {
-  if (source === 'an export') return exportFollower(version)
-  if (source === 'a restored snapshot') return restoreAll(version)
+  if (source === 'a restored snapshot') await restoreAll(version)
+  if (source !== 'a snapshot of the leader') return exportFollower(version)
   await cluster.remove(await follower())
   return cluster.add(kindOf(version))
 }
