@@ -15,8 +15,13 @@ const EXHAUSTED =
 /**
  * Proposes for callers without a v2 user. While v3 authentication is enabled, they can grow the
  * tree and the event history to `bytesMax` each, which leaves memory for authenticated writes.
+ * `onAccepted` receives the size of each write that fits.
  */
-export function proposeWithinQuota(source: V2Source, bytesMax: () => number): V2Source['propose'] {
+export function proposeWithinQuota(
+  source: V2Source,
+  bytesMax: () => number,
+  onAccepted?: (bytes: number) => void,
+): V2Source['propose'] {
   let inflightBytes = 0
 
   function fits({ Path, Val }: KeyOperation, bytes: number): boolean {
@@ -36,6 +41,7 @@ export function proposeWithinQuota(source: V2Source, bytesMax: () => number): V2
     // Every element of the path may become a node.
     const bytes = Path.split('/').length * NODE_BYTES + Path.length + Val.length
     if (!fits(operation, bytes)) return done({ kind: 'failed', reason: EXHAUSTED })
+    onAccepted?.(bytes)
     inflightBytes += bytes
     const release = (outcome: V2Outcome): void => {
       inflightBytes -= bytes

@@ -47,6 +47,8 @@ export interface V2HandlerOptions {
   readonly memoryBudget?: MemoryBudget | undefined
   /** See `proposeWithinQuota`. Default: no limit. */
   readonly anonymousBytesMax?: () => number
+  /** Receives the size of each write that counts toward that quota. */
+  readonly onAnonymousWrite?: (bytes: number) => void
   /** `undefined` disables audit logging. */
   readonly audit?: V2AuditOptions | undefined
 }
@@ -71,7 +73,11 @@ export class V2Handler {
     } = options
     const audit = options.audit && new V2Audit(options.audit)
     const onNamed = audit?.named.bind(audit)
-    const proposeAnonymously = proposeWithinQuota(source, anonymousBytesMax)
+    const proposeAnonymously = proposeWithinQuota(
+      source,
+      anonymousBytesMax,
+      options.onAnonymousWrite,
+    )
     const store = new AuthStore({ source, proposeAnonymously, passwords, log })
     const access = new Access({ store, log, certificateNames, onNamed })
     this.#source = source

@@ -388,7 +388,9 @@ export class ClientPort {
       certificateNames: config.clientTls.certAuth ? verifiedNames : undefined,
       metrics: v2RequestMetrics(metrics),
       memoryBudget: this.#options.memoryBudget,
-      anonymousBytesMax: () => memory?.anonymousV2BytesMax ?? Number.POSITIVE_INFINITY,
+      anonymousBytesMax: () =>
+        memory?.anonymousV2BytesMax(member.state.store.revisionCount) ?? Number.POSITIVE_INFINITY,
+      onAnonymousWrite: (bytes) => memory?.recordAnonymousV2Write(bytes),
       audit: audit && {
         level: config.audit.level,
         certificateNames: verifiedNames,

@@ -18,9 +18,15 @@ const BUDGET_SHARE = 1 / 3
 const BUDGET_HEAP_SHARE = 3 / 4
 const BUDGET_BYTES_MIN = 16 * MEBIBYTE
 const RAFT_LOG_SHARE = 1 / 16
-/** Large, because programs may rely on the open v2 API. The second share protects v3 writes. */
-const ANONYMOUS_V2_SHARE = 1 / 3
-const ANONYMOUS_V2_NEAR_LIMIT_SHARE = 1 / 64
+/** Large, because programs may rely on the open v2 API. It applies while memory is ample. */
+const ANONYMOUS_V2_SHARE_MAX = 1 / 3
+const ANONYMOUS_V2_SHARE_MIN = 1 / 64
+/** With its garbage and snapshots, v2 data that is rewritten takes this multiple of its size. */
+const V2_MEMORY_FACTOR = 4
+/** Near the limit, garbage is collected after anonymous v2 writes of this fraction of the limit. */
+const ANONYMOUS_V2_COLLECTED_SHARE = 1 / 8
+/** The memory of one v3 revision under load: its part of the key index, caches and garbage. */
+const REVISION_BYTES = 1000
 /** The fraction of the limit that stays free of data. */
 const HEADROOM_SHARE = 0.15
 /**
@@ -130,6 +136,7 @@ export class MemoryGuard {
   #isShort = false
   #isHeapFull = false
   #trafficBytes = 0
+  #anonymousV2Bytes = 0
   #lastBytes = 0
   #samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
 
@@ -155,10 +162,29 @@ export class MemoryGuard {
     return this.#isShort || this.#lastBytes > this.#pressureBytes * NEAR_PRESSURE_SHARE
   }
 
-  /** The quota of anonymous v2 writes while v3 authentication is enabled. */
-  get anonymousV2BytesMax(): number {
-    const share = this.isNearLimit ? ANONYMOUS_V2_NEAR_LIMIT_SHARE : ANONYMOUS_V2_SHARE
-    return Math.min(this.#limitBytes, this.#heapBytesMax) * share
+  /**
+   * The quota of anonymous v2 writes while v3 authentication is enabled. Memory use includes
+   * garbage, so it only decides about a surplus: the guaranteed quota depends on live data alone.
+   */
+  anonymousV2BytesMax(revisionCount: number): number {
+    const limitBytes = Math.min(this.#limitBytes, this.#heapBytesMax)
+    const sharedBytes = limitBytes * ANONYMOUS_V2_SHARE_MAX
+    if (!this.isNearLimit) return sharedBytes
+    const guaranteedBytes = (sharedBytes - revisionCount * REVISION_BYTES) / V2_MEMORY_FACTOR
+    // Without forced collections, the garbage of those writes would block v3 writes.
+    const usableBytes = isRuntimeTuningEnabled() ? guaranteedBytes : 0
+    return Math.max(usableBytes, limitBytes * ANONYMOUS_V2_SHARE_MIN)
+  }
+
+  /** Records a write within that quota. Near the limit, collects the garbage of such writes. */
+  recordAnonymousV2Write(bytes: number): void {
+    this.#anonymousV2Bytes += bytes
+    const isDue = this.#anonymousV2Bytes > this.#limitBytes * ANONYMOUS_V2_COLLECTED_SHARE
+    if (!isDue || !this.isNearLimit || !canCollectHeap()) return
+    this.#anonymousV2Bytes = 0
+    collectGarbage('major')
+    // Background threads free the buffers, and the next collection waits for them.
+    collectGarbage('minor')
   }
 
   get isUnderPressure(): boolean {

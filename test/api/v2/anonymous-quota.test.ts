@@ -72,11 +72,14 @@ test('roles and guests have the quota too, and v2 users do not', async () => {
 test('writes count while they are in flight', () => {
   const pending: Parameters<V2Source['propose']>[1][] = []
   server.source.propose = (_, done) => void pending.push(done)
-  const propose = proposeWithinQuota(server.source, () => bytesMax)
+  const accepted: number[] = []
+  const onAccepted = (bytes: number) => void accepted.push(bytes)
+  const propose = proposeWithinQuota(server.source, () => bytesMax, onAccepted)
   const write = () =>
     propose(V2Request.create({ Method: 'POST', Path: '/1', Val: LARGE }), () => {})
   for (let count = 0; count < 3; count++) write()
   expect(pending).toHaveLength(2)
+  expect(accepted.map((bytes) => bytes > LARGE.length)).toEqual([true, true])
   pending[0]?.({ kind: 'failed', reason: '' })
   write()
   expect(pending).toHaveLength(3)

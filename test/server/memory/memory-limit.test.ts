@@ -69,5 +69,17 @@ test('the guard samples immediately after a large request', () => {
 
 test('with 512 MiB, the anonymous v2 quota holds a full history of 100 kB values', () => {
   const guard = new MemoryGuard(512 * MIB, new MemoryLog())
-  expect(guard.anonymousV2BytesMax).toBeGreaterThan(1000 * 100_000)
+  expect(guard.anonymousV2BytesMax(0)).toBeGreaterThan(1000 * 100_000)
+})
+
+test('near the limit, the anonymous v2 quota is what the v3 revisions leave', () => {
+  const limitBytes = 16 * MIB
+  const guard = new MemoryGuard(limitBytes, new MemoryLog())
+  guard.sample()
+  expect(guard.isNearLimit).toBe(true)
+  const shareWith = (revisionCount: number) => guard.anonymousV2BytesMax(revisionCount) / limitBytes
+  // A history of 10 kB values is 1/27 of 256 MiB.
+  expect(shareWith(0)).toBeCloseTo(1 / 12, 5)
+  expect(shareWith(limitBytes / 6000)).toBeCloseTo(1 / 24, 5)
+  expect(shareWith(limitBytes)).toBeCloseTo(1 / 64, 5)
 })
