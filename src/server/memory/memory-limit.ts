@@ -171,8 +171,8 @@ export class MemoryGuard {
     const sharedBytes = limitBytes * ANONYMOUS_V2_SHARE_MAX
     if (!this.isNearLimit) return sharedBytes
     const guaranteedBytes = (sharedBytes - revisionCount * REVISION_BYTES) / V2_MEMORY_FACTOR
-    // Without forced collections, the garbage of those writes would block v3 writes.
-    const usableBytes = isRuntimeTuningEnabled() ? guaranteedBytes : 0
+    // With a tiny limit or without forced collections, the garbage would block v3 writes.
+    const usableBytes = isRuntimeTuningEnabled() && !this.isTiny ? guaranteedBytes : 0
     return Math.max(usableBytes, limitBytes * ANONYMOUS_V2_SHARE_MIN)
   }
 

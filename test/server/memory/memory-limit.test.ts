@@ -73,13 +73,17 @@ test('with 512 MiB, the anonymous v2 quota holds a full history of 100 kB values
 })
 
 test('near the limit, the anonymous v2 quota is what the v3 revisions leave', () => {
-  const limitBytes = 16 * MIB
+  const limitBytes = 256 * MIB
+  const ballast = Buffer.alloc(180 * MIB, 1)
   const guard = new MemoryGuard(limitBytes, new MemoryLog())
   guard.sample()
-  expect(guard.isNearLimit).toBe(true)
+  expect([guard.isNearLimit, ballast.at(-1)]).toEqual([true, 1])
   const shareWith = (revisionCount: number) => guard.anonymousV2BytesMax(revisionCount) / limitBytes
   // A history of 10 kB values is 1/27 of 256 MiB.
   expect(shareWith(0)).toBeCloseTo(1 / 12, 5)
   expect(shareWith(limitBytes / 6000)).toBeCloseTo(1 / 24, 5)
   expect(shareWith(limitBytes)).toBeCloseTo(1 / 64, 5)
+  const tiny = new MemoryGuard(128 * MIB, new MemoryLog())
+  tiny.sample()
+  expect(tiny.anonymousV2BytesMax(0)).toBe(2 * MIB)
 })
