@@ -8,8 +8,10 @@ check() { shellcheck --external-sources --source-path=SCRIPTDIR:bin --exclude=SC
 
 # Only these lines of the launcher are shell code; the rest is JavaScript.
 check --shell=sh <(grep "^':' //;" bin/etcd)
-check --shell=sh bin/*.sh tools/package/archive/*.sh tools/package/debian/{post*,pre*,*.sh} examples/image/{entrypoint,launcher,*.sh} \
+check --shell=sh bin/*.sh tools/package/archive/*.sh tools/package/debian/{post*,pre*,*.sh} \
   examples/helm/etcd-server/files/start-member.sh
+# The image's other scripts share variables, so they are checked where they are sourced.
+check --shell=sh --check-sourced examples/image/{entrypoint,launcher}
 check --shell=bash tools/debian-package.sh tools/package/name-node.sh \
   examples/helm/etcd-server/files/{prepare-release,test-cluster}.sh
 exit "$code"

@@ -22,7 +22,7 @@ const FACTS = `
   has_data() { lists "$DATA" "$1"; }
   on_volume() { lists "$VOLUMES" "$1"; }
   is_on() { [ "$1" = tmpfs ] && lists "$TMPFS" "$2"; }
-  on_new_volume() { mount=; lists "$NEW" "$1"; }
+  on_new_volume() { lists "$NEW" "$1"; }
   is_writable() { lists "$WRITABLE" "$1"; }
   exists_in_root() { lists "$EXISTING" "/$1"; }
   run() {

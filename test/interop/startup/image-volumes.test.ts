@@ -89,7 +89,7 @@ describeWith(['unshare'], "the image's data directory", () => {
     [
       'mkdir -p data/etcd/member bitnami',
       'entrypoint; mount --bind /data/etcd/member /bitnami; entrypoint',
-      /cannot start, because \/data\/etcd is not on the new volume at \/bitnami\./,
+      /cannot start, because \/data\/etcd is not on the volume that was just added\./,
     ],
     ['tmpfs /var/lib/etcd', 'entrypoint', '/ /data/etcd'],
     ['tmpfs /work', 'cd /work; entrypoint', '/work /data/etcd'],
@@ -102,13 +102,16 @@ describeWith(['unshare'], "the image's data directory", () => {
     [`${ROOT_WITH_HOME}; volume /a`, 'SHOW=yes etcd --wal-dir a', /^[^\n]*\n--wal-dir a$/],
     ['root=rw; volume /data', 'entrypoint --wal-dir a', /warning: \/a is not on your volume/],
     ['volume /data', 'etcd --name a; etcd --name a', '/ /data/etcd\n/ /data/etcd'],
-    ['volume /data', 'etcd --name a; etcd --name b', /to the member a\..* to \/data\/b.etcd\.$/s],
+    [
+      'volume /data',
+      'etcd --name a; etcd --name b',
+      /warning: .* to the member a\..* to \/data\/b.etcd\.\n\/ \/data\/etcd$/,
+    ],
     [
       'volume /data',
       'etcd --name a; rmdir /data/etcd; etcd --name b',
       '/ /data/etcd\n/ /data/etcd',
     ],
-    ['volume /data', 'etcd --name "$(uname -n)"; etcd --name b', '/ /data/etcd\n/ /data/etcd'],
     [
       `${ROOT_WITH_HOME}; volume /mnt`,
       `${AS_COMMAND} etcdctl put snapshot mnt`,
@@ -127,7 +130,11 @@ describeWith(['unshare'], "the image's data directory", () => {
       'exec etcdctl --user root snapshot save a.db',
       MISSES,
     ],
-    ['volume /data', `${AS_COMMAND} etcdutl snapshot restore /data/a.db`, /Add --data-dir[^\n]*$/],
+    [
+      'volume /data',
+      `${AS_COMMAND} etcdutl snapshot restore /data/a.db`,
+      /warning: \/var\/lib\/etcd\/default.etcd is not on your volume/,
+    ],
     [
       'volume /data',
       'etcdutl snapshot restore /data/a.db; exit',

@@ -217,11 +217,13 @@ describe.skipIf(!canRun)('the image under Docker', () => {
       const line = (name: string) => `-v store:/data --entrypoint etcd $IMAGE --name ${name}`
       await start(line('one'))
       await write()
-      await sh(
-        `docker stop member; docker rename member one; docker run -d --name member ${line('two')}`,
-      )
-      await untilStopped()
-      await expectStepsWork('new', line('two'), '')
+      await sh('docker stop member; docker rename member one')
+      await start(line('two'))
+      const advice = /belongs to the member one\..* set (ETCD_DATA_DIR) to (\S+)\.$/m
+      const [, key, path] = advice.exec(await logs()) ?? []
+      await sh('docker rm -f member')
+      await start(`-e ${key}=${path} ${line('two')}`)
+      expect(await read()).toBe('')
       await sh('docker rm -f member; docker rename one member; docker start member')
       await untilHealthy()
       expect(await read()).toBe('yes')
@@ -337,12 +339,12 @@ describe.skipIf(!canRun)('the image under Docker', () => {
     expect(await job('', 'ls /var/lib/etcd')).toBe('a.db')
   })
 
-  test('a restore beside a volume at /data asks for a directory on that volume', async () => {
+  test('a restore beside a volume at /data warns if it misses that volume', async () => {
     await start('-v store:/data $IMAGE')
     await write()
     await sh('docker exec member etcdctl snapshot save /data/a.db; docker rm -f member')
     const line = '-v store:/data $IMAGE etcdutl snapshot restore /data/a.db'
-    expect(await failure(line)).toContain('Add --data-dir with a path in /data.')
+    expect(await sh(`docker run --rm ${line} 2>&1`)).toContain('use an absolute path')
     await sh(`docker run --rm ${line} --data-dir /data/restored`)
     await start('-v store:/data $IMAGE --data-dir /data/restored')
     expect(await read()).toBe('yes')

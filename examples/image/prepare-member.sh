@@ -1,0 +1,130 @@
+# Applies the choice of a data directory, and prints the steps if data and volumes disagree.
+# Needs settings.sh and data-directory.sh.
+
+BITNAMI_CONFIG=/opt/bitnami/etcd/conf/etcd.yaml
+
+fail() {
+  printf 'etcd: %s\n' "$1" >&2
+  exit 1
+}
+warn() { printf 'etcd: warning: %s\n' "$1" >&2; }
+
+enter_home() {
+  cd $ETCD_IMAGE_HOME 2>/dev/null ||
+    fail "cannot access $ETCD_IMAGE_HOME. Change its owner, or start the container with --user $(stat -c %u $ETCD_IMAGE_HOME)."
+}
+
+# print_steps DIRECTORY: how to serve its data from a volume, by copying it to $target if necessary.
+print_steps() {
+  if on_volume "$1" && [ -z "$lost_wal" ]; then
+    echo "  To serve the data in $1, set $key to $1."
+    return
+  fi
+  to=$target mounts='--volumes-from "$CONTAINER"' new=''
+  if [ -z "$volumes" ]; then mounts='-v "$VOLUME:/data"' new=yes; fi
+  if [ -n "${KUBERNETES_SERVICE_HOST:-}" ]; then
+    script='etcdctl snapshot save "$0"; etcdutl snapshot restore "$0" --data-dir "$1"'
+    echo "  In a cluster, replace one member at a time. For a single member, stop its clients, set POD to this pod's name, and run:"
+    echo "    kubectl exec \"\$POD\" -- sh -ec '$script' '$1/copy.db' '$to'"
+  else
+    script='test ! -e "$0/member"; mkdir -p "$0"; tar -xC "$0"'
+    unpack="docker run --rm -i -u 0 $mounts --entrypoint sh \"\$IMAGE\" -ec '$script'"
+    echo "  To serve the data in $1, set CONTAINER to this container's name${new:+ and VOLUME to a new volume name}, and run:"
+    # A running container is paused, because one with --rm would be deleted when it stops.
+    echo '    IMAGE=$(docker inspect -f "{{.Image}}" "$CONTAINER"); docker pause "$CONTAINER" || docker stop "$CONTAINER"'
+    if on_volume "$1"; then to=$1; else echo "    docker cp \"\$CONTAINER:$1/.\" - | $unpack '$to' &&"; fi
+    [ -z "$lost_wal" ] || echo "    docker cp \"\$CONTAINER:$lost_wal/.\" - | $unpack '$to/member/wal' &&"
+    echo '    docker rm -f "$CONTAINER"'
+  fi
+  echo "  Then${new:+ mount that volume at /data,}${lost_wal:+ remove the WAL directory setting,} set $key to $to, and recreate the container."
+}
+
+# report_verdict: exits or warns with the steps.
+report_verdict() {
+  # The steps lead to a directory that is on a volume, and has no data.
+  target=${volumes%%|*}
+  target=${target:-/data/$name.etcd}
+  if has_data "$target" || [ "$target:$verdict" = "$choice:serve" ]; then
+    if on_volume "$target-new"; then target=$target-new; else target=$target/new; fi
+  fi
+  lost_wal=''
+  if [ -n "$wal" ] && ! on_volume "$wal" && { [ "$verdict" != stop ] || [ -d "$wal" ]; }; then
+    lost_wal=$(realpath -ms "$wal")
+  fi
+
+  if [ "$verdict" = stop ]; then
+    fail "$(
+      echo "cannot start, because $reason. Set $key, but first copy any data that is not on a volume."
+      for each in $data; do print_steps "$each"; done
+      echo "  For a new, empty member, set $key to $target."
+    )"
+  fi
+  lost=''
+  if [ "$verdict" = warn ]; then lost=$choice; elif on_volume "$choice"; then lost=$lost_wal; fi
+  if [ -n "$lost" ]; then
+    warn "$lost is not on your volume. Copy the data before you set $key or recreate the container."
+    print_steps "$choice" >&2
+  fi
+  for each in $data; do
+    if [ "$each" != "$choice" ] && on_volume "$each"; then
+      warn "the data in $each is not used. To serve it instead, set $key to it."
+    fi
+  done
+}
+
+# The member that creates IMAGE_DATA records its name, so that another one on the same volume can warn.
+warn_if_shared() {
+  if mkdir -m 700 $IMAGE_DATA 2>/dev/null; then echo "$name" 2>/dev/null >/data/.member-name || true; fi
+  owner=$(cat /data/.member-name 2>/dev/null) || return 0
+  if [ "${owner:-$name}" != "$name" ]; then
+    warn "$IMAGE_DATA belongs to the member $owner. Unless you have renamed that member, set $key to /data/$name.etcd."
+  fi
+}
+
+# prepare_member entrypoint|launcher ARGUMENT..., or file FILE: applies the choice, or exits.
+# The caller passes $wal_flag to etcd, if it is set.
+prepare_member() {
+  mode=$1
+  name=$(unquoted_setting ETCD_NAME)
+  directory=$(unquoted_setting ETCD_DATA_DIR)
+  wal=$(unquoted_setting ETCD_WAL_DIR)
+  # The setting that the messages name.
+  case " $* " in
+    ' file '*) key="data-dir in $2" ;;
+    *' -data-dir'* | *' --data-dir'*) key=--data-dir ;;
+    *) key=ETCD_DATA_DIR ;;
+  esac
+  if [ "$mode" = file ]; then
+    wal=$(file_setting "$2" wal-dir) || true
+    if ! directory=$(file_setting "$2" data-dir) || ! { name=$(file_setting "$2" name) || [ -n "$directory" ]; }; then
+      if on_volume $ETCD_IMAGE_HOME; then
+        warn "cannot read $key. A relative path would be under /, not on the volume at $ETCD_IMAGE_HOME."
+      fi
+      return 0
+    fi
+  fi
+  case $directory in
+    /*) return 0 ;;
+    ?*) mode=relative ;;
+  esac
+  name=${name:-default}
+  choose_directory "$mode" "${directory:-$name.etcd}"
+
+  if [ "$mode" = file ] || [ "$mode" = relative ]; then
+    if [ "$choice" = "$home" ]; then enter_home; fi
+  elif [ -f $BITNAMI_CONFIG ] && ! has_data "$own"; then
+    fail "this image does not read $BITNAMI_CONFIG by default. Set ETCD_CONFIG_FILE to that path."
+  # etcd's default needs no variable, which would conflict with an empty --data-dir.
+  elif [ "$mode:$choice" != "launcher:$root" ]; then
+    export ETCD_DATA_DIR="$choice"
+  fi
+  # A relative WAL directory follows the data to etcd's working directory, unless it already has a place.
+  if [ "$PWD:$choice" = "/:$home" ] && is_relative "$wal" && [ ! -d "$wal" ] && ! on_volume "$wal"; then
+    wal=$ETCD_IMAGE_HOME/$wal
+    wal_flag=--wal-dir=$wal
+    unset ETCD_WAL_DIR
+  fi
+  report_verdict
+  if [ "$mode:$choice" = launcher:$IMAGE_DATA ]; then warn_if_shared; fi
+  if is_on anonymous "$choice"; then record_mounts; fi
+}
