@@ -24,6 +24,8 @@ const SLOW_INTEROP = readFileSync(
   new URL('../../test/interop/slow-files.txt', import.meta.url),
   'utf8',
 ).replace(/\s+/g, ' ')
+/** CI runs only some of their cases, or only with its own Node.js. */
+const LONG_INTEROP = 'clients/delivery cluster/downgrade-abandoned storage/export-survivor'
 const BUILD_RELEASES = 'test/external/released.sh .tmp/gobin'
 /** Linux divides CPU time among sessions first, so `nice` alone would leave a suite half of it. */
 const LOW_PRIORITY = 'echo 19 2>/dev/null >/proc/self/autogroup; nice -n 19'
@@ -99,7 +101,7 @@ const SHARED = [
     name: 'slow-interop',
     minutes: 10,
     // Without `needs`, one missing program fails its own file instead of skipping all files.
-    command: `INTEROP_LONG=true INTEROP_WORKERS=\${INTEROP_WORKERS:-2} ${vitest('interop', SLOW_INTEROP)}`,
+    command: `INTEROP_LONG=true INTEROP_WORKERS=\${INTEROP_WORKERS:-2} ${vitest('interop', SLOW_INTEROP + LONG_INTEROP)}`,
   },
   {
     name: 'docker',
