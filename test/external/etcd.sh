@@ -19,7 +19,8 @@ for version in "$@"; do
     release=${RELEASES[$version]:?unknown version $version}
   fi
   if [ -x "$FOLDER/etcd-$version" ] && [ -x "$FOLDER/etcdctl-$version" ] &&
-    [ -x "$FOLDER/etcdutl-$version" ] && [ -x "$FOLDER/clientv3-calls-$version" ]; then continue; fi
+    [ -x "$FOLDER/etcdutl-$version" ] && [ -x "$FOLDER/clientv3-calls-$version" ] &&
+    [ -z "$(find "$SOURCES/clientv3-calls" -type f -newer "$FOLDER/clientv3-calls-$version")" ]; then continue; fi
   # Each version is a module of its own, since one module takes one release of a dependency.
   mkdir "$work/$version"
   cd "$work/$version"

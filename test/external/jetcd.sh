@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # Builds jetcd-client, a program that exercises every part of the Java client jetcd, for test/interop/clients/java.test.ts.
 # Needs Java 17 and Maven. Usage: test/external/jetcd.sh DIRECTORY, then jetcd-client URL
+# `jetcd-client driver` is the driver of test/interop/clients/delivery.
 set -euo pipefail
 readonly FOLDER=$(mkdir -p "$1" && cd "$1" && pwd)
 cd "$(dirname "$0")/jetcd"
-[ ! -x "$FOLDER/jetcd-client" ] || [ "$FOLDER/jetcd-client" -ot JetcdClient.java ] || exit 0
+[ ! -x "$FOLDER/jetcd-client" ] || [ -n "$(find . -type f -newer "$FOLDER/jetcd-client")" ] || exit 0
 mvn --batch-mode --quiet dependency:copy-dependencies "-DoutputDirectory=$FOLDER/jetcd"
-javac -cp "$FOLDER/jetcd/*" -d "$FOLDER/jetcd/classes" JetcdClient.java
+javac -cp "$FOLDER/jetcd/*" -d "$FOLDER/jetcd/classes" ./*.java
 cat >"$FOLDER/jetcd-client" <<'END'
 #!/bin/sh
 folder=$(dirname "$0")/jetcd

@@ -1,6 +1,7 @@
 // Makes calls with clientv3 and its default retries, for test/interop/clients/client-versions.test.ts.
 // etcd.sh builds it with each etcd version. Usage: clientv3-calls ENDPOINTS [ROOT_PASSWORD]
 // Each input line "ID KIND KEY" starts a call. Its output line is "ID", or "ID ERROR".
+// "clientv3-calls driver" runs driver.go instead.
 package main
 
 import (
@@ -61,6 +62,10 @@ func call(client *etcd.Client, kind, key string) (err error) {
 }
 
 func main() {
+	if os.Args[1] == "driver" {
+		drive()
+		return
+	}
 	config := etcd.Config{Endpoints: strings.Split(os.Args[1], ",")}
 	if len(os.Args) > 2 {
 		config.Username, config.Password = "root", os.Args[2]

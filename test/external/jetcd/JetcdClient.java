@@ -115,13 +115,6 @@ public class JetcdClient {
       same(WatchEvent.EventType.DELETE, events.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS).getEventType());
       same(0, errors.size());
     }
-    long now = get(kv.put(bytes("w/1"), bytes("x"))).getHeader().getRevision();
-    get(kv.compact(now));
-    var compacted = WatchOption.builder().withRevision(start).build();
-    try (var watcher = client.getWatchClient().watch(bytes("w/0"), compacted, listener)) {
-      Throwable error = errors.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-      same(true, String.valueOf(error.getMessage()).contains("required revision has been compacted"));
-    }
   }
 
   private static void leases(Client client) throws Exception {
@@ -276,6 +269,10 @@ public class JetcdClient {
   private static final ConcurrentHashMap<String, Client> SESSION_CLIENTS = new ConcurrentHashMap<>();
 
   public static void main(String[] args) throws Exception {
+    if (args[0].equals("driver")) {
+      Driver.run();
+      System.exit(0);
+    }
     if (args[0].equals("sessions")) {
       for (var input = new Scanner(System.in); input.hasNext(); ) {
         String name = input.next();

@@ -71,7 +71,11 @@ const places = {
   fish: '/usr/bin/fish',
 } as const
 
-export type Requirement = keyof typeof places | `etcd-${ReleasedKind}` | `clientv3-calls-${string}`
+export type Requirement =
+  | keyof typeof places
+  | `etcd-${ReleasedKind}`
+  | `clientv3-calls-${string}`
+  | `python-${string}`
 
 /** The path of a requirement; '' if it is not found. */
 export const placeOf = (need: Requirement): string =>

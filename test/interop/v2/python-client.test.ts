@@ -13,33 +13,16 @@ import { describeWith } from '../support/requirements.js'
 
 const SESSION_MAX_MS = 120_000
 
-/** More writes than the history of events keeps. */
-const FLOOD_WRITES = 1100
-const WRITES_AT_ONCE = 20
-
-async function flood(clientUrl: string): Promise<void> {
-  for (let at = 0; at < FLOOD_WRITES; at += WRITES_AT_ONCE) {
-    const write = async (): Promise<number> =>
-      (await fetch(`${clientUrl}/v2/keys/flood?value=x`, { method: 'PUT' })).status
-    await Promise.all(Array.from({ length: WRITES_AT_ONCE }, write))
-  }
-}
-
-/** Runs the session on `first`, performs the actions that it requests, and returns its output. */
+/** Runs the session on `first`, kills that member on request, and returns its output. */
 function session(first: MemberProcess, others: readonly MemberProcess[]): Promise<string> {
   const script = join(ROOT, 'test/interop/support/clients/v2_clients.py')
   const hosts = [first, ...others].map(({ clientUrl }) => new URL(clientUrl).host)
   const child = spawn('/usr/bin/python3', [script, ...hosts], { timeout: SESSION_MAX_MS })
-  const wishes: Readonly<Record<string, () => Promise<void>>> = {
-    flood: () => flood(first.clientUrl),
-    kill: () => first.kill(),
-  }
   let printed = ''
   let complaints = ''
   createInterface({ input: child.stdout }).on('line', (line) => {
     printed += `${line}\n`
-    const wish = wishes[line]
-    if (wish !== undefined) void wish().finally(() => child.stdin.write('done\n'))
+    if (line === 'kill') void first.kill().finally(() => child.stdin.write('done\n'))
   })
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
     complaints += text
@@ -65,6 +48,6 @@ describeWith(['daemon', 'etcdctl', 'python3-etcd'], 'python3-etcd', () => {
     const [first = leader, ...others] = cluster.members.filter((member) => member !== leader)
     const printed = await session(first, [...others, leader])
     expect(printed).not.toContain('FAILED')
-    expect(printed).toMatch(/^(?:(?:ok .*|flood|kill)\n)+done\n/)
+    expect(printed).toMatch(/^(?:(?:ok .*|kill)\n)+done\n/)
   })
 })

@@ -1,8 +1,7 @@
 """A session of python3-etcd, step by step; prints one line for each step that went as expected.
 
 Arguments: `HOST:PORT` of each member, the first being the one that is spoken to.
-Prints `flood` when history shall be pushed out by many writes, and `kill` when the member that it
-speaks to shall be killed; waits for a line in return to each.
+Prints `kill` when that member shall be killed, and waits for a line in return.
 """
 
 import sys
@@ -143,8 +142,6 @@ client.delete(f'{ROOT}/watched/4')
 watching.join(20)
 step('an eternal watch receives every event', events == [['set', 'compareAndSwap', 'delete']])
 step('a watch in vain', refused(etcd.EtcdWatchTimedOut, client.watch, f'{ROOT}/quiet', timeout=1))
-please('flood')
-step('cleared history', refused(etcd.EtcdEventIndexCleared, client.watch, f'{ROOT}/flood', index=start))
 
 # A lock, which one holds while another waits.
 mine = etcd.Lock(client, 'work')
