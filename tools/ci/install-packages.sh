@@ -8,7 +8,7 @@ as_root() {
 
 as_root apt-get update -q &&
   as_root apt-get install -y -q --no-install-recommends chromium etcd-server etcd-client \
-    python3-etcd python3-etcd3 python3-etcd3gw python3-grpcio nghttp2-client wrk ruby-foreman util-linux \
+    python3-etcd python3-etcd3 python3-etcd3gw python3-grpcio python3-pip nghttp2-client wrk ruby-foreman util-linux \
     procps curl vip-manager patroni postgresql-15 iproute2 \
     faketime e2fsprogs mount dnsmasq-base etcd-discovery openssl nginx haproxy prometheus \
     age tmux zsh fish libatomic1 shellcheck gcc libc6-dev \

@@ -24,8 +24,8 @@ const SLOW_INTEROP = readFileSync(
   new URL('../../test/interop/slow-files.txt', import.meta.url),
   'utf8',
 ).replace(/\s+/g, ' ')
-/** CI runs only some of their cases, or only with its own Node.js. */
-const LONG_INTEROP = 'clients/delivery cluster/downgrade-abandoned storage/export-survivor'
+/** CI runs only one case of each. */
+const LONG_INTEROP = 'cluster/downgrade-abandoned storage/export-survivor'
 const BUILD_RELEASES = 'test/external/released.sh .tmp/gobin'
 /** Linux divides CPU time among sessions first, so `nice` alone would leave a suite half of it. */
 const LOW_PRIORITY = 'echo 19 2>/dev/null >/proc/self/autogroup; nice -n 19'
