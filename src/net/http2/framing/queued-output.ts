@@ -5,7 +5,7 @@ import type { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
 const PART_OVERHEAD_BYTES = 224
 /** Parts from this size are counted once, however many streams queue them. */
 const SHARED_BYTES_MIN = 256
-const CONNECTION_BUDGET_SHARE = 1 / 8
+const LARGE_BUDGET_SHARE = 1 / 32
 
 /**
  * Accounts for the response data that the streams of all connections have queued. The data exists
@@ -26,9 +26,10 @@ export class QueuedOutput {
     return this.#budget.isExhausted('output')
   }
 
-  /** What a blocked connection may queue before its further requests have to wait. */
-  get connectionBytesMax(): number {
-    return this.isExhausted ? 0 : this.#budget.bytesMax * CONNECTION_BUDGET_SHARE
+  /** Whether all output takes so much memory that blocked connections should add none. */
+  get isLarge(): boolean {
+    const budget = this.#budget
+    return this.isExhausted || budget.bytesOf('output') > budget.bytesMax * LARGE_BUDGET_SHARE
   }
 
   hold(part: Uint8Array): void {

@@ -305,8 +305,8 @@ export class Sender implements Flushable {
   #checkBacklog(): void {
     const { socket, owner, outputBacklogBytesMax, queuedBytesMax = 0 } = this.#options
     if (this.#isOverBacklog || !this.isBlocked) return
-    const isMuch = this.queuedBytes > (this.output?.connectionBytesMax ?? queuedBytesMax)
-    if (socket.writableLength + (isMuch ? this.queuedBytes : 0) <= outputBacklogBytesMax) return
+    const isLarge = this.output?.isLarge ?? this.queuedBytes > queuedBytesMax
+    if (socket.writableLength + (isLarge ? this.queuedBytes : 0) <= outputBacklogBytesMax) return
     this.#isOverBacklog = true
     owner.onBacklog(true)
   }
