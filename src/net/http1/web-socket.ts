@@ -48,30 +48,36 @@ let library: Pick<typeof Ws, 'WebSocketServer' | 'WebSocket'> | undefined
 function loadLibrary(): NonNullable<typeof library> {
   const { WebSocket, WebSocketServer } = createRequire(import.meta.url)('ws') as typeof Ws
   class Adjusted extends WebSocket implements ServerWebSocket {
-    /** The control frames that wait for the end of a text frame. `ws` limits unsent pongs. */
-    #deferred: (() => void)[] | undefined
+    /** The control frames that wait for the end of a text frame. */
+    #deferred: { pong?: () => void; close?: () => void } | undefined
     beginTextFrame(socket: Duplex, bytes: number): void {
       const header = Buffer.from(LONG_TEXT_HEADER)
       header.writeBigUInt64BE(BigInt(bytes), 2)
       socket.write(header)
-      this.#deferred = []
+      this.#deferred = {}
     }
     endFrame(): void {
-      const deferred = this.#deferred ?? []
+      const deferred = this.#deferred
       this.#deferred = undefined
-      for (const send of deferred) send()
+      deferred?.pong?.()
+      deferred?.close?.()
     }
     override ping(): void {
       if (this.#deferred === undefined) super.ping()
     }
-    override pong(...parameters: Parameters<Ws.WebSocket['pong']>): void {
-      if (this.#deferred === undefined) super.pong(...parameters)
-      else this.#deferred.push(() => super.pong(...parameters))
+    /** RFC 6455 allows one pong for several pings. `ws` disconnects if 60 are not `done`. */
+    override pong(data?: unknown, mask?: boolean, done?: (error: Error) => void): void {
+      if (this.#deferred === undefined) super.pong(data, mask, done)
+      else {
+        this.#deferred.pong = () => super.pong(data, mask)
+        // `ws` calls it without an error too, although its types demand one.
+        done?.(undefined as never)
+      }
     }
     /** Replies with status 1000 to a close frame without a status, as browsers send by default. */
     override close(code = NORMAL_CLOSURE, reason?: string | Buffer): void {
       if (this.#deferred === undefined) super.close(code, reason)
-      else this.#deferred.push(() => super.close(code, reason))
+      else this.#deferred.close ??= () => super.close(code, reason)
     }
   }
   return { WebSocketServer, WebSocket: Adjusted as typeof WebSocket }

@@ -129,6 +129,19 @@ test('a long line is sent before it ends, as one frame that a pong does not inte
   expect(client.pongs).toEqual(['ping'])
 })
 
+test('of many pings during a long line, the last one gets its pong', async () => {
+  const client = await WebSocketClient.open(url)
+  const finish = await beginLongLine()
+  for (let count = 1; count <= 100; count++) {
+    client.frame(OPCODE.ping, Buffer.from(String(count)))
+    expect(socket.destroyed).toBe(false)
+    await once(socket, 'data')
+  }
+  finish()
+  await expect.poll(() => client.texts).toEqual([LINE.repeat(10), 'next'])
+  expect(client.pongs).toEqual(['100'])
+})
+
 test('a close frame follows the line that is being sent', async () => {
   const client = await WebSocketClient.open(url)
   const finish = await beginLongLine()
