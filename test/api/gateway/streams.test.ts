@@ -72,6 +72,11 @@ test('a response ends when its only watch is rejected', async () => {
   await expect.poll(() => chunksOf(body())).toMatchObject([CANCELED, { error }, null])
 })
 
+test('a response ends without an error when the client cancels its only watch', async () => {
+  const body = post('watch', [{ create_request: { key: 'Yg==' } }, { cancel_request: {} }])
+  await expect.poll(() => chunksOf(body())).toMatchObject([CREATED, CANCELED, null])
+})
+
 test('a response ends when its last watch is cancelled, and not before', async () => {
   const compacted = { create_request: { key: 'Yw==', start_revision: await put('Yw==') } }
   await expect.poll(post('kv/compaction', [{ revision: await put('Yw==') }])).toContain('header')

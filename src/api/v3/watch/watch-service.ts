@@ -18,16 +18,22 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
       { request: rpc.WatchRequest, response: rpc.WatchResponse },
       (call) => {
         const { maybeIdentify, ...permissions } = watchPermissions(context, call)
-        const fail = (failure: RpcFailure): void => {
+        const close = (): void => {
           release()
           stream.close()
+        }
+        const fail = (failure: RpcFailure): void => {
+          close()
           call.fail(failure)
         }
         // Some clients of the JSON gateway ignore `canceled`, and would wait for events forever.
-        let cancellation: RpcFailure | undefined
+        let cancellation: RpcFailure | 'by-client' | undefined
         let mayEnd = false
         const maybeEnd = (): void => {
-          if (mayEnd && cancellation !== undefined && stream.watcherCount === 0) fail(cancellation)
+          if (!mayEnd || cancellation === undefined || stream.watcherCount > 0) return
+          close()
+          if (cancellation === 'by-client') call.end()
+          else call.fail(cancellation)
         }
         const prepareResume = (revision: number): void => {
           // etcd's 3.4 client resumes at the notified revision, and would get its events again.
@@ -49,17 +55,15 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
           beforeRecheck,
           needsCompactRevision: isPythonClient(call),
           onCanceled: (reason, isCompacted) => {
-            cancellation = failureOf(isCompacted ? 'COMPACTED' : 'WATCH_CANCELED', reason)
+            if (reason === undefined && !isCompacted) cancellation ??= 'by-client'
+            else cancellation = failureOf(isCompacted ? 'COMPACTED' : 'WATCH_CANCELED', reason)
             maybeEnd()
           },
           ...permissions,
         })
         const release = guard.watch(call, () => fail(failureOf('NO_LEADER')))
         context.movableStreams?.addWatch(call, () => prepareResume(context.member.currentRevision))
-        call.onCancel(() => {
-          release()
-          stream.close()
-        })
+        call.onCancel(close)
         return {
           onRequest: (request) => {
             if (stream.onRequest(request) !== 'taken') fail(failureOf('TOO_MANY_REQUESTS'))
