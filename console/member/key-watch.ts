@@ -31,7 +31,8 @@ export async function* watchKeys(
   let next = from
   for await (const response of calls.watch(request, signal)) {
     next = revisionAfter(response, next)
-    if (response.compact_revision !== undefined) {
+    // With a reason, the revision was not compacted, and resuming would skip it unnoticed.
+    if (response.compact_revision !== undefined && response.cancel_reason === undefined) {
       yield { kind: 'compacted', revision: response.compact_revision }
       return
     }

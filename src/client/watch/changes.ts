@@ -124,5 +124,6 @@ export function cancellationError({
     return new ClientError(CLIENT_FAILURES.STORE_RESET)
   const { message, grpc } = compactRevision > 0 ? errors.COMPACTED : errors.WATCH_CANCELED
   const known = compactRevision > 0 || reason === '' ? message : bareReason(reason)
-  return new ClientError({ status: grpc as GrpcStatus, message: known })
+  const cause = compactRevision > 0 && reason !== '' ? new Error(reason) : undefined
+  return new ClientError({ status: grpc as GrpcStatus, message: known }, cause)
 }

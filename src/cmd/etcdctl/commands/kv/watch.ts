@@ -36,7 +36,8 @@ const NOTHING = new Uint8Array(0)
 
 /** Why the server cancelled a watch, worded as in the Go client. */
 function cancelText({ compactRevision, cancelReason }: WatchResponse): string {
-  if (compactRevision !== 0) return 'etcdserver: mvcc: required revision has been compacted'
+  if (compactRevision !== 0 && cancelReason === '')
+    return 'etcdserver: mvcc: required revision has been compacted'
   return cancelReason || 'etcdserver: mvcc: required revision is a future revision'
 }
 

@@ -82,7 +82,7 @@ export class Mirror {
   async #follow(startRevision: Revision): Promise<void> {
     const request = WatchCreateRequest.create({ ...this.#range, startRevision })
     for await (const response of this.#options.from.watch(request)) {
-      if (response.compactRevision !== 0) {
+      if (response.compactRevision !== 0 && response.cancelReason === '') {
         throw new ClientError({ status: 11, message: COMPACTED })
       }
       if (response.canceled)
