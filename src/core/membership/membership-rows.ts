@@ -72,6 +72,9 @@ export function isDowngradeTo34({ key, value }: Row): boolean {
   return info?.isEnabled === true && !takesV3Entries(parseVersion(info.targetVersion))
 }
 
+/** Whether a key of bucket cluster is that of the record which `hideDowngrade` has moved. */
+export const isHiddenDowngrade = (key: Uint8Array): boolean => toText(key) === HIDDEN_DOWNGRADE_KEY
+
 /**
  * The rows of bucket cluster for a file of etcd, with a downgrade to 3.4 under the hidden key. etcd
  * 3.4 never completes a downgrade, and 3.5 does not start while it is recorded. The record must
@@ -81,7 +84,7 @@ export function hideDowngrade(rows: readonly Row[]): readonly Row[] {
   const record = rows.find(isDowngradeTo34)
   if (record === undefined) return rows
   return rows
-    .filter(({ key }) => toText(key) !== HIDDEN_DOWNGRADE_KEY)
+    .filter(({ key }) => !isHiddenDowngrade(key))
     .map((row) => (row === record ? { key: toBytes(HIDDEN_DOWNGRADE_KEY), value: row.value } : row))
 }
 

@@ -18,6 +18,7 @@ import { readMemberLog } from '../../../src/cmd/etcdutl/datadir/member-files.js'
 import { hideDowngrade } from '../../../src/core/membership/membership-rows.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { CALL_TIMEOUT_MS, startMember, type TestMember } from '../../client/test-member.js'
+import { run } from './offline.js'
 
 const log = new MemoryLog()
 let directory: string
@@ -120,10 +121,17 @@ test.each([
     await store.close()
     expect(keys, path).toEqual(['clusterVersion', key])
   }
-  await member.stop()
-  member = await startMember({ dataDir: to })
-  const { downgradeInfo } = JSON.parse(await call('POST', '/v3/maintenance/status', {}))
-  expect(downgradeInfo).toEqual({ enabled: true, targetVersion: `${target}.0` })
+  async function downgradeIn(dataDir: string): Promise<unknown> {
+    await member.stop()
+    member = await startMember({ dataDir })
+    return JSON.parse(await call('POST', '/v3/maintenance/status', {})).downgradeInfo
+  }
+  const record = { enabled: true, targetVersion: `${target}.0` }
+  expect(await downgradeIn(to)).toEqual(record)
+  // An etcd member of the restored cluster would not find a hidden record.
+  const restored = join(directory, 'restored')
+  await run('snapshot', 'restore', saved, '--data-dir', restored)
+  expect(await downgradeIn(restored)).toEqual(key === 'downgrade' ? record : {})
 })
 
 test('a new downgrade to 3.4 replaces an obsolete hidden record', () => {

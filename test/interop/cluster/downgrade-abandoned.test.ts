@@ -80,7 +80,14 @@ async function returnToOurs(etcd: MemberProcess): Promise<MemberProcess> {
   return ours
 }
 
-/** Restores all members from one snapshot. The downgrade must then lower the version again. */
+async function lowerTo(version: Version): Promise<void> {
+  for (const step of VERSIONS.slice(1, VERSIONS.indexOf(version) + 1)) {
+    await post(await follower(), 'maintenance/downgrade', { action: 'ENABLE', version: step })
+    await untilAt(step)
+  }
+}
+
+/** Restores all members from one snapshot. That ends a downgrade to 3.4, and keeps any other. */
 async function restoreAll(version: Version): Promise<void> {
   const file = join(cluster.directory, 'snapshot.db')
   await cluster.ctl(['snapshot', 'save', file], { at: await cluster.leader() })
@@ -95,6 +102,10 @@ async function restoreAll(version: Version): Promise<void> {
   }
   for (const member of cluster.members) member.start()
   await cluster.healthy()
+  if (version === '3.4') {
+    await untilAt('3.7')
+    await lowerTo(version)
+  }
   await untilAt(version)
 }
 
@@ -120,10 +131,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7'], 
         adapt: async (plan) => ({ ...plan, constantFlags: constantFlagsOf(plan.kind) }),
       })
       await cluster.ctl(['put', 'kept', 'value'])
-      for (const step of VERSIONS.slice(1, VERSIONS.indexOf(version) + 1)) {
-        await post(await follower(), 'maintenance/downgrade', { action: 'ENABLE', version: step })
-        await untilAt(step)
-      }
+      await lowerTo(version)
 
       const returned = await returnToOurs(await firstAttempt(version, source))
       await cluster.moveLeader(returned)

@@ -8,6 +8,7 @@ import { parseServerUrls } from '../../../config/urls/server-url.js'
 import { bootstrapEntries } from '../../../core/membership/bootstrap.js'
 import { encodeMember } from '../../../core/membership/cluster-member.js'
 import { Membership } from '../../../core/membership/membership.js'
+import { isHiddenDowngrade } from '../../../core/membership/membership-rows.js'
 import { saveNewMember } from '../../../core/membership/membership-tree.js'
 import { V2Store } from '../../../core/v2store/store.js'
 import { makeDurableDirectory } from '../../../member/compose/durable-directory.js'
@@ -168,6 +169,8 @@ async function changesFor(
   ]
   const rows = members.map((member) => textRow(idToHex(member.id), encodeMember(member)))
   return new Map<string, BucketChange>([
+    // The etcd members of the new cluster would not know of a hidden downgrade.
+    ['cluster', { keeps: (key) => !isHiddenDowngrade(key) }],
     ['key', { ...past.key, ...bump.key }],
     ['lease', past.lease ?? {}],
     ['members', { isEmptied: true, puts: rows }],
