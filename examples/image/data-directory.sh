@@ -4,6 +4,9 @@ IMAGE_DATA=/data/etcd
 BITNAMI_DATA=/bitnami/etcd/data
 # The working directory of etcd's image. Its older versions and this image use /.
 ETCD_IMAGE_HOME=/var/lib/etcd
+# Separates the paths of a list.
+NL='
+'
 
 # has_data DIRECTORY. An unreadable directory counts too, because the member then reports its owner.
 has_data() {
@@ -24,12 +27,14 @@ exists_in_root() (
 )
 
 # is_on KIND PATH: tests the mount at or above the path, and sets $mount_point. Every container has an
-# anonymous volume at /data. A tmpfs survives a restart only if it belongs to a pod or to the host.
+# anonymous volume at /data. A tmpfs survives a restart if it belongs to a pod or to the host.
+# Docker mounts its own ones whole, and with noexec.
 is_on() {
   mount=$(awk -v path="$(realpath -ms "$2")/" '
     index(path, $5 "/") == 1 && length($5) >= length(point) {
       point = $5
-      kind = / - tmpfs / && $4 == "/" && !ENVIRON["KUBERNETES_SERVICE_HOST"] ? "tmpfs" : "volume"
+      kind = "volume"
+      if (/ - tmpfs / && $4 == "/" && $6 ~ /noexec/ && !ENVIRON["KUBERNETES_SERVICE_HOST"]) kind = "tmpfs"
       sub(/\/_data$/, "", $4)
       sub(/.*\//, "", $4)
       if ($5 == "/data" && length($4) == 64 && $4 ~ /^[0-9a-f]+$/) kind = "anonymous"
@@ -47,17 +52,17 @@ on_new_volume() {
   [ -s /data/.mounts ] && [ -r /data/.mounts ] && on_volume "$1" && ! grep -qxF "$mount_point" /data/.mounts
 }
 
-# matching LIST TEST...: whether any path of a list such as a|b passes. Sets $found to those, and $first.
-# From then on, unquoted variables are split at | and not expanded as patterns.
+# matching LIST TEST...: whether any path of the list passes. Sets $found to those, and $first.
+# From then on, unquoted variables are split into lines and not expanded as patterns.
 matching() {
-  list=$1 found='' IFS='|'
+  list=$1 found='' IFS=$NL
   set -f
   shift
   for path in $list; do
-    case "|$found|" in *"|$path|"*) continue ;; esac
-    if "$@" "$path"; then found=${found:+$found|}$path; fi
+    case $NL$found$NL in *"$NL$path$NL"*) continue ;; esac
+    if "$@" "$path"; then found=${found:+$found$NL}$path; fi
   done
-  first=${found%%|*}
+  first=${found%%"$NL"*}
   [ -n "$found" ]
 }
 
@@ -70,17 +75,17 @@ choose_directory() {
   case $1 in
     entrypoint) own=$IMAGE_DATA ;;
     launcher) own=$root ;;
-    file | relative) own="$root|$home" ;;
+    file | relative) own=$root$NL$home ;;
   esac
-  preferred=${own%|*}
-  usable="$own|$home|$BITNAMI_DATA|$root"
+  preferred=${own%"$NL"*}
+  usable=$own$NL$home$NL$BITNAMI_DATA$NL$root
   # Members that can use etcd's default in / may share /data with others.
-  is_writable / || usable="$usable|$IMAGE_DATA"
-  known="$usable|/opt$BITNAMI_DATA|/data/$2|$IMAGE_DATA|/etcd-data|$ETCD_IMAGE_HOME"
+  is_writable / || usable=$usable$NL$IMAGE_DATA
+  known=$usable$NL/opt$BITNAMI_DATA$NL/data/$2$NL$IMAGE_DATA$NL/etcd-data$NL$ETCD_IMAGE_HOME
   matching "$known" on_volume || true
   volumes=$found
   case $1 in
-    entrypoint | launcher) usable="$usable|/opt$BITNAMI_DATA" ;;
+    entrypoint | launcher) usable=$usable$NL/opt$BITNAMI_DATA ;;
     relative) usable=$own known=$own ;;
   esac
   matching "$known" has_data || true
@@ -96,6 +101,7 @@ choose_directory() {
     choice=$first
   elif matching "$usable" on_volume; then
     if [ "$found" = "$first" ]; then choice=$first; fi
+    if ! is_writable "$first" && is_on tmpfs "$preferred"; then choice=$preferred; fi
   else
     choice=$preferred
     if [ "$1" != entrypoint ] && ! is_writable "$root"; then

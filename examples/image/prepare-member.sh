@@ -2,6 +2,8 @@
 # Needs settings.sh and data-directory.sh.
 
 BITNAMI_CONFIG=/opt/bitnami/etcd/conf/etcd.yaml
+REMOVE_WAL_SETTING=' remove the WAL directory setting,'
+wal_flag=''
 
 fail() {
   printf 'etcd: %s\n' "$1" >&2
@@ -14,41 +16,68 @@ enter_home() {
     fail "cannot access $ETCD_IMAGE_HOME. Change its owner, or start the container with --user $(stat -c %u $ETCD_IMAGE_HOME)."
 }
 
+quoted() { printf "'%s'" "$(printf %s "$1" | sed "s/'/'\\\\''/g")"; }
+
+# plan_wal DIRECTORY: sets $copied_wal if its WAL must be copied, and the $wal_step that changes the setting.
+plan_wal() {
+  copied_wal='' wal_step=''
+  if [ -z "$wal" ]; then return 0; fi
+  if [ -d "$1/member/wal" ]; then
+    wal_step=$REMOVE_WAL_SETTING
+  elif [ -n "$lost_wal" ]; then
+    copied_wal=$lost_wal wal_step=$REMOVE_WAL_SETTING
+  elif [ "$1" = "$home" ] && is_relative "$given_wal" && { [ -n "$wal_flag" ] || [ -d "$ETCD_IMAGE_HOME/$given_wal" ]; }; then
+    # An absolute data directory ends the move to etcd's working directory.
+    wal_step=" set the WAL directory to $ETCD_IMAGE_HOME/$given_wal,"
+  fi
+}
+
+# print_copy FROM TO: the command that copies a directory out of the container, unless TO has data.
+print_copy() {
+  script='if [ -e "$0/member" ]; then echo "$0 already has data"; exit 1; fi; mkdir -p "$0"; tar -xC "$0"'
+  printf '    docker cp "$CONTAINER":%s - | ' "$(quoted "$1/.")"
+  printf 'docker run --rm -i -u 0 %s --entrypoint sh "$IMAGE" -ec %s %s &&\n' "$mounts" "'$script'" "$(quoted "$2")"
+}
+
 # print_steps DIRECTORY: how to serve its data from a volume, by copying it to $target if necessary.
 print_steps() {
-  if on_volume "$1" && [ -z "$lost_wal" ]; then
-    echo "  To serve the data in $1, set $key to $1."
+  plan_wal "$1"
+  if on_volume "$1" && [ -z "$copied_wal" ]; then
+    echo "  To serve the data in $1,$wal_step set $key to $1."
     return
   fi
   to=$target mounts='--volumes-from "$CONTAINER"' new=''
   if [ -z "$volumes" ]; then mounts='-v "$VOLUME:/data"' new=yes; fi
   if [ -n "${KUBERNETES_SERVICE_HOST:-}" ]; then
+    # The restore creates a new WAL.
+    wal_step=${wal:+$REMOVE_WAL_SETTING}
     script='etcdctl snapshot save "$0"; etcdutl snapshot restore "$0" --data-dir "$1"'
     echo "  In a cluster, replace one member at a time. For a single member, stop its clients, set POD to this pod's name, and run:"
-    echo "    kubectl exec \"\$POD\" -- sh -ec '$script' '$1/copy.db' '$to'"
+    printf '    kubectl exec "$POD" -- sh -ec %s %s %s\n' "'$script'" "$(quoted "$1/copy.db")" "$(quoted "$to")"
   else
-    script='test ! -e "$0/member"; mkdir -p "$0"; tar -xC "$0"'
-    unpack="docker run --rm -i -u 0 $mounts --entrypoint sh \"\$IMAGE\" -ec '$script'"
     echo "  To serve the data in $1, set CONTAINER to this container's name${new:+ and VOLUME to a new volume name}, and run:"
+    echo '    IMAGE=$(docker inspect -f "{{.Image}}" "$CONTAINER")'
     # A running container is paused, because one with --rm would be deleted when it stops.
-    echo '    IMAGE=$(docker inspect -f "{{.Image}}" "$CONTAINER"); docker pause "$CONTAINER" || docker stop "$CONTAINER"'
-    if on_volume "$1"; then to=$1; else echo "    docker cp \"\$CONTAINER:$1/.\" - | $unpack '$to' &&"; fi
-    [ -z "$lost_wal" ] || echo "    docker cp \"\$CONTAINER:$lost_wal/.\" - | $unpack '$to/member/wal' &&"
+    echo '    docker pause "$CONTAINER" || [ "$(docker inspect -f "{{.State.Paused}}" "$CONTAINER")" = true ] || docker stop "$CONTAINER"'
+    if on_volume "$1"; then to=$1; else print_copy "$1" "$to"; fi
+    [ -z "$copied_wal" ] || print_copy "$copied_wal" "$to/member/wal"
     echo '    docker rm -f "$CONTAINER"'
   fi
-  echo "  Then${new:+ mount that volume at /data,}${lost_wal:+ remove the WAL directory setting,} set $key to $to, and recreate the container."
+  echo "  If that succeeds,${new:+ mount that volume at /data,}$wal_step set $key to $to, and recreate the container."
 }
 
 # report_verdict: exits or warns with the steps.
 report_verdict() {
   # The steps lead to a directory that is on a volume, and has no data.
-  target=${volumes%%|*}
+  target=${volumes%%"$NL"*}
   target=${target:-/data/$name.etcd}
+  # Members with different relative directories may share the volume.
+  if [ "$mode:$target" = relative:$IMAGE_DATA ]; then target=/data/$(basename "$root"); fi
   if has_data "$target" || [ "$target:$verdict" = "$choice:serve" ]; then
     if on_volume "$target-new"; then target=$target-new; else target=$target/new; fi
   fi
   lost_wal=''
-  if [ -n "$wal" ] && ! on_volume "$wal" && { [ "$verdict" != stop ] || [ -d "$wal" ]; }; then
+  if [ -n "$wal" ] && ! on_volume "$wal" && ! is_on tmpfs "$wal" && { [ "$verdict" != stop ] || [ -d "$wal" ]; }; then
     lost_wal=$(realpath -ms "$wal")
   fi
 
@@ -109,6 +138,8 @@ prepare_member() {
   esac
   name=${name:-default}
   choose_directory "$mode" "${directory:-$name.etcd}"
+  # A proxy has no data to lose, so it keeps etcd's default.
+  case $mode:$verdict:$(unquoted_setting ETCD_PROXY) in launcher:stop:on | launcher:stop:readonly) [ ! -w / ] || return 0 ;; esac
 
   if [ "$mode" = file ] || [ "$mode" = relative ]; then
     if [ "$choice" = "$home" ]; then enter_home; fi
@@ -118,6 +149,7 @@ prepare_member() {
   elif [ "$mode:$choice" != "launcher:$root" ]; then
     export ETCD_DATA_DIR="$choice"
   fi
+  given_wal=$wal
   # A relative WAL directory follows the data to etcd's working directory, unless it already has a place.
   if [ "$PWD:$choice" = "/:$home" ] && is_relative "$wal" && [ ! -d "$wal" ] && ! on_volume "$wal"; then
     wal=$ETCD_IMAGE_HOME/$wal
@@ -126,5 +158,6 @@ prepare_member() {
   fi
   report_verdict
   if [ "$mode:$choice" = launcher:$IMAGE_DATA ]; then warn_if_shared; fi
-  if is_on anonymous "$choice"; then record_mounts; fi
+  # In the data directory itself, the record would keep a restore from using it.
+  if is_on anonymous "$choice" && [ "$(realpath -ms "$choice")" != /data ]; then record_mounts; fi
 }

@@ -7,8 +7,11 @@ is_file_in_home() { [ -f "$ETCD_IMAGE_HOME/$1" ]; }
 needs_root() {
   exists_in_root "$2" || return 1
   if has_data "/$2" || on_volume "/$2"; then return 0; fi
-  case $1 in *-dir | --to) return 1 ;; esac
-  [ -e "/$2" ] || [ ! -d "$ETCD_IMAGE_HOME/${2%/*}" ]
+  case $1 in
+    --wal-dir) [ -d "/$2" ] ;;
+    *-dir | --to) false ;;
+    *) [ -e "/$2" ] || [ ! -d "$ETCD_IMAGE_HOME/${2%/*}" ] ;;
+  esac
 }
 
 # read_word WORD: sets its $value, and its $role: the flag that the value belongs to, "argument" or "flag".
@@ -16,7 +19,7 @@ read_word() {
   case $flag:$1 in
     :--*=*) role=${1%%=*} value=${1#*=} ;;
     # The next word does not belong to these flags.
-    :--debug | :--hex | :--insecure-* | :--skip-* | :--mark-* | :--accept-* | :--with-v3 | :--force | :--no-sync | :-[!-]?*)
+    :-- | :--debug | :--hex | :--insecure-* | :--skip-* | :--mark-* | :--accept-* | :--with-v3 | :--force | :--no-sync | :-[!-]?*)
       role=flag value=$1
       ;;
     :-*) role=flag value=$1 flag=$1 ;;
@@ -33,10 +36,12 @@ run_tool() {
     *) caller=other ;;
   esac
   # NAME.etcd is the default target of a restore.
-  paths="$(printf '%s|' *.etcd)${ETCDCTL_CACERT:-}|${ETCDCTL_CERT:-}|${ETCDCTL_KEY:-}"
-  matching "$ETCD_IMAGE_HOME|/data|/bitnami/etcd" on_volume || true
+  paths=$(printf '%s\n' *.etcd "${ETCDCTL_CACERT:-}" "${ETCDCTL_CERT:-}" "${ETCDCTL_KEY:-}")
+  matching "$ETCD_IMAGE_HOME$NL/data$NL/bitnami/etcd" on_volume || true
   volume=$first moves=false
   if [ "$caller:$volume" = container:$ETCD_IMAGE_HOME ] && [ -x $ETCD_IMAGE_HOME ]; then moves=true; fi
+  # A relative socket path would not follow.
+  case "$* ${ETCDCTL_ENDPOINTS:-}" in *unix://[!/]* | *unixs://[!/]*) moves=false ;; esac
 
   words='' flag='' command='' output='' name=default
   for word; do
@@ -49,14 +54,14 @@ run_tool() {
       snapshot:argument) command=snapshot-$word ;;
       *:--name) name=$value ;;
       *:argument | *-dir | *-file | *:--to | *cert | *:--key | *:--against | *:--html)
-        paths="$paths|$value"
+        paths=$paths$NL$value
         if $moves && needs_root "$role" "$value"; then word=${word%"$value"}/$value; fi
         case $command:$role in
           snapshot-save:argument | *restore:--data-dir | rescue:--data-dir | *:--backup-dir | *:--to) output=$value ;;
         esac
         ;;
     esac
-    words="$words|$value"
+    words=$words$NL$value
     shift
     set -- "$@" "$word"
   done
@@ -72,9 +77,11 @@ run_tool() {
     cd $ETCD_IMAGE_HOME
   elif [ ! -w / ]; then
     matching "$paths" exists_in_root || cd $ETCD_IMAGE_HOME 2>/dev/null || true
-  # A backup job from etcd's image, under `docker exec`, must not leave its previous snapshot stale.
-  elif [ "$caller:$volume" = other:$ETCD_IMAGE_HOME ] && matching "$words" is_file_in_home; then
-    matching "$paths|$words" exists_in_root || cd $ETCD_IMAGE_HOME
+  elif [ "$volume" = $ETCD_IMAGE_HOME ] && [ "$caller" != script ]; then
+    # Here any word may be a path. A job under `docker exec` must not leave its previous snapshot stale.
+    if [ "$caller" = container ] || matching "$words" is_file_in_home; then
+      matching "$paths$NL$words" exists_in_root || cd $ETCD_IMAGE_HOME 2>/dev/null || true
+    fi
   fi
   if [ -n "$volume" ] && is_relative "$output" && ! on_volume "$output"; then
     problem="$(realpath -ms "$output") is not on your volume, and is lost with the container."

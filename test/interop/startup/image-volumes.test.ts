@@ -15,7 +15,7 @@ const SCRIPT = `
     if [ -d /$path ]; then mkdir $path; mount --rbind /$path $path; fi
   done
   volume() { mkdir -p ".$1" "../volumes$1"; mount --bind -o "\${2:-rw}" "../volumes$1" ".$1"; }
-  tmpfs() { mkdir -p ".$1"; mount -t tmpfs none ".$1"; }
+  tmpfs() { mkdir -p ".$1"; mount -t tmpfs -o "\${2:-noexec}" none ".$1"; }
   data() { volume "$1"; mkdir -p ".$1/$2/member"; }
   config() { printf -- "$1\\n" >a.yml; }
   anonymous=../${'a'.repeat(64)}/_data
@@ -101,6 +101,34 @@ describeWith(['unshare'], "the image's data directory", () => {
     [ROOT_WITH_HOME, 'SHOW=yes ETCD_WAL_DIR=a etcd', /\n--wal-dir=\/var\/lib\/etcd\/a$/],
     [`${ROOT_WITH_HOME}; volume /a`, 'SHOW=yes etcd --wal-dir a', /^[^\n]*\n--wal-dir a$/],
     ['root=rw; volume /data', 'entrypoint --wal-dir a', /warning: \/a is not on your volume/],
+    ['tmpfs /var/lib/etcd exec', 'entrypoint', '/ /var/lib/etcd/default.etcd'],
+    ['data /var/lib/etcd "a|b.etcd"', 'entrypoint --name "a|b"', '/ /var/lib/etcd/a|b.etcd'],
+    ['', 'entrypoint --data-dir data; ls -A /data', '/'],
+    ['root=rw; data /data etcd', 'etcd --proxy on', '/'],
+    ['volume /data', 'entrypoint --data-dir one', /set --data-dir to \/data\/one,/],
+    ['volume /data', `entrypoint --data-dir "it's"`, /'\/data\/it'\\''s' &&/],
+    ['volume /data; tmpfs /wal', 'entrypoint --wal-dir /wal', '/ /data/etcd'],
+    [
+      'mkdir -p data/etcd/member data/wal; data /bitnami etcd/data; mkdir bitnami/etcd/data/member/wal',
+      'entrypoint --wal-dir /data/wal',
+      /in \/bitnami\/etcd\/data, remove the WAL directory setting, set ETCD_DATA_DIR to/,
+    ],
+    [
+      'mkdir -p data/etcd/member; data /var/lib/etcd default.etcd; mkdir var/lib/etcd/wal',
+      'entrypoint --wal-dir wal',
+      /default.etcd, set the WAL directory to \/var\/lib\/etcd\/wal, set ETCD_DATA_DIR to/,
+    ],
+    [
+      'root=rw; volume /data',
+      'KUBERNETES_SERVICE_HOST=a etcd --wal-dir /data/wal',
+      /kubectl .*\n.* remove the WAL directory setting,/,
+    ],
+    [ROOT_WITH_HOME, 'unshare -pf etcdctl lock a etcdctl snapshot save a.db', HOME],
+    [
+      `${ROOT_WITH_HOME}; volume /mnt`,
+      'unshare -pf etcdctl --endpoints unix://mnt/a.sock snapshot save mnt/a.db',
+      '/',
+    ],
     ['volume /data', 'etcd --name a; etcd --name a', '/ /data/etcd\n/ /data/etcd'],
     [
       'volume /data',
@@ -146,6 +174,8 @@ describeWith(['unshare'], "the image's data directory", () => {
       ['etcdctl', 'snapshot save mnt/a.db', 'snapshot save /mnt/a.db'],
       ['etcdctl', 'backup --data-dir /a --backup-dir data'],
       ['etcdutl', 'snapshot restore a.db --name mnt --data-dir data'],
+      ['etcdutl', 'snapshot status -- mnt/a.db', 'snapshot status -- /mnt/a.db'],
+      ['etcdutl', 'verify --wal-dir root', 'verify --wal-dir /root'],
       ['etcdutl', 'snapshot restore mnt/a.db', 'snapshot restore /mnt/a.db'],
       [
         'etcdutl',

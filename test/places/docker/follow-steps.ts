@@ -26,7 +26,9 @@ function stepsFor(directory: string, log: string): RegExpExecArray {
 export async function followSteps(directory: string, line: string): Promise<string> {
   const [steps, key, path] = stepsFor(directory, await logs())
   const commands = steps.split('\n').filter((one) => one.startsWith('    '))
-  await sh([VARIABLES, ...commands].join('\n'))
+  // The first attempt is abandoned before it copies anything.
+  const abandoned = commands.filter((one) => one.includes('docker pause'))
+  await sh([VARIABLES, ...abandoned, ...commands].join('\n'))
   // A failure in a list of commands does not end the script, but leaves the container.
   if (steps.includes('docker rm')) expect(await sh('docker ps -aqf name=member')).toBe('')
   else await sh('docker rm -fv member')
