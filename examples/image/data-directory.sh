@@ -28,13 +28,13 @@ exists_in_root() (
 
 # is_on KIND PATH: tests the mount at or above the path, and sets $mount_point. Every container has an
 # anonymous volume at /data. A tmpfs survives a restart if it belongs to a pod or to the host.
-# Docker mounts its own ones whole, and with noexec.
+# Docker mounts its own ones whole, and by default with noexec. Without that option, the owner is unknown.
 is_on() {
   mount=$(awk -v path="$(realpath -ms "$2")/" '
     index(path, $5 "/") == 1 && length($5) >= length(point) {
       point = $5
       kind = "volume"
-      if (/ - tmpfs / && $4 == "/" && $6 ~ /noexec/ && !ENVIRON["KUBERNETES_SERVICE_HOST"]) kind = "tmpfs"
+      if (/ - tmpfs / && $4 == "/" && !ENVIRON["KUBERNETES_SERVICE_HOST"]) kind = $6 ~ /noexec/ ? "tmpfs" : "ram-disk"
       sub(/\/_data$/, "", $4)
       sub(/.*\//, "", $4)
       if ($5 == "/data" && length($4) == 64 && $4 ~ /^[0-9a-f]+$/) kind = "anonymous"
@@ -44,7 +44,8 @@ is_on() {
   mount_point=${mount#* }
   [ "${mount%% *}" = "$1" ]
 }
-on_volume() { is_on volume "$1"; }
+# A member may choose a RAM disk, but no step copies data to one.
+on_volume() { is_on volume "$1" || [ "${mount%% *}" = ram-disk ]; }
 
 # The anonymous volume records the mounts, to tell a new volume from one that was always unused.
 record_mounts() { cut -d ' ' -f 5 /proc/self/mountinfo 2>/dev/null >/data/.mounts || true; }
@@ -82,7 +83,7 @@ choose_directory() {
   # Members that can use etcd's default in / may share /data with others.
   is_writable / || usable=$usable$NL$IMAGE_DATA
   known=$usable$NL/opt$BITNAMI_DATA$NL/data/$2$NL$IMAGE_DATA$NL/etcd-data$NL$ETCD_IMAGE_HOME
-  matching "$known" on_volume || true
+  matching "$known" is_on volume || true
   volumes=$found
   case $1 in
     entrypoint | launcher) usable=$usable$NL/opt$BITNAMI_DATA ;;

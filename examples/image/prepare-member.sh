@@ -22,10 +22,12 @@ quoted() { printf "'%s'" "$(printf %s "$1" | sed "s/'/'\\\\''/g")"; }
 plan_wal() {
   copied_wal='' wal_step=''
   if [ -z "$wal" ]; then return 0; fi
-  if [ -d "$1/member/wal" ]; then
+  # The chosen directory uses the configured WAL, even if it still has an older one.
+  if [ "$1" != "$choice" ] && [ -d "$1/member/wal" ]; then
     wal_step=$REMOVE_WAL_SETTING
+    on_volume "$1" || copied_wal=$lost_wal
   elif [ -n "$lost_wal" ]; then
-    copied_wal=$lost_wal wal_step=$REMOVE_WAL_SETTING
+    copied_wal=$lost_wal
   elif [ "$1" = "$home" ] && is_relative "$given_wal" && { [ -n "$wal_flag" ] || [ -d "$ETCD_IMAGE_HOME/$given_wal" ]; }; then
     # An absolute data directory ends the move to etcd's working directory.
     wal_step=" set the WAL directory to $ETCD_IMAGE_HOME/$given_wal,"
@@ -34,7 +36,7 @@ plan_wal() {
 
 # print_copy FROM TO: the command that copies a directory out of the container, unless TO has data.
 print_copy() {
-  script='if [ -e "$0/member" ]; then echo "$0 already has data"; exit 1; fi; mkdir -p "$0"; tar -xC "$0"'
+  script='mkdir -p "$0"; if ls "$0" | grep -qE "^member$|[.]wal$"; then echo "$0 already has data"; exit 1; fi; tar -xC "$0"'
   printf '    docker cp "$CONTAINER":%s - | ' "$(quoted "$1/.")"
   printf 'docker run --rm -i -u 0 %s --entrypoint sh "$IMAGE" -ec %s %s &&\n' "$mounts" "'$script'" "$(quoted "$2")"
 }
@@ -59,8 +61,11 @@ print_steps() {
     echo '    IMAGE=$(docker inspect -f "{{.Image}}" "$CONTAINER")'
     # A running container is paused, because one with --rm would be deleted when it stops.
     echo '    docker pause "$CONTAINER" || [ "$(docker inspect -f "{{.State.Paused}}" "$CONTAINER")" = true ] || docker stop "$CONTAINER"'
-    if on_volume "$1"; then to=$1; else print_copy "$1" "$to"; fi
-    [ -z "$copied_wal" ] || print_copy "$copied_wal" "$to/member/wal"
+    if is_on volume "$1"; then to=$1; else print_copy "$1" "$to"; fi
+    if [ -n "$copied_wal" ]; then
+      print_copy "$copied_wal" "$to/wal"
+      wal_step=${wal_step:- set the WAL directory to $to/wal,}
+    fi
     echo '    docker rm -f "$CONTAINER"'
   fi
   echo "  If that succeeds,${new:+ mount that volume at /data,}$wal_step set $key to $to, and recreate the container."
@@ -74,7 +79,7 @@ report_verdict() {
   # Members with different relative directories may share the volume.
   if [ "$mode:$target" = relative:$IMAGE_DATA ]; then target=/data/$(basename "$root"); fi
   if has_data "$target" || [ "$target:$verdict" = "$choice:serve" ]; then
-    if on_volume "$target-new"; then target=$target-new; else target=$target/new; fi
+    if is_on volume "$target-new"; then target=$target-new; else target=$target/new; fi
   fi
   lost_wal=''
   if [ -n "$wal" ] && ! on_volume "$wal" && ! is_on tmpfs "$wal" && { [ "$verdict" != stop ] || [ -d "$wal" ]; }; then
@@ -89,7 +94,7 @@ report_verdict() {
     )"
   fi
   lost=''
-  if [ "$verdict" = warn ]; then lost=$choice; elif on_volume "$choice"; then lost=$lost_wal; fi
+  if [ "$verdict" = warn ]; then lost=$choice; elif is_on volume "$choice"; then lost=$lost_wal; fi
   if [ -n "$lost" ]; then
     warn "$lost is not on your volume. Copy the data before you set $key or recreate the container."
     print_steps "$choice" >&2

@@ -41,7 +41,7 @@ run_tool() {
   volume=$first moves=false
   if [ "$caller:$volume" = container:$ETCD_IMAGE_HOME ] && [ -x $ETCD_IMAGE_HOME ]; then moves=true; fi
   # A relative socket path would not follow.
-  case "$* ${ETCDCTL_ENDPOINTS:-}" in *unix://[!/]* | *unixs://[!/]*) moves=false ;; esac
+  case "$* ${ETCDCTL_ENDPOINTS:-}" in *unix://[!/]* | *unixs://[!/]* | *unix:[!/]* | *unixs:[!/]*) moves=false ;; esac
 
   words='' flag='' command='' output='' name=default
   for word; do

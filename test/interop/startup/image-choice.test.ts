@@ -21,7 +21,7 @@ const FACTS = `
   lists() { case $1 in *" $2 "*) ;; *) false ;; esac; }
   has_data() { lists "$DATA" "$1"; }
   on_volume() { lists "$VOLUMES" "$1"; }
-  is_on() { [ "$1" = tmpfs ] && lists "$TMPFS" "$2"; }
+  is_on() { if [ "$1" = tmpfs ]; then lists "$TMPFS" "$2"; else on_volume "$2"; fi; }
   on_new_volume() { lists "$NEW" "$1"; }
   is_writable() { lists "$WRITABLE" "$1"; }
   exists_in_root() { lists "$EXISTING" "/$1"; }

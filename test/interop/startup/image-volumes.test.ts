@@ -102,6 +102,17 @@ describeWith(['unshare'], "the image's data directory", () => {
     [`${ROOT_WITH_HOME}; volume /a`, 'SHOW=yes etcd --wal-dir a', /^[^\n]*\n--wal-dir a$/],
     ['root=rw; volume /data', 'entrypoint --wal-dir a', /warning: \/a is not on your volume/],
     ['tmpfs /var/lib/etcd exec', 'entrypoint', '/ /var/lib/etcd/default.etcd'],
+    ['tmpfs /var/lib/etcd exec; mkdir -p data/etcd/member', 'entrypoint', '/ /data/etcd'],
+    [
+      'root=rw; volume /data; mkdir -p default.etcd/member/wal wal',
+      'etcd --wal-dir /wal',
+      /:'\/wal\/\.' .*'\/data\/default.etcd\/wal' &&.* set the WAL directory to \/data\/default.etcd\/wal,/s,
+    ],
+    [
+      `${ROOT_WITH_HOME}; volume /mnt`,
+      'unshare -pf etcdctl --endpoints unix:mnt/a.sock snapshot save mnt/a.db',
+      '/',
+    ],
     ['data /var/lib/etcd "a|b.etcd"', 'entrypoint --name "a|b"', '/ /var/lib/etcd/a|b.etcd'],
     ['', 'entrypoint --data-dir data; ls -A /data', '/'],
     ['root=rw; data /data etcd', 'etcd --proxy on', '/'],

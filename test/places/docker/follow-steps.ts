@@ -36,6 +36,8 @@ export async function followSteps(directory: string, line: string): Promise<stri
   let changed = line
   if (steps.includes('mount that volume at /data')) changed = `-v fresh:/data ${changed}`
   if (steps.includes('remove the WAL directory')) changed = changed.replace(/--wal-dir \S+/, '')
+  const walDir = /set the WAL directory to (\S+),/.exec(steps)?.[1]
+  if (walDir !== undefined) changed = changed.replace(/--wal-dir \S+/, `--wal-dir ${walDir}`)
   if (key === 'ETCD_DATA_DIR') return `-e ETCD_DATA_DIR=${path} ${changed}`
   if (key === '--data-dir') return changed.replace(/--data-dir \S+/, `--data-dir ${path}`)
   await sh(`echo 'data-dir: ${path}' >>named.yml`)
