@@ -105,7 +105,7 @@ const SHARED = [
   },
   {
     name: 'docker',
-    minutes: 15,
+    minutes: 10,
     needs: [
       'root',
       'dockerd',
