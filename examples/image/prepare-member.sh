@@ -19,6 +19,7 @@ enter_home() {
 quoted() { printf "'%s'" "$(printf %s "$1" | sed "s/'/'\\\\''/g")"; }
 
 # plan_wal DIRECTORY: sets $copied_wal if its WAL must be copied, and the $wal_step that changes the setting.
+# Prints a caution if the directory may have used another WAL than its own.
 plan_wal() {
   copied_wal='' wal_step=''
   if [ -z "$wal" ]; then return 0; fi
@@ -26,6 +27,10 @@ plan_wal() {
   if [ "$1" != "$choice" ] && [ -d "$1/member/wal" ]; then
     wal_step=$REMOVE_WAL_SETTING
     on_volume "$1" || copied_wal=$lost_wal
+    # Nothing shows which of two WALs is the current one.
+    if [ "$(realpath -ms "$wal")" != "$1/member/wal" ] && [ -n "$(find "$wal/" -maxdepth 1 -type f -name '*.wal' 2>/dev/null)" ]; then
+      echo "  If $1 last ran with the WAL in $wal, keep using that WAL or its copy. Its own WAL then lacks the latest writes."
+    fi
   elif [ -n "$lost_wal" ]; then
     copied_wal=$lost_wal
   elif [ "$1" = "$home" ] && is_relative "$given_wal" && { [ -n "$wal_flag" ] || [ -d "$ETCD_IMAGE_HOME/$given_wal" ]; }; then
@@ -36,7 +41,7 @@ plan_wal() {
 
 # print_copy FROM TO: the command that copies a directory out of the container, unless TO has data.
 print_copy() {
-  script='mkdir -p "$0"; if ls "$0" | grep -qE "^member$|[.]wal$"; then echo "$0 already has data"; exit 1; fi; tar -xC "$0"'
+  script='mkdir -p "$0"; if ls "$0" | grep -qE "^member$|^[0-9a-f-]{33}[.]wal$"; then echo "$0 already has data"; exit 1; fi; tar -xC "$0"'
   printf '    docker cp "$CONTAINER":%s - | ' "$(quoted "$1/.")"
   printf 'docker run --rm -i -u 0 %s --entrypoint sh "$IMAGE" -ec %s %s &&\n' "$mounts" "'$script'" "$(quoted "$2")"
 }
@@ -63,7 +68,7 @@ print_steps() {
     echo '    docker pause "$CONTAINER" || [ "$(docker inspect -f "{{.State.Paused}}" "$CONTAINER")" = true ] || docker stop "$CONTAINER"'
     if is_on volume "$1"; then to=$1; else print_copy "$1" "$to"; fi
     if [ -n "$copied_wal" ]; then
-      print_copy "$copied_wal" "$to/wal"
+      [ "$copied_wal" = "$1/wal" ] || print_copy "$copied_wal" "$to/wal"
       wal_step=${wal_step:- set the WAL directory to $to/wal,}
     fi
     echo '    docker rm -f "$CONTAINER"'

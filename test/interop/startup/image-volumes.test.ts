@@ -31,6 +31,7 @@ const HOME = '/var/lib/etcd'
 const ROOT_WITH_HOME = 'root=rw; volume /var/lib/etcd'
 /** Runs a tool as process 1, and shows the arguments that it gets. */
 const AS_COMMAND = 'SHOW=yes unshare -pf'
+const WAL_FILE = '0000000000000000-0000000000000000.wal'
 const MISSES = /^etcd: warning: \/a.db is not on your volume.* -w \/var\/lib\/etcd .*\n\/$/
 
 describeWith(['unshare'], "the image's data directory", () => {
@@ -107,6 +108,16 @@ describeWith(['unshare'], "the image's data directory", () => {
       'root=rw; volume /data; mkdir -p default.etcd/member/wal wal',
       'etcd --wal-dir /wal',
       /:'\/wal\/\.' .*'\/data\/default.etcd\/wal' &&.* set the WAL directory to \/data\/default.etcd\/wal,/s,
+    ],
+    [
+      'root=rw; volume /data; mkdir -p default.etcd/member default.etcd/wal',
+      'etcd --wal-dir /default.etcd/wal',
+      /\n.*docker pause.*\n.*docker cp.*\n.*docker rm.*\n.* WAL directory to \/data\/default.etcd\/wal,/,
+    ],
+    [
+      `root=rw; volume /bitnami; mkdir -p data/etcd/member/wal data/wal; touch data/wal/${WAL_FILE}`,
+      'etcd --wal-dir /data/wal',
+      /If \/data\/etcd last ran with the WAL in \/data\/wal, keep using that WAL/,
     ],
     [
       `${ROOT_WITH_HOME}; volume /mnt`,

@@ -158,6 +158,10 @@ describe.skipIf(!canRun)('the image under Docker', () => {
       ],
       ['/data/etcd', '-v store:/data --user 0 $IMAGE --wal-dir wal'],
       ['/data/etcd', '-v store:/etcd-data --read-only $IMAGE'],
+      [
+        '/default.etcd',
+        '-v store:/data --user 0 --entrypoint etcd $IMAGE --wal-dir /default.etcd/wal',
+      ],
     ])('in %s: %s', async (directory, line) => {
       await start(line)
       await write()
