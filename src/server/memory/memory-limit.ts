@@ -63,6 +63,8 @@ const SAMPLE_TRAFFIC_SHARE = 1 / 128
 const REQUEST_MEMORY_FACTOR = 24
 /** Minimum number of samples between two major collections, which pause the member. */
 const SAMPLES_BETWEEN_MAJOR = 40
+/** In the upper half of the headroom, growth by this fraction of the limit forces a collection. */
+const COLLECTED_GROWTH_SHARE = 1 / 64
 const HEAP_HINT = 'delete and compact keys, or raise --max-old-space-size in NODE_OPTIONS'
 
 /** The sizes of caches and buffers, bytes. */
@@ -139,6 +141,8 @@ export class MemoryGuard {
   #anonymousV2Bytes = 0
   #lastBytes = 0
   #samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
+  /** The lowest memory use since `protectHeadroom` last collected all garbage. */
+  #lowestBytes = 0
 
   constructor(limitBytes: number | undefined, log: Log) {
     this.#limitBytes = limitBytes ?? Number.POSITIVE_INFINITY
@@ -215,6 +219,29 @@ export class MemoryGuard {
     collectGarbage('major')
     // Background threads free the buffers, and the next collection waits for them.
     collectGarbage('minor')
+  }
+
+  /**
+   * Collects garbage before it takes the rest of the headroom. Call it often while `isNearLimit`:
+   * deletions and compactions create garbage without traffic, and faster than samples are taken.
+   */
+  protectHeadroom(): void {
+    if (!this.#isHeadroomShrinking()) return
+    collectGarbage('minor')
+    if (!this.#isHeadroomShrinking() || !canCollectHeap()) return
+    collectGarbage('major')
+    // Background threads free the buffers, and the next collection waits for them.
+    collectGarbage('minor')
+    this.#lowestBytes = anonymousBytes()
+  }
+
+  #isHeadroomShrinking(): boolean {
+    const bytes = anonymousBytes()
+    const limitBytes = this.#limitBytes
+    this.#lowestBytes = Math.min(this.#lowestBytes, bytes)
+    // A process that is above its limit is evidently not killed for that.
+    if (bytes < (this.#pressureBytes + limitBytes) / 2 || bytes > limitBytes) return false
+    return bytes > this.#lowestBytes + limitBytes * COLLECTED_GROWTH_SHARE
   }
 
   sample(): void {

@@ -5,6 +5,8 @@ import type { ServerParts } from './server-parts.js'
 
 /** Interval at which memory use is sampled, ms. */
 const MEMORY_SAMPLE_MS = 250
+/** Interval at which the headroom is checked near the limit, ms. */
+const HEADROOM_CHECK_MS = 25
 
 /** Starts to sample memory use, and returns the member's settings for the memory limit. */
 export function watchMemory(
@@ -21,9 +23,17 @@ export function watchMemory(
     guard.recordTraffic(bytes)
     budget.setPressure(guard.isUnderPressure)
   }
+  let isChecking = false
+  const checkHeadroom = (): void => {
+    isChecking = limitBytes !== undefined && guard.isNearLimit
+    if (!isChecking) return
+    guard.protectHeadroom()
+    server.timers.later(HEADROOM_CHECK_MS, checkHeadroom)
+  }
   server.timers.every(MEMORY_SAMPLE_MS, () => {
     guard.sample()
     budget.setPressure(guard.isUnderPressure)
+    if (!isChecking) checkHeadroom()
   })
   return {
     memory: cacheSizes(limitBytes),
