@@ -84,7 +84,7 @@ describeWith(
       const of = await Cluster.start({
         name: 'downgrade',
         kinds: [kind, kind, kind],
-        flags: ['--snapshot-count', '20'],
+        flags: ['--snapshot-count', '20', '--strict-reconfig-check=false'],
       })
       cluster = of
       const [first] = of.members

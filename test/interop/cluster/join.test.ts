@@ -166,8 +166,9 @@ describeWith(['daemon', 'etcdctl'], 'initial members and members that join later
     const founders = cluster.members.slice(0, 3)
     const initial = founders.map(({ name, options }) => `${name}=${options.peerUrl}`).join()
     const urls = founders.map(({ clientUrl }) => clientUrl).join()
+    // The tests above cover the wait for voters to be connected for 5 s.
     for (const member of cluster.members)
-      member.start(['--join', urls, '--initial-cluster', initial])
+      member.start(['--join', urls, '--initial-cluster', initial, '--strict-reconfig-check=false'])
     const endpoints = rest.slice(0, 2).map(({ clientUrl }) => clientUrl)
     const before = await vote({ endpoints }, all)
     await founder.kill()

@@ -32,13 +32,18 @@ async function checkLeases(cluster: Cluster): Promise<void> {
     await cluster.ctl(['lease', 'revoke', id], { at })
     expect(await cluster.ctl(['get', `leased/${at.name}`], { at })).toBe('')
   }
+}
+
+/** Puts a key with a short lease. Returns a function that waits for the key to expire. */
+async function putExpiring(cluster: Cluster): Promise<() => Promise<unknown>> {
   const [at] = cluster.members
   if (at === undefined) throw new Error('no member')
   // Long enough to last until its key is put, even on a machine that stalls.
   const granted = await cluster.ctl(['lease', 'grant', '5'], { at })
   const id = /lease ([0-9a-f]+) granted/.exec(granted)?.[1] ?? 'none'
   await cluster.ctl(['put', 'expires', 'x', '--lease', id], { at })
-  await until('the lease expires', async () => (await cluster.ctl(['get', 'expires'])) === '')
+  return () =>
+    until('the lease expires', async () => (await cluster.ctl(['get', 'expires'])) === '')
 }
 
 async function checkWatches(cluster: Cluster): Promise<void> {
@@ -120,8 +125,10 @@ for (const [title, kinds, added, version] of mixes) {
         if (leader === undefined) throw new Error(`no member of ${side}`)
         await cluster.moveLeader(leader)
         await writeAllKinds(cluster, `led-by-${side}`)
+        const expiry = await putExpiring(cluster)
         await checkLeases(cluster)
         await checkWatches(cluster)
+        await expiry()
         expect(await cluster.leader()).toBe(leader)
         expect((await cluster.hashes()).size).toBe(1)
       })
