@@ -29,7 +29,7 @@ plan_wal() {
     on_volume "$1" || copied_wal=$lost_wal
     # Nothing shows which of two WALs is the current one.
     if [ "$(realpath -ms "$wal")" != "$1/member/wal" ] && [ -n "$(find "$wal/" -maxdepth 1 -type f -name '*.wal' 2>/dev/null)" ]; then
-      echo "  If $1 last ran with the WAL in $wal, keep using that WAL or its copy. Its own WAL then lacks the latest writes."
+      echo "  If $1 last ran with the WAL in $wal, its own WAL lacks the latest writes. In that case, put the WAL from $wal on a volume, and keep using it."
     fi
   elif [ -n "$lost_wal" ]; then
     copied_wal=$lost_wal
@@ -68,7 +68,8 @@ print_steps() {
     echo '    docker pause "$CONTAINER" || [ "$(docker inspect -f "{{.State.Paused}}" "$CONTAINER")" = true ] || docker stop "$CONTAINER"'
     if is_on volume "$1"; then to=$1; else print_copy "$1" "$to"; fi
     if [ -n "$copied_wal" ]; then
-      [ "$copied_wal" = "$1/wal" ] || print_copy "$copied_wal" "$to/wal"
+      # The copy of the data includes a WAL in its subdirectory, but not the target of a link.
+      [ "$(realpath -m "$copied_wal")" = "$(realpath -m "$1")/wal" ] || print_copy "$copied_wal" "$to/wal"
       wal_step=${wal_step:- set the WAL directory to $to/wal,}
     fi
     echo '    docker rm -f "$CONTAINER"'

@@ -117,7 +117,17 @@ describeWith(['unshare'], "the image's data directory", () => {
     [
       `root=rw; volume /bitnami; mkdir -p data/etcd/member/wal data/wal; touch data/wal/${WAL_FILE}`,
       'etcd --wal-dir /data/wal',
-      /If \/data\/etcd last ran with the WAL in \/data\/wal, keep using that WAL/,
+      /If \/data\/etcd last ran with the WAL in \/data\/wal, its own WAL lacks/,
+    ],
+    [
+      'root=rw; volume /data; mkdir -p default.etcd/member wal; ln -s /wal default.etcd/wal',
+      'etcd --wal-dir /default.etcd/wal',
+      /docker cp.*\n.*docker cp/,
+    ],
+    [
+      'root=rw; volume /data; mkdir -p a/member a/wal',
+      'etcd --data-dir ./a --wal-dir a/wal',
+      /docker pause.*\n.*docker cp.*\n.*docker rm/,
     ],
     [
       `${ROOT_WITH_HOME}; volume /mnt`,
