@@ -1,5 +1,6 @@
 // Goal: one large change reaches all watchers of a leader in a small container, which keeps serving
 // and leading. Method: generated combinations of watchers. The leader and the proxy have 512 MiB each.
+import { join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
 import { revision } from '../../src/base/ids.js'
 import { METHODS } from '../../src/client/methods.js'
@@ -7,8 +8,9 @@ import { connect, type SimpleClient } from '../../src/client/simple-client.js'
 import { Event, KeyValue } from '../../src/wire/mvccpb.js'
 import * as rpc from '../../src/wire/rpc.js'
 import { Cluster } from '../interop/support/cluster.js'
+import { etcdctl } from '../interop/support/etcdctl.js'
 import { logsOnFailure } from '../interop/support/logs-on-failure.js'
-import type { MemberOptions } from '../interop/support/member-process.js'
+import { type MemberOptions, ROOT } from '../interop/support/member-process.js'
 import { freePort } from '../interop/support/ports.js'
 import { ProxyProcess } from '../interop/support/proxy-process.js'
 import { describeWith } from '../interop/support/requirements.js'
@@ -226,7 +228,7 @@ describeWith(['daemon'], why === undefined ? 'watches' : `watches (${why})`, () 
 
   for (const valueBytes of sampled([8000], 0))
     test.skipIf(why !== undefined)('previous values that do not fit cancel a watch', async () => {
-      const { client } = await start('gRPC')
+      const { client, url } = await start('gRPC')
       await fill(client, { value: Buffer.alloc(valueBytes) })
       const watches = [true, false].map((prevKv) => client.rpc.watch({ ...ALL, prevKv }))
       await Promise.all(watches.map((watch) => watch.created()))
@@ -237,5 +239,17 @@ describeWith(['daemon'], why === undefined ? 'watches' : `watches (${why})`, () 
       expect(large?.value?.cancelReason).toContain('do not fit into the memory budget')
       expect(large?.value?.compactRevision).toBe((header?.revision ?? 0) + 1)
       expect(small?.value?.events.length).toBe(KEYS)
+
+      // Both name the reason, although the response also reports a compaction.
+      const fromRevision = header?.revision ?? 0
+      const changes = client.watch({ prefix: 'm/' }, { fromRevision, previous: true })
+      await expect(changes[Symbol.asyncIterator]().next()).rejects.toMatchObject({
+        code: 'COMPACTED',
+        cause: { message: large?.value?.cancelReason },
+      })
+      const args = ['watch', 'm/', '--prefix', '--prev-kv', `--rev=${fromRevision}`]
+      const program = join(ROOT, 'bin/etcdctl')
+      const { stderr } = await etcdctl({ program, endpoints: [url], args })
+      expect(stderr).toContain('do not fit into the memory budget')
     })
 })
