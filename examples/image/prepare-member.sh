@@ -68,9 +68,9 @@ print_steps() {
     echo '    docker pause "$CONTAINER" || [ "$(docker inspect -f "{{.State.Paused}}" "$CONTAINER")" = true ] || docker stop "$CONTAINER"'
     if is_on volume "$1"; then to=$1; else print_copy "$1" "$to"; fi
     if [ -n "$copied_wal" ]; then
-      # The copy of the data includes a WAL in its subdirectory, but not the target of a link.
-      [ "$(realpath -m "$copied_wal")" = "$(realpath -m "$1")/wal" ] || print_copy "$copied_wal" "$to/wal"
-      wal_step=${wal_step:- set the WAL directory to $to/wal,}
+      # The data directory may contain a directory or a link named wal.
+      print_copy "$copied_wal" "$to/current-wal"
+      wal_step=${wal_step:- set the WAL directory to $to/current-wal,}
     fi
     echo '    docker rm -f "$CONTAINER"'
   fi

@@ -107,27 +107,12 @@ describeWith(['unshare'], "the image's data directory", () => {
     [
       'root=rw; volume /data; mkdir -p default.etcd/member/wal wal',
       'etcd --wal-dir /wal',
-      /:'\/wal\/\.' .*'\/data\/default.etcd\/wal' &&.* set the WAL directory to \/data\/default.etcd\/wal,/s,
-    ],
-    [
-      'root=rw; volume /data; mkdir -p default.etcd/member default.etcd/wal',
-      'etcd --wal-dir /default.etcd/wal',
-      /\n.*docker pause.*\n.*docker cp.*\n.*docker rm.*\n.* WAL directory to \/data\/default.etcd\/wal,/,
+      /:'\/wal\/\.' .*'\/data\/default.etcd\/current-wal' &&.* set the WAL directory to \/data\/default.etcd\/current-wal,/s,
     ],
     [
       `root=rw; volume /bitnami; mkdir -p data/etcd/member/wal data/wal; touch data/wal/${WAL_FILE}`,
       'etcd --wal-dir /data/wal',
       /If \/data\/etcd last ran with the WAL in \/data\/wal, its own WAL lacks/,
-    ],
-    [
-      'root=rw; volume /data; mkdir -p default.etcd/member wal; ln -s /wal default.etcd/wal',
-      'etcd --wal-dir /default.etcd/wal',
-      /docker cp.*\n.*docker cp/,
-    ],
-    [
-      'root=rw; volume /data; mkdir -p a/member a/wal',
-      'etcd --data-dir ./a --wal-dir a/wal',
-      /docker pause.*\n.*docker cp.*\n.*docker rm/,
     ],
     [
       `${ROOT_WITH_HOME}; volume /mnt`,
