@@ -74,8 +74,9 @@ export class EarlyConnections {
   release(release: Release): void {
     this.#release = release
     for (const [socket, isDecrypted] of this.#takeWaiting()) {
-      // A client thread takes over a socket with one chunk of its bytes.
-      if (socket.readableLength > 0) socket.unshift(socket.read())
+      // A client thread takes over a socket with one chunk of its bytes. From Node.js 26 on, `read`
+      // joins chunks only if it is given a size.
+      if (socket.readableLength > 0) socket.unshift(socket.read(socket.readableLength))
       release(socket, isDecrypted)
     }
   }

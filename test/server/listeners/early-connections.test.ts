@@ -64,6 +64,8 @@ test.each(['plaintext', 'TLS'])('only probes are served early, in %s', async (ki
   const respond = (socket: Socket): void => void socket.write('probe')
   listener.serveProbes({ respond, isPlainAllowed: identity === undefined, identity })
   expect(await received(first, 5)).toBe('probe')
+  // By now, the listener has read the preface, so this becomes a second chunk.
+  expect(await received(send('GET /livez HTTP/1.1', []), 5)).toBe('probe')
   grpc.write(' later')
   expect(await received(send('GET /readyz?verbose HTTP/1.1', []), 5)).toBe('probe')
   expect(isHandshakeDone).toBe(false)
@@ -71,8 +73,15 @@ test.each(['plaintext', 'TLS'])('only probes are served early, in %s', async (ki
     socket.write(head)
     socket.pipe(socket)
   }
-  const targets = { http1: echo, http2: echo }
+  // A client thread gets only the descriptor and `head`, not the socket's buffer.
+  let bufferedBytes: number | undefined
+  const http2 = (socket: Socket, head: Uint8Array): void => {
+    bufferedBytes = socket.readableLength
+    echo(socket, head)
+  }
+  const targets = { http1: echo, http2 }
   listener.serve(identity ? { secure: { identity, targets } } : { plain: targets })
   expect(await received(grpc, PREFACE.length + 6)).toBe(`${PREFACE} later`)
+  if (identity === undefined) expect(bufferedBytes).toBe(0)
   expect(await received(gateway, 20)).toBe('GET /health HTTP/1.1')
 })
