@@ -182,7 +182,8 @@ async function check(combination: Combination): Promise<void> {
   const read = route === 'gateway' ? readOverGateway : readOverGrpc
   // The proxy closes a stream that is 64 MiB behind. Unless all its watches share their events,
   // that depends on the reader's speed. The unfinished watches then resume on separate streams.
-  const mayOverflow = route === 'proxy' && (isConverted || combination.start === 'many revisions')
+  // A watch of a past revision shares nothing with those that have already received that revision.
+  const mayOverflow = route === 'proxy' && (isConverted || combination.start !== 'current')
   const resumed = watchesOf({ ...combination, start: 'one revision' }, { kvs, count, deletedAt })
   const open = (some: readonly ExpectedWatch[]): void => {
     const close = read(url, some, (problem) => {
