@@ -40,7 +40,7 @@ const CONTAINERS = ['root', 'podman', 'runc', 'iptables', 'mmdebstrap']
 const EXCLUSIVE = [
   {
     name: 'e2e',
-    minutes: 35,
+    minutes: 31,
     needs: [...GO_SUITE, 'etcd-3.6', 'etcdctl-3.6'],
     command: 'test/external/e2e.sh "$@"',
   },
@@ -54,7 +54,7 @@ const EXCLUSIVE = [
   { name: 'memory', minutes: 4, needs: MEMORY_CGROUP, command: memory(3) },
   {
     name: 'floods',
-    minutes: 3,
+    minutes: 1,
     needs: MEMORY_CGROUP,
     command: `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('release', 'test/release/floods-in-little-memory.test.ts')}`,
   },
@@ -66,12 +66,12 @@ const EXCLUSIVE = [
   },
   {
     name: 'installation',
-    minutes: 10,
+    minutes: 9,
     command: 'tools/package/install-ways.sh "$@"',
   },
   {
     name: 'packages',
-    minutes: 5,
+    minutes: 2,
     needs: ['root', 'systemd-nspawn', 'mmdebstrap', '/usr/bin/etcd'],
     command: vitest('places', 'test/places/{archive,git-url,debian-package}.test.ts'),
   },
@@ -81,31 +81,31 @@ const EXCLUSIVE = [
 const SHARED = [
   {
     name: 'simulation',
-    minutes: 11,
+    minutes: 15,
     background: true,
     command: `${LOW_PRIORITY} ${vitest('simulation', '--maxWorkers=1 --testTimeout=7200000')}`,
   },
   {
     name: 'damage',
-    minutes: 36,
+    minutes: 43,
     background: true,
     command: vitest('crash', 'test/crash/corruption'),
   },
   {
     name: 'upgrades',
-    minutes: 5,
+    minutes: 8,
     needs: ETCD,
     command: `${BUILD_RELEASES} && ${vitest('release', "--exclude '**/*memory*.test.ts'")}`,
   },
   {
     name: 'slow-interop',
-    minutes: 10,
+    minutes: 5,
     // Without `needs`, one missing program fails its own file instead of skipping all files.
     command: `INTEROP_LONG=true INTEROP_WORKERS=\${INTEROP_WORKERS:-2} ${vitest('interop', SLOW_INTEROP + LONG_INTEROP)}`,
   },
   {
     name: 'docker',
-    minutes: 10,
+    minutes: 12,
     needs: [
       'root',
       'dockerd',
