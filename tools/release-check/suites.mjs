@@ -62,7 +62,7 @@ const EXCLUSIVE = [
     name: 'watches',
     minutes: 4,
     needs: MEMORY_CGROUP,
-    command: `MEMORY_CGROUP=required ${vitest('release', 'test/release/watches-in-little-memory.test.ts')}`,
+    command: `MEMORY_CGROUP=required ${vitest('release', '--maxWorkers=1 test/release/{deletion,watches}-in-little-memory.test.ts')}`,
   },
   {
     name: 'installation',
