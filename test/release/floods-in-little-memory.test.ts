@@ -229,7 +229,8 @@ describeLimited('floods in 128 MiB', () => {
     expect(await member.metric('reserved_bytes')).toMatchObject({ requests: 0 })
   })
 
-  test('requests of millions of tiny values', async () => {
+  // The peak depends on the garbage of earlier requests. Every repetition must pass.
+  test('requests of millions of tiny values', { repeats: FACTOR - 1 }, async () => {
     const wide = `[${'{},'.repeat(1_300_000)}{}]`
     const post = (path: string, body: string, method = 'POST') =>
       httpCall(member.url + path, method, body)

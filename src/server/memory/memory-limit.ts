@@ -65,6 +65,10 @@ const REQUEST_MEMORY_FACTOR = 24
 const SAMPLES_BETWEEN_MAJOR = 40
 /** In the upper half of the headroom, growth by this fraction of the limit forces a collection. */
 const COLLECTED_GROWTH_SHARE = 1 / 64
+/** A request body above this fraction of the limit may not fit into the headroom once parsed. */
+const LARGE_BODY_SHARE = 1 / 64
+/** Parsing a body allocates this multiple of its size: as a string, encoded and decoded. */
+const PARSED_BODY_FACTOR = 4
 const HEAP_HINT = 'delete and compact keys, or raise --max-old-space-size in NODE_OPTIONS'
 
 /** The sizes of caches and buffers, bytes. */
@@ -219,6 +223,12 @@ export class MemoryGuard {
     collectGarbage('major')
     // Background threads free the buffers, and the next collection waits for them.
     collectGarbage('minor')
+  }
+
+  /** Call this before parsing a request body, because no sample can interrupt the parser. */
+  collectBeforeParsing(bytes: number): void {
+    if (bytes > this.#limitBytes * LARGE_BODY_SHARE)
+      this.collectBeforeAllocating(bytes * PARSED_BODY_FACTOR)
   }
 
   /**

@@ -23,6 +23,7 @@ export function watchMemory(
     guard.recordTraffic(bytes)
     budget.setPressure(guard.isUnderPressure)
   }
+  budget.beforeParsing = (bytes) => guard.collectBeforeParsing(bytes)
   let isChecking = false
   const checkHeadroom = (): void => {
     isChecking = limitBytes !== undefined && guard.isNearLimit

@@ -53,6 +53,7 @@ export function readBody(
     const [first = EMPTY] = chunks
     const bytes = chunks.length > 1 ? Buffer.concat(chunks, length) : first
     chunks = []
+    memory?.account.budget.beforeParsing?.(length)
     done({ kind: 'body', bytes })
   })
 }
