@@ -34,7 +34,8 @@ export function watchMemory(
   server.timers.every(MEMORY_SAMPLE_MS, () => {
     guard.sample()
     budget.setPressure(guard.isUnderPressure)
-    if (!isChecking) checkHeadroom()
+    // An embedded member would pause its host for each of the host's own allocations.
+    if (server.isAlone && !isChecking) checkHeadroom()
   })
   return {
     memory: cacheSizes(limitBytes),
