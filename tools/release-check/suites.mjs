@@ -119,7 +119,12 @@ const SHARED = [
     ],
     command: vitest('places', 'test/places/docker'),
   },
-  { name: 'unit', minutes: 2, command: vitest('unit', '--project slow --project alone') },
+  {
+    name: 'unit',
+    minutes: 2,
+    needs: ['.tmp/node/image/bin/node'],
+    command: `PATH="$PWD/.tmp/node/image/bin:$PATH" ${vitest('unit', '--project slow --project alone')}`,
+  },
   { name: 'fuzz', minutes: 1, command: fuzz(200_000) },
   {
     name: 'arm64',
