@@ -23,7 +23,9 @@ export function watchMemory(
     guard.recordTraffic(bytes)
     budget.setPressure(guard.isUnderPressure)
   }
-  budget.beforeParsing = (bytes) => guard.collectBeforeParsing(bytes)
+  // Larger limits have enough headroom, and a host's heap can take too long to collect.
+  if (server.isAlone && guard.isTiny)
+    budget.beforeParsing = (bytes) => guard.collectBeforeParsing(bytes)
   let isChecking = false
   const checkHeadroom = (): void => {
     isChecking = limitBytes !== undefined && guard.isNearLimit

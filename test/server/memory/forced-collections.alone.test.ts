@@ -39,10 +39,15 @@ test.each([
   { limit: 128, used: 100, body: 3, count: 1 },
   { limit: 128, used: 100, body: 1, count: 0 },
   { limit: 128, used: 60, body: 3, count: 0 },
-  { limit: 1024, used: 900, body: 10, count: 0 },
+  { limit: 256, used: 210, body: 10, count: 0 },
 ])('$count collections before a body of $body MiB, at $used of $limit MiB', (row) => {
   start(row.limit, row.used).beforeParsing?.(row.body * MIB)
   expect(majorCount()).toBe(row.count)
+})
+
+test('an embedded member parses a large body without a collection', () => {
+  start(128, 100, false).beforeParsing?.(3 * MIB)
+  expect(majorCount()).toBe(0)
 })
 
 test.each([
