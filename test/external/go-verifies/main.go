@@ -8,6 +8,7 @@ import (
 	"crypto/rsa"
 	"crypto/x509"
 	"encoding/json"
+	"encoding/pem"
 	"errors"
 	"os"
 )
@@ -21,9 +22,20 @@ type chainCase struct {
 	Host string
 }
 
+// Reads CAs as etcd does, which accepts a block with PEM headers. Go's AppendCertsFromPEM would skip that block.
+// Unlike etcd, it skips what it cannot parse.
+func trustedPool(text string) *x509.CertPool {
+	pool := x509.NewCertPool()
+	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
+		if certificate, err := x509.ParseCertificate(block.Bytes); err == nil && block.Type == "CERTIFICATE" {
+			pool.AddCert(certificate)
+		}
+	}
+	return pool
+}
+
 func verify(given chainCase) error {
-	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), DNSName: given.Host}
-	options.Roots.AppendCertsFromPEM([]byte(given.Anchors))
+	options := x509.VerifyOptions{Roots: trustedPool(given.Anchors), Intermediates: x509.NewCertPool(), DNSName: given.Host}
 	if given.Host == "" {
 		options.KeyUsages = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	}

@@ -1,7 +1,7 @@
 /** For each check of the certificate verifier, a chain that only this check rejects. */
 import { generateKeyPairSync } from 'node:crypto'
 import { DerValue } from '../../../src/platform/tls/der.js'
-import { type ChainCase, chain } from './chain-cases.js'
+import { anchorsPem, type ChainCase, chain } from './chain-cases.js'
 import {
   authority,
   CLIENT_AUTH,
@@ -79,6 +79,10 @@ export const VERIFIER_CASES: Readonly<Record<string, Readonly<Record<string, Cha
     'a root of version 1': chain({}, { version: '', extensions: [] }),
     'version 1 with extensions': chain({ version: '', ...has(extension(A, NULL, true)) }),
     'a root signed with SHA-1': chain({}, SHA1),
+    'a root with a PEM header': {
+      ...chain(),
+      anchors: anchorsPem(chain()).replace('\n', '\nComment: a\n'),
+    },
     'a renewed root': {
       ...chain(),
       anchors: [authority('ca0', 'ca0', { notAfter: timeIn(-1) }), authority('ca0')],
