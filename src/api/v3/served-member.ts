@@ -149,7 +149,7 @@ export interface ServedMember {
         readonly sink: WatchResponses
         readonly beforeRecheck?: (revision: number) => void
         readonly needsCompactRevision?: boolean
-        readonly onCanceled?: (reason: string | undefined, isCompacted: boolean) => void
+        readonly onCanceled?: () => void
       } & Partial<WatchPermissions>,
     ): OpenWatches
   }

@@ -45,7 +45,7 @@ export interface WatchStreamOptions {
   /** Whether a watch that loses its permission reports its next revision as compacted. */
   readonly needsCompactRevision?: boolean | undefined
   /** Called after each response that cancels or rejects a watch. It may close the stream. */
-  readonly onCanceled?: ((reason: string | undefined, isCompacted: boolean) => void) | undefined
+  readonly onCanceled?: (() => void) | undefined
 }
 
 const EMPTY_RANGE = 'mvcc: watcher range is empty'
@@ -262,8 +262,7 @@ export class WatchStream {
     this.#controlBytes += encoded.length
     failpoint('beforeSendWatchResponse')
     const hasRoom = this.#sink.sendEncoded([encoded])
-    if (response.canceled === true)
-      this.#onCanceled?.(response.cancelReason, (response.compactRevision ?? 0) > 0)
+    if (response.canceled === true) this.#onCanceled?.()
     if (hasRoom || this.#isBlocked || this.#isClosed) return
     this.#isBlocked = true
     this.#host.onBlocked(this)

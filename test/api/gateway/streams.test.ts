@@ -1,5 +1,5 @@
 // Goal: each response of a JSON stream is one HTTP chunk or one WebSocket frame, and a response ends
-// with its last watch. Method: raw sockets to an in-memory member.
+// with its last watch, without a further message. Method: raw sockets to an in-memory member.
 import { connect } from 'node:net'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { type LocalGateway, startLocalGateway } from './local-gateway.js'
@@ -68,11 +68,11 @@ const CANCELED = { result: { canceled: true } }
 
 test('a response ends when its only watch is rejected', async () => {
   const body = post('watch', [{ create_request: { key: 'Yg==', range_end: 'YQ==' } }])
-  const error = { code: 1, message: 'mvcc: watcher range is empty' }
-  await expect.poll(() => chunksOf(body())).toMatchObject([CANCELED, { error }, null])
+  const result = { canceled: true, cancel_reason: 'mvcc: watcher range is empty' }
+  await expect.poll(() => chunksOf(body())).toMatchObject([{ result }, null])
 })
 
-test('a response ends without an error when the client cancels its only watch', async () => {
+test('a response ends when the client cancels its only watch', async () => {
   const body = post('watch', [{ create_request: { key: 'Yg==' } }, { cancel_request: {} }])
   await expect.poll(() => chunksOf(body())).toMatchObject([CREATED, CANCELED, null])
 })
@@ -81,8 +81,7 @@ test('a response ends when its last watch is cancelled, and not before', async (
   const compacted = { create_request: { key: 'Yw==', start_revision: await put('Yw==') } }
   await expect.poll(post('kv/compaction', [{ revision: await put('Yw==') }])).toContain('header')
   const alone = post('watch', [compacted])
-  const error = { code: 11, message: 'etcdserver: mvcc: required revision has been compacted' }
-  await expect.poll(() => chunksOf(alone())).toMatchObject([CREATED, CANCELED, { error }, null])
+  await expect.poll(() => chunksOf(alone())).toMatchObject([CREATED, CANCELED, null])
   const both = post('watch', [compacted, { create_request: { key: 'Yw==' } }])
   await expect.poll(() => chunksOf(both())).toHaveLength(3)
   await put('Yw==')

@@ -27,13 +27,13 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
           call.fail(failure)
         }
         // Some clients of the JSON gateway ignore `canceled`, and would wait for events forever.
-        let cancellation: RpcFailure | 'by-client' | undefined
+        // The end has no error: behind a proxy, others would see only that, and miss the result.
+        let hasCanceled = false
         let mayEnd = false
         const maybeEnd = (): void => {
-          if (!mayEnd || cancellation === undefined || stream.watcherCount > 0) return
+          if (!mayEnd || !hasCanceled || stream.watcherCount > 0) return
           close()
-          if (cancellation === 'by-client') call.end()
-          else call.fail(cancellation)
+          call.end()
         }
         const prepareResume = (revision: number): void => {
           // etcd's 3.4 client resumes at the notified revision, and would get its events again.
@@ -54,9 +54,8 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
           sink: call,
           beforeRecheck,
           needsCompactRevision: isPythonClient(call),
-          onCanceled: (reason, isCompacted) => {
-            if (reason === undefined && !isCompacted) cancellation ??= 'by-client'
-            else cancellation = failureOf(isCompacted ? 'COMPACTED' : 'WATCH_CANCELED', reason)
+          onCanceled: () => {
+            hasCanceled = true
             maybeEnd()
           },
           ...permissions,
