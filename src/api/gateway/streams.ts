@@ -12,7 +12,12 @@ import { RpcError } from '../../net/grpc/rpc-error.js'
 import { CHUNK_OVERHEAD_BYTES, memoryOf } from '../../net/http1/request/request-memory.js'
 import { destroyOnHalfClose } from '../../net/http1/response/half-close.js'
 import { closeIfStalled, holdOutput } from '../../net/http1/response/held-output.js'
-import { beginResponse, type HeaderList, JSON_TYPE } from '../../net/http1/response/send.js'
+import {
+  beginResponse,
+  type HeaderList,
+  JSON_TYPE,
+  NO_PROXY_BUFFERING,
+} from '../../net/http1/response/send.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import { writeUnframed } from '../../runtime/http-internals.js'
 import { callOptionsOf } from './call-options.js'
@@ -94,7 +99,7 @@ async function relay(options: StreamedCall): Promise<void> {
   }
   const contentHeaders =
     hasRequest || !isBidirectional ? SUCCESS_HEADERS : ['Content-Type', JSON_TYPE]
-  const baseHeaders = [...headers, ...contentHeaders]
+  const baseHeaders = [...headers, ...contentHeaders, ...NO_PROXY_BUFFERING]
   await writeResponses(stream, baseHeaders, options).finally(() => slots.release())
 }
 

@@ -9,7 +9,7 @@ import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { V2Event } from '../../core/v2store/event.js'
 import type { V2Watcher } from '../../core/v2store/watcher-hub.js'
 import type { ChunkListener, ChunkWriter, Reply } from '../../net/http1/response/reply.js'
-import type { HeaderList } from '../../net/http1/response/send.js'
+import { type HeaderList, NO_PROXY_BUFFERING } from '../../net/http1/response/send.js'
 import { setInterval } from '../../platform/timers.js'
 import { HeldEvents } from './held-events.js'
 import type { KeyOperation } from './key-request.js'
@@ -145,7 +145,8 @@ export class KeyWaiters implements WaiterHost {
       raftIndex: source.raftIndex(),
       term: source.term(),
     }
-    const writer = reply.beginWatch(headers, indexes, waiter)
+    const watchHeaders = waiter.isStream ? [...headers, ...NO_PROXY_BUFFERING] : headers
+    const writer = reply.beginWatch(watchHeaders, indexes, waiter)
     waiter.writer = writer
     this.#open.add(waiter)
     this.#timer ??= setInterval(() => this.followStore(), STORE_CHECK_MS).unref()

@@ -8,6 +8,8 @@ export type HeaderList = readonly string[]
 
 export const JSON_TYPE = 'application/json'
 export const TEXT_TYPE = 'text/plain; charset=utf-8'
+/** For streams. nginx would otherwise hold back the end of a long message until the next one. */
+export const NO_PROXY_BUFFERING: HeaderList = ['X-Accel-Buffering', 'no']
 
 /**
  * Sends a complete response. Like Go's server, it omits the `Connection` header on an HTTP/1.1
