@@ -11,7 +11,7 @@ export class CallFailure extends Error {
   override readonly name = 'CallFailure'
   /**
    * `unreachable`: no response; `sign-in`: authentication is required; `denied`: permission denied;
-   * `late`: the request timed out or there is no leader.
+   * `late`: the request timed out, there is no leader, or the member's disk is full.
    */
   readonly kind: 'unreachable' | 'sign-in' | 'denied' | 'late' | 'refused'
 
@@ -27,7 +27,7 @@ const UNAUTHENTICATED = 16
 const NEEDS_SIGN_IN = /user name is empty|revision of auth store is old|invalid auth token/
 /** The last message that a stopping member sends to its watchers. */
 const IS_STOPPING = /^etcdserver: server stopped/
-const IS_TIMEOUT = /^etcdserver: (?:request timed out|no leader)/
+const IS_OUTAGE = /^etcdserver: (?:request timed out|no leader|the disk of this member is full)/
 
 interface ErrorBody {
   readonly code?: number
@@ -59,7 +59,7 @@ export function failureOfText(text: string, code?: number): CallFailure {
     return new CallFailure('sign-in', message)
   }
   if (IS_STOPPING.test(message)) return new CallFailure('unreachable', message)
-  if (IS_TIMEOUT.test(message)) return new CallFailure('late', message)
+  if (IS_OUTAGE.test(message)) return new CallFailure('late', message)
   const isDenied = code === PERMISSION_DENIED || message.endsWith('permission denied')
   return new CallFailure(isDenied ? 'denied' : 'refused', message)
 }

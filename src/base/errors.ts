@@ -114,6 +114,8 @@ export const errors = {
     2,
   ),
   UNHEALTHY_CLUSTER: transient('etcdserver: unhealthy cluster', 14),
+  /** Not an etcd error. etcd exits when its disk is full. */
+  DISK_FULL: transient('etcdserver: the disk of this member is full; use another member', 14),
   CORRUPT: permanent('etcdserver: corrupt cluster', 15),
   LEARNER_RPC_NOT_SUPPORTED: permanent('etcdserver: rpc not supported for learner', 14),
   BAD_LEADER_TRANSFEREE: permanent('etcdserver: bad leader transferee', 9),

@@ -23,6 +23,7 @@ const RECOVERIES: Readonly<Record<string, Recovery>> = {
   NOT_PRIMARY_LESSOR: 'retry',
   STOPPED: 'retry',
   UNHEALTHY_CLUSTER: 'retry',
+  DISK_FULL: 'retry',
   LEARNER_RPC_NOT_SUPPORTED: 'retry',
   DEADLINE_EXCEEDED: 'retry',
   TIMEOUT: 'retry',

@@ -92,7 +92,7 @@ export class Member {
   /** Receives messages and events from the peer network. */
   readonly inbox: PeerEvents
   /** Whether this member can serve requests that need a quorum. */
-  readonly health: Pick<MemberHealth, 'onTick' | 'shouldRedirect' | 'state'>
+  readonly health: Pick<MemberHealth, 'onTick' | 'shouldRedirect' | 'shouldReject' | 'state'>
   /** Undefined if this member does not watch its disk space. */
   readonly space: Pick<SpaceMonitor, 'isLow' | 'rejectsGrowth' | 'usage'> | undefined
   readonly #parts: MemberParts

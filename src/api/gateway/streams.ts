@@ -5,6 +5,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isError } from '../../base/any-realm.js'
+import { errors } from '../../base/errors.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { failureOfHandler, outOfMemory } from '../../net/grpc/call-failures.js'
 import type { CalledMethod, MemoryChannel, MemoryStream } from '../../net/grpc/memory-channel.js'
@@ -127,7 +128,7 @@ async function writeResponses(
   headers: HeaderList,
   options: StreamedCall,
 ): Promise<void> {
-  const { response } = options
+  const { method, response } = options
   const begin = (status: number): void => {
     if (response.headersSent) return
     beginResponse(response, status, headers)
@@ -144,7 +145,10 @@ async function writeResponses(
     if (!(error instanceof RpcError)) throw error
     if (response.destroyed) return
     begin(httpStatusOf(error.status))
-    response.end(streamFailure(error))
+    // Older Patroni tries another member only after a connection error, and would lose its lease.
+    if (error.message === errors.DISK_FULL.message && method.path.endsWith('/LeaseKeepAlive'))
+      response.write(streamFailure(error), () => response.destroy())
+    else response.end(streamFailure(error))
   }
 }
 

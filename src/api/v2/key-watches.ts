@@ -19,7 +19,7 @@ import type { V2Source } from './source.js'
 
 /** Waiters served per event-loop iteration, so that one event cannot stall the server. */
 const WAITERS_PER_BATCH_MAX = 512
-/** Interval of the check for a newly installed snapshot, ms. One timer serves all waiters. */
+/** Interval of the check for a new snapshot or a full disk, ms. One timer serves all waiters. */
 const STORE_CHECK_MS = 1000
 
 /** Approximate memory of a waiter and its watcher, apart from the path and the connection. */
@@ -149,7 +149,7 @@ export class KeyWaiters implements WaiterHost {
     const writer = reply.beginWatch(watchHeaders, indexes, waiter)
     waiter.writer = writer
     this.#open.add(waiter)
-    this.#timer ??= setInterval(() => this.followStore(), STORE_CHECK_MS).unref()
+    this.#timer ??= setInterval(() => this.#check(), STORE_CHECK_MS).unref()
     this.#deliver(waiter)
     if (this.#open.has(waiter)) writer.flush()
     return true
@@ -260,6 +260,12 @@ export class KeyWaiters implements WaiterHost {
     if (this.#open.size > 0 || this.#timer === undefined) return
     clearInterval(this.#timer)
     this.#timer = undefined
+  }
+
+  #check(): void {
+    this.followStore()
+    // Most v2 clients try another member only after a connection error.
+    if (this.#source.shouldDropWatches?.()) for (const { socket } of this.#open) socket.destroy()
   }
 
   /**

@@ -41,6 +41,9 @@ export interface V2Source {
   /** Whether the cluster version is decided. Until then, users and roles are unavailable. */
   isVersionDecided(): boolean
 
+  /** Whether watches must move to another member, because this member's disk stays full. */
+  shouldDropWatches?(): boolean
+
   /** Whether no member of the cluster is known to run etcd. */
   hasNoEtcdMembers(): boolean
 

@@ -35,7 +35,7 @@ export const outageCodeOf = ({ message }: RpcFailure): ErrorCode | undefined =>
  */
 export function failureWithoutEffect(call: Call, code: ErrorCode): RpcFailure {
   const failure = failureOf(code)
-  if (OUTAGE_CODES.includes(code) && isGoClient(call))
+  if ((OUTAGE_CODES.includes(code) || code === 'DISK_FULL') && isGoClient(call))
     return { ...failure, status: STATUS.DEADLINE_EXCEEDED }
   if (code !== 'LEARNER_RPC_NOT_SUPPORTED' || !isGoClient(call)) return failure
   const [major = 0, minor = 0] = (call.metadata('client-api-version') ?? '').split('.').map(Number)
@@ -48,7 +48,8 @@ export function failureWithoutEffect(call: Call, code: ErrorCode): RpcFailure {
  * if the call has a deadline, because the client would otherwise block for the whole outage.
  */
 export function failureOfRead(call: CallContext, code: ErrorCode): RpcFailure {
-  const isBounded = code === 'LEADER_CHANGED' || call.deadlineMs !== Number.POSITIVE_INFINITY
+  const isPrompt = code === 'LEADER_CHANGED' || code === 'DISK_FULL'
+  const isBounded = isPrompt || call.deadlineMs !== Number.POSITIVE_INFINITY
   return isBounded ? failureWithoutEffect(call, code) : failureOf(code)
 }
 

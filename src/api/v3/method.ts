@@ -124,6 +124,18 @@ export function unary<Request, Response>(
   } as RpcMethod
 }
 
+/** Like `member.linearize`, for a client's read of keys, which another member could serve too. */
+export function linearizeRead(
+  { fullDiskGate, member }: ServiceContext,
+  done: (failure: ErrorCode | undefined) => void,
+  nowMs: number | undefined,
+  retainedBytes: number,
+): void {
+  const rejection = fullDiskGate?.rejection
+  if (rejection === undefined) member.linearize(done, nowMs, retainedBytes)
+  else done(rejection)
+}
+
 /** The listener of a call that was rejected. */
 export const IGNORE_REQUESTS: RequestListener<unknown> = {
   onRequest: () => undefined,
@@ -150,8 +162,8 @@ export function bidiStream<Request, Response>(
       checkStreamCall(context, checked, call, {
         codec: codecs.request,
         open: (refusal) => {
-          if (refusal === undefined) return handle(call)
-          call.fail(failureOf(refusal))
+          if (refusal !== undefined) call.fail(failureOf(refusal))
+          else if (!context.fullDiskGate?.maybeReject(call)) return handle(call)
           return IGNORE_REQUESTS
         },
       }),

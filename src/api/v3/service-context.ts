@@ -5,6 +5,7 @@ import type { Access } from './access.js'
 import type { LoginThrottle } from './auth/login-throttle.js'
 import type { ClientVersionCounts } from './client-version-counts.js'
 import type { ResponseMemoryBudget } from './kv/response-memory-budget.js'
+import type { FullDiskGate } from './redirect/full-disk-gate.js'
 import type { MovableStreams } from './redirect/movable-streams.js'
 import type { ServedMember } from './served-member.js'
 import type { TokenProvider } from './tokens/token-provider.js'
@@ -28,8 +29,9 @@ export interface ServiceContext {
   readonly txnOpsMax: number
   /** The memory that the member may hold on behalf of its clients. Default: unlimited. */
   readonly memoryBudget?: MemoryBudget | undefined
-  /** Undefined if clients are not redirected. */
+  /** Both are undefined if clients are not redirected. */
   readonly movableStreams?: MovableStreams | undefined
+  readonly fullDiskGate?: FullDiskGate | undefined
   readonly log?: Log
   /** Called when a client's defragmentation starts and when it ends. */
   readonly onDefragment?: (isRunning: boolean) => void

@@ -13,6 +13,8 @@ import { TickHistory } from './tick-history.js'
 
 /** Time for the messages of an election that starts at the longest randomized timeout. */
 const VOTING_TICKS = 2
+/** Election timeouts for which a follower's disk must be full before it rejects calls. */
+const FULL_TIMEOUTS = 5
 
 interface MemberHealthOptions
   extends Pick<MemberOptions, 'id' | 'log' | 'network' | 'node' | 'settings' | 'storage'> {
@@ -20,7 +22,7 @@ interface MemberHealthOptions
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
   readonly logWriter: Pick<WalWriter, 'completedCount' | 'startedCount'>
-  readonly space?: Pick<SpaceMonitor, 'isFull'> | undefined
+  readonly space?: Pick<SpaceMonitor, 'isFull' | 'rejectsGrowth'> | undefined
 }
 
 /**
@@ -55,6 +57,8 @@ export class MemberHealth {
   /** The index of the last snapshot that began to arrive. */
   #snapshotIndex = 0
   #stateAtTick: HealthState = 'healthy'
+  /** Consecutive ticks with a full disk while the other members could serve. */
+  #fullTicks = 0
 
   constructor(options: MemberHealthOptions) {
     this.#options = options
@@ -85,6 +89,12 @@ export class MemberHealth {
     if (voters.length > 0 && others.length < quorumOf(voters.length)) return false
     if (state !== 'no_leader') return true
     return this.#ticks - this.#quorumHeardTick() > this.#silenceTicksMax
+  }
+
+  /** Whether the disk has stayed full for a while, and the others can serve without this member. */
+  get shouldReject(): boolean {
+    const { electionTicks } = this.#options.settings
+    return this.#fullTicks >= FULL_TIMEOUTS * electionTicks && this.state === 'disk_full'
   }
 
   /** Calls `listener` after each periodic update of the state. */
@@ -121,6 +131,7 @@ export class MemberHealth {
     const before = this.#stateAtTick
     const state = this.#evaluate()
     this.#stateAtTick = state
+    this.#fullTicks = state === 'disk_full' && this.#canOthersServe ? this.#fullTicks + 1 : 0
     for (const listener of this.#tickListeners) listener()
     if (state === before) return
     if (state === 'healthy') log.info('member is healthy again', { 'previous-reason': before })
@@ -138,6 +149,13 @@ export class MemberHealth {
     if (this.#ticks - this.#contactTick > this.#silenceTicksMax) return 'no_leader'
     if (loop.appliedIndex < this.#snapshotIndex) return 'awaiting_snapshot'
     return loop.appliedIndex < this.#commits.ago(this.#requestTicks) ? 'apply_lag' : 'healthy'
+  }
+
+  /** Whether another member leads, and has a quorum with free disk space. */
+  get #canOthersServe(): boolean {
+    const { leadership, settings, space } = this.#options
+    if (leadership.isLeader || space?.rejectsGrowth) return false
+    return this.#ticks - this.#contactTick <= settings.electionTicks && this.shouldRedirect
   }
 
   /** Whether the WAL is still writing entries that others committed an election timeout ago. */

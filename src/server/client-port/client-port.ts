@@ -340,6 +340,7 @@ export class ClientPort {
       clientRequests: this.#clientRequests,
       answers: this.#responseBudget,
       movableStreams: redirection?.movableStreams,
+      fullDiskGate: redirection?.fullDiskGate,
       onError: this.#onCallError,
     })
     const plain = [...api, ...health.methods]
@@ -376,6 +377,7 @@ export class ClientPort {
       member,
       clock,
       name: config.name,
+      redirectsClients: config.redirectClients,
       traffic: () => traffic.statistics(),
       followers: () => traffic.followers,
       startedMs: this.#startedMs,

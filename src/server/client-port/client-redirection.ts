@@ -1,5 +1,6 @@
 import type { Metrics } from '../../api/ops/metrics.js'
 import { failureOf } from '../../api/v3/method.js'
+import { FullDiskGate } from '../../api/v3/redirect/full-disk-gate.js'
 import { MovableStreams } from '../../api/v3/redirect/movable-streams.js'
 import { needOf } from '../../api/v3/redirect/quorum-calls.js'
 import { NO_MEMBER } from '../../base/ids.js'
@@ -12,6 +13,7 @@ import { DrainState } from '../../net/grpc/drain-state.js'
 export interface ClientRedirection {
   readonly draining: DrainOptions
   readonly movableStreams: MovableStreams
+  readonly fullDiskGate: FullDiskGate
 }
 
 /** Sends the clients of an unhealthy member elsewhere. `onChange` reports the start and the end. */
@@ -28,6 +30,7 @@ export function redirectClients(
     failureOf('TIMEOUT'),
     (lease) => (member.leaseTtl(lease) ?? 0) >= longTtlSeconds,
   )
+  const fullDiskGate = new FullDiskGate(member.health, member.settings.electionTicks)
   member.health.onTick(() => {
     const { shouldRedirect } = member.health
     if (shouldRedirect !== state.isActive) {
@@ -35,6 +38,7 @@ export function redirectClients(
       onChange()
     }
     movableStreams.tick(shouldRedirect, member.leaderId !== NO_MEMBER)
+    fullDiskGate.tick()
   })
   metrics.onScrape(() =>
     metrics.set(
@@ -42,5 +46,5 @@ export function redirectClients(
       state.drainedCount + movableStreams.movedCount,
     ),
   )
-  return { draining: { state, needOf }, movableStreams }
+  return { draining: { state, needOf }, movableStreams, fullDiskGate }
 }

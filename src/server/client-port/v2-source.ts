@@ -19,6 +19,8 @@ interface MemberSourceOptions {
   readonly clock: Clock
   /** `--name`. */
   readonly name: string
+  /** `--redirect-clients`. Default: false. */
+  readonly redirectsClients?: boolean
   /** When the process started; wall clock, unix milliseconds. */
   readonly startedMs: number
   /** When the current leader was elected; wall clock, unix milliseconds. */
@@ -83,6 +85,7 @@ export function createMemberSource(options: MemberSourceOptions): V2Source {
     raftIndex: () => member.committedIndex,
     term: () => member.term,
     isVersionDecided: () => member.membership.version !== undefined,
+    shouldDropWatches: () => options.redirectsClients === true && member.health.shouldReject,
     hasNoEtcdMembers: () => member.hasNoEtcdMembers,
     propose: (operation, done, client) => {
       if (hasEtcdWithoutV2(member)) done({ kind: 'failed', reason: ETCD_WITHOUT_V2 })

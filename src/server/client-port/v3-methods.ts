@@ -10,6 +10,7 @@ import type { ResponseMemoryBudget } from '../../api/v3/kv/response-memory-budge
 import type { LeaderGuard } from '../../api/v3/leader-guard.js'
 import type { ServiceContext } from '../../api/v3/method.js'
 import { type OverviewSource, overviewMethods } from '../../api/v3/overview/overview-service.js'
+import type { FullDiskGate } from '../../api/v3/redirect/full-disk-gate.js'
 import type { MovableStreams } from '../../api/v3/redirect/movable-streams.js'
 import { serviceMethods } from '../../api/v3/services.js'
 import type { TokenProvider } from '../../api/v3/tokens/token-provider.js'
@@ -42,6 +43,7 @@ interface V3Parts {
   /** Undefined if auditing is disabled. */
   readonly audit: AuditLog | undefined
   readonly movableStreams: MovableStreams | undefined
+  readonly fullDiskGate: FullDiskGate | undefined
   readonly onError: (error: unknown) => void
 }
 
@@ -76,6 +78,7 @@ export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
     requestBytesMax: config.requestBytesMax,
     txnOpsMax: config.transactionOperationsMax,
     movableStreams: parts.movableStreams,
+    fullDiskGate: parts.fullDiskGate,
     onError: parts.onError,
     ...(config.stopGrpcOnDefragmentation ? { onDefragment } : {}),
   }

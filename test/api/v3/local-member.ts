@@ -8,6 +8,7 @@ import { LoginThrottle } from '../../../src/api/v3/auth/login-throttle.js'
 import { ClientVersionCounts } from '../../../src/api/v3/client-version-counts.js'
 import { ResponseMemoryBudget } from '../../../src/api/v3/kv/response-memory-budget.js'
 import { LeaderGuard } from '../../../src/api/v3/leader-guard.js'
+import type { FullDiskGate } from '../../../src/api/v3/redirect/full-disk-gate.js'
 import type { ServiceContext } from '../../../src/api/v3/service-context.js'
 import { serviceMethods } from '../../../src/api/v3/services.js'
 import { SimpleTokens } from '../../../src/api/v3/tokens/simple-tokens.js'
@@ -148,6 +149,7 @@ export async function worksUntil(what: string, isSo: () => boolean): Promise<voi
 export async function startLocalMember(
   more: Partial<MemberSettings> = {},
   responseBudget = new ResponseMemoryBudget(),
+  fullDiskGate?: FullDiskGate,
 ): Promise<LocalMember> {
   const log = new MemoryLog()
   const disk = new MemoryDisk()
@@ -219,6 +221,7 @@ export async function startLocalMember(
     requestBytesMax: settings.requestBytesMax,
     responseBudget,
     txnOpsMax: 128,
+    fullDiskGate,
   }
   const errors: unknown[] = []
   const methods = serviceMethods(context, new LeaderGuard(member))

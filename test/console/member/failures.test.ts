@@ -46,6 +46,11 @@ test('a timeout is reported with its likely cause', async () => {
   expect(await failureOf(asked.call('maintenance/status'))).toMatchObject({ message })
 })
 
+test('a full follower counts as an outage, so the Keys view offers its local keys', async () => {
+  answerWith(503, JSON.stringify({ code: 14, message: errors.DISK_FULL.message }))
+  expect(await failureOf(calls.call('kv/range'))).toMatchObject({ kind: 'late' })
+})
+
 test('a stopping member counts as unreachable', async () => {
   answerWith(503, '{"code":14,"message":"etcdserver: server stopped"}')
   expect(await failureOf(calls.call('kv/range'))).toMatchObject({ kind: 'unreachable' })

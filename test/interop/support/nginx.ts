@@ -6,11 +6,19 @@ import { freePort } from './ports.js'
 import { placeOf } from './requirements.js'
 
 const DOCS = new URL('../../../docs/operate/console.md', import.meta.url)
+const COMPATIBILITY = new URL('../../../docs/reference/compatibility.md', import.meta.url)
 
 /** What docs/operate/console.md says to put into nginx's configuration, for the member at `url`. */
 export function docsLocation(url: string): string {
   const [, location = ''] = /```nginx\n(.*?)```/s.exec(readFileSync(DOCS, 'utf8')) ?? []
   return location.replace('http://127.0.0.1:2379', url)
+}
+
+/** The `location` with this directive from "Reverse proxies" in the manual, for the member at `url`. */
+export function reverseProxyLocation(directive: 'proxy_pass' | 'grpc_pass', url: string): string {
+  const blocks = [...readFileSync(COMPATIBILITY, 'utf8').matchAll(/```nginx\n(.*?)```/gs)]
+  const [, location = ''] = blocks.find(([block]) => block.includes(directive)) ?? []
+  return location.replace('127.0.0.1:2379', new URL(url).host)
 }
 
 /** nginx on a free port, with nothing outside of `directory`. `directives` are those of its server. */

@@ -95,3 +95,70 @@ test('without a quorum that has space, every member rejects puts and compactions
   await scenario.until('puts resume', () => leader.member?.space?.rejectsGrowth === false)
   expect(await put(leader)).toMatchObject(APPLIED)
 })
+
+/** Whether any member rejects calls at some time in the next seconds. */
+async function rejectsWithin(scenario: Scenario, seconds: number): Promise<boolean> {
+  for (let tenths = 0; tenths < 10 * seconds; tenths++) {
+    await scenario.wait(SECOND_US / 10)
+    if (scenario.cluster.nodes.some(({ member }) => member?.health.shouldReject)) return true
+  }
+  return false
+}
+
+test.each([
+  'follower',
+  'leader',
+])('a %s whose disk stays full rejects calls until it has space', async (role) => {
+  const { scenario, leader, followers, put } = await started(3)
+  const [follower, other] = followers as [SimulatedNode, SimulatedNode]
+  const full = role === 'leader' ? leader : follower
+  full.disk.fill(0)
+  expect(await rejectsWithin(scenario, 4)).toBe(false)
+  await scenario.until('it rejects', () => full.member?.health.shouldReject === true)
+  expect(await put(other)).toMatchObject(APPLIED)
+  full.disk.free()
+  await scenario.until('it has space', () => full.member?.health.state !== 'disk_full')
+  expect(full.member?.health.shouldReject).toBe(false)
+  expect(await rejectsWithin(scenario, 10)).toBe(false)
+})
+
+test('a follower whose disk is full for a second at a time rejects no call', async () => {
+  const { scenario, leader, followers, put } = await started(3)
+  const [full] = followers as [SimulatedNode]
+  for (let round = 0; round < 8; round++) {
+    full.disk.fill(0)
+    await put(leader)
+    await scenario.until('it is full', () => full.member?.health.state === 'disk_full')
+    expect(await rejectsWithin(scenario, 1)).toBe(false)
+    full.disk.free()
+    await scenario.until('it has space', () => full.member?.health.state === 'healthy')
+  }
+})
+
+test.each([
+  [1, 1],
+  [2, 1],
+  [3, 2],
+  [3, 3],
+])('no member of %i rejects calls if %i disks are full, because no others can serve', async (count, fullCount) => {
+  const { scenario, leader, followers } = await started(count)
+  const full = [...followers, leader].slice(0, fullCount)
+  // Not even the reserve helps, so a compaction has to wait.
+  for (const { disk } of full) disk.isFull = true
+  const compaction = CompactionRequest.encode({ revision: leader.member?.currentRevision })
+  leader.member?.propose('compaction', compaction, () => undefined)
+  await scenario.until('a member is unhealthy', () =>
+    full.some(({ member }) => member?.health.state === 'disk_full'),
+  )
+  expect(await rejectsWithin(scenario, 15)).toBe(false)
+})
+
+test('a full follower that has lost contact with the leader rejects no call', async () => {
+  const { scenario, leader, followers } = await started(3)
+  const [full] = followers as [SimulatedNode]
+  full.disk.fill(0)
+  await scenario.until('it rejects', () => full.member?.health.shouldReject === true)
+  for (const node of [leader, ...followers.slice(1)]) node.pause()
+  await scenario.wait(2 * SECOND_US)
+  expect(await rejectsWithin(scenario, 15)).toBe(false)
+})

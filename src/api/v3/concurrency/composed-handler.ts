@@ -1,5 +1,6 @@
 /** Handlers and errors of the Lock and Election services, which are built on other v3 calls. */
 
+import { errors } from '../../../base/errors.js'
 import { failureOfHandler } from '../../../net/grpc/call-failures.js'
 import type { MemoryChannel } from '../../../net/grpc/memory-channel.js'
 import { RpcError } from '../../../net/grpc/rpc-error.js'
@@ -21,6 +22,8 @@ export function failureOfWork({ onError }: ServiceContext, error: unknown): RpcF
     return failureOfHandler(error, (thrown) => onError?.(thrown))
   }
   const { status, message } = error
+  // Other clients try another member only after UNAVAILABLE, as when etcd has exited.
+  if (message === errors.DISK_FULL.message) return { status, message }
   // Go's client retries after DEADLINE_EXCEEDED. A waiter then finds its key, if it has put one.
   const isKept = status === STATUS.CANCELLED || status === STATUS.DEADLINE_EXCEEDED
   return { status: isKept ? status : STATUS.UNKNOWN, message }

@@ -20,7 +20,13 @@ import {
   whenAllowed,
 } from '../auth/permission-checks.js'
 import { failureOfRead, failureWithoutEffect } from '../failures.js'
-import { failureOf, replyWithOutcome, type ServiceContext, unary } from '../method.js'
+import {
+  failureOf,
+  linearizeRead,
+  replyWithOutcome,
+  type ServiceContext,
+  unary,
+} from '../method.js'
 import type { ProposalOutcome } from '../served-member.js'
 import { asChunkedMessage } from './chunked-message.js'
 import { completeResponse, type WriteResponse } from './deferred-response.js'
@@ -57,7 +63,8 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
         const requested = { request, query: queryOf(request), call, startedMs: member.nowMs() }
         if (request.serializable) serveRange(context, requested)
         else {
-          member.linearize(
+          linearizeRead(
+            context,
             (failure) => {
               if (failure === undefined) serveRange(context, requested)
               else failRange(context, requested, failureOf(failure))
@@ -190,7 +197,6 @@ function serveTxn(
   call: TxnCall,
   change: RequestedWrite & { readonly requested: { readonly request: rpc.TxnRequest } },
 ): void {
-  const { member } = context
   const { request } = change.requested
   const refusal = checkTxnRequest(request, context.txnOpsMax)
   if (refusal !== undefined) {
@@ -213,7 +219,7 @@ function serveTxn(
   }
   const operationCount = copy.compare.length + copy.success.length + copy.failure.length
   const retainedBytes = change.encoded.length + operationCount * DECODED_OPERATION_BYTES
-  member.linearize(onLinearized, undefined, retainedBytes)
+  linearizeRead(context, onLinearized, undefined, retainedBytes)
 }
 
 /** With `physical`, the response waits until the rows are deleted from the backend. */

@@ -9,7 +9,7 @@ import type { RpcFailure, RpcMethod, StreamCall } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
 import { checkPermission, clientOf, permissionSnapshot } from '../auth/permission-checks.js'
-import { failureOf, type ServiceContext, serverStream } from '../method.js'
+import { failureOf, linearizeRead, type ServiceContext, serverStream } from '../method.js'
 import { observedCall } from '../observed-call.js'
 import { CHUNK_KVS_MAX, ChunkReader } from './chunk-reader.js'
 import { lengthOf } from './chunked-message.js'
@@ -52,7 +52,7 @@ export function rangeStreamMethod(context: ServiceContext): RpcMethod {
           if (failure === undefined) streamInSlot(context, copy, call)
           else call.fail(failureOf(failure))
         }
-        context.member.linearize(onLinearized, undefined, copy.key.length + copy.rangeEnd.length)
+        linearizeRead(context, onLinearized, undefined, copy.key.length + copy.rangeEnd.length)
       }
     },
   )

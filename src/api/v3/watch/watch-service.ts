@@ -20,6 +20,7 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
         const { maybeIdentify, ...permissions } = watchPermissions(context, call)
         const close = (): void => {
           release()
+          releaseGate?.()
           stream.close()
         }
         const fail = (failure: RpcFailure): void => {
@@ -61,6 +62,11 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
           ...permissions,
         })
         const release = guard.watch(call, () => fail(failureOf('NO_LEADER')))
+        const releaseGate = context.fullDiskGate?.addWatch(() => {
+          // A JSON client gets no message that it has not asked for.
+          if (!(call instanceof MemoryCall)) prepareResume(context.member.currentRevision)
+          fail(failureOf('DISK_FULL'))
+        })
         context.movableStreams?.addWatch(call, () => prepareResume(context.member.currentRevision))
         call.onCancel(close)
         return {

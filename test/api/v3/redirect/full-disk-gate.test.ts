@@ -1,0 +1,127 @@
+// Goal: while its gate is closed, a member ends or rejects the calls that would see stale data, and
+// no others. Method: an in-memory member, whose gate the test closes and ticks.
+import { expect, onTestFinished, test } from 'vitest'
+import { FullDiskGate } from '../../../../src/api/v3/redirect/full-disk-gate.js'
+import { errors } from '../../../../src/base/errors.js'
+import type { RequestListener } from '../../../../src/ports/rpc.js'
+import * as rpc from '../../../../src/wire/rpc.js'
+import { LockRequest, LockResponse } from '../../../../src/wire/v3lockpb.js'
+import { goMetadata } from '../go-metadata.js'
+import { called, startLocalMember, worksUntil } from '../local-member.js'
+import { PlayedCall } from '../played-call.js'
+
+const ELECTION_TICKS = 10
+const RANGE = called('KV/Range', rpc.RangeRequest, rpc.RangeResponse)
+const RANGE_STREAM = called('KV/RangeStream', rpc.RangeRequest, rpc.RangeStreamResponse)
+const TXN = called('KV/Txn', rpc.TxnRequest, rpc.TxnResponse)
+const PUT = called('KV/Put', rpc.PutRequest, rpc.PutResponse)
+const WATCH = called('Watch/Watch', rpc.WatchRequest, rpc.WatchResponse)
+const GRANT = called('Lease/LeaseGrant', rpc.LeaseGrantRequest, rpc.LeaseGrantResponse)
+const LOCK = { path: '/v3lockpb.Lock/Lock', request: LockRequest, response: LockResponse }
+const REJECTED = { status: 14, message: errors.DISK_FULL.message }
+const ENDING = `14 ${errors.DISK_FULL.message}`
+const key = Buffer.from('key')
+const createRequest = rpc.WatchCreateRequest.create({ key })
+
+async function start() {
+  const health = { shouldReject: false }
+  const gate = new FullDiskGate(health, ELECTION_TICKS)
+  const local = await startLocalMember({}, undefined, gate)
+  onTestFinished(() => local.stop())
+  const tick = (count = ELECTION_TICKS / 2): void => {
+    for (let ticks = 0; ticks < count; ticks++) gate.tick()
+  }
+  /** Opens a stream as a remote client does. */
+  const open = <Response>(name: string, call: PlayedCall<Response>) => {
+    const method = local.methods.find(({ path }) => path.endsWith(name)) as unknown as {
+      handle(call: unknown): RequestListener<unknown>
+    }
+    return { call, listener: method.handle(call) }
+  }
+  const watch = () => {
+    const { call, listener } = open('/Watch', new PlayedCall(rpc.WatchResponse))
+    listener.onRequest(rpc.WatchRequest.create({ createRequest }))
+    return call
+  }
+  const keepAlive = () => open('/LeaseKeepAlive', new PlayedCall(rpc.LeaseKeepAliveResponse))
+  return { ...local, health, tick, watch, keepAlive }
+}
+
+test('linearizable reads are rejected, and serializable reads are served', async () => {
+  const { channel, health } = await start()
+  const txn = (serializable: boolean) => ({ success: [{ requestRange: { key, serializable } }] })
+  const streamed = async (serializable: boolean) => {
+    const stream = channel.stream(RANGE_STREAM)
+    await stream.send({ key, serializable })
+    await stream.end()
+    for await (const response of stream.responses) return response
+  }
+  const reads = (serializable: boolean) => [
+    channel.unary(RANGE, { key, serializable }),
+    channel.unary(TXN, txn(serializable)),
+    streamed(serializable),
+  ]
+  health.shouldReject = true
+  await Promise.all(reads(false).map((read) => expect(read).rejects.toMatchObject(REJECTED)))
+  await Promise.all(reads(true))
+  // Go's client retries a transaction only after this status.
+  const fromGo = channel.unary(TXN, txn(false), { metadata: goMetadata('3.7.0') })
+  await expect(fromGo).rejects.toMatchObject({ ...REJECTED, status: 4 })
+  health.shouldReject = false
+  await Promise.all(reads(false))
+})
+
+test('open watches end, and only a gRPC client first learns the current revision', async () => {
+  const { channel, health, member, tick, watch } = await start()
+  const remote = watch()
+  const local = channel.stream(WATCH)
+  await local.send({ createRequest })
+  const responses = local.responses[Symbol.asyncIterator]()
+  expect((await responses.next()).value).toMatchObject({ created: true })
+  const { header } = await channel.unary(PUT, { key: Buffer.from('other') })
+  tick()
+  expect(remote.ending).toBe('')
+  health.shouldReject = true
+  tick()
+  const progress = { header: { revision: header?.revision }, events: [] }
+  expect(remote).toMatchObject({ ending: ENDING, responses: [{ created: true }, progress] })
+  await expect(responses.next()).rejects.toMatchObject(REJECTED)
+  expect(member.hub.watcherCount).toBe(0)
+})
+
+test('new streams fail in the next round, even if the gate has opened by then', async () => {
+  const { health, tick, watch, keepAlive } = await start()
+  health.shouldReject = true
+  const [cancelled, ...calls] = [watch(), watch(), keepAlive().call]
+  cancelled.cancel()
+  tick(ELECTION_TICKS / 2 - 1)
+  expect(calls.map(({ ending }) => ending)).toEqual(['', ''])
+  health.shouldReject = false
+  tick(1)
+  expect(calls).toMatchObject(Array(2).fill({ ending: ENDING, responses: [] }))
+  expect(cancelled.ending).toBe('')
+  expect(watch().responses).toMatchObject([{ created: true }])
+})
+
+test('an open keep-alive stream continues', async () => {
+  const { channel, health, tick, keepAlive } = await start()
+  const { ID } = await channel.unary(GRANT, { TTL: 60 })
+  const { call, listener } = keepAlive()
+  health.shouldReject = true
+  tick()
+  listener.onRequest({ ID })
+  await worksUntil('a response', () => call.responses.length > 0)
+  expect(call).toMatchObject({ ending: '', responses: [{ ID, TTL: 60 }] })
+})
+
+test('a waiter for a lock fails as unavailable, and leaves the queue', async () => {
+  const { channel, health, member, tick } = await start()
+  await channel.unary(LOCK, { name: key })
+  const waiter = channel.unary(LOCK, { name: key })
+  await worksUntil('the waiter watches', () => member.hub.watcherCount === 1)
+  health.shouldReject = true
+  tick()
+  await expect(waiter).rejects.toMatchObject(REJECTED)
+  const queue = { key: Buffer.from('key/'), rangeEnd: Buffer.from('key0'), serializable: true }
+  expect((await channel.unary(RANGE, queue)).kvs).toHaveLength(1)
+})
