@@ -122,6 +122,8 @@ export class Calls {
       } catch (thrown) {
         const error = ClientError.from(thrown)
         this.#report(method.path, attempt, error)
+        // The missing user may be the one that the request names, which no login changes.
+        if (error.code === 'USER_NOT_FOUND' && attempt > 0) throw error
         const isSafe =
           this.isTokenRejected(error.message, sinceMs, options) ||
           isSafeToRetry(isRepeatable, error, servers, untilMs - monotonicMs())

@@ -16,6 +16,9 @@ const FRESH_MS = 60_000
 /** A token of `--auth-token=simple`, which ends in the Raft log index of its login. */
 const SIMPLE_TOKEN = /^\w+\.\d+$/
 
+/** The errors for a call without a token, if the server takes the user from a certificate. */
+const DENIALS: readonly string[] = [errors.PERMISSION_DENIED.message, errors.USER_NOT_FOUND.message]
+
 /** A user's auth token. It is fetched on first use, and again when a server rejects it. */
 export class Tokens {
   readonly #authenticate: () => Promise<string>
@@ -24,6 +27,8 @@ export class Tokens {
   /** When the current token arrived, if it is a simple one. */
   #simpleSinceMs: number | undefined
   #latest: Promise<string> | undefined
+  /** Calls that started before this time may lack a token, because authentication was disabled. */
+  #emptyUntilMs = 0
 
   constructor(authenticate: () => Promise<string>) {
     this.#authenticate = authenticate
@@ -56,7 +61,8 @@ export class Tokens {
    * fetches a new one.
    */
   isRejected(message: string, sinceMs: number): boolean {
-    if (recoveryOf(message) !== 'login') return false
+    const isDeniedWithoutToken = sinceMs < this.#emptyUntilMs && DENIALS.includes(message)
+    if (recoveryOf(message) !== 'login' && !isDeniedWithoutToken) return false
     this.#latest = undefined
     // Concurrent rejections cause only one login.
     if (this.#fetchedMs <= sinceMs) this.#fetching = undefined
@@ -78,11 +84,15 @@ export class Tokens {
       (token) => {
         if (SIMPLE_TOKEN.test(token)) this.#simpleSinceMs = monotonicMs()
         this.#latest = Promise.resolve(token)
+        this.#emptyUntilMs = Math.min(this.#emptyUntilMs, this.#fetchedMs)
         return token
       },
       (thrown: unknown) => {
         const error = ClientError.from(thrown)
-        if (error.message === errors.AUTH_NOT_ENABLED.message) return ''
+        if (error.message === errors.AUTH_NOT_ENABLED.message) {
+          this.#emptyUntilMs = Number.POSITIVE_INFINITY
+          return ''
+        }
         if (this.#fetching === fetching) this.#fetching = undefined
         const { status, message, isUnsent, endpoints } = error
         throw new ClientError({ status, message, isUnsent, endpoints, isLogin: true }, thrown)

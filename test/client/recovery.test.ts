@@ -9,9 +9,16 @@ import { messageTooLarge, outOfMemory, RESPONSE_DROPPED } from '../../src/net/gr
 import type { RpcFailure } from '../../src/ports/rpc.js'
 import { CALL_TIMEOUT_MS, startMember, type TestMember } from './test-member.js'
 
+const ROOT = { user: 'root', password: 'secret', timeoutMs: CALL_TIMEOUT_MS }
+
 let member: TestMember
 beforeAll(async () => {
-  member = await startMember()
+  member = await startMember({ bcryptCost: 4 })
+  // A server denies a watch only while authentication is enabled.
+  const { rpc } = member.etcd().client({ timeoutMs: CALL_TIMEOUT_MS })
+  await rpc.call(METHODS.userAdd, { name: ROOT.user, password: ROOT.password })
+  await rpc.call(METHODS.userGrantRole, { user: ROOT.user, role: 'root' })
+  await rpc.call(METHODS.authEnable, {})
 })
 afterAll(() => member.stop())
 
@@ -29,7 +36,7 @@ test('only temporary errors of cluster administration end a stream', () => {
 
 /** Each fault replaces one response of its method. A string is the cancel reason of a watch. */
 function faulty() {
-  const direct = member.etcd().client({ timeoutMs: CALL_TIMEOUT_MS })
+  const direct = member.etcd().client(ROOT)
   const faults = new Map<string, (RpcFailure | string)[]>()
   function replace<Response>(path: string, response: Response): Response {
     const fault = faults.get(path)?.shift()
@@ -37,9 +44,7 @@ function faulty() {
     return fault ? { ...response, events: [], canceled: true, cancelReason: fault } : response
   }
   const client = connect({
-    user: 'ann',
-    password: 'secret',
-    timeoutMs: CALL_TIMEOUT_MS,
+    ...ROOT,
     transport: {
       unary: async (method, request) =>
         replace(method.path, await direct.rpc.call(method, request)),
