@@ -86,19 +86,23 @@ export class Calls {
     options: CallOptions = {},
   ): Promise<Response> {
     const { signal, release } = joinSignals([options.signal, this.closing])
+    const sent = { attempts: 0 }
     try {
-      return await this.#unary(method, request, { ...options, signal })
+      return await this.#unary(method, request, { ...options, signal }, sent)
     } catch (error) {
-      throw this.closing.aborted ? new ClientError(CLOSED, error) : ClientError.from(error)
+      if (!this.closing.aborted) throw ClientError.from(error)
+      throw new ClientError({ ...CLOSED, isUnsent: sent.attempts === 0 }, error)
     } finally {
       release()
     }
   }
 
+  /** Counts in `sent` the attempts that may have reached a server. */
   async #unary<Request, Response>(
     method: CalledMethod<Request, Response>,
     request: Request,
     options: CallOptions,
+    sent: { attempts: number },
   ): Promise<Response> {
     const isLocal = this.#tokens !== undefined && isLocalCall(method.path, request)
     if (this.#tokens !== undefined) await this.#logIn(isLocal, options)
@@ -111,9 +115,12 @@ export class Calls {
       const backoffMs = backoffBefore(attempt, servers)
       if (backoffMs > 0) await sleep(Math.min(backoffMs, untilMs - monotonicMs()), signal)
       const sinceMs = monotonicMs()
+      const sentBefore = sent.attempts
       try {
         if (network !== undefined) this.#tokens?.onOutage(await network.connected(deadline))
         const token = await withDeadline(deadline, this.#tokenFor(isLocal))
+        if (this.closing.aborted) throw new ClientError(CLOSED)
+        sent.attempts += 1
         return await this.#options.channel.unary(method, request, {
           ...this.#channelOptions(options, token),
           isIdempotent: isRepeatable,
@@ -121,6 +128,7 @@ export class Calls {
         })
       } catch (thrown) {
         const error = ClientError.from(thrown)
+        if (error.isUnsent) sent.attempts = sentBefore
         this.#report(method.path, attempt, error)
         // The missing user may be the one that the request names, which no login changes.
         if (error.code === 'USER_NOT_FOUND' && attempt > 0) throw error
