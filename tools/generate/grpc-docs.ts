@@ -24,6 +24,17 @@ const INTRODUCTION = `This page lists the services, methods and messages of the 
 
 The \`.proto\` files are in the \`proto/\` directory of the package, with the descriptions of this page as comments. Most methods are also available over HTTP through the [JSON gateway](json-gateway.md). See [Data model](../concepts/data-model.md) for revisions, leases and watches, and [Errors](errors.md) for status codes.
 
+## Go packages
+
+The \`go_package\` options name the Go modules of etcd and gRPC, which already contain the code for their services. To generate the two additional services, set \`PROTO\` to the path of \`proto/\`, and run this command in the directory of your module:
+
+\`\`\`sh example
+protoc -I "$PROTO" --go_out=. --go-grpc_out=. \\
+  etcd/server/overviewpb/overview.proto etcd/server/capturepb/capture.proto
+\`\`\`
+
+In the module \`example.com/app\`, import them as \`example.com/app/etcd-server/overviewpb\` and \`example.com/app/etcd-server/capturepb\`.
+
 ## Key ranges
 
 Keys and values are arbitrary bytes. Requests select keys with the fields \`key\` and \`range_end\`:
