@@ -66,7 +66,7 @@ for page in "$place"/docs/man/*.1; do
 done
 rm -r "$place/docs/man"
 documents="$package/usr/share/doc/etcd-server-node"
-mv "$place/docs" "$place/examples" "$place"/{ARCHITECTURE,CHANGELOG,CONTRIBUTING}.md "$place/NOTICE" "$documents/"
+mv "$place/docs" "$place/examples" "$place"/{ARCHITECTURE,CHANGELOG,CONTRIBUTING,SECURITY}.md "$place/NOTICE" "$documents/"
 git -C "$root" log -1 --format="etcd-server-node ($version) unstable; urgency=medium%n%n  * See CHANGELOG.md.%n%n -- %an <%ae>  %aD" |
   gzip -9n >"$documents/changelog.gz"
 "$place/bin/etcdctl" completion bash >"$package/usr/share/bash-completion/completions/etcdctl"

@@ -45,6 +45,7 @@ describe.skipIf(!canRun)('the release archive', () => {
     ['LevelDB and Snappy', '2'],
     ['libatomic', '2'],
     ['alert rules', '1'],
+    ['security policy', '# Security policy'],
     ['copied program', 'link to the program instead of copying it'],
     [
       'terminal',

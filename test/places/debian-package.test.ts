@@ -45,6 +45,7 @@ describe.skipIf(!canRun)('the Debian package', () => {
   test.each([
     ['after the installation', 'active, hello'],
     ['alert rules', '/usr/share/doc/etcd-server-node/examples/prometheus-alerts.yml'],
+    ['security policy', '/usr/share/doc/etcd-server-node/SECURITY.md'],
     // As in the Debian and RHEL units: systemd accepts notifications only from the main process.
     ['who may report', 'main'],
     ['found by pidof', 'yes'],

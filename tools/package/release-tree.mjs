@@ -10,7 +10,7 @@ const PROGRAMS = ['etcd', 'etcdctl', 'etcdutl']
 const COPIED = [
   ...['bin', 'dist/bundle', 'dist/console', 'proto', 'package.json'],
   ...['README.md', 'CHANGELOG.md', 'LICENSE', 'NOTICE', 'docs'],
-  ...['ARCHITECTURE.md', 'CONTRIBUTING.md', 'Procfile', 'examples'],
+  ...['ARCHITECTURE.md', 'CONTRIBUTING.md', 'SECURITY.md', 'Procfile', 'examples'],
 ]
 /** The shell runs a line with this prefix, and Node.js ignores it. */
 const SHELL = "':' //;"

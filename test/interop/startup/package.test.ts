@@ -168,6 +168,10 @@ describeWith(['daemon'], 'the packed package', () => {
     expect(examples).toContain('prometheus-alerts.yml')
   })
 
+  test('has the security policy', () => {
+    expect(readdirSync(join(directory, 'node_modules/etcd-server'))).toContain('SECURITY.md')
+  })
+
   test('has the licences of the code that is bundled', () => {
     const bundle = readdirSync(join(directory, 'node_modules/etcd-server/dist/bundle'))
     expect(bundle).toContain('NOTICES.txt')

@@ -22,6 +22,7 @@ report licences "$(cd etcd-server-v*-linux-*/ && ls LICENSE NOTICE node/LICENSE 
 report 'LevelDB and Snappy' "$(grep -c -E '^Copyright.* 2011,? (The LevelDB Authors|Google Inc)' etcd-server-v*/dist/bundle/NOTICES.txt)"
 report libatomic "$(grep -c -E '^ *(GNU GENERAL PUBLIC LICENSE|GCC RUNTIME LIBRARY EXCEPTION)$' etcd-server-v*/node/lib/LICENSE)"
 report 'alert rules' "$(grep -c 'alert: EtcdNoLeader' etcd-server-v*/examples/prometheus-alerts.yml)"
+report 'security policy' "$(head -n 1 etcd-server-v*/SECURITY.md)"
 
 home='/opt/with space:and colon'
 mv etcd-server-v*-linux-*/ "$home"

@@ -17,6 +17,7 @@ echo '# of the administrator' >>/etc/default/etcd
 apt-get install -y /srv/given/*.deb >/srv/install.log 2>&1 || tail -n 5 /srv/install.log
 report 'after the installation' "$(systemctl is-active etcd), $(value)"
 report 'alert rules' "$(dpkg -L etcd-server-node | grep prometheus-alerts.yml)"
+report 'security policy' "$(dpkg -L etcd-server-node | grep SECURITY.md)"
 report 'who may report' "$(systemctl show -P NotifyAccess etcd)"
 report 'found by pidof' "$([ "$(pidof etcd)" = "$(main_pid)" ] && echo yes)"
 
