@@ -168,4 +168,13 @@ describe.runIf(process.platform === 'linux')('release-check', () => {
     expect(await run(...names)).toMatchObject({ last: '2 passed, 0 failed, 0 skipped', code: 0 })
     expect(ran()).toBe('first slow slow')
   })
+
+  test('does not pass SAMPLE_CASES on to its suites', () => {
+    const printAtExit = `process.on('exit', () => console.log('sample:', process.env.SAMPLE_CASES))`
+    const program = join(root, 'tools/release-check/main.mjs')
+    const words = ['--import', `data:text/javascript,${printAtExit}`, program, '--help']
+    const env = { ...process.env, SAMPLE_CASES: 'true' }
+    const output = execFileSync(process.execPath, words, { env, encoding: 'utf8' })
+    expect(output).toContain('sample: undefined')
+  })
 })

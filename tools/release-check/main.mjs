@@ -9,6 +9,8 @@ const { env } = process
 env.PATH = [resolve('.tmp/gobin'), resolve('node_modules/.bin'), env.PATH].join(delimiter)
 // A test whose requirement is missing then fails instead of being skipped.
 env.CI = 'true'
+// A sample of a suite's cases must not be saved as a pass.
+delete env.SAMPLE_CASES
 env.NO_COLOR = '1'
 env.TEST_SEED ||= String(releaseSeed())
 // Debian's Python has grpcio and the etcd clients.
