@@ -79,16 +79,19 @@ const INTEGRATION = [
 const SLOW = [
   'test/api/gateway/json-gateway.test.ts',
   'test/api/v2/{fast-path,waits}.test.ts',
+  'test/api/v3/failures.test.ts',
   'test/api/v3/kv/{deferred-response,range}.test.ts',
   'test/ci/**/*.test.ts',
   'test/client/**/*.test.ts',
   'test/cmd/etcdctl/*/**/*.test.ts',
   'test/cmd/etcdctl/{commands,tenant,v2-fallback}.test.ts',
+  'test/core/lease/lessor.model.test.ts',
   'test/core/v2store/frozen-store.test.ts',
   'test/member/watch/{catch-up-responses,large-operations,over-the-engine}.test.ts',
   'test/net/grpc/server-call.test.ts',
   'test/net/peer/peer-transport.test.ts',
-  'test/store/backend/{corrupt-rows,database-file,segment-maintenance}.test.ts',
+  'test/platform/tls/secure-server.test.ts',
+  'test/store/backend/{backend,corrupt-rows,database-file,segment-maintenance}.test.ts',
 ]
 
 /** A project whose files share a few processes. */
