@@ -55,7 +55,7 @@ export interface ClientOptions {
   readonly requestBytesMax?: number | undefined
   /** Maximum size of a response. Default: 2^31 - 1. */
   readonly responseBytesMax?: number | undefined
-  /** A channel to use instead of the network, such as a MemoryChannel. */
+  /** A channel to use instead of the network, such as the result of `overGrpcJs()`. */
   readonly transport?: ClientChannel | undefined
   /** Closes the client when it is aborted. */
   readonly signal?: AbortSignal | undefined
