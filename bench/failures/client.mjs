@@ -23,8 +23,15 @@ const LIBRARIES = {
   },
   etcd3: async () => {
     const { Etcd3 } = await import('etcd3')
-    const etcd = new Etcd3({ hosts: endpoints })
-    const run = (call, timeoutMs) => call.options({ deadline: Date.now() + timeoutMs }).exec()
+    let attemptTimeoutMs
+    // Each attempt gets its own deadline. With one per call, the retries after a timeout would fail
+    // at once, and open the circuit breakers of the healthy members.
+    const defaultCallOptions = () => ({ deadline: Date.now() + attemptTimeoutMs })
+    const etcd = new Etcd3({ hosts: endpoints, defaultCallOptions })
+    const run = (call, timeoutMs) => {
+      attemptTimeoutMs = timeoutMs
+      return call.exec()
+    }
     return {
       put: (timeoutMs) => run(etcd.put(library).value(VALUE), timeoutMs),
       get: (timeoutMs) => run(etcd.get(library), timeoutMs),

@@ -37,6 +37,11 @@ export const FAULTS = {
     breaksFollower: true,
     inject: (_leader, follower) => follower.freezeDisk(),
   },
+  'follower-disk-full': {
+    title: "Follower's disk is full",
+    breaksFollower: true,
+    inject: (_leader, follower) => follower.fillDisk(),
+  },
   'all-disks-stall': {
     title: 'All disks stall for 12 s',
     seconds: 12,
