@@ -1,6 +1,6 @@
 // Goal: an export leaves etcd no applied entry to replay and no downgrade that it cannot complete.
 // Method: an in-process member. test/interop/storage/after-export.test.ts continues with etcd.
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -132,6 +132,28 @@ test.each([
   const restored = join(directory, 'restored')
   await run('snapshot', 'restore', saved, '--data-dir', restored)
   expect(await downgradeIn(restored)).toEqual(key === 'downgrade' ? record : {})
+})
+
+test.each([
+  [['3.6', '3.5'], { enabled: true, targetVersion: '3.5.0' }],
+  [['3.6', '3.5', '3.4'], {}],
+])('after the downgrades %j, a restore of automatic backups has %j', async (steps, expected) => {
+  for (const version of steps) {
+    await call('POST', '/v3/maintenance/downgrade', { action: 'ENABLE', version })
+    await untilAt(version)
+  }
+  const [backupDir, restored] = [join(directory, 'backups'), join(directory, 'restored')]
+  await member.stop()
+  member = await startMember({ dataDir, backupDir, backupInterval: '1s' })
+  await expect
+    .poll(() => readdirSync(backupDir).join('\n'), { timeout: CALL_TIMEOUT_MS })
+    .toMatch(/^etcd.*\.db$/m)
+  await member.stop()
+  const { code, err } = await run('snapshot', 'restore', backupDir, '--data-dir', restored)
+  expect(code, err).toBe(0)
+  member = await startMember({ dataDir: restored })
+  const status = JSON.parse(await call('POST', '/v3/maintenance/status', {}))
+  expect(status.downgradeInfo).toEqual(expected)
 })
 
 test('a new downgrade to 3.4 replaces an obsolete hidden record', () => {

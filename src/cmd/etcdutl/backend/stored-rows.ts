@@ -56,7 +56,7 @@ export interface BucketChange {
   readonly isEmptied?: boolean
   readonly puts?: readonly BoltEntry[]
   /** Whether a row of the original is copied. Default: all are. */
-  readonly keeps?: (key: Uint8Array) => boolean
+  readonly keeps?: (key: Uint8Array, value: Uint8Array) => boolean
 }
 
 /** The buckets of a backend with changes applied, as input for a new bbolt file. */
@@ -82,9 +82,9 @@ const byBytes = (a: string, b: string): number => compareBytes(encoder.encode(a)
 
 async function* filtered(
   rows: Rows,
-  keeps: (key: Uint8Array) => boolean,
+  keeps: (key: Uint8Array, value: Uint8Array) => boolean,
 ): AsyncGenerator<BoltEntry> {
-  for await (const row of rows) if (keeps(row.key)) yield row
+  for await (const row of rows) if (keeps(row.key, row.value)) yield row
 }
 
 /** Merges two sorted lists; for a key in both, the row from `puts` wins. */

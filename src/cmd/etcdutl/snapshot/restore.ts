@@ -8,7 +8,7 @@ import { parseServerUrls } from '../../../config/urls/server-url.js'
 import { bootstrapEntries } from '../../../core/membership/bootstrap.js'
 import { encodeMember } from '../../../core/membership/cluster-member.js'
 import { Membership } from '../../../core/membership/membership.js'
-import { isHiddenDowngrade } from '../../../core/membership/membership-rows.js'
+import { isDowngradeTo34, isHiddenDowngrade } from '../../../core/membership/membership-rows.js'
 import { saveNewMember } from '../../../core/membership/membership-tree.js'
 import { V2Store } from '../../../core/v2store/store.js'
 import { makeDurableDirectory } from '../../../member/compose/durable-directory.js'
@@ -169,8 +169,12 @@ async function changesFor(
   ]
   const rows = members.map((member) => textRow(idToHex(member.id), encodeMember(member)))
   return new Map<string, BucketChange>([
-    // The etcd members of the new cluster would not know of a hidden downgrade.
-    ['cluster', { keeps: (key) => !isHiddenDowngrade(key) }],
+    // The etcd members of the new cluster would not know of a downgrade to 3.4. A snapshot has its
+    // record under the hidden key, and the replay of automatic backups under the usual one.
+    [
+      'cluster',
+      { keeps: (key, value) => !isHiddenDowngrade(key) && !isDowngradeTo34({ key, value }) },
+    ],
     ['key', { ...past.key, ...bump.key }],
     ['lease', past.lease ?? {}],
     ['members', { isEmptied: true, puts: rows }],
