@@ -31,7 +31,7 @@ import { assembleMember, type MemberParts } from './assemble-member.js'
 import { connectedReport } from './cluster/dead-member-removal.js'
 import type { DowngradeService } from './cluster/downgrade-service.js'
 import type { MembershipService } from './cluster/membership-service.js'
-import { fetchPeerVersions } from './cluster/peer-versions.js'
+import { fetchPeerVersions, hasEtcdWithoutV2 } from './cluster/peer-versions.js'
 import type { PendingHandover } from './cluster/preferred-leader.js'
 import type { MemberHealth } from './health/member-health.js'
 import type { SpaceMonitor } from './health/space-monitor.js'
@@ -175,6 +175,11 @@ export class Member {
   /** Whether no member is known to run etcd, so that entries may use features that etcd lacks. */
   get hasNoEtcdMembers(): boolean {
     return this.membership.members().every(({ id }) => !this.#ports.network.isOfEtcd(id))
+  }
+
+  /** Whether a v2 write or quorum read would crash a member that is known to run etcd. */
+  get hasEtcdWithoutV2(): boolean {
+    return hasEtcdWithoutV2(this.membership, this.#ports.network)
   }
 
   /** False once the member has stopped, and while it installs a received snapshot. */

@@ -54,6 +54,8 @@ export interface PeerNetwork {
   roundTripMs(id: MemberId): number | undefined
   /** Whether the peer is known to run etcd and not this program; false until it was reached. */
   isOfEtcd(id: MemberId): boolean
+  /** The peer's version when it was last reached; undefined unless it is known to run etcd. */
+  etcdVersionOf(id: MemberId): string | undefined
   /** Whether the peer is known to run this program; false until it was reached. */
   isOfThisProgram(id: MemberId): boolean
   /**

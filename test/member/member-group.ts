@@ -301,6 +301,7 @@ export class MemberGroup {
       removePeer: (id) => peers.delete(id),
       activeSinceMs: (id) => ([undefined, this.hosts[at]].includes(reach(id)) ? undefined : 0),
       isOfEtcd: (id) => !this.hosts.some(({ member }) => member.id === id),
+      etcdVersionOf: () => undefined,
       acceptsSegments: () => true,
       ignoresBackendRequests: () => false,
       refusesConnections: (id) => this.refusing.has(id),

@@ -176,6 +176,12 @@ const FIRST_WITH_V3_ENTRIES: Version = { major: 3, minor: 5, patch: 0, preReleas
 export const takesV3Entries = (cluster: Version | undefined): boolean =>
   isAtLeast(FIRST_WITH_V3_ENTRIES, cluster)
 
+const FIRST_WITHOUT_V2_API: Version = { major: 3, minor: 6, patch: 0, preRelease: '' }
+
+/** Whether an etcd of this version panics on an entry for v2 keys, at once and at every start. */
+export const lacksV2Api = (server: Version | undefined): boolean =>
+  isAtLeast(FIRST_WITHOUT_V2_API, server)
+
 const FIRST_WITHOUT_V2_ENTRIES: Version = { major: 3, minor: 7, patch: 0, preRelease: '' }
 
 /** Whether an etcd of this version ignores v2 requests in the Raft log. */

@@ -1,5 +1,7 @@
-import { parseVersion } from '../../core/membership/cluster-version.js'
+import { lacksV2Api, parseVersion } from '../../core/membership/cluster-version.js'
 import type { OtherServer } from '../../core/membership/downgrade.js'
+import type { Membership } from '../../core/membership/membership.js'
+import type { PeerNetwork } from '../../ports/peer-network.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 
@@ -21,4 +23,16 @@ export function fetchPeerVersions(
       })),
     ),
   )
+}
+
+/**
+ * Whether a member is known to run an etcd that an entry for v2 keys would crash. The cluster
+ * version is only a lower bound: an older member keeps it down, and a restored etcd proposes none.
+ */
+export function hasEtcdWithoutV2(membership: Membership, network: PeerNetwork): boolean {
+  return membership.members().some(({ id }) => {
+    const version = network.etcdVersionOf(id)
+    if (version === undefined) return false
+    return lacksV2Api(parseVersion(version)) || lacksV2Api(membership.version)
+  })
 }

@@ -190,6 +190,10 @@ export class PeerTransport implements PeerNetwork {
     return this.#peers.get(id)?.program === 'etcd'
   }
 
+  etcdVersionOf(id: MemberId): string | undefined {
+    return this.#peers.get(id)?.etcdVersion
+  }
+
   isOfThisProgram(id: MemberId): boolean {
     return this.#peers.get(id)?.program === 'this'
   }

@@ -102,6 +102,10 @@ export class Peer {
     return this.#status.program
   }
 
+  get etcdVersion(): string | undefined {
+    return this.#status.etcdVersion
+  }
+
   get acceptsSegments(): boolean {
     return this.#status.acceptsSegments
   }

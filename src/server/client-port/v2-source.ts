@@ -64,12 +64,6 @@ const ETCD_WITHOUT_V2 =
   'v2 writes and quorum reads are rejected while the cluster has members of etcd 3.6 or later, ' +
   'which cannot apply them; use the v3 API, or replace those members'
 
-/** Whether a v2 entry would make a member panic, at once and at every start. */
-function hasEtcdWithoutV2(member: Member): boolean {
-  const { version } = member.membership
-  return version?.major === 3 && version.minor >= 6 && !member.hasNoEtcdMembers
-}
-
 /** Binds the v2 API to `member`. */
 export function createMemberSource(options: MemberSourceOptions): V2Source {
   const { member, clock } = options
@@ -88,7 +82,7 @@ export function createMemberSource(options: MemberSourceOptions): V2Source {
     shouldDropWatches: () => options.redirectsClients === true && member.health.shouldReject,
     hasNoEtcdMembers: () => member.hasNoEtcdMembers,
     propose: (operation, done, client) => {
-      if (hasEtcdWithoutV2(member)) done({ kind: 'failed', reason: ETCD_WITHOUT_V2 })
+      if (member.hasEtcdWithoutV2) done({ kind: 'failed', reason: ETCD_WITHOUT_V2 })
       else member.proposeV2(operation, (outcome) => done(v2Outcome(outcome)), client)
     },
     isV3AuthEnabled: () => member.auth.isEnabled,

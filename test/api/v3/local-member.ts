@@ -79,6 +79,7 @@ const network: PeerNetwork = {
   removePeer: () => undefined,
   activeSinceMs: () => undefined,
   isOfEtcd: () => false,
+  etcdVersionOf: () => undefined,
   acceptsSegments: () => false,
   ignoresBackendRequests: () => false,
   refusesConnections: () => false,

@@ -1,5 +1,6 @@
 // Goal: a new cluster's version is set only once, so that the v2 index after the first start is
-// deterministic. Method: a leader's supervisor whose proposals the test completes.
+// deterministic, and v2 keys expire unless that would crash an etcd member.
+// Method: a leader's supervisor whose proposals the test completes.
 import { expect, test } from 'vitest'
 import { clusterId, memberId } from '../../../src/base/ids.js'
 import { API_VERSION, SERVER_VERSION } from '../../../src/base/version.js'
@@ -89,4 +90,44 @@ test('the leader proposes SYNC twice a second while v2 keys have TTLs', () => {
   v2.hasTtlKeys = false
   for (; clock.nowMs < 2000; clock.nowMs += 100) supervisor.tick()
   expect(proposed).toHaveLength(2)
+})
+
+test.each([
+  // A restored etcd proposes no cluster version.
+  { cluster: undefined, etcd: '3.7.5', expires: false },
+  { cluster: '3.5.0', etcd: '3.6.0-rc.1', expires: false },
+  // The member was upgraded, and has not connected since.
+  { cluster: '3.6.0', etcd: '3.5.33', expires: false },
+  { cluster: undefined, etcd: '3.5.33', expires: true },
+  { cluster: '3.0.0', etcd: '3.4.23', expires: true },
+  // The member runs this server, or was never reached.
+  { cluster: undefined, etcd: undefined, expires: true },
+  { cluster: '3.7.0', etcd: undefined, expires: true },
+])('at cluster version $cluster with etcd $etcd, v2 keys expire: $expires', (given) => {
+  const clock = { nowMs: 0 }
+  let etcdVersion = given.etcd
+  let syncCount = 0
+  const membership = {
+    version: parseVersion(given.cluster ?? ''),
+    members: () => [{ id: memberId(1n) }, { id: memberId(2n) }],
+  }
+  const supervisor = new ClusterSupervisor(
+    optionsWith({
+      id: memberId(1n),
+      leadership: { isLeader: true },
+      clock: { monotonicMs: () => clock.nowMs, wallMs: () => clock.nowMs },
+      leaderCalls: { versions: () => undefined },
+      network: { etcdVersionOf: (id) => (id === 2n ? etcdVersion : undefined) },
+      admission: { proposeV2: () => syncCount++ },
+      current: { state: { membership, v2: { hasTtlKeys: true } } },
+    }),
+  )
+  supervisor.tick()
+  expect(syncCount).toBe(given.expires ? 1 : 0)
+
+  // This server replaces etcd.
+  etcdVersion = undefined
+  clock.nowMs += 500
+  supervisor.tick()
+  expect(syncCount).toBe(given.expires ? 2 : 1)
 })

@@ -404,6 +404,10 @@ class Attachment implements PeerNetwork {
     return false
   }
 
+  etcdVersionOf(): undefined {
+    return undefined
+  }
+
   /** Some members get a stream of rows, as members of earlier releases do. */
   acceptsSegments(id: MemberId): boolean {
     return id % 4n !== 0n

@@ -217,6 +217,7 @@ class StreamAttempt implements FrameSink, ResponseSink {
     peerStatus.acceptsSegments = headers.get('x-server-accepts') === 'segments'
     peerStatus.ignoresBackendRequests = headers.get('x-server-sends') !== 'backend'
     peerStatus.version = headers.get('x-server-version')
+    peerStatus.etcdVersion = peerStatus.program === 'etcd' ? peerStatus.version : undefined
     peerStatus.onStreamOpened()
     context.log.info('established TCP streaming connection with remote peer', this.#fields())
   }
