@@ -59,7 +59,7 @@ print_steps() {
     # The restore creates a new WAL.
     wal_step=${wal:+$REMOVE_WAL_SETTING}
     script='etcdctl snapshot save "$0"; etcdutl snapshot restore "$0" --data-dir "$1"'
-    echo "  In a cluster, replace one member at a time. For a single member, stop its clients, set POD to this pod's name, and run:"
+    echo "  In a cluster, replace one member at a time. For a single member without v2 keys, which a snapshot lacks, stop its clients, set POD to this pod's name, and run:"
     printf '    kubectl exec "$POD" -- sh -ec %s %s %s\n' "'$script'" "$(quoted "$1/copy.db")" "$(quoted "$to")"
   else
     echo "  To serve the data in $1, set CONTAINER to this container's name${new:+ and VOLUME to a new volume name}, and run:"
@@ -72,7 +72,7 @@ print_steps() {
       print_copy "$copied_wal" "$to/current-wal"
       wal_step=${wal_step:- set the WAL directory to $to/current-wal,}
     fi
-    echo '    docker rm -f "$CONTAINER"'
+    echo '    docker rm -f "$CONTAINER" || { docker unpause "$CONTAINER"; false; }'
   fi
   echo "  If that succeeds,${new:+ mount that volume at /data,}$wal_step set $key to $to, and recreate the container."
 }
@@ -110,15 +110,6 @@ report_verdict() {
       warn "the data in $each is not used. To serve it instead, set $key to it."
     fi
   done
-}
-
-# The member that creates IMAGE_DATA records its name, so that another one on the same volume can warn.
-warn_if_shared() {
-  if mkdir -m 700 $IMAGE_DATA 2>/dev/null; then echo "$name" 2>/dev/null >/data/.member-name || true; fi
-  owner=$(cat /data/.member-name 2>/dev/null) || return 0
-  if [ "${owner:-$name}" != "$name" ]; then
-    warn "$IMAGE_DATA belongs to the member $owner. Unless you have renamed that member, set $key to /data/$name.etcd."
-  fi
 }
 
 # prepare_member entrypoint|launcher ARGUMENT..., or file FILE: applies the choice, or exits.
@@ -168,7 +159,6 @@ prepare_member() {
     unset ETCD_WAL_DIR
   fi
   report_verdict
-  if [ "$mode:$choice" = launcher:$IMAGE_DATA ]; then warn_if_shared; fi
   # In the data directory itself, the record would keep a restore from using it.
   if is_on anonymous "$choice" && [ "$(realpath -ms "$choice")" != /data ]; then record_mounts; fi
 }

@@ -37,7 +37,7 @@ run_tool() {
   esac
   # NAME.etcd is the default target of a restore.
   paths=$(printf '%s\n' *.etcd "${ETCDCTL_CACERT:-}" "${ETCDCTL_CERT:-}" "${ETCDCTL_KEY:-}")
-  matching "$ETCD_IMAGE_HOME$NL/data$NL/bitnami/etcd" on_volume || true
+  matching "$ETCD_IMAGE_HOME$NL/data$NL/bitnami/etcd$NL$BITNAMI_DATA$NL/etcd-data" on_volume || true
   volume=$first moves=false
   if [ "$caller:$volume" = container:$ETCD_IMAGE_HOME ] && [ -x $ETCD_IMAGE_HOME ]; then moves=true; fi
   # A relative socket path would not follow.

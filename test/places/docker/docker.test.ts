@@ -217,21 +217,23 @@ describe.skipIf(!canRun)('the image under Docker', () => {
       await expectStepsWork(directory, line, value)
     })
 
-    test('of two members that share /data', async () => {
-      const line = (name: string) => `-v store:/data --entrypoint etcd $IMAGE --name ${name}`
-      await start(line('one'))
+    test('in /data, where the volume has the data of another mount point', async () => {
+      await start('-v store:/etcd-data $IMAGE --data-dir /etcd-data')
       await write()
-      await sh('docker stop member; docker rename member one')
-      await start(line('two'))
-      const advice = /belongs to the member one\..* set (ETCD_DATA_DIR) to (\S+)\.$/m
-      const [, key, path] = advice.exec(await logs()) ?? []
-      await sh('docker rm -f member')
-      await start(`-e ${key}=${path} ${line('two')}`)
-      expect(await read()).toBe('')
-      await sh('docker rm -f member; docker rename one member; docker start member')
-      await untilHealthy()
-      expect(await read()).toBe('yes')
+      const line = '-v store:/data $IMAGE'
+      await sh(`docker rm -fv member; docker run -d --name member ${line}`)
+      await untilStopped()
+      await expectStepsWork('/data', line)
     })
+  })
+
+  test('a failed copy resumes the member', async () => {
+    const line = '-v store:/etcd-data $IMAGE'
+    await start(line)
+    await write()
+    await sh('docker exec member mkdir /etcd-data/member')
+    await expect(followSteps('/data/etcd', line)).rejects.toThrow()
+    expect(await read()).toBe('yes')
   })
 
   test('root members that bypass the entry point can share /data', async () => {
