@@ -72,6 +72,9 @@ async function start(context: TestContext, flags: readonly string[] = []) {
     const free = (disk as SmallDisk).fill()
     const isFull = async () => (await metric(full, /^etcd_server_unhealthy.*disk_full/)) === 1
     await until('the disk is full', isFull, WAIT_MS)
+    // After a short grace period, the follower misses this write.
+    await pause(1000)
+    await cluster.ctl(['put', 'missed', '1'], { at: other })
     return free
   }
   return { cluster, other, full, fill }
@@ -135,7 +138,10 @@ describeWith(
         await watchCount(),
         renewals.length,
       ]
-      expect([await v2Poll, await bodyOf(await poll())]).toEqual(['broken', 'broken'])
+      expect([await v2Poll, await poll().catch(() => 'no response')]).toEqual([
+        'broken',
+        'no response',
+      ])
       for (const [path, request] of [
         ['kv/range', { key }],
         ['watch', { create_request: { key } }],
@@ -147,6 +153,11 @@ describeWith(
         ])
       }
       expect((await post(full, 'kv/range', { key, serializable: true })).status).toBe(200)
+
+      // A client that returns, as through a proxy that does not fail over, keeps its lease.
+      const renew = async () =>
+        bodyOf(await post(full, 'lease/keepalive', { ID: `${BigInt(`0x${lease}`)}` }))
+      expect([await renew(), await renew()]).toEqual(['broken', expect.stringContaining('"TTL"')])
 
       await cluster.ctl(['put', 'news', '1'], at)
       await cluster.ctl(['del', LEADER_KEY], at)

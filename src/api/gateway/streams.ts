@@ -145,7 +145,7 @@ async function writeResponses(
     if (!(error instanceof RpcError)) throw error
     if (response.destroyed) return
     begin(httpStatusOf(error.status))
-    // Older Patroni tries another member only after a connection error, and would lose its lease.
+    // Older Patroni tries another member only after a connection error.
     if (error.message === errors.DISK_FULL.message && method.path.endsWith('/LeaseKeepAlive'))
       response.write(streamFailure(error), () => response.destroy())
     else response.end(streamFailure(error))

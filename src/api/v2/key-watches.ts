@@ -123,8 +123,9 @@ export class KeyWaiters implements WaiterHost {
     operation: KeyOperation,
     permission: WatchPermission,
   ): boolean {
-    // The client may have disconnected during the password check.
-    if (reply.isGone) {
+    // The client may have disconnected during the password check. A proxy tries another member only
+    // if the connection fails before the response has begun.
+    if (reply.isGone || this.#source.shouldDropWatches?.()) {
       reply.drop()
       return true
     }

@@ -162,8 +162,8 @@ export function bidiStream<Request, Response>(
       checkStreamCall(context, checked, call, {
         codec: codecs.request,
         open: (refusal) => {
-          if (refusal !== undefined) call.fail(failureOf(refusal))
-          else if (!context.fullDiskGate?.maybeReject(call)) return handle(call)
+          if (refusal === undefined) return handle(call)
+          call.fail(failureOf(refusal))
           return IGNORE_REQUESTS
         },
       }),

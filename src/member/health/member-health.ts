@@ -22,7 +22,7 @@ interface MemberHealthOptions
   readonly leadership: Pick<Leadership, 'isLeader'>
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
   readonly logWriter: Pick<WalWriter, 'completedCount' | 'startedCount'>
-  readonly space?: Pick<SpaceMonitor, 'isFull' | 'rejectsGrowth'> | undefined
+  readonly space?: Pick<SpaceMonitor, 'isFull' | 'isMissingEntries' | 'rejectsGrowth'> | undefined
 }
 
 /**
@@ -91,10 +91,15 @@ export class MemberHealth {
     return this.#ticks - this.#quorumHeardTick() > this.#silenceTicksMax
   }
 
-  /** Whether the disk has stayed full for a while, and the others can serve without this member. */
+  /**
+   * Whether the disk has stayed full for a while, and the others have continued without this member.
+   * Until their next write, its data is current, and etcd would not have exited either.
+   */
   get shouldReject(): boolean {
-    const { electionTicks } = this.#options.settings
-    return this.#fullTicks >= FULL_TIMEOUTS * electionTicks && this.state === 'disk_full'
+    const { loop, settings, space } = this.#options
+    if (this.#fullTicks < FULL_TIMEOUTS * settings.electionTicks) return false
+    const isBehind = loop.appliedIndex < Math.max(this.#leaderCommit, this.#snapshotIndex)
+    return this.state === 'disk_full' && (isBehind || space?.isMissingEntries === true)
   }
 
   /** Calls `listener` after each periodic update of the state. */

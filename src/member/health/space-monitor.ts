@@ -111,9 +111,13 @@ export class SpaceMonitor {
     const { leadership, space } = this.#options
     if (space.isWaiting) return true
     if (leadership.isLeader || leadership.leaderId === NO_MEMBER) return false
+    return this.isMissingEntries || (this.#fullSinceTick !== undefined && !this.rejectsGrowth)
+  }
+
+  /** Whether the leader has entries or a snapshot that do not fit on this follower's disk. */
+  get isMissingEntries(): boolean {
     if (this.#heartbeat.heldBytes > 0 && this.#isRecent(this.#heartbeat.tick)) return true
-    if (this.#isRecent(this.#droppedTick)) return true
-    return this.#fullSinceTick !== undefined && !this.rejectsGrowth
+    return this.#isRecent(this.#droppedTick)
   }
 
   /** Whether writes that add data must fail. */

@@ -113,13 +113,22 @@ test.each([
   const [follower, other] = followers as [SimulatedNode, SimulatedNode]
   const full = role === 'leader' ? leader : follower
   full.disk.fill(0)
-  expect(await rejectsWithin(scenario, 4)).toBe(false)
-  await scenario.until('it rejects', () => full.member?.health.shouldReject === true)
+  expect(await rejectsWithin(scenario, 2)).toBe(false)
   expect(await put(other)).toMatchObject(APPLIED)
+  expect(await rejectsWithin(scenario, 2)).toBe(false)
+  await scenario.until('it rejects', () => full.member?.health.shouldReject === true)
   full.disk.free()
   await scenario.until('it has space', () => full.member?.health.state !== 'disk_full')
   expect(full.member?.health.shouldReject).toBe(false)
   expect(await rejectsWithin(scenario, 10)).toBe(false)
+})
+
+test('a full follower rejects no call until it has missed a write', async () => {
+  const { scenario, leader, followers, put } = await started(3)
+  followers[0]?.disk.fill(0)
+  expect(await rejectsWithin(scenario, 15)).toBe(false)
+  await put(leader)
+  expect(await rejectsWithin(scenario, 1)).toBe(true)
 })
 
 test('a follower whose disk is full for a second at a time rejects no call', async () => {
@@ -153,12 +162,17 @@ test.each([
   expect(await rejectsWithin(scenario, 15)).toBe(false)
 })
 
-test('a full follower that has lost contact with the leader rejects no call', async () => {
-  const { scenario, leader, followers } = await started(3)
+test.each([
+  ['the others are silent', (node: SimulatedNode) => node.pause()],
+  ['all disks are full', (node: SimulatedNode) => node.disk.fill(0)],
+])('a full follower stops rejecting calls when %s', async (_, fault) => {
+  const { scenario, leader, followers, put } = await started(3)
   const [full] = followers as [SimulatedNode]
   full.disk.fill(0)
+  await scenario.wait(2 * SECOND_US)
+  await put(leader)
   await scenario.until('it rejects', () => full.member?.health.shouldReject === true)
-  for (const node of [leader, ...followers.slice(1)]) node.pause()
+  for (const node of [leader, ...followers.slice(1)]) fault(node)
   await scenario.wait(2 * SECOND_US)
   expect(await rejectsWithin(scenario, 15)).toBe(false)
 })

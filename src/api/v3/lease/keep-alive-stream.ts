@@ -1,6 +1,7 @@
 import { type LeaseId, leaseId } from '../../../base/ids.js'
 import { FifoQueue } from '../../../base/scheduling/deficit-round-robin.js'
 import { outOfMemory } from '../../../net/grpc/call-failures.js'
+import { MemoryCall } from '../../../net/grpc/memory-call.js'
 import type { RequestListener, RpcFailure, StreamCall } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import type { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from '../../../wire/rpc.js'
@@ -89,12 +90,20 @@ export class KeepAliveStream implements RequestListener<LeaseKeepAliveRequest> {
     member.renewLease(ID, (outcome) => {
       this.#inFlight--
       release(renewal)
-      if (outcome.kind !== 'failed') this.#call.send({ header, ID, TTL: outcome.ttlSeconds })
+      if (outcome.kind !== 'failed' && this.#maybeTurnAway(ID)) this.#fail(failureOf('DISK_FULL'))
+      else if (outcome.kind !== 'failed') this.#call.send({ header, ID, TTL: outcome.ttlSeconds })
       // A missing lease is not an error here: its TTL is 0.
       else if (outcome.code === 'LEASE_NOT_FOUND') this.#call.send({ header, ID, TTL: 0 })
       else this.#fail(failureOf(outcome.code))
       this.#dispatch()
     })
+  }
+
+  /** A full follower may fail a JSON keep-alive, but only after it has renewed all its leases. */
+  #maybeTurnAway(lease: LeaseId): boolean {
+    const isLast = this.#isHalfClosed && this.#inFlight + this.#queued.count === 0
+    if (!isLast || !(this.#call instanceof MemoryCall)) return false
+    return this.#context.fullDiskGate?.maybeRejectRenewal(lease) === true
   }
 
   #fail(failure: RpcFailure): void {

@@ -1,9 +1,12 @@
 import type { ErrorCode } from '../../../base/errors.js'
+import type { LeaseId } from '../../../base/ids.js'
 import type { StreamCall } from '../../../ports/rpc.js'
 import { failureOf } from '../failures.js'
 
-/** Streams end at this interval, in election timeouts. Some clients reopen them without a backoff. */
+/** Watches end at this interval, in election timeouts. Some clients reopen them without a backoff. */
 const ROUND_TIMEOUTS = 0.5
+/** The most leases whose clients get an error. Renewals of further leases succeed. */
+const LEASES_MAX = 10_000
 
 /**
  * Turns away the clients that redirection does not reach, from a follower whose disk stays full.
@@ -14,6 +17,7 @@ export class FullDiskGate {
   readonly #roundTicks: number
   readonly #watches = new Set<() => void>()
   readonly #rejected = new Set<Pick<StreamCall<unknown>, 'fail'>>()
+  readonly #rejectedLeases = new Set<LeaseId>()
   #ticks = 0
 
   constructor(health: { readonly shouldReject: boolean }, electionTicks: number) {
@@ -26,7 +30,7 @@ export class FullDiskGate {
     return this.#health.shouldReject ? 'DISK_FULL' : undefined
   }
 
-  /** If the gate is closed, fails a new stream in the next round, and returns true. */
+  /** If the gate is closed, fails a new watch stream in the next round, and returns true. */
   maybeReject(call: Pick<StreamCall<unknown>, 'fail' | 'onCancel'>): boolean {
     if (!this.#health.shouldReject) return false
     this.#rejected.add(call)
@@ -34,7 +38,18 @@ export class FullDiskGate {
     return true
   }
 
-  /** Calls `end` once the gate has closed. Returns a function that cancels this. */
+  /**
+   * Whether the client of this lease must get an error, which is all that moves an idle Patroni.
+   * True only once per lease: a client that returns has no other member, and must keep its lease.
+   */
+  maybeRejectRenewal(lease: LeaseId): boolean {
+    const leases = this.#rejectedLeases
+    if (!this.#health.shouldReject || leases.has(lease) || leases.size >= LEASES_MAX) return false
+    leases.add(lease)
+    return true
+  }
+
+  /** Calls `end` once the gate has closed. Returns a function that `end` must call, to cancel this. */
   addWatch(end: () => void): () => void {
     this.#watches.add(end)
     return () => this.#watches.delete(end)
@@ -45,8 +60,7 @@ export class FullDiskGate {
     if (++this.#ticks % this.#roundTicks !== 0) return
     for (const call of this.#rejected) call.fail(failureOf('DISK_FULL'))
     this.#rejected.clear()
-    if (!this.#health.shouldReject) return
-    for (const end of this.#watches) end()
-    this.#watches.clear()
+    if (this.#health.shouldReject) for (const end of this.#watches) end()
+    else this.#rejectedLeases.clear()
   }
 }

@@ -6,7 +6,7 @@ import type { RpcFailure, RpcMethod } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
 import type { LeaderGuard } from '../leader-guard.js'
-import { bidiStream, failureOf, type ServiceContext } from '../method.js'
+import { bidiStream, failureOf, IGNORE_REQUESTS, type ServiceContext } from '../method.js'
 import { watchPermissions } from './watch-permissions.js'
 
 /** The Watch service. The hub encodes responses itself, once for all watchers. */
@@ -17,6 +17,7 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
       '/etcdserverpb.Watch/Watch',
       { request: rpc.WatchRequest, response: rpc.WatchResponse },
       (call) => {
+        if (context.fullDiskGate?.maybeReject(call)) return IGNORE_REQUESTS
         const { maybeIdentify, ...permissions } = watchPermissions(context, call)
         const close = (): void => {
           release()

@@ -1,6 +1,6 @@
 // Goal: while its gate is closed, a member ends or rejects the calls that would see stale data, and
 // no others. Method: an in-memory member, whose gate the test closes and ticks.
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { FullDiskGate } from '../../../../src/api/v3/redirect/full-disk-gate.js'
 import { errors } from '../../../../src/base/errors.js'
 import type { RequestListener } from '../../../../src/ports/rpc.js'
@@ -17,6 +17,11 @@ const TXN = called('KV/Txn', rpc.TxnRequest, rpc.TxnResponse)
 const PUT = called('KV/Put', rpc.PutRequest, rpc.PutResponse)
 const WATCH = called('Watch/Watch', rpc.WatchRequest, rpc.WatchResponse)
 const GRANT = called('Lease/LeaseGrant', rpc.LeaseGrantRequest, rpc.LeaseGrantResponse)
+const KEEP_ALIVE = called(
+  'Lease/LeaseKeepAlive',
+  rpc.LeaseKeepAliveRequest,
+  rpc.LeaseKeepAliveResponse,
+)
 const LOCK = { path: '/v3lockpb.Lock/Lock', request: LockRequest, response: LockResponse }
 const REJECTED = { status: 14, message: errors.DISK_FULL.message }
 const ENDING = `14 ${errors.DISK_FULL.message}`
@@ -89,10 +94,10 @@ test('open watches end, and only a gRPC client first learns the current revision
   expect(member.hub.watcherCount).toBe(0)
 })
 
-test('new streams fail in the next round, even if the gate has opened by then', async () => {
-  const { health, tick, watch, keepAlive } = await start()
+test('new watches fail in the next round, even if the gate has opened by then', async () => {
+  const { health, tick, watch } = await start()
   health.shouldReject = true
-  const [cancelled, ...calls] = [watch(), watch(), keepAlive().call]
+  const [cancelled, ...calls] = [watch(), watch(), watch()]
   cancelled.cancel()
   tick(ELECTION_TICKS / 2 - 1)
   expect(calls.map(({ ending }) => ending)).toEqual(['', ''])
@@ -103,18 +108,42 @@ test('new streams fail in the next round, even if the gate has opened by then', 
   expect(watch().responses).toMatchObject([{ created: true }])
 })
 
-test('an open keep-alive stream continues', async () => {
+test('a gRPC client renews its lease', async () => {
   const { channel, health, tick, keepAlive } = await start()
   const { ID } = await channel.unary(GRANT, { TTL: 60 })
-  const { call, listener } = keepAlive()
   health.shouldReject = true
   tick()
+  const { call, listener } = keepAlive()
   listener.onRequest({ ID })
+  listener.onRequestsEnd()
   await worksUntil('a response', () => call.responses.length > 0)
-  expect(call).toMatchObject({ ending: '', responses: [{ ID, TTL: 60 }] })
+  expect(call).toMatchObject({ ending: 'ended', responses: [{ ID, TTL: 60 }] })
 })
 
-test('a waiter for a lock fails as unavailable, and leaves the queue', async () => {
+test('a JSON keep-alive renews its lease, but fails once each time that the gate closes', async () => {
+  const { channel, health, member, tick } = await start()
+  const { ID } = await channel.unary(GRANT, { TTL: 60 })
+  // On a follower, a renewal completes after the request has ended.
+  const renewLease = member.renewLease.bind(member)
+  const renewals = vi.spyOn(member, 'renewLease')
+  renewals.mockImplementation((lease, done) => void setImmediate(() => renewLease(lease, done)))
+  const renew = async () => {
+    const stream = channel.stream(KEEP_ALIVE)
+    await Promise.all([stream.send({ ID }), stream.end()])
+    for await (const { TTL } of stream.responses) return TTL
+  }
+  for (const count of [3, 6]) {
+    health.shouldReject = true
+    await expect(renew()).rejects.toMatchObject(REJECTED)
+    tick()
+    expect([await renew(), await renew()]).toEqual([60, 60])
+    expect(renewals).toHaveBeenCalledTimes(count)
+    health.shouldReject = false
+    tick()
+  }
+})
+
+test('a waiter for a lock fails as unavailable, and keeps its position', async () => {
   const { channel, health, member, tick } = await start()
   await channel.unary(LOCK, { name: key })
   const waiter = channel.unary(LOCK, { name: key })
@@ -123,5 +152,5 @@ test('a waiter for a lock fails as unavailable, and leaves the queue', async () 
   tick()
   await expect(waiter).rejects.toMatchObject(REJECTED)
   const queue = { key: Buffer.from('key/'), rangeEnd: Buffer.from('key0'), serializable: true }
-  expect((await channel.unary(RANGE, queue)).kvs).toHaveLength(1)
+  expect((await channel.unary(RANGE, queue)).kvs).toHaveLength(2)
 })
