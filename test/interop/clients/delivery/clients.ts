@@ -3,13 +3,17 @@ import { join } from 'node:path'
 import { ROOT } from '../../support/member-process.js'
 import { placeOf, type Requirement } from '../../support/requirements.js'
 
+/** `nginx` is an HTTP/1.1 proxy with default buffering, and `grpc-pass` is nginx as a gRPC proxy. */
+export type Route = 'direct' | 'proxied' | 'tls' | 'nginx' | 'grpc-pass'
+
 export interface Client {
   readonly name: string
   readonly api: 'grpc' | 'json' | 'v2'
   readonly command: readonly string[]
   readonly needs: readonly Requirement[]
   readonly environment?: Readonly<Record<string, string>>
-  readonly isProxied?: boolean
+  /** By default `direct`. `proxied` is the tested server's own gRPC proxy. */
+  readonly route?: Route
   /** It lists and watches by itself, so it takes no start revision and gets no previous values. */
   readonly isCache?: boolean
   /** It accepts a password while authentication is disabled, and logs in when that changes. */
@@ -59,14 +63,29 @@ const etcd3gw: Client = {
   hidesEnd: true,
 }
 
-const proxied = (client: Client): Client => ({
+/** Unlike Debian's version, it skips a chunk that is only a newline. */
+const newEtcd3gw: Client = {
+  ...etcd3gw,
+  name: 'etcd3gw-2.8.0',
+  needs: ['python3-etcd3gw', 'python-etcd3gw-2.8.0'],
+  environment: { PYTHONPATH: placeOf('python-etcd3gw-2.8.0') },
+}
+
+const lastLine: Client = {
+  name: 'last-line',
+  api: 'json',
+  command: node('last-line.mjs'),
+  needs: [],
+}
+
+const via = (route: Route, client: Client): Client => ({
   ...client,
-  name: `${client.name}-proxied`,
-  isProxied: true,
+  name: `${client.name}-${route}`,
+  route,
 })
 
 export const CLIENTS: readonly Client[] = [
-  ...[go('3.5'), go('3.7'), ours].flatMap((client) => [client, proxied(client)]),
+  ...[go('3.5'), go('3.7'), ours].flatMap((client) => [client, via('proxied', client)]),
   {
     name: 'jetcd',
     api: 'grpc',
@@ -83,15 +102,15 @@ export const CLIENTS: readonly Client[] = [
   },
   { name: 'etcd3', api: 'grpc', command: node('etcd3.mjs'), needs: [] },
   etcd3gw,
-  {
-    // Unlike Debian's version, it skips a chunk that is only a newline.
-    ...etcd3gw,
-    name: 'etcd3gw-2.8.0',
-    needs: ['python3-etcd3gw', 'python-etcd3gw-2.8.0'],
-    environment: { PYTHONPATH: placeOf('python-etcd3gw-2.8.0') },
-  },
+  newEtcd3gw,
   { ...patroni('4.0.4'), startsAnonymously: true },
   patroni('4.1.6'),
   { name: 'single-frames', api: 'json', command: node('single-frames.mjs'), needs: [] },
   { name: 'python-etcd', api: 'v2', command: python('etcd_driver.py'), needs: ['python3-etcd'] },
+  via('nginx', lastLine),
+  via('nginx', patroni('4.1.6')),
+  via('tls', lastLine),
+  via('tls', newEtcd3gw),
+  via('grpc-pass', go('3.7')),
+  via('grpc-pass', ours),
 ]

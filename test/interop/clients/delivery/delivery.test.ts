@@ -1,6 +1,6 @@
 // Goal: the application of every listed client gets every event in order, or learns that it did not. Method: a table of
-// scenarios, with one driver for each client library. No cell may be worse than the outcomes that were recorded with etcd
-// and with earlier releases, except that a documented limit may end a watch visibly.
+// scenarios, with one driver for each client library, directly and through proxies. No cell may be worse than the outcomes
+// that were recorded with etcd and with earlier releases, except that a documented limit may end a watch visibly.
 // INTEROP_OURS tests another server, and UPDATE_GOLDEN=1 records it.
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { describeWith } from '../../support/requirements.js'
@@ -50,7 +50,7 @@ async function playWith(api: 'v2' | 'v3', scenario: Scenario) {
   return play({ scenario, server, writer, goals })
 }
 
-describeWith(['daemon', ...NEEDS], 'event delivery', () => {
+describeWith(['daemon', 'nginx', ...NEEDS], 'event delivery', () => {
   afterAll(() => Promise.all([...shared.values()].map((server) => server.stop())))
 
   for (const scenario of SCENARIOS)

@@ -4,6 +4,7 @@
  * Its variables are empty for "no" and "none":
  * - `CALL` is `list` or `watch`, of `PREFIX` at `ENDPOINT`, as `USERNAME` with `PASSWORD`.
  * - `REVISION` is where a watch starts, or 0. `PREVIOUS` requests previous values.
+ * - `BEHIND_PROXY` keeps the library from discovering the member's own address.
  * - `LARGE` lifts the library's limit on the size of a message, and lengthens its timeout.
  *
  * Its output lines:

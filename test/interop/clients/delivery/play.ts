@@ -29,7 +29,12 @@ interface Play {
 function startDriver({ scenario, server, writer }: Play, client: Client, revision: number): Driver {
   const driver = new Driver(client, {
     CALL: scenario.call === 'list' ? 'list' : 'watch',
-    ENDPOINT: client.isProxied ? server.proxyUrl : server.url,
+    ENDPOINT: server.urls[client.route ?? 'direct'] ?? '',
+    BEHIND_PROXY: client.route === 'nginx' ? 'yes' : '',
+    ...(client.route === 'tls' && {
+      NODE_EXTRA_CA_CERTS: server.caFile,
+      REQUESTS_CA_BUNDLE: server.caFile,
+    }),
     PREFIX: writer.prefix,
     REVISION: String(revision),
     PREVIOUS: scenario.wantsPrevious ? 'yes' : '',
@@ -74,7 +79,7 @@ export async function play(options: Play): Promise<Cell[]> {
   const drivers = [...goals.keys()].map((client) => startDriver(options, client, revision))
   const started = call === 'watch' ? await act(options, drivers) : drivers
   // A watch must also continue after the events of the scenario.
-  if (call !== 'list') await writer.put('last')
+  if (call !== 'list') await writer.put('last', scenario.lastBytes)
 
   const { history } = writer
   const expected = call === 'list' ? history.listed() : history.watched(from, wantsPrevious)

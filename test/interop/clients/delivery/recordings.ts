@@ -4,7 +4,12 @@ import { basename, join } from 'node:path'
 import { parse, stringify } from 'yaml'
 import type { Outcome } from './outcomes.js'
 
-const REFERENCES = ['etcd-3.7', 'etcd-released-0.13.0', 'etcd-released-0.14.0'] as const
+export const REFERENCES = [
+  'etcd-3.7',
+  'etcd-released-0.13.0',
+  'etcd-released-0.14.0',
+  'etcd-released-0.14.1',
+] as const
 export type Reference = (typeof REFERENCES)[number]
 
 /** The reference that INTEROP_OURS names, if any. */

@@ -1,7 +1,7 @@
 /** The rows of the table. The comments name the thresholds at which the server takes another path. */
 import type { Client } from './clients.js'
 import type { Outcome } from './outcomes.js'
-import type { Reference } from './recordings.js'
+import { REFERENCES, type Reference } from './recordings.js'
 import type { Server } from './server.js'
 import type { Writer } from './writer.js'
 
@@ -15,6 +15,8 @@ export interface Scenario {
   act?(writer: Writer, server: Server): Promise<unknown>
   /** The clients are suspended during `act`. */
   readonly isPaused?: boolean
+  /** The size of the last value, after which nothing more is written. */
+  readonly lastBytes?: number
   readonly wantsPrevious?: boolean
   /** A response may exceed 4 MiB, so the clients lift their limits. */
   readonly isLarge?: boolean
@@ -42,9 +44,12 @@ const PERMISSION_CHECK = { absentIn: ['etcd-3.7'], ending: 'closed' } as const
 const FRAME_SIZE = { absentIn: ['etcd-released-0.13.0'], ending: 'error' } as const
 /** With every server, the socket buffers decide whether a compaction overtakes a client. */
 const COMPACTION = {
-  absentIn: ['etcd-3.7', 'etcd-released-0.13.0', 'etcd-released-0.14.0'],
+  absentIn: REFERENCES,
   ending: 'error',
 } as const
+
+/** Patroni parses an incomplete line again after each of nginx's small chunks, which takes minutes for one of 10 MB. */
+const readsLongLines = ({ isCache, route }: Client): boolean => !isCache || route !== 'nginx'
 
 async function enableAuth(writer: Writer): Promise<void> {
   await writer.addUsers()
@@ -71,6 +76,13 @@ const VALUES: readonly Scenario[] = [
     act: async (writer) => {
       for (const size of [1, 5, 17, 33, 70, 200]) await writer.put('value', size * KB)
     },
+  },
+  {
+    // nginx holds back the end of a message above 4 KiB until more arrives.
+    name: 'a value of 5 KB before a quiet period',
+    call: 'watch',
+    hasV2: true,
+    lastBytes: 5 * KB,
   },
   {
     name: 'values of 300 KB to 1.5 MB with previous values',
@@ -154,6 +166,7 @@ const DELETIONS: readonly Scenario[] = [
     name: 'a deletion of 100,000 keys',
     call: 'watch',
     isLarge: true,
+    isFor: readsLongLines,
     prepare: (writer) => writer.fill(100_000, 1, { perRevision: 2000 }),
     act: (writer) => writer.deleteFilled(),
   },
@@ -166,6 +179,7 @@ const DELETIONS: readonly Scenario[] = [
     wantsPrevious: true,
     isLarge: true,
     limit: REVISION_SIZE,
+    isFor: readsLongLines,
     prepare: (writer) => writer.fill(1000, 100 * KB, { perRevision: 5 }),
     act: (writer) => writer.deleteFilled(),
   },

@@ -14,7 +14,7 @@ def show(event):
 
 
 def main():
-    client = Etcd3Client(host=p.HOST, port=p.PORT, api_path='/v3/')
+    client = Etcd3Client(host=p.HOST, port=p.PORT, protocol=p.SCHEME, api_path='/v3/')
     if p.USERNAME:
         login = client.post(client.get_url('/auth/authenticate'), json={'name': p.USERNAME, 'password': p.PASSWORD})
         client.session.headers['Authorization'] = login['token']

@@ -51,7 +51,7 @@ def main():
     dcs = Etcd3({
         'host': f'{p.HOST}:{p.PORT}', 'username': p.USERNAME, 'password': p.PASSWORD,
         'namespace': namespace, 'scope': scope, 'name': 'driver', 'ttl': 600, 'loop_wait': 10,
-        'retry_timeout': 90 if p.IS_LARGE else 10,
+        'retry_timeout': 90 if p.IS_LARGE else 10, 'use_proxies': p.IS_BEHIND_PROXY,
     }, Null())
     ended.wait()
     # As in Patroni's main loop, this fails if the cache cannot be filled again.

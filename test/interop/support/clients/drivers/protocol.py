@@ -5,6 +5,8 @@ import zlib
 from urllib.parse import urlparse
 
 HOST, PORT = urlparse(os.environ['ENDPOINT']).hostname, urlparse(os.environ['ENDPOINT']).port
+SCHEME = urlparse(os.environ['ENDPOINT']).scheme
+IS_BEHIND_PROXY = bool(os.environ.get('BEHIND_PROXY'))
 PREFIX = os.environ['PREFIX']
 REVISION = int(os.environ['REVISION']) or None
 USERNAME, PASSWORD = os.environ['USERNAME'] or None, os.environ['PASSWORD'] or None
