@@ -10,10 +10,10 @@ const TEXT_MAX = 4096
 const schemaName = (name: string): string =>
   name.replace(/[A-Z][a-z]/g, (pair, at: number) => (at === 0 ? pair : `_${pair.toLowerCase()}`))
 
-/** Quotes bytes, escaping those outside printable ASCII in octal. */
+/** Quotes bytes, escaping those outside printable ASCII in octal. Omits what would be truncated. */
 function quoted(bytes: Uint8Array): string {
   let text = ''
-  for (const byte of bytes) {
+  for (const byte of bytes.subarray(0, TEXT_MAX)) {
     if (byte === 0x22 || byte === 0x5c) text += `\\${String.fromCharCode(byte)}`
     else if (byte >= 0x20 && byte < 0x7f) text += String.fromCharCode(byte)
     else text += `\\${byte.toString(8).padStart(3, '0')}`
@@ -48,8 +48,9 @@ function fieldsText(codec: Codec<unknown, unknown>, message: unknown): string {
     if (text.length > TEXT_MAX) break
     const value = values[name]
     if (value === undefined || SECRETS.has(name)) continue
-    if (Array.isArray(value)) for (const each of value) text += fieldText(name, field, each)
-    else if (field.presence === 'explicit' || !isDefault(field, value))
+    if (Array.isArray(value)) {
+      for (const each of value) if (text.length <= TEXT_MAX) text += fieldText(name, field, each)
+    } else if (field.presence === 'explicit' || !isDefault(field, value))
       text += fieldText(name, field, value)
   }
   return text

@@ -4,6 +4,7 @@
  */
 import { bytesFromText } from '../bytes/byte-text.js'
 import { invariant } from '../invariant.js'
+import { TextBuilder } from './text-builder.js'
 
 /** Maximum nesting depth of parsed JSON. Members nest three deep; Go's own limit is 10,000. */
 export const JSON_DEPTH_MAX = 64
@@ -54,7 +55,7 @@ export const quoteExact = (text: string): string => quote(text, 'kept')
 
 function quote(text: string, rawBytes: RawBytes): string {
   if (!NEEDS_ESCAPE.test(text)) return `"${text}"`
-  let out = '"'
+  const out = new TextBuilder()
   let flushed = 0
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
@@ -66,10 +67,10 @@ function quote(text: string, rawBytes: RawBytes): string {
     const lone = rawBytes === 'shown' ? '\\ufffd' : hex4(code)
     const written = isLone ? lone : escapeOf(code)
     if (written === undefined) continue
-    out += text.slice(flushed, at) + written
+    out.add(text.slice(flushed, at) + written)
     flushed = at + 1
   }
-  return `${out}${text.slice(flushed)}"`
+  return `"${out.text()}${text.slice(flushed)}"`
 }
 
 /** Matches any UTF-16 unit other than ASCII that needs no escaping. */

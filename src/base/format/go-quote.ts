@@ -1,3 +1,5 @@
+import { TextBuilder } from './text-builder.js'
+
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   '\u0007': '\\a',
   '\b': '\\b',
@@ -29,12 +31,12 @@ function escapeOf(code: number): string {
 /** Go's `%q`: double quotes, with unprintable characters and invalid bytes escaped. */
 export function goQuote(text: string): string {
   if (PLAIN.test(text)) return `"${text}"`
-  let quoted = ''
+  const quoted = new TextBuilder()
   for (const character of text) {
     const short = SHORT_ESCAPES[character]
-    if (short !== undefined) quoted += short
-    else if (isVisible(character)) quoted += character
-    else quoted += escapeOf(character.codePointAt(0) ?? 0)
+    if (short !== undefined) quoted.add(short)
+    else if (isVisible(character)) quoted.add(character)
+    else quoted.add(escapeOf(character.codePointAt(0) ?? 0))
   }
-  return `"${quoted}"`
+  return `"${quoted.text()}"`
 }

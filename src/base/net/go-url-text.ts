@@ -5,6 +5,7 @@
 
 import { bytesFromText, textFromBytes } from '../bytes/byte-text.js'
 import { bytesFromLatin1, latin1FromBytes } from '../bytes/latin1.js'
+import { replaceEach } from '../format/text-builder.js'
 
 /** The characters that stay unescaped in each part of a URL. All others become `%XX`. */
 const KEPT = {
@@ -32,12 +33,13 @@ const ENCODED = /^[A-Za-z0-9\-_.~!$&'()*+,;=:@[\]%/?]*$/
 const toBytes = (text: string): string => latin1FromBytes(bytesFromText(text))
 
 const decodeBytes = (bytes: string): string =>
-  bytes.replace(/%([0-9a-fA-F]{2})/g, (_whole, digits: string) =>
-    String.fromCharCode(Number.parseInt(digits, 16)),
+  replaceEach(bytes, /%[0-9a-fA-F]{2}/g, (found) =>
+    String.fromCharCode(Number.parseInt(found.slice(1), 16)),
   )
 
 const encodeBytes = (bytes: string, part: Part): string =>
-  bytes.replace(
+  replaceEach(
+    bytes,
     NEEDS_ESCAPE[part],
     (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`,
   )

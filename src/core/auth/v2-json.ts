@@ -23,7 +23,7 @@ function readObject(json: ExactJson, fields: Fields): void {
 
 function readText(json: ExactJson): string {
   if (typeof json !== 'string') throw new TypeMismatch('not a string')
-  return json.replace(/\p{Surrogate}/gu, '\ufffd')
+  return json.toWellFormed()
 }
 
 function readStrings(json: ExactJson): readonly string[] {

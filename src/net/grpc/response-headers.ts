@@ -56,7 +56,8 @@ function failureFields(failure: RpcFailure, listBytesMax: number): string[] {
   const fields = ['grpc-status', String(failure.status)]
   const charsMax = Math.min(MESSAGE_CHARS_MAX, listBytesMax - FAILURE_LIST_BYTES)
   if (failure.message === '' || charsMax <= 0) return fields
-  const encoded = percentEncode(failure.message)
+  // The message can quote megabytes of a request, and its encoding is never shorter.
+  const encoded = percentEncode(failure.message.slice(0, charsMax + 1))
   const cut = encoded.length > charsMax
   fields.push('grpc-message', cut ? encoded.slice(0, charsMax).replace(/%.?$/, '') : encoded)
   return fields

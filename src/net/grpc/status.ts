@@ -1,3 +1,4 @@
+import { TextBuilder } from '../../base/format/text-builder.js'
 import type { GrpcStatus } from '../../ports/rpc.js'
 
 /** The status codes by name (grpc.io/docs/guides/status-codes). */
@@ -36,16 +37,16 @@ export function percentEncode(message: string): string {
 
 /** Quotes a string like Go's %q, for error messages that repeat what the client sent. */
 export function goQuote(text: string): string {
-  let out = '"'
+  const out = new TextBuilder()
   for (const char of text) {
     const code = char.codePointAt(0) ?? 0
-    if (char === '"' || char === '\\') out += `\\${char}`
-    else if (char === '\n') out += '\\n'
-    else if (char === '\t') out += '\\t'
-    else if (char === '\r') out += '\\r'
+    if (char === '"' || char === '\\') out.add(`\\${char}`)
+    else if (char === '\n') out.add('\\n')
+    else if (char === '\t') out.add('\\t')
+    else if (char === '\r') out.add('\\r')
     else if (code < 0x20 || (code >= 0x7f && code <= 0xff)) {
-      out += `\\x${code.toString(16).padStart(2, '0')}`
-    } else out += char
+      out.add(`\\x${code.toString(16).padStart(2, '0')}`)
+    } else out.add(char)
   }
-  return `${out}"`
+  return `"${out.text()}"`
 }

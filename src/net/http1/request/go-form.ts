@@ -3,6 +3,7 @@
  * API see them as the cause of error 210.
  */
 import { bytesFromText, textFromBytes } from '../../../base/bytes/byte-text.js'
+import { replaceEach } from '../../../base/format/text-builder.js'
 
 /**
  * Parameters by name. Only the first value of a name counts. Most forms have a single parameter,
@@ -123,7 +124,7 @@ function unescapeQuery(text: string): Unescaped {
   if (bad !== -1) {
     return { kind: 'bad', reason: `invalid URL escape ${quotedEscape(text, bad)}` }
   }
-  const spaced = text.includes('+') ? text.replaceAll('+', ' ') : text
+  const spaced = text.includes('+') ? replaceEach(text, /\+/g, () => ' ') : text
   return { kind: 'text', text: decodeEscapes(spaced) }
 }
 
