@@ -125,7 +125,8 @@ export class KeyIndex {
 
   /** All live keys of [start, end). */
   liveKeys(start: string, end: string | undefined): LiveKeys {
-    const keys: string[] = []
+    // Arrays that grow would take three times the memory, and a deletion may have little.
+    const keys = new Array<string>(this.countLive(start, end))
     return { keys, slots: this.#ordered.liveSlots(start, end, Number.POSITIVE_INFINITY, keys) }
   }
 

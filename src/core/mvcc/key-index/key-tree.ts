@@ -86,9 +86,13 @@ export class KeyTree {
     return (end === undefined ? this.#root.live : this.#liveBelow(end)) - before
   }
 
-  /** The slots of the first `max` live keys of [start, end), in order, and their `foundKeys`. */
+  /**
+   * The slots of the first `max` live keys of [start, end), in order. Writes the keys into
+   * `foundKeys`, which is empty or has their number as its length.
+   */
   liveSlots(start: string, end: string | undefined, max: number, foundKeys?: string[]): number[] {
-    const found: number[] = []
+    const found = foundKeys === undefined ? [] : new Array<number>(foundKeys.length)
+    let count = 0
     let node = this.#root
     while (node.kind === 'inner') node = childOf(node, childIndex(node.lows, start))
     let leaf: Leaf | undefined = node
@@ -97,13 +101,13 @@ export class KeyTree {
       const isLeafInRange = end === undefined || (keys[keys.length - 1] ?? '') < end
       const until = isLeafInRange ? keys.length : lowerBound(keys, end)
       const areAllLive = leaf.live === keys.length
-      for (; at < until && found.length < max; at++) {
+      for (; at < until && count < max; at++) {
         const slot = slots[at] as number
         if (!areAllLive && !this.#isLive(slot)) continue
-        found.push(slot)
-        foundKeys?.push(keys[at] as string)
+        if (foundKeys !== undefined) foundKeys[count] = keys[at] as string
+        found[count++] = slot
       }
-      if (!isLeafInRange || found.length >= max) break
+      if (!isLeafInRange || count >= max) break
       leaf = leaf.next
     }
     return found
