@@ -38,6 +38,11 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: 'The disk of {{ $labels.instance }} is nearly full. Free up space.' }
+      - alert: EtcdMemoryNearlyFull
+        expr: etcd_server_memory_pressure{job="etcd"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: '{{ $labels.instance }} rejects writes for lack of memory. Raise its memory limit.' }
       - alert: EtcdMemberRepaired
         expr: >-
           etcd_server_recent_repairs{job="etcd"} > 0

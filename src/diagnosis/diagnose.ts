@@ -6,6 +6,7 @@ import { checkLatency } from './check-latency.js'
 import { checkLeaderPriority } from './check-leader-priority.js'
 import { checkMaintenance } from './check-maintenance.js'
 import { checkMembers } from './check-members.js'
+import { checkMemory } from './check-memory.js'
 import { checkRepairs } from './check-repairs.js'
 import { checkSpace } from './check-space.js'
 import { checkSplitBrain } from './check-split-brain.js'
@@ -23,6 +24,7 @@ const CHECKS = [
   checkMaintenance,
   checkCertificates,
   checkSpace,
+  checkMemory,
   checkTenants,
   checkLatency,
   checkLeaderPriority,

@@ -71,6 +71,9 @@ export const FAMILIES = {
   etcd_server_authentications_delayed_total: counter(
     'Login attempts that were delayed because of earlier wrong passwords.',
   ),
+  etcd_server_memory_pressure: gauge(
+    '1 while writes that add data are rejected for lack of memory.',
+  ),
   etcd_server_memory_budget_bytes: gauge('Memory that the member may hold for its clients.'),
   etcd_server_memory_reserved_bytes: gauge('Memory reserved from the memory budget.', ['use']),
   etcd_server_memory_rejections_total: counter(
