@@ -86,22 +86,27 @@ describe('a request is rejected', () => {
     const isShortOfMemory = (bytes: number) => asked.push(bytes) > 0 && isShort
     const group = await MemberGroup.start(1, { ports: { isShortOfMemory } })
     const key = Buffer.from('a')
+    const put = rpc.RequestOp.create({ requestPut: rpc.PutRequest.create({ key }) })
+    const deletion = rpc.RequestOp.create({
+      requestDeleteRange: rpc.DeleteRangeRequest.create({ key }),
+    })
     const all = async () => [
       await group.propose(0, 'put', rpc.PutRequest.encode({ key })),
-      await group.propose(0, 'txn', rpc.TxnRequest.encode({})),
+      await group.propose(0, 'txn', rpc.TxnRequest.encode({ failure: [put] })),
       await group.propose(0, 'leaseGrant', grant(1n)),
       await proposeV2(group, { Method: 'PUT', Path: '/1/a', Val: 'value' }),
       await proposeV2(group, { Method: 'POST', Path: '/1/b' }),
       await group.propose(0, 'deleteRange', rpc.DeleteRangeRequest.encode({ key })),
+      await group.propose(0, 'txn', rpc.TxnRequest.encode({ success: [deletion] })),
       await proposeV2(group, { Method: 'DELETE', Path: '/1/a' }),
       await proposeV2(group, { Method: 'PUT', Path: '/2/1' }),
     ]
-    expect(await all()).toEqual(Array(8).fill('applied'))
-    expect(asked).toEqual([3, 0, 4, 5, 0])
+    expect(await all()).toEqual(Array(9).fill('applied'))
+    expect(asked).toEqual([3, 7, 4, 5, 0, 7])
     isShort = true
     expect(await all()).toEqual([
       ...Array(5).fill('TOO_MANY_REQUESTS'),
-      ...Array(3).fill('applied'),
+      ...Array(4).fill('applied'),
     ])
   })
 

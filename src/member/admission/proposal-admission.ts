@@ -1,5 +1,5 @@
 import { isCallerGone, type WaitingCaller } from '../../base/caller-gone.js'
-import type { ErrorCode } from '../../base/errors.js'
+import { type ErrorCode, errors } from '../../base/errors.js'
 import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { NO_MEMBER, type RequestId } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
@@ -26,6 +26,7 @@ import type { PendingProposals } from '../raft/pending-proposals.js'
 import { CANCELLED, type Proposal, type ProposalOutcome } from '../raft/pending-proposals.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { RunState } from '../run-state.js'
+import { deletedKeyCount } from './deleted-keys.js'
 import { InflightWindow } from './inflight-window.js'
 import { LeaderSuspicion } from './leader-suspicion.js'
 import { ProposalQueue } from './proposal-queue.js'
@@ -85,6 +86,7 @@ export type ProposalDone = (outcome: ProposalOutcome) => void
 export interface ProposalAdmissionOptions
   extends Pick<
     MemberOptions,
+    | 'checkDeletionFits'
     | 'clock'
     | 'id'
     | 'isShortOfMemory'
@@ -189,12 +191,18 @@ export class ProposalAdmission {
   ): void {
     const { done, place, client, put, isLeaderDecision = false } = options
     const isGrowing = GROWING.has(operation)
-    const exceedsMemory = isGrowing && this.#options.isShortOfMemory?.(encoded.length) === true
+    const isShort = isGrowing && this.#options.isShortOfMemory?.(encoded.length) === true
+    const exceedsMemory = isShort && addsData(operation, encoded)
     let rejection = exceedsMemory ? 'TOO_MANY_REQUESTS' : this.#rejectionCode(operation)
     if (isGrowing && this.#options.space?.checkRejectsGrowth() && addsData(operation, encoded))
       rejection ??= 'NO_SPACE'
     if (rejection !== undefined) {
       done({ kind: 'failed', code: rejection })
+      return
+    }
+    const message = this.#deletionProblem(operation, encoded)
+    if (message !== undefined) {
+      done({ kind: 'failed', code: 'DELETION_TOO_LARGE', message })
       return
     }
     const id = this.#options.requestIds.next()
@@ -206,6 +214,18 @@ export class ProposalAdmission {
     }
     const v3 = put === undefined ? undefined : sealedPut(data, encoded, put, header)
     this.#enqueue(id, data, { done, operation, v3, isLeaderDecision, place, client, username })
+  }
+
+  /** The error message if the operation deletes more keys than fit into memory. */
+  #deletionProblem(operation: Operation, encoded: Uint8Array): string | undefined {
+    if (operation !== 'deleteRange' && operation !== 'txn') return undefined
+    const { checkDeletionFits, current } = this.#options
+    const fitCount = checkDeletionFits?.(() =>
+      deletedKeyCount(current.state.store, operation, encoded),
+    )
+    if (fitCount === undefined) return undefined
+    const batches = `delete about ${fitCount} keys at a time and compact after each deletion`
+    return `${errors.DELETION_TOO_LARGE.message}; raise the memory limit, or ${batches}`
   }
 
   /**

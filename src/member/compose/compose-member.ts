@@ -144,6 +144,7 @@ export async function composeMember<Network extends PeerNetwork>(
     tracer: ports.tracer,
     onEntryApplied: ports.onEntryApplied,
     isShortOfMemory: ports.isShortOfMemory,
+    checkDeletionFits: ports.checkDeletionFits,
     memoryBudget: ports.memoryBudget,
     passwords: ports.passwords,
     authObserver: ports.authObserver,

@@ -69,6 +69,15 @@ const COLLECTED_GROWTH_SHARE = 1 / 64
 const LARGE_BODY_SHARE = 1 / 64
 /** Parsing a body allocates this multiple of its size: as a string, encoded and decoded. */
 const PARSED_BODY_FACTOR = 4
+/** A deletion of this many keys is always accepted, so that a full member can be emptied. */
+const SMALL_DELETION_KEYS = 10_000
+/** The free memory that a deletion needs for each key, as measured at a container's limit. */
+const DELETED_KEY_BYTES = 90
+/** Beyond this many keys, each needs less, because V8 frees garbage during the deletion. */
+const LARGE_DELETION_KEYS = 450_000
+const FURTHER_DELETED_KEY_BYTES = 48
+/** The advised deletion takes this fraction of the free memory: other members may be fuller. */
+const ADVISED_DELETION_SHARE = 1 / 4
 const HEAP_HINT = 'delete and compact keys, or raise --max-old-space-size in NODE_OPTIONS'
 
 /** The sizes of caches and buffers, bytes. */
@@ -127,6 +136,12 @@ export function cacheSizes(limitBytes: number | undefined): CacheSizes | undefin
 
 const canCollectHeap = (): boolean =>
   isRuntimeTuningEnabled() && oldGenerationBytes() <= COLLECTED_HEAP_BYTES_MAX
+
+function collectAllGarbage(): void {
+  collectGarbage('major')
+  // Background threads free the buffers, and the next collection waits for them.
+  collectGarbage('minor')
+}
 
 /**
  * Samples memory use. Near the memory limit or V8's heap limit, the member rejects writes that add
@@ -190,9 +205,7 @@ export class MemoryGuard {
     const isDue = this.#anonymousV2Bytes > this.#limitBytes * ANONYMOUS_V2_COLLECTED_SHARE
     if (!isDue || !this.isNearLimit || !canCollectHeap()) return
     this.#anonymousV2Bytes = 0
-    collectGarbage('major')
-    // Background threads free the buffers, and the next collection waits for them.
-    collectGarbage('minor')
+    collectAllGarbage()
   }
 
   get isUnderPressure(): boolean {
@@ -214,15 +227,32 @@ export class MemoryGuard {
     return this.#isShort || neededBytes > this.#pressureBytes
   }
 
+  /**
+   * Undefined if a deletion may be proposed; otherwise, the number of keys that fit. Rejects only
+   * a deletion for which the kernel would kill the process, because a restart applies it again.
+   */
+  checkDeletionFits(countKeys: () => number): number | undefined {
+    const containerBytes = this.isNearLimit ? memoryLimit(0) : undefined
+    if (containerBytes === undefined) return undefined
+    const keyCount = countKeys()
+    if (keyCount <= SMALL_DELETION_KEYS) return undefined
+    const freeBytes = Math.max(containerBytes, this.#limitBytes) - anonymousBytes()
+    const furtherCount = Math.max(0, keyCount - LARGE_DELETION_KEYS)
+    const neededBytes =
+      (keyCount - furtherCount) * DELETED_KEY_BYTES + furtherCount * FURTHER_DELETED_KEY_BYTES
+    // A process that is above its limit is evidently not killed for that.
+    if (neededBytes <= freeBytes || freeBytes < 0) return undefined
+    const fitCount = (freeBytes * ADVISED_DELETION_SHARE) / DELETED_KEY_BYTES
+    return Math.max(1, Math.floor(fitCount / SMALL_DELETION_KEYS)) * SMALL_DELETION_KEYS
+  }
+
   /** Call this before a large allocation. Near the limit, it first collects all garbage. */
   collectBeforeAllocating(bytes: number): void {
     // The allocation soon becomes garbage that only a major collection frees.
     this.#samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
     // The factor 2 allows for the garbage that filling the allocation creates.
     if (anonymousBytes() + 2 * bytes <= this.#pressureBytes || !canCollectHeap()) return
-    collectGarbage('major')
-    // Background threads free the buffers, and the next collection waits for them.
-    collectGarbage('minor')
+    collectAllGarbage()
   }
 
   /** Call this before parsing a request body, because no sample can interrupt the parser. */
@@ -239,9 +269,7 @@ export class MemoryGuard {
     if (!this.#isHeadroomShrinking()) return
     collectGarbage('minor')
     if (!this.#isHeadroomShrinking() || !canCollectHeap()) return
-    collectGarbage('major')
-    // Background threads free the buffers, and the next collection waits for them.
-    collectGarbage('minor')
+    collectAllGarbage()
     this.#lowestBytes = anonymousBytes()
   }
 

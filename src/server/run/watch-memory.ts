@@ -11,7 +11,10 @@ const HEADROOM_CHECK_MS = 25
 /** Starts to sample memory use, and returns the member's settings for the memory limit. */
 export function watchMemory(
   server: ServerParts,
-): Pick<StartupContext, 'memory' | 'isShortOfMemory' | 'collectBeforeAllocating'> {
+): Pick<
+  StartupContext,
+  'memory' | 'isShortOfMemory' | 'checkDeletionFits' | 'collectBeforeAllocating'
+> {
   const budget = server.memoryBudget
   // Startup can fail before a later phase stops the timers.
   server.closers.add('memory checks', () => server.timers.close())
@@ -42,6 +45,7 @@ export function watchMemory(
   return {
     memory: cacheSizes(limitBytes),
     isShortOfMemory: (bytes) => guard.shouldReject(bytes),
+    checkDeletionFits: (countKeys) => guard.checkDeletionFits(countKeys),
     ...(limitBytes !== undefined && {
       collectBeforeAllocating: (bytes) => guard.collectBeforeAllocating(bytes),
     }),
