@@ -1,31 +1,42 @@
 // Goal: the advice for a member that rejects writes for lack of memory works, even under a watch.
-// Method: fill a container of 256 MiB with small keys, delete a third of them, and compact.
+// Method: fill containers with small keys. On one member, delete a third of them and compact. On
+// three members, run the commands of the manual's runbook, and compare their output with it.
+import { exec } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { METHODS } from '../../src/client/methods.js'
 import { connect, type SimpleClient } from '../../src/client/simple-client.js'
 import * as rpc from '../../src/wire/rpc.js'
+import { blocksOf } from '../../tools/check/docs/directions.mjs'
 import { Cluster } from '../interop/support/cluster.js'
-import type { MemberOptions } from '../interop/support/member-process.js'
+import { type MemberOptions, ROOT } from '../interop/support/member-process.js'
 import { describeWith } from '../interop/support/requirements.js'
 import { pause, until } from '../interop/support/until.js'
 import { MemoryGroup, whyNoMemoryGroup } from './support/memory-group.js'
 
 const LIMIT_BYTES = 256 * 1024 ** 2
+/** With short keys, this holds clearly more keys than one deletion can remove. */
+const CLUSTER_LIMIT_BYTES = 192 * 1024 ** 2
+/** As the command `etcd` sets it. */
+const environment = { MALLOC_MMAP_THRESHOLD_: '131072' }
 const KEYS_PER_TXN = 128
 /** A member rejects some writes before it is full, until it has collected its garbage. */
 const REJECTIONS_MAX = 20
+const RUNBOOK = 'Recover from low memory'
 const VALUE = Buffer.from('0123456789')
 
 const keyOf = (at: number): Buffer => Buffer.from(`k/${String(at).padStart(40, '0')}`)
+const shortKeyOf = (at: number): Buffer => Buffer.from(`/old/${String(at).padStart(8, '0')}`)
 
 /** Writes keys until the member keeps rejecting them. Returns their number. */
-async function fill(client: SimpleClient): Promise<number> {
+async function fill(client: SimpleClient, keyAt = keyOf): Promise<number> {
   let count = 0
   const write = async (): Promise<void> => {
     for (let rejections = 0; rejections < REJECTIONS_MAX; ) {
       const success = Array.from({ length: KEYS_PER_TXN }, () =>
         rpc.RequestOp.create({
-          requestPut: rpc.PutRequest.create({ key: keyOf(count++), value: VALUE }),
+          requestPut: rpc.PutRequest.create({ key: keyAt(count++), value: VALUE }),
         }),
       )
       try {
@@ -58,14 +69,60 @@ async function deleteThird(client: SimpleClient, count: number): Promise<void> {
   await until('a write is accepted', () => client.put('key', 'value'), 60_000)
 }
 
+/** Runs a shell block with this project's etcdctl. Returns all that it printed. */
+function shell(code: string, cluster: Cluster): Promise<string> {
+  const PATH = `${join(ROOT, 'bin')}:${process.env.PATH}`
+  const timeouts = { ETCDCTL_DIAL_TIMEOUT: '20s', ETCDCTL_COMMAND_TIMEOUT: '60s' }
+  const env = { PATH, ETCDCTL_ENDPOINTS: cluster.endpoints.join(','), ...timeouts }
+  return new Promise((resolve) => {
+    exec(code, { env }, (_error, stdout, stderr) => resolve(`${stdout}${stderr}`))
+  })
+}
+
+/** Whether the output contains the text that the manual shows, where `…` stands for any text. */
+function shows(output: string, printed = ''): boolean {
+  const oneLine = (text: string): string => text.replace(/\s+/g, ' ').trim()
+  const parts = printed.split('…').map(oneLine)
+  return parts.every((part) => oneLine(output).includes(part))
+}
+
+/** Follows the runbook as an operator who cannot raise the limit. */
+async function followRunbook(cluster: Cluster, client: SimpleClient): Promise<void> {
+  const page = readFileSync(join(ROOT, 'docs/operate/troubleshooting.md'), 'utf8')
+  const blocks = blocksOf(page).filter(({ headings }) => headings.includes(RUNBOOK))
+  const [doctor, deleteAll, deleteBatches, probe, ...more] = blocks
+  if (!doctor || !deleteAll || !deleteBatches || !probe || more.length > 0)
+    throw new Error('the runbook has other steps')
+  const run = async ({ code, printed }: typeof doctor): Promise<string> => {
+    const output = await shell(code, cluster)
+    expect(shows(output, printed), `${code}\n${output}`).toBe(true)
+    return output
+  }
+  await run(doctor)
+
+  // The console and Kubernetes delete in transactions.
+  const deleteInTxn = (key: Buffer, rangeEnd: Buffer) => {
+    const requestDeleteRange = rpc.DeleteRangeRequest.create({ key, rangeEnd })
+    const success = [rpc.RequestOp.create({ requestDeleteRange })]
+    return client.rpc.call(METHODS.txn, { success })
+  }
+  const { responses } = await deleteInTxn(shortKeyOf(0), shortKeyOf(1))
+  expect(responses[0]?.responseDeleteRange?.deleted).toBe(1)
+  await expect(deleteInTxn(shortKeyOf(0), Buffer.from('/old0'))).rejects.toThrow(
+    'not enough memory',
+  )
+
+  const batch = /about (\d+) keys/.exec(await run(deleteAll))?.[1]
+  await run({ ...deleteBatches, code: deleteBatches.code.replace(/batch=\d+/, `batch=${batch}`) })
+  await until('a write is accepted', () => run(probe), 60_000)
+}
+
 const why = whyNoMemoryGroup()
 
 describeWith(['daemon'], why === undefined ? 'a full member' : `a full member (${why})`, () => {
   test.skipIf(why !== undefined)('survives the deletion of a third of its keys', async () => {
     const group = new MemoryGroup('full', LIMIT_BYTES)
     onTestFinished(() => group.remove())
-    // As the command `etcd` sets it.
-    const environment = { MALLOC_MMAP_THRESHOLD_: '131072' }
     const adapt = async (plan: MemberOptions) => ({ ...plan, environment, within: group.within })
     const cluster = await Cluster.start({ name: 'full', kinds: ['ours'], adapt })
     onTestFinished(() => cluster.destroy())
@@ -77,5 +134,34 @@ describeWith(['daemon'], why === undefined ? 'a full member' : `a full member ($
     await Promise.race([deleteThird(client, count), cluster.members[0]?.ended()])
     expect(group.killedCount).toBe(0)
     expect(await client.get('key')).toBeDefined()
+  })
+
+  test.skipIf(why !== undefined)('is rescued by the runbook', { timeout: 1_200_000 }, async () => {
+    const groups: MemoryGroup[] = []
+    const adapt = async (plan: MemberOptions) => {
+      const group = new MemoryGroup(`rescue-${plan.name}`, CLUSTER_LIMIT_BYTES)
+      onTestFinished(() => group.remove())
+      groups.push(group)
+      return { ...plan, environment, within: group.within }
+    }
+    // On a busy machine, the garbage collections of a full member would cause elections.
+    const flags = ['--election-timeout=10000']
+    const kinds = ['ours', 'ours', 'ours'] as const
+    const cluster = await Cluster.start({ name: 'rescue', kinds, flags, adapt })
+    onTestFinished(() => cluster.destroy())
+    const client = connect({ endpoints: cluster.endpoints, timeoutMs: 30_000 })
+    onTestFinished(() => client.close())
+    await client.put('kept', 'value')
+
+    const rescue = async (): Promise<void> => {
+      await fill(client, shortKeyOf)
+      await expect(client.put('key', 'value')).rejects.toThrow('too many requests')
+      await followRunbook(cluster, client)
+    }
+    await Promise.race([rescue(), ...cluster.members.map((member) => member.ended())])
+    expect(groups.map(({ killedCount }) => killedCount)).toEqual([0, 0, 0])
+    for (const at of cluster.members)
+      await until(`${at.name} accepts a write`, () => cluster.ctl(['put', 'key', 'value'], { at }))
+    expect(await client.get('kept')).toBeDefined()
   })
 })

@@ -6,6 +6,13 @@ export interface Step {
   readonly expected: readonly string[]
 }
 
+/** The shell blocks of a page, each with the headings above it and the output that it shows. */
+export function blocksOf(text: string): {
+  readonly code: string
+  readonly headings: readonly string[]
+  readonly printed: string | undefined
+}[]
+
 /** The steps of a runbook, one for each command block and host. Throws if a direction is stale. */
 export function stepsOf(text: string, directions: object): Step[]
 
