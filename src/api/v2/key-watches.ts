@@ -94,7 +94,8 @@ export class KeyWaiters implements WaiterHost {
   readonly #budget: MemoryBudget
   readonly #held: HeldEvents
   readonly #open = new Set<Waiter>()
-  #store: ReturnType<V2Source['store']>
+  /** The store of the open watchers. Undefined without any, so that a replaced store is freed. */
+  #watchedStore: ReturnType<V2Source['store']> | undefined
   #readable: Waiter[] = []
   #isScheduled = false
   #timer: NodeJS.Timeout | undefined
@@ -105,7 +106,10 @@ export class KeyWaiters implements WaiterHost {
     this.#budget = budget
     this.#held = new HeldEvents(budget)
     this.#source = source
-    this.#store = source.store()
+  }
+
+  get #store(): ReturnType<V2Source['store']> {
+    return this.#watchedStore ?? this.#source.store()
   }
 
   /** Number of waiting clients. */
@@ -150,6 +154,7 @@ export class KeyWaiters implements WaiterHost {
     const writer = reply.beginWatch(watchHeaders, indexes, waiter)
     waiter.writer = writer
     this.#open.add(waiter)
+    this.#watchedStore = this.#store
     this.#timer ??= setInterval(() => this.#check(), STORE_CHECK_MS).unref()
     this.#deliver(waiter)
     if (this.#open.has(waiter)) writer.flush()
@@ -261,6 +266,7 @@ export class KeyWaiters implements WaiterHost {
     if (this.#open.size > 0 || this.#timer === undefined) return
     clearInterval(this.#timer)
     this.#timer = undefined
+    this.#watchedStore = undefined
   }
 
   #check(): void {
@@ -278,7 +284,7 @@ export class KeyWaiters implements WaiterHost {
     const store = this.#source.store()
     if (store === this.#store) return
     const nextIndex = this.#store.index + 1
-    this.#store = store
+    this.#watchedStore = store
     for (const waiter of [...this.#open]) this.#move(waiter, nextIndex)
   }
 
