@@ -63,8 +63,8 @@ interface Outgoing {
 export class SocketChannel {
   readonly address: SocketChannelAddress
   readonly #server: Server
-  readonly #onOpen: () => void
-  readonly #onFailure: (error: Error) => void
+  /** Dropped at the close: a retired socket refers to this channel, and must not keep its owner. */
+  #events: Readonly<{ onOpen: () => void; onFailure: (error: Error) => void }> | undefined
   #channel: Socket | undefined
   #handle: Handle | undefined
   readonly #requestType = writeRequestType()
@@ -76,14 +76,13 @@ export class SocketChannel {
 
   /** `onOpen`: sockets can be sent. `onFailure`: the channel could not be opened. */
   constructor(onOpen: () => void, onFailure: (error: Error) => void) {
-    this.#onOpen = onOpen
-    this.#onFailure = onFailure
+    this.#events = { onOpen, onFailure }
     const name = `etcd-${randomBytes(16).toString('hex')}`
     // Linux has abstract socket names, which need no file.
     const path = process.platform === 'linux' ? `\0${name}` : join(tmpdir(), name)
     this.address = { path, secret: randomBytes(SECRET_BYTES).toString('hex') }
     this.#server = createServer((socket) => this.#admit(socket))
-    this.#server.on('error', onFailure)
+    this.#server.on('error', (error) => this.#events?.onFailure(error))
     this.#server.listen(path)
     this.#server.unref()
   }
@@ -106,6 +105,7 @@ export class SocketChannel {
 
   close(): void {
     this.#server.close()
+    this.#events = undefined
     this.#handle = undefined
     this.#channel?.destroy()
   }
@@ -151,8 +151,8 @@ export class SocketChannel {
     const handle = new accepted.constructor(WITH_DESCRIPTORS)
     const code = handle.open(accepted.fd)
     if (code !== 0) {
+      this.#events?.onFailure(new Error(`a local socket could not be opened again: error ${code}`))
       this.close()
-      this.#onFailure(new Error(`a local socket could not be opened again: error ${code}`))
       return
     }
     const channel = new Socket({ handle, readable: false, manualStart: true } as object)
@@ -160,7 +160,7 @@ export class SocketChannel {
     channel.unref()
     this.#channel = channel
     this.#handle = handle
-    this.#onOpen()
+    this.#events?.onOpen()
   }
 }
 

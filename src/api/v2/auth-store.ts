@@ -61,7 +61,7 @@ export class AuthStore {
   readonly #passwords: Passwords
   readonly #log: Log
   readonly #tree: AuthTree
-  #knownStore: V2Store | undefined
+  #knownStore: WeakRef<V2Store> | undefined
   #knownChanges = 0
   #isEnabled = false
   readonly #roles = new Map<string, V2Role>()
@@ -218,8 +218,8 @@ export class AuthStore {
   }
 
   #refreshCache(store: V2Store): void {
-    if (store === this.#knownStore && store.authChanges === this.#knownChanges) return
-    this.#knownStore = store
+    if (store === this.#knownStore?.deref() && store.authChanges === this.#knownChanges) return
+    this.#knownStore = new WeakRef(store)
     this.#knownChanges = store.authChanges
     this.#roles.clear()
     this.#isEnabled = this.#tree.isEnabled()

@@ -2,6 +2,7 @@ import { DaemonError } from '../../base/errors.js'
 import { threshold } from '../../base/fault-injection/buggify.js'
 import { ZERO_INDEX } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
+import type { MvccStore } from '../../core/mvcc/mvcc-store.js'
 import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { PeerEvents, PeerNetwork } from '../../ports/peer-network.js'
 import { CorruptSegment, UnreadableSegment } from '../../store/segments/corrupt-segment.js'
@@ -195,9 +196,10 @@ function composeHub(
 ): WatchHub {
   const { start, settings, ports } = options
   const { scheduler, clock } = ports
-  const { current, state } = member
-  let isComposed = false
-  const store = () => (isComposed ? current().store : state.store)
+  const { current } = member
+  // Only for the hub's constructor. The closures below must not retain a store that is replaced.
+  let initialStore: MvccStore | undefined = member.state.store
+  const store = () => initialStore ?? current().store
   const hub = new WatchHub({
     history: {
       get currentRevision() {
@@ -225,7 +227,7 @@ function composeHub(
     onWork: () => syncSoon(),
     ...(ports.observer && { times: { clock, observer: ports.observer } }),
   })
-  isComposed = true
+  initialStore = undefined
   const sync = (): void => {
     if (current().isServing && hub.syncSome(clock.monotonicMs())) syncSoon()
   }

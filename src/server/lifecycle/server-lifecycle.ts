@@ -127,6 +127,8 @@ export class ServerLifecycle<Run extends ServerRun, Damage> {
     let hasServed = false
     let failure: unknown
     do {
+      // The stack trace of the last error refers to the member that is being replaced.
+      failure = undefined
       try {
         await this.#run.start()
         this.#abort.throwIfAborted()

@@ -13,14 +13,16 @@ export function adminStreamCheck(
 ): () => ErrorCode | undefined {
   const caller = access.authenticate(call)
   const username = typeof caller === 'string' ? '' : caller.username
-  let { auth } = member
-  let account = auth.accountOf(username)
+  // Weak, because a stream can outlive the state that a snapshot replaces.
+  let knownAuth = new WeakRef(member.auth)
+  let account = member.auth.accountOf(username)
   return () => {
     if (!member.auth.isEnabled) return undefined
     if (username === '') return 'USER_EMPTY'
-    if (auth !== member.auth) {
+    const { auth } = member
+    if (auth !== knownAuth.deref()) {
       // A snapshot has replaced all users and renumbered their accounts.
-      auth = member.auth
+      knownAuth = new WeakRef(auth)
       account = auth.accountOf(username)
     }
     // A new user with the name of a deleted one does not inherit its streams.

@@ -37,13 +37,14 @@ export function watchPermissions(
   call: CallContext,
 ): WatchPermissions & { maybeIdentify(): boolean } {
   let username = ''
-  let { auth } = member
+  // Weak, because a stream can outlive the state that a snapshot replaces.
+  let knownAuth = new WeakRef(member.auth)
   let account: number | undefined
   let hasUncheckedWatches = false
   const remember = (caller: Caller): void => {
     username = caller.username
-    auth = member.auth
-    account = auth.accountOf(username)
+    knownAuth = new WeakRef(member.auth)
+    account = member.auth.accountOf(username)
   }
   return {
     /**
@@ -72,9 +73,10 @@ export function watchPermissions(
     mayGoOn: (key, end) => {
       if (!member.auth.isEnabled) return undefined
       if (username === '') return reasonOf('USER_EMPTY')
-      if (auth !== member.auth) {
+      const { auth } = member
+      if (auth !== knownAuth.deref()) {
         // A snapshot has replaced all users and renumbered their accounts.
-        auth = member.auth
+        knownAuth = new WeakRef(auth)
         account = auth.accountOf(username)
       }
       // A new user with the name of a deleted one does not inherit its watches.
