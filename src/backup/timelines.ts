@@ -120,7 +120,7 @@ function recordedParent(
     const found = parents.find((other) => other.member === node.member) ?? only
     if (found !== undefined) {
       // A gap is no fork: files that a crash kept out of the recorded position still count.
-      const seenEnd = hasGap ? Math.min(node.seen?.[found.key] ?? 0, node.first - 1) : 0
+      const seenEnd = hasGap ? (node.seen?.[found.key] ?? 0) : 0
       return { node: found, last: Math.max(at.last, seenEnd) }
     }
     at = starts.find((other) => other.chain === parent && isOwn(other))

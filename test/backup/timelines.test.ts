@@ -88,3 +88,12 @@ test('a gap keeps the files from before a crash, but not those from before a rol
   expect(linesOf([...names, gap(a)], seen)).toEqual(['a:4-10,a:11-20,c:31-40'])
   expect(linesOf([...names, start(b, a, 10), gap(b)], seen)).toEqual(['a:4-10,c:31-40'])
 })
+
+test('a snapshot before a gap is not abandoned if the next chain overlaps it', () => {
+  // The member was killed after the snapshot at 20, and archives again from entry 16.
+  const gap = startName({ member: one, chain: b, parent: a, last: 10, hasGap: true })
+  const names = [...store(a, 3), log(a, 4, 10), ...store(a, 20), gap, log(b, 16, 25)]
+  const seen = new Map([[gap, { [`${one}-${a}`]: 20 }]])
+  const timelines = findTimelines(groupBackupFiles(names), seen)
+  expect(timelines).toMatchObject([{ chain: b, positions: [{ index: 3 }, { index: 20 }] }])
+})
