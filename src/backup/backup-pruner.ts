@@ -3,15 +3,11 @@ import { failureWithOwner } from '../platform/fs/owner-hint.js'
 import type { Log } from '../ports/log.js'
 import { BackupDecoder, IdentityError } from './backup-decoder.js'
 import type { BackupTarget } from './backup-target.js'
+import { isSameMember, type LogFilter } from './chains.js'
 import { CorruptBackupError } from './checksum.js'
-import { type BackupFiles, parseBackupName, type StoreName } from './file-names.js'
+import { type BackupFiles, parseBackupName, positionOf, type StoreName } from './file-names.js'
 import type { LastSnapshot } from './last-snapshot.js'
-import {
-  hasExpired,
-  type RemovedMember,
-  reasonToKeep,
-  removedMembersIn,
-} from './removed-members.js'
+import { hasExpired, reasonToKeep, removedMembersIn } from './removed-members.js'
 import { byAge, expiredFiles } from './retention.js'
 
 /**
@@ -40,7 +36,7 @@ interface PrunerOptions {
   readonly signal: AbortSignal
 }
 
-/** A member's files at one time. */
+/** A member's files at one time, as `listBackups` returns them. */
 export interface Inventory {
   readonly files: BackupFiles
   /** The files of all members and clusters in the location. */
@@ -50,6 +46,8 @@ export interface Inventory {
   readonly chain: string | undefined
   readonly nowMs: number
 }
+
+type TakeInventory = (isWanted: LogFilter) => Promise<Inventory>
 
 /** Deletes a member's backups: the expired ones, and others only in exchange for a new one. */
 export class BackupPruner {
@@ -67,23 +65,37 @@ export class BackupPruner {
    * Deletes the backups beyond the retention, including those of removed members. A failed deletion
    * is only logged.
    */
-  async removeExpired(inventory: Inventory): Promise<void> {
+  async removeExpired(takeInventory: TakeInventory): Promise<void> {
     const { memberId: member, retention } = this.#options
-    const { all, chain, files, nowMs, removedIds } = inventory
+    const { all, files, nowMs, removedIds } = await takeInventory(() => false)
     const stores = files.stores.filter((store) => store.member === member)
     const oldest = byAge(stores, nowMs).at(-retention)
     let keptFrom = Number.POSITIVE_INFINITY
     for (const removed of removedMembersIn(all, removedIds)) {
       if (removed.member === member || this.#keptMembers.has(removed.member)) continue
       if (oldest !== undefined && hasExpired(removed, oldest, all))
-        await this.#removeFilesOf(removed, inventory)
+        await this.#removeFilesOf(removed.member, takeInventory)
       else keptFrom = Math.min(keptFrom, removed.comparedFrom)
     }
-    await this.#remove(expiredFiles(files, { member, retention, chain, nowMs, keptFrom }))
+    // The entries after a snapshot that stays cannot expire, and are most of the archive.
+    const keptStores = byAge(stores, nowMs).slice(-retention)
+    const kept = keptStores.flatMap(({ name }) => positionOf(name, files) ?? [])
+    const { files: candidates, chain } = await takeInventory(
+      (log) =>
+        log.member === member &&
+        !kept.some((one) => one.chain === log.chain && one.index < log.last),
+    )
+    await this.#remove(expiredFiles(candidates, { member, retention, chain, nowMs, keptFrom }))
   }
 
-  async #removeFilesOf(removed: RemovedMember, inventory: Inventory): Promise<void> {
+  async #removeFilesOf(owner: string, takeInventory: TakeInventory): Promise<void> {
     const { log, memberId: member, signal, target } = this.#options
+    const inventory = await takeInventory(
+      (one) => one.member === owner || isSameMember(one.member, member),
+    )
+    const { all, removedIds } = inventory
+    const removed = removedMembersIn(all, removedIds).find((one) => one.member === owner)
+    if (removed === undefined) return
     const fields = { directory: target.displayName, files: `etcd-${removed.member}-*` }
     const reason = await reasonToKeep(removed, { ...inventory, member, signal, target })
     if (reason !== undefined) {

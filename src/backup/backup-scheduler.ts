@@ -20,13 +20,12 @@ import {
   type Inventory,
 } from './backup-pruner.js'
 import type { BackupTarget, NextChunk } from './backup-target.js'
-import { isSameMember } from './chains.js'
+import { isSameMember, type LogFilter, listBackups } from './chains.js'
 import { isOutOfSpace } from './disk-reserve.js'
 import {
   type BackupFiles,
-  groupBackupFiles,
+  groupParsedNames,
   isEncryptedName,
-  parseBackupName,
   positionName,
   positionOf,
   storeName,
@@ -127,6 +126,8 @@ export class BackupScheduler {
   #coverage: Coverage = 'none'
   #newestMs = 0
   #restoredMs = 0
+  /** The index of the newest snapshot at the last survey. Earlier entries need not be listed. */
+  #newestIndex = Number.POSITIVE_INFINITY
   /** The chain of the WAL archive that was last seen to have a snapshot to be replayed onto. */
   #restorableChain: string | undefined
   /** The revision of the last snapshot that this process saved. */
@@ -255,7 +256,7 @@ export class BackupScheduler {
       this.#pruner.onWritten()
       metrics.add('etcd_server_backups_total', 1, { outcome: 'success' })
       log.info('saved a backup', fields)
-      await this.#pruner.removeExpired(await this.#inventory(timeMs))
+      await this.#pruner.removeExpired((isWanted) => this.#inventory(timeMs, isWanted))
     } catch (error) {
       if (this.#shutdown.signal.aborted) return
       this.#isFailing = true
@@ -324,9 +325,15 @@ export class BackupScheduler {
     const { archive, lastSnapshot, log, memberId, target } = this.#dependencies
     // Read before the listing, which may miss the files that are written meanwhile.
     const written = archive && { chain: archive.chain, index: archive.lastWritten }
-    const files = this.#ownFiles(await this.#list())
+    const listedAfter = this.#newestIndex
+    const files = this.#ownFiles(
+      await this.#list((one) => one.last > listedAfter && isSameMember(one.member, memberId)),
+    )
     // A clock that was set back must neither stop backups nor trigger one at every poll.
     const newest = files.stores.findLast((one) => one.member === memberId && one.timeMs <= nowMs)
+    const position = newest && positionOf(newest.name, files)
+    this.#newestIndex = position?.index ?? Number.POSITIVE_INFINITY
+    if (this.#newestIndex < listedAfter) return this.#survey(nowMs)
     let coverage: Coverage = 'none'
     if (newest !== undefined) {
       const state = await lastSnapshot.stateOf(newest.name, target, this.#shutdown.signal)
@@ -457,30 +464,30 @@ export class BackupScheduler {
     return written.name
   }
 
-  async #list(): Promise<readonly string[]> {
-    const names = await this.#dependencies.target.list(this.#shutdown.signal)
-    this.#restoredMs = lastRestoreMs(names)
-    return names
+  async #list(isWanted: LogFilter): Promise<BackupFiles> {
+    const { target } = this.#dependencies
+    const { files, otherNames } = await listBackups(target, this.#shutdown.signal, isWanted)
+    this.#restoredMs = lastRestoreMs(otherNames)
+    return files
   }
 
   /** The files of this member, including those from other copies of its data directory. */
-  #ownFiles(names: readonly string[]): BackupFiles {
+  #ownFiles({ stores, positions, logs, starts }: BackupFiles): BackupFiles {
     const { memberId } = this.#dependencies
-    const isOfMember = (name: string): boolean => {
-      const member = parseBackupName(name)?.member
-      return member !== undefined && isSameMember(member, memberId)
-    }
-    return groupBackupFiles(names.filter(isOfMember))
+    const all = [...stores, ...positions, ...logs, ...starts]
+    return groupParsedNames(all.filter(({ member }) => isSameMember(member, memberId)))
   }
 
-  async #inventory(nowMs: number): Promise<Inventory> {
+  async #inventory(nowMs: number, isWanted: LogFilter): Promise<Inventory> {
     const { archive, member } = this.#dependencies
-    const names = await this.#list()
-    const [files, all] = [this.#ownFiles(names), groupBackupFiles(names)]
+    const all = await this.#list(isWanted)
+    const files = this.#ownFiles(all)
     return { files, all, removedIds: member.membership.removedIds(), chain: archive?.chain, nowMs }
   }
 
   async #freeSpace(measure: () => Promise<number>): Promise<boolean> {
-    return this.#pruner.freeSpace(await this.#inventory(this.#dependencies.wallMs()), measure)
+    const { memberId, wallMs } = this.#dependencies
+    const inventory = await this.#inventory(wallMs(), ({ member }) => member === memberId)
+    return this.#pruner.freeSpace(inventory, measure)
   }
 }

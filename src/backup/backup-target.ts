@@ -1,12 +1,15 @@
 /** Returns the next chunk of a file; undefined at the end. Calls must not overlap. */
 export type NextChunk = () => Promise<Uint8Array | undefined>
 
+/** Selects the names that a listing returns. It is called once for each file. */
+export type NameFilter = (name: string) => boolean
+
 /** Where backups are stored: a directory, or a bucket of an object store. */
 export interface BackupTarget {
   /** The location for log lines and errors. It contains no credentials. */
   readonly displayName: string
-  /** Lists file names, including those that other programs wrote. */
-  list(signal?: AbortSignal): Promise<readonly string[]>
+  /** Lists file names, also those of other programs. Yields to the event loop while it filters. */
+  list(signal?: AbortSignal, isWanted?: NameFilter): Promise<readonly string[]>
   /** The size of each listed file, bytes. */
   sizes(): Promise<ReadonlyMap<string, number>>
   /** Writes a file atomically, verifies it by reading it back, and returns its size in bytes. */

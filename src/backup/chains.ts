@@ -3,7 +3,18 @@ import { idToHex, type LogIndex, type MemberId } from '../base/ids.js'
 import type { ArchivePosition } from './archive-position.js'
 import type { BackupTarget } from './backup-target.js'
 import { textFile } from './checksum.js'
-import { type BackupFiles, groupBackupFiles, startName } from './file-names.js'
+import {
+  type BackupFiles,
+  type BackupName,
+  byEntries,
+  groupParsedNames,
+  type LogName,
+  parseBackupName,
+  startName,
+} from './file-names.js'
+
+/** The number of last WAL archive files of each chain that every listing includes. */
+export const LAST_FILES_LISTED = 3
 
 /** A contiguous run of archived entries, written by one incarnation of a data directory. */
 export interface Chain {
@@ -49,6 +60,34 @@ export const isSameMember = (one: string, other: string): boolean =>
 /** Whether the owner in a file name is a data directory of the member `id`. */
 export const isOwnedBy = (owner: string, id: MemberId): boolean => isSameMember(owner, idToHex(id))
 
+/** Selects the WAL archive files that a listing must include. */
+export type LogFilter = (log: LogName) => boolean
+
+/**
+ * Lists a location, which may have too many WAL archive files to process at once. Of those that are
+ * not wanted, it includes only the ones that show where each chain begins and ends.
+ */
+export async function listBackups(target: BackupTarget, signal: AbortSignal, isWanted: LogFilter) {
+  const listed: BackupName[] = []
+  const boundaries = new Map<string, readonly LogName[]>()
+  const otherNames = await target.list(signal, (name) => {
+    const file = parseBackupName(name)
+    if (file?.kind === 'log' && !isWanted(file)) {
+      const key = `${file.member}-${file.chain}`
+      boundaries.set(key, boundaryFiles([...(boundaries.get(key) ?? []), file]))
+    } else if (file !== undefined) listed.push(file)
+    return file === undefined
+  })
+  return { files: groupParsedNames(listed.concat(...boundaries.values())), otherNames }
+}
+
+/** Files overlap after a crash, so the one with the last entry need not be among the last files. */
+function boundaryFiles(logs: LogName[]): readonly LogName[] {
+  const end = logs.reduce((index, { last }) => Math.max(index, last), 0)
+  const lastFrom = logs.length - LAST_FILES_LISTED
+  return logs.sort(byEntries).filter((log, at) => at === 0 || at >= lastFrom || log.last === end)
+}
+
 /** The last index of each chain of a member and of its copies, keyed by `MEMBER-CHAIN`. */
 function chainEnds(files: BackupFiles, member: string): Readonly<Record<string, number>> {
   const ends: Record<string, number> = {}
@@ -89,7 +128,7 @@ export function startChain(chain: Chain, owner: ChainOwner, signal: AbortSignal)
 
 async function start(chain: Chain, owner: ChainOwner, signal: AbortSignal): Promise<void> {
   const { memberId, saved, target } = owner
-  const files = groupBackupFiles(await target.list(signal))
+  const { files } = await listBackups(target, signal, () => false)
   if (chain.state === 'resumed' && saved !== undefined && hasDiverged(files, saved, owner)) {
     const before = knownChain(saved.chain, 'started')
     const { id, parent, state } = newChain({ chain: before, last: saved.last, hasGap: false })

@@ -3,13 +3,15 @@ import { lstat, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { syncDirectory } from '../platform/fs/sync-directory.js'
-import type { BackupTarget } from './backup-target.js'
+import type { BackupTarget, NameFilter } from './backup-target.js'
 import { assertFreeSpace, type DataDisk, usableBytes } from './disk-reserve.js'
 import { parseBackupName } from './file-names.js'
 import { ReadBack } from './read-back.js'
 
 /** Size of one read, bytes. */
 const READ_BYTES = 1024 * 1024
+/** Names that are filtered in one event-loop iteration. */
+const NAMES_PER_ITERATION = 1000
 const UNFINISHED = '.part'
 
 /** Backups in a local directory. Without a member it is read-only. */
@@ -49,9 +51,16 @@ export class DirectoryTarget implements BackupTarget {
     }
   }
 
-  async list(): Promise<readonly string[]> {
+  async list(_signal?: AbortSignal, isWanted: NameFilter = () => true): Promise<readonly string[]> {
     await this.#prepare()
-    return readdir(this.displayName)
+    // Not `opendir`, which calls `lstat` synchronously if the file system reports no file types.
+    const names = await readdir(this.displayName)
+    const wanted: string[] = []
+    for (let at = 0; at < names.length; at += NAMES_PER_ITERATION) {
+      if (at > 0) await new Promise((resolve) => setImmediate(resolve))
+      wanted.push(...names.slice(at, at + NAMES_PER_ITERATION).filter(isWanted))
+    }
+    return wanted
   }
 
   async sizes(): Promise<ReadonlyMap<string, number>> {

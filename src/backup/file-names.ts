@@ -64,7 +64,8 @@ export interface StartName {
   readonly hasGap: boolean
 }
 
-type BackupName = StoreName | PositionName | LogName | StartName
+/** A parsed file name. */
+export type BackupName = StoreName | PositionName | LogName | StartName
 
 const TIME = '\\d{8}T\\d{6}\\.\\d{3}Z'
 const MEMBER = '[0-9a-f]+(?:\\.[0-9a-f]{8})?'
@@ -173,14 +174,20 @@ export function positionOf(store: string, { positions }: BackupFiles): PositionN
   return positions.find(({ member, timeMs }) => member === named.member && timeMs === named.timeMs)
 }
 
+/** Orders WAL archive files by their entries. */
+export const byEntries = (a: LogName, b: LogName): number => a.first - b.first || a.last - b.last
+
 /** Parses and groups the backup files among `names`, and ignores all others. */
-export function groupBackupFiles(names: readonly string[]): BackupFiles {
+export const groupBackupFiles = (names: readonly string[]): BackupFiles =>
+  groupParsedNames(names.map(parseBackupName))
+
+/** Like `groupBackupFiles`, for results of `parseBackupName`. */
+export function groupParsedNames(names: readonly (BackupName | undefined)[]): BackupFiles {
   const stores: StoreName[] = []
   const places: PositionName[] = []
   const logs: LogName[] = []
   const starts: StartName[] = []
-  for (const name of names) {
-    const parsed = parseBackupName(name)
+  for (const parsed of names) {
     if (parsed?.kind === 'store') stores.push(parsed)
     else if (parsed?.kind === 'position') places.push(parsed)
     else if (parsed?.kind === 'log') logs.push(parsed)
@@ -189,6 +196,6 @@ export function groupBackupFiles(names: readonly string[]): BackupFiles {
   const byTime = (a: { timeMs: number }, b: { timeMs: number }): number => a.timeMs - b.timeMs
   stores.sort(byTime)
   places.sort(byTime)
-  logs.sort((a, b) => a.first - b.first || a.last - b.last)
+  logs.sort(byEntries)
   return { stores, positions: places, logs, starts }
 }

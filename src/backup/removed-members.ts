@@ -4,13 +4,13 @@ import type { MemberId } from '../base/ids.js'
 import { ConfChange, type Entry } from '../wire/raftpb.js'
 import { BackupDecoder, IdentityError } from './backup-decoder.js'
 import type { BackupTarget } from './backup-target.js'
-import { isOwnedBy } from './chains.js'
+import { isOwnedBy, LAST_FILES_LISTED } from './chains.js'
 import { type BackupFiles, type LogName, positionOf, type StoreName } from './file-names.js'
 import { type ArchiveSource, findTimelines, relationOf, type Timeline } from './timelines.js'
 import { decodeLogFile } from './wal-archive-format.js'
 
 /** The last WAL archive files, whose entries identify a history. The newest may have no request. */
-const COMPARED_FILES = 3
+const COMPARED_FILES = LAST_FILES_LISTED
 
 /** The files of one data directory with the id of a removed member. */
 export interface RemovedMember {

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { homedir } from 'node:os'
 import { failureText } from '../base/failure-text.js'
 import { createS3Agent } from '../platform/tls/s3-agent.js'
-import type { BackupTarget } from './backup-target.js'
+import type { BackupTarget, NameFilter } from './backup-target.js'
 import { parseBackupName } from './file-names.js'
 import { ReadBack } from './read-back.js'
 import { parseS3Location, type S3Location } from './s3-location.js'
@@ -102,13 +102,13 @@ class S3Target implements BackupTarget {
     this.displayName = `s3://${parts.location.bucket}/${parts.location.prefix}`
   }
 
-  async list(signal?: AbortSignal): Promise<readonly string[]> {
-    return [...(await this.sizes(signal)).keys()]
+  async list(signal?: AbortSignal, isWanted?: NameFilter): Promise<readonly string[]> {
+    return [...(await this.sizes(signal, isWanted)).keys()]
   }
 
-  async sizes(signal?: AbortSignal): Promise<ReadonlyMap<string, number>> {
+  async sizes(signal?: AbortSignal, isWanted?: NameFilter): Promise<ReadonlyMap<string, number>> {
     const sizes = new Map<string, number>()
-    for (const prefix of NAME_PREFIXES) await this.#listInto(sizes, prefix, signal)
+    for (const prefix of NAME_PREFIXES) await this.#listInto(sizes, prefix, signal, isWanted)
     return sizes
   }
 
@@ -116,6 +116,7 @@ class S3Target implements BackupTarget {
     sizes: Map<string, number>,
     prefix: string,
     signal: AbortSignal | undefined,
+    isWanted: NameFilter = () => true,
   ): Promise<void> {
     const { sdk, client, location } = this.#parts
     let ContinuationToken: string | undefined
@@ -128,8 +129,10 @@ class S3Target implements BackupTarget {
         }),
         { ...(signal && { abortSignal: signal }) },
       )
-      for (const { Key = '', Size = 0 } of page.Contents ?? [])
-        sizes.set(Key.slice(location.prefix.length), Size)
+      for (const { Key = '', Size = 0 } of page.Contents ?? []) {
+        const name = Key.slice(location.prefix.length)
+        if (isWanted(name)) sizes.set(name, Size)
+      }
       ContinuationToken = page.IsTruncated === true ? page.NextContinuationToken : undefined
     } while (ContinuationToken !== undefined)
   }

@@ -75,6 +75,7 @@ test('single-part and multipart files round-trip, and can be removed', async () 
     expect(bytes).toBe(count * MIB)
   }
   expect(await target.list()).toEqual(['etcd-large', 'etcd-small'])
+  expect(await target.list(signal, (name) => name.endsWith('large'))).toEqual(['etcd-large'])
   await target.remove('etcd-large')
   await target.remove('etcd-large')
   expect(await target.list()).toEqual(['etcd-small'])
