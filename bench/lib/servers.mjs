@@ -78,24 +78,29 @@ async function untilHealthy(port, child) {
 
 /**
  * Starts a cluster and returns the ports, processes and data directories of its members. With
- * `tls`, the client port accepts both TLS and plain connections.
+ * `tls`, the client port accepts both TLS and plain connections. `createData` is called for each
+ * member before any starts.
  */
-export async function startCluster(
-  kind,
-  count,
-  { keepData = false, data, flags = [], tls = false, peerTls = false, stderr = 'inherit' } = {},
-) {
+export async function startCluster(kind, count, options = {}) {
+  const { keepData = false, data, createData, flags = [], stderr = 'inherit' } = options
+  const { tls = false, peerTls = false } = options
   const names = Array.from({ length: count }, (_, at) => `m${at}`)
   const ports = await Promise.all(
     names.map(async () => ({ client: await freePort(), peer: await freePort() })),
   )
   const peerUrl = (at) => `${peerTls ? 'https' : 'http'}://127.0.0.1:${ports[at].peer}`
   const cluster = names.map((name, at) => `${name}=${peerUrl(at)}`).join(',')
+  const directoryOf = (at) =>
+    data ?? join(scratch, `${kind.name}-${process.pid}-port${ports[at].client}`)
+  mkdirSync(scratch, { recursive: true })
+  for (const [at, name] of names.entries()) {
+    const directory = directoryOf(at)
+    if (!keepData) rmSync(directory, { recursive: true, force: true })
+    await createData?.({ directory, name, peerUrl: peerUrl(at), cluster })
+  }
   const startedMs = performance.now()
   const members = names.map((name, at) => {
-    const directory = data ?? join(scratch, `${kind.name}-${process.pid}-port${ports[at].client}`)
-    if (!keepData) rmSync(directory, { recursive: true, force: true })
-    mkdirSync(scratch, { recursive: true })
+    const directory = directoryOf(at)
     const client = `http://127.0.0.1:${ports[at].client}`
     const peer = peerUrl(at)
     const child = spawn(
