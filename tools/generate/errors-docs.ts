@@ -24,6 +24,8 @@ const NOT_IN_ETCD: Readonly<Partial<Record<ErrorCode, string>>> = {
     'A [tenant](../operate/tenants.md) has reached a limit. The actual message names both: `etcdserver: tenant NAME has reached its limit of …`.',
   DELETION_TOO_LARGE:
     'The member is near its memory limit, and [would be killed](limits.md#large-deletions) by this deletion. Nothing was deleted. The actual message continues with the number of keys that fit.',
+  DISK_FULL:
+    'The member is a follower whose [disk stays full](../operate/member-health.md#clients-of-a-full-follower). Retry on another member.',
   DOWNGRADE_UNKNOWN_TO_MEMBER:
     "The downgrade request would crash a member that runs etcd 3.4 or older, or a member's version could not be determined.",
   INTERNAL: 'The backend, the disk or a peer failed in a way for which etcd has no message.',
