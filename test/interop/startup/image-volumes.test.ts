@@ -153,6 +153,11 @@ describeWith(['unshare'], "the image's data directory", () => {
       /cannot start.*in \/data, set ETCD_DATA_DIR to \/data\./s,
     ],
     ['data /data member', 'entrypoint', '/ /data/etcd'],
+    [
+      'root=rw; data /data; mkdir -p data/member/snap b.etcd/member',
+      'etcd --name b',
+      /warning: \/b.etcd is not on your volume.*\n\/$/s,
+    ],
     ['volume /etcd-data', 'KUBERNETES_SERVICE_HOST=a entrypoint', /single member without v2 keys/],
     ['volume /etcd-data', 'etcdctl snapshot save a.db; exit', /warning: .* -w \/etcd-data /],
     [
