@@ -54,12 +54,16 @@ async function start() {
 
 test('linearizable reads are rejected, and serializable reads are served', async () => {
   const { channel, health } = await start()
-  const txn = (serializable: boolean) => ({ success: [{ requestRange: { key, serializable } }] })
+  const txn = (serializable: boolean) => ({
+    success: [
+      rpc.RequestOp.create({ requestRange: rpc.RangeRequest.create({ key, serializable }) }),
+    ],
+  })
   const streamed = async (serializable: boolean) => {
     const stream = channel.stream(RANGE_STREAM)
     await stream.send({ key, serializable })
     await stream.end()
-    for await (const response of stream.responses) return response
+    return stream.responses[Symbol.asyncIterator]().next()
   }
   const reads = (serializable: boolean) => [
     channel.unary(RANGE, { key, serializable }),
@@ -130,7 +134,7 @@ test('a JSON keep-alive renews its lease, but fails once each time that the gate
   const renew = async () => {
     const stream = channel.stream(KEEP_ALIVE)
     await Promise.all([stream.send({ ID }), stream.end()])
-    for await (const { TTL } of stream.responses) return TTL
+    return (await stream.responses[Symbol.asyncIterator]().next()).value?.TTL
   }
   for (const count of [3, 6]) {
     health.shouldReject = true

@@ -23,7 +23,7 @@ describeWith(['daemon', 'etcd-3.7'], 'the end of a JSON stream', () => {
       const options = { method: 'POST', headers, body: JSON.stringify(request) }
       const response = await fetch(`${member.clientUrl}/v3/${path}`, options)
       if (!response.ok) throw new Error(`${path}: ${await response.text()}`)
-      return response.json()
+      return (await response.json()) as { token: string }
     }
 
     /** Opens the streams, runs `cause` once each has had a message, and checks what they get. */
