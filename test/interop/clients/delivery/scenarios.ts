@@ -99,6 +99,7 @@ const VALUES: readonly Scenario[] = [
     call: 'watch',
     isPaused: true,
     isLarge: true,
+    isFor: readsLongLines,
     act: (writer) => writer.fill(400, 50 * KB),
   },
 ]

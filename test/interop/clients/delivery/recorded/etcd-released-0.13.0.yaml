@@ -9,7 +9,7 @@ a value of 5 KB before a quiet period:
 values of 300 KB to 1.5 MB with previous values:
   complete: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 etcd3 etcd3gw-debian etcd3gw-2.8.0 patroni-4.0.4 patroni-4.1.6 single-frames python-etcd last-line-nginx patroni-4.1.6-nginx last-line-tls etcd3gw-2.8.0-tls go-3.7-grpc-pass ours-grpc-pass
 20 MB for a client that pauses:
-  complete: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 etcd3 etcd3gw-debian etcd3gw-2.8.0 patroni-4.0.4 patroni-4.1.6 single-frames last-line-nginx patroni-4.1.6-nginx last-line-tls etcd3gw-2.8.0-tls go-3.7-grpc-pass ours-grpc-pass
+  complete: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 etcd3 etcd3gw-debian etcd3gw-2.8.0 patroni-4.0.4 patroni-4.1.6 single-frames last-line-nginx last-line-tls etcd3gw-2.8.0-tls go-3.7-grpc-pass ours-grpc-pass
 a list of 200 KB:
   complete: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 etcd3 etcd3gw-debian etcd3gw-2.8.0 patroni-4.0.4 patroni-4.1.6 single-frames python-etcd last-line-nginx patroni-4.1.6-nginx last-line-tls etcd3gw-2.8.0-tls go-3.7-grpc-pass ours-grpc-pass
 a list of 3 MB in 21,000 keys:
