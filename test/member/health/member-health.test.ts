@@ -56,6 +56,18 @@ test('an isolated follower is unhealthy once an election would be over', async (
   expect(states()).toEqual(HEALTHY)
 })
 
+test('a follower without a leader or with a hung disk rejects no call', async () => {
+  const rejections = () => group.hosts.map(({ member }) => member.health.shouldReject)
+  await stall(2)
+  await group.advance(6500)
+  expect([states()[2], rejections()]).toEqual(['disk_stalled', [false, false, false]])
+  await release()
+  group.host(1).isCutOff = true
+  await group.put(0, 'missed')
+  await group.advance(8000)
+  expect([states()[1], rejections()]).toEqual(['no_leader', [false, false, false]])
+})
+
 test('only the isolated leader redirects while the others elect a new one', async () => {
   group.host(0).isCutOff = true
   await group.advance(1000)
