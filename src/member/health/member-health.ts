@@ -92,7 +92,7 @@ export class MemberHealth {
   }
 
   /**
-   * Whether the disk has stayed full for a while, and the others have continued without this member.
+   * Whether the disk has stayed full, and the others have continued without this member.
    * Until their next write, its data is current, and etcd would not have exited either.
    */
   get shouldReject(): boolean {

@@ -3,7 +3,7 @@ import type { LeaseId } from '../../../base/ids.js'
 import type { StreamCall } from '../../../ports/rpc.js'
 import { failureOf } from '../failures.js'
 
-/** Watches end at this interval, in election timeouts. Some clients reopen them without a backoff. */
+/** Watches end at this interval, in election timeouts. Some clients reopen them at once. */
 const ROUND_TIMEOUTS = 0.5
 /** The most leases whose clients get an error. Renewals of further leases succeed. */
 const LEASES_MAX = 10_000
@@ -49,7 +49,7 @@ export class FullDiskGate {
     return true
   }
 
-  /** Calls `end` once the gate has closed. Returns a function that `end` must call, to cancel this. */
+  /** Calls `end` in each round while the gate is closed. Returns a function that removes it. */
   addWatch(end: () => void): () => void {
     this.#watches.add(end)
     return () => this.#watches.delete(end)
