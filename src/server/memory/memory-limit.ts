@@ -72,7 +72,7 @@ const PARSED_BODY_FACTOR = 4
 /** A deletion of this many keys is always accepted, so that a full member can be emptied. */
 const SMALL_DELETION_KEYS = 10_000
 /** The free memory that a deletion needs for each key, as measured at a container's limit. */
-const DELETED_KEY_BYTES = 90
+const DELETED_KEY_BYTES = 64
 /** Beyond this many keys, each needs less, because V8 frees garbage during the deletion. */
 const LARGE_DELETION_KEYS = 450_000
 const FURTHER_DELETED_KEY_BYTES = 48

@@ -22,8 +22,8 @@ function guardOf(container: number, used: number, flag = 0): MemoryGuard {
 }
 
 test.each([
-  { container: 160, used: 128, keys: 408_000, fit: 90_000 },
-  { container: 256, used: 211, keys: 778_000, fit: 130_000 },
+  { container: 160, used: 139, keys: 408_000, fit: 80_000 },
+  { container: 256, used: 218, keys: 778_000, fit: 150_000 },
   { container: 160, used: 159.5, keys: 10_001, fit: 10_000 },
 ])('$keys keys are rejected at $used of $container MiB, and $fit fit', (row) => {
   const guard = guardOf(row.container, row.used)
@@ -33,7 +33,7 @@ test.each([
 
 test.each([
   ['half of the keys in 160 MiB', 160, 139, 0, 202_000],
-  ['most keys in 256 MiB', 256, 212, 0, 538_000],
+  ['70% of the keys in 256 MiB', 256, 218, 0, 545_000],
   ['all keys in 512 MiB', 512, 414, 0, 1_727_000],
   ['few keys in little memory', 160, 153, 0, 20_000],
   ['any number without a container', 0, 150, 160, 1e6],
