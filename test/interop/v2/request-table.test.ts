@@ -63,7 +63,11 @@ describe.skipIf(!existsSync(ETCD))('the v2 API compared with etcd', () => {
   test('responds to every request in the table as etcd does', async () => {
     const differences: unknown[] = []
     for (const step of STEPS) {
-      const [expected, actual] = await Promise.all([ask(theirs, step), ask(ours, step)])
+      const [etcd, actual] = await Promise.all([ask(theirs, step), ask(ours, step)])
+      // The one intended difference: without this header, nginx holds back the events of a stream.
+      const isStream = step.path.includes('wait=true') && step.path.includes('stream=true')
+      const added = isStream && etcd.status === 200 ? { 'x-accel-buffering': 'no' } : {}
+      const expected = { ...etcd, headers: { ...etcd.headers, ...added } }
       const isEqual = JSON.stringify(sorted(expected)) === JSON.stringify(sorted(actual))
       if (!isEqual) differences.push({ step, expected, actual })
     }
