@@ -39,7 +39,7 @@ async function restore(path, dataDir, { name, peerUrl, cluster }) {
   if (code !== 0) throw new Error(errors.join(''))
 }
 
-/** Copies a restored directory, whose Raft log begins anew, and moves its position to `index`. */
+/** Copies a restored directory, whose Raft log starts over, and moves its position to `index`. */
 async function copyAtIndex(from, dataDir, index) {
   const [snapDir, walDir] = [join(from, 'member/snap'), join(from, 'member/wal')]
   const { metadata, hardState, snapshot } = readMemberLog({ snapDir, walDir, log })
