@@ -99,9 +99,13 @@ describeWith(
       const location = reverseProxyLocation('grpc_pass', full.clientUrl)
       const nginx = await startNginx(cluster.directory, location, 'http2')
       onTestFinished(() => void nginx.process.kill())
-      const go = goLibrary('3.5')
-      const loyal = [go([full.clientUrl]), go([nginx.url]), ourLibrary([full.clientUrl])]
-      const loyalEvents = await Promise.all(loyal.map((client) => client.watch('news')))
+      // Only this package's client asks to be moved, so only its watch outlasts a compaction.
+      const loyalEvents = [await ourLibrary([full.clientUrl]).watch('news')]
+      await cluster.ctl(['put', 'other', '1'], at)
+      const { header } = JSON.parse(await cluster.ctl(['put', 'other', '2', '-wjson'], at))
+      await cluster.ctl(['compact', String(header.revision)], at)
+      for (const url of [full.clientUrl, nginx.url])
+        loyalEvents.push(await goLibrary('3.5')([url]).watch('news'))
       const [, lease = ''] = (await cluster.ctl(['lease', 'grant', '9'], at)).split(' ')
       const etcdctl = [placeOf('etcdctl-3.7'), `--endpoints=${full.clientUrl}`]
       const renewals = linesOf([...etcdctl, 'lease', 'keep-alive', lease])
@@ -121,10 +125,6 @@ describeWith(
       const replicasSee = (leader: string) =>
         until(leader, () => replicas.every((lines) => lines.at(-1) === leader), WAIT_MS)
       await replicasSee('primary')
-      // The quiet watches must not resume from before this compaction.
-      await cluster.ctl(['put', 'other', '1'], at)
-      const { header } = JSON.parse(await cluster.ctl(['put', 'other', '2', '-wjson'], at))
-      await cluster.ctl(['compact', String(header.revision)], at)
 
       const free = await fill()
       const lines = (await jsonWatch).trim().split('\n')
@@ -168,7 +168,7 @@ describeWith(
       const { stdout } = await cluster.tryCtl([...TIMEOUT_FLAGS, 'doctor'], { program })
       expect(stdout).toMatch(/BROKEN.*ours3.*disk/s)
       // Each client gets at most two rejections in a second.
-      const clientCount = loyal.length + replicas.length + notified.size + 1
+      const clientCount = loyalEvents.length + replicas.length + notified.size + 1
       const opened = (await watchCount()) - watchesBefore
       expect(opened).toBeLessThan(2 * clientCount * ((Date.now() - closedMs) / 1000 + 1))
 

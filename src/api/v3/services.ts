@@ -16,6 +16,8 @@ import { watchMethods } from './watch/watch-service.js'
 /** All methods of the v3 API. Every transport reaches the member through this table. */
 export function serviceMethods(context: ServiceContext, guard: LeaderGuard): readonly RpcMethod[] {
   const channel = internalChannel(context, guard)
+  // A full follower cannot remove the key of a failed waiter, which would then block its queue.
+  const waiterChannel = internalChannel({ ...context, fullDiskGate: undefined }, guard)
   return [
     ...kvMethods(context),
     rangeStreamMethod(context),
@@ -24,8 +26,8 @@ export function serviceMethods(context: ServiceContext, guard: LeaderGuard): rea
     ...clusterMethods(context),
     ...maintenanceMethods(context),
     ...authMethods(context),
-    ...lockMethods(context, channel),
-    ...electionMethods(context, guard, channel),
+    ...lockMethods(context, waiterChannel),
+    ...electionMethods(context, guard, channel, waiterChannel),
   ]
 }
 

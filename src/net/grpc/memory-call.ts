@@ -21,6 +21,8 @@ export interface MemoryCallOptions extends ClientCallOptions {
   readonly countsOutput?: boolean
 }
 
+/** The `remoteAddress` of a call that is made on behalf of no remote client. */
+export const EMBEDDED_ADDRESS = 'memory'
 /** A larger response fails its call while queued output has exhausted the memory budget. */
 const EXHAUSTED_RESPONSE_BYTES_MAX = 16 * 1024
 /** The objects that keep one response queued, bytes. */
@@ -66,7 +68,7 @@ export class MemoryCall extends ServerCall {
     const nowMs = host.nowMs()
     super(host, method, nowMs, nowMs + (options.timeoutMs ?? Number.POSITIVE_INFINITY))
     this.#options = options
-    this.remoteAddress = options.remoteAddress ?? 'memory'
+    this.remoteAddress = options.remoteAddress ?? EMBEDDED_ADDRESS
     this.peerCertificate = options.peerCertificate
   }
 

@@ -146,18 +146,19 @@ function observe(context: ServiceContext, guard: LeaderGuard, channel: MemoryCha
   )
 }
 
-/** The Election service. */
+/** The Election service. Candidates use `waiterChannel`, and all other calls `channel`. */
 export function electionMethods(
   context: ServiceContext,
   guard: LeaderGuard,
   channel: MemoryChannel,
+  waiterChannel: MemoryChannel,
 ): RpcMethod[] {
   return [
     unary(
       context,
       '/v3electionpb.Election/Campaign',
       { request: pb.CampaignRequest, response: pb.CampaignResponse },
-      composedHandler(context, channel, pb.CampaignRequest, campaign, 'waits'),
+      composedHandler(context, waiterChannel, pb.CampaignRequest, campaign, 'waits'),
     ),
     unary(
       context,

@@ -4,9 +4,7 @@
  */
 
 import { bytesFromLatin1, latin1FromBytes } from '../../../base/bytes/latin1.js'
-import { errors } from '../../../base/errors.js'
 import { type LeaseId, nextRevision, type Revision, revision } from '../../../base/ids.js'
-import { RpcError } from '../../../net/grpc/rpc-error.js'
 import * as rpc from '../../../wire/rpc.js'
 import type { DelegatedCalls } from './delegated-calls.js'
 
@@ -84,8 +82,6 @@ export async function waitUntilFirst(
     const { header, kvs } = await calls.range({ key: queueKey.key })
     return kvs[0]?.createRevision === queueKey.created ? { header } : undefined
   } catch (error) {
-    // As when etcd exits, the waiter keeps its position for a retry on another member.
-    if (error instanceof RpcError && error.message === errors.DISK_FULL.message) throw error
     // If this fails for lack of a leader, the key stays until its lease expires.
     await calls.cleanupTxn(removalOf(queueKey)).catch(() => undefined)
     throw error

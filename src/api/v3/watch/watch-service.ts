@@ -1,6 +1,6 @@
 import { isGoClient } from '../../../base/net/go-client.js'
 import { isPythonClient } from '../../../base/net/python-client.js'
-import { MemoryCall } from '../../../net/grpc/memory-call.js'
+import { EMBEDDED_ADDRESS, MemoryCall } from '../../../net/grpc/memory-call.js'
 import { STATUS } from '../../../net/grpc/status.js'
 import type { RpcFailure, RpcMethod } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
@@ -17,7 +17,9 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
       '/etcdserverpb.Watch/Watch',
       { request: rpc.WatchRequest, response: rpc.WatchResponse },
       (call) => {
-        if (context.fullDiskGate?.maybeReject(call)) return IGNORE_REQUESTS
+        // An embedded client has no other member, and could lose events to a compaction.
+        const gate = call.remoteAddress === EMBEDDED_ADDRESS ? undefined : context.fullDiskGate
+        if (gate?.maybeReject(call)) return IGNORE_REQUESTS
         const { maybeIdentify, ...permissions } = watchPermissions(context, call)
         const close = (): void => {
           release()
@@ -63,11 +65,8 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
           ...permissions,
         })
         const release = guard.watch(call, () => fail(failureOf('NO_LEADER')))
-        const releaseGate = context.fullDiskGate?.addWatch(() => {
-          // A JSON client gets no message that it has not asked for.
-          if (!(call instanceof MemoryCall)) prepareResume(context.member.currentRevision)
-          fail(failureOf('DISK_FULL'))
-        })
+        // No progress notification comes first: some applications crash on an empty response.
+        const releaseGate = gate?.addWatch(() => fail(failureOf('DISK_FULL')))
         context.movableStreams?.addWatch(call, () => prepareResume(context.member.currentRevision))
         call.onCancel(close)
         return {

@@ -5,6 +5,7 @@ import { FullDiskGate } from '../../../../src/api/v3/redirect/full-disk-gate.js'
 import { errors } from '../../../../src/base/errors.js'
 import type { RequestListener } from '../../../../src/ports/rpc.js'
 import * as rpc from '../../../../src/wire/rpc.js'
+import * as election from '../../../../src/wire/v3electionpb.js'
 import { LockRequest, LockResponse } from '../../../../src/wire/v3lockpb.js'
 import { goMetadata } from '../go-metadata.js'
 import { called, startLocalMember, worksUntil } from '../local-member.js'
@@ -15,6 +16,7 @@ const RANGE = called('KV/Range', rpc.RangeRequest, rpc.RangeResponse)
 const RANGE_STREAM = called('KV/RangeStream', rpc.RangeRequest, rpc.RangeStreamResponse)
 const TXN = called('KV/Txn', rpc.TxnRequest, rpc.TxnResponse)
 const PUT = called('KV/Put', rpc.PutRequest, rpc.PutResponse)
+const DELETE = called('KV/DeleteRange', rpc.DeleteRangeRequest, rpc.DeleteRangeResponse)
 const WATCH = called('Watch/Watch', rpc.WatchRequest, rpc.WatchResponse)
 const GRANT = called('Lease/LeaseGrant', rpc.LeaseGrantRequest, rpc.LeaseGrantResponse)
 const KEEP_ALIVE = called(
@@ -23,6 +25,18 @@ const KEEP_ALIVE = called(
   rpc.LeaseKeepAliveResponse,
 )
 const LOCK = { path: '/v3lockpb.Lock/Lock', request: LockRequest, response: LockResponse }
+const CAMPAIGN = {
+  path: '/v3electionpb.Election/Campaign',
+  request: election.CampaignRequest,
+  response: election.CampaignResponse,
+}
+const LEADER = {
+  path: '/v3electionpb.Election/Leader',
+  request: election.LeaderRequest,
+  response: election.LeaderResponse,
+}
+const OBSERVE = { ...LEADER, path: '/v3electionpb.Election/Observe' }
+const FROM_GATEWAY = { remoteAddress: '127.0.0.1:50000' }
 const REJECTED = { status: 14, message: errors.DISK_FULL.message }
 const ENDING = `14 ${errors.DISK_FULL.message}`
 const key = Buffer.from('key')
@@ -80,22 +94,39 @@ test('linearizable reads are rejected, and serializable reads are served', async
   await Promise.all(reads(false))
 })
 
-test('open watches end, and only a gRPC client first learns the current revision', async () => {
+test('open watches end without a further response, which some applications cannot handle', async () => {
   const { channel, health, member, tick, watch } = await start()
   const remote = watch()
-  const local = channel.stream(WATCH)
-  await local.send({ createRequest })
-  const responses = local.responses[Symbol.asyncIterator]()
+  const json = channel.stream(WATCH, FROM_GATEWAY)
+  await json.send({ createRequest })
+  const responses = json.responses[Symbol.asyncIterator]()
   expect((await responses.next()).value).toMatchObject({ created: true })
-  const { header } = await channel.unary(PUT, { key: Buffer.from('other') })
+  await channel.unary(PUT, { key: Buffer.from('other') })
   tick()
   expect(remote.ending).toBe('')
   health.shouldReject = true
   tick()
-  const progress = { header: { revision: header?.revision }, events: [] }
-  expect(remote).toMatchObject({ ending: ENDING, responses: [{ created: true }, progress] })
+  expect(remote).toMatchObject({ ending: ENDING, responses: [{ created: true }] })
   await expect(responses.next()).rejects.toMatchObject(REJECTED)
   expect(member.hub.watcherCount).toBe(0)
+})
+
+test('an embedded client, which has no other member, keeps its watches and can add more', async () => {
+  const { channel, health, tick } = await start()
+  const open = async () => {
+    const stream = channel.stream(WATCH)
+    await stream.send({ createRequest })
+    tick()
+    const responses = stream.responses[Symbol.asyncIterator]()
+    expect((await responses.next()).value).toMatchObject({ created: true })
+    return responses
+  }
+  const before = await open()
+  health.shouldReject = true
+  const watches = [before, await open()]
+  health.shouldReject = false
+  await channel.unary(PUT, { key })
+  for (const responses of watches) expect((await responses.next()).value.events).toHaveLength(1)
 })
 
 test('new watches fail in the next round, even if the gate has opened by then', async () => {
@@ -147,14 +178,32 @@ test('a JSON keep-alive renews its lease, but fails once each time that the gate
   }
 })
 
-test('a waiter for a lock fails as unavailable, and keeps its position', async () => {
+// After an error, a waiter's key would block the queue for as long as its lease is renewed.
+test('waiters for a lock or an election keep waiting', async () => {
   const { channel, health, member, tick } = await start()
-  await channel.unary(LOCK, { name: key })
-  const waiter = channel.unary(LOCK, { name: key })
-  await worksUntil('the waiter watches', () => member.hub.watcherCount === 1)
+  const holder = await channel.unary(LOCK, { name: key })
+  const locking = channel.unary(LOCK, { name: key }, FROM_GATEWAY)
+  await worksUntil('the first waiter watches', () => member.hub.watcherCount === 1)
+  const campaigning = channel.unary(CAMPAIGN, { name: key }, FROM_GATEWAY)
+  await worksUntil('the second waiter watches', () => member.hub.watcherCount === 2)
   health.shouldReject = true
   tick()
-  await expect(waiter).rejects.toMatchObject(REJECTED)
-  const queue = { key: Buffer.from('key/'), rangeEnd: Buffer.from('key0'), serializable: true }
-  expect((await channel.unary(RANGE, queue)).kvs).toHaveLength(2)
+  health.shouldReject = false
+  await Promise.all([
+    channel.unary(DELETE, { key: holder.key }),
+    locking.then((next) => channel.unary(DELETE, { key: next.key })),
+    expect(campaigning).resolves.toMatchObject({ leader: { name: expect.anything() } }),
+  ])
+})
+
+test('the observer of an election fails as unavailable, as does a read of its leader', async () => {
+  const { channel, health, member, tick } = await start()
+  const observer = channel.stream(OBSERVE, FROM_GATEWAY)
+  await observer.send({ name: key })
+  await observer.end()
+  await worksUntil('the observer watches', () => member.hub.watcherCount === 1)
+  health.shouldReject = true
+  tick()
+  await expect(observer.responses[Symbol.asyncIterator]().next()).rejects.toMatchObject(REJECTED)
+  await expect(channel.unary(LEADER, { name: key }, FROM_GATEWAY)).rejects.toMatchObject(REJECTED)
 })
