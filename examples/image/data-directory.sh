@@ -84,7 +84,7 @@ choose_directory() {
   is_writable / || usable=$usable$NL$IMAGE_DATA
   known=$usable$NL/opt$BITNAMI_DATA$NL/data/$2$NL$IMAGE_DATA$NL/etcd-data$NL$ETCD_IMAGE_HOME
   # The name alone proves nothing here: /data/member may be the data directory of another member.
-  [ ! -d /data/member/snap ] || matching "$own" has_data || known=$known$NL/data
+  [ ! -d /data/member/snap ] || matching "$known" has_data || known=$known$NL/data
   matching "$known" is_on volume || true
   volumes=$found
   case $1 in

@@ -158,6 +158,12 @@ describeWith(['unshare'], "the image's data directory", () => {
       'etcd --name b',
       /warning: \/b.etcd is not on your volume.*\n\/$/s,
     ],
+    [
+      'root=rw; data /data; mkdir -p data/member/snap var/lib/etcd/b.etcd/member',
+      'etcd --name b',
+      /warning: \/var\/lib\/etcd\/b.etcd is not on your volume.*\n\/ \/var\/lib\/etcd\/b.etcd$/s,
+    ],
+    ['data /data etcd; mkdir -p data/member/snap', 'etcd', '/ /data/etcd'],
     ['volume /etcd-data', 'KUBERNETES_SERVICE_HOST=a entrypoint', /single member without v2 keys/],
     ['volume /etcd-data', 'etcdctl snapshot save a.db; exit', /warning: .* -w \/etcd-data /],
     [
