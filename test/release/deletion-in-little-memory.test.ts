@@ -86,6 +86,18 @@ function shows(output: string, printed = ''): boolean {
   return parts.every((part) => oneLine(output).includes(part))
 }
 
+/** Reads the events of the runbook's keys for the rest of the test, unless the member cancels. */
+async function watchKeys(endpoint: string): Promise<void> {
+  const client = connect({ endpoints: [endpoint], timeoutMs: 30_000 })
+  onTestFinished(() => client.close())
+  const watch = client.rpc.watch({ key: Buffer.from('/old/'), rangeEnd: Buffer.from('/old0') })
+  await watch.created()
+  const read = async (): Promise<void> => {
+    for await (const { canceled } of watch) if (canceled) return
+  }
+  read().catch(() => undefined)
+}
+
 /** Follows the runbook as an operator who cannot raise the limit. */
 async function followRunbook(cluster: Cluster, client: SimpleClient): Promise<void> {
   const page = readFileSync(join(ROOT, 'docs/operate/troubleshooting.md'), 'utf8')
@@ -156,6 +168,7 @@ describeWith(['daemon'], why === undefined ? 'a full member' : `a full member ($
     const rescue = async (): Promise<void> => {
       await fill(client, shortKeyOf)
       await expect(client.put('key', 'value')).rejects.toThrow('too many requests')
+      for (const { clientUrl } of cluster.members) await watchKeys(clientUrl)
       await followRunbook(cluster, client)
     }
     await Promise.race([rescue(), ...cluster.members.map((member) => member.ended())])

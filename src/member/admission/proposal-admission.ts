@@ -26,7 +26,7 @@ import type { PendingProposals } from '../raft/pending-proposals.js'
 import { CANCELLED, type Proposal, type ProposalOutcome } from '../raft/pending-proposals.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { RunState } from '../run-state.js'
-import { deletedKeyCount } from './deleted-keys.js'
+import { deletedKeyCount, SMALL_DELETION_KEYS } from './deleted-keys.js'
 import { InflightWindow } from './inflight-window.js'
 import { LeaderSuspicion } from './leader-suspicion.js'
 import { ProposalQueue } from './proposal-queue.js'
@@ -200,7 +200,7 @@ export class ProposalAdmission {
       done({ kind: 'failed', code: rejection })
       return
     }
-    const message = this.#deletionProblem(operation, encoded)
+    const message = this.#deletionProblem(operation, encoded, isShort)
     if (message !== undefined) {
       done({ kind: 'failed', code: 'DELETION_TOO_LARGE', message })
       return
@@ -217,12 +217,17 @@ export class ProposalAdmission {
   }
 
   /** The error message if the operation deletes more keys than fit into memory. */
-  #deletionProblem(operation: Operation, encoded: Uint8Array): string | undefined {
+  #deletionProblem(
+    operation: Operation,
+    encoded: Uint8Array,
+    isShort: boolean,
+  ): string | undefined {
     if (operation !== 'deleteRange' && operation !== 'txn') return undefined
     const { checkDeletionFits, current } = this.#options
-    const fitCount = checkDeletionFits?.(() =>
-      deletedKeyCount(current.state.store, operation, encoded),
-    )
+    const countKeys = (): number => deletedKeyCount(current.state.store, operation, encoded)
+    // Watchers and returned keys are not in the estimate, so only a small transaction is safe.
+    const isUnsafe = operation === 'txn' && isShort && countKeys() > SMALL_DELETION_KEYS
+    const fitCount = isUnsafe ? SMALL_DELETION_KEYS : checkDeletionFits?.(countKeys)
     if (fitCount === undefined) return undefined
     const batches = `delete about ${fitCount} keys at a time and compact after each deletion`
     return `${errors.DELETION_TOO_LARGE.message}; raise the memory limit, or ${batches}`

@@ -1,4 +1,5 @@
 import { totalmem } from 'node:os'
+import { SMALL_DELETION_KEYS } from '../../member/admission/deleted-keys.js'
 import { anonymousBytes } from '../../platform/process/memory-use.js'
 import type { Log } from '../../ports/log.js'
 import { collectGarbage } from '../../runtime/garbage-collection.js'
@@ -69,15 +70,16 @@ const COLLECTED_GROWTH_SHARE = 1 / 64
 const LARGE_BODY_SHARE = 1 / 64
 /** Parsing a body allocates this multiple of its size: as a string, encoded and decoded. */
 const PARSED_BODY_FACTOR = 4
-/** A deletion of this many keys is always accepted, so that a full member can be emptied. */
-const SMALL_DELETION_KEYS = 10_000
 /** The free memory that a deletion needs for each key, as measured at a container's limit. */
 const DELETED_KEY_BYTES = 64
 /** Beyond this many keys, each needs less, because V8 frees garbage during the deletion. */
 const LARGE_DELETION_KEYS = 450_000
 const FURTHER_DELETED_KEY_BYTES = 48
-/** The advised deletion takes this fraction of the free memory: other members may be fuller. */
-const ADVISED_DELETION_SHARE = 1 / 4
+/**
+ * The advised deletion takes this fraction of the free memory. Its watch events and its compaction
+ * need several times as much, and other members may be fuller.
+ */
+const ADVISED_DELETION_SHARE = 1 / 16
 const HEAP_HINT = 'delete and compact keys, or raise --max-old-space-size in NODE_OPTIONS'
 
 /** The sizes of caches and buffers, bytes. */

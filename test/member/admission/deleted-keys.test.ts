@@ -55,3 +55,27 @@ test.each([
   const outcome = await group.propose(0, 'txn', rpc.TxnRequest.encode(txn))
   expect([counts, outcome]).toEqual([[count], count > 2 ? 'DELETION_TOO_LARGE' : 'applied'])
 })
+
+// Watchers and returned keys take memory that the estimate omits.
+test('a member that is short of memory accepts only a small deletion in a transaction', async () => {
+  let isShort = false
+  const group = await MemberGroup.start(1, { ports: { isShortOfMemory: () => isShort } })
+  const { member } = group.host(0)
+  const propose = (success: rpc.RequestOp[]) =>
+    group.outcome<ProposalOutcome>((done) =>
+      member.propose('txn', rpc.TxnRequest.encode({ success }), done),
+    )
+  const put = (key: string) =>
+    rpc.RequestOp.create({ requestPut: rpc.PutRequest.create({ key: Buffer.from(key) }) })
+  await propose([put('a')])
+  for (let batch = 0; batch < 100; batch++)
+    await propose(Array.from({ length: 100 }, (_, at) => put(`b${batch}/${at}`)))
+  expect(member.store.countNow('a', 'c')).toBe(10_001)
+  isShort = true
+  expect(await propose([del('a', 'c')])).toMatchObject({
+    code: 'DELETION_TOO_LARGE',
+    message: expect.stringContaining('delete about 10000 keys'),
+  })
+  expect(wordOf(await propose([del('b', 'c')]))).toBe('applied')
+  expect(member.store.countNow('a', 'c')).toBe(1)
+})

@@ -22,8 +22,8 @@ function guardOf(container: number, used: number, flag = 0): MemoryGuard {
 }
 
 test.each([
-  { container: 160, used: 139, keys: 408_000, fit: 80_000 },
-  { container: 256, used: 218, keys: 778_000, fit: 150_000 },
+  { container: 160, used: 139, keys: 408_000, fit: 20_000 },
+  { container: 256, used: 218, keys: 778_000, fit: 30_000 },
   { container: 160, used: 159.5, keys: 10_001, fit: 10_000 },
 ])('$keys keys are rejected at $used of $container MiB, and $fit fit', (row) => {
   const guard = guardOf(row.container, row.used)
