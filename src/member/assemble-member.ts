@@ -275,6 +275,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     clock,
     id,
     isShortOfMemory,
+    isHeadroomLow: options.isHeadroomLow,
     checkDeletionFits: options.checkDeletionFits,
     memoryBudget: options.memoryBudget,
     network,

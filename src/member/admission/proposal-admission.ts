@@ -89,6 +89,7 @@ export interface ProposalAdmissionOptions
     | 'checkDeletionFits'
     | 'clock'
     | 'id'
+    | 'isHeadroomLow'
     | 'isShortOfMemory'
     | 'memoryBudget'
     | 'network'
@@ -192,7 +193,9 @@ export class ProposalAdmission {
     const { done, place, client, put, isLeaderDecision = false } = options
     const isGrowing = GROWING.has(operation)
     const isShort = isGrowing && this.#options.isShortOfMemory?.(encoded.length) === true
-    const exceedsMemory = isShort && addsData(operation, encoded)
+    // Deletions take memory too, until they are compacted.
+    const exceedsMemory =
+      isShort && (addsData(operation, encoded) || this.#options.isHeadroomLow?.() === true)
     let rejection = exceedsMemory ? 'TOO_MANY_REQUESTS' : this.#rejectionCode(operation)
     if (isGrowing && this.#options.space?.checkRejectsGrowth() && addsData(operation, encoded))
       rejection ??= 'NO_SPACE'
@@ -225,9 +228,9 @@ export class ProposalAdmission {
     if (operation !== 'deleteRange' && operation !== 'txn') return undefined
     const { checkDeletionFits, current } = this.#options
     const countKeys = (): number => deletedKeyCount(current.state.store, operation, encoded)
-    // Watchers and returned keys are not in the estimate, so only a small transaction is safe.
-    const isUnsafe = operation === 'txn' && isShort && countKeys() > SMALL_DELETION_KEYS
-    const fitCount = isUnsafe ? SMALL_DELETION_KEYS : checkDeletionFits?.(countKeys)
+    // Watchers and returned keys are not in the estimate, so a transaction must be small.
+    const isTooLarge = operation === 'txn' && isShort && countKeys() > SMALL_DELETION_KEYS
+    const fitCount = isTooLarge ? SMALL_DELETION_KEYS : checkDeletionFits?.(countKeys)
     if (fitCount === undefined) return undefined
     const batches = `delete about ${fitCount} keys at a time and compact after each deletion`
     return `${errors.DELETION_TOO_LARGE.message}; raise the memory limit, or ${batches}`

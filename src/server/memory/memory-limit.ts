@@ -277,11 +277,19 @@ export class MemoryGuard {
 
   #isHeadroomShrinking(): boolean {
     const bytes = anonymousBytes()
-    const limitBytes = this.#limitBytes
     this.#lowestBytes = Math.min(this.#lowestBytes, bytes)
+    if (!this.#isInUpperHeadroom(bytes)) return false
+    return bytes > this.#lowestBytes + this.#limitBytes * COLLECTED_GROWTH_SHARE
+  }
+
+  /** Whether more than half of the headroom is used. */
+  get isHeadroomLow(): boolean {
+    return this.#isInUpperHeadroom(anonymousBytes())
+  }
+
+  #isInUpperHeadroom(bytes: number): boolean {
     // A process that is above its limit is evidently not killed for that.
-    if (bytes < (this.#pressureBytes + limitBytes) / 2 || bytes > limitBytes) return false
-    return bytes > this.#lowestBytes + limitBytes * COLLECTED_GROWTH_SHARE
+    return bytes >= (this.#pressureBytes + this.#limitBytes) / 2 && bytes <= this.#limitBytes
   }
 
   sample(): void {

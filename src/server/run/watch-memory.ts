@@ -13,7 +13,7 @@ export function watchMemory(
   server: ServerParts,
 ): Pick<
   StartupContext,
-  'memory' | 'isShortOfMemory' | 'checkDeletionFits' | 'collectBeforeAllocating'
+  'memory' | 'isShortOfMemory' | 'isHeadroomLow' | 'checkDeletionFits' | 'collectBeforeAllocating'
 > {
   const budget = server.memoryBudget
   // Startup can fail before a later phase stops the timers.
@@ -45,6 +45,7 @@ export function watchMemory(
   return {
     memory: cacheSizes(limitBytes),
     isShortOfMemory: (bytes) => guard.shouldReject(bytes),
+    isHeadroomLow: () => guard.isHeadroomLow,
     checkDeletionFits: (countKeys) => guard.checkDeletionFits(countKeys),
     ...(limitBytes !== undefined && {
       collectBeforeAllocating: (bytes) => guard.collectBeforeAllocating(bytes),

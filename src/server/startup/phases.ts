@@ -81,6 +81,7 @@ export interface StartupContext {
   readonly memory: CacheSizes | undefined
   readonly memoryBudget: MemoryBudget
   readonly isShortOfMemory: (bytes: number) => boolean
+  readonly isHeadroomLow: () => boolean
   readonly checkDeletionFits: (countKeys: () => number) => number | undefined
   readonly collectBeforeAllocating?: (bytes: number) => void
   /** Publishes this member's bootstrap status on its peer port, for the other initial members. */
@@ -273,6 +274,7 @@ export async function restoreMember(
       ports: {
         memoryBudget: context.memoryBudget,
         isShortOfMemory: context.isShortOfMemory,
+        isHeadroomLow: context.isHeadroomLow,
         checkDeletionFits: context.checkDeletionFits,
         collectBeforeAllocating: context.collectBeforeAllocating,
         engines,

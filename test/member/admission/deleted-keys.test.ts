@@ -56,6 +56,15 @@ test.each([
   expect([counts, outcome]).toEqual([[count], count > 2 ? 'DELETION_TOO_LARGE' : 'applied'])
 })
 
+test('once the headroom is low, only a deletion outside a transaction is accepted', async () => {
+  const ports = { isShortOfMemory: () => true, isHeadroomLow: () => true }
+  const group = await MemberGroup.start(1, { ports })
+  expect([
+    await group.propose(0, 'txn', rpc.TxnRequest.encode({ success: [del('a')] })),
+    await group.propose(0, 'deleteRange', rpc.DeleteRangeRequest.encode(range('a'))),
+  ]).toEqual(['TOO_MANY_REQUESTS', 'applied'])
+})
+
 // Watchers and returned keys take memory that the estimate omits.
 test('a member that is short of memory accepts only a small deletion in a transaction', async () => {
   let isShort = false

@@ -44,6 +44,15 @@ test.each([
   expect(guardOf(container, used, flag).checkDeletionFits(() => keys)).toBeUndefined()
 })
 
+test.each([
+  { container: 160, used: 147, flag: 0, isLow: false },
+  { container: 160, used: 149, flag: 0, isLow: true },
+  { container: 0, used: 170, flag: 160, isLow: false },
+  { container: 0, used: 170, flag: 0, isLow: false },
+])('at $used MiB (container $container, flag $flag), low headroom is $isLow', (row) => {
+  expect(guardOf(row.container, row.used, row.flag).isHeadroomLow).toBe(row.isLow)
+})
+
 test('does not count the keys while memory is ample', () => {
   const countKeys = vi.fn(() => 1e9)
   expect(guardOf(512, 100).checkDeletionFits(countKeys)).toBeUndefined()
