@@ -126,7 +126,7 @@ test('an embedded client, which has no other member, keeps its watches and can a
   const watches = [before, await open()]
   health.shouldReject = false
   await channel.unary(PUT, { key })
-  for (const responses of watches) expect((await responses.next()).value.events).toHaveLength(1)
+  for (const responses of watches) expect((await responses.next()).value?.events).toHaveLength(1)
 })
 
 test('new watches fail in the next round, even if the gate has opened by then', async () => {
