@@ -95,7 +95,7 @@ spec:
                   matchLabels: { app: "etcd" }
       containers:
         - name: etcd
-          image: "etcd-server:0.14.1"
+          image: "etcd-server:0.15.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
