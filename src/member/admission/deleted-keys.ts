@@ -5,7 +5,7 @@ import { DeleteRangeRequest, TxnRequest } from '../../wire/rpc.js'
 
 type Store = Pick<MvccStore, 'countNow'>
 
-/** A deletion of this many keys is always accepted, so that a full member can be emptied. */
+/** A deletion of this many keys is never too large, so that a full member can be emptied. */
 export const SMALL_DELETION_KEYS = 10_000
 /** Sorts after every key, because keys are latin1 strings. */
 const AFTER_ALL_KEYS = '\u0100'
