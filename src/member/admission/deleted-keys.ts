@@ -5,7 +5,7 @@ import { DeleteRangeRequest, TxnRequest } from '../../wire/rpc.js'
 
 type Store = Pick<MvccStore, 'countNow'>
 
-/** A deletion of this many keys is never too large, so that a full member can be emptied. */
+/** A plain deletion of this many keys is never too large, so that a full member can be emptied. */
 export const SMALL_DELETION_KEYS = 10_000
 /** Sorts after every key, because keys are latin1 strings. */
 const AFTER_ALL_KEYS = '\u0100'
@@ -34,8 +34,11 @@ function countOfTxn(store: Store, { success, failure }: TxnRequest): number {
 }
 
 /** A key in several ranges counts once. */
-function countOfRanges(store: Store, deletions: readonly DeleteRangeRequest[]): number {
-  const ranges = deletions.map(({ key, rangeEnd }) => ({
+export function countOfRanges(
+  store: Store,
+  requests: readonly Pick<DeleteRangeRequest, 'key' | 'rangeEnd'>[],
+): number {
+  const ranges = requests.map(({ key, rangeEnd }) => ({
     start: latin1FromBytes(key),
     end: endBound(latin1FromBytes(rangeEnd)) ?? AFTER_ALL_KEYS,
   }))

@@ -26,10 +26,11 @@ import type { PendingProposals } from '../raft/pending-proposals.js'
 import { CANCELLED, type Proposal, type ProposalOutcome } from '../raft/pending-proposals.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { RunState } from '../run-state.js'
-import { deletedKeyCount, SMALL_DELETION_KEYS } from './deleted-keys.js'
+import { deletedKeyCount } from './deleted-keys.js'
 import { InflightWindow } from './inflight-window.js'
 import { LeaderSuspicion } from './leader-suspicion.js'
 import { ProposalQueue } from './proposal-queue.js'
+import { readKeyCount } from './read-keys.js'
 import { timeoutCause } from './timeout-cause.js'
 import { WriteFences } from './write-fences.js'
 
@@ -57,6 +58,12 @@ const GROWING_V2: ReadonlySet<string> = new Set(['PUT', 'POST'])
 /** Whether an operation of `GROWING` does add data. A transaction may only delete. */
 const addsData = (operation: Operation, encoded: Uint8Array): boolean =>
   operation !== 'txn' || txnCost(TxnRequest.decode(encoded)) > 0
+
+/**
+ * While memory is short, a transaction may delete this many keys, and read as many. Its watch
+ * events and its response must fit into the half of the headroom that is left.
+ */
+const SMALL_TXN_KEYS = 1000
 
 /** Approximate heap size of a pending proposal without its payload. */
 const PROPOSAL_OVERHEAD_BYTES = 512
@@ -193,9 +200,7 @@ export class ProposalAdmission {
     const { done, place, client, put, isLeaderDecision = false } = options
     const isGrowing = GROWING.has(operation)
     const isShort = isGrowing && this.#options.isShortOfMemory?.(encoded.length) === true
-    // Deletions take memory too, until they are compacted.
-    const exceedsMemory =
-      isShort && (addsData(operation, encoded) || this.#options.isHeadroomLow?.() === true)
+    const exceedsMemory = isShort && (addsData(operation, encoded) || !this.#fitsHeadroom(encoded))
     let rejection = exceedsMemory ? 'TOO_MANY_REQUESTS' : this.#rejectionCode(operation)
     if (isGrowing && this.#options.space?.checkRejectsGrowth() && addsData(operation, encoded))
       rejection ??= 'NO_SPACE'
@@ -219,6 +224,14 @@ export class ProposalAdmission {
     this.#enqueue(id, data, { done, operation, v3, isLeaderDecision, place, client, username })
   }
 
+  /** Whether a transaction without a put may be proposed while memory is short. */
+  #fitsHeadroom(encoded: Uint8Array): boolean {
+    const { current, isHeadroomLow } = this.#options
+    // Deletions take memory too, until they are compacted.
+    if (isHeadroomLow?.() === true) return false
+    return readKeyCount(current.state.store, TxnRequest.decode(encoded)) <= SMALL_TXN_KEYS
+  }
+
   /** The error message if the operation deletes more keys than fit into memory. */
   #deletionProblem(
     operation: Operation,
@@ -229,8 +242,8 @@ export class ProposalAdmission {
     const { checkDeletionFits, current } = this.#options
     const countKeys = (): number => deletedKeyCount(current.state.store, operation, encoded)
     // Watchers and returned keys are not in the estimate, so a transaction must be small.
-    const isTooLarge = operation === 'txn' && isShort && countKeys() > SMALL_DELETION_KEYS
-    const fitCount = isTooLarge ? SMALL_DELETION_KEYS : checkDeletionFits?.(countKeys)
+    const isTooLarge = operation === 'txn' && isShort && countKeys() > SMALL_TXN_KEYS
+    const fitCount = isTooLarge ? SMALL_TXN_KEYS : checkDeletionFits?.(countKeys)
     if (fitCount === undefined) return undefined
     const batches = `delete about ${fitCount} keys at a time and compact after each deletion`
     return `${errors.DELETION_TOO_LARGE.message}; raise the memory limit, or ${batches}`

@@ -8,10 +8,11 @@ import { MemberGroup, wordOf } from '../member-group.js'
 const range = (key: string, end = '') => ({ key: Buffer.from(key), rangeEnd: Buffer.from(end) })
 const del = (key: string, end?: string) =>
   rpc.RequestOp.create({ requestDeleteRange: rpc.DeleteRangeRequest.create(range(key, end)) })
-const nested = rpc.RequestOp.create({
-  requestTxn: rpc.TxnRequest.create({ failure: [del('c', 'e')] }),
-})
-const read = rpc.RequestOp.create({ requestRange: rpc.RangeRequest.create(range('a', 'z')) })
+const get = (key: string, end: string) =>
+  rpc.RequestOp.create({ requestRange: rpc.RangeRequest.create(range(key, end)) })
+const nest = (operation: rpc.RequestOp) =>
+  rpc.RequestOp.create({ requestTxn: rpc.TxnRequest.create({ failure: [operation] }) })
+const small = get('b', 'c')
 
 async function start() {
   const counts: number[] = []
@@ -48,8 +49,8 @@ test.each([
   ['a repeated range', { success: [del('a', 'c'), del('a', 'c')] }, 2],
   ['an inverted range', { success: [del('a', 'b'), del('e', 'c'), del('e', 'z')] }, 3],
   ['two branches', { success: [del('a', 'b')], failure: [del('c', 'e')] }, 2],
-  ['a nested branch', { success: [del('a', 'b'), nested] }, 3],
-  ['a read', { success: [del('z'), read] }, 0],
+  ['a nested branch', { success: [del('a', 'b'), nest(del('c', 'e'))] }, 3],
+  ['a read', { success: [del('z'), get('a', 'z')] }, 0],
 ])('counts the keys of a transaction with %s', async (_title, txn, count) => {
   const { group, counts } = await start()
   const outcome = await group.propose(0, 'txn', rpc.TxnRequest.encode(txn))
@@ -65,26 +66,44 @@ test('once the headroom is low, only a deletion outside a transaction is accepte
   ]).toEqual(['TOO_MANY_REQUESTS', 'applied'])
 })
 
-// Watchers and returned keys take memory that the estimate omits.
-test('a member that is short of memory accepts only a small deletion in a transaction', async () => {
+/** A member that is short of memory, with the key a and 1,000 keys from b to c. */
+async function startFull() {
   let isShort = false
   const group = await MemberGroup.start(1, { ports: { isShortOfMemory: () => isShort } })
   const { member } = group.host(0)
-  const propose = (success: rpc.RequestOp[]) =>
+  const propose = (txn: Partial<rpc.TxnRequest>) =>
     group.outcome<ProposalOutcome>((done) =>
-      member.propose('txn', rpc.TxnRequest.encode({ success }), done),
+      member.propose('txn', rpc.TxnRequest.encode(txn), done),
     )
   const put = (key: string) =>
     rpc.RequestOp.create({ requestPut: rpc.PutRequest.create({ key: Buffer.from(key) }) })
-  await propose([put('a')])
-  for (let batch = 0; batch < 100; batch++)
-    await propose(Array.from({ length: 100 }, (_, at) => put(`b${batch}/${at}`)))
-  expect(member.store.countNow('a', 'c')).toBe(10_001)
+  await propose({ success: [put('a')] })
+  for (let batch = 0; batch < 10; batch++)
+    await propose({ success: Array.from({ length: 100 }, (_, at) => put(`b${batch}/${at}`)) })
+  expect(member.store.countNow('a', 'c')).toBe(1001)
   isShort = true
-  expect(await propose([del('a', 'c')])).toMatchObject({
+  return { member, propose }
+}
+
+// Watchers and returned keys take memory that the estimate omits.
+test('a member that is short of memory accepts only a small deletion in a transaction', async () => {
+  const { member, propose } = await startFull()
+  expect(await propose({ success: [del('a', 'c')] })).toMatchObject({
     code: 'DELETION_TOO_LARGE',
-    message: expect.stringContaining('delete about 10000 keys'),
+    message: expect.stringContaining('delete about 1000 keys'),
   })
-  expect(wordOf(await propose([del('b', 'c')]))).toBe('applied')
+  expect(wordOf(await propose({ success: [del('b', 'c')] }))).toBe('applied')
   expect(member.store.countNow('a', 'c')).toBe(1)
+})
+
+test.each([
+  ['a small range', { success: [del('a'), small] }, 'applied'],
+  ['a small range in each branch', { success: [del('a'), small], failure: [small] }, 'applied'],
+  ['a large range', { success: [del('a')], failure: [get('a', '\0')] }, 'TOO_MANY_REQUESTS'],
+  ['a small range twice', { success: [del('a'), small, small] }, 'TOO_MANY_REQUESTS'],
+  ['a nested large range', { success: [del('a'), nest(get('a', 'c'))] }, 'TOO_MANY_REQUESTS'],
+])('a member that is short of memory checks a deletion with %s', async (_title, txn, outcome) => {
+  const { member, propose } = await startFull()
+  expect(wordOf(await propose(txn))).toBe(outcome)
+  expect(member.store.countNow('a', 'b')).toBe(outcome === 'applied' ? 0 : 1)
 })
