@@ -1,6 +1,7 @@
 // Goal: a deletion that does not fit into memory is rejected before it is proposed, in any form.
 // Method: an in-memory member with the keys a to f, and a memory check that allows two keys.
 import { expect, test } from 'vitest'
+import type { Revision } from '../../../src/base/ids.js'
 import type { ProposalOutcome } from '../../../src/member/raft/pending-proposals.js'
 import * as rpc from '../../../src/wire/rpc.js'
 import { MemberGroup, wordOf } from '../member-group.js'
@@ -8,8 +9,10 @@ import { MemberGroup, wordOf } from '../member-group.js'
 const range = (key: string, end = '') => ({ key: Buffer.from(key), rangeEnd: Buffer.from(end) })
 const del = (key: string, end?: string) =>
   rpc.RequestOp.create({ requestDeleteRange: rpc.DeleteRangeRequest.create(range(key, end)) })
-const get = (key: string, end: string) =>
-  rpc.RequestOp.create({ requestRange: rpc.RangeRequest.create(range(key, end)) })
+const get = (key: string, end: string, revision = 0) =>
+  rpc.RequestOp.create({
+    requestRange: rpc.RangeRequest.create({ ...range(key, end), revision: revision as Revision }),
+  })
 const nest = (operation: rpc.RequestOp) =>
   rpc.RequestOp.create({ requestTxn: rpc.TxnRequest.create({ failure: [operation] }) })
 const small = get('b', 'c')
@@ -101,6 +104,8 @@ test.each([
   ['a small range in each branch', { success: [del('a'), small], failure: [small] }, 'applied'],
   ['a large range', { success: [del('a')], failure: [get('a', '\0')] }, 'TOO_MANY_REQUESTS'],
   ['a small range twice', { success: [del('a'), small, small] }, 'TOO_MANY_REQUESTS'],
+  ['a key at a past revision', { success: [del('a'), get('a', '', 2)] }, 'applied'],
+  ['a range at a past revision', { success: [del('a'), get('x', 'y', 2)] }, 'TOO_MANY_REQUESTS'],
   ['a nested large range', { success: [del('a'), nest(get('a', 'c'))] }, 'TOO_MANY_REQUESTS'],
 ])('a member that is short of memory checks a deletion with %s', async (_title, txn, outcome) => {
   const { member, propose } = await startFull()
