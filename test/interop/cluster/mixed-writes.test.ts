@@ -81,8 +81,12 @@ for (const [kind, kinds, title] of KINDS.flatMap((kind) => [
         expect([...(await cluster.hashes())]).toHaveLength(1)
         const [{ revision = 0 } = {}] = await cluster.status()
         expect(revision).toBeGreaterThan(compacted)
-        compacted += 1 + random(revision - compacted)
+        // The last round compacts the whole history.
+        compacted = round === ROUNDS - 1 ? revision : compacted + 1 + random(revision - compacted)
         await cluster.ctl(['compaction', String(compacted)])
+        // etcd 3.4 rejects HashKV at the compacted revision. A member that has this write has also
+        // applied the compaction.
+        await clients[0]?.put('compacted', `${compacted}`)
         expect([...(await cluster.hashes())]).toHaveLength(1)
       }
     })
