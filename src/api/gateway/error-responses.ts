@@ -1,5 +1,6 @@
 /** The gateway's error responses, with the status codes and bodies of grpc-gateway. */
 import type { ServerResponse } from 'node:http'
+import { errors } from '../../base/errors.js'
 import { STATUS } from '../../net/grpc/status.js'
 import { type HeaderList, JSON_TYPE, sendResponse } from '../../net/http1/response/send.js'
 import type { GrpcStatus, RpcFailure } from '../../ports/rpc.js'
@@ -44,6 +45,8 @@ export function sendFailure(
 
 /** The headers of an error response. */
 export function failureHeaders({ status, message }: RpcFailure): HeaderList {
+  // A TCP load balancer can choose another member only for a new connection.
+  if (message === errors.DISK_FULL.message) return [...FAILED, 'Connection', 'close']
   if (status !== STATUS.UNAUTHENTICATED) return FAILED
   return [...FAILED, 'WWW-Authenticate', message.replace(/[^ -~]/g, ' ')]
 }

@@ -144,9 +144,11 @@ async function writeResponses(
   } catch (error) {
     if (!(error instanceof RpcError)) throw error
     if (response.destroyed) return
+    const isDiskFull = error.message === errors.DISK_FULL.message
+    if (isDiskFull) response.shouldKeepAlive = false
     begin(httpStatusOf(error.status))
     // Older Patroni tries another member only after a connection error.
-    if (error.message === errors.DISK_FULL.message && method.path.endsWith('/LeaseKeepAlive'))
+    if (isDiskFull && method.path.endsWith('/LeaseKeepAlive'))
       response.write(streamFailure(error), () => response.destroy())
     else response.end(streamFailure(error))
   }

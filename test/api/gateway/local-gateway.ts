@@ -8,6 +8,7 @@ import { fastify } from 'fastify'
 import { registerGatewayRoutes } from '../../../src/api/gateway/gateway-routes.js'
 import { Gateway, type GatewayOptions } from '../../../src/api/gateway/json-gateway.js'
 import type { ResponseMemoryBudget } from '../../../src/api/v3/kv/response-memory-budget.js'
+import type { FullDiskGate } from '../../../src/api/v3/redirect/full-disk-gate.js'
 import { createHttpAccess } from '../../../src/base/net/http-access.js'
 import { registerAccessControl } from '../../../src/net/http1/access-control.js'
 import { createFastPath } from '../../../src/net/http1/fast-path/connection.js'
@@ -27,8 +28,9 @@ export interface LocalGateway {
 export async function startLocalGateway(
   options: Pick<GatewayOptions, 'onError' | 'callsMax'>,
   answers?: ResponseMemoryBudget,
+  gate?: FullDiskGate,
 ): Promise<LocalGateway> {
-  const local = await startLocalMember({}, answers)
+  const local = await startLocalMember({}, answers, gate)
   const { channel, methods } = local
   const gateway = new Gateway({ methods, channel, receiveBytesMax: 2 ** 20, ...options })
   const app = fastify({ serverFactory: createGoHttpServer, forceCloseConnections: true })

@@ -233,7 +233,14 @@ class FastPathConnection implements Reply, ChunkWriter {
     const { headerCache } = this.#fastPath
     const start = headerCache.start(status, baseHeaders)
     const head = `${start}${headerCache.lines(more)}${headerCache.dateAndLength}`
+    const isLast = more.includes('Connection')
+    // No request may run after a response with `Connection: close` (RFC 9112 9.6).
+    if (isLast) this.#rest = undefined
     this.#respond(head, body, false)
+    if (!isLast) return
+    this.flushOutput()
+    this.#closed()
+    this.#socket.destroySoon()
   }
 
   sendWithIndexes(
