@@ -131,9 +131,8 @@ export function linearizeRead(
   nowMs: number | undefined,
   retainedBytes: number,
 ): void {
-  const rejection = fullDiskGate?.rejection
-  if (rejection === undefined) member.linearize(done, nowMs, retainedBytes)
-  else done(rejection)
+  if (fullDiskGate?.maybeRejectRead(done, retainedBytes) !== true)
+    member.linearize(done, nowMs, retainedBytes)
 }
 
 /** The listener of a call that was rejected. */

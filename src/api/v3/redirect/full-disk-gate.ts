@@ -7,6 +7,10 @@ import { failureOf } from '../failures.js'
 const ROUND_TIMEOUTS = 0.5
 /** The most leases whose clients get an error. Renewals of further leases succeed. */
 const LEASES_MAX = 10_000
+/** The memory of all reads that wait for the next round. Further reads are rejected at once. */
+const READS_BYTES_MAX = 4 * 1024 ** 2
+/** Approximate heap size of a waiting read without its request. */
+const READ_OVERHEAD_BYTES = 1024
 
 /**
  * Turns away the clients that redirection does not reach, from a follower whose disk stays full.
@@ -18,6 +22,8 @@ export class FullDiskGate {
   readonly #watches = new Set<() => void>()
   readonly #rejected = new Set<Pick<StreamCall<unknown>, 'fail'>>()
   readonly #rejectedLeases = new Set<LeaseId>()
+  readonly #reads: ((failure: ErrorCode) => void)[] = []
+  #readsBytes = 0
   #ticks = 0
 
   constructor(health: { readonly shouldReject: boolean }, electionTicks: number) {
@@ -25,9 +31,19 @@ export class FullDiskGate {
     this.#roundTicks = Math.ceil(ROUND_TIMEOUTS * electionTicks)
   }
 
-  /** The error for a linearizable read, while the gate is closed. */
-  get rejection(): ErrorCode | undefined {
-    return this.#health.shouldReject ? 'DISK_FULL' : undefined
+  /**
+   * If the gate is closed, fails a linearizable read in the next round, and returns true. Without
+   * that delay, a client would use up its retries in seconds.
+   */
+  maybeRejectRead(done: (failure: ErrorCode) => void, retainedBytes: number): boolean {
+    if (!this.#health.shouldReject) return false
+    const bytes = this.#readsBytes + retainedBytes + READ_OVERHEAD_BYTES
+    if (bytes > READS_BYTES_MAX) done('DISK_FULL')
+    else {
+      this.#readsBytes = bytes
+      this.#reads.push(done)
+    }
+    return true
   }
 
   /** If the gate is closed, fails a new watch stream in the next round, and returns true. */
@@ -60,6 +76,8 @@ export class FullDiskGate {
     if (++this.#ticks % this.#roundTicks !== 0) return
     for (const call of this.#rejected) call.fail(failureOf('DISK_FULL'))
     this.#rejected.clear()
+    this.#readsBytes = 0
+    for (const done of this.#reads.splice(0)) done('DISK_FULL')
     if (this.#health.shouldReject) for (const end of this.#watches) end()
     else this.#rejectedLeases.clear()
   }

@@ -50,6 +50,11 @@ async function start() {
   const tick = (count = ELECTION_TICKS / 2): void => {
     for (let ticks = 0; ticks < count; ticks++) gate.tick()
   }
+  /** Runs rounds until the promise has settled. */
+  const ticking = <Result>(promise: Promise<Result>): Promise<Result> => {
+    const timer = setInterval(tick, 1)
+    return promise.finally(() => clearInterval(timer))
+  }
   /** Opens a stream as a remote client does. */
   const open = <Response>(name: string, call: PlayedCall<Response>) => {
     const method = local.methods.find(({ path }) => path.endsWith(name)) as unknown as {
@@ -63,11 +68,11 @@ async function start() {
     return call
   }
   const keepAlive = () => open('/LeaseKeepAlive', new PlayedCall(rpc.LeaseKeepAliveResponse))
-  return { ...local, health, tick, watch, keepAlive }
+  return { ...local, health, tick, ticking, watch, keepAlive }
 }
 
 test('linearizable reads are rejected, and serializable reads are served', async () => {
-  const { channel, health } = await start()
+  const { channel, health, ticking } = await start()
   const txn = (serializable: boolean) => ({
     success: [
       rpc.RequestOp.create({ requestRange: rpc.RangeRequest.create({ key, serializable }) }),
@@ -85,13 +90,34 @@ test('linearizable reads are rejected, and serializable reads are served', async
     streamed(serializable),
   ]
   health.shouldReject = true
-  await Promise.all(reads(false).map((read) => expect(read).rejects.toMatchObject(REJECTED)))
+  const rejections = reads(false).map((read) => expect(read).rejects.toMatchObject(REJECTED))
+  await ticking(Promise.all(rejections))
   await Promise.all(reads(true))
   // Go's client retries a transaction only after this status.
   const fromGo = channel.unary(TXN, txn(false), { metadata: goMetadata('3.7.0') })
-  await expect(fromGo).rejects.toMatchObject({ ...REJECTED, status: 4 })
+  await expect(ticking(fromGo)).rejects.toMatchObject({ ...REJECTED, status: 4 })
   health.shouldReject = false
   await Promise.all(reads(false))
+})
+
+test('reads fail in the next round, and at once if too many bytes are waiting', async () => {
+  const { channel, health, tick } = await start()
+  health.shouldReject = true
+  for (let round = 0; round < 2; round++) {
+    const failed: number[] = []
+    const read = (_: unknown, number: number) =>
+      channel.unary(RANGE, { key: Buffer.alloc(1_000_000, 'k') }).catch((error) => {
+        expect(error).toMatchObject(REJECTED)
+        failed.push(number)
+      })
+    const reads = Array.from({ length: 5 }, read)
+    tick(ELECTION_TICKS / 2 - 1)
+    await reads[4]
+    expect(failed).toEqual([4])
+    tick(1)
+    await Promise.all(reads)
+    expect(failed).toEqual([4, 0, 1, 2, 3])
+  }
 })
 
 test('open watches end without a further response, which some applications cannot handle', async () => {
@@ -197,7 +223,7 @@ test('waiters for a lock or an election keep waiting', async () => {
 })
 
 test('the observer of an election fails as unavailable, as does a read of its leader', async () => {
-  const { channel, health, member, tick } = await start()
+  const { channel, health, member, tick, ticking } = await start()
   const observer = channel.stream(OBSERVE, FROM_GATEWAY)
   await observer.send({ name: key })
   await observer.end()
@@ -205,5 +231,6 @@ test('the observer of an election fails as unavailable, as does a read of its le
   health.shouldReject = true
   tick()
   await expect(observer.responses[Symbol.asyncIterator]().next()).rejects.toMatchObject(REJECTED)
-  await expect(channel.unary(LEADER, { name: key }, FROM_GATEWAY)).rejects.toMatchObject(REJECTED)
+  const leader = channel.unary(LEADER, { name: key }, FROM_GATEWAY)
+  await expect(ticking(leader)).rejects.toMatchObject(REJECTED)
 })
