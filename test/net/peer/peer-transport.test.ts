@@ -1,7 +1,7 @@
 /** Goal: messages of every type arrive whole and in order; faults are noticed and reported. Method: real sockets. */
 import { createServer as createHttpServer } from 'node:http'
 import { type AddressInfo, connect, createServer } from 'node:net'
-import { afterEach, describe, expect, test } from 'vitest'
+import { afterEach, describe, expect, onTestFinished, test } from 'vitest'
 import { clusterId, logIndex, type MemberId, term } from '../../../src/base/ids.js'
 import { SERVER_VERSION } from '../../../src/base/version.js'
 import {
@@ -284,6 +284,29 @@ describe('streams', () => {
     expect(one.log.has('established TCP streaming connection with remote peer')).toBe(false)
     old.close()
     old.closeAllConnections()
+  })
+
+  test.each([
+    { version: '3.7.5', name: 'etcd-server', isOfThisProgram: true, etcdVersion: undefined },
+    { version: '3.7.5', name: undefined, isOfThisProgram: false, etcdVersion: '3.7.5' },
+    { version: '3.5.9', name: undefined, isOfThisProgram: false, etcdVersion: '3.5.9' },
+    // Release 0.1.0, or that etcd version behind a proxy.
+    { version: '3.5.33', name: undefined, isOfThisProgram: false, etcdVersion: undefined },
+  ])('identify version $version with the name $name despite Keep-Alive', async (row) => {
+    const peer = createHttpServer((_, response) => {
+      if (row.name !== undefined) response.setHeader('X-Server-Program', row.name)
+      response.writeHead(200, { 'X-Server-Version': row.version, 'Keep-Alive': 'timeout=60' })
+      response.flushHeaders()
+    })
+    onTestFinished(() => peer.close().closeAllConnections())
+    await new Promise<void>((resolve) => peer.listen(0, '127.0.0.1', resolve))
+    const one = await startMember(1)
+    members = [one]
+    one.transport.addPeer(id(2), [`http://127.0.0.1:${(peer.address() as AddressInfo).port}`])
+    await until(() => one.log.has('established TCP streaming connection with remote peer'))
+    expect(one.transport.isOfThisProgram(id(2))).toBe(row.isOfThisProgram)
+    expect(one.transport.isOfEtcd(id(2))).toBe(row.etcdVersion !== undefined)
+    expect(one.transport.etcdVersionOf(id(2))).toBe(row.etcdVersion)
   })
 
   test('move on to the next URL of a peer after a failure', async () => {

@@ -18,7 +18,7 @@ import type { DialUrl } from '../http/dial-url.js'
 import {
   CLUSTER_ID_MISMATCH,
   INCOMPATIBLE_VERSION,
-  isOfEtcd,
+  programOf,
   supportsStreams,
 } from '../protocol/compatibility.js'
 import { admit } from '../protocol/message-gate.js'
@@ -213,7 +213,7 @@ class StreamAttempt implements FrameSink, ResponseSink {
       kind === 'append'
         ? new AppendFrameDecoder({ remoteId: peerId, localId: context.id }, this, context.sizes)
         : new MessageFrameDecoder(this, context.sizes)
-    peerStatus.program = isOfEtcd(headers) ? 'etcd' : 'this'
+    peerStatus.program = programOf(headers)
     peerStatus.acceptsSegments = headers.get('x-server-accepts') === 'segments'
     peerStatus.ignoresBackendRequests = headers.get('x-server-sends') !== 'backend'
     peerStatus.version = headers.get('x-server-version')
