@@ -16,6 +16,7 @@ has_data() {
   [ -d "$1" ] && [ ! -x "$1" ]
 }
 
+is_proxy() { case ${proxy_mode:-} in on | readonly) ;; *) false ;; esac; }
 is_relative() { case $1 in '' | /*) false ;; esac; }
 is_writable() { if [ -e "$1" ]; then [ -w "$1" ]; else is_writable "$(dirname "$1")"; fi; }
 
@@ -84,7 +85,7 @@ choose_directory() {
   is_writable / || usable=$usable$NL$IMAGE_DATA
   known=$usable$NL/opt$BITNAMI_DATA$NL/data/$2$NL$IMAGE_DATA$NL/etcd-data$NL$ETCD_IMAGE_HOME
   # The name alone proves nothing here: /data/member may be the data directory of another member.
-  [ ! -d /data/member/snap ] || matching "$known" has_data || known=$known$NL/data
+  [ ! -d /data/member/snap ] || is_proxy || matching "$known" has_data || known=$known$NL/data
   matching "$known" is_on volume || true
   volumes=$found
   case $1 in

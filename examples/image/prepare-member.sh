@@ -119,6 +119,7 @@ prepare_member() {
   name=$(unquoted_setting ETCD_NAME)
   directory=$(unquoted_setting ETCD_DATA_DIR)
   wal=$(unquoted_setting ETCD_WAL_DIR)
+  proxy_mode=$(unquoted_setting ETCD_PROXY)
   # The setting that the messages name.
   case " $* " in
     ' file '*) key="data-dir in $2" ;;
@@ -127,6 +128,7 @@ prepare_member() {
   esac
   if [ "$mode" = file ]; then
     wal=$(file_setting "$2" wal-dir) || true
+    proxy_mode=$(file_setting "$2" proxy) || true
     if ! directory=$(file_setting "$2" data-dir) || ! { name=$(file_setting "$2" name) || [ -n "$directory" ]; }; then
       if on_volume $ETCD_IMAGE_HOME; then
         warn "cannot read $key. A relative path would be under /, not on the volume at $ETCD_IMAGE_HOME."
@@ -141,7 +143,7 @@ prepare_member() {
   name=${name:-default}
   choose_directory "$mode" "${directory:-$name.etcd}"
   # A proxy has no data to lose, so it keeps etcd's default.
-  case $mode:$verdict:$(unquoted_setting ETCD_PROXY) in launcher:stop:on | launcher:stop:readonly) [ ! -w / ] || return 0 ;; esac
+  if [ "$mode:$verdict" = launcher:stop ] && is_proxy && [ -w / ]; then return 0; fi
 
   if [ "$mode" = file ] || [ "$mode" = relative ]; then
     if [ "$choice" = "$home" ]; then enter_home; fi

@@ -29,6 +29,7 @@ const SCRIPT = `
 const CONFIGURED = 'entrypoint --config-file /a.yml'
 const HOME = '/var/lib/etcd'
 const ROOT_WITH_HOME = 'root=rw; volume /var/lib/etcd'
+const MEMBER_AT_TOP = 'data /data; mkdir data/member/snap'
 /** Runs a tool as process 1, and shows the arguments that it gets. */
 const AS_COMMAND = 'SHOW=yes unshare -pf'
 const WAL_FILE = '0000000000000000-0000000000000000.wal'
@@ -122,6 +123,11 @@ describeWith(['unshare'], "the image's data directory", () => {
     ['data /var/lib/etcd "a|b.etcd"', 'entrypoint --name "a|b"', '/ /var/lib/etcd/a|b.etcd'],
     ['', 'entrypoint --data-dir data; ls -A /data', '/'],
     ['root=rw; data /data etcd', 'etcd --proxy on', '/'],
+    [MEMBER_AT_TOP, 'entrypoint --proxy on', '/ /data/etcd'],
+    [MEMBER_AT_TOP, 'ETCD_PROXY=readonly etcd', '/ /data/etcd'],
+    [`root=rw; ${MEMBER_AT_TOP}; config "proxy: 'on'"`, CONFIGURED, /warning.*\n\/$/s],
+    [MEMBER_AT_TOP, 'entrypoint --proxy off', /cannot start/],
+    [`root=rw; ${MEMBER_AT_TOP}; config "name: a"`, `ETCD_PROXY=on ${CONFIGURED}`, /cannot start/],
     ['volume /data', 'entrypoint --data-dir one', /set --data-dir to \/data\/one,/],
     ['volume /data', `entrypoint --data-dir "it's"`, /'\/data\/it'\\''s' &&/],
     ['volume /data; tmpfs /wal', 'entrypoint --wal-dir /wal', '/ /data/etcd'],
