@@ -12,7 +12,7 @@ const ENOUGH_BYTES = 1024 * MEBIBYTE
 /** Below this limit, the budget and what V8 retains by default do not both fit. */
 const TINY_BYTES = 256 * MEBIBYTE
 /** The anonymous memory of a member without data or clients. */
-const IDLE_PROCESS_BYTES = 48 * MEBIBYTE
+export const IDLE_PROCESS_BYTES = 48 * MEBIBYTE
 /** The fraction of the remaining memory that the member may hold on behalf of its clients. */
 const BUDGET_SHARE = 1 / 3
 /** Watches and streams live on V8's heap, whose limit can be far below the machine's memory. */

@@ -1,5 +1,5 @@
 import { warnOfRejections } from '../memory/budget-metrics.js'
-import { cacheSizes, MemoryGuard, memoryLimit } from '../memory/memory-limit.js'
+import { cacheSizes, IDLE_PROCESS_BYTES, MemoryGuard, memoryLimit } from '../memory/memory-limit.js'
 import type { StartupContext } from '../startup/phases.js'
 import type { ServerParts } from './server-parts.js'
 
@@ -19,7 +19,14 @@ export function watchMemory(
   // Startup can fail before a later phase stops the timers.
   server.closers.add('memory checks', () => server.timers.close())
   warnOfRejections(budget, server.log, server.timers)
-  const limitBytes = memoryLimit(server.config.memoryLimitBytes)
+  const { memoryLimitBytes } = server.config
+  if (memoryLimitBytes > 0 && memoryLimitBytes < IDLE_PROCESS_BYTES) {
+    server.log.warn('--memory-limit is too low for an empty member; writes will be rejected', {
+      'limit-bytes': memoryLimitBytes,
+      hint: 'a number without a unit means bytes: write 512MiB, not 512',
+    })
+  }
+  const limitBytes = memoryLimit(memoryLimitBytes)
   const guard = new MemoryGuard(limitBytes, server.log)
   server.memory = guard
   budget.onGarbage = (bytes) => {

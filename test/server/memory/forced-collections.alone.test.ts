@@ -20,14 +20,14 @@ const use = (mebibytes: number) => vi.mocked(anonymousBytes).mockReturnValue(meb
 const majorCount = (): number =>
   vi.mocked(collectGarbage).mock.calls.filter(([type]) => type === 'major').length
 
-function start(limit: number, used: number, isAlone = true): MemoryBudget {
+function start(limit: number, used: number, isAlone = true, log = new MemoryLog()): MemoryBudget {
   const memoryBudget = new MemoryBudget()
   const timers = {
     every: (ms: number, task: () => void) => setInterval(task, ms),
     later: (ms: number, task: () => void) => setTimeout(task, ms),
   }
   const config = { memoryLimitBytes: limit * MIB }
-  const parts = { memoryBudget, timers, config, isAlone, log: new MemoryLog() }
+  const parts = { memoryBudget, timers, config, isAlone, log }
   use(used)
   watchMemory({ ...parts, closers: { add: vi.fn() } } as unknown as ServerParts)
   vi.advanceTimersByTime(1000)
@@ -60,4 +60,15 @@ test.each([
   use(used)
   vi.advanceTimersByTime(200)
   expect(majorCount()).toBe(count)
+})
+
+test.each([
+  { bytes: 512, warns: true },
+  { bytes: 524_288, warns: true },
+  { bytes: 0, warns: false },
+  { bytes: 128 * MIB, warns: false },
+])('a limit of $bytes bytes is reported as a missing unit: $warns', ({ bytes, warns }) => {
+  const log = new MemoryLog()
+  start(bytes / MIB, 50, true, log)
+  expect(JSON.stringify(log.lines).includes('write 512MiB, not 512')).toBe(warns)
 })
