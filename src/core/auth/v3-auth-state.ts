@@ -62,10 +62,20 @@ export interface AuthObserver {
   disabled(): void
 }
 
+/**
+ * What a stream keeps of its user. Only the state that made it updates it. It does not refer to
+ * that state, because a stream can outlive the state that a snapshot replaces.
+ */
+export interface AccountHandle {
+  passwordHash: string
+  isDeleted: boolean
+  readonly latest: { readonly revision: number }
+}
+
 /** A user with the data derived from its roles. */
 interface Account {
-  /** Unique to this account: a user that is deleted and created again gets a new number. */
-  readonly number: number
+  /** Unique to this account: a user that is deleted and created again gets a new handle. */
+  readonly handle: AccountHandle
   /** The auth revision since which name and password are unchanged, as far as this member knows. */
   readonly since: number
   readonly user: User
@@ -85,7 +95,8 @@ export class V3AuthState implements AuthView {
   readonly #rows: AuthRows
   readonly #accounts = new Map<string, Account>()
   readonly #roles = new Map<string, StoredRole>()
-  #accountsMade = 0
+  /** The auth revision, shared with all account handles. */
+  readonly #latest = { revision: 0 }
   /** The auth revision at which authentication was last disabled, as far as this member knows. */
   #disabledAt = 0
   #isEnabled = false
@@ -94,6 +105,7 @@ export class V3AuthState implements AuthView {
   constructor(rows: AuthRows, stored: StoredAuth = { auth: [], authUsers: [], authRoles: [] }) {
     this.#rows = rows
     this.#revision = readRevision(stored.auth)
+    this.#latest.revision = this.#revision
     for (const row of stored.authUsers) this.#cacheUser(readUser(row), this.#revision)
     for (const row of stored.authRoles) {
       const role = readRole(row)
@@ -127,12 +139,22 @@ export class V3AuthState implements AuthView {
     return this.#accounts.get(name)?.isAdmin ?? false
   }
 
+  /** The handle of the user's account, for `followAccount`; undefined = there is no such user. */
+  accountOf(name: string): AccountHandle | undefined {
+    return this.#accounts.get(name)?.handle
+  }
+
   /**
-   * The number of the user's account; undefined = there is no such user. A user that was deleted
-   * and created again has another number. Other members have other numbers.
+   * This state's handle for an account that may be from before a snapshot; undefined if the user
+   * was deleted since. A snapshot does not record deletions, so another password hash counts as
+   * one, unless no user or role changed: with etcd 3.4, each member computes its own hash.
    */
-  accountOf(name: string): number | undefined {
-    return this.#accounts.get(name)?.number
+  followAccount(name: string, known: AccountHandle): AccountHandle | undefined {
+    if (known.isDeleted) return undefined
+    const handle = this.accountOf(name)
+    const isSame =
+      known.passwordHash === handle?.passwordHash || known.latest.revision === this.#revision
+    return isSame ? handle : undefined
   }
 
   /**
@@ -205,6 +227,7 @@ export class V3AuthState implements AuthView {
     if (this.#isEnabled && name === ROOT_USER) return 'INVALID_AUTH_MANAGEMENT'
     const account = this.#accounts.get(name)
     if (account === undefined) return 'USER_NOT_FOUND'
+    account.handle.isDeleted = true
     this.#accounts.delete(name)
     this.#rows.deleteAuth('authUsers', account.user.name)
     this.#bumpRevision()
@@ -316,8 +339,10 @@ export class V3AuthState implements AuthView {
     const isAdmin = user.roles.includes(ROOT_ROLE)
     const name = nameOf(user)
     const before = this.#accounts.get(name)
+    const handle = before?.handle ?? { passwordHash: '', isDeleted: false, latest: this.#latest }
+    handle.passwordHash = latin1FromBytes(user.password)
     this.#accounts.set(name, {
-      number: before?.number ?? ++this.#accountsMade,
+      handle,
       since: since ?? before?.since ?? 0,
       user,
       isAdmin,
@@ -344,7 +369,7 @@ export class V3AuthState implements AuthView {
   }
 
   #bumpRevision(): void {
-    this.#revision++
+    this.#latest.revision = ++this.#revision
     this.#put('auth', revisionRow(this.#revision))
   }
 }

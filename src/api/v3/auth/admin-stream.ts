@@ -13,20 +13,14 @@ export function adminStreamCheck(
 ): () => ErrorCode | undefined {
   const caller = access.authenticate(call)
   const username = typeof caller === 'string' ? '' : caller.username
-  // Weak, because a stream can outlive the state that a snapshot replaces.
-  let knownAuth = new WeakRef(member.auth)
   let account = member.auth.accountOf(username)
   return () => {
-    if (!member.auth.isEnabled) return undefined
-    if (username === '') return 'USER_EMPTY'
     const { auth } = member
-    if (auth !== knownAuth.deref()) {
-      // A snapshot has replaced all users and renumbered their accounts.
-      knownAuth = new WeakRef(auth)
-      account = auth.accountOf(username)
-    }
+    account &&= auth.followAccount(username, account)
+    if (!auth.isEnabled) return undefined
+    if (username === '') return 'USER_EMPTY'
     // A new user with the name of a deleted one does not inherit its streams.
-    const isAllowed = account === auth.accountOf(username) && auth.isAdmin(username)
+    const isAllowed = account !== undefined && auth.isAdmin(username)
     return isAllowed ? undefined : 'PERMISSION_DENIED'
   }
 }

@@ -2,6 +2,7 @@ import { bytesFromLatin1 } from '../../../base/bytes/latin1.js'
 import { type ErrorCode, errors } from '../../../base/errors.js'
 import type { Caller, GuardedRequest } from '../../../core/auth/authorise.js'
 import { keyRange } from '../../../core/auth/key-ranges.js'
+import type { AccountHandle } from '../../../core/auth/v3-auth-state.js'
 import type { CallContext, RpcFailure, StreamCall } from '../../../ports/rpc.js'
 import type { WatchCreateRequest } from '../../../wire/rpc.js'
 import { checkPermission } from '../auth/permission-checks.js'
@@ -37,13 +38,10 @@ export function watchPermissions(
   call: CallContext,
 ): WatchPermissions & { maybeIdentify(): boolean } {
   let username = ''
-  // Weak, because a stream can outlive the state that a snapshot replaces.
-  let knownAuth = new WeakRef(member.auth)
-  let account: number | undefined
+  let account: AccountHandle | undefined
   let hasUncheckedWatches = false
   const remember = (caller: Caller): void => {
     username = caller.username
-    knownAuth = new WeakRef(member.auth)
     account = member.auth.accountOf(username)
   }
   return {
@@ -71,16 +69,12 @@ export function watchPermissions(
     },
     // Called for many thousands of watches when a role changes.
     mayGoOn: (key, end) => {
-      if (!member.auth.isEnabled) return undefined
-      if (username === '') return reasonOf('USER_EMPTY')
       const { auth } = member
-      if (auth !== knownAuth.deref()) {
-        // A snapshot has replaced all users and renumbered their accounts.
-        knownAuth = new WeakRef(auth)
-        account = auth.accountOf(username)
-      }
+      account &&= auth.followAccount(username, account)
+      if (!auth.isEnabled) return undefined
+      if (username === '') return reasonOf('USER_EMPTY')
       // A new user with the name of a deleted one does not inherit its watches.
-      if (account !== auth.accountOf(username)) return reasonOf('PERMISSION_DENIED')
+      if (account === undefined) return reasonOf('PERMISSION_DENIED')
       const isReadable =
         auth.isAdmin(username) || auth.mayTouchRange(username, keyRange(key, end), 'read')
       return isReadable ? undefined : reasonOf('PERMISSION_DENIED')
