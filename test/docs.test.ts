@@ -106,6 +106,8 @@ const OF_OTHER_PROGRAMS = new Set([
   ],
   // start-stop-daemon
   ...['exec', 'pidfile', 'startas'],
+  // git
+  'unshallow',
   // age
   'decrypt',
   // kubeadm, ctr, docker
