@@ -65,7 +65,7 @@ let image: Image
 let writer: Writer
 const configMaps: string[] = []
 
-/** Checks which image a node runs, that its API server reads and writes, and that its member has lost nothing. */
+/** Checks the image and the v2 flag of a node, that its API server reads and writes, and that its member has lost nothing. */
 async function checkNode(node: number, expectedImage: string): Promise<void> {
   await follow(node, 'Wait for the cluster')
   const local = ['--server', `https://${nodeAddress(node)}:6443`]
@@ -75,6 +75,9 @@ async function checkNode(node: number, expectedImage: string): Promise<void> {
     .toBe(expectedImage)
   const status = await etcdctl(node, ['endpoint', 'status', '--write-out', 'fields'])
   expect(status).toContain(`"Version" : "${expectedImage === ETCD ? '3.6' : '3.7'}.`)
+  const manifest = await onNode(node, ['cat', '/etc/kubernetes/manifests/etcd.yaml'])
+  const v2Flags = manifest.match(/--enable-v2\S*/g) ?? []
+  expect(v2Flags).toEqual(expectedImage === ETCD ? [] : ['--enable-v2=false'])
 
   const name = `step-${configMaps.length}`
   await kubectl([...local, 'create', 'configmap', name])

@@ -25,6 +25,9 @@ etcd:
   local:
     imageRepository: example.test/ours
     imageTag: 3.7.0
+    extraArgs:
+      - name: enable-v2
+        value: 'false'
 ---
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
