@@ -60,8 +60,8 @@ const addsData = (operation: Operation, encoded: Uint8Array): boolean =>
   operation !== 'txn' || txnCost(TxnRequest.decode(encoded)) > 0
 
 /**
- * While memory is short, a transaction may delete this many keys, and read as many. Its watch
- * events and its response must fit into the half of the headroom that is left.
+ * While memory is short, the transactions in flight may together delete this many keys, and read as
+ * many. Their watch events and responses must fit into the half of the headroom that is left.
  */
 const SMALL_TXN_KEYS = 1000
 
@@ -140,6 +140,8 @@ export class ProposalAdmission {
   readonly #fences: WriteFences
   /** Whether the queue may hold a proposal from `proposeAsLeader`. */
   #hasLeaderProposals = false
+  /** The keys of the pending transactions that count against `SMALL_TXN_KEYS`. */
+  #pendingTxnKeys = 0
 
   constructor(options: ProposalAdmissionOptions) {
     this.#options = options
@@ -221,7 +223,27 @@ export class ProposalAdmission {
       return
     }
     const v3 = put === undefined ? undefined : sealedPut(data, encoded, put, header)
-    this.#enqueue(id, data, { done, operation, v3, isLeaderDecision, place, client, username })
+    const end = operation === 'txn' && isShort ? this.#reserveTxnKeys(encoded, done) : done
+    if (end === undefined) {
+      done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
+      return
+    }
+    this.#enqueue(id, data, { done: end, operation, v3, isLeaderDecision, place, client, username })
+  }
+
+  /** Returns `done` extended to release the transaction's keys; undefined if they do not fit. */
+  #reserveTxnKeys(encoded: Uint8Array, done: ProposalDone): ProposalDone | undefined {
+    const { store } = this.#options.current.state
+    const readCount = readKeyCount(store, TxnRequest.decode(encoded))
+    const count = Math.max(readCount, deletedKeyCount(store, 'txn', encoded))
+    // Kubernetes deletes each object in a transaction of its own, and many of them concurrently.
+    if (count <= 1) return done
+    if (this.#pendingTxnKeys + count > SMALL_TXN_KEYS) return undefined
+    this.#pendingTxnKeys += count
+    return (outcome) => {
+      this.#pendingTxnKeys -= count
+      done(outcome)
+    }
   }
 
   /** Whether a transaction without a put may be proposed while memory is short. */

@@ -2,8 +2,11 @@
 // Method: an in-memory member with the keys a to f, and a memory check that allows two keys.
 import { expect, test } from 'vitest'
 import type { Revision } from '../../../src/base/ids.js'
+import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
+import { ANONYMOUS } from '../../../src/core/auth/authorise.js'
 import type { ProposalOutcome } from '../../../src/member/raft/pending-proposals.js'
 import * as rpc from '../../../src/wire/rpc.js'
+import { PlayedCall } from '../../api/v3/played-call.js'
 import { MemberGroup, wordOf } from '../member-group.js'
 
 const range = (key: string, end = '') => ({ key: Buffer.from(key), rangeEnd: Buffer.from(end) })
@@ -70,9 +73,10 @@ test('once the headroom is low, only a deletion outside a transaction is accepte
 })
 
 /** A member that is short of memory, with the key a and 1,000 keys from b to c. */
-async function startFull() {
+async function startFull(memberCount = 1, memoryBudget = new MemoryBudget()) {
   let isShort = false
-  const group = await MemberGroup.start(1, { ports: { isShortOfMemory: () => isShort } })
+  const ports = { isShortOfMemory: () => isShort, memoryBudget }
+  const group = await MemberGroup.start(memberCount, { ports })
   const { member } = group.host(0)
   const propose = (txn: Partial<rpc.TxnRequest>) =>
     group.outcome<ProposalOutcome>((done) =>
@@ -85,7 +89,16 @@ async function startFull() {
     await propose({ success: Array.from({ length: 100 }, (_, at) => put(`b${batch}/${at}`)) })
   expect(member.store.countNow('a', 'c')).toBe(1001)
   isShort = true
-  return { member, propose }
+  /** Begins a transaction. Its `outcome` is 'waiting' until it ends. */
+  const begin = (txn: Partial<rpc.TxnRequest>) => {
+    const call = Object.assign(new PlayedCall(rpc.TxnResponse), { outcome: 'waiting' })
+    const done = (outcome: ProposalOutcome): void => {
+      call.outcome = wordOf(outcome)
+    }
+    member.propose('txn', rpc.TxnRequest.encode(txn), done, ANONYMOUS, call)
+    return call
+  }
+  return { group, member, propose, begin }
 }
 
 // Watchers and returned keys take memory that the estimate omits.
@@ -111,4 +124,58 @@ test.each([
   const { member, propose } = await startFull()
   expect(wordOf(await propose(txn))).toBe(outcome)
   expect(member.store.countNow('a', 'b')).toBe(outcome === 'applied' ? 0 : 1)
+})
+
+test('the transactions in flight share the limit of 1,000 keys until they are applied', async () => {
+  const { group, begin } = await startFull()
+  const calls = [
+    begin({ success: [del('b0', 'b6')] }),
+    begin({ success: [del('b5', 'c')] }),
+    begin({ success: [del('a'), get('b5', 'c')] }),
+    begin({ success: [del('b6', 'b9')] }),
+    begin({ success: [del('b8', 'b9')] }),
+    begin({ success: [del('b9', 'c')] }),
+  ]
+  await group.settle()
+  const [applied, rejected] = ['applied', 'TOO_MANY_REQUESTS']
+  const expected = [applied, rejected, rejected, applied, applied, rejected]
+  expect(calls.map(({ outcome }) => outcome)).toEqual(expected)
+  const retry = begin({ success: [del('b9', 'c')] })
+  await group.settle()
+  expect(retry.outcome).toBe(applied)
+})
+
+test('a transaction of 1,000 keys in flight blocks neither single keys nor plain deletions', async () => {
+  const { group, begin } = await startFull()
+  const large = begin({ success: [del('b', 'c')] })
+  // As Kubernetes deletes an object.
+  const compare = [rpc.Compare.create({ key: Buffer.from('a') })]
+  const singles = Array.from({ length: 1001 }, () =>
+    begin({ compare, success: [del('a')], failure: [get('a', '')] }),
+  )
+  expect(begin({ success: [del('a', 'c')] }).outcome).toBe('DELETION_TOO_LARGE')
+  const plain = rpc.DeleteRangeRequest.encode(range('a', 'c'))
+  expect(await group.propose(0, 'deleteRange', plain)).toBe('applied')
+  expect(new Set([large, ...singles].map(({ outcome }) => outcome))).toEqual(new Set(['applied']))
+})
+
+test('a transaction that is rejected, cancelled or timed out releases its keys', async () => {
+  const budget = new MemoryBudget(1024 ** 2)
+  const { group, begin } = await startFull(3, budget)
+  const deleteAll = () => begin({ success: [del('b', 'c')] })
+
+  budget.reserve('proposals', 1024 ** 2)
+  expect(deleteAll().outcome).toBe('TOO_MANY_REQUESTS')
+  budget.release('proposals', 1024 ** 2)
+
+  const cancelled = deleteAll()
+  cancelled.cancel()
+  await group.settle()
+  expect(cancelled.outcome).toBe('CANCELED')
+
+  group.host(0).isCutOff = true
+  const lost = deleteAll()
+  await group.advance(8000)
+  expect(lost.outcome).toContain('TIMEOUT')
+  expect(deleteAll().outcome).toBe('waiting')
 })
