@@ -133,6 +133,12 @@ class S3Target implements BackupTarget {
         const name = Key.slice(location.prefix.length)
         if (isWanted(name)) sizes.set(name, Size)
       }
+      if (page.IsTruncated === true && !page.NextContinuationToken) {
+        throw new Error(
+          `cannot list ${this.displayName}: the server truncated the listing without a ` +
+            'continuation token; use an S3 server that supports ListObjectsV2',
+        )
+      }
       ContinuationToken = page.IsTruncated === true ? page.NextContinuationToken : undefined
     } while (ContinuationToken !== undefined)
   }

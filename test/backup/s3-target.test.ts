@@ -318,3 +318,20 @@ test('the location check names the operation that is denied', async () => {
   target.close()
   mock.close()
 })
+
+test.each([
+  '',
+  '<NextContinuationToken/>',
+])('a truncated listing without a continuation token is an error (%j)', async (token) => {
+  const mock = await mockServer((request, response) => {
+    const isFirst = request.url?.includes('continuation-token') === false
+    const page = `<IsTruncated>${isFirst}</IsTruncated>${token}`
+    response.end(`<ListBucketResult>${page}</ListBucketResult>`)
+  })
+  const target = await openTarget(`s3://saved/x?endpoint=${mock.endpoint}&region=auto`)
+  await expect(target.list()).rejects.toThrow(
+    'cannot list s3://saved/x/: the server truncated the listing without a continuation token',
+  )
+  target.close()
+  mock.close()
+})
