@@ -64,11 +64,16 @@ export function expiredFiles(all: BackupFiles, options: Retention): readonly str
     chain,
     ...[...neededLogs, ...keptPositions].map((file) => file.chain),
   ])
+  // Without the start files since a fork, its abandoned branch would count as current again.
+  const forks = starts.filter(({ hasGap, parent }) => !hasGap && liveChains.has(parent))
+  const forked = new Set(forks.map((start) => start.chain))
+  for (const id of forked)
+    for (const start of starts) if (start.parent === id) forked.add(start.chain)
   return [
     ...stores.filter(({ timeMs }) => !kept.has(timeMs)),
     ...positions.filter(({ timeMs }) => !kept.has(timeMs)),
     ...logs.filter((log) => !neededLogs.has(log)),
-    ...starts.filter((start) => !liveChains.has(start.chain)),
+    ...starts.filter((start) => !liveChains.has(start.chain) && !forked.has(start.chain)),
   ].map(({ name }) => name)
 }
 

@@ -126,3 +126,17 @@ test('the WAL archive of a copied data directory is kept while its base backup i
   const later = [...names, ...saved(1, 16), ...saved(2, 20)]
   expect(expiredFiles(groupBackupFiles(later), options)).toEqual([name(13, 15)])
 })
+
+test('the start files from a fork to a later chain are kept while the abandoned branch is', () => {
+  const [fork, skipped] = ['0000000c', '0000000d']
+  const start = (chain: string, parent: string, hasGap: boolean) =>
+    startName({ member, chain, parent, last: 12, hasGap })
+  const links = [start(fork, old, false), start(skipped, fork, true)]
+  const abandoned = [store(0), place(0, old, 10), log(old, 11, 20)]
+  const latest = [start(current, skipped, true), store(1), place(1, current, 40)]
+  const files = groupBackupFiles([...abandoned, ...links, ...latest])
+  const expired = (retention: number) =>
+    expiredFiles(files, { member, retention, chain: current, nowMs }).toSorted()
+  expect(expired(2)).toEqual([])
+  expect(expired(1)).toEqual([...abandoned, ...links].sort())
+})
