@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { idToHex, type LogIndex, type MemberId } from '../base/ids.js'
+import { idToHex, type MemberId } from '../base/ids.js'
 import type { ArchivePosition } from './archive-position.js'
 import type { BackupTarget } from './backup-target.js'
 import { textFile } from './checksum.js'
@@ -109,8 +109,10 @@ export interface ChainOwner {
   readonly memberId: string
   /** The archive position that the previous process saved. */
   readonly saved: ArchivePosition | undefined
-  /** The last index in the member's WAL at startup. */
-  readonly logEnd: LogIndex
+  /** The last index that an earlier process can have archived, unless there was a rollback. */
+  readonly logEnd: number
+  /** Removes `logEnd` from the saved position, because the next file may end after it. */
+  readonly onResumed: (chain: Chain, last: number) => Promise<void>
 }
 
 /**
@@ -134,6 +136,7 @@ async function start(chain: Chain, owner: ChainOwner, signal: AbortSignal): Prom
     const { id, parent, state } = newChain({ chain: before, last: saved.last, hasGap: false })
     Object.assign(chain, { id, parent, state })
   }
+  if (chain.state === 'resumed' && saved !== undefined) await owner.onResumed(chain, saved.last)
   const { id, parent } = chain
   if (parent !== undefined) {
     await startChain(parent.chain, owner, signal)

@@ -78,10 +78,14 @@ export class WalArchive {
   constructor(options: WalArchiveOptions) {
     this.#options = options
     const saved = readPosition(options.positionPath)
+    const logEnd = Math.min(options.logEnd, saved?.logEnd ?? options.logEnd)
     // If the WAL was truncated since, as by --force-new-cluster, new entries reuse those indexes.
-    const position = saved !== undefined && saved.last <= options.logEnd ? saved : undefined
-    const { target, memberId, logEnd } = options
-    this.#owner = { target, memberId, logEnd, saved: position }
+    const position = saved !== undefined && saved.last <= logEnd ? saved : undefined
+    const { target, memberId } = options
+    // A full data disk must not stop snapshots. At worst, the next start forks the timeline.
+    const onResumed = (chain: Chain, last: number) =>
+      this.#savePosition(chain, last).catch(() => undefined)
+    this.#owner = { target, memberId, logEnd, saved: position, onResumed }
     this.#clock = new StepTrackingClock(options.clock, saved?.clock)
     this.#chain = position === undefined ? newChain() : knownChain(position.chain, 'resumed')
     this.#last = position?.last ?? 0

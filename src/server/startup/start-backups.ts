@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { recordLogEnd } from '../../backup/archive-position.js'
 import { BackupEncoder } from '../../backup/backup-encoder.js'
 import { backupIdOf } from '../../backup/backup-id.js'
 import { BackupScheduler, type SavedMember } from '../../backup/backup-scheduler.js'
@@ -58,9 +59,18 @@ async function setUpBackups(
   start: StartPoint,
 ): Promise<MemberBackups | undefined> {
   const { closers, clock, config, log, metrics, timers } = context
+  const data = join(config.dataDir, 'member')
+  const positionPath = join(data, 'archived')
+  const logEnd = start.forcedAfter ?? start.storage.lastIndex()
+  // Also if this process makes no backups: a later one resumes the WAL archive.
+  await recordLogEnd(positionPath, logEnd).catch((error: unknown) =>
+    log.warn('failed to record the end of the WAL; backups may miss a rollback of this member', {
+      path: positionPath,
+      error: failureWithOwner(error),
+    }),
+  )
   if (config.backups === undefined) return undefined
   const { location, logIntervalMs } = config.backups
-  const data = join(config.dataDir, 'member')
   const memberId = `${idToHex(start.id)}.${backupIdOf(join(data, 'backup-id'))}`
   const target = await openTarget(location, memberId, { path: data })
   closers.add('backup target', async () => target.close())
@@ -77,8 +87,8 @@ async function setUpBackups(
           ...shared,
           clock: { wallMs, steadyMs: () => clock.monotonicMs() },
           clusterId: start.clusterId,
-          positionPath: join(data, 'archived'),
-          logEnd: start.forcedAfter ?? start.storage.lastIndex(),
+          positionPath,
+          logEnd,
         })
   if (archive !== undefined) {
     const through = start.snapshot?.metadata.index ?? 0
