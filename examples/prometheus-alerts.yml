@@ -13,11 +13,15 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: '{{ $labels.instance }} cannot send messages to member {{ $labels.To }}.' }
+      # Learners do not vote. A member that is down cannot report that it is a learner, so the last line also requires
+      # that no member is the leader: a leader steps down when it loses its quorum.
       - alert: EtcdQuorumLost
-        expr: sum by (job) (up{job="etcd"}) <= count by (job) (up{job="etcd"}) / 2
+        expr: >-
+          avg by (job) (up{job="etcd"} unless on (job, instance) etcd_server_is_learner{job="etcd"} == 1) <= 0.5
+          unless on (job) etcd_server_is_leader{job="etcd"} == 1
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: 'At least half of the members are down, so the cluster cannot accept writes.' }
+        annotations: { summary: 'At least half of the voting members are down, so the cluster cannot accept writes.' }
       - alert: EtcdNoLeader
         expr: min by (job, instance) (etcd_server_has_leader{job="etcd"}) < 1
         for: 1m
@@ -42,7 +46,8 @@ groups:
         expr: etcd_server_memory_pressure{job="etcd"} > 0
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: '{{ $labels.instance }} rejects writes for lack of memory. Raise its memory limit.' }
+        annotations:
+          summary: '{{ $labels.instance }} rejects writes for lack of memory. Raise its memory limit and restart it.'
       - alert: EtcdMemberRepaired
         expr: >-
           etcd_server_recent_repairs{job="etcd"} > 0
@@ -108,7 +113,7 @@ groups:
       - alert: EtcdStoreNearlyFull
         expr: >-
           (etcd_server_quota_backend_used_bytes{job="etcd"} or etcd_mvcc_db_total_size_in_bytes{job="etcd"})
-          > 0.8 * etcd_server_quota_backend_bytes{job="etcd"} > 0
+          > 0.8 * (etcd_server_quota_backend_bytes{job="etcd"} > 0)
         for: 5m
         labels: { severity: critical }
         annotations: { summary: 'The backend of {{ $labels.instance }} uses more than 80% of its quota.' }
