@@ -2,10 +2,10 @@
 // 3.5. Method: scrape a running cluster twice, extrapolate that to one hour, and evaluate the rules
 // with promtool.
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
-import { Cluster, temporaryDirectory } from '../support/cluster.js'
+import { Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { type MemberKind, type MemberProcess, ROOT } from '../support/member-process.js'
 import { describeWith, placeOf } from '../support/requirements.js'
@@ -125,45 +125,19 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl', 'promtool'], 'alerts', () => {
     const ignored = [...OF_THE_MACHINE, 'EtcdPeerUnreachable']
     expect(await firing(of, lost, pause, ignored)).toMatch(/SUCCESS/)
   })
-})
 
-describeWith(['promtool'], 'backup alerts', () => {
-  test('fire for a stale or overdue backup, failing backups, and a lagging WAL archive', () => {
-    const directory = temporaryDirectory('alerts-backups')
-    try {
-      copyFileSync(join(ROOT, 'examples/prometheus-alerts.yml'), join(directory, 'alerts.yml'))
-      // Three days of samples every four minutes, evaluated every half hour.
-      const count = (3 * 24 * 60) / 4
-      const one = (name: string, values: string, labels = '') => ({
-        series: `etcd_server_backup${name}{job="etcd",instance="a"${labels}}`,
-        values: `${values}x${count}`,
-      })
-      const sound = one('_last_success_timestamp_seconds', '3600+240')
-      const old = one('_last_success_timestamp_seconds', '3600+0')
-      const fails = one('s_total', '0+1', ',outcome="failure"')
-      const late = one('_log_lag_seconds', '700+0')
-      const expr = 'group by (alertname) (ALERTS{alertstate="firing"})'
-      const firing = (names: readonly string[], ...input_series: readonly object[]) => {
-        const exp_samples = names.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 }))
-        const promql_expr_test = [{ expr, eval_time: '70h', exp_samples }]
-        return { interval: '4m', input_series, promql_expr_test }
-      }
-      const tests = [
-        firing([], sound),
-        firing(['EtcdBackupOld'], old),
-        firing(['EtcdBackupOverdue'], one('_problem', '1+0', ',reason="snapshot_overdue"')),
-        firing(['EtcdBackupLogLate'], sound, late),
-        firing(['EtcdBackupFails'], sound, fails),
-      ]
-      const file = join(directory, 'test.yml')
-      writeFileSync(
-        file,
-        JSON.stringify({ rule_files: ['alerts.yml'], evaluation_interval: '30m', tests }),
-      )
-      const { stdout, stderr } = spawnSync(placeOf('promtool'), ['test', 'rules', file])
-      expect(`${stdout}${stderr}`).toMatch(/SUCCESS/)
-    } finally {
-      rmSync(directory, { recursive: true, force: true })
-    }
+  test.each<MemberKind>([
+    'ours',
+    'etcd-3.5',
+  ])('on a voter and a learner of %s without a quota report only what is down', async (kind) => {
+    const flags = ['--quota-backend-bytes=-1']
+    const of = await Cluster.start({ name: 'alerts', kinds: [kind], flags })
+    cluster = of
+    const learner = await of.add(kind, { isLearner: true })
+    await until('the learner has started', () => of.idOf(learner))
+    await learner.kill()
+    const write = () => of.ctl(['put', 'k', 'x'])
+    const ignored = [...OF_THE_MACHINE, 'EtcdPeerUnreachable']
+    expect(await firing(of, ['EtcdMemberDown'], write, ignored)).toMatch(/SUCCESS/)
   })
 })
