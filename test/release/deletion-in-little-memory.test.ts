@@ -5,6 +5,7 @@ import { exec } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import type { Revision } from '../../src/base/ids.js'
 import { METHODS } from '../../src/client/methods.js'
 import { connect, type SimpleClient } from '../../src/client/simple-client.js'
 import * as rpc from '../../src/wire/rpc.js'
@@ -16,22 +17,39 @@ import { pause, until } from '../interop/support/until.js'
 import { MemoryGroup, whyNoMemoryGroup } from './support/memory-group.js'
 
 const LIMIT_BYTES = 256 * 1024 ** 2
-/** With short keys, this holds clearly more keys than one deletion can remove. */
-const CLUSTER_LIMIT_BYTES = 192 * 1024 ** 2
 /** As the command `etcd` sets it. */
 const environment = { MALLOC_MMAP_THRESHOLD_: '131072' }
 const KEYS_PER_TXN = 128
 /** A member rejects some writes before it is full, until it has collected its garbage. */
 const REJECTIONS_MAX = 20
 const RUNBOOK = 'Recover from low memory'
+/** For this long, a step of the runbook is repeated if it fails. */
+const STEP_MS_MAX = 600_000
 const VALUE = Buffer.from('0123456789')
+/** The keys that the runbook deletes. */
+const OLD = { key: Buffer.from('/old/'), rangeEnd: Buffer.from('/old0') }
+
+/** The conditions under which the runbook is followed. */
+interface Setup {
+  readonly name: string
+  readonly limitBytes: number
+  readonly keyAt: (at: number) => Buffer
+  /** Whether the watchers ask for the previous values. */
+  readonly hasPrevKv: boolean
+  readonly flags: readonly string[]
+  /** Environment variables for etcdctl. */
+  readonly timeouts: Readonly<Record<string, string>>
+  /** Runs once the cluster is full. */
+  readonly check?: (client: SimpleClient) => Promise<void>
+}
 
 const keyOf = (at: number): Buffer => Buffer.from(`k/${String(at).padStart(40, '0')}`)
 const shortKeyOf = (at: number): Buffer => Buffer.from(`/old/${String(at).padStart(8, '0')}`)
+const longKeyOf = (at: number): Buffer => Buffer.from(`/old/${String(at).padStart(65, '0')}`)
 
-/** Writes keys until the member keeps rejecting them. Returns their number. */
-async function fill(client: SimpleClient, keyAt = keyOf): Promise<number> {
-  let count = 0
+/** Writes keys until the member keeps rejecting them. Returns the number of the next key. */
+async function fill(client: SimpleClient, keyAt = keyOf, first = 0): Promise<number> {
+  let count = first
   const write = async (): Promise<void> => {
     for (let rejections = 0; rejections < REJECTIONS_MAX; ) {
       const success = Array.from({ length: KEYS_PER_TXN }, () =>
@@ -43,8 +61,9 @@ async function fill(client: SimpleClient, keyAt = keyOf): Promise<number> {
         await client.rpc.call(METHODS.txn, { success })
         rejections = 0
       } catch (error) {
-        expect(String(error)).toContain('too many requests')
-        rejections++
+        // On a busy machine, the garbage collections of a full member can cause elections.
+        if (String(error).includes('too many requests')) rejections++
+        else expect(String(error)).toMatch(/timed out|leader/)
         await pause(100)
       }
     }
@@ -70,9 +89,8 @@ async function deleteThird(client: SimpleClient, count: number): Promise<void> {
 }
 
 /** Runs a shell block with this project's etcdctl. Returns all that it printed. */
-function shell(code: string, cluster: Cluster): Promise<string> {
+function shell(code: string, cluster: Cluster, timeouts: Setup['timeouts']): Promise<string> {
   const PATH = `${join(ROOT, 'bin')}:${process.env.PATH}`
-  const timeouts = { ETCDCTL_DIAL_TIMEOUT: '20s', ETCDCTL_COMMAND_TIMEOUT: '60s' }
   const env = { PATH, ETCDCTL_ENDPOINTS: cluster.endpoints.join(','), ...timeouts }
   return new Promise((resolve) => {
     exec(code, { env }, (_error, stdout, stderr) => resolve(`${stdout}${stderr}`))
@@ -87,10 +105,10 @@ function shows(output: string, printed = ''): boolean {
 }
 
 /** Reads the events of the runbook's keys for the rest of the test, unless the member cancels. */
-async function watchKeys(endpoint: string): Promise<void> {
+async function watchKeys(endpoint: string, prevKv: boolean): Promise<void> {
   const client = connect({ endpoints: [endpoint], timeoutMs: 30_000 })
   onTestFinished(() => client.close())
-  const watch = client.rpc.watch({ key: Buffer.from('/old/'), rangeEnd: Buffer.from('/old0') })
+  const watch = client.rpc.watch({ ...OLD, prevKv })
   await watch.created()
   const read = async (): Promise<void> => {
     for await (const { canceled } of watch) if (canceled) return
@@ -98,21 +116,8 @@ async function watchKeys(endpoint: string): Promise<void> {
   read().catch(() => undefined)
 }
 
-/** Follows the runbook as an operator who cannot raise the limit. */
-async function followRunbook(cluster: Cluster, client: SimpleClient): Promise<void> {
-  const page = readFileSync(join(ROOT, 'docs/operate/troubleshooting.md'), 'utf8')
-  const blocks = blocksOf(page).filter(({ headings }) => headings.includes(RUNBOOK))
-  const [doctor, deleteAll, deleteBatches, probe, ...more] = blocks
-  if (!doctor || !deleteAll || !deleteBatches || !probe || more.length > 0)
-    throw new Error('the runbook has other steps')
-  const run = async ({ code, printed }: typeof doctor): Promise<string> => {
-    const output = await shell(code, cluster)
-    expect(shows(output, printed), `${code}\n${output}`).toBe(true)
-    return output
-  }
-  await run(doctor)
-
-  // The console and Kubernetes delete in transactions.
+/** The console and Kubernetes delete in transactions. Neither form may delete all keys at once. */
+async function checkDeletionLimits(client: SimpleClient): Promise<void> {
   const deleteInTxn = (key: Buffer, rangeEnd: Buffer) => {
     const requestDeleteRange = rpc.DeleteRangeRequest.create({ key, rangeEnd })
     const success = [rpc.RequestOp.create({ requestDeleteRange })]
@@ -120,14 +125,70 @@ async function followRunbook(cluster: Cluster, client: SimpleClient): Promise<vo
   }
   const { responses } = await deleteInTxn(shortKeyOf(0), shortKeyOf(1))
   expect(responses[0]?.responseDeleteRange?.deleted).toBe(1)
-  await expect(deleteInTxn(shortKeyOf(0), Buffer.from('/old0'))).rejects.toThrow(
-    'not enough memory',
-  )
+  await expect(deleteInTxn(OLD.key, OLD.rangeEnd)).rejects.toThrow('not enough memory')
+  await expect(client.rpc.call(METHODS.deleteRange, OLD)).rejects.toThrow('not enough memory')
+}
 
-  const batch = /about (\d+) keys/.exec(await run(deleteAll))?.[1]
-  await run({ ...deleteBatches, code: deleteBatches.code.replace(/batch=\d+/, `batch=${batch}`) })
+/** Fills the cluster, and follows the runbook as an operator who cannot raise the limit. */
+async function followRunbook(cluster: Cluster, client: SimpleClient, setup: Setup): Promise<void> {
+  const page = readFileSync(join(ROOT, 'docs/operate/troubleshooting.md'), 'utf8')
+  const blocks = blocksOf(page).filter(({ headings }) => headings.includes(RUNBOOK))
+  const [doctor, compact, deleteBatches, probe, ...more] = blocks
+  if (!doctor || !compact || !deleteBatches || !probe || more.length > 0)
+    throw new Error('the runbook has other steps')
+  const run = async ({ code, printed }: typeof doctor): Promise<string> => {
+    const output = await shell(code, cluster, setup.timeouts)
+    expect(shows(output, printed), `${code}\n${output}`).toBe(true)
+    return output
+  }
+
+  // A member that has collected its garbage may accept writes again.
+  let count = 0
+  const fillUp = async (): Promise<string> => {
+    count = await fill(client, setup.keyAt, count)
+    return run(doctor)
+  }
+  await until('the doctor reports low memory', fillUp, STEP_MS_MAX)
+  for (const { clientUrl } of cluster.members) await watchKeys(clientUrl, setup.hasPrevKv)
+  await setup.check?.(client)
+
+  // The runbook says to repeat both steps after any error.
+  const compactAndDelete = async (): Promise<boolean> => {
+    const compacted = await shell(compact.code, cluster, setup.timeouts)
+    if (!compacted.includes('required revision has been compacted'))
+      expect(shows(compacted, compact.printed), compacted).toBe(true)
+    expect(await run(deleteBatches)).not.toContain('Error')
+    return true
+  }
+  await until('all batches are deleted', compactAndDelete, STEP_MS_MAX)
+  // The last batch is one revision before the deletion of its last key.
+  const { header } = await client.rpc.call(METHODS.range, OLD)
+  const lastBatch = { ...OLD, revision: ((header?.revision ?? 0) - 1) as Revision }
+  await expect(client.rpc.call(METHODS.range, lastBatch)).rejects.toThrow('has been compacted')
   await until('a write is accepted', () => run(probe), 60_000)
 }
+
+const SETUPS: readonly Setup[] = [
+  {
+    name: 'short keys and long timeouts',
+    // This holds clearly more short keys than one deletion can remove.
+    limitBytes: 192 * 1024 ** 2,
+    keyAt: shortKeyOf,
+    hasPrevKv: false,
+    flags: ['--election-timeout=10000'],
+    timeouts: { ETCDCTL_DIAL_TIMEOUT: '20s', ETCDCTL_COMMAND_TIMEOUT: '60s' },
+    check: checkDeletionLimits,
+  },
+  {
+    // Here a member may accept the deletion of all keys at once, which gets every member killed.
+    name: 'keys of 70 bytes and default timeouts',
+    limitBytes: 160 * 1024 ** 2,
+    keyAt: longKeyOf,
+    hasPrevKv: true,
+    flags: [],
+    timeouts: {},
+  },
+]
 
 const why = whyNoMemoryGroup()
 
@@ -148,30 +209,24 @@ describeWith(['daemon'], why === undefined ? 'a full member' : `a full member ($
     expect(await client.get('key')).toBeDefined()
   })
 
-  test.skipIf(why !== undefined)('is rescued by the runbook', { timeout: 1_200_000 }, async () => {
+  const rescueTest = test.skipIf(why !== undefined).for(SETUPS)
+  rescueTest('is rescued by the runbook, with $name', { timeout: 1_200_000 }, async (setup) => {
     const groups: MemoryGroup[] = []
     const adapt = async (plan: MemberOptions) => {
-      const group = new MemoryGroup(`rescue-${plan.name}`, CLUSTER_LIMIT_BYTES)
+      const group = new MemoryGroup(`rescue-${plan.name}`, setup.limitBytes)
       onTestFinished(() => group.remove())
       groups.push(group)
       return { ...plan, environment, within: group.within }
     }
-    // On a busy machine, the garbage collections of a full member would cause elections.
-    const flags = ['--election-timeout=10000']
     const kinds = ['ours', 'ours', 'ours'] as const
-    const cluster = await Cluster.start({ name: 'rescue', kinds, flags, adapt })
+    const cluster = await Cluster.start({ name: 'rescue', kinds, flags: setup.flags, adapt })
     onTestFinished(() => cluster.destroy())
     const client = connect({ endpoints: cluster.endpoints, timeoutMs: 30_000 })
     onTestFinished(() => client.close())
     await client.put('kept', 'value')
 
-    const rescue = async (): Promise<void> => {
-      await fill(client, shortKeyOf)
-      await expect(client.put('key', 'value')).rejects.toThrow('too many requests')
-      for (const { clientUrl } of cluster.members) await watchKeys(clientUrl)
-      await followRunbook(cluster, client)
-    }
-    await Promise.race([rescue(), ...cluster.members.map((member) => member.ended())])
+    const rescue = followRunbook(cluster, client, setup)
+    await Promise.race([rescue, ...cluster.members.map((member) => member.ended())])
     expect(groups.map(({ killedCount }) => killedCount)).toEqual([0, 0, 0])
     for (const at of cluster.members)
       await until(`${at.name} accepts a write`, () => cluster.ctl(['put', 'key', 'value'], { at }))
