@@ -60,8 +60,8 @@ const addsData = (operation: Operation, encoded: Uint8Array): boolean =>
   operation !== 'txn' || txnCost(TxnRequest.decode(encoded)) > 0
 
 /**
- * While memory is short, the transactions in flight may together delete this many keys, and read as
- * many. Their watch events and responses must fit into the half of the headroom that is left.
+ * While memory is short, the transactions in flight may together delete this many keys, and each
+ * may read as many. Their events and responses must fit into the half of the headroom that is left.
  */
 const SMALL_TXN_KEYS = 1000
 
@@ -140,7 +140,7 @@ export class ProposalAdmission {
   readonly #fences: WriteFences
   /** Whether the queue may hold a proposal from `proposeAsLeader`. */
   #hasLeaderProposals = false
-  /** The keys of the pending transactions that count against `SMALL_TXN_KEYS`. */
+  /** The keys that pending transactions delete, which count against `SMALL_TXN_KEYS`. */
   #pendingTxnKeys = 0
 
   constructor(options: ProposalAdmissionOptions) {
@@ -233,9 +233,7 @@ export class ProposalAdmission {
 
   /** Returns `done` extended to release the transaction's keys; undefined if they do not fit. */
   #reserveTxnKeys(encoded: Uint8Array, done: ProposalDone): ProposalDone | undefined {
-    const { store } = this.#options.current.state
-    const readCount = readKeyCount(store, TxnRequest.decode(encoded))
-    const count = Math.max(readCount, deletedKeyCount(store, 'txn', encoded))
+    const count = deletedKeyCount(this.#options.current.state.store, 'txn', encoded)
     // Kubernetes deletes each object in a transaction of its own, and many of them concurrently.
     if (count <= 1) return done
     if (this.#pendingTxnKeys + count > SMALL_TXN_KEYS) return undefined

@@ -138,7 +138,7 @@ test('the transactions in flight share the limit of 1,000 keys until they are ap
   ]
   await group.settle()
   const [applied, rejected] = ['applied', 'TOO_MANY_REQUESTS']
-  const expected = [applied, rejected, rejected, applied, applied, rejected]
+  const expected = [applied, rejected, applied, applied, applied, rejected]
   expect(calls.map(({ outcome }) => outcome)).toEqual(expected)
   const retry = begin({ success: [del('b9', 'c')] })
   await group.settle()
