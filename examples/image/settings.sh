@@ -26,7 +26,7 @@ file_setting() (
   [ -f "$1" ] && [ -r "$1" ] || exit 1
   # Drops YAML comments, quotes and blank lines, and joins each value's continuation lines.
   found=$(sed -E "/^[{]/!s/(^|\\s)#.*//; s/[\"'\\r]//g; /^\\s*\$/d; s/^\\s+([a-z0-9-]+ *:(\\s|\$))/\\1/" "$1" |
-    sed -zE 's/\n[ \t]+/ /g' | tr -d '\000' | grep -aioE "(^|[^a-z-])$2 *:[^,}]*") || exit 0
+    sed -zE 's/\n[ \t]+/ /g' | tr -d '\000' | grep -aioE "(^|[^a-z/-])$2 *:[^,}]*") || exit 0
   found=$(printf %s "${found#*:}" | sed -E 's/^\s+|\s+$//g')
   case $found in *[!A-Za-z0-9_./-]* | null) exit 1 ;; esac
   printf '%s\n' "$found"

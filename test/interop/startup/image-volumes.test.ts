@@ -125,7 +125,11 @@ describeWith(['unshare'], "the image's data directory", () => {
     ['root=rw; data /data etcd', 'etcd --proxy on', '/'],
     [MEMBER_AT_TOP, 'entrypoint --proxy on', '/ /data/etcd'],
     [MEMBER_AT_TOP, 'ETCD_PROXY=readonly etcd', '/ /data/etcd'],
-    [`root=rw; ${MEMBER_AT_TOP}; config "proxy: 'on'"`, CONFIGURED, /warning.*\n\/$/s],
+    [
+      `root=rw; ${MEMBER_AT_TOP}; config "proxy: 'on'\\ndiscovery: http://proxy:2379"`,
+      CONFIGURED,
+      /warning.*\n\/$/s,
+    ],
     [MEMBER_AT_TOP, 'entrypoint --proxy off', /cannot start/],
     [`root=rw; ${MEMBER_AT_TOP}; config "name: a"`, `ETCD_PROXY=on ${CONFIGURED}`, /cannot start/],
     ['volume /data', 'entrypoint --data-dir one', /set --data-dir to \/data\/one,/],
