@@ -147,14 +147,13 @@ export class V3AuthState implements AuthView {
   /**
    * This state's handle for an account that may be from before a snapshot; undefined if the user
    * was deleted since. A snapshot does not record deletions, so another password hash counts as
-   * one, unless no user or role changed: with etcd 3.4, each member computes its own hash.
+   * one, unless too few revisions have passed to delete and create a user.
    */
   followAccount(name: string, known: AccountHandle): AccountHandle | undefined {
     if (known.isDeleted) return undefined
     const handle = this.accountOf(name)
-    const isSame =
-      known.passwordHash === handle?.passwordHash || known.latest.revision === this.#revision
-    return isSame ? handle : undefined
+    const mayBeRecreated = this.#revision - known.latest.revision > 1
+    return mayBeRecreated && known.passwordHash !== handle?.passwordHash ? undefined : handle
   }
 
   /**

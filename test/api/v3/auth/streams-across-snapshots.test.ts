@@ -78,7 +78,7 @@ describe.each(Object.entries(STREAMS))('%s', (_, open) => {
   test.each([
     ['was recreated with another password', recreate('second')],
     ['was recreated without a password', recreate('')],
-    ['has another password', changePassword('second')],
+    ['changed its password twice', (auth) => ['a', 'b'].map((hash) => changePassword(hash)(auth))],
   ])('ends if in a snapshot its user %s', (_, change) => {
     const { context, install } = cluster()
     const mayContinue = open(context)
@@ -117,11 +117,18 @@ describe.each(Object.entries(STREAMS))('%s', (_, open) => {
     expect(mayContinue()).toBe(true)
   })
 
-  test('continues if each member hashed the password itself, and no user or role changed', () => {
+  test('continues if each member hashed the password itself, and the snapshot has one change', () => {
     const { apply, context, install } = cluster('ann', 'one salt', 'another salt')
     const mayContinue = open(context)
     apply(addRole)
-    install()
+    install(addRole)
+    expect(mayContinue()).toBe(true)
+  })
+
+  test('continues if a change of its password is the only change in a snapshot', () => {
+    const { context, install } = cluster()
+    const mayContinue = open(context)
+    install(changePassword('second'))
     expect(mayContinue()).toBe(true)
   })
 
