@@ -118,7 +118,7 @@ class S3Target implements BackupTarget {
     signal: AbortSignal | undefined,
     isWanted: NameFilter = () => true,
   ): Promise<void> {
-    const { sdk, client, location } = this.#parts
+    const { sdk, client, location, member } = this.#parts
     let ContinuationToken: string | undefined
     do {
       const page = await client.send(
@@ -133,10 +133,11 @@ class S3Target implements BackupTarget {
         const name = Key.slice(location.prefix.length)
         if (isWanted(name)) sizes.set(name, Size)
       }
-      if (page.IsTruncated === true && !page.NextContinuationToken) {
+      // A restore would succeed with an old state. A member must still write its backups.
+      if (page.IsTruncated === true && !page.NextContinuationToken && member === undefined) {
         throw new Error(
           `cannot list ${this.displayName}: the server truncated the listing without a ` +
-            'continuation token; use an S3 server that supports ListObjectsV2',
+            'continuation token; copy the files to a directory, or to a server with ListObjectsV2',
         )
       }
       ContinuationToken = page.IsTruncated === true ? page.NextContinuationToken : undefined

@@ -322,7 +322,7 @@ test('the location check names the operation that is denied', async () => {
 test.each([
   '',
   '<NextContinuationToken/>',
-])('a truncated listing without a continuation token is an error (%j)', async (token) => {
+])('a truncated listing without a continuation token is an error for a reader (%j)', async (token) => {
   const mock = await mockServer((request, response) => {
     const isFirst = request.url?.includes('continuation-token') === false
     const page = `<IsTruncated>${isFirst}</IsTruncated>${token}`
@@ -332,6 +332,9 @@ test.each([
   await expect(target.list()).rejects.toThrow(
     'cannot list s3://saved/x/: the server truncated the listing without a continuation token',
   )
+  const writer = await openTarget(`s3://saved/x?endpoint=${mock.endpoint}&region=auto`, 'ab1')
+  expect(await writer.list()).toEqual([])
+  writer.close()
   target.close()
   mock.close()
 })
