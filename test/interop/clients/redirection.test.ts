@@ -15,7 +15,7 @@ import { roundRobinClient } from '../support/clients/round-robin.js'
 import { type Adapt, Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { type MemberProcess, ROOT } from '../support/member-process.js'
-import { startNginx } from '../support/nginx.js'
+import { reverseProxyLocation, startNginx } from '../support/nginx.js'
 import { PeerRelays } from '../support/peer-relays.js'
 import { freePort } from '../support/ports.js'
 import { ProxyProcess } from '../support/proxy-process.js'
@@ -214,7 +214,7 @@ describeWith(
         ])
         const nginx = await startNginx(
           cluster.directory,
-          `location / { grpc_pass ${hostOf(member.clientUrl)}; }`,
+          reverseProxyLocation('grpc_pass', member.clientUrl),
           'http2',
         )
         onTestFinished(() => void nginx.process.kill())

@@ -14,14 +14,14 @@ export function docsLocation(url: string): string {
   return location.replace('http://127.0.0.1:2379', url)
 }
 
-/** The `location` with this directive from "Reverse proxies" in the manual, for the member at `url`. */
+/** The configuration with this directive from "Reverse proxies" in the manual, for the member at `url`. */
 export function reverseProxyLocation(directive: 'proxy_pass' | 'grpc_pass', url: string): string {
   const blocks = [...readFileSync(COMPATIBILITY, 'utf8').matchAll(/```nginx\n(.*?)```/gs)]
   const [, location = ''] = blocks.find(([block]) => block.includes(directive)) ?? []
   return location.replace('127.0.0.1:2379', new URL(url).host)
 }
 
-/** nginx on a free port, with nothing outside of `directory`. `directives` are those of its server. */
+/** nginx on a free port, with nothing outside of `directory`. `directives` are those of its server, and its `upstream`. */
 export async function startNginx(
   directory: string,
   directives: string,
@@ -34,12 +34,13 @@ export async function startNginx(
   // When started by root, nginx would read files as another user, who may not have access to the
   // directory.
   const user = process.getuid?.() === 0 ? 'user root;' : ''
+  const [upstream = ''] = /^upstream .*?\}/s.exec(directives) ?? []
   const file = join(directory, 'nginx.conf')
   writeFileSync(
     file,
     `daemon off; ${user} pid ${directory}/nginx.pid; error_log stderr warn; events {}
-    http { access_log off; ${paths.join(' ')}
-      server { listen 127.0.0.1:${port} ${listenOptions}; ${directives} } }`,
+    http { access_log off; ${paths.join(' ')} ${upstream}
+      server { listen 127.0.0.1:${port} ${listenOptions}; ${directives.slice(upstream.length)} } }`,
   )
   const words = [placeOf('nginx'), '-e', 'stderr', '-p', directory, '-c', file] as const
   const child = spawnLogged(words, { log: join(directory, 'nginx.log'), cwd: directory })
