@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { ROOT } from '../../support/member-process.js'
 import { placeOf, type Requirement } from '../../support/requirements.js'
 
-/** `nginx` is an HTTP/1.1 proxy with default buffering, and `grpc-pass` is nginx as a gRPC proxy. */
+/** `nginx` is an HTTP/1.1 proxy, and `grpc-pass` is nginx as a gRPC proxy. Both have the manual's configuration. */
 export type Route = 'direct' | 'proxied' | 'tls' | 'nginx' | 'grpc-pass'
 
 export interface Client {

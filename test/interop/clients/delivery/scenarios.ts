@@ -48,9 +48,6 @@ const COMPACTION = {
   ending: 'error',
 } as const
 
-/** Patroni parses an incomplete line again after each of nginx's small chunks, which takes minutes for one of 10 MB. */
-const readsLongLines = ({ isCache, route }: Client): boolean => !isCache || route !== 'nginx'
-
 async function enableAuth(writer: Writer): Promise<void> {
   await writer.addUsers()
   await writer.enableAuth()
@@ -99,7 +96,6 @@ const VALUES: readonly Scenario[] = [
     call: 'watch',
     isPaused: true,
     isLarge: true,
-    isFor: readsLongLines,
     act: (writer) => writer.fill(400, 50 * KB),
   },
 ]
@@ -167,7 +163,6 @@ const DELETIONS: readonly Scenario[] = [
     name: 'a deletion of 100,000 keys',
     call: 'watch',
     isLarge: true,
-    isFor: readsLongLines,
     prepare: (writer) => writer.fill(100_000, 1, { perRevision: 2000 }),
     act: (writer) => writer.deleteFilled(),
   },
@@ -180,7 +175,6 @@ const DELETIONS: readonly Scenario[] = [
     wantsPrevious: true,
     isLarge: true,
     limit: REVISION_SIZE,
-    isFor: readsLongLines,
     prepare: (writer) => writer.fill(1000, 100 * KB, { perRevision: 5 }),
     act: (writer) => writer.deleteFilled(),
   },

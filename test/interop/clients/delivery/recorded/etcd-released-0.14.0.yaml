@@ -11,7 +11,7 @@ values of 300 KB to 1.5 MB with previous values:
   hidden: etcd3gw-debian etcd3gw-2.8.0 etcd3gw-2.8.0-tls
   wrong: single-frames
 20 MB for a client that pauses:
-  complete: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 etcd3 patroni-4.0.4 patroni-4.1.6 last-line-nginx last-line-tls go-3.7-grpc-pass ours-grpc-pass
+  complete: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 etcd3 patroni-4.0.4 patroni-4.1.6 last-line-nginx patroni-4.1.6-nginx last-line-tls go-3.7-grpc-pass ours-grpc-pass
   hidden: etcd3gw-debian etcd3gw-2.8.0 etcd3gw-2.8.0-tls
   wrong: single-frames
 a list of 200 KB:
@@ -40,14 +40,14 @@ a deletion of 3 MB with previous values:
   wrong: single-frames
   silent: last-line-nginx
 a deletion of 100,000 keys:
-  complete: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 etcd3 patroni-4.0.4 patroni-4.1.6 last-line-nginx last-line-tls go-3.7-grpc-pass ours-grpc-pass
+  complete: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 etcd3 patroni-4.0.4 patroni-4.1.6 last-line-nginx patroni-4.1.6-nginx last-line-tls go-3.7-grpc-pass ours-grpc-pass
   hidden: etcd3gw-debian etcd3gw-2.8.0 etcd3gw-2.8.0-tls
   silent: single-frames
 a revision whose previous values exceed the memory budget:
   closed: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied go-3.7-grpc-pass
   error: ours ours-proxied jetcd etcd3 single-frames last-line-nginx last-line-tls ours-grpc-pass
   silent: python-etcd3 etcd3gw-debian etcd3gw-2.8.0 etcd3gw-2.8.0-tls
-  complete: patroni-4.0.4 patroni-4.1.6
+  complete: patroni-4.0.4 patroni-4.1.6 patroni-4.1.6-nginx
 a compacted revision:
   compacted: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 python-etcd last-line-nginx last-line-tls go-3.7-grpc-pass ours-grpc-pass
   error: etcd3 single-frames

@@ -9,7 +9,7 @@ values of 300 KB to 1.5 MB with previous values:
   complete: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 etcd3 etcd3gw-debian etcd3gw-2.8.0 patroni-4.0.4 patroni-4.1.6 single-frames last-line-tls etcd3gw-2.8.0-tls go-3.7-grpc-pass ours-grpc-pass python-etcd
   silent: last-line-nginx patroni-4.1.6-nginx
 20 MB for a client that pauses:
-  complete: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 etcd3 etcd3gw-debian etcd3gw-2.8.0 patroni-4.0.4 patroni-4.1.6 single-frames last-line-nginx last-line-tls etcd3gw-2.8.0-tls go-3.7-grpc-pass ours-grpc-pass
+  complete: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 etcd3 etcd3gw-debian etcd3gw-2.8.0 patroni-4.0.4 patroni-4.1.6 single-frames last-line-nginx patroni-4.1.6-nginx last-line-tls etcd3gw-2.8.0-tls go-3.7-grpc-pass ours-grpc-pass
 a list of 200 KB:
   complete: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 etcd3 etcd3gw-debian etcd3gw-2.8.0 patroni-4.0.4 patroni-4.1.6 single-frames last-line-nginx patroni-4.1.6-nginx last-line-tls etcd3gw-2.8.0-tls go-3.7-grpc-pass ours-grpc-pass python-etcd
 a list of 3 MB in 21,000 keys:
@@ -30,12 +30,12 @@ a deletion of 3 MB with previous values:
   complete: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 etcd3 etcd3gw-debian etcd3gw-2.8.0 patroni-4.0.4 patroni-4.1.6 single-frames last-line-nginx patroni-4.1.6-nginx last-line-tls etcd3gw-2.8.0-tls go-3.7-grpc-pass ours-grpc-pass python-etcd
 a deletion of 100,000 keys:
   complete: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 etcd3 etcd3gw-debian etcd3gw-2.8.0 patroni-4.0.4 patroni-4.1.6 single-frames last-line-tls etcd3gw-2.8.0-tls go-3.7-grpc-pass ours-grpc-pass
-  silent: last-line-nginx
+  silent: last-line-nginx patroni-4.1.6-nginx
 a revision whose previous values exceed the memory budget:
   compacted: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 go-3.7-grpc-pass ours-grpc-pass
   error: etcd3 single-frames last-line-nginx last-line-tls
   hidden: etcd3gw-debian etcd3gw-2.8.0 etcd3gw-2.8.0-tls
-  complete: patroni-4.0.4 patroni-4.1.6
+  complete: patroni-4.0.4 patroni-4.1.6 patroni-4.1.6-nginx
 a compacted revision:
   compacted: go-3.5 go-3.5-proxied go-3.7 go-3.7-proxied ours ours-proxied jetcd python-etcd3 go-3.7-grpc-pass ours-grpc-pass python-etcd
   error: etcd3 single-frames last-line-nginx last-line-tls
