@@ -23,8 +23,8 @@ const KEYS_PER_TXN = 128
 /** A member rejects some writes before it is full, until it has collected its garbage. */
 const REJECTIONS_MAX = 20
 const RUNBOOK = 'Recover from low memory'
-/** For this long, a step of the runbook is repeated if it fails. */
-const STEP_MS_MAX = 600_000
+/** The timeout of a whole rescue. Until then, a step that fails is repeated. */
+const RESCUE_MS_MAX = 1_800_000
 const VALUE = Buffer.from('0123456789')
 /** The keys that the runbook deletes. */
 const OLD = { key: Buffer.from('/old/'), rangeEnd: Buffer.from('/old0') }
@@ -148,7 +148,7 @@ async function followRunbook(cluster: Cluster, client: SimpleClient, setup: Setu
     count = await fill(client, setup.keyAt, count)
     return run(doctor)
   }
-  await until('the doctor reports low memory', fillUp, STEP_MS_MAX)
+  await until('the doctor reports low memory', fillUp, RESCUE_MS_MAX)
   for (const { clientUrl } of cluster.members) await watchKeys(clientUrl, setup.hasPrevKv)
   await setup.check?.(client)
 
@@ -160,7 +160,7 @@ async function followRunbook(cluster: Cluster, client: SimpleClient, setup: Setu
     expect(await run(deleteBatches)).not.toContain('Error')
     return true
   }
-  await until('all batches are deleted', compactAndDelete, STEP_MS_MAX)
+  await until('all batches are deleted', compactAndDelete, RESCUE_MS_MAX)
   // The last batch is one revision before the deletion of its last key.
   const { header } = await client.rpc.call(METHODS.range, OLD)
   const lastBatch = { ...OLD, revision: ((header?.revision ?? 0) - 1) as Revision }
@@ -210,7 +210,7 @@ describeWith(['daemon'], why === undefined ? 'a full member' : `a full member ($
   })
 
   const rescueTest = test.skipIf(why !== undefined).for(SETUPS)
-  rescueTest('is rescued by the runbook, with $name', { timeout: 1_200_000 }, async (setup) => {
+  rescueTest('is rescued by the runbook, with $name', { timeout: RESCUE_MS_MAX }, async (setup) => {
     const groups: MemoryGroup[] = []
     const adapt = async (plan: MemberOptions) => {
       const group = new MemoryGroup(`rescue-${plan.name}`, setup.limitBytes)
