@@ -2,8 +2,11 @@
 // ballast file fills, and real clients that are connected to that member. Skipped without the permission to mount.
 
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { request as httpRequest } from 'node:http'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { text } from 'node:stream/consumers'
 import { Etcd3 } from 'etcd3'
 import { expect, onTestFinished, type TestContext, test } from 'vitest'
 import { errors } from '../../src/base/errors.js'
@@ -147,6 +150,7 @@ describeWith(
         ['watch', { create_request: { key } }],
       ] as const) {
         const response = await post(full, path, request)
+        expect(response.headers.get('connection')).toBe('close')
         expect([response.status, await bodyOf(response)]).toEqual([
           503,
           expect.stringContaining(DISK_FULL),
@@ -155,8 +159,13 @@ describeWith(
       expect((await post(full, 'kv/range', { key, serializable: true })).status).toBe(200)
 
       // A client that returns, as through a proxy that does not fail over, keeps its lease.
-      const renew = async () =>
-        bodyOf(await post(full, 'lease/keepalive', { ID: `${BigInt(`0x${lease}`)}` }))
+      // After `Connection: close`, fetch takes a truncated body for a complete one.
+      const renew = async () => {
+        const call = httpRequest(`${full.clientUrl}/v3/lease/keepalive`, { method: 'POST' })
+        call.end(JSON.stringify({ ID: `${BigInt(`0x${lease}`)}` }))
+        const [response] = await once(call, 'response')
+        return text(response).catch(() => 'broken')
+      }
       expect([await renew(), await renew()]).toEqual(['broken', expect.stringContaining('"TTL"')])
 
       await cluster.ctl(['put', 'news', '1'], at)
