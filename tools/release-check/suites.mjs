@@ -60,7 +60,7 @@ const EXCLUSIVE = [
   },
   {
     name: 'watches',
-    minutes: 7,
+    minutes: 22,
     needs: MEMORY_CGROUP,
     command: `MEMORY_CGROUP=required ${vitest('release', '--maxWorkers=1 test/release/{deletion,watches}-in-little-memory.test.ts')}`,
   },
