@@ -75,7 +75,7 @@ You can give a setting in three ways:
 - As an environment variable, such as \`ETCD_NAME\`. It is an error if a flag and its variable have different values.
 - As a key in the YAML file named by \`--config-file\`. With a configuration file, all other flags and variables are ignored. A warning lists those that would have changed a setting, except for variables whose key the file sets. Where a message or this manual recommends a flag or variable, set its key instead.
 
-For example, \`etcd --config-file etcd.yml\` starts a single member with TLS for clients from this file. Several URLs are one comma-separated string, not a YAML list.
+For example, \`etcd --config-file etcd.yml\` starts a single member with TLS for clients from this file. Several URLs can be a comma-separated string, as in etcd, or a YAML list.
 
 \`\`\`yaml
 name: m1
