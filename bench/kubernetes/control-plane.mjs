@@ -1,10 +1,11 @@
 /** Starts a Kubernetes control plane without nodes on three members, with mutual TLS on every connection. */
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { Agent, request } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { createCertificates, mutualTlsFlags } from '../lib/certificates.mjs'
 import { freePort, scratchFile, sleep, startCluster } from '../lib/servers.mjs'
 
 /** Generous, because the API server needs a minute to start on a busy machine. */
@@ -13,32 +14,9 @@ const READY_MS_MAX = 300_000
 /** Asks for responses without the objects' contents, which only cost the API server and this process time. */
 const metadataOnly = (kind) => `application/json;as=${kind};g=meta.k8s.io;v=v1,application/json`
 
-/** Creates a CA, and one certificate that every server and client uses. Like kubeadm's, the keys are RSA 2048. */
-function createCertificates(directory) {
-  const [ca, caKey, cert, key] = ['ca.crt', 'ca.key', 'tls.crt', 'tls.key'].map((name) =>
-    join(directory, name),
-  )
-  const create = (...args) =>
-    execFileSync('openssl', ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', ...args], {
-      stdio: 'pipe',
-    })
-  create('-subj', '/CN=ca', '-out', ca, '-keyout', caKey)
-  create(
-    ...['-subj', '/O=system:masters/CN=bench', '-out', cert, '-keyout', key],
-    ...['-CA', ca, '-CAkey', caKey, '-addext', 'basicConstraints=CA:FALSE'],
-    ...['-addext', 'subjectAltName=IP:127.0.0.1'],
-  )
-  return { ca, cert, key }
-}
-
 /** The flags that kubeadm gives etcd, apart from addresses. */
-const memberFlags = ({ ca, cert, key }) => [
-  ...['', 'peer-'].flatMap((port) => [
-    `--${port}cert-file=${cert}`,
-    `--${port}key-file=${key}`,
-    `--${port}trusted-ca-file=${ca}`,
-    `--${port}client-cert-auth`,
-  ]),
+const memberFlags = (certificates) => [
+  ...mutualTlsFlags(certificates),
   '--snapshot-count=10000',
   '--watch-progress-notify-interval=5s',
 ]
