@@ -78,15 +78,20 @@ async function untilHealthy(port, child) {
 
 /**
  * Starts a cluster and returns the ports, processes and data directories of its members. With
- * `tls`, the client port accepts both TLS and plain connections. `createData` is called for each
- * member before any starts.
+ * `tls`, the client port accepts both TLS and plain connections. With `tlsPort`, each member has a
+ * second client port for TLS alone, whose certificate `flags` must name. `createData` is called for
+ * each member before any starts. A member's `startAgain` replaces its `child` after that has exited.
  */
 export async function startCluster(kind, count, options = {}) {
   const { keepData = false, data, createData, flags = [], stderr = 'inherit' } = options
-  const { tls = false, peerTls = false } = options
+  const { tls = false, tlsPort = false, peerTls = false } = options
   const names = Array.from({ length: count }, (_, at) => `m${at}`)
   const ports = await Promise.all(
-    names.map(async () => ({ client: await freePort(), peer: await freePort() })),
+    names.map(async () => ({
+      client: await freePort(),
+      peer: await freePort(),
+      tls: tlsPort ? await freePort() : undefined,
+    })),
   )
   const peerUrl = (at) => `${peerTls ? 'https' : 'http'}://127.0.0.1:${ports[at].peer}`
   const cluster = names.map((name, at) => `${name}=${peerUrl(at)}`).join(',')
@@ -103,32 +108,46 @@ export async function startCluster(kind, count, options = {}) {
     const directory = directoryOf(at)
     const client = `http://127.0.0.1:${ports[at].client}`
     const peer = peerUrl(at)
-    const child = spawn(
-      kind.command[0],
-      [
-        ...kind.command.slice(1),
-        '--name',
-        name,
-        '--data-dir',
-        directory,
-        '--listen-client-urls',
-        tls ? `${client},${client.replace('http:', 'https:')}` : client,
-        ...(tls ? ['--auto-tls'] : []),
-        ...(peerTls ? ['--peer-auto-tls'] : []),
-        '--advertise-client-urls',
-        client,
-        '--listen-peer-urls',
-        peer,
-        '--initial-advertise-peer-urls',
-        peer,
-        '--initial-cluster',
-        cluster,
-        ...kind.extra,
-        ...flags,
-      ],
-      { stdio: ['ignore', 'ignore', stderr] },
-    )
-    return { name, child, directory, port: ports[at].client }
+    const clientUrls = [client]
+    if (tls) clientUrls.push(client.replace('http:', 'https:'))
+    if (tlsPort) clientUrls.push(`https://127.0.0.1:${ports[at].tls}`)
+    const start = () =>
+      spawn(
+        kind.command[0],
+        [
+          ...kind.command.slice(1),
+          '--name',
+          name,
+          '--data-dir',
+          directory,
+          '--listen-client-urls',
+          clientUrls.join(','),
+          ...(tls ? ['--auto-tls'] : []),
+          ...(peerTls ? ['--peer-auto-tls'] : []),
+          '--advertise-client-urls',
+          client,
+          '--listen-peer-urls',
+          peer,
+          '--initial-advertise-peer-urls',
+          peer,
+          '--initial-cluster',
+          cluster,
+          ...kind.extra,
+          ...flags,
+        ],
+        { stdio: ['ignore', 'ignore', stderr] },
+      )
+    const member = {
+      name,
+      child: start(),
+      directory,
+      port: ports[at].client,
+      tlsPort: ports[at].tls,
+      startAgain() {
+        member.child = start()
+      },
+    }
+    return member
   })
   try {
     for (const member of members) await untilHealthy(member.port, member.child)
