@@ -28,7 +28,7 @@ const percentile = (sorted, share) =>
 
 /**
  * One gRPC method under load, at `rate` requests per second if given. Every reply must be HTTP 200; the latencies come from h2load's log.
- * @returns {{requests: number, perSecond: number, p50Ms: number, p99Ms: number, cpuMicros: number}}
+ * @returns {{requests: number, perSecond: number, p99Ms: number, cpuMicros: number}}
  */
 export async function grpcLoad(load) {
   const { port, pids, path, message, requests, connections, streams, token, tls } = load
@@ -74,7 +74,6 @@ export async function grpcLoad(load) {
   return {
     requests,
     perSecond,
-    p50Ms: percentile(micros, 0.5) / 1000,
     p99Ms: percentile(micros, 0.99) / 1000,
     cpuMicros: ((cpuAfter - cpuBefore) * 1e6) / requests,
   }
@@ -177,10 +176,10 @@ export async function leaderPort(cluster) {
 }
 
 /**
- * Opens `watchers` watches of one key on ten connections, calls `onWatching`, sends `puts` puts,
+ * Opens `watchers` watches of one key on ten connections, sends `puts` puts,
  * and measures the events delivered per second.
  */
-export async function watchLoad({ port, pids, watchers = 1000, puts = 300, onWatching }) {
+export async function watchLoad({ port, pids, watchers = 1000, puts = 300 }) {
   const key = 'bench/watched'
   const connections = Array.from({ length: 10 }, () => new RawStreams(port))
   const until = async (count) => {
@@ -200,7 +199,6 @@ export async function watchLoad({ port, pids, watchers = 1000, puts = 300, onWat
     connection.open('/etcdserverpb.Watch/Watch', watchCreateRequest(key))
   }
   await until(watchers)
-  onWatching?.()
   const writer = openSession(port)
   const cpuBefore = pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0)
   const startedMs = performance.now()
@@ -213,7 +211,7 @@ export async function watchLoad({ port, pids, watchers = 1000, puts = 300, onWat
   for (const connection of connections) connection.close()
   const events = watchers * puts
   const cpuSpent = cpuAfter - cpuBefore
-  return { perSecond: events / seconds, cpuSpent, cpuMicros: (cpuSpent * 1e6) / events }
+  return { perSecond: events / seconds, cpuMicros: (cpuSpent * 1e6) / events }
 }
 
 /** Holds `count` connections with one watch each while `work` runs. */

@@ -92,11 +92,6 @@ export class RawStreams {
     this.#socket.write(http2Frame(DATA, 0, stream, frame(message)))
   }
 
-  /** Whether a counted message has not arrived completely. */
-  get isInMessage() {
-    return [...this.#missing.values()].some((bytes) => bytes > 0)
-  }
-
   close() {
     this.#socket.destroy()
   }

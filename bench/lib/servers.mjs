@@ -183,9 +183,6 @@ function memoryBytes(pid, name) {
 /** Resident bytes of a process. */
 export const residentBytes = (pid) => memoryBytes(pid, 'VmRSS')
 
-/** The most resident bytes that a process has had. */
-export const peakResidentBytes = (pid) => memoryBytes(pid, 'VmHWM')
-
 /** Resident bytes without mapped files, such as the program and etcd's backend. */
 export const anonymousBytes = (pid) => memoryBytes(pid, 'RssAnon')
 
