@@ -8,7 +8,7 @@ import { MIN_CLUSTER_VERSION, PROGRAM, SERVER_VERSION } from '../../base/version
 import { Message } from '../../wire/raftpb.js'
 import { WireError } from '../../wire/reader.js'
 import { readWhole } from '../http1/request/read-body.js'
-import { beginPeerStream, sendPeerMessage, sendPeerText } from '../http1/response/peer-response.js'
+import { sendPeerMessage, sendPeerText } from '../http1/response/peer-response.js'
 import {
   contentLengthHeader,
   sendEmptyResponse,
@@ -29,6 +29,7 @@ import { incompatibility } from './protocol/compatibility.js'
 import { admit } from './protocol/message-gate.js'
 import { SnapshotReceiver } from './snapshot/snapshot-receiver.js'
 import { STREAM_KINDS, STREAM_PATHS, type StreamKind } from './stream/stream-kind.js'
+import { beginStreamResponse } from './stream/stream-response.js'
 
 const STREAM_PREFIX = '/raft/stream/'
 
@@ -187,13 +188,12 @@ export class PeerHandler {
     request: IncomingMessage,
     response: ServerResponse,
   ): void {
-    // An HTTP-pipelined request has no socket yet, and HTTP/1.0 has no chunked encoding. No member
-    // sends either.
-    if (response.socket === null || request.httpVersion !== '1.1') {
+    // An HTTP-pipelined request has no socket yet. No member sends one.
+    if (response.socket === null) {
       request.socket.destroy()
       return
     }
-    beginPeerStream(response)
+    beginStreamResponse(response)
     if (!this.#target.attach(from, kind, response, historyOf(request))) request.socket.destroy()
   }
 

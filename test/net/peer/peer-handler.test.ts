@@ -2,8 +2,10 @@
  * Goal: every check on the peer port fails with etcd's status, headers and body. Method: raw HTTP
  * requests.
  */
+import { once } from 'node:events'
 import { request } from 'node:http'
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { connect } from 'node:net'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { SERVER_VERSION } from '../../../src/base/version.js'
 import { CLUSTER, message, startMember, type TestMember, until } from './cluster.js'
 import { append, entries, id, Message, snapshotMessage } from './messages.js'
@@ -136,6 +138,36 @@ describe('streams', () => {
         'transfer-encoding': 'chunked',
       },
     })
+  })
+
+  test.each([
+    {},
+    { Connection: 'keep-alive', TE: 'chunked' },
+  ])('have no chunks over HTTP/1.0, and turn off buffering in a proxy (%j)', async (more) => {
+    const own = await startMember(2, { timings: { linkHeartbeatMs: 60_000 } })
+    onTestFinished(() => own.stop())
+    own.transport.addPeer(id(1), ['http://127.0.0.1:1'])
+    const socket = connect(own.port, '127.0.0.1').setEncoding('latin1')
+    const closed = once(socket, 'close')
+    let text = ''
+    socket.on('data', (chunk: string) => {
+      text += chunk
+    })
+    const lines = Object.entries({ ...IDENTITY, ...more }).map((pair) => `${pair.join(': ')}\r\n`)
+    socket.write(`GET /raft/stream/message/1 HTTP/1.0\r\n${lines.join('')}\r\n`)
+    await until(() => text.endsWith('\r\n\r\n') || socket.closed)
+    const header = text
+    expect(header).toMatch(/^HTTP\/1.1 200 .*X-Accel-Buffering: no\r\n/s)
+    expect(header).not.toMatch(/transfer-encoding|keep-alive/i)
+    const sent = message({ type: 'MsgHeartbeat', from: id(2), to: id(1) })
+    own.transport.send([sent])
+    await until(() => text !== header)
+    own.transport.send([sent])
+    own.transport.stop()
+    await closed
+    const encoded = Buffer.from(Message.encode(sent)).toString('latin1')
+    const frame = String.fromCharCode(encoded.length).padStart(8, '\0') + encoded
+    expect(text.slice(header.length)).toBe(frame + frame)
   })
 
   test('an unknown member that sends its peer URLs is added as a remote', async () => {

@@ -6,6 +6,7 @@ import { Writer } from '../../../wire/writer.js'
 import type { PeerContext } from '../context/peer-context.js'
 import type { FrameEncoder } from '../frames/frame-encoder.js'
 import { networkErrorText } from '../http/dial.js'
+import { isChunked } from './stream-response.js'
 
 /**
  * `XXXXXXXX\r\n`: the size line of a chunk, written when its content is known. Leading zeros are
@@ -40,6 +41,7 @@ interface OutgoingStreamEvents {
 export class OutgoingStream {
   readonly #context: PeerContext
   readonly #socket: Socket
+  readonly #isChunked: boolean
   readonly #encoder: FrameEncoder
   readonly #events: OutgoingStreamEvents
   readonly #stopHeartbeats: () => void
@@ -72,6 +74,7 @@ export class OutgoingStream {
     invariant(socket !== null && response.headersSent, 'a stream is attached to an open response')
     this.#context = context
     this.#socket = socket
+    this.#isChunked = isChunked(response)
     this.#encoder = encoder
     this.#events = events
     this.#lastProgressMs = context.clock.monotonicMs()
@@ -122,7 +125,7 @@ export class OutgoingStream {
     const { timers, timings } = this.#context
     const cancelTimeout = timers.later(timings.lingerMs, () => socket.destroy())
     socket.once('close', cancelTimeout)
-    socket.end(LAST_CHUNK, () => socket.destroySoon())
+    socket.end(this.#isChunked ? LAST_CHUNK : '', () => socket.destroySoon())
   }
 
   /** Writes the queued frames to the socket now. */
@@ -132,20 +135,19 @@ export class OutgoingStream {
     const out = this.#out
     const contentBytes = out.position - CHUNK_HEADER_BYTES
     if (contentBytes === 0) return
-    writeChunkHeader(out.buffer, contentBytes)
-    if (out.position + 2 > out.buffer.length) out.reserve(2)
-    out.buffer[out.position++] = CR
-    out.buffer[out.position++] = LF
+    const bytes = this.#isChunked
+      ? completeChunk(out, contentBytes)
+      : out.view().subarray(CHUNK_HEADER_BYTES)
     this.#writtenMessages += this.#queuedMessages
-    this.#writtenBytes += out.position
+    this.#writtenBytes += bytes.length
     this.#queuedMessages = 0
     const written = this.#writtenMessages
     // Usually the kernel accepts everything at once, so a callback is used only under backpressure.
     if (this.#hasBacklog) {
-      this.#socket.write(out.view(), () => {
+      this.#socket.write(bytes, () => {
         if (written > this.#acceptedMessages) this.#acceptedMessages = written
       })
-    } else this.#socket.write(out.view())
+    } else this.#socket.write(bytes)
     const waitingBytes = this.#socket.writableLength
     if (waitingBytes === 0) this.#acceptedMessages = written
     else if (!this.#hasBacklog) this.#noteProgress(waitingBytes)
@@ -217,6 +219,15 @@ export class OutgoingStream {
     // Ignore a late reset of the abandoned connection.
     this.#socket.on('error', () => undefined)
   }
+}
+
+/** Adds the size line and the final CRLF to the content in `out`, and returns the whole chunk. */
+function completeChunk(out: Writer, contentBytes: number): Uint8Array {
+  writeChunkHeader(out.buffer, contentBytes)
+  if (out.position + 2 > out.buffer.length) out.reserve(2)
+  out.buffer[out.position++] = CR
+  out.buffer[out.position++] = LF
+  return out.view()
 }
 
 function writeChunkHeader(buffer: Uint8Array, contentBytes: number): void {
