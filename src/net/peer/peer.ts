@@ -128,7 +128,7 @@ export class Peer {
     return isWriting && this.#readers.every(({ isReading }) => isReading)
   }
 
-  /** Smoothed round-trip time; undefined = unknown. */
+  /** Round-trip time; undefined = unknown, or the last probe failed. */
   get roundTripMs(): number | undefined {
     return this.#prober.roundTripMs
   }

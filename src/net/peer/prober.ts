@@ -6,11 +6,6 @@ import type { PeerAgent } from './http/dial.js'
 import { type DialUrl, parseDialUrl } from './http/dial-url.js'
 import { callPeer } from './http/peer-request.js'
 
-/**
- * Weight of a new sample in the smoothed round-trip time, which starts at the first sample (RFC
- * 6298).
- */
-const SMOOTHING = 0.125
 /** A larger clock drift is logged as a warning. */
 const CLOCK_DRIFT_MAX_MS = 1000
 const RESPONSE_BYTES_MAX = 4096
@@ -35,8 +30,6 @@ export class Prober {
   #at = 0
   /** Time of the next report, monotonic ms. */
   #nextReportMs: number
-  /** undefined = not measured yet. */
-  #smoothedMs: number | undefined
   #lastTwoMs: readonly number[] = []
   #driftMs = 0
   /**
@@ -55,12 +48,15 @@ export class Prober {
     this.#nextReportMs = context.clock.monotonicMs() + probeReportUnhealthyMs
   }
 
-  /** Smoothed round-trip time; undefined = unknown, or the last probe failed. */
+  /** `baseRoundTripMs`, but undefined if the last probe failed. */
   get roundTripMs(): number | undefined {
-    return this.#error === undefined ? this.#smoothedMs : undefined
+    return this.#error === undefined ? this.baseRoundTripMs : undefined
   }
 
-  /** The lower of the last two samples, which ignores a single pause; undefined = unknown. */
+  /**
+   * The lower of the last two samples, which ignores a single pause; undefined = unknown. etcd's
+   * moving average would remember a pause for minutes, because a healthy peer is probed rarely.
+   */
   get baseRoundTripMs(): number | undefined {
     return this.#lastTwoMs.length === 0 ? undefined : Math.min(...this.#lastTwoMs)
   }
@@ -105,12 +101,9 @@ export class Prober {
       return
     }
     this.#error = undefined
-    const beforeMs = this.#smoothedMs ?? roundTripMs
-    const smoothedMs = (1 - SMOOTHING) * beforeMs + SMOOTHING * roundTripMs
-    this.#smoothedMs = smoothedMs
     this.#lastTwoMs = [...this.#lastTwoMs.slice(-1), roundTripMs]
     const remoteMs = Number(unixNanos / 1000n) / 1000
-    this.#driftMs = this.#context.clock.wallMs() - remoteMs - smoothedMs / 2
+    this.#driftMs = this.#context.clock.wallMs() - remoteMs - roundTripMs / 2
   }
 
   #onFailure(error: string): void {
@@ -123,7 +116,7 @@ export class Prober {
     const { observer, timings } = this.#context
     for (const name of TRANSPORTS) {
       this.#warn(name)
-      observer?.roundTrip(this.#peerId, (this.#smoothedMs ?? 0) / 1000)
+      observer?.roundTrip(this.#peerId, (this.baseRoundTripMs ?? 0) / 1000)
     }
     const { probeReportHealthyMs, probeReportUnhealthyMs } = timings
     const nextMs = this.#error === undefined ? probeReportHealthyMs : probeReportUnhealthyMs
@@ -134,7 +127,7 @@ export class Prober {
   #warn(name: string): void {
     const { log } = this.#context
     const fields = { 'round-tripper-name': name, 'remote-peer-id': idToHex(this.#peerId) }
-    const rtt = goDuration(this.#smoothedMs ?? 0)
+    const rtt = goDuration(this.baseRoundTripMs ?? 0)
     if (this.#error !== undefined) {
       log.warn('prober detected unhealthy status', { ...fields, rtt, error: this.#error })
     }

@@ -499,6 +499,24 @@ describe('probes', () => {
     await until(() => isMeasured() && seconds.some((s) => s > 0))
   })
 
+  test('report a slow first response only until the next one', async () => {
+    const pauseMs = 3_600_000
+    const seconds: number[] = []
+    let probes = 0
+    const one = await startMember(1, {
+      clock: { ...clock, monotonicMs: () => performance.now() + (probes > 0 ? pauseMs : 0) },
+      observer: { ...SILENT, roundTrip: (_, s) => probes > 2 && seconds.push(s) },
+    })
+    const two = await startMember(2)
+    members = [one, two]
+    two.server.on('request', ({ url }) => {
+      if (url === '/raft/probing') probes++
+    })
+    one.transport.addPeer(two.id, [two.url])
+    await until(() => seconds.length > 0)
+    expect(seconds[0]).toBeLessThan(pauseMs / 1000 / 8)
+  })
+
   test('of a healthy peer are sent only shortly before each report', async () => {
     const timings = { ...QUICK, probeMs: 10, probeReportHealthyMs: 400 }
     let looks = 0

@@ -21,7 +21,7 @@ export interface PeerObserver {
   received(from: MemberId, bytes: number): void
   /** A message from this address could not be read. */
   receiveFailed(remoteAddress: string): void
-  /** The smoothed round-trip time, observed at each probe report. */
+  /** The lower round-trip time of the last two probes, observed at each probe report. */
   roundTrip(to: MemberId, seconds: number): void
   /** A peer became reachable or unreachable; the latter also counts as a disconnection. */
   activeChanged(peer: MemberId, isActive: boolean): void
