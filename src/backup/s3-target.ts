@@ -6,7 +6,7 @@ import type { BackupTarget, NameFilter } from './backup-target.js'
 import { parseBackupName } from './file-names.js'
 import { ReadBack } from './read-back.js'
 import { parseS3Location, type S3Location } from './s3-location.js'
-import { loadS3Sdk, type S3Client, type S3Sdk } from './s3-sdk.js'
+import { loadS3Sdk, type S3Client, type S3Sdk, timeOutResponseBodies } from './s3-sdk.js'
 
 /** Size of one part of a multipart upload, which is buffered in memory. S3 allows 10,000 parts. */
 const PART_BYTES = 8 * 1024 * 1024
@@ -46,6 +46,7 @@ export async function openS3Target(location: string, member?: string): Promise<B
       httpsAgent: createS3Agent(),
     },
   })
+  timeOutResponseBodies(client, SOCKET_TIMEOUT_MS)
   return new S3Target({ sdk, client, location: parsed, member })
 }
 

@@ -8,11 +8,12 @@ import {
   type IncomingMessage,
   type ServerResponse,
 } from 'node:http'
-import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { type AddressInfo, createServer, Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import S3rver from 's3rver'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { verifiedContent, withChecksum } from '../../src/backup/checksum.js'
 import { formatNamePrefix, groupBackupFiles, storeName } from '../../src/backup/file-names.js'
 import { locationProblem } from '../../src/backup/location-check.js'
@@ -280,6 +281,36 @@ test('an interrupted download resumes, or fails with advice', async () => {
   await expect(read()).rejects.toThrow(/etcd-a broke off after \d+ bytes, .* run the command again/)
   target.close()
   mock.close()
+})
+
+test('a stalled download or listing times out even if the SDK does not limit it', async () => {
+  // Old versions of the SDK apply their timeout only until the headers have arrived.
+  const sdk = loadS3Sdk()
+  const { S3Client } = sdk
+  class WithoutTimeout extends S3Client {
+    constructor(settings: Readonly<Record<string, unknown>>) {
+      super({ ...settings, requestHandler: {} })
+    }
+  }
+  Object.assign(sdk, { S3Client: WithoutTimeout })
+  onTestFinished(() => void Object.assign(sdk, { S3Client }))
+  let isStalled = false
+  const { setTimeout } = Socket.prototype
+  const spy = vi.spyOn(Socket.prototype, 'setTimeout')
+  onTestFinished(() => spy.mockRestore())
+  spy.mockImplementation(function (this: Socket, ms, callback) {
+    return setTimeout.call(this, isStalled && ms === 30_000 ? 50 : ms, callback)
+  })
+  const mock = await mockServer((request, response) => {
+    isStalled = request.headers.range === undefined
+    if (isStalled) response.writeHead(200, { 'content-length': 4 }).write('ab')
+    else response.writeHead(206).end('cd')
+  })
+  onTestFinished(mock.close)
+  const target = await openTarget(`s3://saved/x?endpoint=${mock.endpoint}&region=auto`)
+  onTestFinished(() => target.close())
+  expect(await text(target.read('etcd-a'))).toBe('abcd')
+  await expect(target.list()).rejects.toThrow('the S3 server sent no data for 30s')
 })
 
 test("the SDK is found among npm's global packages", () => {
