@@ -50,6 +50,16 @@ export function splitPath(path: string): BackupSelection {
   return isStore ? { location, store: name } : { location, only }
 }
 
+interface ReaderOptions {
+  readonly identityFiles?: readonly string[] | undefined
+  readonly log: Log
+  /**
+   * The member that reads its own backups. It accepts a truncated S3 listing, because its WAL shows
+   * whether the listed files are recent enough.
+   */
+  readonly member?: string
+}
+
 /** The files of a backup location. Remembers those that turn out to be unusable. */
 export class BackupReader {
   readonly location: string
@@ -78,16 +88,14 @@ export class BackupReader {
   /** Lists the location, and keeps it open while `work` runs. */
   static async use<Result>(
     location: string,
-    {
-      identityFiles,
-      log,
-    }: { readonly identityFiles?: readonly string[] | undefined; readonly log: Log },
+    { identityFiles, log, member }: ReaderOptions,
     work: (reader: BackupReader) => Promise<Result>,
   ): Promise<Result> {
     if (!isObjectStore(location) && !isDirectory(location))
       throw new CommandFailure(`${location} is not a backup directory`)
     const decoder = new BackupDecoder(identityFiles)
-    const target = await openTarget(location)
+    // A directory that is opened for a member is not read-only.
+    const target = await openTarget(location, isObjectStore(location) ? member : undefined)
     try {
       return await work(new BackupReader(location, await target.sizes(), { target, decoder, log }))
     } finally {

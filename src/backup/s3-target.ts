@@ -134,7 +134,8 @@ class S3Target implements BackupTarget {
         const name = Key.slice(location.prefix.length)
         if (isWanted(name)) sizes.set(name, Size)
       }
-      // A restore would succeed with an old state. A member must still write its backups.
+      // A restore would succeed with an old state. A member must still write its backups, and
+      // repairs its backend only from backups that its WAL continues.
       if (page.IsTruncated === true && !page.NextContinuationToken && member === undefined) {
         throw new Error(
           `cannot list ${this.displayName}: the server truncated the listing without a ` +

@@ -22,7 +22,8 @@ const TEMPORARY_DATABASE = 'db.tmp.backup'
 /**
  * Stages the newest readable snapshot, with the WAL archive replayed onto it. Resolves to the name
  * of that backend, or to undefined if there is no such snapshot. Uses only the chain and the
- * entries that `member/archived` names: a copy of this directory may have archived others.
+ * entries that `member/archived` names: a copy of this directory may have archived others. The
+ * backend may be older than the WAL's start, so the caller must check that the WAL continues it.
  */
 export async function stageFromBackups(
   ports: RecoveryPorts,
@@ -34,8 +35,9 @@ export async function stageFromBackups(
   const backupId = readBackupId(memberPath(ports, 'backup-id'))
   if (archived === undefined || backupId === undefined) return undefined
   const path = memberPath(ports, 'snap', TEMPORARY_DATABASE)
+  const member = `${idToHex(id)}.${backupId}`
   const stage = async (reader: BackupReader): Promise<string | undefined> => {
-    const own = { member: `${idToHex(id)}.${backupId}`, chain: archived.chain }
+    const own = { member, chain: archived.chain }
     const [timeline] = findTimelines(reader.files, new Map(), own)
     if (timeline === undefined) return undefined
     for (const base of timeline.positions.toReversed()) {
@@ -64,7 +66,7 @@ export async function stageFromBackups(
     return undefined
   }
   try {
-    return await BackupReader.use(location, { log }, stage)
+    return await BackupReader.use(location, { log, member }, stage)
   } finally {
     if (disk.stat(path) !== undefined) disk.remove(path)
   }

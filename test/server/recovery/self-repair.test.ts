@@ -1,6 +1,7 @@
 // Goal: a member with corrupt or missing files repairs itself, and never makes things worse.
 // Method: members in this process on real directories, whose files the tests corrupt.
 
+import { once } from 'node:events'
 import {
   cpSync,
   existsSync,
@@ -12,9 +13,11 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { SnapshotExchange } from '../../../src/member/snapshot/snapshot-exchange.js'
 import type { Etcd, EtcdOptions } from '../../../src/server/etcd.js'
 import { BackendSnapshots } from '../../../src/store/backend/backend-snapshots.js'
@@ -292,7 +295,8 @@ describe('the only member', () => {
     expect(existsSync(pathOf('a', 'data.broken/leveldb/segments/00000001.seg'))).toBe(true)
   })
 
-  test('restores its backend from backups that reach its WAL, and otherwise stops', async () => {
+  /** Leaves a stopped member whose backend only its snapshot and its WAL archive can restore. */
+  async function backUpAndPurgeWal() {
     const backupDir = join(root, 'backups')
     const backups = { backupDir, backupCompression: 'gzip', backupLogInterval: '1s' } as const
     const early = await startAlone({ ...backups, backupInterval: '1s' })
@@ -304,6 +308,11 @@ describe('the only member', () => {
     const contents = await contentsOf(first)
     await first.stop()
     await purgeWal('a')
+    return { backupDir, backups, contents }
+  }
+
+  test('restores its backend from backups that reach its WAL, and otherwise stops', async () => {
+    const { backupDir, backups, contents } = await backUpAndPurgeWal()
     const archives = readdirSync(backupDir).filter((name) => name.includes('.log'))
     const hide = (from: string, to: string) => {
       for (const name of archives) renameSync(join(from, name), join(to, name))
@@ -315,6 +324,29 @@ describe('the only member', () => {
     expect(readdirSync(pathOf('a'))).toEqual(names)
     hide(root, backupDir)
     expect(await contentsOf(await startAlone(backups))).toEqual(contents)
+  })
+
+  test('uses a truncated S3 listing only if the listed backups reach its WAL', async () => {
+    const { backupDir, contents } = await backUpAndPurgeWal()
+    let listed = readdirSync(backupDir).filter((name) => !name.includes('.log'))
+    const bucket = createServer((request, response) => {
+      const name = new URL(request.url ?? '', 'http://s3').pathname.split('/')[2]
+      const keys = listed.map((key) => `<Contents><Key>${key}</Key></Contents>`).join('')
+      const page = `<ListBucketResult><IsTruncated>true</IsTruncated>${keys}</ListBucketResult>`
+      if (request.method !== 'GET') response.writeHead(403).end()
+      else response.end(name ? readFileSync(join(backupDir, name)) : page)
+    })
+    await once(bucket.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => void bucket.close())
+    vi.stubEnv('AWS_ACCESS_KEY_ID', 'test')
+    vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'test')
+    vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true')
+    const { port } = bucket.address() as AddressInfo
+    const inS3 = { backupDir: `s3://saved?endpoint=http://127.0.0.1:${port}&region=auto` }
+    rmSync(pathOf('a', 'leveldb/CURRENT'))
+    await expect(startAlone(inS3)).rejects.toThrow('no unencrypted backup that the WAL continues')
+    listed = readdirSync(backupDir)
+    expect(await contentsOf(await startAlone(inS3))).toEqual(contents)
   })
 
   const remove = (...names: string[]) => {
