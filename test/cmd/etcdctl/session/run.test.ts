@@ -267,6 +267,7 @@ test('hints are shown on a terminal, but not to a script', async () => {
   expect((await ask('get a --prefx', false)).stderr).toMatch(
     /^Error: unknown flag: --prefx\nUsage:\n {2}etcdctl get /,
   )
+  expect((await ask('txn', true)).stderr).toMatch(/^Error: EOF\n.* with an empty line/)
   const late = await ask('get a --rev 99999', true, { NO_COLOR: '' })
   expect(late.stderr).toBe(
     '\x1b[31mError:\x1b[0m etcdserver: mvcc: required revision is a future revision\n' +

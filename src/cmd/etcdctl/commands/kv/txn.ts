@@ -40,6 +40,11 @@ const requests: Command<ToRequest> = {
   ],
 }
 
+/** Follows etcd's message in a terminal. The same message from a password prompt gets no hint. */
+const EOF_HINT =
+  'End each of the three blocks (compares, success requests, failure requests) with an empty ' +
+  'line, even the last. The transaction was not sent.'
+
 /** Parses lines up to the first empty one. */
 async function readBlock<Part>(
   { console }: Session,
@@ -48,7 +53,8 @@ async function readBlock<Part>(
   const parts: Part[] = []
   for (;;) {
     const line = await console.readLine()
-    if (line === undefined) throw new CommandFailure('EOF', EXIT.invalidInput)
+    if (line === undefined)
+      throw new CommandFailure(console.isTerminal ? `EOF\n${EOF_HINT}` : 'EOF', EXIT.invalidInput)
     if (line.trim() === '') return parts
     parts.push(await parse(line.trim()))
   }
