@@ -16,8 +16,7 @@ import { type JsonEncoding, readJsonImport } from './import-json.js'
 /** Parses a CSV or JSON file of keys. Errors name the offending line or key. */
 export function readImport(text: string, encoding: JsonEncoding): ImportFile {
   if (text.trim() === '') throw new Error('The file is empty.')
-  const isJson = /^\s*[{[]/.test(text)
-  const { entries: found, notes } = isJson ? readJsonImport(text, encoding) : readCsvImport(text)
+  const { entries: found, notes } = readAnyFormat(text, encoding)
   const entries = new Map<ByteString, ParsedEntry>()
   for (const entry of found) {
     const { key, value, location } = entry
@@ -31,6 +30,19 @@ export function readImport(text: string, encoding: JsonEncoding): ImportFile {
     entries.set(key, entry)
   }
   return { entries: [...entries.values()], notes }
+}
+
+function readAnyFormat(text: string, encoding: JsonEncoding): ImportFile<ParsedEntry> {
+  if (/^\s*[{[]/.test(text)) return readJsonImport(text, encoding)
+  try {
+    return readCsvImport(text)
+  } catch (error) {
+    // CSV is tried first, because its header may start with a column “#”.
+    const beforeComment = /^\s*(?=\/\/|\/\*|#)/.exec(text)?.[0]
+    if (beforeComment === undefined || !/[}\]]$/.test(text.trimEnd())) throw error
+    const line = beforeComment.split('\n').length
+    throw new Error(`Line ${line} is a comment, which JSON does not allow. Remove all comments.`)
+  }
 }
 
 function readCsvImport(text: string): ImportFile<ParsedEntry> {

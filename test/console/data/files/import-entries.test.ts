@@ -57,6 +57,10 @@ describe('a CSV file', () => {
     expect(entriesOf(file)).toEqual({ 'a\xff': '\xff\0', '=1': '=2', b: '/wA=' })
   })
 
+  test('may begin and end like JSON with a comment', () => {
+    expect(entriesOf('#,key,value\n1,a,[]\n')).toEqual({ a: '[]' })
+  })
+
   test.each<[string | Uint8Array, string]>([
     [
       Buffer.from('key,value\na,1\nb,caf\u00e9,\n', 'latin1'),
@@ -68,6 +72,10 @@ describe('a CSV file', () => {
     ],
     ['name,value\na,1\n', 'Line 1 has no column “key”'],
     ['All keys of staging\nkey,value\na,1\n', 'Line 1 has no column “key”'],
+    ['// Staging\n// only\n{"a": "1"}', 'Line 1 is a comment, which JSON does not allow.'],
+    ['\n/* Staging\n */ [{"key": "a"}]', 'Line 2 is a comment'],
+    ['# Staging\r\n{"a": "1"}', 'Line 1 is a comment'],
+    ['# Staging\nkey,value\na,1\n', 'Line 1 has no column “key”'],
     ['key,name\na,1\n', 'no column “value”'],
     ['key,value\na,1\n\nb,Hello, world\n', 'Line 4 has more cells'],
     ['key,value\nb,{"x":1,"y":2}\n', 'Line 2 has text after a closing quote'],
