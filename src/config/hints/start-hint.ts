@@ -54,6 +54,7 @@ const HINTS: readonly (readonly [RegExp, Hint])[] = [
   ],
   [/^--logger=capnslog is removed/, () => 'remove --logger: only zap is supported'],
   [/^unrecognized level: /, () => `valid values: ${LOG_LEVELS.join(', ')}`],
+  [/^unknown auto-compaction-mode /, () => 'valid values: periodic, revision'],
   [/time: missing unit in duration "([\d.]+)"/, (text) => `write ${text}s, ${text}m or ${text}h`],
   [/time: unknown unit "d" in duration "(\d+)d"/, (days) => `write ${Number(days) * 24}h`],
 ]

@@ -29,6 +29,7 @@ test.each([
   ['--corrupt-check-time=2d', 'write 48h'],
   ['--enable-pprof=yes', 'valid values: true, false'],
   ['--initial-cluster-state=New', 'valid values: new, existing'],
+  ['--auto-compaction-mode=PERIODIC', 'valid values: periodic, revision'],
   ['--logger=capnslog', 'remove --logger'],
   ['--log-level=warning', 'valid values: debug, info, warn'],
   ['\u2013name=a', 'type --name=a'],
