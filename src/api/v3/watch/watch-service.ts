@@ -1,7 +1,5 @@
-import { isGoClient } from '../../../base/net/go-client.js'
-import { isPythonClient } from '../../../base/net/python-client.js'
-import { EMBEDDED_ADDRESS, MemoryCall } from '../../../net/grpc/memory-call.js'
 import { STATUS } from '../../../net/grpc/status.js'
+import { watchClientTraits } from '../../../net/grpc/watch-client-traits.js'
 import type { RpcFailure, RpcMethod } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
@@ -17,8 +15,8 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
       '/etcdserverpb.Watch/Watch',
       { request: rpc.WatchRequest, response: rpc.WatchResponse },
       (call) => {
-        // An embedded client has no other member, and could lose events to a compaction.
-        const gate = call.remoteAddress === EMBEDDED_ADDRESS ? undefined : context.fullDiskGate
+        const client = watchClientTraits(call)
+        const gate = client.staysOnFullDisk ? undefined : context.fullDiskGate
         if (gate?.maybeReject(call)) return IGNORE_REQUESTS
         const { maybeIdentify, ...permissions } = watchPermissions(context, call)
         const close = (): void => {
@@ -30,13 +28,12 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
           close()
           call.fail(failure)
         }
-        // Some clients of the JSON gateway ignore `canceled`, and would wait for events forever.
-        // The end has no error: behind a proxy, others would see only that, and miss the result.
         let hasCanceled = false
         let mayEnd = false
         const maybeEnd = (): void => {
           if (!mayEnd || !hasCanceled || stream.watcherCount > 0) return
           close()
+          // No error: behind a proxy, some clients would see only that, and miss the result.
           call.end()
         }
         const prepareResume = (revision: number): void => {
@@ -45,10 +42,8 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
             if (watcher.isSyncedAt(revision) && watcher.sentRevision < revision)
               stream.sendProgress(watcher.id)
         }
-        // A client with a password has no token until authentication is enabled, and can send one
-        // only on a new stream. Go's client opens that after UNAVAILABLE, and resumes its watches.
         const beforeRecheck = (revision: number): void => {
-          if (!maybeIdentify() || !isGoClient(call)) return
+          if (!maybeIdentify() || !client.logsInAfterUnavailable) return
           const watchers = [...stream.watchers()]
           if (watchers.every(({ key, end }) => permissions.mayGoOn(key, end) === undefined)) return
           prepareResume(revision)
@@ -57,7 +52,7 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
         const stream = context.member.hub.open({
           sink: call,
           beforeRecheck,
-          needsCompactRevision: isPythonClient(call),
+          needsCompactRevision: client.needsCompactRevision,
           onCanceled: () => {
             hasCanceled = true
             maybeEnd()
@@ -75,7 +70,7 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
           },
           // As in etcd, events continue after a half-close, until the client cancels.
           onRequestsEnd: () => {
-            mayEnd = call instanceof MemoryCall
+            mayEnd = client.endsWithLastWatch
             maybeEnd()
           },
         }

@@ -2,11 +2,10 @@ import { latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { errors } from '../../../base/errors.js'
 import { failureText } from '../../../base/failure-text.js'
 import { revision } from '../../../base/ids.js'
-import { isGoClient } from '../../../base/net/go-client.js'
-import { isPythonClient } from '../../../base/net/python-client.js'
 import { ClientError } from '../../../client/client-error.js'
 import { STATUS } from '../../../net/grpc/status.js'
 import { bidiStreamMethod } from '../../../net/grpc/typed-methods.js'
+import { type WatchClientTraits, watchClientTraits } from '../../../net/grpc/watch-client-traits.js'
 import type { GrpcStatus, RequestListener, RpcMethod, StreamCall } from '../../../ports/rpc.js'
 import type { Codec, Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
@@ -138,6 +137,7 @@ class ProxiedWatch implements Receiver, WatchProgress {
 class WatchSession implements RequestListener<rpc.WatchRequest> {
   readonly #options: WatchProxyOptions
   readonly #call: WatchCall
+  readonly #client: WatchClientTraits
   readonly #watches = new Map<number, ProxiedWatch>()
   readonly #caller: NonNullable<Caller>
   readonly #release: () => void
@@ -161,6 +161,7 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
   constructor(options: WatchProxyOptions, call: WatchCall) {
     this.#options = options
     this.#call = call
+    this.#client = watchClientTraits(call)
     this.#caller = callerOfStream(call)
     call.onCancel(() => this.#close())
     const { grpc, message } = errors.NO_LEADER
@@ -242,10 +243,11 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     }
     const send: Send = (response, events) => {
       const { message } = errors.USER_EMPTY
-      // Authentication was enabled. Go's client logs in and resumes on a new stream.
-      if (response.canceled && response.cancelReason.endsWith(message) && isGoClient(this.#call))
+      const { logsInAfterUnavailable, needsCompactRevision } = this.#client
+      // Authentication was enabled.
+      if (response.canceled && response.cancelReason.endsWith(message) && logsInAfterUnavailable)
         this.#fail(message, STATUS.UNAVAILABLE)
-      if (response.canceled && !response.created && isPythonClient(this.#call)) {
+      if (response.canceled && !response.created && needsCompactRevision) {
         const compactRevision = response.compactRevision || revision(watch.nextRevision)
         this.#send({ ...response, compactRevision })
       } else this.#send(response, events)
