@@ -8,14 +8,14 @@
  * SECTION and LINE are regular expressions for a whole section title and a whole line.
  */
 import { readFileSync } from 'node:fs'
-import { RELEASES } from './check/releases.mjs'
+import { RELEASES, readSurface } from './check/releases.mjs'
 import { parseCommandLine } from './lib/command-line.mjs'
 
 /** The lines of a surface by section title. */
-function sections(file) {
+function sections(surface) {
   const found = new Map()
   let lines = new Set()
-  for (const line of readFileSync(file, 'utf8').split('\n')) {
+  for (const line of surface.split('\n')) {
     if (line.startsWith('## ')) {
       lines = new Set()
       // One title includes the number of flags in --help.
@@ -38,7 +38,7 @@ function rulesIn(file) {
 
 function compare({ name, released, now, changes }) {
   const allowed = changes.flatMap(rulesIn)
-  const offered = sections(now)
+  const offered = sections(readFileSync(now, 'utf8'))
   let count = 0
   for (const [title, lines] of sections(released)) {
     const rules = allowed.filter(({ section }) => section.test(title))
@@ -61,13 +61,15 @@ const { files: args } = parseCommandLine({
 })
 if (args.length === 1) {
   const recorded = RELEASES.filter(({ surface }) => surface !== undefined)
-  for (const [index, { version, surface }] of recorded.entries()) {
+  for (const [index, release] of recorded.entries()) {
     // A change since a later release is also a change since this one.
-    const changes = recorded.slice(index).map((release) => release.changes)
-    compare({ name: `the surface of ${version}`, released: surface, now: args[0], changes })
+    const changes = recorded.slice(index).map((later) => later.changes)
+    const released = readSurface(release)
+    compare({ name: `the surface of ${release.version}`, released, now: args[0], changes })
   }
 } else if (args.length === 3) {
-  const [released, now, changes] = args
+  const [file, now, changes] = args
+  const released = readFileSync(file, 'utf8')
   compare({ name: 'the released surface', released, now, changes: [changes] })
 } else {
   process.stderr.write('usage: node tools/surface-lost.mjs NOW | RELEASED NOW CHANGES\n')

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { RELEASES } from '../../tools/check/releases.mjs'
+import { RELEASES, readSurface } from '../../tools/check/releases.mjs'
 
 const root = resolve(import.meta.dirname, '../..')
 /** Before this release, only some are pinned. */
@@ -43,4 +43,14 @@ test('losing a variable fails the check', () => {
   const version = RELEASES.at(-1)?.version
   expect(stdout).toContain(`  - ETCD_JOIN_TOKEN\n1 lines of the surface of ${version} are lost`)
   expect(status).toBe(1)
+})
+
+test('the diffs restore what each earlier release had and lacked', () => {
+  const recorded = RELEASES.filter(({ surface }) => surface !== undefined)
+  const surfaces = new Map(recorded.map((release) => [release.version, readSurface(release)]))
+  expect(surfaces.get('0.9.0')).toContain("\n  --client-threads '-1'\n")
+  expect(surfaces.get('0.9.0')).not.toContain('\nETCD_LEADER_PRIORITY\n')
+  const { stdout } = check(newest.replace('\nETCD_LEADER_PRIORITY\n', '\n'))
+  expect(stdout).toContain('0 lines of the surface of 0.9.0 are lost')
+  expect(stdout).toContain('1 lines of the surface of 0.15.0 are lost')
 })

@@ -1,7 +1,7 @@
 export interface Release {
   readonly version: string
   readonly commit: string
-  /** Path of the release's recorded public surface. Old releases have none. */
+  /** Path of the release's recorded public surface, or of its diff. Old releases have none. */
   readonly surface: string | undefined
   /** Path of the list of intended differences from that surface. */
   readonly changes: string | undefined
@@ -9,3 +9,6 @@ export interface Release {
 
 /** The releases that the working tree must stay compatible with, oldest first. */
 export const RELEASES: readonly Release[]
+
+/** The recorded surface of one of `RELEASES`, as `tools/surface.sh` printed it. */
+export function readSurface(release: Release): string
