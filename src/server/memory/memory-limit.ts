@@ -161,6 +161,7 @@ export class MemoryGuard {
   #trafficBytes = 0
   #anonymousV2Bytes = 0
   #lastBytes = 0
+  #lastHeapBytes = 0
   #samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
   /** The lowest memory use since `protectHeadroom` last collected all garbage. */
   #lowestBytes = 0
@@ -185,6 +186,15 @@ export class MemoryGuard {
   /** Whether writes are rejected, or soon may be. */
   get isNearLimit(): boolean {
     return this.#isShort || this.#lastBytes > this.#pressureBytes * NEAR_PRESSURE_SHARE
+  }
+
+  /**
+   * The memory use at the last sample, as a fraction of the use at which writes are rejected. It is
+   * the higher of the process's and the old generation's, and includes garbage.
+   */
+  get usedShare(): number {
+    const heapShare = this.#lastHeapBytes / (this.#heapBytesMax * HEAP_PRESSURE_SHARE)
+    return Math.max(this.#lastBytes / this.#pressureBytes, heapShare)
   }
 
   /**
@@ -299,13 +309,14 @@ export class MemoryGuard {
     const usedBytes = isLimited ? this.#usedBytes() : 0
     this.#lastBytes = usedBytes
     this.#isHeapFull = this.#checkHeap()
+    this.#lastHeapBytes = oldGenerationBytes()
     const hysteresisBytes = this.#isShort && isLimited ? this.#limitBytes * HYSTERESIS_SHARE : 0
     const isShort = usedBytes > this.#pressureBytes - hysteresisBytes || this.#isHeapFull
     if (isShort === this.#isShort) return
     this.#isShort = isShort
     const fields = {
       ...(isLimited && { 'used-bytes': usedBytes, 'limit-bytes': this.#limitBytes }),
-      'heap-bytes': oldGenerationBytes(),
+      'heap-bytes': this.#lastHeapBytes,
       'heap-limit-bytes': this.#heapBytesMax,
       ...(this.#isHeapFull && { hint: HEAP_HINT }),
     }
