@@ -275,8 +275,6 @@ export function assembleMember(options: MemberOptions): MemberParts {
     clock,
     id,
     isShortOfMemory,
-    isHeadroomLow: options.isHeadroomLow,
-    checkDeletionFits: options.checkDeletionFits,
     memoryBudget: options.memoryBudget,
     network,
     node,

@@ -68,13 +68,6 @@ export interface MemberOptions {
   readonly onEntryApplied?: ((entry: Entry) => void) | undefined
   /** Whether a write of this size must be rejected because memory is low. */
   readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
-  /** Whether memory is so low that transactions must be rejected even if they add no data. */
-  readonly isHeadroomLow?: (() => boolean) | undefined
-  /**
-   * Undefined if a deletion may be proposed; otherwise, the number of keys that fit into memory.
-   * Calls `countKeys` only when memory is low.
-   */
-  readonly checkDeletionFits?: ((countKeys: () => number) => number | undefined) | undefined
   /** The memory that the member may hold on behalf of its clients. Default: unlimited. */
   readonly memoryBudget?: MemoryBudget | undefined
   /** Hashes the plaintext passwords that etcd 3.4 puts into the Raft log. */

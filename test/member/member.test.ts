@@ -102,7 +102,7 @@ describe('a request is rejected', () => {
       await proposeV2(group, { Method: 'PUT', Path: '/2/1' }),
     ]
     expect(await all()).toEqual(Array(9).fill('applied'))
-    expect(asked).toEqual([3, 7, 4, 5, 0, 7])
+    expect(asked).toEqual([3, 7, 4, 5, 0, 3, 7])
     isShort = true
     expect(await all()).toEqual([
       ...Array(5).fill('TOO_MANY_REQUESTS'),

@@ -1,15 +1,14 @@
 import { isCallerGone, type WaitingCaller } from '../../base/caller-gone.js'
-import { type ErrorCode, errors } from '../../base/errors.js'
+import type { ErrorCode } from '../../base/errors.js'
 import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { NO_MEMBER, type RequestId } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { KEYS_NAMESPACE } from '../../base/v2/paths.js'
-import { txnCost } from '../../core/apply/request-cost.js'
 import { ANONYMOUS, type Caller } from '../../core/auth/authorise.js'
 import type { CallOrigin } from '../../ports/rpc.js'
 import { type Operation, sealEncoded, sealedPut } from '../../wire/raft-envelope.js'
-import { type PutRequest, TxnRequest } from '../../wire/rpc.js'
+import type { PutRequest } from '../../wire/rpc.js'
 import { encodeV2Operation, type V2Operation } from '../../wire/v2-request.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
@@ -26,11 +25,11 @@ import type { PendingProposals } from '../raft/pending-proposals.js'
 import { CANCELLED, type Proposal, type ProposalOutcome } from '../raft/pending-proposals.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { RunState } from '../run-state.js'
-import { deletedKeyCount } from './deleted-keys.js'
+import { admissionVerdict, LIMITED_OPERATIONS, type Verdict } from './admission-policy.js'
 import { InflightWindow } from './inflight-window.js'
 import { LeaderSuspicion } from './leader-suspicion.js'
 import { ProposalQueue } from './proposal-queue.js'
-import { readKeyCount } from './read-keys.js'
+import { SerialDeletions } from './serial-deletions.js'
 import { timeoutCause } from './timeout-cause.js'
 import { WriteFences } from './write-fences.js'
 
@@ -51,19 +50,8 @@ const ADMINISTRATIVE: ReadonlySet<Operation> = new Set([
   ...(['authenticate', 'authUserAdd', 'authUserChangePassword'] as const),
 ])
 
-/** Operations that can grow the state. */
-const GROWING: ReadonlySet<Operation> = new Set(['put', 'txn', 'leaseGrant'])
+/** The v2 methods that can grow the state. */
 const GROWING_V2: ReadonlySet<string> = new Set(['PUT', 'POST'])
-
-/** Whether an operation of `GROWING` does add data. A transaction may only delete. */
-const addsData = (operation: Operation, encoded: Uint8Array): boolean =>
-  operation !== 'txn' || txnCost(TxnRequest.decode(encoded)) > 0
-
-/**
- * While memory is short, the transactions in flight may together delete this many keys, and each
- * may read as many. Their events and responses must fit into the half of the headroom that is left.
- */
-const SMALL_TXN_KEYS = 1000
 
 /** Approximate heap size of a pending proposal without its payload. */
 const PROPOSAL_OVERHEAD_BYTES = 512
@@ -85,7 +73,15 @@ export interface AdmissionMetrics {
 
 type ProposalOptions = Pick<
   Proposal,
-  'done' | 'operation' | 'v2' | 'v3' | 'isLeaderDecision' | 'place' | 'client' | 'username'
+  | 'done'
+  | 'operation'
+  | 'v2'
+  | 'v3'
+  | 'isLeaderDecision'
+  | 'isSerialized'
+  | 'place'
+  | 'client'
+  | 'username'
 >
 
 export type ProposalDone = (outcome: ProposalOutcome) => void
@@ -93,10 +89,8 @@ export type ProposalDone = (outcome: ProposalOutcome) => void
 export interface ProposalAdmissionOptions
   extends Pick<
     MemberOptions,
-    | 'checkDeletionFits'
     | 'clock'
     | 'id'
-    | 'isHeadroomLow'
     | 'isShortOfMemory'
     | 'memoryBudget'
     | 'network'
@@ -122,6 +116,7 @@ export interface ProposalAdmissionOptions
  * - Raft does not accept it (no leader, or a leadership transfer);
  * - the leader is suspected to be gone, and would lose it;
  * - the in-flight window is full;
+ * - it is a range deletion, memory is short, and another is in flight;
  * - too much has been applied since the last snapshot, and the next is still being saved.
  *
  * A proposal whose caller has left is never submitted.
@@ -138,10 +133,9 @@ export class ProposalAdmission {
   readonly #suspicion: LeaderSuspicion
   readonly #changes: MembershipChanges
   readonly #fences: WriteFences
+  readonly #deletions: SerialDeletions
   /** Whether the queue may hold a proposal from `proposeAsLeader`. */
   #hasLeaderProposals = false
-  /** The keys that pending transactions delete, which count against `SMALL_TXN_KEYS`. */
-  #pendingTxnKeys = 0
 
   constructor(options: ProposalAdmissionOptions) {
     this.#options = options
@@ -154,6 +148,7 @@ export class ProposalAdmission {
     this.#suspicion = new LeaderSuspicion({ id, network, settings, current, leadership })
     this.#changes = new MembershipChanges({ node, settings, leadership, loop, proposals })
     this.#fences = new WriteFences({ clock, current, node, settings, proposals })
+    this.#deletions = new SerialDeletions(proposals)
   }
 
   /**
@@ -200,19 +195,12 @@ export class ProposalAdmission {
     options: ProposalOptions & { readonly put?: PutRequest | undefined },
   ): void {
     const { done, place, client, put, isLeaderDecision = false } = options
-    const isGrowing = GROWING.has(operation)
-    const isShort = isGrowing && this.#options.isShortOfMemory?.(encoded.length) === true
-    const exceedsMemory = isShort && (addsData(operation, encoded) || !this.#fitsHeadroom(encoded))
-    let rejection = exceedsMemory ? 'TOO_MANY_REQUESTS' : this.#rejectionCode(operation)
-    if (isGrowing && this.#options.space?.checkRejectsGrowth() && addsData(operation, encoded))
-      rejection ??= 'NO_SPACE'
+    const verdict = this.#verdict(operation, encoded)
+    const isSerialized = verdict === 'serialize'
+    const rejection =
+      this.#rejectionCode(operation) ?? (isSerialized || verdict === 'admit' ? undefined : verdict)
     if (rejection !== undefined) {
       done({ kind: 'failed', code: rejection })
-      return
-    }
-    const message = this.#deletionProblem(operation, encoded, isShort)
-    if (message !== undefined) {
-      done({ kind: 'failed', code: 'DELETION_TOO_LARGE', message })
       return
     }
     const id = this.#options.requestIds.next()
@@ -223,50 +211,26 @@ export class ProposalAdmission {
       return
     }
     const v3 = put === undefined ? undefined : sealedPut(data, encoded, put, header)
-    const end = operation === 'txn' && isShort ? this.#reserveTxnKeys(encoded, done) : done
-    if (end === undefined) {
-      done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
-      return
-    }
-    this.#enqueue(id, data, { done: end, operation, v3, isLeaderDecision, place, client, username })
+    this.#enqueue(id, data, {
+      done,
+      operation,
+      v3,
+      isLeaderDecision,
+      isSerialized,
+      place,
+      client,
+      username,
+    })
   }
 
-  /** Returns `done` extended to release the transaction's keys; undefined if they do not fit. */
-  #reserveTxnKeys(encoded: Uint8Array, done: ProposalDone): ProposalDone | undefined {
-    const count = deletedKeyCount(this.#options.current.state.store, 'txn', encoded)
-    // Kubernetes deletes each object in a transaction of its own, and many of them concurrently.
-    if (count <= 1) return done
-    if (this.#pendingTxnKeys + count > SMALL_TXN_KEYS) return undefined
-    this.#pendingTxnKeys += count
-    return (outcome) => {
-      this.#pendingTxnKeys -= count
-      done(outcome)
-    }
-  }
-
-  /** Whether a transaction without a put may be proposed while memory is short. */
-  #fitsHeadroom(encoded: Uint8Array): boolean {
-    const { current, isHeadroomLow } = this.#options
-    // Deletions take memory too, until they are compacted.
-    if (isHeadroomLow?.() === true) return false
-    return readKeyCount(current.state.store, TxnRequest.decode(encoded)) <= SMALL_TXN_KEYS
-  }
-
-  /** The error message if the operation deletes more keys than fit into memory. */
-  #deletionProblem(
-    operation: Operation,
-    encoded: Uint8Array,
-    isShort: boolean,
-  ): string | undefined {
-    if (operation !== 'deleteRange' && operation !== 'txn') return undefined
-    const { checkDeletionFits, current } = this.#options
-    const countKeys = (): number => deletedKeyCount(current.state.store, operation, encoded)
-    // Watchers and returned keys are not in the estimate, so a transaction must be small.
-    const isTooLarge = operation === 'txn' && isShort && countKeys() > SMALL_TXN_KEYS
-    const fitCount = isTooLarge ? SMALL_TXN_KEYS : checkDeletionFits?.(countKeys)
-    if (fitCount === undefined) return undefined
-    const batches = `delete about ${fitCount} keys at a time and compact after each deletion`
-    return `${errors.DELETION_TOO_LARGE.message}; raise the memory limit, or ${batches}`
+  #verdict(operation: Operation, encoded: Uint8Array): Verdict {
+    if (!LIMITED_OPERATIONS.has(operation)) return 'admit'
+    const { isShortOfMemory, space } = this.#options
+    const verdict = admissionVerdict(operation, encoded, {
+      isShortOfMemory: isShortOfMemory?.(encoded.length) === true,
+      isShortOfSpace: space?.checkRejectsGrowth() === true,
+    })
+    return verdict === 'admit' && buggify('member/serialize-write') ? 'serialize' : verdict
   }
 
   /**
@@ -391,6 +355,8 @@ export class ProposalAdmission {
       const taken = this.#queue.take(capacityBytes)
       if (taken.length === 0) break
       const batch = this.#withoutCancelled(taken)
+      // A cancelled deletion may have held back others.
+      if (batch !== taken) this.#liftFences()
       if (batch.length === 0) continue
       if (node.propose(batch.map(dataOf)) !== 'ok') {
         mark('member/proposal-waits')
@@ -426,10 +392,14 @@ export class ProposalAdmission {
   }
 
   #liftFences(): void {
+    const deletion = this.#deletions.lift()
+    if (deletion !== undefined) this.#queue.unfence(deletion, this.#fenceOf)
     if (this.#fences.isEmpty) return
-    for (const fence of this.#fences.lift())
-      this.#queue.unfence(fence, (proposal) => this.#fences.fenceOf(proposal))
+    for (const fence of this.#fences.lift()) this.#queue.unfence(fence, this.#fenceOf)
   }
+
+  readonly #fenceOf = (proposal: Proposal): RequestId | undefined =>
+    this.#fences.fenceOf(proposal) ?? this.#deletions.fenceOf(proposal)
 
   /** Fails the proposals that have timed out, and the queued ones whose callers have left. */
   expire(nowMs: number): void {
@@ -451,7 +421,7 @@ export class ProposalAdmission {
     const traced =
       tracer === undefined ? options : { ...options, done: tracer.proposed(id, options.done) }
     const proposal = this.#proposal(id, data, traced)
-    const fence = this.#fences.fenceOf(proposal)
+    const fence = this.#fenceOf(proposal)
     if (!this.#reserve(proposal, fence)) {
       proposal.done({ kind: 'failed', code: 'TOO_MANY_REQUESTS' })
       return
@@ -490,6 +460,7 @@ export class ProposalAdmission {
       v2,
       v3,
       isLeaderDecision,
+      isSerialized: options.isSerialized === true,
       place,
       client,
       username,

@@ -43,7 +43,7 @@ export class ProposalQueue {
   readonly #own = createFifo()
   /** The backlog of the clients. */
   readonly #clients: DeficitRoundRobin<Proposal, string>
-  /** Proposals that wait for a fence (`WriteFences`), by the id of the cancelled write. */
+  /** Proposals that wait for a fence (`WriteFences`, `SerialDeletions`), by the fence's id. */
   readonly #fenced = new Map<RequestId, FifoQueue<Proposal>>()
   /** Number of queued proposals. Read-only for other classes. */
   count = 0

@@ -145,8 +145,6 @@ export async function composeMember<Network extends PeerNetwork>(
     tracer: ports.tracer,
     onEntryApplied: ports.onEntryApplied,
     isShortOfMemory: ports.isShortOfMemory,
-    isHeadroomLow: ports.isHeadroomLow,
-    checkDeletionFits: ports.checkDeletionFits,
     memoryBudget: ports.memoryBudget,
     passwords: ports.passwords,
     authObserver: ports.authObserver,

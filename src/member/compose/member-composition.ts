@@ -74,10 +74,6 @@ export interface MemberPorts<Network extends PeerNetwork> {
   readonly passwords: Passwords
   /** Whether a write of this size must be rejected because memory is low. */
   readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
-  /** See `MemberOptions.isHeadroomLow`. */
-  readonly isHeadroomLow?: (() => boolean) | undefined
-  /** See `MemberOptions.checkDeletionFits`. */
-  readonly checkDeletionFits?: ((countKeys: () => number) => number | undefined) | undefined
   /** The memory that the member may hold on behalf of its clients. Default: unlimited. */
   readonly memoryBudget?: MemoryBudget | undefined
   /** Called before this many bytes are allocated for a snapshot, and with 0 once it is saved. */

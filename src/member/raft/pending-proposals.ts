@@ -32,6 +32,8 @@ export interface Proposal {
   readonly username?: string | undefined
   /** Decided by the leader itself; must not be submitted after it has lost leadership. */
   readonly isLeaderDecision?: boolean
+  /** A range deletion that `SerialDeletions` holds back while another is in flight. */
+  readonly isSerialized?: boolean
   readonly startedMs: number
   readonly deadlineMs: number
   readonly done: (outcome: ProposalOutcome) => void

@@ -1,5 +1,4 @@
 import { totalmem } from 'node:os'
-import { SMALL_DELETION_KEYS } from '../../member/admission/deleted-keys.js'
 import { anonymousBytes } from '../../platform/process/memory-use.js'
 import type { Log } from '../../ports/log.js'
 import { collectGarbage } from '../../runtime/garbage-collection.js'
@@ -70,16 +69,6 @@ const COLLECTED_GROWTH_SHARE = 1 / 64
 const LARGE_BODY_SHARE = 1 / 64
 /** Parsing a body allocates this multiple of its size: as a string, encoded and decoded. */
 const PARSED_BODY_FACTOR = 4
-/** The free memory that a deletion needs for each key, as measured at a container's limit. */
-const DELETED_KEY_BYTES = 64
-/** Beyond this many keys, each needs less, because V8 frees garbage during the deletion. */
-const LARGE_DELETION_KEYS = 450_000
-const FURTHER_DELETED_KEY_BYTES = 48
-/**
- * The advised deletion takes this fraction of the free memory. Its watch events and its compaction
- * need several times as much, and other members may be fuller.
- */
-const ADVISED_DELETION_SHARE = 1 / 16
 const HEAP_HINT = 'delete and compact keys, or raise --max-old-space-size in NODE_OPTIONS'
 
 /** The sizes of caches and buffers, bytes. */
@@ -239,25 +228,6 @@ export class MemoryGuard {
     return this.#isShort || neededBytes > this.#pressureBytes
   }
 
-  /**
-   * Undefined if a deletion may be proposed; otherwise, the number of keys that fit. Rejects only
-   * a deletion for which the kernel would kill the process, because a restart applies it again.
-   */
-  checkDeletionFits(countKeys: () => number): number | undefined {
-    const containerBytes = this.isNearLimit ? memoryLimit(0) : undefined
-    if (containerBytes === undefined) return undefined
-    const keyCount = countKeys()
-    if (keyCount <= SMALL_DELETION_KEYS) return undefined
-    const freeBytes = Math.max(containerBytes, this.#limitBytes) - anonymousBytes()
-    const furtherCount = Math.max(0, keyCount - LARGE_DELETION_KEYS)
-    const neededBytes =
-      (keyCount - furtherCount) * DELETED_KEY_BYTES + furtherCount * FURTHER_DELETED_KEY_BYTES
-    // A process that is above its limit is evidently not killed for that.
-    if (neededBytes <= freeBytes || freeBytes < 0) return undefined
-    const fitCount = (freeBytes * ADVISED_DELETION_SHARE) / DELETED_KEY_BYTES
-    return Math.max(1, Math.floor(fitCount / SMALL_DELETION_KEYS)) * SMALL_DELETION_KEYS
-  }
-
   /** Call this before a large allocation. Near the limit, it first collects all garbage. */
   collectBeforeAllocating(bytes: number): void {
     // The allocation soon becomes garbage that only a major collection frees.
@@ -288,18 +258,10 @@ export class MemoryGuard {
   #isHeadroomShrinking(): boolean {
     const bytes = anonymousBytes()
     this.#lowestBytes = Math.min(this.#lowestBytes, bytes)
-    if (!this.#isInUpperHeadroom(bytes)) return false
-    return bytes > this.#lowestBytes + this.#limitBytes * COLLECTED_GROWTH_SHARE
-  }
-
-  /** Whether more than half of the headroom is used. */
-  get isHeadroomLow(): boolean {
-    return this.#isInUpperHeadroom(anonymousBytes())
-  }
-
-  #isInUpperHeadroom(bytes: number): boolean {
     // A process that is above its limit is evidently not killed for that.
-    return bytes >= (this.#pressureBytes + this.#limitBytes) / 2 && bytes <= this.#limitBytes
+    if (bytes < (this.#pressureBytes + this.#limitBytes) / 2 || bytes > this.#limitBytes)
+      return false
+    return bytes > this.#lowestBytes + this.#limitBytes * COLLECTED_GROWTH_SHARE
   }
 
   sample(): void {

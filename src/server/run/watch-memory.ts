@@ -11,10 +11,7 @@ const HEADROOM_CHECK_MS = 25
 /** Starts to sample memory use, and returns the member's settings for the memory limit. */
 export function watchMemory(
   server: ServerParts,
-): Pick<
-  StartupContext,
-  'memory' | 'isShortOfMemory' | 'isHeadroomLow' | 'checkDeletionFits' | 'collectBeforeAllocating'
-> {
+): Pick<StartupContext, 'memory' | 'isShortOfMemory' | 'collectBeforeAllocating'> {
   const budget = server.memoryBudget
   // Startup can fail before a later phase stops the timers.
   server.closers.add('memory checks', () => server.timers.close())
@@ -52,8 +49,6 @@ export function watchMemory(
   return {
     memory: cacheSizes(limitBytes),
     isShortOfMemory: (bytes) => guard.shouldReject(bytes),
-    isHeadroomLow: () => guard.isHeadroomLow,
-    checkDeletionFits: (countKeys) => guard.checkDeletionFits(countKeys),
     ...(limitBytes !== undefined && {
       collectBeforeAllocating: (bytes) => guard.collectBeforeAllocating(bytes),
     }),

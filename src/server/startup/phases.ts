@@ -81,8 +81,6 @@ export interface StartupContext {
   readonly memory: CacheSizes | undefined
   readonly memoryBudget: MemoryBudget
   readonly isShortOfMemory: (bytes: number) => boolean
-  readonly isHeadroomLow: () => boolean
-  readonly checkDeletionFits: (countKeys: () => number) => number | undefined
   readonly collectBeforeAllocating?: (bytes: number) => void
   /** Publishes this member's bootstrap status on its peer port, for the other initial members. */
   readonly publishBootstrapStatus: (status: string) => void
@@ -274,8 +272,6 @@ export async function restoreMember(
       ports: {
         memoryBudget: context.memoryBudget,
         isShortOfMemory: context.isShortOfMemory,
-        isHeadroomLow: context.isHeadroomLow,
-        checkDeletionFits: context.checkDeletionFits,
         collectBeforeAllocating: context.collectBeforeAllocating,
         engines,
         snapshotFiles: context.snapshots,
