@@ -1,4 +1,5 @@
 import { totalmem } from 'node:os'
+import { containerLimitBytes } from '../../platform/process/cgroup-limit.js'
 import { anonymousBytes } from '../../platform/process/memory-use.js'
 import type { Log } from '../../ports/log.js'
 import { collectGarbage } from '../../runtime/garbage-collection.js'
@@ -88,8 +89,8 @@ export interface CacheSizes {
 /** The configured limit, or else the container's. Undefined if only physical memory limits it. */
 export function memoryLimit(configuredBytes: number): number | undefined {
   if (configuredBytes > 0) return configuredBytes
-  const constrained = process.constrainedMemory()
-  return constrained > 0 && constrained < totalmem() ? constrained : undefined
+  const bytes = containerLimitBytes()
+  return bytes < totalmem() ? bytes : undefined
 }
 
 /** The size of the member's `MemoryBudget`. The remainder is for data, caches and garbage. */
@@ -140,9 +141,9 @@ function collectAllGarbage(): void {
  */
 export class MemoryGuard {
   /** Infinite if only the heap is limited. */
-  readonly #limitBytes: number
-  readonly #sampleTrafficBytes: number
-  readonly #pressureBytes: number
+  #limitBytes = Number.POSITIVE_INFINITY
+  #sampleTrafficBytes = 0
+  #pressureBytes = Number.POSITIVE_INFINITY
   readonly #log: Log
   readonly #heapBytesMax = oldGenerationBytesMax()
   #isShort = false
@@ -156,10 +157,15 @@ export class MemoryGuard {
   #lowestBytes = 0
 
   constructor(limitBytes: number | undefined, log: Log) {
+    this.#log = log
+    this.setLimit(limitBytes)
+  }
+
+  /** Takes effect at the next sample. Undefined means that only the heap is limited. */
+  setLimit(limitBytes: number | undefined): void {
     this.#limitBytes = limitBytes ?? Number.POSITIVE_INFINITY
     this.#sampleTrafficBytes = (limitBytes ?? this.#heapBytesMax) * SAMPLE_TRAFFIC_SHARE
     this.#pressureBytes = limitBytes === undefined ? this.#limitBytes : pressureBytes(limitBytes)
-    this.#log = log
   }
 
   /** Whether the limit is too small to trade memory for fewer garbage collections. */
@@ -239,7 +245,8 @@ export class MemoryGuard {
 
   /** Call this before parsing a request body, because no sample can interrupt the parser. */
   collectBeforeParsing(bytes: number): void {
-    if (bytes > this.#limitBytes * LARGE_BODY_SHARE)
+    // Larger limits have enough headroom.
+    if (this.isTiny && bytes > this.#limitBytes * LARGE_BODY_SHARE)
       this.collectBeforeAllocating(bytes * PARSED_BODY_FACTOR)
   }
 

@@ -7,6 +7,8 @@ import type { ServerParts } from './server-parts.js'
 const MEMORY_SAMPLE_MS = 250
 /** Interval at which the headroom is checked near the limit, ms. */
 const HEADROOM_CHECK_MS = 25
+/** Interval at which the container's limit is read, because it can change in place, ms. */
+const LIMIT_CHECK_MS = 1000
 
 /** Starts to sample memory use, and returns the member's settings for the memory limit. */
 export function watchMemory(
@@ -23,16 +25,25 @@ export function watchMemory(
       hint: 'a number without a unit means bytes: write 512MiB, not 512',
     })
   }
-  const limitBytes = memoryLimit(memoryLimitBytes)
+  let limitBytes = memoryLimit(memoryLimitBytes)
   const guard = new MemoryGuard(limitBytes, server.log)
   server.memory = guard
   budget.onGarbage = (bytes) => {
     guard.recordTraffic(bytes)
     budget.setPressure(guard.isUnderPressure)
   }
-  // Larger limits have enough headroom, and a host's heap can take too long to collect.
-  if (server.isAlone && guard.isTiny)
-    budget.beforeParsing = (bytes) => guard.collectBeforeParsing(bytes)
+  server.timers.every(LIMIT_CHECK_MS, () => {
+    const previousBytes = limitBytes
+    limitBytes = memoryLimit(memoryLimitBytes)
+    if (limitBytes === previousBytes) return
+    guard.setLimit(limitBytes)
+    server.log.info('the memory limit has changed', {
+      'previous-limit-bytes': previousBytes ?? 'none',
+      'limit-bytes': limitBytes ?? 'none',
+    })
+  })
+  // A host's heap can take too long to collect.
+  if (server.isAlone) budget.beforeParsing = (bytes) => guard.collectBeforeParsing(bytes)
   let isChecking = false
   const checkHeadroom = (): void => {
     isChecking = limitBytes !== undefined && guard.isNearLimit

@@ -53,10 +53,15 @@ export class MemoryGroup {
   constructor(name: string, limitBytes: number) {
     this.#directory = join(FILES.root, `${name}-${process.pid}`)
     mkdirSync(this.#directory)
-    // Without `r+`, a missing control file would be created wherever that is possible.
-    writeFileSync(this.#path(FILES.limit), String(limitBytes), { flag: 'r+' })
     // With swap, a process could exceed the limit. A kernel without swap has no such file.
     if (existsSync(this.#path(FILES.swap))) writeFileSync(this.#path(FILES.swap), '0')
+    this.resize(limitBytes)
+  }
+
+  /** Changes the limit in place, as `docker update` does. */
+  resize(limitBytes: number): void {
+    // Without `r+`, a missing control file would be created wherever that is possible.
+    writeFileSync(this.#path(FILES.limit), String(limitBytes), { flag: 'r+' })
     const setBytes = Number(readFileSync(this.#path(FILES.limit), 'utf8'))
     if (setBytes !== limitBytes) throw new Error(`the limit is ${setBytes}, not ${limitBytes}`)
   }
@@ -64,6 +69,12 @@ export class MemoryGroup {
   /** The command prefix that runs a program in the group, or not at all. */
   get within(): readonly string[] {
     return ['sh', '-c', `echo $$ >${this.#path('cgroup.procs')} && exec "$@"`, 'sh']
+  }
+
+  /** Like `within`, but in a child group that has no limit of its own, as in a systemd slice. */
+  get withinChild(): readonly string[] {
+    mkdirSync(this.#path('child'), { recursive: true })
+    return ['sh', '-c', `echo $$ >${this.#path('child/cgroup.procs')} && exec "$@"`, 'sh']
   }
 
   /** How many processes the kernel's OOM killer has killed. */
@@ -75,6 +86,7 @@ export class MemoryGroup {
 
   /** Its processes must have ended. */
   remove(): void {
+    if (existsSync(this.#path('child'))) rmdirSync(this.#path('child'))
     rmdirSync(this.#directory)
   }
 

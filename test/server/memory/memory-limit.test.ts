@@ -61,6 +61,16 @@ test('the guard logs memory pressure once', () => {
   expect([ample.isUnderPressure, lines.length]).toEqual([false, 1])
 })
 
+test('a lowered limit starts the rejections, and a raised or removed one ends them', () => {
+  const guard = new MemoryGuard(undefined, new MemoryLog())
+  const rejectsWith = (limitBytes: number | undefined): boolean => {
+    guard.setLimit(limitBytes)
+    guard.sample()
+    return guard.shouldReject(1)
+  }
+  expect([MIB, 1024 ** 5, MIB, undefined].map(rejectsWith)).toEqual([true, false, true, false])
+})
+
 test('the guard samples immediately after a large request', () => {
   const log = { isDebugEnabled: false, debug() {}, info() {}, warn() {}, error() {} }
   const guard = new MemoryGuard(16 * MIB, log)

@@ -1,0 +1,41 @@
+// Goal: the memory limit is the lowest of the process's cgroup and its visible ancestors.
+// Method: directory trees with the files of cgroup v1 and v2, in the kernel's formats.
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { cgroupLimitBytes } from '../../../src/platform/process/cgroup-limit.js'
+
+const NONE = Number.POSITIVE_INFINITY
+/** What cgroup v1 shows for a group without a limit. */
+const V1_UNLIMITED = '9223372036854771712'
+const v1 = (group: string): string => `5:cpu,cpuacct:/other\n4:memory:${group}\n0::/unified\n`
+
+test.each<[title: string, groups: string, limits: Record<string, string>, expected: number]>([
+  ['v2: no limit', '0::/a/b\n', { 'a/memory.max': 'max', 'a/b/memory.max': 'max' }, NONE],
+  ['v2: its own', '0::/a/b\n', { 'a/memory.max': '8192', 'a/b/memory.max': '4096' }, 4096],
+  ['v2: a slice', '0::/a/b\n', { 'a/memory.max': '4096', 'a/b/memory.max': 'max' }, 4096],
+  ['v2: a group without the controller', '0::/a/b\n', { 'a/memory.max': '4096' }, 4096],
+  ['v2: a sibling', '0::/a/b\n', { 'a/c/memory.max': '4096' }, NONE],
+  ['v2: a namespace', '0::/\n', { 'memory.max': '4096' }, 4096],
+  ['v2: a group outside the namespace', '0::/../b\n', { 'memory.max': '4096' }, NONE],
+  ['v2: a name with a colon', '0::/a:cri:b\n', { 'a:cri:b/memory.max': '4096' }, 4096],
+  [
+    'v1: a parent',
+    v1('/a/b'),
+    { 'memory/a/memory.limit_in_bytes': '4096', 'memory/a/b/memory.limit_in_bytes': V1_UNLIMITED },
+    4096,
+  ],
+  ['v1: a container', v1('/docker/1'), { 'memory/memory.limit_in_bytes': '4096' }, 4096],
+  ['no cgroups', '', { 'memory.max': '4096' }, NONE],
+])('%s', (_title, groups, limits, expected) => {
+  mkdirSync('.tmp', { recursive: true })
+  const root = mkdtempSync(resolve('.tmp/cgroups-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  const write = (path: string, text: string): void => {
+    mkdirSync(dirname(join(root, path)), { recursive: true })
+    writeFileSync(join(root, path), text)
+  }
+  write('proc/self/cgroup', groups)
+  for (const [path, text] of Object.entries(limits)) write(`sys/fs/cgroup/${path}`, `${text}\n`)
+  expect(cgroupLimitBytes(root)).toBe(expected)
+})
