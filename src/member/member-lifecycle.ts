@@ -156,9 +156,10 @@ export class MemberLifecycle {
 
   /**
    * Shuts down gracefully: transfers leadership if possible, drains in-flight requests, and closes
-   * the WAL and the backend. Calls `done` when all work has stopped.
+   * the WAL and the backend. Calls `done` when all work has stopped. For `isCheckingPasswords`, see
+   * `ShutdownDrain.finish`.
    */
-  stop(done: () => void): void {
+  stop(done: () => void, isCheckingPasswords?: () => boolean): void {
     this.#options.space?.stop()
     if (this.#options.runState.isStopped) {
       done()
@@ -168,7 +169,9 @@ export class MemberLifecycle {
     // A transferee that has not responded within two election timeouts is unlikely to.
     const withinMs = 2 * settings.electionTimeoutMs
     const hasLed = leadership.isLeader
-    transfer.beforeStop(withinMs, () => drain.finish(hasLed, () => this.#close(done)))
+    transfer.beforeStop(withinMs, () =>
+      drain.finish(hasLed, () => this.#close(done), isCheckingPasswords),
+    )
   }
 
   /** Closes the backend of a failed member, once its reads and its last batch have ended. */

@@ -25,9 +25,9 @@ export interface ShutdownDrainOptions
  * - A former leader keeps serving for one heartbeat interval, the longest expected delay between
  *   two members. That lets it receive and forward proposals that others sent before they learned of
  *   the new leader.
- * - The member then rejects new proposals and waits for the pending requests, for at most one
- *   election timeout. It does not wait while there is no leader, unless it was the leader: then it
- *   waits for its successor, also for the proposals that others forwarded to it.
+ * - The member then rejects new proposals, except logins, and waits for the pending requests, for
+ *   at most one election timeout. It does not wait while there is no leader, unless it was the
+ *   leader: then it waits for its successor, also for the proposals that others forwarded to it.
  */
 export class ShutdownDrain {
   readonly #options: ShutdownDrainOptions
@@ -36,8 +36,11 @@ export class ShutdownDrain {
     this.#options = options
   }
 
-  /** `hasLed`: the member was the leader when the shutdown began. `done` is always called. */
-  finish(hasLed: boolean, done: () => void): void {
+  /**
+   * `hasLed`: the member was the leader when the shutdown began. `done` is always called.
+   * `isCheckingPasswords` tells of logins that are between their read and their proposal.
+   */
+  finish(hasLed: boolean, done: () => void, isCheckingPasswords?: () => boolean): void {
     const { clock, inbox, leadership, proposals, reads, runState, scheduler, settings } =
       this.#options
     const startedMs = clock.monotonicMs()
@@ -47,7 +50,9 @@ export class ShutdownDrain {
     const poll = (): void => {
       const nowMs = clock.monotonicMs()
       runState.setDraining(nowMs >= openUntilMs)
-      const isWaiting = [proposals.count, reads.waitingCount, inbox.waitingCount].some(Boolean)
+      const isWaiting =
+        [proposals.count, reads.waitingCount, inbox.waitingCount].some(Boolean) ||
+        isCheckingPasswords?.() === true
       const isFutile = leadership.leaderId === NO_MEMBER && !hasLed
       const canEnd = isFutile || !isWaiting || nowMs >= untilMs
       if (runState.isStopped || (runState.isDraining && canEnd)) done()

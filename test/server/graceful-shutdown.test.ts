@@ -4,8 +4,9 @@ import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { connect } from 'node:http2'
 import { join, resolve } from 'node:path'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { Etcd } from '../../src/index.js'
+import { PasswordThreads } from '../../src/platform/passwords/password-threads.js'
 import { RangeRequest } from '../../src/wire/rpc.js'
 import { WebSocketClient } from '../interop/support/clients/web-socket.js'
 
@@ -23,6 +24,8 @@ beforeEach(async () => {
     name: 'one',
     dataDir: directory,
     enableV2: true,
+    // The longest wait for requests in flight.
+    electionTimeout: 10_000,
     listenClientUrls: ['http://127.0.0.1:0'],
     listenPeerUrls: ['http://127.0.0.1:0'],
   })
@@ -112,4 +115,23 @@ test('a large in-flight gRPC response is delivered completely, even to a slow cl
   session.close()
   await stopped
   expect([bytes > 12_000_000, status]).toEqual([true, '0'])
+})
+
+test('a login whose password is being checked at the shutdown completes', async () => {
+  const root = { name: 'root', password: 'secret' }
+  await ask('auth/user/add', root)
+  await ask('auth/user/grant', { user: 'root', role: 'root' })
+  await ask('auth/enable', {})
+  const { check } = PasswordThreads.prototype
+  let stopped: Promise<void> | undefined
+  const spy = vi.spyOn(PasswordThreads.prototype, 'check')
+  onTestFinished(() => spy.mockRestore())
+  spy.mockImplementation(function (this: PasswordThreads, ...job) {
+    check.apply(this, job)
+    stopped = etcd.stop()
+  })
+  const response = await ask('auth/authenticate', root)
+  expect(await response.json()).toHaveProperty('token')
+  expect(stopped).toBeDefined()
+  await stopped
 })

@@ -239,7 +239,8 @@ export class ProposalAdmission {
   #rejectionCode(operation?: Operation): ErrorCode | undefined {
     const { loop, node, settings } = this.#options
     const { isDraining, isStopped } = this.#options.runState
-    if (isStopped || isDraining) return 'STOPPED'
+    // A login is proposed only after its password check, which may have begun before the shutdown.
+    if (isStopped || (isDraining && operation !== 'authenticate')) return 'STOPPED'
     const isUrgent = operation === 'leaseRevoke' && settings.hasPriorityRequests
     const share = isUrgent ? PRIORITY_LIMIT_FACTOR : 1
     const isLagging =

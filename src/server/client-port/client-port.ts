@@ -403,6 +403,11 @@ export class ClientPort {
     })
   }
 
+  /** Whether a request waits for a password to be hashed or checked. */
+  get isCheckingPasswords(): boolean {
+    return this.#passwords.isBusy
+  }
+
   /**
    * Stops accepting connections and calls, so that clients fail over. Calls in flight continue.
    * Resolves when large responses have been delivered, since some still read from the backend.

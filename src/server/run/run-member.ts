@@ -32,7 +32,9 @@ export function runMember(
   server.closers.add('member', async (isDamaged) => {
     if (isDamaged) return closeFailedMember(server, member)
     await server.clientPort.stopAcceptingCalls()
-    await new Promise<void>((resolve) => member.life.stop(resolve))
+    await new Promise<void>((resolve) =>
+      member.life.stop(resolve, () => server.clientPort.isCheckingPasswords),
+    )
   })
   const guard = new LeaderGuard(member, settings.electionTicks)
   member.health.onTick(() => guard.check())
